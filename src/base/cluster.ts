@@ -1,4 +1,4 @@
-// What a cluster says of itself, to its members and to its clients.
+// The types that describe a cluster to its members and clients.
 
 /** A member's id: 64 bits, unsigned. */
 export type MemberId = bigint;

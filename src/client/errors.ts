@@ -89,7 +89,7 @@ function statusOf({ code, details }: { readonly code: number; readonly details: 
   return code === unknown ? RPC_CODES[etcdCodeOf(details) ?? "unknown"] : code;
 }
 
-/** Classifies a failure; in doubt, as "unknown". `isOnlyOne`: the client knows no other member. */
+/** Classifies a failure; the default is "unknown". `isOnlyOne`: the client knows no other member. */
 export function meaningOf(failure: CallFailure, { isOnlyOne }: { readonly isOnlyOne: boolean }): FailureMeaning {
   if (failure.type !== "status") return failure.type === "unsent" ? "unsent" : "unknown";
   const { details } = failure;

@@ -32,7 +32,7 @@ export interface RenewedLease {
 /** A lease is renewed when this share of its TTL has passed. */
 const RENEWAL_SHARE = 1 / 3;
 const RETRY_PAUSE_MS = 100;
-/** Every member would refuse a renewal with the same code, so these are no reason to switch. */
+/** The codes of a refused renewal that are no reason to switch members: every member would send the same. */
 const REFUSALS: readonly RpcCode[] = ["not-found", "permission-denied", "unauthenticated"];
 const ALREADY_EXISTS = "etcdserver: lease already exists";
 

@@ -1,4 +1,4 @@
-// What the leader knows of a follower: flow control against a naive list, and invariants that no sequence of answers may break.
+// A follower's progress: flow control against a naive list, and invariants that no sequence of answers may break.
 import assert from "node:assert/strict";
 import test from "node:test";
 import fc from "fast-check";

@@ -1,4 +1,4 @@
-// What the leader knows about each follower, and how fast it may send to it.
+// The leader's view of each follower: replication progress and flow control.
 import { assert } from "../base/index.ts";
 import type { LogIndex, Snapshot } from "./entry.ts";
 

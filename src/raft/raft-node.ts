@@ -298,8 +298,8 @@ export class RaftNode {
     return ledAt(this.#raft);
   }
   /**
-   * Whether no other node can lead yet, if clocks drift apart no more than configured, and nobody was wrong about this node's death (`peerDied`). For
-   * timed leases, which rely on clocks anyway.
+   * Whether no other node can lead yet. Assumes that clocks drift apart no more than configured, and that no node was wrongly notified of this node's
+   * death (`peerDied`). For timed leases, which rely on clocks anyway.
    */
   leadsByClock(now: number): boolean {
     return leadsByClock(this.#raft, now);

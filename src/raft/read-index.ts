@@ -43,7 +43,7 @@ export function leadsByClock(raft: Raft, now = raft.now): boolean {
   return now - ledAt(raft) < voteProtectionMs(raft) * (1 - config.clockDriftMax);
 }
 
-/** The latest time at which it sent something that a quorum has answered: then nobody else led. Infinity if it is a quorum by itself. */
+/** The latest time at which the leader sent a message that a quorum has answered: no other node led then. Infinity if it is a quorum by itself. */
 export function ledAt({ leader, stateMachine, node }: Raft): number {
   if (leader === undefined) return Number.NEGATIVE_INFINITY;
   return quorumValue(stateMachine.memberships.current, (id) =>

@@ -1,4 +1,4 @@
-// What a message promises to its receiver about the disk of its sender.
+// The durability that a message promises: the state that must be on its sender's disk first.
 import assert from "node:assert/strict";
 import test from "node:test";
 import { durabilityPromisedBy } from "./ready.ts";

@@ -1,4 +1,4 @@
-// What a node wants done, as data; the shell does it in the stated order.
+// Ready: a node's pending effects, as data. The shell executes them in the stated order.
 import type { Entry, HardState, LogIndex, NodeId, Snapshot } from "./entry.ts";
 import type { Message } from "./messages.ts";
 import type { Role } from "./state/node-state.ts";

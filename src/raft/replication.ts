@@ -1,4 +1,4 @@
-// How the leader replicates its log: what each follower receives with the next Ready, eager or thrifty.
+// Log replication, eager or thrifty: the leader's messages to each follower in the next Ready.
 import { assert } from "../base/index.ts";
 import { entryBytes, type LogIndex, type NodeId } from "./entry.ts";
 import { linksAreLossy } from "./link-quality.ts";

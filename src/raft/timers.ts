@@ -1,4 +1,4 @@
-// What happens when time passes: elections, heartbeats, resending, CheckQuorum, giving up a transfer.
+// A node's timers: elections, heartbeats, resending, CheckQuorum, and the timeout of a transfer.
 import type { RaftConfig } from "./config.ts";
 import { askForVotes, protectsLeader, startElection } from "./election.ts";
 import type { NodeId } from "./entry.ts";

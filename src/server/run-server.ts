@@ -84,7 +84,7 @@ function firstSignal(log: Logger): Promise<void> {
   });
 }
 
-/** Node would print the error itself, and block if standard error isn't read. */
+/** Logs an uncaught exception and exits. Node's default handler would block if standard error isn't read. */
 function exitAfterBug({ logOutputs }: ServerConfig, log: Logger): void {
   process.on("uncaughtException", (error) => {
     const trace = stackOf(error);

@@ -122,7 +122,12 @@ export class PickFirst {
     this.#isSearching = false;
   }
 
-  /** The server may limit connections as well. Meanwhile the queue moves as streams end, unless the call that was woken for one gave up. */
+  /**
+   * Lets queued calls use the free streams of the open connections, and pauses before the next dial. Called when one more connection can't be opened:
+   * the server may limit connections as well as streams.
+   *
+   * Each stream that ends admits one queued call. If that call has given up, the stream stays free until it is offered again here.
+   */
   async #shareConnections(): Promise<void> {
     this.#queue.admit(this.link?.channel.freeStreams ?? 0);
     await within(undefined, { timeMs: performance.now() + REDIAL_PAUSE_MS, signals: [this.#end.signal] });
@@ -161,7 +166,7 @@ export class PickFirst {
     this.#queue.admit(link.channel.freeStreams);
   }
 
-  /** The other connections to a silent server would take as long again to fail, one after another. */
+  /** Drops a failed connection. If its server is silent, drops the other connections to it too, instead of letting each time out in turn. */
   #failed(channel: Channel): void {
     const link = this.#links.find((one) => one.channel === channel);
     if (link !== undefined && channel.isSilent) this.#dropAllLike(link);

@@ -117,7 +117,12 @@ interface EarlierAttempts {
   readonly refusal?: RpcError | undefined;
 }
 
-/** The connection for a request, valid until the next `await`: other calls may then take its last stream. A write can't be retried, so it takes no risk. */
+/**
+ * The connection for a request, or undefined if the request must wait. Valid until the next `await`: other calls may then take its last stream.
+ *
+ * A write gets no connection that may be dead, until a ping has been acknowledged on it. If the write were lost there, its outcome would be unknown,
+ * and it couldn't be retried.
+ */
 function linkFor({ link }: PickFirst, { kind }: Request): MemberLink | undefined {
   return kind === "write" && link?.channel.needsProof === true ? undefined : link;
 }

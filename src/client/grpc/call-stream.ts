@@ -145,7 +145,7 @@ export class CallStream<Request, Response> extends Duplex implements ResponseLis
     if (code === OK) this.end();
   }
 
-  /** The error comes before the end, which would look like success. */
+  /** Emits the error, and then ends the stream. In the other order, the end would look like success. */
   #failed(error: StreamError): void {
     this.emit("error", error);
     this.push(null);

@@ -41,9 +41,9 @@ export interface LastRequest {
   readonly message: Uint8Array;
 }
 
-/** A round trip proves a connection alive for this long. It must exceed any round trip, or a write on a saturated link would wait forever. */
+/** After a round trip, a connection counts as alive for this long. It must exceed any round trip, or a write on a saturated link would wait forever. */
 const PROOF_LASTS_MS = 5000;
-/** The proof ends earlier if nothing arrives for this long: a short freeze is enough to miss the end of a connection. */
+/** A connection also stops counting as alive if nothing arrives for this long: a short freeze is enough to miss that it was closed. */
 const QUIET_MS_MAX = 1000;
 /** How long a closing connection may take to flush its output and to receive the answers to its last requests. */
 const CLOSE_TIMEOUT_MS = 500;
@@ -275,7 +275,7 @@ export class Channel {
 
   // ---- liveness
 
-  /** What the server owes now. */
+  /** The most urgent response that an open stream waits for. */
   get #owed(): Owed {
     if (this.#calls > 0 || this.#proof !== undefined) return "answers";
     return this.#waiting.size > 0 ? "events" : "nothing";

@@ -1,18 +1,32 @@
 // Failure detection for one connection. It distinguishes a hung server from a slow one, without pings that a server would punish.
 //
-// A hung process keeps its connections open, so only silence shows it. When the server owes an answer and nothing has arrived for
-// `pingAfterMs`, it is pinged. If nothing arrives within `silentAfterMs` after that, it is silent.
+// A hung process keeps its connections open, so only silence shows it. When a response is outstanding and nothing has arrived for
+// `pingAfterMs`, the server is pinged. If nothing arrives within `silentAfterMs` after that, it is declared silent.
 //
-// The debt belongs to the connection, and only bytes from the server settle it. Example, with calls that are cancelled after 200 ms:
-//     0 ms  call 1 is sent        200 ms  it is cancelled, call 2 is sent        300 ms  ping        800 ms  silent
+// The timer belongs to the connection, not to a call: bytes from the server reset it, but a cancellation doesn't. Otherwise calls with short
+// timeouts would never detect a hung server. With `pingAfterMs` 300 and `silentAfterMs` 500:
 //
-// etcd closes a connection that pings too often, with all calls on it. It accepts a ping after any answer. Without one, it accepts a ping
-// only while a stream is open, and PING_PAUSE_MS after the previous ping. It tolerates two other pings between answers. One is spent on a
-// request that follows a ping, or a member that hangs just then would go unnoticed for PING_PAUSE_MS. The other is a margin: an answer may
-// have left the server before a ping arrived that was sent earlier.
+//     0 ms   call 1 is sent
+//   200 ms   call 1 is cancelled, and call 2 is sent
+//   300 ms   ping
+//   800 ms   the server is silent
+//
+// etcd closes a connection that pings too often, with all calls on it. It always accepts the first ping after an answer. It accepts a further
+// ping only while a stream is open, and PING_PAUSE_MS after the previous one. Between two answers, it tolerates two pings that break this rule.
+//
+// The client sends at most one such early ping, and only for a request that follows a ping:
+//
+//      0 ms   only a watch is open; a routine ping is sent and acknowledged
+//     50 ms   the server hangs
+//    100 ms   a call is sent
+//    400 ms   early ping; a regular one would have to wait until 5000 ms
+//    900 ms   the server is silent
+//
+// The second tolerated ping is a safety margin. An answer and a ping may cross on the wire. The client then takes its next ping for the first
+// one after that answer, but the server counts it as the second.
 
 /**
- * What the server owes, from most to least urgent: answers to calls; the start of a stream beside other streams; events of open watches,
+ * The outstanding responses, from most to least urgent: answers to calls; the start of a stream beside other streams; events of open watches,
  * which may never come; nothing.
  */
 export type Owed = "answers" | "start" | "events" | "nothing";
@@ -42,9 +56,9 @@ const AT_REST: LivenessVerdict = { verdict: "fine", againMs: Number.POSITIVE_INF
 /** The caller supplies all times, from one monotonic clock. */
 export class Liveness {
   readonly #options: LivenessOptions;
-  /** The most urgent thing that the server has owed since its last bytes, also to calls that were cancelled. */
+  /** The most urgent response that has been outstanding since the server's last bytes. Cancelled calls count, too. */
   #debt: Owed = "nothing";
-  /** When the last bytes arrived, or the debt grew. */
+  /** When the last bytes arrived, or a more urgent response became outstanding. */
   #quietSinceMs: number;
   /** When the server became overdue and was pinged. Any bytes clear it. */
   #suspectedMs: number | undefined;
@@ -92,7 +106,7 @@ export class Liveness {
     this.#isPingPending = isPingPending;
   }
 
-  /** Counts a ping as sent, if the server accepts one now. `open`: what it owes to the open streams. */
+  /** Counts a ping as sent, if the server accepts one now. `open` is the most urgent response that an open stream waits for. */
   takePing(nowMs: number, open: Owed): boolean {
     if (nowMs < this.#nextPingMs(open)) return false;
     if (this.#earlyPing === "due") this.#earlyPing = nowMs < this.#regularPingMs(open) ? "used" : "unused";
@@ -101,7 +115,7 @@ export class Liveness {
     return true;
   }
 
-  /** `open`: what the server owes to the open streams. */
+  /** Decides whether to wait, to ping, or to declare the server silent. `open` is as for `takePing`. */
   judge(nowMs: number, open: Owed): LivenessVerdict {
     if (URGENCY[open] > URGENCY[this.#debt]) this.#debt = open;
     if (this.#debt === "nothing") return AT_REST;

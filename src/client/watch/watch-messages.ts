@@ -37,7 +37,7 @@ export interface WatchMessagesOptions {
   readonly resumed?: () => void;
 }
 
-/** A stream that breaks with one of these would break again. */
+/** The codes after which a stream isn't reopened: it would fail again. */
 const FINAL_CODES: readonly string[] = [
   "invalid-argument",
   "out-of-range",

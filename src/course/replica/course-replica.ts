@@ -166,14 +166,14 @@ export class CourseReplica {
     this.#whenProved(now, (later) => this.#serve(request, later));
   }
 
-  /** Does something once it is proved that this replica leads now. */
+  /** Calls `use` once a read index confirms that this replica leads now. */
   #whenProved(now: number, use: (now: number) => void): void {
     const context = String(++this.#reads);
     this.#uses.set(context, use);
     this.#node.readIndex(context, now);
   }
 
-  /** This replica leads, and the store holds all that was committed when it asked for the proof. */
+  /** Serves a request. This replica leads, and the store holds all that was committed when it requested the read index. */
   #serve(request: RequestDatagram, now: number): void {
     const { src: client, MID, type, key } = request;
     if (!this.#waiting.has(MID)) return;
@@ -214,15 +214,18 @@ export class CourseReplica {
     if (this.#search.takeQuestion(now)) this.#node.readIndex(String(++this.#reads), now);
   }
 
-  /** Puts in doubt, and gets of their keys, are held until the doubt ends. Under a lease, asking for another proof takes no message. */
+  /**
+   * Retries the answers and requests that the leader has held back. A put is held while an earlier leader may have answered it (answers.ts), and so
+   * are gets of its key. Each retry takes a new read index, which needs no message while the leader's lease holds.
+   */
   #retryHeld(now: number): void {
     if (this.#answers.hasOpen) this.#answerWhenProved(this.#node.lastApplied, now);
     for (const request of this.#waiting.list()) this.#serveWhenProved(request, now);
   }
 
   /**
-   * If no replica proves in time that it leads, this side of a partition probably has no majority. The replica that has been silent for
-   * longest may be on the other side.
+   * Redirects requests that have waited too long for a leader: this side of a partition probably has no majority. They go to the replica that has
+   * been silent for longest, which may be on the other side.
    */
   #handOver(now: number): void {
     const [mostSilent] = this.#bySilence;
@@ -292,7 +295,10 @@ export class CourseReplica {
     }
   }
 
-  /** If this process was paused, another replica may lead by now and have answered these puts. So the answers, too, need a proof. */
+  /**
+   * Answers the applied puts once a read index confirms that this replica still leads. If this process was paused, another replica may lead by now
+   * and have answered them.
+   */
   #answerWhenProved(lastApplied: number, now: number): void {
     this.#whenProved(now, (later) => this.#answerPuts(lastApplied, later));
   }

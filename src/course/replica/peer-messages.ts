@@ -76,7 +76,7 @@ export function decodeEntry(encoded: unknown): Entry | undefined {
   return { index, term, type: "command", command: encodePutCommand({ client, MID, key, value }) };
 }
 
-/** UDP's own checksum does not cover what happens between two sockets; a damaged promise would be believed. */
+/** An end-to-end checksum. UDP's does not cover damage between two sockets, and a replica would trust a damaged vote or acknowledgement. */
 function checksum(message: JsonObject): number {
   return crc32(JSON.stringify(message));
 }

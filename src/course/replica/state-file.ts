@@ -9,7 +9,7 @@ import type { DurableState } from "./course-replica.ts";
 import { decodeEntry, encodeEntry } from "./peer-messages.ts";
 
 const header = '{"keelson":"course-state","version":2}';
-/** Version 1 kept a put as the JSON of its parts, and no record of answers. */
+/** Format version 1 kept a put as the JSON of its parts, and no record of answers. */
 const headerOfVersion1 = '{"keelson":"course-state","version":1}';
 
 /** Thrown when the file is not one of ours, or is damaged before its last line. */

@@ -13,7 +13,7 @@ const HELD_BY_ANOTHER = 1;
 
 type Mode = "exclusive" | "shared";
 
-/** "held": an older version is using the directory. */
+/** "held": an older release is using the directory. */
 export type LegacyLock = "held" | { release(): void };
 
 /** Takes every available legacy lock on `file`, which must exist. Throws a system error if it can't be opened. */

@@ -9,20 +9,20 @@ import type { ApiContext } from "./options.ts";
 import { type BoundMethod, type Call, cancelledError } from "./service.ts";
 
 const NO_LEADER = ["unavailable", "etcdserver: no leader"] as const;
-/** etcd's Go client abandons a stream only after the exact text above. After this one it reopens the stream at its next endpoint. */
+/** etcd's Go client abandons a stream only after the exact text of NO_LEADER. After this longer text it reopens the stream at its next endpoint. */
 const NO_LEADER_YET = ["unavailable", "etcdserver: no leader since this member started"] as const;
 const CLIENT_LIKES_A_LEADER = "hasleader";
 
 /**
- * The only refusal after which etcd's clients retry a write at another member. The code is that of 3.5; after 3.6's FAILED_PRECONDITION they
- * give up.
+ * The only error of an etcd server after which etcd's clients retry a write at another member. The code is that of etcd 3.5; after 3.6's
+ * FAILED_PRECONDITION they give up. The Go clients of etcd 3.4 and 3.6 don't retry after this error; see NO_CONNECTION.
  */
 const LEARNER = ["unavailable", "etcdserver: rpc not supported for learner"] as const;
-/** For Keelson's client, which treats the learner's refusal as final if it has one endpoint. Every release of it retries after this text. */
+/** Sent to Keelson's client instead of LEARNER, which that client treats as final if it has one endpoint. All its releases retry after NOT_CAPABLE. */
 const NOT_CAPABLE = ["unavailable", "etcdserver: not capable"] as const;
 /**
- * etcd's Go client mistakes this text for its balancer's own, and retries even a write. Unlike the learner's refusal, that includes versions
- * 3.4 and 3.6.
+ * Sent to etcd's Go client instead of LEARNER. No etcd server sends this text: the client takes it for an error of its load balancer, concludes that
+ * the request was never sent, and retries even a write. Unlike LEARNER, this also works with the clients of etcd 3.4 and 3.6.
  */
 const NO_CONNECTION = ["unavailable", "there is no connection available"] as const;
 
@@ -47,9 +47,10 @@ export async function unlessCancelled(call: Call, wait: Promise<void>): Promise<
 }
 
 /**
- * The refusal of a member that is starting. It includes the reason, unless that would keep the client from retrying: Keelson's client and
- * etcd's Go client retry a write at another member only after an exact text. Keelson's client leaves the member after any text that begins
- * with its own.
+ * The error with which a starting member refuses a call. It includes `reason`, unless that would keep the client from retrying.
+ *
+ * Keelson's client and etcd's Go client retry a write at another member only after an exact text, so their writes get no reason. For a read by
+ * Keelson's client, the reason follows the text of NOT_CAPABLE: that prefix is enough to make the client switch members.
  */
 export function startupRefusal(
   call: Call,
@@ -60,7 +61,7 @@ export function startupRefusal(
   return isFromGoClient(call) && !isRead ? new RpcError(...NO_CONNECTION) : new RpcError(code, `etcdserver: ${reason}`);
 }
 
-/** Wraps the methods in etcd's checks: whether a learner may serve them, and whether there is a leader if the client demands one. */
+/** Wraps the methods in etcd's checks: whether a learner may serve them, and whether there is a leader if the client requires one. */
 export function admitted(
   methods: readonly BoundMethod[],
   member: Member,

@@ -14,7 +14,7 @@ export interface ApiOptions {
   readonly leaseTtlSecondsMin: number;
   /** How often a watcher that asked for it, and received nothing else, is notified of its progress (--watch-progress-notify-interval). */
   readonly progressNotifyMs: number;
-  /** Streams that demand a leader end after this long without one. */
+  /** Streams that require a leader end after this long without one. */
   readonly streamsWithoutLeaderMs: number;
   /** The cost of password hashes (--bcrypt-cost). Each increment doubles the time of a hash. */
   readonly bcryptCost: number;

@@ -84,12 +84,12 @@ export class AuthState {
     return this._roles.get(name);
   }
 
-  /** Undefined: the principal has the role root, or authentication is off. */
+  /** Returns a refusal, unless the principal has the role root or authentication is off. */
   refusalUnlessRoot(principal: Principal | undefined): AuthRefusal | undefined {
     return this.refusalUnless(principal, () => false);
   }
 
-  /** Undefined: the principal may make these accesses, or authentication is off. */
+  /** Returns a refusal, unless the principal may make these accesses or authentication is off. */
   refusalOf(principal: Principal | undefined, accesses: Iterable<Access>): AuthRefusal | undefined {
     return this.refusalUnless(principal, (user) => {
       const grants = this.grantsOf(user);
@@ -98,7 +98,10 @@ export class AuthState {
     });
   }
 
-  /** Checked when the command is applied, so a permission that was revoked earlier in the log never counts. */
+  /**
+   * Returns a refusal if the command's principal may not execute it. Called when the command is applied, so a permission that was revoked earlier in
+   * the log never counts.
+   */
   refusalOfCommand(command: Parameters<typeof accessesOf>[0] & Attributed): AuthRefusal | undefined {
     if (!this.isEnabled || command.type === "lease-checkpoint") return undefined;
     return this.refusalOf(command.by, accessesOf(command));

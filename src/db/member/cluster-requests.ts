@@ -99,8 +99,8 @@ export class ClusterRequests {
   }
 
   /**
-   * A new voter counts only once it has caught up, so a healthy cluster may lack some of its members. In version 1 it counts immediately: all
-   * voters must be healthy.
+   * Throws if a voter can't be added safely. A new voter counts only once it has caught up, so a healthy cluster may lack some of its members. In
+   * cluster version 1 it counts immediately: all voters must be healthy.
    */
   private requireSafeToAdd(): void {
     const { replica, leader, clock } = this.parts;

@@ -79,7 +79,7 @@ export interface MemberPeers extends PeerLinks {
   send(messages: readonly PeerMessage[]): void;
   /** The replica's members or its cluster version have changed. */
   membersChanged(): void;
-  /** The state hashes of the other members that respond. Members of version 1 have none. */
+  /** The state hashes of the other members that respond. Members of the first release have none. */
   askForHashes(): Promise<ReadonlyMap<MemberId, readonly StateHash[]>>;
   close(): void;
 }

@@ -354,7 +354,10 @@ export class ReplicatedMember implements Member {
   }
 }
 
-/** The datastore's own refusals are results. */
+/**
+ * Converts a refusal of the cluster or of authentication into the error that rejects the proposal. Returns undefined for all other results. That
+ * includes the datastore's refusals, which the caller receives as results.
+ */
 function errorOf(result: MemberCommandResult): RpcError | undefined {
   if (!("refused" in result)) return undefined;
   if (isClusterRefusal(result.refused)) return clusterRefusalError(result.refused);

@@ -414,7 +414,10 @@ export class Store {
     return isAhead;
   }
 
-  /** Rows were written ahead, and many more may be left: `commit` would write them all in one turn. */
+  /**
+   * Whether `commitAhead` has begun the next commit. Many rows may be left, and `commit` would write them all in one
+   * turn.
+   */
   get isCommitting(): boolean {
     return this._isCommitting;
   }

@@ -401,7 +401,7 @@ export class Replica {
   get clusterVersion(): number {
     return this.state.cluster.version;
   }
-  /** Whether a removed member had this id. Remembered since version 2 of the cluster. */
+  /** Whether a removed member had this id. Remembered from cluster version 2 on. */
   wasRemoved(id: MemberId): boolean {
     return this.state.cluster.wasRemoved(id);
   }

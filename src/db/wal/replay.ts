@@ -53,8 +53,7 @@ export class Replay {
   }
 
   private put(entry: Entry): void {
-    // Before the first entry that is here: those from this one on have been replaced, the earlier ones are still
-    // missing.
+    // The entry precedes all that were collected. It replaces them, and the entries before it are still missing.
     if (entry.index < this.firstIndex) this.firstIndex = entry.index;
     const place = entry.index - this.firstIndex;
     if (place < this.entries.length) this.entries.length = place;

@@ -6,7 +6,7 @@ export interface SeedRange {
   readonly to: number;
 }
 
-/** Seeds are counted with doubles and written as decimals: beyond this they would not be exact. */
+/** The largest seed. Seeds are counted with doubles and written as decimals, and must stay exact in both. */
 export const SEED_MAX = 999_999_999_999;
 
 /** A range as it is written. */

@@ -52,7 +52,7 @@ function courseStory(recording: Recording): Story | undefined {
 /** This producer checks all answers itself, and reports violations in the trace. */
 const SIMULATOR = "keelson simulator";
 
-/** More operations would take more than a moment to check. */
+/** Histories with more operations than this aren't checked: it would take too long. */
 const CHECKED_MAX = 5000;
 
 const TO_SEE_MORE: NonNullable<Story["toSeeMore"]> = {

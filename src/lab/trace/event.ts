@@ -29,7 +29,7 @@ export const TRACE_FORMAT = "keelson-trace";
 /** The version that this folder writes. It grows with every change that an old reader would misread. */
 export const TRACE_VERSION = 1;
 
-/** The versions that this folder reads: every event of version 0 means the same in version 1. */
+/** The trace format versions that this folder reads: every event of version 0 means the same in version 1. */
 export const READABLE_VERSIONS: readonly number[] = [0, 1];
 
 /** Anything that can happen in a run. `at` is always in ms since the run began, fractions allowed, never decreasing. */

@@ -49,7 +49,7 @@ export interface Extension {
 
 export interface Certificate {
   readonly x509: X509Certificate;
-  /** 1 to 3. Only version 3 has extensions. */
+  /** The X.509 version, 1 to 3. Only version 3 has extensions. */
   readonly version: number;
   readonly serialNumber: bigint;
   /** Distinguished names in DER. Go compares them byte by byte. */

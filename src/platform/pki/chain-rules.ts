@@ -98,7 +98,7 @@ function permissionToSign({ certificate, depth, issuer }: Link): string | undefi
   const { version, basicConstraints, keyUsage } = certificate;
   if (keyUsage !== undefined && !(keyUsage & KEY_USAGE.keyCertSign))
     return "lacks the key usage keyCertSign; reissue it with that usage";
-  // A trusted certificate of version 1 can't have the flag.
+  // A trusted certificate of X.509 version 1 can't have the flag.
   const isCa = basicConstraints?.isCa ?? (issuer === undefined && version < 3);
   return isCa ? undefined : "may not sign certificates; reissue it with basicConstraints=CA:TRUE";
 }

@@ -65,7 +65,7 @@ function addressOf(bytes: Buffer): readonly string[] {
   return [canonicalAddress(bytes.toString("hex").replaceAll(/(.{4})(?=.)/g, "$1:"))];
 }
 
-/** ASCII only: Unicode's rules would turn the Kelvin sign into "k". */
+/** Lowercases ASCII letters only: Unicode's rules would turn the Kelvin sign into "k". */
 function lowerCase(text: string): string {
   return text.replaceAll(/[A-Z]/g, (letter) => letter.toLowerCase());
 }

@@ -69,7 +69,7 @@ function possibleIssuers(certificate: Certificate, candidates: readonly Certific
   return new Set([...named.filter(({ x509 }) => certificate.x509.checkIssued(x509)), ...named]);
 }
 
-/** Two CAs that have signed each other would form a loop. */
+/** Whether two certificates have the same subject, key and names. Detects the loop that two CAs form if they have signed each other. */
 function isSameEntity(one: Certificate, other: Certificate): boolean {
   const namesOf = (certificate: Certificate): string | undefined =>
     extensionOf(certificate, EXTENSION.subjectAltName)?.content.toString("hex");

@@ -25,7 +25,7 @@ const CONTROL_BYTES_MAX = 262_144;
 const TURN_BYTES = 262_144;
 /** What a stream's turn costs besides its data, so that many tiny frames are limited, too. */
 const STREAM_TURN_BYTES = 256;
-/** Larger frames would only delay the other streams. */
+/** The maximum size of a frame that is sent. Larger frames would only delay the other streams. */
 const FRAME_BYTES_MAX = 65_536;
 
 const DEFAULT_HEADER_TABLE_BYTES = 4096;
@@ -128,7 +128,7 @@ export class Sender implements StreamPort {
     if (this.continuing.size > 0) this.signal();
   }
 
-  /** False: the window would exceed HTTP/2's limit. */
+  /** Adds `bytes` to a stream's send window. Returns false if the window exceeds HTTP/2's limit. */
   growStreamWindow(stream: Stream, bytes: number): boolean {
     stream.sendCredit += bytes;
     const window = this.windowOf(stream);

@@ -1,4 +1,4 @@
-// What the handlers of snapshots leave behind in a node: memory that is freed, and what answers say about the links.
+// The side effects of the snapshot handlers: freed memory, and the link quality that answers imply.
 import assert from "node:assert/strict";
 import test from "node:test";
 import { membershipOf } from "../membership.ts";

@@ -112,7 +112,7 @@ async function restore(backup: HashedBackup, config: ServerConfig, options: Rest
   }
 }
 
-/** Throws ServerConfigError if a running member says that this one has been in its cluster. */
+/** Throws ServerConfigError if a running member reports that the restored member has been in its cluster. */
 async function requireNoPast(identity: MemberIdentity, config: ServerConfig): Promise<void> {
   const security = await Security.open(config, pino({ enabled: false }));
   try {

@@ -6,8 +6,9 @@
 // Idea: 1 neither votes nor acknowledges until the answers of the others decide. This file is a function of those answers; awaitFirstStart
 // collects them.
 //
-// A blank majority isn't enough if a listed member belongs to another cluster. Say 1 runs alone and has data, and 2 and 3 are started with all
-// three in --initial-cluster, in the hope of joining it. They would form a second cluster, and clients would see two sets of data.
+// A member is blank if it has cast no vote and has no log entry. A blank majority isn't enough to begin if a listed member belongs to another
+// cluster. Say 1 runs alone and has data, and 2 and 3 are started with all three in --initial-cluster, in the hope of joining it. They would form a
+// second cluster, and clients would see two sets of data.
 import type { RemoteMember } from "./remote-cluster.ts";
 
 /** A first member of the cluster, according to the flags of the member that asks. */

@@ -32,7 +32,7 @@ interface Answer {
   readonly body: Buffer;
 }
 
-/** The body of a successful response; undefined if there is none in time, or none that the member has proved to be its own. */
+/** Returns the body of a successful response. Returns undefined if there is none in time, or if it fails authentication with the shared secret. */
 export async function ask(
   address: Address,
   path: string,

@@ -14,9 +14,9 @@ export interface RemoteMember {
   readonly members: readonly ClusterMember[];
   /** The hash of the backup that the cluster was restored from, if it was. */
   readonly backup?: string | undefined;
-  /** Members of version 1 report neither this nor the next. */
+  /** Members of the first release report neither `memberId` nor `isBlank`. */
   readonly memberId?: bigint | undefined;
-  /** It has promised nothing yet: no vote, no entry of the log. */
+  /** Whether the member is blank: it has cast no vote, and has no log entry. */
   readonly isBlank?: boolean | undefined;
   /** Hashes of its data, to compare with those of other members. */
   readonly hashes?: readonly StateHash[] | undefined;

@@ -26,7 +26,7 @@ export interface Issuer {
 }
 
 export const DAY_MS = 86_400_000;
-/** The clocks of other machines may lag by this much, and would reject a certificate that begins now. */
+/** Certificates are backdated by this much: a machine whose clock lags would reject one that begins now. */
 const CLOCK_SKEW_MS = 3_600_000;
 
 const CURVES: Readonly<Record<string, string>> = { prime256v1: "P-256", secp384r1: "P-384", secp521r1: "P-521" };

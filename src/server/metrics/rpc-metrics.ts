@@ -78,7 +78,7 @@ export function countRpcs(registry: Registry, { extensive }: { readonly extensiv
   };
 }
 
-/** Every series begins at zero: a rate over the first failure would miss it otherwise. */
+/** Registers the RPC counters. Every series begins at zero, or a rate would miss the first failure. */
 function registerCounts(registry: Registry, counts: readonly MethodCounts[]): void {
   const registers = [registry];
   const started: Counter = new Counter({

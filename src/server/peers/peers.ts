@@ -171,7 +171,10 @@ export class Peers implements MemberPeers {
   }
 }
 
-/** Includes the members found when this one joined, until its log has its own address: a restored store has ids, but no URLs yet. */
+/**
+ * The members and their addresses. Includes those that this member found when it joined, until its log has its address: a restored store has ids, but
+ * no URLs yet.
+ */
 function membersOf({ identity, listener }: Self): readonly Pick<ClusterMember, "id" | "peerUrls">[] {
   const members = listener?.replica.members() ?? [];
   const located = members.filter(({ peerUrls }) => peerUrls.length > 0);

@@ -55,7 +55,10 @@ export interface MemoryBudget {
   readonly capacityBytes: number;
   /** For the clients' buffers. */
   readonly bufferBytes: number;
-  /** For each of the pending proposals, the log, and the rows that aren't durable. It is less, because a value is copied at each stage. */
+  /**
+   * For each of the pending proposals, the log, and the rows that aren't durable. Half of `bufferBytes` until that reaches its maximum, because a
+   * value is copied at each of these stages.
+   */
   readonly writeBytes: number;
 }
 

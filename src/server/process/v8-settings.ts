@@ -11,7 +11,7 @@ const FLAGS = [
   "--invocation-count-for-turbofan=20000",
 ];
 
-/** Call it when the store has been read: until then, all that the heap holds is alive, and collections would free nothing. */
+/** Sets the flags. Call it when the store has been read: until then, all that the heap holds is alive, and collections would free nothing. */
 export function configureV8(): void {
   for (const flag of FLAGS) setFlagsFromString(flag);
 }

@@ -167,7 +167,7 @@ export class ClusterView {
     const { figures, answeredAt, polling, hasFailed = false } = this.#known(id);
     const now = monotonicMs();
     const isSilent = polling !== undefined && now - polling.since > SILENT_MS;
-    // A member of an older version doesn't serve reports.
+    // A member of an older release doesn't serve reports.
     if (figures === undefined) return { isUp: this.#parts.activity.isConnected(idText(id)) };
     const shown = { ...figures, seconds: lastOf(figures.seconds, seconds) };
     return { isUp: !hasFailed && !isSilent, figures: shown, ageMs: answeredAt && now - answeredAt };

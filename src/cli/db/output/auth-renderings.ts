@@ -66,7 +66,7 @@ export function rolesRendering(response: AuthRoleListResponse): Rendering {
 }
 
 const { READ, WRITE, READWRITE } = Permission_Type;
-/** With the blank that etcdctl prints before them. */
+/** The names of the permission types, with the space that etcdctl prints before them. */
 const TYPE_FIELDS: ReadonlyMap<Permission_Type, string> = new Map([
   [READ, " READ"],
   [WRITE, " WRITE"],

@@ -68,7 +68,7 @@ export function headerFields(header: Header | ResponseHeader | undefined): reado
   ];
 }
 
-/** A text for a cell: control characters would break the table. */
+/** Renders bytes for a table cell. Control characters are escaped, because they would break the table. */
 export function cell(bytes: Uint8Array, hex: boolean): string {
   const quoted = quote(bytes);
   if (hex) return Buffer.from(bytes).toString("hex");

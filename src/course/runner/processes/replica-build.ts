@@ -10,7 +10,7 @@ import type { ReplicaCommand, ReplicaCommandResult } from "./replica-command.ts"
 /** Flags of `go build` that take the next word as their value. */
 const GO_VALUE_FLAG = /^--?(?:C|p|tags|mod|modfile|overlay|pgo|buildmode|compiler|\w+flags)$/;
 
-/** Compiles the replica if its command would, with the compiler's output on stderr. Gives the command to start it with. */
+/** Compiles the replica if its command includes a build, as `go run` does. The compiler's output goes to stderr. Returns the command that starts it. */
 export function buildReplica(command: ReplicaCommand): ReplicaCommandResult {
   const [subcommand, ...args] = command.args;
   if (subcommand !== "run") return { ok: true, command };
@@ -24,7 +24,7 @@ export function buildReplica(command: ReplicaCommand): ReplicaCommandResult {
   }
 }
 
-/** The replica becomes the binary itself, without `go` as its parent, which would hide how it exits. */
+/** Builds a Go replica, so that its binary runs directly. With `go run` as its parent, its exit status would be hidden. */
 function buildGo(command: ReplicaCommand, args: readonly string[]): ReplicaCommandResult {
   const target = args.findIndex((arg, at) => !arg.startsWith("-") && !GO_VALUE_FLAG.test(args[at - 1] ?? ""));
   if (target === -1) return { ok: false, problem: `"${command.text}" names no package; try "go run ."` };

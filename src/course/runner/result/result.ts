@@ -34,7 +34,7 @@ export interface RunResult {
 
 /** Something that went wrong and what it led to, in words for people. */
 export interface ReportedCause {
-  /** Stable names for programs; absent in results of version 0.1. */
+  /** Stable names for programs; absent in results of release 0.1. */
   readonly kind?: CauseKind;
   readonly certainty?: "proven" | "guess" | "unknown";
   readonly text: string;

@@ -7,7 +7,9 @@ import { CorruptionError, type Identity, IncompatibleError } from "../../wal/ind
 import { syncNow } from "../directories.ts";
 
 const VERSION_FILE = "version";
-/** Version 1 had no checksum of all rows (src/db/mvcc/storage/write-buffer.ts). It is read, and becomes version 2. */
+/**
+ * Format version 1 had no checksum of all rows (src/db/mvcc/storage/write-buffer.ts). It is read, and upgraded to 2.
+ */
 const FORMAT_VERSION = 2;
 const READABLE_VERSIONS: readonly number[] = [1, FORMAT_VERSION];
 const FILE_MODE = 0o600;

@@ -63,7 +63,8 @@ export interface Challenge {
 }
 
 /**
- * The kinds of refusal, by their number on the wire. Version 1 has only the text. A "transient" refusal isn't logged.
+ * The kinds of refusal, by their number on the wire. Peer protocol version 1 has only the text. A "transient" refusal
+ * isn't logged.
  */
 const REFUSAL_REASONS = ["other", "removed", "transient"] as const;
 

@@ -286,7 +286,7 @@ export class OutgoingLane {
     socket.write(frameOf((bytes) => writeProof(bytes, answer)));
   }
 
-  /** False: the peer is too old for the cluster, and the connection is closed. */
+  /** Closes the connection and returns false if the peer is too old for the cluster. */
   private requireVersion(): boolean {
     const problem = tooOld(this.version, this.clusterVersion);
     if (problem !== undefined) this.socket?.destroy(new Error(problem.refusal));

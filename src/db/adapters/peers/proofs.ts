@@ -11,7 +11,7 @@ import type { Challenge, Opening } from "./hello.ts";
 const CHANNEL_LABEL = "EXPORTER-keelson-peer";
 const CHANNEL_BYTES = 32;
 
-/** The side of the member that calls. */
+/** The side of the member that opens the connection. */
 export class CallerProof {
   readonly opening: Opening;
   readonly #secret: ClusterSecret;
@@ -24,17 +24,20 @@ export class CallerProof {
     this.opening = { random: freshBytes(), isBound: socket instanceof TLSSocket && !socket.authorized };
   }
 
-  /** The called member has proved that it knows the secret. */
+  /** Whether the responder has proved that it knows the secret. */
   get isProven(): boolean {
     return this.#isProven;
   }
 
-  /** The called member may be an impostor. */
+  /** Whether the responder may be an impostor. */
   get isUnverified(): boolean {
     return this.#secret.isRequired && !this.#isProven;
   }
 
-  /** Returns the proof for the called member. Undefined: it doesn't know the secret. `hello`: as it was sent. */
+  /**
+   * Returns the initiator's proof, or undefined if the responder had to prove that it knows the secret, and failed.
+   * `hello` is the message as it was sent.
+   */
   answer({ random, proof }: Challenge, hello: Uint8Array): Uint8Array | undefined {
     const parts = [hello, random, channelOf(this.#socket, this.opening)];
     this.#isProven = this.#secret.isProven(proof, { role: "called", parts });
@@ -42,7 +45,7 @@ export class CallerProof {
   }
 }
 
-/** The side of the member that is called. */
+/** The side of the member that accepts the connection. */
 export class CalledProof {
   readonly challenge: Challenge;
   readonly #secret: ClusterSecret;
@@ -56,7 +59,7 @@ export class CalledProof {
     this.challenge = { random, proof: secret.prove({ role: "called", parts: this.#parts }) };
   }
 
-  /** Whether the caller is accepted. */
+  /** Whether the initiator is accepted. */
   accepts(proof: Uint8Array): boolean {
     return !this.#secret.isRequired || this.#secret.isProven(proof, { role: "caller", parts: this.#parts });
   }

@@ -5,8 +5,8 @@ import { BOTH_WAYS_VERSION, LANES, type LaneName, OPEN_BULK_VERSION } from "./he
 import type { PeerConnection } from "./incoming-connections.ts";
 
 /**
- * The lanes whose messages may return on a peer's connection. Older versions keep only their urgent connection open, so
- * it serves both.
+ * The lanes whose messages may return on a peer's connection. Before protocol version OPEN_BULK_VERSION, a peer keeps
+ * only its urgent connection open, so that connection serves both lanes.
  */
 export function lanesReturningOn({ lane, version }: PeerConnection): readonly LaneName[] {
   if (version >= OPEN_BULK_VERSION) return [lane];

@@ -3,9 +3,9 @@
 // It counts pings instead of seconds, because after a suspension of this process every peer would seem silent.
 // Successful writes don't count: they only show that the local kernel accepted the bytes.
 //
-// On a slow link a ping queues behind entries. A peer of version 4 repeats its last pong while those arrive. An older
-// peer stays silent, so it gets extra time in proportion to the bytes ahead of the ping. Otherwise a large entry would
-// be cut off on every attempt.
+// On a slow link a ping queues behind entries. From peer protocol version 4 on, a peer repeats its last pong while
+// those arrive. An older peer stays silent, so it gets extra time in proportion to the bytes ahead of the ping.
+// Otherwise a large entry would be cut off on every attempt.
 import { OPEN_BULK_VERSION } from "./hello.ts";
 
 export const PING_INTERVAL_MS = 1000;

@@ -15,7 +15,7 @@ import type { PasswordHasher } from "./passwords.ts";
 const THREADS = Math.min(4, Math.max(1, availableParallelism() - 1));
 /** A thread needs about 10 MB, so an idle one exits. */
 const IDLE_MS_MAX = 30_000;
-/** V8 would reserve 512 MiB for the code of each thread. Under `ulimit -d` or `-v`, that aborts the process. */
+/** Limits a thread's code range. By default V8 reserves 512 MiB for each, which aborts the process under `ulimit -d` or `-v`. */
 const RESOURCE_LIMITS = { codeRangeSizeMb: 16 };
 
 /** A thread's whole program. As text, it needs no file of its own in a bundle. */

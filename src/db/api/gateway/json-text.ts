@@ -32,7 +32,7 @@ export function toJsonText<Schema extends DescMessage>(schema: Schema, message: 
   return JSON.stringify(jsonOf(reflect(schema, create(schema, message))));
 }
 
-/** The library's toJson needs a second for the base64 of a megabyte, and would block the event loop for that time. */
+/** Converts a message to JSON. Replaces the library's toJson, which blocks the event loop for a second to encode a megabyte as base64. */
 function jsonOf(message: ReflectMessage): JsonValue {
   const json: Record<string, JsonValue> = {};
   for (const field of message.sortedFields) {

@@ -11,7 +11,7 @@ import type { HttpRequest, HttpResponse } from "../http/http-exchange.ts";
 import { gatewayPathOf } from "./gateway-paths.ts";
 import type { JsonGateway } from "./json-gateway.ts";
 
-/** A web page can't set headers. It sends its token as the subprotocol after this one, or as a cookie. */
+/** A web page can't set headers. It sends its token as the subprotocol that follows "Bearer", or as a cookie. */
 const TOKEN_PROTOCOL = "Bearer";
 /** Backpressure delays responses, but not pongs. A client that pings with this much unread is disconnected. */
 const UNREAD_BYTES_MAX = 16_777_216;

@@ -69,7 +69,10 @@ export function createHttpServer(
   return server;
 }
 
-/** Such a request isn't upgraded: Node 24 would take its body for the new protocol, and Node 26 passes a stream that isn't the socket. */
+/**
+ * Whether a request has a body. Such a request isn't upgraded: Node 24 would take its body for the new protocol, and Node 26 passes a stream that
+ * isn't the socket.
+ */
 function hasBody({ headers }: http.IncomingMessage): boolean {
   return headers["transfer-encoding"] !== undefined || Number(headers["content-length"] ?? 0) !== 0;
 }

@@ -16,7 +16,7 @@ export function readMembership(bytes: Uint8Array | undefined): Membership | unde
   return { voters: next(), votersOutgoing: next(), learners: next(), learnersNext: next() };
 }
 
-/** Not written by clusters of version 1. */
+/** Not written in cluster version 1. */
 export function readVersion(bytes: Uint8Array | undefined): number {
   return bytes === undefined ? 1 : new ByteReader(bytes).varint();
 }

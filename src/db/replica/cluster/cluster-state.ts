@@ -71,7 +71,7 @@ export class ClusterState {
     return this._version;
   }
 
-  /** Whether a removed member had this id. Ids are remembered from version 2 on. */
+  /** Whether a removed member had this id. Ids are remembered from cluster version 2 on. */
   wasRemoved(id: MemberId): boolean {
     return this.removed.has(id);
   }
@@ -81,7 +81,7 @@ export class ClusterState {
     return this.joiningMembers.map(nodeIdOf).filter((node) => this._membership.learners.includes(node));
   }
 
-  /** Whether this node has its final role: it is a voter, or is meant to stay a learner. */
+  /** Whether this node is a voter or a permanent learner, as opposed to a learner that awaits automatic promotion. */
   hasFinalRole(node: NodeId): boolean {
     if (isVoter(this._membership, node)) return true;
     return this._membership.learners.includes(node) && !this.joining().includes(node);
@@ -179,7 +179,7 @@ export class ClusterState {
     this.store.putMeta(REMOVED, writeIds([...this.removed].sort((a, b) => (a < b ? -1 : 1))));
   }
 
-  /** In version 1 a new voter votes immediately. */
+  /** Records the members that await their vote. In cluster version 1 there are none: a new voter votes immediately. */
   private setJoining(ids: readonly MemberId[]): void {
     if (this._version < 2 || ids.join() === this.joiningMembers.join()) return;
     this.joiningMembers = ids;

@@ -82,8 +82,8 @@ export class MembershipRules {
     if (peerUrls.some((url) => used.has(url))) return "peer-urls-exist";
     const learners = membership.learners.filter((node) => !cluster.joining().includes(node));
     if (isLearner) return learners.length >= this.learnersMax ? "too-many-learners" : undefined;
-    // Version 1 gives a new voter its vote immediately. A single member may always get a second one: the cluster
-    // couldn't grow otherwise.
+    // Cluster version 1 gives a new voter its vote immediately. A single member may always get a second one: the
+    // cluster couldn't grow otherwise.
     if (cluster.version >= 2 || membership.voters.length === 1) return undefined;
     return this.hasQuorumStarted([...membership.voters, nodeIdOf(id)]) ? undefined : "not-enough-started-members";
   }

@@ -143,8 +143,8 @@ export class LeaderLeases {
   answerRequests(now: number, appliedIndex: LogIndex): void {
     this.stopUnlessLeading();
     this.forgiveStall(now);
-    // After an election timeout without a majority, a successor may have given the leases less time than is promised
-    // here.
+    // A leader that hasn't heard from a majority for an election timeout answers nothing, and leaves the requests
+    // queued. A successor may have been elected, and could expire a lease before the time that an answer would promise.
     if (this.clock === undefined || this.queue.length === 0 || !this.node.leadsByClock(now)) return;
     const queue = this.queue;
     this.queue = [];

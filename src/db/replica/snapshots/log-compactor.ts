@@ -19,7 +19,7 @@ export interface StoreInUse {
   readonly durableIndex: LogIndex;
   /** The store is being sent to a follower. */
   readonly isStreaming: boolean;
-  /** The store had data before the first entry of the log, as backups restored by version 0.1.0 do. */
+  /** The store had data before the first entry of the log, as backups restored by release 0.1.0 do. */
   readonly beganFull: boolean;
 }
 

@@ -103,7 +103,10 @@ export class Proposals {
     return "withdrawn";
   }
 
-  /** Appends or forwards the queue, if a leader is known and this member has its final role. Called once per turn. */
+  /**
+   * Appends or forwards the queue, if a leader is known and this member is a voter or a permanent learner. Called once
+   * per turn.
+   */
   sendToLeader(now: number): void {
     const { self, node, cluster, watchable, limits } = this.context;
     const { role, leader, term } = node;

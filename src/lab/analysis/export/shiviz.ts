@@ -72,7 +72,7 @@ export class ShivizExporter implements Exporter {
   }
 }
 
-/** A host's name must be one word, and no number, which would come first in its clock. */
+/** Converts an id to a ShiViz host name. It must be one word, and not a number, which would be sorted first in a vector clock's JSON. */
 function wordOf(id: string): string {
   return `${/^[0-9]/.test(id) ? "n" : ""}${id.replaceAll(/\s/g, "_")}`;
 }

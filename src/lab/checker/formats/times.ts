@@ -2,12 +2,12 @@
 
 import { exactNumber } from "./exact-numbers.ts";
 
-/** A time; a text holds the digits of a number that a double would round. */
+/** A timestamp. It is kept as a string of digits if a double would round it. */
 export type Time = number | string;
 
 const DECIMAL = /^(?<sign>-?)(?<whole>\d+)(?:\.(?<fraction>\d+))?(?:[eE](?<exponent>[+-]?\d+))?$/;
 
-/** Exponents beyond this are no times, and would make huge integers. */
+/** The largest exponent that a timestamp may have. Larger ones would make huge integers. */
 const EXPONENT_MAX = 400;
 
 /** The time that a JSON or EDN value says, if it is one. A text of digits is a time, too: 64-bit integers are often written so. */

@@ -122,7 +122,10 @@ export function queueOperation({ recorded, verb, input, output }: KeyedOperation
   return timed(recorded, { kind: "enqueue", value: input ?? null }, undefined);
 }
 
-/** A transaction on the store of its key: there a single operation would need a second key. */
+/**
+ * A transaction whose key selects one of several independent stores. Operations other than transactions are rejected: they would need a second key,
+ * within that store.
+ */
 export function storeOperation(operation: KeyedOperation): Operation<TransactionInput, TransactionOutput> {
   return transactionOperation({ ...operation, key: undefined });
 }

@@ -68,8 +68,9 @@ export class Pruning {
   }
 
   /**
-   * Whether the operation placed last is one of unknown outcome that `operation` makes no use of: it leads to the same state without
-   * it. The order without it is tried too and leaves more freedom, so this one need not be. But if others were absorbed by it, it was of use.
+   * Whether the operation placed last is one of unknown outcome that `operation` makes no use of: `operation` leads to the same state without it. The
+   * order without it is tried too and leaves more freedom, so the current order can be skipped. The exception is a last operation that has absorbed
+   * others.
    */
   isDominated(operation: number, after: number, { stateBefore, absorbedBefore }: ChoicePoint): boolean {
     const { order, entries } = this.#position;

@@ -117,7 +117,7 @@ function lostTiers(recording: Recording): readonly (RuleFinding | undefined)[] {
   return lost.map(({ metric }) => TIER_RULES.get(metric)?.(recording));
 }
 
-/** A passed run gets the facts and the mistakes that would fit them, but no guess. */
+/** Removes the guess from a finding, for a run that passed. The facts stay, and so do the mistakes that would fit them. */
 function withoutGuess({ evidence, kind, candidates = [], ...facts }: RuleFinding): RuleFinding {
   if (evidence === undefined || !isMistake(kind)) return { ...facts, kind, candidates };
   return { ...facts, kind: "unknown", candidates: candidates.length > 0 ? [kind, ...candidates] : [] };
