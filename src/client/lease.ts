@@ -132,7 +132,7 @@ async function renewOnce(
   id: bigint,
   { timeoutMs, expiresMs, signals }: { timeoutMs: number; expiresMs: number; signals: readonly AbortSignal[] },
 ): Promise<Renewal | undefined> {
-  using slot = await connection.pacers.renewals.acquire({ deadlineMs: expiresMs, signals });
+  using slot = await connection.limiters.renewals.acquire({ deadlineMs: expiresMs, signals });
   if (slot === undefined || signals.some(({ aborted }) => aborted)) return undefined;
   const askedMs = performance.now();
   try {

@@ -45,7 +45,7 @@ for (const [loss, refused] of LOSSES) {
     cluster.heal();
     const late = { ...put("k", "too late"), by };
     assert.equal(
-      follower.replica.auth.refusalOfCommand(late),
+      follower.replica.auth.checkAuthorization(late),
       undefined,
       "the follower still believes in the permission",
     );

@@ -13,13 +13,13 @@ import {
 import { RpcError } from "../../protocol/etcd/index.ts";
 import { Auth, Maintenance } from "../../protocol/etcd/proto/index.ts";
 import type { ResponseListener } from "../../protocol/http2/index.ts";
+import { CONCURRENCY_LIMITS, ConcurrencyLimiter } from "../concurrency-limiter.ts";
 import { type Endpoint, EndpointError, endpointOf } from "../endpoint.ts";
 import { rpcErrorOf } from "../errors.ts";
 import { CallStream } from "../grpc/call-stream.ts";
 import type { Channel } from "../grpc/channel.ts";
 import { SpreadQueue } from "../grpc/spread.ts";
 import type { CallOutcome } from "../grpc/unary-call.ts";
-import { PACER_LIMITS, Pacer } from "../pacer.ts";
 import { performance } from "../real-time.ts";
 import { TlsConnector } from "../tls/tls-connector.ts";
 import type { TlsOptions } from "../tls/tls-options.ts";
@@ -102,7 +102,10 @@ export class Connection {
   /** @internal The option of that name. */
   readonly holderName: string | undefined;
   /** @internal Shared by all leases and watchers of this connection. */
-  readonly pacers = { renewals: new Pacer(PACER_LIMITS), watches: new Pacer(PACER_LIMITS) };
+  readonly limiters = {
+    renewals: new ConcurrencyLimiter(CONCURRENCY_LIMITS),
+    watches: new ConcurrencyLimiter(CONCURRENCY_LIMITS),
+  };
   readonly #streamFailures = new SpreadQueue();
   readonly #signIn: SignIn | undefined;
   readonly #end = new AbortController();

@@ -81,7 +81,7 @@ export async function* watchMessages(
     try {
       // A new watcher that gets no slot in its time tries without one, and so learns why the others fail.
       const deadlineMs = position.isCreated ? Number.POSITIVE_INFINITY : createDeadlineMs;
-      using slot = await connection.pacers.watches.acquire({ deadlineMs, signals: [signal] });
+      using slot = await connection.limiters.watches.acquire({ deadlineMs, signals: [signal] });
       if (signal.aborted) return;
       for await (const response of oneStream(connection, position.continued(request), { ...options, signal })) {
         slot?.[Symbol.dispose]();

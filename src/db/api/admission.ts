@@ -11,7 +11,7 @@ import { type BoundMethod, type Call, cancelledError } from "./service.ts";
 const NO_LEADER = ["unavailable", "etcdserver: no leader"] as const;
 /** etcd's Go client abandons a stream only after the exact text of NO_LEADER. After this longer text it reopens the stream at its next endpoint. */
 const NO_LEADER_YET = ["unavailable", "etcdserver: no leader since this member started"] as const;
-const CLIENT_LIKES_A_LEADER = "hasleader";
+const REQUIRE_LEADER_HEADER = "hasleader";
 
 /**
  * The only error of an etcd server after which etcd's clients retry a write at another member. The code is that of etcd 3.5; after 3.6's
@@ -33,7 +33,7 @@ export async function requireCaughtUp(member: Member, call: Call): Promise<void>
   // Even during an election: after "no leader", etcd's Go client would abandon a watch that another member can serve.
   if (isFromGoClient(call)) throw new RpcError(...NO_CONNECTION);
   if (!isFromKeelson(call)) throw new RpcError(...LEARNER);
-  throw wantsLeader(call) && member.leader === 0n ? new RpcError(...NO_LEADER) : new RpcError(...NOT_CAPABLE);
+  throw requiresLeader(call) && member.leader === 0n ? new RpcError(...NO_LEADER) : new RpcError(...NOT_CAPABLE);
 }
 
 /** Resolves after `wait`, or rejects with RpcError if the call was cancelled meanwhile. */
@@ -65,24 +65,24 @@ export function startupRefusal(
 export function admitted(
   methods: readonly BoundMethod[],
   member: Member,
-  demand: LeaderDemand,
+  requireLeader: RequireLeader,
 ): readonly BoundMethod[] {
   const check = (call: Call, { isServedByLearner }: { readonly isServedByLearner: boolean }): void => {
     if (!isServedByLearner && member.isLearner) throw new RpcError(...LEARNER);
-    if (wantsLeader(call) && member.leader === 0n) throw demand.refusal(call);
+    if (requiresLeader(call) && member.leader === 0n) throw requireLeader.refusal(call);
   };
   return methods.map((method) =>
-    method.service === "grpc.health.v1.Health" ? method : guarded(method, { check, demand }),
+    method.service === "grpc.health.v1.Health" ? method : guarded(method, { check, requireLeader }),
   );
 }
 
 interface Guard {
   /** Throws RpcError. */
   readonly check: (call: Call, options: { readonly isServedByLearner: boolean }) => void;
-  readonly demand: LeaderDemand;
+  readonly requireLeader: RequireLeader;
 }
 
-function guarded(method: BoundMethod, { check, demand }: Guard): BoundMethod {
+function guarded(method: BoundMethod, { check, requireLeader }: Guard): BoundMethod {
   switch (method.kind) {
     case "unary": {
       const handle: typeof method.handle = (request, call) => {
@@ -90,7 +90,7 @@ function guarded(method: BoundMethod, { check, demand }: Guard): BoundMethod {
           check(call, { isServedByLearner: isServedByLearner(method, request) });
           return method.handle(request, call);
         };
-        return demand.beforeUnary(call)?.then(begin) ?? begin();
+        return requireLeader.beforeUnary(call)?.then(begin) ?? begin();
       };
       return { ...method, handle };
     }
@@ -98,9 +98,9 @@ function guarded(method: BoundMethod, { check, demand }: Guard): BoundMethod {
       const handle: typeof method.handle = (request, responses, call) => {
         const begin = () => {
           check(call, { isServedByLearner: method.name === "Snapshot" });
-          return demand.run(call, (watched) => method.handle(request, responses, watched));
+          return requireLeader.run(call, (watched) => method.handle(request, responses, watched));
         };
-        return demand.beforeStream(call)?.then(begin) ?? begin();
+        return requireLeader.beforeStream(call)?.then(begin) ?? begin();
       };
       return { ...method, handle };
     }
@@ -108,9 +108,9 @@ function guarded(method: BoundMethod, { check, demand }: Guard): BoundMethod {
       const handle: typeof method.handle = (requests, responses, call) => {
         const begin = () => {
           check(call, { isServedByLearner: false });
-          return demand.run(call, (watched) => method.handle(requests, responses, watched));
+          return requireLeader.run(call, (watched) => method.handle(requests, responses, watched));
         };
-        return demand.beforeStream(call)?.then(begin) ?? begin();
+        return requireLeader.beforeStream(call)?.then(begin) ?? begin();
       };
       return { ...method, handle };
     }
@@ -121,8 +121,8 @@ function isServedByLearner({ name }: BoundMethod, request: object): boolean {
   return name === "Status" || (name === "Range" && "serializable" in request && request.serializable === true);
 }
 
-function wantsLeader(call: Call): boolean {
-  return call.metadata(CLIENT_LIKES_A_LEADER) === "true";
+function requiresLeader(call: Call): boolean {
+  return call.metadata(REQUIRE_LEADER_HEADER) === "true";
 }
 
 function isFromKeelson(call: Call): boolean {
@@ -145,7 +145,7 @@ function isFromGoClient(call: Call): boolean {
  * for a member's first leader, since etcd answers no call until then. For the same reason, the Go client's watches survive a restart of all of
  * etcd's members, however long it takes. So a member that has had no leader yet refuses them with a text that makes the client retry.
  */
-export class LeaderDemand {
+export class RequireLeader {
   private readonly clock: Clock;
   private readonly stopListening: () => void;
   private readonly waitMs: number;
@@ -175,13 +175,13 @@ export class LeaderDemand {
 
   /** Resolves when the call may be checked. Undefined: it needn't wait. */
   beforeUnary(call: Call): Promise<void> | undefined {
-    return !this.hasHadLeader && wantsLeader(call) ? this.election?.over.promise : undefined;
+    return !this.hasHadLeader && requiresLeader(call) ? this.election?.over.promise : undefined;
   }
 
   /** The same for a stream. */
   beforeStream(call: Call): Promise<void> | undefined {
     if (isFromKeelson(call)) return this.beforeUnary(call);
-    return wantsLeader(call) ? this.election?.over.promise : undefined;
+    return requiresLeader(call) ? this.election?.over.promise : undefined;
   }
 
   /** The error for a call that finds no leader, after any wait. */
@@ -191,7 +191,7 @@ export class LeaderDemand {
 
   /** Runs a stream's handler. If the leader stays lost, the handler sees a cancelled call, and the client gets "no leader". */
   run(call: Call, handle: (call: Call) => Promise<void>): Promise<void> {
-    if (!wantsLeader(call)) return handle(call);
+    if (!requiresLeader(call)) return handle(call);
     const listeners: (() => void)[] = [];
     const cancel = (): void => {
       for (const listener of listeners.splice(0)) listener();

@@ -1,7 +1,7 @@
 // The API of a member: all services, independent of the transport.
 import { type AccessEvent, recorded } from "./access/access-log.ts";
 import { authorized } from "./access/authorization.ts";
-import { admitted, LeaderDemand } from "./admission.ts";
+import { admitted, RequireLeader } from "./admission.ts";
 import type { Member } from "./member.ts";
 import type { ApiContext } from "./options.ts";
 import type { BoundMethod } from "./service.ts";
@@ -35,9 +35,9 @@ export function createApi(member: Member, context: ApiContext, accessed?: (event
     ...electionService(member, context.host),
     ...healthService(),
   ];
-  const demand = new LeaderDemand(member, context);
-  const served = admitted(methods, member, demand)
+  const requireLeader = new RequireLeader(member, context);
+  const served = admitted(methods, member, requireLeader)
     .map((method) => authorized(method, { member, ...context }))
     .map((method) => (accessed === undefined ? method : recorded(method, context.host.clock, accessed)));
-  return { methods: new Map(served.map((method) => [method.path, method])), close: () => demand.close() };
+  return { methods: new Map(served.map((method) => [method.path, method])), close: () => requireLeader.close() };
 }

@@ -102,7 +102,7 @@ export class AuthState {
    * Returns a refusal if the command's principal may not execute it. Called when the command is applied, so a permission that was revoked earlier in
    * the log never counts.
    */
-  refusalOfCommand(command: Parameters<typeof accessesOf>[0] & Attributed): AuthRefusal | undefined {
+  checkAuthorization(command: Parameters<typeof accessesOf>[0] & Attributed): AuthRefusal | undefined {
     if (!this.isEnabled || command.type === "lease-checkpoint") return undefined;
     return this.refusalOf(command.by, accessesOf(command));
   }

@@ -7,7 +7,7 @@ import type { ClusterCommand, ClusterMember, Replica } from "../replica/index.ts
 import type { MemberConfig } from "./config.ts";
 import { badTransferee, notLeader, timedOut, unhealthy } from "./errors.ts";
 import { deriveMemberId } from "./ids.ts";
-import type { LeaderWatch } from "./leader-watch.ts";
+import type { LeaderTracker } from "./leader-tracker.ts";
 import type { PeerLinks } from "./ports.ts";
 import type { ReplicaLoop } from "./replica-loop.ts";
 
@@ -20,7 +20,7 @@ interface Parts {
   readonly clock: Clock;
   readonly peers: PeerLinks;
   readonly settings: ClusterSettings;
-  readonly leader: LeaderWatch;
+  readonly leader: LeaderTracker;
 }
 
 /** See ReplicatedMember.execute. */

@@ -25,7 +25,7 @@ import {
   timedOut,
   tooManyRequests,
 } from "./errors.ts";
-import { LeaderWatch } from "./leader-watch.ts";
+import { LeaderTracker } from "./leader-tracker.ts";
 import { LogReplay } from "./log-replay.ts";
 import type { EngineMaintenance, PeerLinks } from "./ports.ts";
 import type { ReplicaLoop } from "./replica-loop.ts";
@@ -88,7 +88,7 @@ export class ReplicatedMember implements Member {
   /** The batch that accepts reads, and the promise that they share. */
   private readBatch: { readonly id: number; readonly done: Promise<void> } | undefined;
   private readonly leaseRequests: Waiters<LeaseOutcome>;
-  private readonly _leader: LeaderWatch;
+  private readonly _leader: LeaderTracker;
   private readonly sweep: Timer;
   private compactionWaiters: (() => void)[] = [];
   private readonly usersListeners = new Set<() => void>();
@@ -116,7 +116,7 @@ export class ReplicatedMember implements Member {
     this.proposals = new Waiters(this.requestTimeoutMs);
     this.reads = new Waiters(this.requestTimeoutMs);
     this.leaseRequests = new Waiters(this.requestTimeoutMs);
-    this._leader = new LeaderWatch({ electionTimeoutMs: settings.electionTimeoutMs });
+    this._leader = new LeaderTracker({ electionTimeoutMs: settings.electionTimeoutMs });
     this.sweep = parts.clock.every(SWEEP_INTERVAL_MS, () => this.expire());
     this.leases = { keepAlive: (id) => this.keepAlive(id), timeToLive: (id) => this.timeToLive(id) };
     this.cluster = new ClusterRequests((command) => this.execute(command), {

@@ -12,7 +12,7 @@ import { decodeProposal } from "./commands/command-codec.ts";
 import type { ClusterCommand, ClusterRefusal, MemberCommand, MemberCommandResult } from "./commands/member-command.ts";
 import type { ReplicaContext } from "./context.ts";
 import type { Claim } from "./writes/proposals.ts";
-import { spaceFor } from "./writes/space.ts";
+import { spaceFor } from "./writes/quota.ts";
 import type { Writes } from "./writes/writes.ts";
 
 /** Callbacks for the side effects of applying an entry. */
@@ -116,7 +116,7 @@ export class Applier {
     const end = (result: MemberCommandResult): void => this.end(entry, { claim, command, result });
     if (isClusterCommand(command)) return end(this.changeCluster(command));
     if (command.type === "auth") return end(auth().apply(command));
-    const refused = auth().refusalOfCommand(command) ?? this.refusedByAlarm(command);
+    const refused = auth().checkAuthorization(command) ?? this.refusedByAlarm(command);
     if (refused !== undefined) return end({ refused });
     const isAnswered = claim !== undefined && !claim.isSilent;
     if (command.type === "put") return end(watchable.apply(command, { isAnswered }).result);

@@ -43,4 +43,4 @@ export { beginRestoredLog, RESTORED } from "./recovery/restored-log.ts";
 export { Replica } from "./replica.ts";
 export { FIRST_ENGINE } from "./snapshots/snapshot-ref.ts";
 export type { StateHash } from "./state-hashes.ts";
-export { STORE_SHARE } from "./writes/space.ts";
+export { STORE_SHARE } from "./writes/quota.ts";

@@ -126,12 +126,12 @@ export class Replica {
     this.background = new Background(wal, this.snapshots.compactor, now);
     const applier = new Applier(this.context, this.writes, this.applyListener());
     this.applier = applier;
-    const { space } = this.writes;
+    const { quota } = this.writes;
     this.machine = {
       install: (snapshot) => this.install(snapshot),
       apply: (entry) => applier.apply(entry),
       get isBusy() {
-        return applier.isBusy || space.awaitsCompaction;
+        return applier.isBusy || quota.awaitsCompaction;
       },
     };
   }
@@ -232,9 +232,9 @@ export class Replica {
    */
   propose(command: MemberCommand, now: number): EnqueueResult {
     this.now = now;
-    const { proposals, space } = this.writes;
+    const { proposals, quota } = this.writes;
     if (this.state.isRemoved) return { accepted: false, reason: "removed" };
-    const reason = space.refusalOf(command);
+    const reason = quota.refusalOf(command);
     if (reason !== undefined) return { accepted: false, reason };
     if (command.type === "txn") return proposals.enqueue({ visitsMax: TXN_VISITS_MAX, ...command });
     if (command.type !== "lease-grant") return proposals.enqueue(command);
@@ -327,7 +327,7 @@ export class Replica {
   }
 
   private proceed(): void {
-    const isShortOfMemory = this.writes.space.hasTooManyRows;
+    const isShortOfMemory = this.writes.quota.hasTooManyRows;
     if (!this.maintenance.freeMemory({ isShortOfMemory })) this.applier.proceed();
   }
 
@@ -343,7 +343,7 @@ export class Replica {
   flush(now: number): void {
     this.now = now;
     while (this.applier.isBusy) this.applier.proceed();
-    while (this.writes.space.awaitsCompaction)
+    while (this.writes.quota.awaitsCompaction)
       this.watchable.store.continueCompaction(this.context.limits.compactedRecords);
     this.maintenance.commit(now, this.appliedIndex);
     this.isFlushDue = true;
@@ -475,7 +475,7 @@ export class Replica {
 
   private ownStore(): OwnStore {
     const durableIndex = this.watchable.store.durableAppliedIndex;
-    const { spareBytes } = this.writes.space;
+    const { spareBytes } = this.writes.quota;
     return { engine: this.state.engine, appliedIndex: this.appliedIndex, durableIndex, spareBytes };
   }
 

@@ -4,7 +4,7 @@
 // Each limit of the process pays for the member's own memory first, and the rest is divided. In a container of 512 MiB:
 //
 //   128 MiB   program, caches, and V8's space for new objects
-//   192 MiB   the store: keys may fill 60 % of it (db/replica/writes/space.ts)
+//   192 MiB   the store: keys may fill 60 % of it (db/replica/writes/quota.ts)
 //   192 MiB   what only the container counts: garbage until V8 collects it, the log, pending proposals, and the buffers of clients
 import { totalmem } from "node:os";
 import { getHeapStatistics } from "node:v8";

@@ -3,14 +3,14 @@ import assert from "node:assert/strict";
 import { getEventListeners } from "node:events";
 import { type TestContext, test } from "node:test";
 import { setImmediate as nextTurn } from "node:timers/promises";
+import { CONCURRENCY_LIMITS } from "../../../src/client/concurrency-limiter.ts";
 import { Client, KeptLease, watchMessages } from "../../../src/client/index.ts";
 import { renewLease } from "../../../src/client/lease.ts";
-import { PACER_LIMITS } from "../../../src/client/pacer.ts";
 import { Cable } from "../../support/cable.ts";
 import { collect } from "../../support/collect.ts";
 import { serveMember } from "../../support/memory-host.ts";
 
-const MANY = 5 * PACER_LIMITS.inFlightMax;
+const MANY = 5 * CONCURRENCY_LIMITS.inFlightMax;
 /** The member runs in this process: a busy machine must not make it look silent. */
 const LONG_TIMEOUTS = { dialTimeoutMs: 120_000, requestTimeoutMs: 120_000, dialKeepAliveTimeMs: 120_000 };
 

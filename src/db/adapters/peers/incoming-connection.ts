@@ -19,7 +19,7 @@ import {
   writeChallenge,
   writeHelloAnswer,
 } from "./hello.ts";
-import { CalledProof } from "./proofs.ts";
+import { ResponderProof } from "./proofs.ts";
 import { otherEnd } from "./sockets.ts";
 import type { StatisticsByPeer } from "./statistics.ts";
 
@@ -108,7 +108,7 @@ class IncomingConnection {
   private readonly options: IncomingOptions;
   private readonly reader = new PeerFrameReader({ bodyBytesMax: HELLO_BYTES_MAX });
   /** A caller that must still prove that it knows the secret. */
-  private candidate: { readonly hello: Hello; readonly proof: CalledProof } | undefined;
+  private candidate: { readonly hello: Hello; readonly proof: ResponderProof } | undefined;
   /** Set once the peer is accepted. */
   private hello: Hello | undefined;
   /** The last pong: the caller's clock in it, and when it was written. */
@@ -147,7 +147,7 @@ class IncomingConnection {
     if (hello === undefined) return this.disconnect("it does not begin with a hello");
     const secret = this.options.secret();
     if (secret !== undefined && hello.opening !== undefined) {
-      const proof = new CalledProof(secret, this.socket, { opening: hello.opening, hello: body });
+      const proof = new ResponderProof(secret, this.socket, { opening: hello.opening, hello: body });
       this.candidate = { hello, proof };
       this.socket.write(frameOf((writer) => writeChallenge(writer, proof.challenge)));
     } else {
@@ -157,7 +157,7 @@ class IncomingConnection {
 
   private receiveProof(
     body: Uint8Array,
-    { hello, proof }: { readonly hello: Hello; readonly proof: CalledProof },
+    { hello, proof }: { readonly hello: Hello; readonly proof: ResponderProof },
   ): void {
     const received = readProof(body);
     if (received === undefined) return this.disconnect("it sends no proof of the secret");

@@ -32,7 +32,7 @@ import {
   writeHello,
   writeProof,
 } from "./hello.ts";
-import { CallerProof } from "./proofs.ts";
+import { InitiatorProof } from "./proofs.ts";
 import type { ReturnPath } from "./return-path.ts";
 import { SendQueue, type SendQueueOptions } from "./send-queue.ts";
 import { SilenceWatch } from "./silence-watch.ts";
@@ -106,7 +106,7 @@ export class OutgoingLane {
   private watch: NodeJS.Timeout | undefined;
   private backoffMs = FIRST_BACKOFF_MS;
   /** The state of a handshake in progress. */
-  private greeting: { readonly hello: Uint8Array; readonly proof: CallerProof | undefined } | undefined;
+  private greeting: { readonly hello: Uint8Array; readonly proof: InitiatorProof | undefined } | undefined;
   private _readySince: number | undefined;
   /** Set while the connection is ready. */
   private silence: SilenceWatch | undefined;
@@ -244,7 +244,7 @@ export class OutgoingLane {
   private sayHello(socket: net.Socket): void {
     const { clusterId, from, to, lane, secret } = this.options;
     const known = secret();
-    const proof = known && new CallerProof(known, socket);
+    const proof = known && new InitiatorProof(known, socket);
     const hello: Hello = {
       clusterId,
       from,

@@ -12,7 +12,7 @@ const CHANNEL_LABEL = "EXPORTER-keelson-peer";
 const CHANNEL_BYTES = 32;
 
 /** The side of the member that opens the connection. */
-export class CallerProof {
+export class InitiatorProof {
   readonly opening: Opening;
   readonly #secret: ClusterSecret;
   readonly #socket: net.Socket;
@@ -46,7 +46,7 @@ export class CallerProof {
 }
 
 /** The side of the member that accepts the connection. */
-export class CalledProof {
+export class ResponderProof {
   readonly challenge: Challenge;
   readonly #secret: ClusterSecret;
   readonly #parts: readonly Uint8Array[];

@@ -1,6 +1,6 @@
 // The write path, from a request to its entry in the log. Member 1 leads, and a client of member 2 puts a key:
 //
-//   member 2   space.refusalOf, proposals.enqueue, and at the end of the turn proposals.sendToLeader
+//   member 2   quota.refusalOf, proposals.enqueue, and at the end of the turn proposals.sendToLeader
 //   member 1   leaderLog.appendForwarded
 //   member 2   applies the entry: proposals.claim finds that its own client waits for it
 
@@ -8,10 +8,10 @@ import { LeaderMembership } from "../cluster/leader-membership.ts";
 import type { ReplicaContext } from "../context.ts";
 import { LeaderLog } from "./leader-log.ts";
 import { Proposals } from "./proposals.ts";
-import { Space } from "./space.ts";
+import { Quota } from "./quota.ts";
 
 export class Writes {
-  readonly space: Space;
+  readonly quota: Quota;
   readonly proposals: Proposals;
   readonly leaderLog: LeaderLog;
   /** The leader's own proposals. */
@@ -20,13 +20,13 @@ export class Writes {
   constructor(context: ReplicaContext) {
     this.leaderLog = new LeaderLog(context);
     this.proposals = new Proposals(context, this.leaderLog);
-    this.space = new Space(context, this.proposals);
+    this.quota = new Quota(context, this.proposals);
     this.leaderMembership = new LeaderMembership(context, this.proposals);
   }
 
   tick(now: number): void {
     this.proposals.tick();
     this.leaderMembership.tick(now);
-    this.space.tick();
+    this.quota.tick();
   }
 }

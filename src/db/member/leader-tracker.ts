@@ -3,7 +3,7 @@
 /** The previous leader is assumed lost this many election timeouts before the current one was elected, as in etcd. */
 const LOST_BEFORE_TIMEOUTS = 2;
 
-export class LeaderWatch {
+export class LeaderTracker {
   private readonly electionTimeoutMs: number;
   private readonly listeners = new Set<(leader: bigint) => void>();
   private _leader = 0n;

@@ -5,19 +5,19 @@
 // are renewed together, with the same effect on a lease with a shorter TTL.
 //
 // Idea: only a few hundred requests of each kind are unanswered at a time. The others wait here, the earliest deadline first. Each kind has its
-// own pacer, so a renewal never waits for a watcher's slot.
+// own limiter, so a renewal never waits for a watcher's slot.
 import { Heap } from "../base/index.ts";
 import { clearTimeout, setTimeout } from "./real-time.ts";
 import { within } from "./within.ts";
 
-export interface PacerLimits {
+export interface ConcurrencyLimits {
   readonly inFlightMax: number;
   /** A request that is unanswered for this long frees its slot: it must not block requests that another member would answer. */
   readonly slotMsMax: number;
 }
 
 /** Enough requests to keep a member busy, and few enough to send within tens of milliseconds. */
-export const PACER_LIMITS: PacerLimits = { inFlightMax: 256, slotMsMax: 1000 };
+export const CONCURRENCY_LIMITS: ConcurrencyLimits = { inFlightMax: 256, slotMsMax: 1000 };
 
 /** The permission to send one request. Dispose of it when the answer arrives; doing so again has no effect. */
 export type Slot = Disposable;
@@ -30,14 +30,14 @@ interface Waiter {
   admit: ((slot: Slot) => void) | undefined;
 }
 
-export class Pacer {
-  readonly #limits: PacerLimits;
+export class ConcurrencyLimiter {
+  readonly #limits: ConcurrencyLimits;
   #inFlight = 0;
   #arrivals = 0;
   /** Invariant: empty unless all slots are taken. */
   readonly #waiters = new Heap<Waiter>(isMoreUrgent);
 
-  constructor(limits: PacerLimits) {
+  constructor(limits: ConcurrencyLimits) {
     this.#limits = limits;
   }
 

@@ -29,7 +29,7 @@ const RETRY_TICKS = 10;
  * Under the alarm the whole cluster refuses writes that need space. A member raises it when a client's request doesn't
  * fit, and when commands of other members use up its memory: it can't refuse what is committed.
  */
-export class Space {
+export class Quota {
   private readonly context: ReplicaContext;
   private readonly proposals: Proposals;
   private ticksUntilRetry = 0;

@@ -1,24 +1,24 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { setImmediate as nextTurn } from "node:timers/promises";
-import { Pacer } from "./pacer.ts";
+import { ConcurrencyLimiter } from "./concurrency-limiter.ts";
 import { TIMER_MS_MAX } from "./within.ts";
 
 const FOREVER = { deadlineMs: Number.POSITIVE_INFINITY, signals: [] };
 
-/** A pacer whose only slot is taken, and the function that frees it. */
-async function fullPacer(slotMsMax = TIMER_MS_MAX) {
-  const pacer = new Pacer({ inFlightMax: 1, slotMsMax });
-  const slot = await pacer.acquire(FOREVER);
-  return { pacer, free: () => slot?.[Symbol.dispose]() };
+/** A limiter whose only slot is taken, and the function that frees it. */
+async function fullLimiter(slotMsMax = TIMER_MS_MAX) {
+  const limiter = new ConcurrencyLimiter({ inFlightMax: 1, slotMsMax });
+  const slot = await limiter.acquire(FOREVER);
+  return { limiter, free: () => slot?.[Symbol.dispose]() };
 }
 
 test("a free slot goes to the earliest deadline, and among equal ones to the first arrival", async () => {
-  const { pacer, free } = await fullPacer();
+  const { limiter, free } = await fullLimiter();
   const order: string[] = [];
   const waiters = Object.entries({ c: Infinity, d: Infinity, b: 9e8, e: Infinity, a: 2e8 });
   const done = waiters.map(async ([name, deadlineMs]) => {
-    using _slot = await pacer.acquire({ deadlineMs, signals: [] });
+    using _slot = await limiter.acquire({ deadlineMs, signals: [] });
     order.push(name);
   });
   await nextTurn();
@@ -29,11 +29,11 @@ test("a free slot goes to the earliest deadline, and among equal ones to the fir
 });
 
 test("a waiter that gives up takes no slot, and a slot is freed only once", async () => {
-  const { pacer, free } = await fullPacer();
+  const { limiter, free } = await fullLimiter();
   const controller = new AbortController();
-  const aborted = pacer.acquire({ ...FOREVER, signals: [controller.signal] });
-  const late = pacer.acquire({ deadlineMs: 0, signals: [] });
-  const [second, third] = [pacer.acquire(FOREVER), pacer.acquire(FOREVER)];
+  const aborted = limiter.acquire({ ...FOREVER, signals: [controller.signal] });
+  const late = limiter.acquire({ deadlineMs: 0, signals: [] });
+  const [second, third] = [limiter.acquire(FOREVER), limiter.acquire(FOREVER)];
   controller.abort();
   assert.deepEqual(await Promise.all([aborted, late]), [undefined, undefined]);
   free();
@@ -43,6 +43,6 @@ test("a waiter that gives up takes no slot, and a slot is freed only once", asyn
 });
 
 test("requests that are never answered don't block the others", async () => {
-  const { pacer } = await fullPacer(1);
-  assert.notEqual(await pacer.acquire(FOREVER), undefined);
+  const { limiter } = await fullLimiter(1);
+  assert.notEqual(await limiter.acquire(FOREVER), undefined);
 });
