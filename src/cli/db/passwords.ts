@@ -31,7 +31,7 @@ async function typedPassword(question: string): Promise<string> {
   return password;
 }
 
-/** Undefined: closed by Ctrl-C or Ctrl-D. */
+/** Prompts for a line without echoing it. Resolves to undefined after Ctrl-C or Ctrl-D. */
 async function typedLine(question: string): Promise<string | undefined> {
   process.stderr.write(question);
   const { createInterface } = await import("node:readline"); // most commands don't need it

@@ -109,7 +109,7 @@ function isForHttp2(socket: ClientSocket): boolean {
   return socket instanceof TLSSocket && socket.alpnProtocol === "h2";
 }
 
-/** Undefined: too few bytes. Three bytes of the HTTP/2 preface, "PRI", distinguish it from every HTTP/1.1 method. */
+/** Detects the protocol; undefined if more bytes are needed. Three bytes of the HTTP/2 preface, "PRI", distinguish it from every HTTP/1.1 method. */
 function protocolOf(first: Uint8Array): "http/2" | "http/1.1" | undefined {
   const compared = Math.min(first.length, PREFACE.length);
   const isPreface = Buffer.compare(first.subarray(0, compared), PREFACE.subarray(0, compared)) === 0;

@@ -89,7 +89,7 @@ export class Reads {
     for (const read of served) this.outbox.reads.push(read);
   }
 
-  /** False: Raft refuses the request. */
+  /** Requests a read index. Returns false if Raft refuses. */
   private ask(id: RequestId, now: number): boolean {
     const { accepted } = this.node.readIndex(String(id), now);
     if (accepted) this.asked.set(id, now);

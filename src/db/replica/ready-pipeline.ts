@@ -101,7 +101,7 @@ export class ReadyPipeline {
     return true;
   }
 
-  /** True: everything in the next Ready is applied. */
+  /** Applies as much of the next Ready as possible. Returns true if all of it is applied. */
   private applyNext(machine: StateMachine): boolean {
     if (machine.isBusy) return false;
     const inFlight = this.queue[this.applying];

@@ -8,7 +8,7 @@ import { decodeTextFile, InputError } from "../../platform/input/index.ts";
 import type { SecuritySettings } from "../config/tls-flags.ts";
 import type { FileContents } from "./tls-context.ts";
 
-/** Undefined: there is no such file. Throws an Error of one line if a secret is too short or missing. */
+/** Parses the peer secret file; undefined if none is configured. Throws an Error of one line if a secret is too short or missing. */
 export function secretIn(
   files: FileContents,
   { peerSecretFile, allowsInsecurePeers }: Pick<SecuritySettings, "peerSecretFile" | "allowsInsecurePeers">,

@@ -137,7 +137,7 @@ export function leaseIdOf(text: string): readonly LeaseId[] {
   return BigInt.asIntN(64, id) === id ? [id] : [];
 }
 
-/** Undefined: the request to the leader has failed, or takes too long. */
+/** The result of a request to the leader, or undefined if it fails or takes too long. */
 async function inTime<Result>(request: Promise<Result>): Promise<Result | undefined> {
   const late = Promise.withResolvers<undefined>();
   const timer = setTimeout(late.resolve, LEADER_MS_MAX, undefined);

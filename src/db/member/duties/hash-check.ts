@@ -27,7 +27,7 @@ export function findCorrupt(hashes: Hashes, members: number): readonly bigint[] 
   return isAnyDifferent ? [UNKNOWN_MEMBER] : [];
 }
 
-/** Undefined: they have no index in common. */
+/** Compares the hashes at the indexes that both lists have. Returns undefined if there are none. */
 function areEqual(some: readonly StateHash[], others: readonly StateHash[]): boolean | undefined {
   const expected = new Map(some.map(({ index, hash }) => [index, hash]));
   const common = others.filter(({ index }) => expected.has(index));

@@ -221,7 +221,7 @@ export class SnapshotReceiver {
     return this.incoming;
   }
 
-  /** False: these bytes aren't a store. */
+  /** Passes a chunk to the loader. Returns false if the bytes aren't a store. */
   private acceptChunk(incoming: Incoming, { chunk, isLast }: StoreChunk): boolean {
     if (incoming.state !== "receiving" || incoming.loader.push(chunk) !== undefined) return false;
     incoming.nextSequence++;

@@ -110,7 +110,7 @@ function keyOf({ key }: Pick<OperationRequest, "key">): Uint8Array {
   return encodeText(`k${key}`);
 }
 
-/** undefined: it is a read. */
+/** The command for a write, or undefined for a read. */
 function commandOf({ kind, key, value = "", expected = "" }: OperationRequest): MemberCommand | undefined {
   const name = encodeText(`k${key}`);
   const put = { type: "put", request: { key: name, value: encodeText(value) } } as const;

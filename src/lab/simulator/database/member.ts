@@ -321,7 +321,7 @@ export class SimulatedMember extends SimulatedMachine<MemberIncarnation> {
     this.diesAt("before persisting");
   }
 
-  /** False: the process has died. */
+  /** Completes an append to the log, or injects its failure. Returns false if the process has died. */
   #endAppend(running: MemberIncarnation, work: Work): boolean {
     const failure = this.#nextSync?.failure;
     this.#nextSync = undefined;
