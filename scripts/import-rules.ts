@@ -49,6 +49,8 @@ const MAY_IMPORT: Readonly<Record<string, readonly string[]>> = {
   "lab/simulator": ["base", "raft", ...STORAGE, "db/replica", ...TRACES],
   "lab/campaign": ["base", "platform/input", "lab/trace", "lab/simulator", "course"],
 
+  testing: ["base", "db/wal", "db/replica", "db/api", "db/member", "client", "lab/trace", "lab/simulator"],
+
   course: ["base", "platform/input", "platform/terminal", "raft", ...TRACES, "lab/explain", "lab/analysis"],
 
   cli: [
@@ -79,6 +81,7 @@ const MAY_USE_NODE = [
   "client",
   "server",
   "lab/campaign",
+  "testing",
   "course",
   "cli",
 ];

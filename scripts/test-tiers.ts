@@ -28,6 +28,7 @@ const PATTERNS: Readonly<Record<Tier, readonly string[]>> = {
     "test/explain/any-trace.test.ts",
     "test/replica/{long-commands,crash-points,memory}.test.ts",
     "test/wal/crash.test.ts",
+    "src/testing/{simulate,engine/run-seed}.test.ts",
   ],
 };
 

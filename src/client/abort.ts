@@ -44,8 +44,13 @@ export class LinkedAbort implements Disposable {
     return this.#controller.signal;
   }
 
-  abort(reason?: unknown): void {
+  /** Stops following the sources, without aborting. */
+  unlink(): void {
     for (const unlink of this.#unlinks) unlink();
+  }
+
+  abort(reason?: unknown): void {
+    this.unlink();
     this.#controller.abort(reason);
   }
 

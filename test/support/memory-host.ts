@@ -19,9 +19,9 @@ import {
   startMember,
 } from "../../src/db/member/index.ts";
 import { NEWEST_VERSION } from "../../src/db/replica/index.ts";
+import { type DiskOwner, MemberDisk, SERVE_DEFAULTS } from "../../src/testing/engine/index.ts";
 import { eventually } from "./eventually.ts";
 import { RunClock } from "./memory/clock.ts";
-import { type DiskOwner, MemoryDisk } from "./memory/disk.ts";
 import { MemoryNetwork } from "./memory/network.ts";
 import { streamPair } from "./memory/stream-pair.ts";
 
@@ -31,25 +31,10 @@ export interface MemoryHostOptions extends Omit<ApiServerOptions, "host" | "memb
   readonly apiHost?: Partial<Omit<ApiHost, "clock">>;
 }
 
-const MIB = 1024 * 1024;
 const TOKEN = "memory";
 
 /** The defaults of `keelson serve`, but for quicker heartbeats. An election timeout counts ticks, so a stalled process starts no election. */
-export const DEFAULT_CONFIG: Omit<MemberConfig, "name" | "advertiseClientUrls"> = {
-  initialClusterToken: TOKEN,
-  heartbeatIntervalMs: 20,
-  electionTimeoutMs: 1000,
-  snapshotCount: 10_000,
-  strictReconfigCheck: true,
-  learnersMax: 1,
-  quotaBytes: 2048 * MIB,
-  requestBytesMax: 1.5 * MIB,
-  autoCompaction: { mode: "off" },
-  corruptCheckMs: 0,
-  startDefragmentBytesMin: 0,
-  warningApplyMs: 100,
-  memory: { storeBytes: 2048 * MIB, writeBytes: 128 * MIB },
-};
+const DEFAULT_CONFIG = { ...SERVE_DEFAULTS, initialClusterToken: TOKEN, heartbeatIntervalMs: 20 };
 
 /** One member that is alone in its cluster, and ready. It opens no port. */
 export async function memberInMemory(options: MemoryHostOptions = {}): Promise<HostedMember> {
@@ -160,7 +145,7 @@ export class HostedMember implements AsyncDisposable {
   readonly clusterId: bigint;
   /** The messages of its log, without their fields. */
   readonly logged: string[] = [];
-  readonly #disk: MemoryDisk;
+  readonly #disk: MemberDisk;
   readonly #network: MemoryNetwork;
   readonly #options: MemoryHostOptions;
   readonly #random: Prng;
@@ -173,7 +158,7 @@ export class HostedMember implements AsyncDisposable {
     this.name = name;
     this.id = owner.memberId;
     this.clusterId = owner.clusterId;
-    this.#disk = new MemoryDisk(owner);
+    this.#disk = new MemberDisk(owner);
     this.#network = shared.network;
     this.#options = shared.options;
     this.#random = new Prng(name);
@@ -212,7 +197,8 @@ export class HostedMember implements AsyncDisposable {
     const clock = new RunClock();
     const resources = new DisposableStack();
     const storeBytes = (): number => this.member.watchable.store.sizeBytes;
-    const storage = resources.use(this.#disk.open({ clock, nonce: this.#random.uint32(), storeBytes }));
+    const pace = { sync: (done: () => void) => clock.nextTurn(done), appendsNow: true, flushMs: 10 };
+    const storage = resources.use(this.#disk.open({ clock, nonce: this.#random.uint32(), storeBytes, ...pace }));
     const peers = resources.adopt(this.#network.peersOf(this.id, clock), (opened) => opened.close());
     const api = new ApiServer({ ...apiOptions, host: createApiHost(clock, apiHost) });
     const ready = Promise.withResolvers<void>();

@@ -1,8 +1,10 @@
 // The simulator: clusters of real replicas in virtual time, under faults drawn from a seed, checked by oracles. See docs/simulator.md.
 export { addCoverage, type Coverage, memberSituations, type Situation, situations, unwanted } from "./coverage.ts";
+export { describeCommand } from "./database/commands.ts";
 export type { DatabaseSystem } from "./database/database-system.ts";
 export type { SimulatedMember, Waiting } from "./database/member.ts";
 export { drawSettings, type SystemName } from "./draw-settings.ts";
+export { EventQueue } from "./event-queue.ts";
 export {
   type ExhaustiveProgress,
   type ExhaustiveResult,
@@ -20,8 +22,11 @@ export {
   type OutsiderState,
   type Outsiders,
 } from "./faults/decisions.ts";
+export { HASH_START, hashBytes, hashText } from "./hash.ts";
 export type { Recovery } from "./liveness.ts";
 export { CRASH_CLASSES, type CrashClass, CrashDisk, type OperationFault } from "./machine/crash-disk.ts";
+export { MachineDisk } from "./machine/machine-disk.ts";
+export { MemoryEngines } from "./machine/memory-engines.ts";
 export { haveDisjointQuorums, isQuorumOf, subsetsOf } from "./quorums.ts";
 export { defaultDatabase, defaultSettings, runScenario, type Scenario, scenarioOf } from "./scenario.ts";
 export type { RunSettings } from "./settings.ts";
@@ -30,4 +35,7 @@ export { type ShrinkOptions, type ShrinkProgress, type ShrinkResult, shrink, shr
 export { createWorld, type SeedReport, type SimulateOptions, simulateSeed } from "./simulate-seed.ts";
 export { SteppedRun } from "./stepped-run.ts";
 export type { GaugeReading } from "./tracing/gauges.ts";
+export { Journal } from "./tracing/journal.ts";
+export { traceEntryOf } from "./tracing/replica-trace.ts";
+export { messageLabel, partition as partitionEvent } from "./tracing/trace-events.ts";
 export type { Oracle, RuleViolation } from "./violation.ts";

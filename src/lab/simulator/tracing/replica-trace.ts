@@ -102,7 +102,7 @@ export function handedOut(
     log.push({ kind: "truncate", from: snapshot.lastIncludedIndex + 1 });
     log.push({ kind: "compact", to: snapshot.lastIncludedIndex, term: snapshot.lastIncludedTerm });
   }
-  if (entries.length > 0) log.push({ kind: "append", entries: entries.map((entry) => entryOf(entry, commands)) });
+  if (entries.length > 0) log.push({ kind: "append", entries: entries.map((entry) => traceEntryOf(entry, commands)) });
   const state: TraceEvent = { type: "state", at, replica: replica.id, log };
   const persist: TraceEvent = {
     type: "persist",
@@ -165,11 +165,11 @@ function changesOf(told: LogImage, found: LogImage, commands: Commands): LogChan
   }
   if (baseIndex > 0) changes.push(compact);
   if (lastIndex > agreed)
-    changes.push({ kind: "append", entries: found.entriesAfter(agreed).map((entry) => entryOf(entry, commands)) });
+    changes.push({ kind: "append", entries: found.entriesAfter(agreed).map((entry) => traceEntryOf(entry, commands)) });
   return changes;
 }
 
-function entryOf(entry: Entry, commands: Commands): TraceEntry {
+export function traceEntryOf(entry: Entry, commands: Commands): TraceEntry {
   const { index, term, type } = entry;
   if (type === "no-op") return { index, term, kind: "noop" };
   if (type === "membership") return { index, term, kind: "membership", text: JSON.stringify(entry.membership.voters) };

@@ -1,6 +1,6 @@
 // Trace events for the messages, client operations and faults of a simulated run.
 import type { PeerMessage } from "../../../db/replica/index.ts";
-import { TRACE_FORMAT, TRACE_VERSION, type TraceEvent } from "../../trace/index.ts";
+import { type SendEvent, TRACE_FORMAT, TRACE_VERSION, type TraceEvent } from "../../trace/index.ts";
 import type { OperationOutcome } from "../clients/client.ts";
 import { type ClientRequest, type ClientResponse, operationIdOf } from "../clients/client-messages.ts";
 import type { EndpointNames } from "../faults/choices.ts";
@@ -39,9 +39,14 @@ export function sent(
     const operation = operationIdOf(message);
     return { ...base, operation, summary: summaryOf(message) };
   }
+  return { ...base, ...messageLabel(message) };
+}
+
+/** The fields of a `send` event that describe a message between members. */
+export function messageLabel(message: PeerMessage): Pick<SendEvent, "message" | "term" | "summary" | "heartbeat"> {
   const heartbeat = message.type === "AppendEntries" && message.entries.length === 0;
   const term = "term" in message ? { term: message.term } : {};
-  return { ...base, ...term, summary: summaryOf(message), ...(heartbeat && { heartbeat }) };
+  return { message: message.type, ...term, summary: summaryOf(message), ...(heartbeat && { heartbeat }) };
 }
 
 export function delivered(

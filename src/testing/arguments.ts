@@ -1,0 +1,89 @@
+// The checks of everything that a test passes to `keelson/testing`. Many tests are JavaScript, and a misspelled fault must not pass as a calm run.
+import { inspect } from "node:util";
+import { didYouMean, similarNames } from "../base/index.ts";
+import { FAULT_KINDS } from "./engine/index.ts";
+import type { Simulation, SimulationOptions } from "./simulation.ts";
+
+export function checkSimulateArguments(options: SimulationOptions, body: unknown): void {
+  checkFields("the options of simulate", options, ["seeds", "firstSeed", "limitMs", "onSeed"]);
+  const { seeds = 1, firstSeed = 1, limitMs = 1, onSeed } = options;
+  check(Number.isSafeInteger(seeds) && seeds > 0, "seeds", "a positive integer", seeds);
+  check(Number.isSafeInteger(firstSeed) && firstSeed >= 0, "firstSeed", "an integer from 0", firstSeed);
+  check(Number.isFinite(limitMs) && limitMs > 0, "limitMs", "a positive, finite number", limitMs);
+  check(onSeed === undefined || typeof onSeed === "function", "onSeed", "a function", onSeed);
+  check(typeof body === "function", "the body of simulate", "a function", body);
+}
+
+/** The seed in the value of KEELSON_SEED. Undefined: the variable is unset or empty. */
+export function seedToReplay(text: string | undefined): number | undefined {
+  if (text === undefined || text === "") return undefined;
+  check(/^\d+$/.test(text) && Number.isSafeInteger(Number(text)), "KEELSON_SEED", "an integer from 0", text);
+  return Number(text);
+}
+
+/** The public part of a run, with checked arguments. Its methods also work when they are destructured. */
+export function checkedSimulation(run: Simulation): Simulation {
+  return {
+    app(name, main) {
+      checkName("an app", name);
+      check(typeof main === "function", `the main of the app ${name}`, "a function", main);
+      run.app(name, main);
+    },
+    service(name, fake) {
+      checkName("a service", name);
+      check(typeof fake === "object" && fake !== null, `the service ${name}`, "an object with methods", fake);
+      return run.service(name, fake);
+    },
+    client(...args: unknown[]) {
+      if (args.length > 0) throw new TypeError("sim.client takes no options");
+      return run.client();
+    },
+    sleep(ms) {
+      checkDuration("the time of sim.sleep", ms);
+      return run.sleep(ms);
+    },
+    chaos(ms, kinds = FAULT_KINDS) {
+      checkDuration("the time of sim.chaos", ms);
+      check(Array.isArray(kinds) && kinds.length > 0, "the kinds of sim.chaos", "an array that isn't empty", kinds);
+      for (const kind of kinds) checkKnown("kind of fault", kind, FAULT_KINDS);
+      return run.chaos(ms, kinds);
+    },
+    inflict(fault) {
+      checkFields("a fault", fault, ["kind", "target", "ms"]);
+      const { kind, target, ms } = fault;
+      checkKnown("kind of fault", kind, FAULT_KINDS);
+      checkDuration("the ms of a fault", kind === "clock" && typeof ms === "number" ? Math.abs(ms) : ms);
+      run.inflict({ kind, target, ms });
+    },
+    get members() {
+      return run.members;
+    },
+    get leader() {
+      return run.leader;
+    },
+  };
+}
+
+function check(holds: boolean, subject: string, expected: string, value: unknown): void {
+  if (!holds) throw new TypeError(`${subject} must be ${expected}, but is ${inspect(value, { depth: 0 })}`);
+}
+
+function checkName(subject: string, name: unknown): void {
+  const isValid = typeof name === "string" && /^[^\s>]+$/.test(name);
+  check(isValid, `the name of ${subject}`, 'a string without spaces and ">"', name);
+}
+
+function checkDuration(subject: string, ms: number): void {
+  check(Number.isFinite(ms) && ms >= 0, subject, "a finite number from 0", ms);
+}
+
+function checkFields(subject: string, value: unknown, known: readonly string[]): void {
+  check(typeof value === "object" && value !== null && !Array.isArray(value), subject, "an object", value);
+  for (const field of Object.keys(Object(value))) checkKnown(`field of ${subject}`, field, known);
+}
+
+function checkKnown(subject: string, name: unknown, known: readonly string[]): void {
+  if (known.some((each) => each === name)) return;
+  const advice = didYouMean(similarNames(String(name), known)) || `; use ${known.join(", ")}`;
+  throw new TypeError(`unknown ${subject}: ${inspect(name)}${advice}`);
+}

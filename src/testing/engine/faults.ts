@@ -1,0 +1,182 @@
+// Faults of processes: their effects, their numbers for shrinking, and the draws of `chaos`.
+import { type Prng, unreachable } from "../../base/index.ts";
+import { partitionEvent } from "../../lab/simulator/index.ts";
+import type { Fault, FaultKind } from "../simulation.ts";
+import type { Separates, VirtualNetwork } from "./network.ts";
+import type { VirtualProcess } from "./process.ts";
+
+/** "partition" cuts a member off from its peers, while clients still reach it. */
+export type RunFaultKind = FaultKind | "partition";
+
+export interface RunFault extends Omit<Fault, "kind"> {
+  readonly kind: RunFaultKind;
+}
+
+/** A fault that shrinking may leave out. */
+export interface DrawnFault extends RunFault {
+  /** Its position among the scheduled faults of its run, from 0. */
+  readonly number: number;
+  readonly atMs: number;
+}
+
+export const FAULT_KINDS: readonly FaultKind[] = ["pause", "crash", "isolate", "clock"];
+
+/** `chaos` draws up to one fault per this time. */
+const MS_PER_FAULT = 4000;
+/** Durations are uniform on a logarithmic scale: they reach from below a heartbeat to beyond a usual TTL. */
+const DURATION_MS = { from: 100, to: 30_000 };
+const APP_SHARE = 0.6;
+
+/** "1.905 s  pause w3 for 6225 ms" */
+export function faultText(fault: DrawnFault): string {
+  return `${(fault.atMs / 1000).toFixed(3)} s  ${effectText(fault)}`;
+}
+
+function effectText({ kind, target, ms }: RunFault): string {
+  if (kind !== "clock") return `${kind} ${target} for ${ms} ms`;
+  return `clock of ${target} ${ms < 0 ? "behind" : "ahead"} by ${Math.abs(ms)} ms, for as long`;
+}
+
+interface ChaosOptions {
+  readonly ms: number;
+  readonly kinds: readonly RunFaultKind[];
+  readonly apps: readonly string[];
+  readonly members: readonly string[];
+}
+
+/** Faults that end before `ms` have passed. A seed uses only some of the kinds: a bug that needs two pauses is rare among all kinds. */
+export function drawFaults(
+  random: Prng,
+  { ms, kinds, apps, members }: ChaosOptions,
+): { fault: RunFault; inMs: number }[] {
+  const lastMs = Math.floor(ms) - 1;
+  if (lastMs < 1) return [];
+  const chosen = random.shuffle(kinds).slice(0, random.integer({ from: 1, to: kinds.length }));
+  return Array.from({ length: random.integer({ from: 1, to: Math.ceil(ms / MS_PER_FAULT) }) }, () => {
+    const kind = random.pick(chosen);
+    const hitsApp = apps.length > 0 && kind !== "partition" && (kind === "clock" || random.chance(APP_SHARE));
+    const target = random.pick(hitsApp ? apps : members);
+    const inMs = random.integer({ from: 0, to: lastMs - 1 });
+    const drawnMs = Math.round(DURATION_MS.from * (DURATION_MS.to / DURATION_MS.from) ** random.float());
+    const sign = kind === "clock" && random.chance(0.5) ? -1 : 1;
+    return { fault: { kind, target, ms: sign * Math.min(drawnMs, lastMs - inMs) }, inMs };
+  });
+}
+
+export class ProcessFaults {
+  /** The scheduled faults that have begun, in that order. */
+  readonly begun: DrawnFault[] = [];
+  readonly #network: VirtualNetwork;
+  readonly #processes: ReadonlyMap<string, VirtualProcess>;
+  readonly #skipped: ReadonlySet<number>;
+  #scheduled = 0;
+
+  constructor(network: VirtualNetwork, processes: ReadonlyMap<string, VirtualProcess>, skipped: ReadonlySet<number>) {
+    this.#network = network;
+    this.#processes = processes;
+    this.#skipped = skipped;
+  }
+
+  /** The number of calls of `schedule`. */
+  get scheduled(): number {
+    return this.#scheduled;
+  }
+
+  schedule(fault: RunFault, inMs: number): void {
+    const { queue } = this.#network.timeline;
+    this.#targetOf(fault);
+    const number = this.#scheduled++;
+    if (this.#skipped.has(number)) return;
+    queue.after(inMs, () => {
+      this.begun.push({ ...fault, number, atMs: queue.now });
+      this.inflict(fault);
+    });
+  }
+
+  inflict(fault: RunFault): void {
+    const { timeline } = this.#network;
+    const target = this.#targetOf(fault);
+    const text = effectText(fault);
+    timeline.note(text);
+    timeline.emit((at) => ({ type: "annotation", at, text, topic: "fault", replica: target.name }));
+    timeline.queue.after(Math.abs(fault.ms), this.#begin(fault, target));
+  }
+
+  /** Returns the function that ends the fault. */
+  #begin({ kind, ms }: RunFault, target: VirtualProcess): () => void {
+    switch (kind) {
+      case "pause":
+        return target.host.pause();
+      case "crash":
+        return this.#crash(target);
+      case "isolate":
+        return this.#cut(around(target));
+      case "partition":
+        return this.#cut((one, other) => around(target)(one, other) && this.#isMember(one) && this.#isMember(other));
+      case "clock":
+        this.#shiftClock(target, ms);
+        return () => this.#shiftClock(target, -ms);
+      default:
+        return unreachable(kind);
+    }
+  }
+
+  /** A machine without power doesn't answer: its connections are reset only when it is back. */
+  #crash(target: VirtualProcess): () => void {
+    const { timeline } = this.#network;
+    const isPowerLost = target.damage?.(timeline.random(`crash/${target.name}/${timeline.queue.now}`)) === true;
+    const restart = target.holdDown(isPowerLost ? "power loss" : "kill -9");
+    const reconnect = isPowerLost ? this.#network.cut(around(target)) : undefined;
+    return () => {
+      reconnect?.();
+      restart();
+    };
+  }
+
+  #cut(separates: Separates): () => void {
+    const heal = this.#network.cut(separates);
+    this.#traceCuts();
+    return () => {
+      heal();
+      this.#traceCuts();
+    };
+  }
+
+  #traceCuts(): void {
+    this.#network.timeline.emit((at) => {
+      const names = [...this.#processes.keys()];
+      const cut = names.flatMap((from) =>
+        names
+          .filter((to) => to !== from && this.#network.cutForMs(from, to) !== undefined)
+          .map((to) => `${from}>${to}`),
+      );
+      return partitionEvent(at, { cut, nodes: names });
+    });
+  }
+
+  #shiftClock(target: VirtualProcess, jumpMs: number): void {
+    target.wallOffsetMs += jumpMs;
+    this.#network.timeline.emit((at) => ({ type: "clock", at, replica: target.name, jumpMs }));
+  }
+
+  #isMember(name: string): boolean {
+    return this.#processes.get(name)?.kind === "member";
+  }
+
+  #targetOf({ kind, target }: RunFault): VirtualProcess {
+    const found = this.#processes.get(target);
+    if (found === undefined || found.kind === "test") {
+      const names = [...this.#processes.values()].filter((each) => each.kind !== "test").map(({ name }) => name);
+      throw new RangeError(`unknown target ${JSON.stringify(target)} of a fault; the targets are ${names.join(", ")}`);
+    }
+    if (kind === "crash" && found.kind === "service")
+      throw new RangeError(`the service ${target} can't crash, because its state is the test's; pause or isolate it`);
+    if (kind === "partition" && found.kind !== "member")
+      throw new RangeError(`${target} isn't a member: it has no peers`);
+    return found;
+  }
+}
+
+function around({ name }: VirtualProcess): Separates {
+  return (one, other) => one === name || other === name;
+}

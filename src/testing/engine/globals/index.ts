@@ -1,0 +1,28 @@
+// The replacement of time and randomness for simulated code. Outside a host each replacement calls the original, so the timeouts of the test
+// runner stay real. Libraries of fake timers have one clock per process, and couldn't pause a single app.
+import { syncBuiltinESMExports } from "node:module";
+import { performance } from "node:perf_hooks";
+import { useClock } from "../../../client/internal/index.ts";
+import { currentHost } from "../host.ts";
+import { replaceClocks } from "./clocks.ts";
+import { Patches } from "./patches.ts";
+import { replaceRandomness } from "./randomness.ts";
+import { replaceTimers } from "./timers.ts";
+import { catchUncaught } from "./uncaught.ts";
+
+const realNow = Date.now;
+
+/** Replaces the globals, the exports of Node's modules and the client's clock, until the result is disposed. */
+export function replaceGlobals(): Disposable {
+  using stack = new DisposableStack();
+  stack.defer(syncBuiltinESMExports);
+  const patches = stack.use(new Patches());
+  replaceTimers(patches);
+  replaceClocks(patches);
+  replaceRandomness(patches);
+  catchUncaught(patches);
+  syncBuiltinESMExports();
+  const RealDate = { now: () => currentHost()?.wallMs() ?? realNow() };
+  stack.use(useClock({ ...process.getBuiltinModule("node:timers"), performance, RealDate }));
+  return stack.move();
+}

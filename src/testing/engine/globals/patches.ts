@@ -1,0 +1,42 @@
+// Replaced properties of shared objects, with the means to restore them.
+import { currentHost, type Host } from "../host.ts";
+
+// biome-ignore lint/suspicious/noExplicitAny: the parameters are those of whichever function is replaced
+type Simulated = (host: Host, ...args: any[]) => unknown;
+type AnyFunction = (this: unknown, ...args: unknown[]) => unknown;
+
+export class Patches implements Disposable {
+  readonly #restores = new DisposableStack();
+
+  /** Defines a property, which may have been inherited. */
+  define(owner: object, name: PropertyKey, descriptor: PropertyDescriptor): void {
+    const original = Object.getOwnPropertyDescriptor(owner, name);
+    Object.defineProperty(owner, name, {
+      configurable: true,
+      enumerable: original?.enumerable ?? false,
+      ...descriptor,
+    });
+    this.#restores.defer(() => {
+      if (original === undefined) Reflect.deleteProperty(owner, name);
+      else Object.defineProperty(owner, name, original);
+    });
+  }
+
+  /** Replaces a method with the result of `wrap`, which keeps the original's properties, such as `process.hrtime.bigint`. */
+  wrap<Owner extends object>(owner: Owner, name: keyof Owner, wrap: (original: AnyFunction) => AnyFunction): void {
+    const original = owner[name] as AnyFunction;
+    this.define(owner, name, { value: Object.setPrototypeOf(wrap(original), original), writable: true });
+  }
+
+  /** Replaces a method for callers in a host. Members keep the original, so that a use of it shows as a run that doesn't repeat. */
+  inHosts<Owner extends object>(owner: Owner, name: keyof Owner, simulated: Simulated): void {
+    this.wrap(owner, name, (original) => (...args) => {
+      const host = currentHost();
+      return host === undefined || host.kind === "member" ? original.apply(owner, args) : simulated(host, ...args);
+    });
+  }
+
+  [Symbol.dispose](): void {
+    this.#restores.dispose();
+  }
+}

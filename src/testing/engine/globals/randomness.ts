@@ -1,0 +1,56 @@
+// The random functions of JavaScript and Node, drawn from the seed.
+import type { Host } from "../host.ts";
+import type { Patches } from "./patches.ts";
+
+type Fillable = ArrayBufferView | ArrayBuffer;
+
+export function replaceRandomness(patches: Patches): void {
+  const nodeCrypto = process.getBuiltinModule("node:crypto");
+  patches.inHosts(Math, "random", (host) => host.random.float());
+  for (const owner of new Set([crypto, nodeCrypto.webcrypto])) {
+    patches.inHosts(owner, "getRandomValues", (host, view) => host.fillRandom(view));
+    patches.inHosts(owner, "randomUUID", uuid);
+  }
+  patches.inHosts(nodeCrypto, "randomUUID", uuid);
+  patches.inHosts(
+    nodeCrypto,
+    "randomBytes",
+    withCallback((host, size: number) => host.fillRandom(Buffer.alloc(size))),
+  );
+  patches.inHosts(nodeCrypto, "randomInt", withCallback(integer));
+  patches.inHosts(nodeCrypto, "randomFill", withCallback(fill));
+  patches.inHosts(nodeCrypto, "randomFillSync", fill);
+}
+
+/** Adds Node's optional last parameter: a callback that receives the result in a later turn. */
+function withCallback<Args extends unknown[]>(draw: (host: Host, ...args: Args) => unknown) {
+  return (host: Host, ...args: unknown[]): unknown => {
+    const callback = args.at(-1);
+    if (typeof callback !== "function") return draw(host, ...(args as Args));
+    const result = draw(host, ...(args.slice(0, -1) as Args));
+    return host.nextTurn(() => callback(null, result));
+  };
+}
+
+function integer(host: Host, first: number, second?: number): number {
+  const [min, max] = second === undefined ? [0, first] : [first, second];
+  if (!Number.isSafeInteger(min) || !Number.isSafeInteger(max) || min >= max)
+    throw new RangeError(`randomInt needs integers with min < max, but got ${min} and ${max}`);
+  return host.random.integer({ from: min, to: max - 1 });
+}
+
+/** `offset` and `size` count elements, as in Node. */
+function fill(host: Host, target: Fillable, offset = 0, size?: number): Fillable {
+  const view = ArrayBuffer.isView(target) ? target : new Uint8Array(target);
+  const unit = "BYTES_PER_ELEMENT" in view ? Number(view.BYTES_PER_ELEMENT) : 1;
+  const [from, to] = [offset * unit, size === undefined ? view.byteLength : (offset + size) * unit];
+  if (!(from >= 0 && from <= to && to <= view.byteLength)) throw new RangeError("offset + size is out of range");
+  host.fillRandom(new Uint8Array(view.buffer, view.byteOffset + from, to - from));
+  return target;
+}
+
+/** Version 4, variant 1. */
+function uuid(host: Host): string {
+  const digits = host.fillRandom(Buffer.alloc(16)).toString("hex");
+  return digits.replace(/(.{8})(.{4}).(.{3}).(.{3})(.{12})/, `$1-$2-4$3-${host.random.pick([..."89ab"])}$4-$5`);
+}

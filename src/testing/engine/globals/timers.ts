@@ -1,0 +1,150 @@
+// Node's timers in virtual time: the global ones, those of `node:timers` and `node:timers/promises`, and those of AbortSignal.
+import { AsyncResource } from "node:async_hooks";
+import { promisify } from "node:util";
+import type { Timer } from "../../../base/index.ts";
+import { LinkedAbort } from "../../../client/internal/index.ts";
+import { currentHost, type Host, TURN_MS } from "../host.ts";
+import type { Patches } from "./patches.ts";
+
+type Callback = (...args: unknown[]) => void;
+type Cancellable = { readonly signal?: AbortSignal | undefined } | undefined;
+
+/** Node replaces a longer delay by 1 ms. */
+const DELAY_MS_MAX = 2 ** 31 - 1;
+
+/** The timers of each host that were converted to numbers, by that number minus 1. */
+const numbered = new WeakMap<Host, VirtualTimeout[]>();
+
+export function replaceTimers(patches: Patches): void {
+  const promises = process.getBuiltinModule("node:timers/promises");
+  patches.inHosts(promises, "setTimeout", (host, ms, value, options) => wait(host, delayOf(ms), value, options));
+  patches.inHosts(promises, "setImmediate", (host, value, options) => wait(host, TURN_MS, value, options));
+  patches.inHosts(promises, "setInterval", async function* (host, ms, value, options) {
+    for (let dueMs = host.now() + delayOf(ms); ; dueMs += delayOf(ms))
+      yield await wait(host, Math.max(0, dueMs - host.now()), value, options);
+  });
+  patches.inHosts(promises.scheduler, "wait", (host, ms, options) => wait(host, delayOf(ms), undefined, options));
+  patches.inHosts(promises.scheduler, "yield", (host) => wait(host, TURN_MS, undefined, undefined));
+
+  for (const owner of [globalThis, process.getBuiltinModule("node:timers")]) {
+    patches.inHosts(
+      owner,
+      "setTimeout",
+      (host, act, ms, ...args) => new VirtualTimeout(host, act, { ms: delayOf(ms), args }),
+    );
+    patches.inHosts(
+      owner,
+      "setInterval",
+      (host, act, ms, ...args) => new VirtualTimeout(host, act, { ms: delayOf(ms), args, repeats: true }),
+    );
+    patches.inHosts(
+      owner,
+      "setImmediate",
+      (host, act, ...args) => new VirtualTimeout(host, act, { ms: TURN_MS, args }),
+    );
+    for (const name of ["setTimeout", "setImmediate"] as const)
+      Object.defineProperty(owner[name], promisify.custom, { value: promises[name] });
+    for (const name of ["clearTimeout", "clearInterval", "clearImmediate"] as const)
+      patches.wrap(owner, name, (original) => (timer) => void (virtualOf(timer)?.close() ?? original(timer)));
+  }
+
+  patches.inHosts(AbortSignal, "timeout", (host, ms) => {
+    const controller = new AbortController();
+    host.after(ms, () =>
+      controller.abort(new DOMException("The operation was aborted due to timeout", "TimeoutError")),
+    );
+    return controller.signal;
+  });
+  // Node keeps a combined signal for as long as it has a listener, and with it the whole run.
+  patches.inHosts(AbortSignal, "any", (host, signals: Iterable<AbortSignal>) => {
+    const linked = new LinkedAbort([...signals]);
+    if (!linked.signal.aborted)
+      linked.signal.addEventListener(
+        "abort",
+        host.atDeath(() => linked.unlink()),
+      );
+    return linked.signal;
+  });
+}
+
+function delayOf(given: unknown): number {
+  const ms = Number(given);
+  return ms >= 1 && ms <= DELAY_MS_MAX ? Math.trunc(ms) : 1;
+}
+
+function virtualOf(timer: unknown): VirtualTimeout | undefined {
+  if (timer instanceof VirtualTimeout) return timer;
+  const host = typeof timer === "number" || typeof timer === "string" ? currentHost() : undefined;
+  return host && numbered.get(host)?.[Number(timer) - 1];
+}
+
+function wait(host: Host, ms: number, value: unknown, options: Cancellable): Promise<unknown> {
+  const signal = options?.signal;
+  return new Promise((resolve, reject) => {
+    const abort = (): void => {
+      timer.cancel();
+      const error = new Error("The operation was aborted", { cause: signal?.reason });
+      reject(Object.assign(error, { name: "AbortError", code: "ABORT_ERR" }));
+    };
+    const timer = host.after(ms, () => {
+      signal?.removeEventListener("abort", abort);
+      resolve(value);
+    });
+    if (signal?.aborted === true) abort();
+    else signal?.addEventListener("abort", abort, { once: true });
+  });
+}
+
+/** Node's Timeout and Immediate. `ref` has no effect: a run ends with its body. */
+class VirtualTimeout {
+  readonly #host: Host;
+  readonly #start: () => Timer;
+  #timer: Timer;
+  #isClosed = false;
+  #hasRef = true;
+
+  constructor(host: Host, act: Callback, { ms, args, repeats }: { ms: number; args: unknown[]; repeats?: boolean }) {
+    if (typeof act !== "function") throw new TypeError('The "callback" argument must be of type function');
+    const scope = new AsyncResource("VirtualTimeout"); // keeps the stores of the program's own AsyncLocalStorage
+    const fire = (): void => scope.runInAsyncScope(act, this, ...args);
+    this.#host = host;
+    this.#start = () => (repeats === true ? host.every(ms, fire) : host.after(ms, fire));
+    this.#timer = this.#start();
+  }
+
+  refresh(): this {
+    this.#timer.cancel();
+    if (!this.#isClosed) this.#timer = this.#start();
+    return this;
+  }
+
+  close(): this {
+    this.#isClosed = true;
+    this.#timer.cancel();
+    return this;
+  }
+
+  ref(): this {
+    this.#hasRef = true;
+    return this;
+  }
+
+  unref(): this {
+    this.#hasRef = false;
+    return this;
+  }
+
+  hasRef(): boolean {
+    return this.#hasRef;
+  }
+
+  [Symbol.toPrimitive](): number {
+    const timers = numbered.get(this.#host) ?? [];
+    numbered.set(this.#host, timers);
+    return timers.indexOf(this) + 1 || timers.push(this);
+  }
+
+  [Symbol.dispose](): void {
+    this.close();
+  }
+}

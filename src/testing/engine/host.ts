@@ -1,0 +1,177 @@
+// A host: one life of a simulated process, from its start to its crash.
+//
+// All hosts share Node's thread. Code belongs to the host whose event started it, and AsyncLocalStorage carries that through promises. A host
+// only ever continues because of one of its events: a timer, or an arrival from the network. So a pause defers these events, and a crash drops
+// them. The promises of a crashed host stay pending forever, and no `finally` runs, as after `kill -9`.
+//
+// Code outside the simulated network can still resume a host, by resolving a promise that both share. Such a host is contained: its timers and
+// messages wait for the end of its pause, or are dropped with its errors if it has crashed.
+import { AsyncLocalStorage } from "node:async_hooks";
+import type { Clock, Prng, Timer } from "../../base/index.ts";
+import type { RunTimeline } from "./timeline.ts";
+
+/** "test" runs the body of a simulation. */
+export type HostKind = "app" | "service" | "member" | "test";
+
+/** The part of a process that outlasts its lives. */
+export interface HostMachine {
+  readonly name: string;
+  readonly kind: HostKind;
+  /** The error of the wall clock. */
+  readonly wallOffsetMs: number;
+}
+
+/** The wall clock at the start of every run. */
+export const EPOCH_MS = Date.UTC(2030, 0, 1);
+/** A turn of the event loop takes time, so that code which polls once per turn lets other events happen. */
+export const TURN_MS = 0.05;
+
+const running = new AsyncLocalStorage<Host>();
+
+/** The host of the calling code. Undefined: it isn't simulated. */
+export function currentHost(): Host | undefined {
+  return running.getStore();
+}
+
+export class Host implements Clock {
+  readonly name: string;
+  readonly kind: HostKind;
+  /** The source of `Math.random` and of random bytes. */
+  readonly random: Prng;
+  readonly #machine: HostMachine;
+  readonly #timeline: RunTimeline;
+  readonly #cleanups = new Set<() => void>();
+  /** Events that came due during a pause, oldest first. */
+  readonly #deferred: (() => void)[] = [];
+  /** Packets that it tried to send during a pause. */
+  readonly #unsent: (() => void)[] = [];
+  #pauses = 0;
+  #pausedAtMs = 0;
+  #isDead = false;
+
+  constructor(machine: HostMachine, timeline: RunTimeline, life: number) {
+    this.name = machine.name;
+    this.kind = machine.kind;
+    this.random = timeline.random(`host/${machine.name}/${life}`);
+    this.#machine = machine;
+    this.#timeline = timeline;
+  }
+
+  get isDead(): boolean {
+    return this.#isDead;
+  }
+
+  get isPaused(): boolean {
+    return this.#pauses > 0;
+  }
+
+  /** 0 if it isn't paused. */
+  get pausedForMs(): number {
+    return this.isPaused ? this.now() - this.#pausedAtMs : 0;
+  }
+
+  now(): number {
+    return this.#timeline.queue.now;
+  }
+
+  wallMs(): number {
+    return Math.floor(EPOCH_MS + this.#machine.wallOffsetMs + this.now());
+  }
+
+  after(ms: number, act: () => void): Timer {
+    let pending: (() => void) | undefined = act;
+    this.#timeline.queue.after(ms, () => {
+      if (pending !== undefined) this.deliver(() => pending?.());
+    });
+    return {
+      cancel() {
+        pending = undefined;
+      },
+    };
+  }
+
+  /** As in Node, an interval that is late fires only once. */
+  every(ms: number, act: () => void): Timer {
+    const fire = (): void => {
+      timer = this.after(ms, fire);
+      act();
+    };
+    let timer = this.after(ms, fire);
+    return { cancel: () => timer.cancel() };
+  }
+
+  nextTurn(act: () => void): void {
+    this.#timeline.queue.after(TURN_MS, () => this.deliver(act));
+  }
+
+  /** Fills `view` from `random`. */
+  fillRandom<View extends ArrayBufferView>(view: View): View {
+    const bytes = new Uint8Array(view.buffer, view.byteOffset, view.byteLength);
+    for (let at = 0; at < bytes.length; at++) bytes[at] = this.random.uint32();
+    return view;
+  }
+
+  /** Handles an event: now, after the pause, or never if the host is dead. An exception fails the run. */
+  deliver(act: () => void): void {
+    if (this.#isDead) return;
+    if (this.isPaused || this.#deferred.length > 0) this.#deferred.push(act);
+    else this.#run(act);
+  }
+
+  /** Sends a packet: now, at the end of the pause, or never if the host is dead. */
+  transmit(send: () => void): void {
+    if (this.#isDead) return;
+    if (this.isPaused) this.#unsent.push(send);
+    else send();
+  }
+
+  /** Fails the run, unless the host is dead. */
+  fail(error: unknown): void {
+    if (!this.#isDead) this.#timeline.fail(error);
+  }
+
+  /** Suspends the host until the result is called. Pauses may overlap. */
+  pause(): () => void {
+    const replica = this.name;
+    if (this.#pauses++ === 0 && !this.#isDead) {
+      this.#pausedAtMs = this.now();
+      this.#timeline.emit((at) => ({ type: "pause", at, replica }));
+    }
+    return () => {
+      if (--this.#pauses > 0 || this.#isDead) return;
+      this.#timeline.emit((at) => ({ type: "resume", at, replica }));
+      for (const send of this.#unsent.splice(0)) send();
+      this.#catchUp();
+    };
+  }
+
+  /** Registers work of the kernel at the host's death, such as closing a socket. Returns the function that withdraws it. */
+  atDeath(cleanup: () => void): () => void {
+    this.#cleanups.add(cleanup);
+    return () => void this.#cleanups.delete(cleanup);
+  }
+
+  kill(): void {
+    if (this.#isDead) return;
+    this.#isDead = true;
+    this.#deferred.length = 0;
+    for (const cleanup of this.#cleanups) cleanup();
+    this.#cleanups.clear();
+  }
+
+  /** Handles one deferred event per event of the run, so that promises settle between them. */
+  #catchUp(): void {
+    const next = this.isPaused ? undefined : this.#deferred.shift();
+    if (next === undefined) return;
+    this.#timeline.queue.after(0, () => this.#catchUp());
+    this.#run(next);
+  }
+
+  #run(act: () => void): void {
+    try {
+      running.run(this, act);
+    } catch (error) {
+      this.fail(error);
+    }
+  }
+}

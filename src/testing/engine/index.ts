@@ -1,0 +1,9 @@
+// The engine of `keelson/testing` and of `keelson simulate --system full`: real clients and members in virtual time. Begin with run-seed.ts.
+export { type DrawnFault, FAULT_KINDS, faultText, type RunFault, type RunFaultKind } from "./faults.ts";
+export { currentHost, type Host } from "./host.ts";
+export type { VirtualCluster } from "./members/cluster.ts";
+export { type DiskOwner, MemberDisk } from "./members/disk.ts";
+export { SERVE_DEFAULTS, type VirtualMember } from "./members/member.ts";
+export { runSeed, type SeedOptions, type SeedResult } from "./run-seed.ts";
+export type { SeedRun } from "./seed-run.ts";
+export { errorText, isSameFailure, shrinkFaults } from "./shrink.ts";

@@ -1,0 +1,105 @@
+// The `state` events of simulated members: the changes of their Raft state and log from one turn to the next.
+import type { MemberId } from "../../../base/index.ts";
+import { decodeProposal, nodeIdOf, type Replica } from "../../../db/replica/index.ts";
+import { describeCommand, traceEntryOf } from "../../../lab/simulator/index.ts";
+import type { LogChange, StateFields, TraceEntry } from "../../../lab/trace/index.ts";
+import type { RunTimeline } from "../timeline.ts";
+
+/** A member as the trace shows it so far. */
+interface Shown {
+  replica: Replica | undefined;
+  fields: StateFields;
+  /** The last index in the snapshot. */
+  baseIndex: number;
+  /** The terms of the entries after it. */
+  terms: number[];
+}
+
+const COMMANDS = {
+  commandText(bytes: Uint8Array): Pick<TraceEntry, "text"> {
+    const command = decodeProposal(bytes);
+    return { text: command === undefined ? "unknown" : describeCommand(command) };
+  },
+};
+
+export class StateTracer {
+  readonly #timeline: RunTimeline;
+  readonly #names = new Map<string, string>();
+  readonly #shown = new Map<string, Shown>();
+  /** By index. A replica doesn't tell the term of its snapshot, but some member has had that entry in its log. */
+  readonly #committedTerms: number[] = [];
+
+  constructor(timeline: RunTimeline) {
+    this.#timeline = timeline;
+  }
+
+  introduce(name: string, id: MemberId): void {
+    this.#names.set(nodeIdOf(id), name);
+  }
+
+  observe(name: string, replica: Replica): void {
+    const shown = this.#shown.get(name) ?? { replica: undefined, fields: {}, baseIndex: 0, terms: [] };
+    this.#shown.set(name, shown);
+    const before: Record<string, unknown> = shown.replica === replica ? { ...shown.fields } : {};
+    shown.replica = replica;
+    shown.fields = this.#fieldsOf(replica);
+    const changes = Object.entries(shown.fields).filter(
+      ([field, value]) => JSON.stringify(value) !== JSON.stringify(before[field]),
+    );
+    const log = this.#logChanges(shown, replica);
+    if (changes.length === 0 && log.length === 0) return;
+    const fields = { ...Object.fromEntries(changes), ...(log.length > 0 && { log }) };
+    this.#timeline.emit((at) => ({ type: "state", at, replica: name, ...fields }));
+  }
+
+  #fieldsOf(replica: Replica): StateFields {
+    const { role, term, leader, votedFor, commitIndex, membership } = replica.raftStatus();
+    const nameOf = (node: string): string => this.#names.get(node) ?? node;
+    const { voters, votersOutgoing, learners } = membership;
+    return {
+      role,
+      term,
+      leader: leader === undefined ? null : nameOf(leader),
+      votedFor: votedFor === undefined ? null : nameOf(votedFor),
+      commitIndex,
+      lastApplied: replica.appliedIndex,
+      membership: {
+        voters: voters.map(nameOf),
+        ...(votersOutgoing.length > 0 && { outgoing: votersOutgoing.map(nameOf) }),
+        ...(learners.length > 0 && { learners: learners.map(nameOf) }),
+      },
+    };
+  }
+
+  #logChanges(shown: Shown, replica: Replica): LogChange[] {
+    const { firstIndex, lastIndex, commitIndex, term } = replica.raftStatus();
+    const baseIndex = firstIndex - 1;
+    const changes: LogChange[] = [];
+    if (baseIndex !== shown.baseIndex) {
+      const isOlder = baseIndex < shown.baseIndex; // a crash has undone a compaction
+      if (isOlder) changes.push({ kind: "truncate", from: Math.max(1, baseIndex) });
+      if (baseIndex > 0)
+        changes.push({ kind: "compact", to: baseIndex, term: this.#committedTerms[baseIndex] ?? term });
+      shown.terms = isOlder ? [] : shown.terms.slice(baseIndex - shown.baseIndex);
+      shown.baseIndex = baseIndex;
+    }
+    const { terms } = shown;
+    let agreed = Math.min(terms.length, lastIndex - baseIndex);
+    while (agreed > 0 && terms[agreed - 1] !== replica.entryAt(baseIndex + agreed)?.term) agreed--;
+    if (agreed < terms.length) changes.push({ kind: "truncate", from: firstIndex + agreed });
+    terms.length = agreed;
+    const entries: TraceEntry[] = [];
+    for (
+      let entry = replica.entryAt(firstIndex + agreed);
+      entry !== undefined;
+      entry = replica.entryAt(entry.index + 1)
+    ) {
+      entries.push(traceEntryOf(entry, COMMANDS));
+      terms.push(entry.term);
+    }
+    if (entries.length > 0) changes.push({ kind: "append", entries });
+    for (let index = Math.max(firstIndex, this.#committedTerms.length); index <= commitIndex; index++)
+      this.#committedTerms[index] = terms[index - firstIndex] ?? term;
+    return changes;
+  }
+}

@@ -1,0 +1,389 @@
+// The engine: the effects of faults on apps, services and members, the replaced globals, and the end of a run.
+import assert from "node:assert/strict";
+import { AsyncLocalStorage } from "node:async_hooks";
+import nodeCrypto, { randomBytes, randomInt } from "node:crypto";
+import { describe, test } from "node:test";
+import timers from "node:timers";
+import timerPromises, { setTimeout as delay } from "node:timers/promises";
+import { promisify } from "node:util";
+import { heapBytes } from "../../../test/support/heap.ts";
+import { parseTraceLine, RunState, type TraceEvent, TraceWriter } from "../../lab/trace/index.ts";
+import { errorText, runSeed, type SeedOptions, type SeedRun } from "./index.ts";
+
+type Body = (run: SeedRun) => Promise<void> | void;
+
+async function passes(body: Body, options: Partial<SeedOptions> = {}): Promise<void> {
+  const { failure } = await runSeed({ seed: 1, ...options }, body);
+  if (failure !== undefined) throw new Error(`seed ${options.seed ?? 1} fails`, { cause: failure.error });
+}
+
+async function failureOf(body: Body, options: Partial<SeedOptions> = {}): Promise<string> {
+  const { failure } = await runSeed({ seed: 1, ...options }, body);
+  return errorText((failure ?? assert.fail("the seed passes")).error);
+}
+
+const leaderOf = (run: SeedRun): string => run.leader ?? assert.fail("no member leads");
+
+describe("apps", () => {
+  test("a pause defers one app's timers, and an interval then fires once", () =>
+    passes(async (run) => {
+      const beganMs = run.nowMs;
+      const seconds = { paused: [] as number[], other: [] as number[] };
+      for (const [name, noted] of Object.entries(seconds))
+        run.app(name, () => setInterval(() => noted.push(Math.floor((run.nowMs - beganMs) / 1000)), 1000));
+      await run.sleep(1500);
+      run.inflict({ kind: "pause", target: "paused", ms: 1000 });
+      run.inflict({ kind: "pause", target: "paused", ms: 3000 });
+      await run.sleep(4200);
+      assert.deepEqual(seconds, { paused: [1, 4, 5], other: [1, 2, 3, 4, 5] });
+    }));
+
+  test("a crash runs no finally, its lease expires, and main runs again after the last overlapping crash", () =>
+    passes(async (run) => {
+      const log: string[] = [];
+      run.app("worker", async ({ client }) => {
+        await client.lock("job", { ttlSeconds: 2 });
+        log.push("locked");
+        await delay(1000).finally(() => log.push("finally"));
+      });
+      await run.sleep(500);
+      run.inflict({ kind: "crash", target: "worker", ms: 100 });
+      run.inflict({ kind: "crash", target: "worker", ms: 5000 });
+      const client = run.client();
+      assert.equal((await client.lockHolder("job"))?.holder, "worker");
+      await run.sleep(4000);
+      assert.equal(await client.lockHolder("job"), undefined);
+      await run.sleep(3000);
+      assert.deepEqual(log, ["locked", "locked", "finally"]);
+    }));
+
+  test("a clock fault shifts one app's Date, also after a restart, but not its monotonic time", () =>
+    passes(async (run) => {
+      const startMs = Date.now() - Math.floor(performance.now());
+      const offsets: number[] = [];
+      run.app("worker", () =>
+        setInterval(() => offsets.push(Date.now() - Math.floor(performance.now()) - startMs), 2000),
+      );
+      run.inflict({ kind: "clock", target: "worker", ms: -3000 });
+      run.inflict({ kind: "crash", target: "worker", ms: 100 });
+      assert.equal(Date.now() - Math.floor(performance.now()), startMs);
+      await run.sleep(4500);
+      assert.deepEqual(offsets, [-3000, 0]);
+    }));
+
+  test("an app that a shared promise resumes has no effect while it is paused or dead", () =>
+    passes(async (run) => {
+      const shared = Promise.withResolvers<void>();
+      const calls: string[] = [];
+      const log = run.service("log", { add: (name: string) => calls.push(name) });
+      for (const name of ["pause", "crash"])
+        run.app(name, async () => {
+          await shared.promise;
+          void log.add(name);
+          if (name === "crash") throw new Error("an error of a dead app");
+        });
+      await run.sleep(100);
+      run.inflict({ kind: "pause", target: "pause", ms: 1000 });
+      run.inflict({ kind: "crash", target: "crash", ms: 9000 });
+      shared.resolve();
+      await run.sleep(900);
+      assert.deepEqual(calls, []);
+      await run.sleep(900);
+      assert.deepEqual(calls, ["pause"]);
+    }));
+
+  const boom = (): never => {
+    throw new RangeError("boom");
+  };
+  const mistakes: Record<string, () => unknown> = {
+    "main throws": boom,
+    "a timer throws": () => setTimeout(boom, 5),
+    "a rejection is unhandled": () => void delay(5).then(boom),
+    "a tick throws": () => process.nextTick(boom),
+    "a microtask throws": () => queueMicrotask(boom),
+    "an abort listener throws": () => AbortSignal.timeout(5).addEventListener("abort", boom),
+  };
+  for (const [mistake, main] of Object.entries(mistakes))
+    test(`the seed fails if ${mistake}`, async () => {
+      const body: Body = (run) => {
+        run.app("worker", main);
+        return run.sleep(100);
+      };
+      assert.equal(await failureOf(body), "RangeError: boom");
+    });
+
+  test("the seed fails if the body leaves a rejection behind, or doesn't end", async () => {
+    assert.equal(await failureOf(() => void Promise.reject(new Error("left"))), "Error: left");
+    assert.match(await failureOf(() => new Promise(() => undefined), { limitMs: 2000 }), /hasn't ended after 2000 ms/);
+  });
+});
+
+describe("services", () => {
+  class Books {
+    readonly entries: { amount: bigint }[] = [];
+    add(entry: { amount: bigint }): readonly { amount: bigint }[] {
+      if (entry.amount < 0n) throw new RangeError("negative");
+      this.entries.push(entry);
+      return this.entries;
+    }
+  }
+
+  test("arguments and results are copies, and errors keep their class", () =>
+    passes(async (run) => {
+      const fake = new (class extends Books {})();
+      const books = run.service("books", fake);
+      const entry = { amount: 1n };
+      const added = books.add(entry);
+      entry.amount = 2n;
+      assert.notEqual(await added, fake.entries);
+      assert.deepEqual(fake.entries, [{ amount: 1n }]);
+      await assert.rejects(books.add({ amount: -1n }), RangeError);
+    }));
+
+  test("the calls of an isolated app arrive late and in order, even after its crash", () =>
+    passes(async (run) => {
+      const fake = new Books();
+      const books = run.service("books", fake);
+      const amounts = Array.from({ length: 50 }, (_, at) => BigInt(at));
+      run.app("worker", () => Promise.all(amounts.map((amount) => books.add({ amount }))));
+      run.inflict({ kind: "isolate", target: "worker", ms: 2000 });
+      await run.sleep(1000);
+      run.inflict({ kind: "crash", target: "worker", ms: 9000 });
+      assert.equal(fake.entries.length, 0);
+      await run.sleep(1500);
+      assert.deepEqual(
+        fake.entries.map(({ amount }) => amount),
+        amounts,
+      );
+    }));
+});
+
+describe("members", () => {
+  for (const kind of ["pause", "crash", "isolate", "partition"] as const)
+    test(`${kind}: another member takes over, and the old leader catches up afterwards`, () =>
+      passes(async (run) => {
+        const old = leaderOf(run);
+        run.inflict({ kind, target: old, ms: 8000 });
+        await run.sleep(4000);
+        assert.notEqual(leaderOf(run), old);
+        await run.client().put("key", "new");
+        const direct = run.client({ endpoints: [run.cluster.member(old).endpoint], requestTimeoutMs: 1000 });
+        const stale = direct.get("key", { serializable: true });
+        if (kind === "partition") assert.deepEqual((await stale).kvs, []);
+        else await assert.rejects(stale);
+        await run.sleep(5000);
+        assert.equal((await direct.getKey("key"))?.text, "new");
+      }));
+
+  test("a killed leader is noticed at once, a power loss only by timeout, and no acknowledged write is lost", async () => {
+    const seen = new Set<string>();
+    for (let seed = 1; seed <= 8; seed++) {
+      const kills: string[] = [];
+      let isReplaced = false;
+      const body: Body = async (run) => {
+        const client = run.client();
+        const old = leaderOf(run);
+        await client.put("key", "acknowledged");
+        run.inflict({ kind: "crash", target: old, ms: 700 });
+        await run.sleep(600);
+        isReplaced = run.leader !== undefined;
+        for (const target of run.members) run.inflict({ kind: "crash", target, ms: 200 });
+        await run.sleep(3000);
+        assert.equal((await client.getKey("key"))?.text, "acknowledged");
+      };
+      await passes(body, { seed, trace: (event) => event.type === "kill" && kills.push(`${event.detail}`) });
+      seen.add(`${kills[0]}: ${isReplaced}`);
+    }
+    assert.deepEqual([...seen].sort(), ["kill -9: true", "power loss: false"]);
+  });
+
+  test("a member joins from a snapshot, a removed one stops, and the trace follows their logs", async () => {
+    const state = new RunState();
+    const writer = new TraceWriter((line) => assert.match(parseTraceLine(line).kind, /^(event|keyframe)$/, line));
+    const trace = (event: TraceEvent): void => state.apply(writer.write(event));
+    let lastIndex: number | undefined;
+    const body: Body = async (run) => {
+      const client = run.client();
+      for (let count = 0; count < 30; count++) await client.put(`key${count}`, "value");
+      await run.sleep(6000);
+      const { member } = await client.cluster.add([run.cluster.peerUrlOf("m4")]);
+      run.cluster.join("m4", member.id);
+      await run.sleep(7000);
+      const removed = run.cluster.member(leaderOf(run) === "m1" ? "m2" : "m1");
+      await run.client({ endpoints: ["m4:2379"] }).cluster.remove(removed.id);
+      await run.sleep(3000);
+      assert.deepEqual([removed.isRemoved, removed.isRunning], [true, false]);
+      assert.equal((await run.client({ endpoints: ["m4:2379"] }).get("key", { prefix: true })).kvs.length, 30);
+      lastIndex = run.cluster.member("m4").running?.replica.lastIndex;
+    };
+    await passes(body, { trace, config: { snapshotCount: 5, replicaLimits: { keepEntries: 2 } } });
+    const { log, ...shown } = state.view().replicas["m4"] ?? assert.fail("m4 isn't in the trace");
+    assert.equal(shown.lastIndex, lastIndex);
+    assert.ok((log?.snapshotIndex ?? 0) > 30);
+  });
+
+  test("a member that has stopped stays down through a crash, until it is started", () =>
+    passes(async (run) => {
+      const member = run.cluster.member("m1");
+      await member.stop();
+      run.inflict({ kind: "crash", target: "m1", ms: 100 });
+      await run.sleep(1000);
+      assert.equal(member.isRunning, false);
+      member.start();
+      await run.sleep(1000);
+      await run.client({ endpoints: [member.endpoint] }).put("key", "value");
+    }));
+
+  test("sign-in runs from the seed", async () => {
+    const body: Body = async (run) => {
+      const { auth } = run.client();
+      await auth.addUser("root", { password: "secret" });
+      await auth.addRole("root");
+      await auth.grantRole("root", "root");
+      await auth.enable();
+      await run.client({ credentials: { user: "root", password: "secret" } }).put("key", "value");
+      await assert.rejects(
+        run.client({ credentials: { user: "root", password: "wrong" } }).get("key"),
+        /authentication failed/,
+      );
+    };
+    const first = await runSeed({ seed: 1 }, body);
+    assert.ifError(first.failure?.error);
+    assert.equal((await runSeed({ seed: 1 }, body)).hash, first.hash);
+  });
+});
+
+describe("globals", () => {
+  test("all timers and clocks follow virtual time", () =>
+    passes(async (run) => {
+      const waits: Record<string, (ms: number) => Promise<unknown>> = {
+        global: (ms) => new Promise((resolve) => setTimeout(resolve, ms)),
+        module: (ms) => new Promise((resolve) => timers.setTimeout(resolve, ms)),
+        imported: (ms) => delay(ms),
+        promisified: (ms) => promisify(setTimeout)(ms),
+        scheduler: (ms) => timerPromises.scheduler.wait(ms),
+        iterator: (ms) => timerPromises.setInterval(ms)[Symbol.asyncIterator]().next(),
+        signal: (ms) =>
+          assert.rejects(delay(2 * ms, 0, { signal: AbortSignal.any([AbortSignal.timeout(ms)]) }), {
+            name: "AbortError",
+          }),
+      };
+      const clocks = () => [
+        run.nowMs,
+        Date.now(),
+        Date.parse(new Date().toISOString()),
+        performance.now(),
+        process.uptime() * 1000,
+        Number(process.hrtime.bigint()) / 1e6,
+      ];
+      for (const [name, wait] of Object.entries(waits)) {
+        const [before, hrtime] = [clocks(), process.hrtime()];
+        await wait(2000);
+        const [seconds, nanoseconds] = process.hrtime(hrtime);
+        const elapsed = [...clocks().map((ms, at) => ms - (before[at] ?? 0)), seconds * 1000 + nanoseconds / 1e6];
+        assert.deepEqual(new Set(elapsed.map(Math.round)), new Set([2000]), name);
+      }
+    }));
+
+  test("timers can be cleared and refreshed, and keep the program's own context", () =>
+    passes(async (run) => {
+      const fired: unknown[] = [];
+      const storage = new AsyncLocalStorage<string>();
+      clearTimeout(setTimeout(() => fired.push("by object"), 10));
+      clearInterval(Number(setInterval(() => fired.push("by number"), 10)));
+      clearImmediate(setImmediate(() => fired.push("immediate")));
+      const timer = storage.run("store", () =>
+        setTimeout((argument) => fired.push(argument, storage.getStore()), 100, "argument"),
+      );
+      await run.sleep(60);
+      timer.refresh();
+      await run.sleep(60);
+      assert.deepEqual(fired, []);
+      await run.sleep(60);
+      assert.deepEqual(fired, ["argument", "store"]);
+    }));
+
+  test("random values depend on the seed alone", async () => {
+    const drawsOf = async (seed: number): Promise<string[]> => {
+      let draws: unknown[] = [];
+      const body: Body = async () => {
+        draws = [
+          Math.random(),
+          crypto.randomUUID(),
+          crypto.getRandomValues(new Uint32Array(2)),
+          nodeCrypto.randomUUID(),
+          nodeCrypto.getRandomValues(new Uint32Array(2)),
+          nodeCrypto.randomFillSync(new Uint32Array(3), 1, 1),
+          randomInt(2 ** 40),
+          randomBytes(8).toString("hex"),
+          (await promisify(randomBytes)(8)).toString("hex"),
+        ];
+      };
+      await passes(body, { seed });
+      return draws.map(String);
+    };
+    const [first, again, other] = await Promise.all([drawsOf(1), drawsOf(1), drawsOf(2)]);
+    assert.deepEqual(again, first);
+    assert.deepEqual(
+      other.filter((draw) => first.includes(draw)),
+      [],
+    );
+    assert.match(first[1] ?? "", /^[\da-f]{8}-[\da-f]{4}-4[\da-f]{3}-[89ab][\da-f]{3}-[\da-f]{12}$/);
+    assert.match(first[5] ?? "", /^0,\d+,0$/);
+  });
+
+  test("code outside the run keeps real time, and nothing stays replaced", async () => {
+    const owners = [
+      globalThis,
+      Date,
+      Math,
+      AbortSignal,
+      performance,
+      crypto,
+      process,
+      process.hrtime,
+      nodeCrypto,
+      timers,
+      timerPromises,
+      timerPromises.scheduler,
+    ];
+    const functions = () => [
+      delay,
+      randomInt,
+      ...owners
+        .flatMap((owner) => Object.values(Object.getOwnPropertyDescriptors(owner)).map(({ value }) => value))
+        .filter((value) => typeof value === "function"),
+    ];
+    await passes(() => undefined); // loads the globals that Node defines lazily
+    const before = functions();
+    const inside = Promise.withResolvers<void>();
+    let outsideMs: number | undefined;
+    void inside.promise.then(async () => {
+      await delay(1);
+      outsideMs = Date.now();
+    });
+    const realMs = Date.now();
+    await failureOf(async (run) => {
+      inside.resolve();
+      while (outsideMs === undefined) await run.sleep(100);
+      throw new Error("the run fails");
+    });
+    assert.ok(outsideMs !== undefined && outsideMs >= realMs && outsideMs <= Date.now());
+    assert.deepEqual(functions(), before);
+  });
+});
+
+test("a run with open watches, timers and combined signals leaves nothing in memory", async () => {
+  const outside = new AbortController();
+  let kept: WeakRef<object> | undefined;
+  await passes(async (run) => {
+    kept = new WeakRef(run);
+    const signal = AbortSignal.any([outside.signal, AbortSignal.timeout(60_000)]);
+    signal.addEventListener("abort", () => run.fail(new Error("aborted")));
+    await run.client().watch("key", { signal }).ready();
+  });
+  await passes(() => undefined);
+  heapBytes(); // collects garbage
+  assert.equal(kept?.deref(), undefined);
+  outside.abort();
+});

@@ -1,0 +1,140 @@
+// One run of one seed: starts a cluster, runs a body beside it, and drives virtual time until the body ends.
+//
+//   test, apps ── Client ── socket.ts ──┐
+//        └─────── service.ts ───────────┼── network.ts ── timeline.ts
+//   members: GrpcServer, startMember ───┘
+//
+// Each process is a host (host.ts). Members are given their host as a clock. The code of tests and apps reaches it through replaced globals.
+import * as timers from "node:timers";
+import { TRACE_FORMAT, TRACE_VERSION, type TraceEvent } from "../../lab/trace/index.ts";
+import type { DrawnFault } from "./faults.ts";
+import { replaceGlobals } from "./globals/index.ts";
+import { currentHost } from "./host.ts";
+import type { ClusterOptions } from "./members/cluster.ts";
+import { SeedRun } from "./seed-run.ts";
+import { errorText } from "./shrink.ts";
+import { RunTimeline } from "./timeline.ts";
+
+export interface SeedOptions extends ClusterOptions {
+  readonly seed: number | string;
+  /** The run fails if its body takes more virtual time. Default: one hour. */
+  readonly limitMs?: number | undefined;
+  /** The numbers of scheduled faults that don't happen. */
+  readonly skippedFaults?: ReadonlySet<number> | undefined;
+  /** Receives the whole trace when the run has ended. Only then are the names for its first line known. */
+  readonly trace?: ((event: TraceEvent) => void) | undefined;
+  /** The command that repeats the run, for the trace. */
+  readonly replay?: string | undefined;
+  /** Called when the globals have been replaced. Its result is disposed before they are restored. */
+  readonly guard?: (() => Disposable) | undefined;
+}
+
+export interface SeedResult {
+  /** Equal for equal runs. It covers the messages between members, the bytes of clients, the calls of services, and their times. */
+  readonly hash: string;
+  readonly virtualMs: number;
+  readonly events: number;
+  /** The scheduled faults that began. */
+  readonly faults: readonly DrawnFault[];
+  /** The number of scheduled faults, including skipped ones and those after the end. */
+  readonly faultsScheduled: number;
+  readonly skippedFaults: ReadonlySet<number>;
+  readonly failure: { readonly error: unknown } | undefined;
+}
+
+type Body = (run: SeedRun) => Promise<void> | void;
+
+const LIMIT_MS = 3_600_000;
+/** A cluster without faults is ready after about a second. */
+const START_MS_MAX = 60_000;
+/** Immediates that are queued at once. Node's own event loop, and the test runner's timeouts, get a turn after each batch. */
+const BATCH_EVENTS = 256;
+
+const { setImmediate: realSetImmediate } = timers;
+/** Runs take turns, because each replaces the globals of the process. */
+let lastRun: Promise<unknown> = Promise.resolve();
+
+/** Resolves also if the seed fails. */
+export function runSeed(options: SeedOptions, body: Body): Promise<SeedResult> {
+  if (currentHost()?.isDead === false) return Promise.reject(new Error("a simulation can't run inside another one"));
+  const result = lastRun.then(() => runAlone(options, body));
+  lastRun = result.then(
+    () => undefined,
+    () => undefined,
+  );
+  return result;
+}
+
+async function runAlone(options: SeedOptions, body: Body): Promise<SeedResult> {
+  const { limitMs = LIMIT_MS, skippedFaults = new Set(), trace } = options;
+  const events: TraceEvent[] = [];
+  const timeline = new RunTimeline(String(options.seed), trace && ((event) => events.push(event)));
+  const run = new SeedRun(timeline, options, skippedFaults);
+  {
+    using _globals = replaceGlobals();
+    using _guard = options.guard?.();
+    await drive(timeline, { isDone: () => run.cluster.isReady, limitMs: START_MS_MAX, subject: "the cluster's start" });
+    let hasEnded = false;
+    const runBody = async (): Promise<void> => {
+      await body(run);
+      hasEnded = true;
+    };
+    run.spawn({ name: "test", kind: "test", boot: (host) => void runBody().catch((error) => host.fail(error)) });
+    await drive(timeline, { isDone: () => hasEnded, limitMs, subject: "the simulation" });
+    for (const { host } of run.processes) host.kill();
+  }
+  const { queue, journal, failure } = timeline;
+  if (failure !== undefined)
+    timeline.emit((at) => ({ type: "violation", at, rule: "the test passes", detail: errorText(failure.error) }));
+  if (trace !== undefined) for (const event of [firstEvent(run, options), ...events]) trace(event);
+  return {
+    hash: journal.hash,
+    virtualMs: queue.now,
+    events: queue.happened,
+    faults: run.faults.begun,
+    faultsScheduled: run.faults.scheduled,
+    skippedFaults,
+    failure,
+  };
+}
+
+/**
+ * Runs events until the phase is done, or the run has failed. Each event has an immediate of its own: between two immediates, Node runs all
+ * pending ticks and promise callbacks. An `await` would run only some, and virtual time would overtake the hosts.
+ */
+function drive(timeline: RunTimeline, phase: { isDone(): boolean; limitMs: number; subject: string }): Promise<void> {
+  const untilMs = timeline.queue.now + phase.limitMs;
+  const isOver = (): boolean => timeline.failure !== undefined || phase.isDone();
+  const step = (): void => {
+    try {
+      if (isOver() || timeline.queue.step(untilMs)) return;
+      timeline.fail(new Error(`${phase.subject} hasn't ended after ${phase.limitMs} ms of virtual time`));
+    } catch (error) {
+      timeline.fail(error);
+    }
+  };
+  return new Promise((resolve) => {
+    const batch = (): void => {
+      if (isOver()) return resolve();
+      for (let count = 0; count < BATCH_EVENTS; count++) realSetImmediate(step);
+      realSetImmediate(batch);
+    };
+    batch();
+  });
+}
+
+/** Every process counts as a replica, so that the viewer gives it a lane with its pauses and crashes. */
+function firstEvent(run: SeedRun, { seed, replay }: SeedOptions): TraceEvent {
+  return {
+    type: "run",
+    at: 0,
+    format: TRACE_FORMAT,
+    version: TRACE_VERSION,
+    producer: "keelson/testing",
+    name: "simulate",
+    seed: String(seed),
+    replicas: run.processes.map(({ name }) => name),
+    clients: [],
+    ...(replay !== undefined && { replay }),
+  };
+}

@@ -1,0 +1,127 @@
+// One run as its body sees it: the cluster, the apps and services beside it, and their faults.
+import type { Prng } from "../../base/index.ts";
+import { Client, type ConnectionOptions } from "../../client/index.ts";
+import type { TraceEvent } from "../../lab/trace/index.ts";
+import type { AppContext, Remote, Simulation } from "../simulation.ts";
+import { drawFaults, FAULT_KINDS, ProcessFaults, type RunFault, type RunFaultKind } from "./faults.ts";
+import { currentHost, type Host } from "./host.ts";
+import { type ClusterOptions, VirtualCluster } from "./members/cluster.ts";
+import { VirtualNetwork } from "./network.ts";
+import { type ProcessDefinition, VirtualProcess } from "./process.ts";
+import { serveObject } from "./service.ts";
+import { openSocket } from "./socket.ts";
+import type { RunTimeline } from "./timeline.ts";
+
+const FIRST_CLIENT_PORT = 32_768;
+
+export class SeedRun implements Simulation {
+  readonly cluster: VirtualCluster;
+  readonly faults: ProcessFaults;
+  readonly #timeline: RunTimeline;
+  readonly #network: VirtualNetwork;
+  readonly #processes = new Map<string, VirtualProcess>();
+  #connections = 0;
+
+  constructor(timeline: RunTimeline, options: ClusterOptions, skippedFaults: ReadonlySet<number>) {
+    this.#timeline = timeline;
+    this.#network = new VirtualNetwork(timeline);
+    this.faults = new ProcessFaults(this.#network, this.#processes, skippedFaults);
+    this.cluster = new VirtualCluster(this.#network, (definition) => this.spawn(definition), options);
+  }
+
+  get members(): readonly string[] {
+    return this.cluster.names;
+  }
+
+  get leader(): string | undefined {
+    return this.cluster.leader;
+  }
+
+  /** In the order of their creation. */
+  get processes(): readonly VirtualProcess[] {
+    return [...this.#processes.values()];
+  }
+
+  /** The true virtual time, which no fault changes. */
+  get nowMs(): number {
+    return this.#timeline.queue.now;
+  }
+
+  /** A new generator of the seed. Equal names give equal sequences. */
+  random(stream: string): Prng {
+    return this.#timeline.random(`body/${stream}`);
+  }
+
+  fail(error: unknown): void {
+    this.#timeline.fail(error);
+  }
+
+  /** See RunTimeline.emit. */
+  emit(make: (at: number) => TraceEvent): void {
+    this.#timeline.emit(make);
+  }
+
+  spawn(definition: ProcessDefinition): VirtualProcess {
+    const { name, kind } = definition;
+    const other = this.#processes.get(name);
+    if (other !== undefined)
+      throw new RangeError(`cannot add the ${kind} ${name}: the ${other.kind} ${name} has that name`);
+    const created = new VirtualProcess(this.#timeline, definition);
+    this.#processes.set(name, created);
+    return created;
+  }
+
+  app(name: string, main: (context: AppContext) => unknown): void {
+    const start = async (): Promise<unknown> => main({ client: this.client(), name });
+    this.spawn({ name, kind: "app", boot: (host) => void start().catch((error) => host.fail(error)) });
+  }
+
+  service<Fake extends object>(name: string, fake: Fake): Remote<Fake> {
+    return serveObject(this.#network, this.spawn({ name, kind: "service" }).host, fake);
+  }
+
+  /** A client of the calling host. By default it knows all members, in an order that the seed chooses. */
+  client(options: Partial<ConnectionOptions> = {}): Client {
+    const host = this.#caller("client");
+    return new Client({
+      endpoints: host.random.shuffle(this.members).map((name) => this.cluster.member(name).endpoint),
+      holderName: host.name,
+      ...options,
+      dialer: ({ host: name }) =>
+        openSocket(this.#network, host, {
+          name,
+          listener: () => this.cluster.listenerOf(name),
+          fromPort: FIRST_CLIENT_PORT + this.#connections++,
+        }),
+    });
+  }
+
+  sleep(ms: number): Promise<void> {
+    const host = this.#caller("sleep");
+    return new Promise((resolve) => host.after(ms, resolve));
+  }
+
+  chaos(ms: number, kinds: readonly RunFaultKind[] = FAULT_KINDS): Promise<void> {
+    const ended = this.sleep(ms);
+    const apps = this.processes.filter(({ kind }) => kind === "app").map(({ name }) => name);
+    const random = this.#timeline.random(`chaos/${this.faults.scheduled}`);
+    for (const { fault, inMs } of drawFaults(random, { ms, kinds, apps, members: this.members }))
+      this.schedule(fault, inMs);
+    return ended;
+  }
+
+  /** Plans a fault that shrinking may leave out. */
+  schedule(fault: RunFault, inMs: number): void {
+    this.faults.schedule(fault, inMs);
+  }
+
+  inflict(fault: RunFault): void {
+    this.faults.inflict(fault);
+  }
+
+  #caller(method: string): Host {
+    const host = currentHost();
+    if (host === undefined) throw new Error(`sim.${method} was called outside its simulation`);
+    return host;
+  }
+}

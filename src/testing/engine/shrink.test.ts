@@ -1,0 +1,54 @@
+// Shrinking, on runs that are functions of their faults.
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { isSameFailure, shrinkFaults } from "./shrink.ts";
+
+/** The numbers of the faults that remain of six. `messageFor` gives a run's error. */
+async function shrunk(messageFor: (numbers: readonly number[]) => string | undefined): Promise<number[]> {
+  const run = async (skipped: ReadonlySet<number>) => {
+    const numbers = [0, 1, 2, 3, 4, 5].filter((number) => !skipped.has(number));
+    const message = messageFor(numbers);
+    return {
+      failure: message === undefined ? undefined : { error: new Error(message) },
+      faults: numbers.map((number) => ({ number, kind: "pause" as const, target: "w1", ms: 1, atMs: number })),
+      faultsScheduled: 6,
+    };
+  };
+  return (await shrinkFaults(await run(new Set()), run)).faults.map(({ number }) => number);
+}
+
+const has = (numbers: readonly number[], ...needed: number[]): boolean => needed.every((one) => numbers.includes(one));
+
+test("only the faults that the error needs remain", async () => {
+  assert.deepEqual(await shrunk(() => "always"), []);
+  assert.deepEqual(await shrunk((numbers) => (has(numbers, 1, 3, 4) ? "three" : undefined)), [1, 3, 4]);
+});
+
+test("a single fault is found, although no run between it and all of them fails", async () => {
+  assert.deepEqual(
+    await shrunk((numbers) => (numbers.length === 6 || numbers.join() === "2" ? "same" : undefined)),
+    [2],
+  );
+});
+
+test("a run with another error isn't accepted, but one with other numbers in its message is", async () => {
+  const messageFor = (numbers: readonly number[]): string =>
+    has(numbers, 2, 5) ? `invoice ${numbers.length} was issued twice` : "no progress";
+  assert.deepEqual(await shrunk(messageFor), [2, 5]);
+});
+
+test("equal assertions in different places are different failures", () => {
+  const failureOf = (check: () => void) => {
+    try {
+      check();
+      return { failure: undefined };
+    } catch (error) {
+      return { failure: { error } };
+    }
+  };
+  const here = (list: string[]) => failureOf(() => assert.deepEqual(list, []));
+  const there = (list: string[]) => failureOf(() => assert.deepEqual(list, []));
+  assert.equal(isSameFailure(here(["a"]), here(["b", "c"])), true);
+  assert.equal(isSameFailure(here(["a"]), there(["a"])), false);
+  assert.equal(isSameFailure(here(["a"]), here([])), false);
+});

@@ -1,0 +1,100 @@
+// Byte streams over the simulated network, for the client's HTTP/2 connections. They open, close and reset as TCP sockets do.
+import { Duplex } from "node:stream";
+import type { Host } from "./host.ts";
+import type { Pipe, VirtualNetwork } from "./network.ts";
+
+/** A process with an open port. */
+export interface OpenPort {
+  readonly host: Host;
+  accept(socket: Duplex): void;
+}
+
+interface Target {
+  readonly name: string;
+  /** Called when the first packet arrives. Undefined: the connection is refused. */
+  readonly listener: () => OpenPort | undefined;
+  /** The client's port. */
+  readonly fromPort: number;
+}
+
+const SERVER_PORT = 2379;
+
+/** Returns the client's end of a new connection, which is still connecting. */
+export function openSocket(network: VirtualNetwork, client: Host, { name, listener, fromPort }: Target): Duplex {
+  const [forth, back] = [network.pipe(client.name, name), network.pipe(name, client.name)];
+  const near = new VirtualSocket(network, client, { pipe: forth, address: name, port: SERVER_PORT });
+  forth.sendFrom(client, () => {
+    const server = listener();
+    if (server === undefined) return back.send(() => near.reset("connect", "ECONNREFUSED"));
+    const far = new VirtualSocket(network, server.host, { pipe: back, address: client.name, port: fromPort });
+    near.peer = far;
+    far.peer = near;
+    server.host.deliver(() => server.accept(far));
+  });
+  return near;
+}
+
+class VirtualSocket extends Duplex {
+  readonly remoteAddress: string;
+  readonly remotePort: number;
+  peer: VirtualSocket | undefined;
+  readonly #network: VirtualNetwork;
+  readonly #host: Host;
+  readonly #pipe: Pipe;
+  readonly #forgetDeath: () => void;
+  #hasSentEnd = false;
+
+  constructor(network: VirtualNetwork, host: Host, remote: { pipe: Pipe; address: string; port: number }) {
+    super({ allowHalfOpen: false });
+    this.remoteAddress = remote.address;
+    this.remotePort = remote.port;
+    this.#network = network;
+    this.#host = host;
+    this.#pipe = remote.pipe;
+    this.#forgetDeath = host.atDeath(() => this.#pipe.send(() => this.peer?.receiveEnd()));
+  }
+
+  reset(syscall: string, code: string): void {
+    const message = `${syscall} ${code} ${this.remoteAddress}:${this.remotePort}`;
+    this.#host.deliver(() => this.destroy(Object.assign(new Error(message), { code, syscall })));
+  }
+
+  receive(bytes: Uint8Array): void {
+    if (this.destroyed || this.#host.isDead) this.#pipe.send(() => this.peer?.reset("read", "ECONNRESET"));
+    else this.#host.deliver(() => this.destroyed || this.push(bytes));
+  }
+
+  receiveEnd(): void {
+    this.#host.deliver(() => this.destroyed || this.push(null));
+  }
+
+  override _read(): void {} // the network pushes; HTTP/2's flow control bounds what is buffered
+
+  override _writev(chunks: { chunk: Uint8Array }[], done: () => void): void {
+    const bytes = Buffer.concat(chunks.map(({ chunk }) => chunk));
+    this.#network.timeline.note(bytes);
+    const label = () => ({ message: this.#host.kind === "member" ? "response" : "request", bytes: bytes.length });
+    this.#pipe.sendFrom(this.#host, () => this.peer?.receive(bytes), label);
+    done();
+  }
+
+  override _final(done: () => void): void {
+    this.#sendEnd();
+    done();
+  }
+
+  override _destroy(error: Error | null, done: (error: Error | null) => void): void {
+    this.#sendEnd();
+    done(error);
+  }
+
+  #sendEnd(): void {
+    if (this.#hasSentEnd) return;
+    this.#hasSentEnd = true;
+    // Until the end has left, a crash must still close the connection.
+    this.#pipe.sendFrom(this.#host, () => {
+      this.#forgetDeath();
+      this.peer?.receiveEnd();
+    });
+  }
+}

@@ -1,0 +1,58 @@
+// The errors with which `simulate` rejects.
+import path from "node:path";
+import { errorText, faultText, type SeedResult } from "./engine/index.ts";
+
+interface Failed {
+  readonly shrunk: SeedResult;
+  /** Undefined: no trace was written. */
+  readonly traceFile: string | undefined;
+}
+
+export function failureReport(seed: number, { shrunk, traceFile }: Failed): Error {
+  const { virtualMs, faults, faultsScheduled, failure, hash } = shrunk;
+  const lines = [
+    `seed ${seed} fails at ${(virtualMs / 1000).toFixed(3)} s${faultCount(faults.length, faultsScheduled)}:`,
+    ...faults.map((fault) => `  ${faultText(fault)}`),
+    errorText(failure?.error),
+    `hash: ${hash}`,
+    traceFile === undefined ? `replay, with a trace: ${commandForSeed(seed)}` : traceAdvice(traceFile),
+  ];
+  return new Error(lines.join("\n"), { cause: failure?.error });
+}
+
+export function nondeterminismReport(seed: number, first: SeedResult, second: SeedResult): Error {
+  const outcomeOf = ({ hash, failure }: SeedResult): string =>
+    `hash ${hash}, ${failure === undefined ? "passes" : `fails with ${errorText(failure.error)}`}`;
+  const lines = [
+    `seed ${seed} ran differently the second time, so the test has hidden nondeterminism:`,
+    `  first run: ${outcomeOf(first)}`,
+    `  second run: ${outcomeOf(second)}`,
+    "Look for state that outlasts a run, such as a variable outside the body or a library's cache, and for real I/O.",
+  ];
+  const failure = first.failure ?? second.failure;
+  return new Error(lines.join("\n"), failure && { cause: failure.error });
+}
+
+export function traceAdvice(file: string): string {
+  return `trace: npx keelson trace view ${quoted(file)}`;
+}
+
+/** The command that runs the current test with one seed. Vitest and Jest don't tell the file, so they run all tests. */
+export function commandForSeed(seed: number, { env, argv }: Pick<NodeJS.Process, "env" | "argv"> = process): string {
+  const file = quoted(path.relative(process.cwd(), argv[1] ?? "."));
+  const command = (): string => {
+    if (env["VITEST"] !== undefined) return "npx vitest run";
+    if (env["JEST_WORKER_ID"] !== undefined) return env["npm_lifecycle_event"] === "test" ? "npm test" : "npx jest";
+    return env["NODE_TEST_CONTEXT"] === undefined ? `node ${file}` : `node --test ${file}`;
+  };
+  return `KEELSON_SEED=${seed} ${command()}`;
+}
+
+function faultCount(needed: number, drawn: number): string {
+  if (drawn === 0) return "";
+  return `, with ${needed === 0 ? "none" : needed} of its ${drawn} ${drawn === 1 ? "fault" : "faults"}`;
+}
+
+function quoted(word: string): string {
+  return /^[\w./-]+$/.test(word) ? word : `'${word.replaceAll("'", "'\\''")}'`;
+}

@@ -1,0 +1,175 @@
+// `simulate`: its reports, its replay, and the input that it refuses.
+import assert from "node:assert/strict";
+import { readdirSync, readFileSync } from "node:fs";
+import { test } from "node:test";
+import { temporaryDirectory } from "../../test/support/temporary-directory.ts";
+import { parseTraceLine } from "../lab/trace/index.ts";
+import { type PassedSeed, type Simulation, type SimulationOptions, simulate } from "./index.ts";
+import { commandForSeed } from "./report.ts";
+
+/** Fails if its app restarts, which takes one crash. */
+async function startsOnce(sim: Simulation): Promise<void> {
+  let starts = 0;
+  const counter = sim.service("counter", { add: () => starts++ });
+  sim.app("worker", () => counter.add());
+  await sim.chaos(20_000);
+  await sim.sleep(500);
+  assert.ok(starts <= 1, `the app started ${starts} times`);
+}
+
+async function rejectionOf(work: Promise<void>): Promise<Error> {
+  return work.then(
+    () => assert.fail("it passes"),
+    (error) => error,
+  );
+}
+
+test("a failure names its seed and the faults that it needs, and KEELSON_SEED replays it with a trace", async (t) => {
+  const { message, cause } = await rejectionOf(simulate({ seeds: 50 }, startsOnce));
+  const [head = "", fault = "", error, hash, replay = ""] = message.split("\n");
+  const [, seed = ""] =
+    /^seed (\d+) fails at \d+\.\d{3} s, with 1 of its [2-9] faults:$/.exec(head) ?? assert.fail(message);
+  assert.match(fault, /^ {2}\d+\.\d{3} s {2}crash worker for \d+ ms$/);
+  assert.equal(error, "AssertionError: the app started 2 times");
+  assert.match(replay, new RegExp(`^replay, with a trace: KEELSON_SEED=${seed} node .*simulate\\.test\\.ts$`));
+  assert.ok(cause instanceof assert.AssertionError);
+
+  const [directory, before] = [temporaryDirectory(), process.cwd()];
+  t.after(() => {
+    delete process.env["KEELSON_SEED"];
+    process.chdir(before);
+  });
+  process.env["KEELSON_SEED"] = seed;
+  process.chdir(directory);
+  const replayed = await rejectionOf(simulate({ seeds: 1, firstSeed: 1000 }, startsOnce));
+  const [file = ""] = readdirSync(".");
+  assert.deepEqual(replayed.message.split("\n").slice(0, 4), [head, fault, error, hash]);
+  assert.ok(replayed.message.endsWith(file));
+  const lines = readFileSync(file, "utf8").trimEnd().split("\n");
+  assert.deepEqual(
+    lines.filter((line) => !["event", "keyframe"].includes(parseTraceLine(line).kind)),
+    [],
+  );
+  const events = lines.map((line) => JSON.parse(line));
+  assert.deepEqual(events[0].replicas, ["m1", "m2", "m3", "test", "counter", "worker"]);
+  assert.deepEqual(
+    events.filter(({ type }) => type === "kill").map(({ replica }) => replica),
+    ["worker"],
+  );
+  assert.equal(events.at(-1).detail, error);
+
+  process.env["KEELSON_SEED"] = "ten";
+  await assert.rejects(simulate({}, startsOnce), { message: "KEELSON_SEED must be an integer from 0, but is 'ten'" });
+});
+
+test("concurrent calls give the hashes that each gives alone", async () => {
+  const hashesOf = async (options: SimulationOptions): Promise<PassedSeed[]> => {
+    const passed: PassedSeed[] = [];
+    await simulate({ ...options, onSeed: (seed) => passed.push(seed) }, async ({ app, chaos }) => {
+      app("worker", ({ client }) =>
+        setInterval(() => client.put("key", `${Math.random()}`).catch(() => undefined), 200),
+      );
+      await chaos(5000);
+    });
+    return passed;
+  };
+  const alone = await hashesOf({ seeds: 4 });
+  const together = await Promise.all([hashesOf({ seeds: 2 }), hashesOf({ firstSeed: 3, seeds: 2 })]);
+  assert.deepEqual(together.flat(), alone);
+  assert.equal(new Set(alone.map(({ hash }) => hash)).size, 4);
+});
+
+test("all faults have ended when chaos resolves", () =>
+  simulate({ seeds: 15 }, async (sim) => {
+    const startMs = Date.now() - Math.floor(performance.now());
+    let lastMs = 0;
+    const clock = sim.service("clock", { report: (wallMs: number) => (lastMs = wallMs) });
+    sim.app("worker", () => setInterval(() => clock.report(Date.now()), 50));
+    await sim.chaos(2000);
+    await sim.sleep(400);
+    assert.ok(Math.abs(startMs + performance.now() - lastMs) < 110);
+  }));
+
+test("state that outlasts a run is reported as nondeterminism", async () => {
+  const report =
+    /^seed 1 ran differently the second time.*\n {2}first run: hash \w+, passes\n {2}second run: hash \w+, /;
+  let runs = 0;
+  await assert.rejects(
+    simulate({}, async (sim) => void (await sim.client().put("key", `${runs++}`))),
+    { message: report },
+  );
+  await assert.rejects(
+    simulate({}, (sim) => sim.service("log", { add: (_: number) => undefined }).add(runs++)),
+    { message: report },
+  );
+  runs = 0;
+  await assert.rejects(
+    simulate({}, () => assert.equal(runs++, 0)),
+    { message: report },
+  );
+  runs = 0;
+  await assert.rejects(
+    simulate({}, () => assert.notEqual(runs++, 2)),
+    { message: /^seed 2 ran differently/ },
+  );
+});
+
+test("an unhandled rejection names its seed, and doesn't reach the test runner", async () => {
+  const body = async (sim: Simulation): Promise<void> => {
+    sim.app("worker", () => void Promise.reject(new Error("forgotten")));
+    await sim.sleep(100);
+  };
+  await assert.rejects(simulate({ firstSeed: 7 }, body), { message: /^seed 7 fails at [\d.]+ s:\nError: forgotten\n/ });
+});
+
+test("invalid options are refused", async () => {
+  const refusals: [unknown, RegExp][] = [
+    [{ seed: 3 }, /unknown field of the options of simulate: 'seed'; did you mean seeds\?/],
+    [{ seeds: 0 }, /seeds must be a positive integer, but is 0/],
+    [{ seeds: "5" }, /seeds must be a positive integer, but is '5'/],
+    [{ firstSeed: 0.5 }, /firstSeed must be an integer/],
+    [{ limitMs: Number.POSITIVE_INFINITY }, /limitMs must be a positive, finite number/],
+    [() => undefined, /the options of simulate must be an object/],
+  ];
+  for (const [options, message] of refusals)
+    await assert.rejects(
+      simulate(options as never, () => undefined),
+      message,
+    );
+  await assert.rejects(simulate({}, undefined as never), /the body of simulate must be a function/);
+});
+
+test("invalid calls of a simulation are refused", () =>
+  simulate({ seeds: 1 }, async (sim) => {
+    sim.service("books", { count: () => 0 });
+    const inflict = (fault: object) => () => sim.inflict({ kind: "pause", target: "m1", ms: 1, ...fault });
+    const refusals: [() => unknown, RegExp][] = [
+      [inflict({ target: "w1" }), /unknown target "w1" of a fault; the targets are m1, m2, m3, books$/],
+      [inflict({ target: "test" }), /unknown target "test"/],
+      [inflict({ target: undefined }), /unknown target undefined/],
+      [inflict({ kind: "partition" }), /unknown kind of fault: 'partition'; use pause, crash, isolate, clock$/],
+      [inflict({ kind: "crash", target: "books" }), /the service books can't crash/],
+      [inflict({ ms: -1 }), /the ms of a fault must be a finite number from 0, but is -1/],
+      [inflict({ at: 5 }), /unknown field of a fault: 'at'/],
+      [() => sim.chaos(1000, ["pauses" as never]), /did you mean pause\?/],
+      [() => sim.chaos(1000, []), /the kinds of sim.chaos must be an array that isn't empty/],
+      [() => sim.sleep(Number.NaN), /the time of sim.sleep must be a finite number/],
+      [() => sim.app("m1", () => undefined), /cannot add the app m1: the member m1 has that name/],
+      [() => sim.app("", () => undefined), /the name of an app must be/],
+      [() => sim.service("empty", {}), /the service empty has no methods/],
+      [() => Reflect.apply(sim.client, sim, [{ endpoints: [] }]), /sim.client takes no options/],
+    ];
+    for (const [call, message] of refusals) assert.throws(call, message);
+    await assert.rejects(
+      simulate({}, () => undefined),
+      /a simulation can't run inside another one/,
+    );
+  }));
+
+test("the replay command is that of the test runner", () => {
+  const commandUnder = (env: NodeJS.ProcessEnv): string => commandForSeed(4, { env, argv: ["node", "my test.js"] });
+  assert.equal(commandUnder({}), "KEELSON_SEED=4 node 'my test.js'");
+  assert.equal(commandUnder({ NODE_TEST_CONTEXT: "child-v8" }), "KEELSON_SEED=4 node --test 'my test.js'");
+  assert.equal(commandUnder({ VITEST: "true" }), "KEELSON_SEED=4 npx vitest run");
+  assert.equal(commandUnder({ JEST_WORKER_ID: "1" }), "KEELSON_SEED=4 npx jest");
+});

@@ -1,0 +1,55 @@
+// `simulate`: runs a body with many seeds, checks that they repeat, and shrinks the first failure.
+import { writeFile } from "node:fs/promises";
+import path from "node:path";
+import { TraceWriter } from "../lab/trace/index.ts";
+import { checkedSimulation, checkSimulateArguments, seedToReplay } from "./arguments.ts";
+import { isSameFailure, runSeed, type SeedOptions, type SeedResult, shrinkFaults } from "./engine/index.ts";
+import { commandForSeed, failureReport, nondeterminismReport, traceAdvice } from "./report.ts";
+import type { Simulation, SimulationOptions } from "./simulation.ts";
+
+/** Runs one seed again, with further options. */
+type Run = (options?: Partial<SeedOptions>) => Promise<SeedResult>;
+
+const SEEDS = 20;
+
+/**
+ * Runs `body` once per seed, beside a new cluster of three members. Rejects at the first seed that fails, with the fewest faults that cause the
+ * same error. With KEELSON_SEED in the environment, it runs only that seed, and writes its trace to the working directory.
+ *
+ * A seed fails if `body` or an app rejects, a timer throws, a rejection is unhandled, or `limitMs` passes. `body` runs several times for some
+ * seeds, so it must create all of its state itself.
+ */
+export async function simulate(
+  options: SimulationOptions,
+  body: (sim: Simulation) => Promise<void> | void,
+): Promise<void> {
+  checkSimulateArguments(options, body);
+  const replayed = seedToReplay(process.env["KEELSON_SEED"]);
+  const { firstSeed = 1, seeds = SEEDS, limitMs, onSeed } = options;
+  const [from, count] = replayed === undefined ? [firstSeed, seeds] : [replayed, 1];
+  for (let seed = from; seed < from + count; seed++) {
+    const run: Run = (more) => runSeed({ seed, limitMs, ...more }, (started) => body(checkedSimulation(started)));
+    const result = await run();
+    if (seed === from || result.failure !== undefined) await checkRepeats(seed, result, run);
+    const shrunk = result.failure && (await shrinkFaults(result, (skippedFaults) => run({ skippedFaults })));
+    const traceFile = replayed === undefined ? undefined : await writeTrace(seed, shrunk ?? result, run);
+    if (shrunk !== undefined) throw failureReport(seed, { shrunk, traceFile });
+    if (traceFile !== undefined) process.stderr.write(`seed ${seed} passes\n${traceAdvice(traceFile)}\n`);
+    onSeed?.({ seed, hash: result.hash, virtualMs: result.virtualMs });
+  }
+}
+
+async function checkRepeats(seed: number, first: SeedResult, run: Run): Promise<void> {
+  const second = await run();
+  if (second.hash !== first.hash || !isSameFailure(first, second)) throw nondeterminismReport(seed, first, second);
+}
+
+/** Repeats a run with a trace, and returns the file's path. The hash in its name keeps the tests of one command apart. */
+async function writeTrace(seed: number, { hash, skippedFaults }: SeedResult, run: Run): Promise<string> {
+  const lines: string[] = [];
+  const writer = new TraceWriter((line) => lines.push(`${line}\n`));
+  await run({ skippedFaults, replay: commandForSeed(seed), trace: (event) => writer.write(event) });
+  const file = path.resolve(`keelson-seed-${seed}-${hash.slice(0, 8)}.jsonl`);
+  await writeFile(file, lines.join(""));
+  return file;
+}
