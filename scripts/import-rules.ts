@@ -49,7 +49,17 @@ const MAY_IMPORT: Readonly<Record<string, readonly string[]>> = {
   "lab/simulator": ["base", "raft", ...STORAGE, "db/replica", ...TRACES],
   "lab/campaign": ["base", "platform/input", "lab/trace", "lab/simulator", "course"],
 
-  testing: ["base", "db/wal", "db/replica", "db/api", "db/member", "client", "lab/trace", "lab/simulator"],
+  testing: [
+    "base",
+    "protocol/http2",
+    "db/wal",
+    "db/replica",
+    "db/api",
+    "db/member",
+    "client",
+    "lab/trace",
+    "lab/simulator",
+  ],
 
   course: ["base", "platform/input", "platform/terminal", "raft", ...TRACES, "lab/explain", "lab/analysis"],
 

@@ -14,7 +14,7 @@ export interface SimulationOptions {
 
 export interface PassedSeed {
   readonly seed: number;
-  /** Covers all messages of the run, and their times. Equal runs have equal hashes. */
+  /** Equal for equal runs. It covers the traffic of clients and services, and the time of every message. */
   readonly hash: string;
   readonly virtualMs: number;
 }

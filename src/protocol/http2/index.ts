@@ -6,7 +6,9 @@
 export { ClientConnection } from "./client-connection.ts";
 export type { ClientStream, ResponseListener, StreamEnd } from "./client-stream.ts";
 export { CONNECTION_FIELDS } from "./field-rules.ts";
-export { ConnectionError, ERROR, PREFACE } from "./frames.ts";
+export { FrameReader } from "./frame-reader.ts";
+export { ConnectionError, ERROR, FLAG, FRAME, PREFACE } from "./frames.ts";
+export { HeaderDecoder } from "./hpack/decoder.ts";
 export { encodeHeaders } from "./hpack/encoder.ts";
 export type { HeaderField } from "./hpack/static-table.ts";
 export { GrpcMessageReader, PREFIX_BYTES, prefixOf, writePrefix } from "./message-reader.ts";

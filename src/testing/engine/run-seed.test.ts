@@ -373,6 +373,37 @@ describe("globals", () => {
   });
 });
 
+test("a trace names the calls of clients and services, and doesn't change the run", async () => {
+  const body: Body = async (run) => {
+    const client = run.client();
+    const watcher = client.watch("key");
+    await watcher.ready();
+    await client.put("key", "x".repeat(100_000));
+    watcher.close();
+    await run.service("books", { add: (amount: number) => amount + 1 }).add(1);
+    await run.chaos(2000);
+  };
+  const sent = new Set<string>();
+  const trace = (event: TraceEvent): void => {
+    if (event.type === "send" && [event.from, event.to].includes("test") && event.heartbeat !== true)
+      sent.add(event.to === "books" ? `${event.message} ${event.summary}` : event.message);
+  };
+  assert.deepEqual(await runSeed({ seed: 1, trace }, body), await runSeed({ seed: 1 }, body));
+  for (const name of ["Watch", "Watch response", "Put", "Put response", "cancel Watch", "add [ 1 ]", "add response"])
+    assert.ok(sent.has(name), `${name} isn't among ${[...sent]}`);
+});
+
+test("a run works under the test runner's fake timers, and doesn't advance them", async (t) => {
+  const body: Body = async (run) => {
+    await run.client().put("key", new Date().toISOString());
+    await new Promise((resolve) => setTimeout(resolve, 1000));
+  };
+  const expected = await runSeed({ seed: 1 }, body);
+  t.mock.timers.enable({ apis: ["setTimeout", "setInterval", "setImmediate", "Date"], now: 5 });
+  assert.deepEqual(await runSeed({ seed: 1 }, body), { ...expected, failure: undefined });
+  assert.equal(Date.now(), 5);
+});
+
 test("a run with open watches, timers and combined signals leaves nothing in memory", async () => {
   const outside = new AbortController();
   let kept: WeakRef<object> | undefined;

@@ -30,7 +30,7 @@ export interface SeedOptions extends ClusterOptions {
 }
 
 export interface SeedResult {
-  /** Equal for equal runs. It covers the messages between members, the bytes of clients, the calls of services, and their times. */
+  /** Equal for equal runs. It covers the types of the members' messages, the bytes of clients, the calls of services, and their times. */
   readonly hash: string;
   readonly virtualMs: number;
   readonly events: number;
@@ -85,7 +85,13 @@ async function runAlone(options: SeedOptions, body: Body): Promise<SeedResult> {
   }
   const { queue, journal, failure } = timeline;
   if (failure !== undefined)
-    timeline.emit((at) => ({ type: "violation", at, rule: "the test passes", detail: errorText(failure.error) }));
+    timeline.emit((at) => ({
+      type: "violation",
+      at,
+      rule: "the test passes",
+      oracle: "test",
+      detail: errorText(failure.error),
+    }));
   if (trace !== undefined) for (const event of [firstEvent(run, options), ...events]) trace(event);
   return {
     hash: journal.hash,

@@ -1,7 +1,8 @@
 // Byte streams over the simulated network, for the client's HTTP/2 connections. They open, close and reset as TCP sockets do.
 import { Duplex } from "node:stream";
+import { CallLabels } from "./call-labels.ts";
 import type { Host } from "./host.ts";
-import type { Pipe, VirtualNetwork } from "./network.ts";
+import type { PacketLabel, Pipe, VirtualNetwork } from "./network.ts";
 
 /** A process with an open port. */
 export interface OpenPort {
@@ -17,16 +18,35 @@ interface Target {
   readonly fromPort: number;
 }
 
+/** The other end, as a socket sees it. */
+interface RemoteEnd {
+  readonly address: string;
+  readonly port: number;
+  readonly pipe: Pipe;
+  readonly labelOf: (bytes: Uint8Array) => PacketLabel;
+}
+
 const SERVER_PORT = 2379;
 
 /** Returns the client's end of a new connection, which is still connecting. */
 export function openSocket(network: VirtualNetwork, client: Host, { name, listener, fromPort }: Target): Duplex {
   const [forth, back] = [network.pipe(client.name, name), network.pipe(name, client.name)];
-  const near = new VirtualSocket(network, client, { pipe: forth, address: name, port: SERVER_PORT });
+  const labels = new CallLabels();
+  const near = new VirtualSocket(network, client, {
+    address: name,
+    port: SERVER_PORT,
+    pipe: forth,
+    labelOf: (bytes) => labels.labelOf("client", bytes),
+  });
   forth.sendFrom(client, () => {
     const server = listener();
     if (server === undefined) return back.send(() => near.reset("connect", "ECONNREFUSED"));
-    const far = new VirtualSocket(network, server.host, { pipe: back, address: client.name, port: fromPort });
+    const far = new VirtualSocket(network, server.host, {
+      address: client.name,
+      port: fromPort,
+      pipe: back,
+      labelOf: (bytes) => labels.labelOf("server", bytes),
+    });
     near.peer = far;
     far.peer = near;
     server.host.deliver(() => server.accept(far));
@@ -41,16 +61,18 @@ class VirtualSocket extends Duplex {
   readonly #network: VirtualNetwork;
   readonly #host: Host;
   readonly #pipe: Pipe;
+  readonly #labelOf: RemoteEnd["labelOf"];
   readonly #forgetDeath: () => void;
   #hasSentEnd = false;
 
-  constructor(network: VirtualNetwork, host: Host, remote: { pipe: Pipe; address: string; port: number }) {
+  constructor(network: VirtualNetwork, host: Host, remote: RemoteEnd) {
     super({ allowHalfOpen: false });
     this.remoteAddress = remote.address;
     this.remotePort = remote.port;
     this.#network = network;
     this.#host = host;
     this.#pipe = remote.pipe;
+    this.#labelOf = remote.labelOf;
     this.#forgetDeath = host.atDeath(() => this.#pipe.send(() => this.peer?.receiveEnd()));
   }
 
@@ -73,7 +95,7 @@ class VirtualSocket extends Duplex {
   override _writev(chunks: { chunk: Uint8Array }[], done: () => void): void {
     const bytes = Buffer.concat(chunks.map(({ chunk }) => chunk));
     this.#network.timeline.note(bytes);
-    const label = () => ({ message: this.#host.kind === "member" ? "response" : "request", bytes: bytes.length });
+    const label = () => this.#labelOf(bytes);
     this.#pipe.sendFrom(this.#host, () => this.peer?.receive(bytes), label);
     done();
   }

@@ -58,6 +58,7 @@ function isAboutAnswers({ rule }: ViolationEvent): boolean {
 
 function titleOf({ violation, replicas: [replica], words }: BrokenRule): Phrase {
   if (violation.oracle === "assertion") return say`A member stopped with an error: ${violation.rule}`;
+  if (violation.oracle === "test") return say`The test fails`;
   if (words === undefined) return say`This no longer holds: ${violation.rule}`;
   return say`${replica ?? "A member"} ${words.did}`;
 }
