@@ -6,8 +6,8 @@ import { test } from "node:test";
 import fc from "fast-check";
 import { finish } from "../../src/base/index.ts";
 import { type Command, MemoryEngine, type RangeRequest, SnapshotLoader, Store } from "../../src/db/mvcc/index.ts";
+import { ModelStore } from "../../src/lab/simulator/model/store-model.ts";
 import { command, rangeRequest } from "./arbitraries.ts";
-import { ModelStore } from "./model.ts";
 
 const seed = Number(process.env["KEELSON_SEED"] ?? 20261124);
 const replay = `KEELSON_SEED=${seed} node --test test/mvcc/store-against-model.test.ts`;

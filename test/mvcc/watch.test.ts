@@ -14,8 +14,8 @@ import {
   WatchableStore,
   type WatchResponse,
 } from "../../src/db/mvcc/index.ts";
+import { ModelStore } from "../../src/lab/simulator/model/store-model.ts";
 import { command } from "./arbitraries.ts";
-import { ModelStore } from "./model.ts";
 
 const seed = Number(process.env["KEELSON_SEED"] ?? 20261124);
 const replay = `KEELSON_SEED=${seed} node --test test/mvcc/watch.test.ts`;

@@ -1,7 +1,7 @@
 // The web worker that runs the simulator, so that the page never blocks.
 
 import { messageOf } from "../../src/base/index.ts";
-import { type GaugeReading, runScenario, SteppedRun } from "../../src/lab/simulator/index.ts";
+import { type GaugeReading, runScenarioWithoutModel, SteppedRun } from "../../src/lab/simulator/index.ts";
 import { formatScenarioFile, parseScenarioFile } from "../../src/lab/simulator/scenario-file/index.ts";
 import type { TraceEvent } from "../../src/lab/trace/index.ts";
 import { switchOn } from "./bugs/planted-bugs.ts";
@@ -75,7 +75,7 @@ function proceed({ run, untilMs }: Extract<WorkerCommand, { type: "continue" }>)
 function write({ scenario, remark }: Extract<WorkerCommand, { type: "write" }>): void {
   // `keelson replay` has no planted bugs.
   switchOn(undefined);
-  const { traceHash, violation } = runScenario(scenario);
+  const { traceHash, violation } = runScenarioWithoutModel(scenario);
   const expect = violation === undefined ? "passes" : { oracle: violation.oracle, rule: violation.rule };
   const remarks = [remark, `Trace hash ${traceHash}`];
   const text = formatScenarioFile({ scenario, expect }, { keelson: KEELSON_VERSION, remarks });

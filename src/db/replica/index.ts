@@ -14,7 +14,14 @@ export type {
 export { Driver, type DriverPorts } from "./driver.ts";
 export type { Effects } from "./effects.ts";
 export type { Engines } from "./engines.ts";
-export { memberIdOf, nodeIdOf, type ReplicaLimits, type ReplicaOptions, type ReplicaStorage } from "./options.ts";
+export {
+  limitsOf,
+  memberIdOf,
+  nodeIdOf,
+  type ReplicaLimits,
+  type ReplicaOptions,
+  type ReplicaStorage,
+} from "./options.ts";
 export type {
   EnqueueResult,
   LeaseOutcome,

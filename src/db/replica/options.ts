@@ -87,7 +87,7 @@ const DEFAULT_LIMITS: ReplicaLimits = {
 };
 
 /** The limits of a replica, with the defaults filled in. */
-export function limitsOf({ limits }: ReplicaOptions): ReplicaLimits {
+export function limitsOf({ limits }: Pick<ReplicaOptions, "limits">): ReplicaLimits {
   return { ...DEFAULT_LIMITS, ...limits };
 }
 

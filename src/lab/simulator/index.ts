@@ -28,7 +28,14 @@ export { CRASH_CLASSES, type CrashClass, CrashDisk, type OperationFault } from "
 export { MachineDisk } from "./machine/machine-disk.ts";
 export { MemoryEngines } from "./machine/memory-engines.ts";
 export { haveDisjointQuorums, isQuorumOf, subsetsOf } from "./quorums.ts";
-export { defaultDatabase, defaultSettings, runScenario, type Scenario, scenarioOf } from "./scenario.ts";
+export {
+  defaultDatabase,
+  defaultSettings,
+  runScenario,
+  runScenarioWithoutModel,
+  type Scenario,
+  scenarioOf,
+} from "./scenario.ts";
 export type { RunSettings } from "./settings.ts";
 export type { Sameness } from "./shrink/search.ts";
 export { type ShrinkOptions, type ShrinkProgress, type ShrinkResult, shrink, shrinking } from "./shrink/shrink.ts";

@@ -3,7 +3,7 @@ import { NEWEST_VERSION } from "../../db/replica/index.ts";
 import type { TraceEvent } from "../trace/index.ts";
 import type { Decision } from "./faults/decisions.ts";
 import type { DatabaseSettings, RunSettings } from "./settings.ts";
-import { type SeedReport, simulateSeed } from "./simulate-seed.ts";
+import { type SeedReport, simulateObserved, simulateSeed } from "./simulate-seed.ts";
 
 /** One run, to be replayed. Election timeouts come from the seed, everything else from the settings and the decisions. */
 export interface Scenario {
@@ -28,6 +28,11 @@ export function runScenario(
   trace?: (event: TraceEvent) => void,
 ): SeedReport {
   return simulateSeed(seed, { settings, schedule: decisions, safetyOnly: !liveness, ...(trace && { trace }) });
+}
+
+/** `runScenario` without the model oracle, for a bundle that has no room for it. The run and its trace hash are the same. */
+export function runScenarioWithoutModel({ seed, settings, liveness, decisions }: Scenario): SeedReport {
+  return simulateObserved(seed, { settings, schedule: decisions, safetyOnly: !liveness });
 }
 
 /**

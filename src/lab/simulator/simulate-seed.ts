@@ -3,11 +3,13 @@
 import { AssertionError } from "../../base/index.ts";
 import type { TraceEvent } from "../trace/index.ts";
 import type { Coverage } from "./coverage.ts";
+import type { DatabaseObserver } from "./database/observer.ts";
 import { drawSettings, type SystemName } from "./draw-settings.ts";
 import { perform } from "./faults/actions.ts";
 import { Chaos } from "./faults/chaos.ts";
 import { DrawnChoices, ReplayedChoices } from "./faults/choices.ts";
 import { type Decision, isAction, type Outsiders } from "./faults/decisions.ts";
+import { ModelOracle } from "./invariants/model-oracle.ts";
 import { checkLiveness, drawOutsiders, type Recovery } from "./liveness.ts";
 import { electionMs, type RunSettings } from "./settings.ts";
 import { RuleBroken, type RuleViolation } from "./violation.ts";
@@ -60,9 +62,19 @@ const SAFETY_STRETCH = 6;
 /** Runs one seed. A violation is in the report, never thrown. */
 export function simulateSeed(seed: string, options: SimulateOptions = {}): SeedReport {
   const settings = options.settings ?? drawSettings(seed, options);
+  return simulateObserved(seed, { ...options, settings }, new ModelOracle(settings));
+}
+
+/** `simulateSeed` with the given observer of whole members, or with none. */
+export function simulateObserved(
+  seed: string,
+  options: SimulateOptions & { readonly settings: RunSettings },
+  observer?: DatabaseObserver,
+): SeedReport {
+  const { settings } = options;
   const record: Decision[] | undefined = options.record === true ? [] : undefined;
   const run = { seed, settings, record, options };
-  const world = createWorld({ ...run, schedule: options.schedule, trace: options.trace });
+  const world = createWorld({ ...run, schedule: options.schedule, trace: options.trace, observer });
   const { violation, safetyMs, recovery } = attempt(world, run);
   return {
     seed,
@@ -86,19 +98,21 @@ export function createWorld({
   schedule,
   record,
   trace,
+  observer,
 }: {
   readonly seed: string;
   readonly settings: RunSettings;
   readonly schedule: readonly Decision[] | undefined;
   readonly record?: Decision[] | undefined;
   readonly trace?: SimulateOptions["trace"];
+  readonly observer?: DatabaseObserver | undefined;
 }): World {
   const names = [...settings.nodes, ...Array.from({ length: settings.clients.count }, (_, at) => `c${at + 1}`)];
   const makeChoices = () =>
     schedule === undefined
       ? new DrawnChoices({ settings, seed, names, record })
       : new ReplayedChoices({ settings, names, schedule });
-  return new World({ seed, settings, names, makeChoices, trace });
+  return new World({ seed, settings, names, makeChoices, trace, observer });
 }
 
 interface Run {

@@ -17,6 +17,7 @@ import { History } from "./clients/history.ts";
 import { CoreSystem } from "./core/core-system.ts";
 import { CoverageCounter } from "./coverage.ts";
 import { DatabaseSystem } from "./database/database-system.ts";
+import type { DatabaseObserver } from "./database/observer.ts";
 import { EventQueue } from "./event-queue.ts";
 import type { Choices, EndpointNames } from "./faults/choices.ts";
 import { isBoundary } from "./faults/decisions.ts";
@@ -56,6 +57,7 @@ export interface WorldOptions {
   readonly names: EndpointNames;
   readonly makeChoices: () => Choices;
   readonly trace: ((event: TraceEvent) => void) | undefined;
+  readonly observer: DatabaseObserver | undefined;
 }
 
 export class World
@@ -110,7 +112,7 @@ export class World
     });
     this.journal.emit(() => trace.runEvent({ seed, settings, clients: this.clients.map(({ name }) => name) }));
     const { database } = settings;
-    this.system = database === undefined ? new CoreSystem(this) : new DatabaseSystem(this, database);
+    this.system = database === undefined ? new CoreSystem(this) : new DatabaseSystem(this, database, options.observer);
     this.machines = settings.nodes.map((id, number) => this.system.machineAt({ id, number, membership }));
     this.invariants.replicas = this.machines;
   }

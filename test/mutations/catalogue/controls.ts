@@ -80,11 +80,11 @@ export const controls: readonly Control[] = [
   ),
   { name: "members-unchanged", does: "the source as it is", patches: [], system: "members" },
   memberControl(
-    "longer-grace-for-leases",
-    "a new leader gives the leases twice the grace",
+    "checkpoints-twice-as-often",
+    "a leader checkpoints its leases twice as often",
     "src/db/replica/leases/leader-leases.ts",
-    "graceMs: this.settings.graceMs }",
-    "graceMs: 2 * this.settings.graceMs }",
+    "this.settings.checkpointMs;\n    const checkpoints",
+    "this.settings.checkpointMs / 2;\n    const checkpoints",
   ),
   memberControl(
     "mark-seldom-raised",

@@ -1,14 +1,14 @@
 // A simulated watcher. It watches at one member and resumes at another after a crash. It checks that no event is missing, duplicated or
 // out of order.
 import { decodeText, encodeText } from "../../../base/index.ts";
-import type { KeyEvent, WatcherEvent, WatchRequest, WatchStream } from "../../../db/mvcc/index.ts";
+import type { KeyEvent, StoredKeyValue, WatcherEvent, WatchRequest, WatchStream } from "../../../db/mvcc/index.ts";
 import type { CoverageCounter } from "../coverage.ts";
 import type { MemberIncarnation, SimulatedMember } from "../database/member.ts";
 import { violated } from "../invariants/ground-truth.ts";
 import { ALL_KEYS, isSameKv, type Ledger, lineOfKv } from "../invariants/ledger.ts";
 import type { Environment } from "../machine/machine.ts";
 
-/** Revision, kind, key and value, as one line. */
+/** Revision, kind and all fields of the version, as one line. */
 type EventLine = string;
 
 /** The watch requests in use: all keys, one key, and all keys without deletions. */
@@ -158,6 +158,6 @@ function missed(what: string): never {
   violated("a watcher sees everything, once and in order", what);
 }
 
-function line(revision: number, type: string, kv: { readonly key: Uint8Array; readonly value: Uint8Array }): EventLine {
-  return `${revision} ${type} ${decodeText(kv.key)} ${decodeText(kv.value)}`;
+function line(revision: number, type: string, kv: StoredKeyValue): EventLine {
+  return `${revision} ${type} ${lineOfKv(kv)}`;
 }

@@ -29,6 +29,7 @@ import { memberContents } from "./contents.ts";
 import { DatabaseChaos } from "./database-chaos.ts";
 import { type MemberIncarnation, type MemberListener, SimulatedMember } from "./member.ts";
 import { MemberService, proposalName } from "./member-service.ts";
+import type { DatabaseObserver } from "./observer.ts";
 import { quiesce } from "./quiesce.ts";
 
 /** The intervals at which watchers poll, and at which leases are checked. */
@@ -49,6 +50,7 @@ export class DatabaseSystem implements System, MemberListener {
   readonly ledger = new Ledger();
   readonly #world: Environment;
   readonly #settings: DatabaseSettings;
+  readonly #observer: DatabaseObserver | undefined;
   readonly #service: MemberService;
   readonly #leases: LeasePromises;
   readonly #permissions = new Permissions();
@@ -60,10 +62,11 @@ export class DatabaseSystem implements System, MemberListener {
   readonly #looks: Prng;
   readonly firstMembers: readonly MemberAttributes[];
 
-  constructor(world: Environment, settings: DatabaseSettings) {
+  constructor(world: Environment, settings: DatabaseSettings, observer?: DatabaseObserver) {
     this.#world = world;
     this.#settings = settings;
-    this.#service = new MemberService(world);
+    this.#observer = observer;
+    this.#service = new MemberService(world, observer);
     this.#leases = new LeasePromises({
       clockDriftMax: world.settings.raft.clockDriftMax ?? 0,
       coverage: world.coverage,
@@ -82,7 +85,8 @@ export class DatabaseSystem implements System, MemberListener {
   machineAt(place: MachineIdentity): SimulatedMember {
     const isFirst = this.#world.settings.voters.includes(place.id);
     const past = isFirst ? { firstMembers: this.firstMembers } : { firstMembers: [], membership: membershipOf([]) };
-    const member = new SimulatedMember(this.#world, { ...place, ...past, settings: this.#settings }, this);
+    const setup = { ...place, ...past, settings: this.#settings, observer: this.#observer };
+    const member = new SimulatedMember(this.#world, setup, this);
     this.members.push(member);
     return member;
   }
@@ -96,8 +100,10 @@ export class DatabaseSystem implements System, MemberListener {
     this.#every(PUBLISH_EVERY_MS, () => this.#publish());
   }
 
-  committed({ type, index, ...entry }: Entry): void {
-    if (type !== "command" || !("command" in entry)) return;
+  committed(entry: Entry): void {
+    this.#observer?.committed(entry);
+    if (entry.type !== "command") return;
+    const { index } = entry;
     const id = proposalIdOf(entry.command);
     const asked = id && this.#service.requestOf(proposalName(id));
     if (asked === undefined) return;
@@ -117,6 +123,7 @@ export class DatabaseSystem implements System, MemberListener {
       this.ledger.requireReads(store, this.#looks);
       requireLeasesOfKeys(store);
     }
+    this.#observer?.sweep(running, this.ledger);
   }
 
   commandText(bytes: Uint8Array): Pick<TraceEntry, "text" | "key" | "operation"> {
@@ -258,6 +265,7 @@ export class DatabaseSystem implements System, MemberListener {
   ): void {
     const asked = running.replica.leaseKeepAlive(BigInt(lease), member.clock);
     if (asked === undefined) return;
+    this.#observer?.askedToRenew(member, asked, BigInt(lease));
     running.waiting.leases.set(asked, ({ time }) => {
       const { now } = this.#world.queue;
       if (time === undefined) {

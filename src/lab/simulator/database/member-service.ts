@@ -6,6 +6,7 @@ import type { OperationRequest } from "../faults/decisions.ts";
 import { readSeesCommitted } from "../invariants/client-rules.ts";
 import type { Environment } from "../machine/machine.ts";
 import type { MemberIncarnation, SimulatedMember } from "./member.ts";
+import type { DatabaseObserver } from "./observer.ts";
 
 /** A member abandons a write after this share of its client's timeout, in time to report a definite failure. */
 const TIMEOUT_SHARE = 0.8;
@@ -14,11 +15,13 @@ export class MemberService {
   /** Set once enabling authentication was requested: from then on commands must name their principal. */
   signs = false;
   readonly #world: Environment;
+  readonly #observer: DatabaseObserver | undefined;
   /** The request behind each proposal, by the proposal's name in the log. */
   readonly #askedFor = new Map<string, ClientRequest>();
 
-  constructor(world: Environment) {
+  constructor(world: Environment, observer: DatabaseObserver | undefined) {
     this.#world = world;
+    this.#observer = observer;
   }
 
   /** The client request behind a command of the log, if there is one. */
@@ -79,12 +82,14 @@ export class MemberService {
   /** Answers a read from the store as it is now. */
   #serve(member: SimulatedMember, { replica }: MemberIncarnation, message: ClientRequest): void {
     const { client, seq, request } = message;
-    const found = replica.watchable.store.range({ key: keyOf(request) });
+    const range = { key: keyOf(request) };
+    const found = replica.watchable.store.range(range);
     if (!("kvs" in found)) throw new Error("a read of the present is never refused");
     const [kv] = found.kvs;
     const index = replica.appliedIndex;
     const what = `get(k${request.key}) of c${client + 1}`;
     readSeesCommitted(this.#world.operationTable.of(client, seq), { id: member.id, what, index });
+    this.#observer?.read(member, range, found);
     const value = kv && decodeText(kv.value);
     this.#answer(member, message, { type: "value", value, index, revision: found.revision });
   }

@@ -11,10 +11,11 @@ import {
   type PeerMessage,
   type ProposalOutcome,
   Replica,
+  type ReplicaLimits,
   type RequestId,
 } from "../../../db/replica/index.ts";
 import { CorruptionError, type OpenedWal, type Recovered, Wal, type Work } from "../../../db/wal/index.ts";
-import type { RaftNode } from "../../../raft/index.ts";
+import type { LogIndex, RaftNode } from "../../../raft/index.ts";
 import type { ClientRequest } from "../clients/client-messages.ts";
 import type { Death } from "../faults/choices.ts";
 import type { TimedStep } from "../faults/decisions.ts";
@@ -62,10 +63,21 @@ export interface MemberListener {
   delivered(member: SimulatedMember, running: MemberIncarnation, effects: Effects): void;
 }
 
+/** The events of a member that a DatabaseObserver gets. */
+export interface ProcessObserver {
+  ticked(member: SimulatedMember): void;
+  received(member: SimulatedMember, message: PeerMessage): void;
+  /** The member's Raft node has appended a command at `index`; undefined: it has refused the command. */
+  proposed(member: SimulatedMember, command: Uint8Array, index: LogIndex | undefined): void;
+  /** The member has taken the effects of a turn. */
+  turned(member: SimulatedMember, effects: Effects): void;
+}
+
 export interface MemberSetup extends MachineIdentity {
   /** The initial members; empty for a member that joins later. */
   readonly firstMembers: readonly MemberAttributes[];
   readonly settings: DatabaseSettings;
+  readonly observer: ProcessObserver | undefined;
 }
 
 const CLUSTER_ID = 7n;
@@ -80,7 +92,12 @@ export class SimulatedMember extends SimulatedMachine<MemberIncarnation> {
   version: number;
   /** It belongs to the cluster, and may start. */
   isInvited: boolean;
+  /** Those that differ from the defaults. */
+  readonly limits: Partial<ReplicaLimits>;
+  /** The callbacks of the reads and renewals that were pending when it was healed. */
+  #pendingAtHealing: readonly unknown[] = [];
   readonly #listener: MemberListener;
+  readonly #observer: ProcessObserver | undefined;
   readonly #firstMembers: readonly MemberAttributes[];
   readonly #settings: DatabaseSettings;
   readonly #disk = new MachineDisk();
@@ -94,7 +111,9 @@ export class SimulatedMember extends SimulatedMachine<MemberIncarnation> {
     this.memberId = memberIdOf(place.id);
     this.#firstMembers = place.firstMembers;
     this.#settings = place.settings;
+    this.limits = { ...place.settings.limits, ...place.settings.ownLimits?.[place.id] };
     this.#listener = listener;
+    this.#observer = place.observer;
     this.version = place.settings.version;
     this.isInvited = place.firstMembers.length > 0;
   }
@@ -107,6 +126,16 @@ export class SimulatedMember extends SimulatedMachine<MemberIncarnation> {
     return this.isInvited;
   }
 
+  /** Whether a read or a renewal from before the healing is still pending. The member retries those until they are answered. */
+  get owesAnswer(): boolean {
+    return this.#pendingQueries.some((callback) => this.#pendingAtHealing.includes(callback));
+  }
+
+  get #pendingQueries(): readonly unknown[] {
+    const waiting = this.running?.waiting;
+    return waiting === undefined ? [] : [...waiting.reads.values(), ...waiting.leases.values()].flat();
+  }
+
   override start(): void {
     if (this.isInvited) super.start();
   }
@@ -114,6 +143,7 @@ export class SimulatedMember extends SimulatedMachine<MemberIncarnation> {
   /** Healing also upgrades the member to the newest version. */
   override calm(): void {
     super.calm();
+    this.#pendingAtHealing = this.#pendingQueries;
     if (this.version === NEWEST_VERSION) return;
     this.version = NEWEST_VERSION;
     this.crash("is upgraded", { downMs: 0, damage: undefined, processOnly: true });
@@ -147,6 +177,7 @@ export class SimulatedMember extends SimulatedMachine<MemberIncarnation> {
       heardFrom.set(from.number, life);
       const fault = replica.receive(message, this.clock);
       if (fault !== undefined) throw new AssertionError(`a member sends what no member sends: ${fault}`);
+      this.#observer?.received(this, message);
     });
   }
 
@@ -177,12 +208,13 @@ export class SimulatedMember extends SimulatedMachine<MemberIncarnation> {
     const incarnation = prng.uint32();
     const { raft } = this.world.settings;
     let node: RaftNode | undefined;
+    const proposed = (command: Uint8Array, index: LogIndex | undefined) =>
+      this.#observer?.proposed(this, command, index);
     const createNode = (...args: ConstructorParameters<typeof RaftNode>) => {
-      node = new WatchedNode(this.nodeListener, ...args);
+      node = new WatchedNode({ ...this.nodeListener, proposed }, ...args);
       return node;
     };
-    const limits = { ...this.#settings.limits, ...this.#settings.ownLimits?.[this.id] };
-    const options = { raft: { ...raft, id: this.id, seed }, incarnation, limits, createNode };
+    const options = { raft: { ...raft, id: this.id, seed }, incarnation, limits: this.limits, createNode };
     const past = { wal, recovered, firstMembers: this.#firstMembers, engines: this.#engines };
     const replica = new Replica(options, past, this.clock);
     if (node === undefined) throw new AssertionError("a replica makes its node at once");
@@ -223,6 +255,7 @@ export class SimulatedMember extends SimulatedMachine<MemberIncarnation> {
   protected tick({ replica }: MemberIncarnation): void {
     this.#flushEngines();
     replica.tick(this.clock);
+    this.#observer?.ticked(this);
   }
 
   /** Like a late timer in Node, a late tick fires only once. */
@@ -279,6 +312,7 @@ export class SimulatedMember extends SimulatedMachine<MemberIncarnation> {
   }
 
   #deliver(running: MemberIncarnation, effects: Effects): void {
+    this.#observer?.turned(this, effects);
     const { proposals, reads, leases } = running.waiting;
     for (const outcome of effects.outcomes) take(proposals, outcome.id)?.(outcome);
     for (const { id } of effects.reads) for (const answer of take(reads, id) ?? []) answer();

@@ -5,7 +5,7 @@ import type { QuiescingWorld } from "../system.ts";
 import { RuleBroken } from "../violation.ts";
 import type { MemberIncarnation, SimulatedMember } from "./member.ts";
 
-/** The time within which all leases must expire. */
+/** The time within which all leases must be gone. It only ends a run that is stuck: lease-deadlines.ts has the exact bound. */
 const LEASES_WITHIN_MS = 60_000;
 /** Leadership transfers continue for this long meanwhile. */
 const HANDING_OVER_MS = 5000;
@@ -15,6 +15,7 @@ const AGREED_WITHIN_MS = 60_000;
 /** Runs until all members have applied the same log and nothing is pending. Throws RuleBroken. */
 export function quiesce(world: QuiescingWorld, members: readonly SimulatedMember[], seed: string): void {
   const prng = new Prng(`${seed}/ending`);
+  requireAnswers(world, members);
   world.restoreAll();
   const hasLeases = () => running(members).some(({ replica }) => replica.watchable.store.leases().length > 0);
   for (let ms = 0; hasLeases(); ms += STEP_MS) {
@@ -36,6 +37,14 @@ export function quiesce(world: QuiescingWorld, members: readonly SimulatedMember
     });
     broken("everybody comes back", states.join("; "));
   }
+}
+
+/** The liveness phase has given the voters of the core a leader for several election timeouts, and so time for many retries. */
+function requireAnswers({ leader }: QuiescingWorld, members: readonly SimulatedMember[]): void {
+  const voters = leader?.running?.node.membership.voters ?? [];
+  const silent = members.find(({ id, excluded, owesAnswer }) => owesAnswer && !excluded && voters.includes(id));
+  if (silent !== undefined)
+    broken("a healed member answers", `${silent.id} has a read or a renewal from before the healing`);
 }
 
 /**

@@ -172,13 +172,13 @@ export function isSameKv(one: StoredKeyValue, other: StoredKeyValue): boolean {
     one.createRevision === other.createRevision &&
     one.version === other.version &&
     one.lease === other.lease &&
-    isSameBytes(one.key, other.key) &&
-    isSameBytes(one.value, other.value)
+    haveSameBytes(one.key, other.key) &&
+    haveSameBytes(one.value, other.value)
   );
 }
 
 /** Not shared with the code under test, so that a bug there can't hide a difference. */
-function isSameBytes(one: Uint8Array, other: Uint8Array): boolean {
+export function haveSameBytes(one: Uint8Array, other: Uint8Array): boolean {
   if (one.length !== other.length) return false;
   for (let at = 0; at < one.length; at++) if (one[at] !== other[at]) return false;
   return true;

@@ -5,6 +5,8 @@ import type { NodeInput } from "./watched-replica.ts";
 /** Each method is called right after its event. */
 export interface NodeListener {
   handled(input: NodeInput): void;
+  /** A command was appended at `index`; undefined: it was refused. */
+  proposed?(command: Uint8Array, index: LogIndex | undefined): void;
   /** Nothing of the Ready has been done. */
   handedOut(ready: Ready): void;
   /** The state machine holds everything up to `index` durably; the log up to `forgotTo` is forgotten (0: nothing). */
@@ -42,6 +44,7 @@ export class WatchedNode extends RaftNode {
   override propose(...args: Parameters<RaftNode["propose"]>): ReturnType<RaftNode["propose"]> {
     const result = super.propose(...args);
     this.#listener.handled({ type: "propose" });
+    this.#listener.proposed?.(args[0], result.accepted ? result.index : undefined);
     return result;
   }
 

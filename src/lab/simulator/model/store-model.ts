@@ -1,9 +1,11 @@
-// The datastore as naive as can be: an array of all changes ever made, searched from the front for every query.
+// The model of the store: an array of all changes ever made, searched from the front for every query. It shares only types with db/mvcc,
+// so that a bug there can't hide itself.
 import type {
   Applied,
   Command,
   Compare,
   KeyEvent,
+  Lease,
   PutRequest,
   RangeRequest,
   Refused,
@@ -15,16 +17,25 @@ import type {
   StoreRangeResult,
   StoreTxnResult,
   TxnRequest,
-} from "../../src/db/mvcc/index.ts";
+} from "../../../db/mvcc/index.ts";
 
 interface Change {
   readonly main: number;
   readonly event: KeyEvent;
 }
 
-const order = (a: Uint8Array, b: Uint8Array): number => Buffer.compare(a, b);
+interface KeyRange {
+  readonly key: Uint8Array;
+  readonly rangeEnd?: Uint8Array;
+}
 
-function covers(range: { readonly key: Uint8Array; readonly rangeEnd?: Uint8Array }, key: Uint8Array): boolean {
+function order(a: Uint8Array, b: Uint8Array): number {
+  let at = 0;
+  while (at < a.length && a[at] === b[at]) at++;
+  return (a[at] ?? -1) - (b[at] ?? -1);
+}
+
+function covers(range: KeyRange, key: Uint8Array): boolean {
   const { rangeEnd } = range;
   if (rangeEnd === undefined || rangeEnd.length === 0) return order(range.key, key) === 0;
   const open = rangeEnd.length === 1 && rangeEnd[0] === 0;
@@ -36,26 +47,30 @@ export class ModelStore {
   readonly changes: Change[] = [];
   revision = 1;
   compactRevision = -1;
-  readonly leases = new Map<bigint, number>();
+  readonly leases = new Map<bigint, Lease>();
 
-  /** The live keys that a reader at `at` sees, in order. */
-  seenAt(at: number): StoredKeyValue[] {
+  /** The live keys that a reader at `at` sees, in order: all of them, or those in `range`. */
+  seenAt(at: number, range?: KeyRange): StoredKeyValue[] {
     const seen = new Map<string, StoredKeyValue>();
     for (const { main, event } of this.changes) {
-      if (main > at) continue;
-      const name = Buffer.from(event.kv.key).toString("hex");
+      if (main > at || (range !== undefined && !covers(range, event.kv.key))) continue;
+      const name = event.kv.key.join();
       if (event.type === "put") seen.set(name, event.kv);
       else seen.delete(name);
     }
     return [...seen.values()].sort((a, b) => order(a.key, b.key));
   }
 
-  range(request: RangeRequest, current = this.revision): StoreRangeResult | Refused {
+  /** The answer of this store, or of the one that it was at earlier revisions. */
+  range(
+    request: RangeRequest,
+    { revision: current, compactRevision }: Pick<ModelStore, "revision" | "compactRevision"> = this,
+  ): StoreRangeResult | Refused {
     const { revision = 0, limit = 0, sortOrder = "none", sortTarget = "key" } = request;
     if (revision > current) return { refused: "future-revision" };
     const at = revision <= 0 ? current : revision;
-    if (at < this.compactRevision) return { refused: "compacted" };
-    const inRange = this.seenAt(at).filter(({ key }) => covers(request, key));
+    if (at < compactRevision) return { refused: "compacted" };
+    const inRange = this.seenAt(at, request);
     const count = inRange.length;
     if (request.countOnly === true) return { revision: current, kvs: [], more: false, count };
     const { minModRevision = 0, maxModRevision = 0, minCreateRevision = 0, maxCreateRevision = 0 } = request;
@@ -108,7 +123,7 @@ export class ModelStore {
         return { type: "compact", revision };
       case "lease-grant":
         if (this.leases.has(command.id)) return { refused: "lease-exists" };
-        this.leases.set(command.id, command.ttlSeconds);
+        this.leases.set(command.id, { id: command.id, ttlSeconds: command.ttlSeconds, remainingSeconds: 0 });
         return { type: "lease-grant", revision, id: command.id, ttlSeconds: command.ttlSeconds };
       case "lease-revoke": {
         if (!this.leases.delete(command.id)) return { refused: "lease-not-found" };
@@ -116,20 +131,24 @@ export class ModelStore {
         for (const { key } of held) this.#delete(key);
         return { type: "lease-revoke", revision: held.length > 0 ? revision + 1 : revision };
       }
-      default:
+      case "lease-checkpoint":
+        for (const { id, remainingSeconds } of command.checkpoints) {
+          const lease = this.leases.get(id);
+          if (lease !== undefined) this.leases.set(id, { ...lease, remainingSeconds });
+        }
         return { type: "lease-checkpoint", revision };
     }
   }
 
   #checkPut({ key, lease = 0n, ignoreValue, ignoreLease }: PutRequest): Refused | undefined {
-    const exists = this.seenAt(this.revision).some((kv) => order(kv.key, key) === 0);
+    const exists = this.seenAt(this.revision, { key }).length > 0;
     if ((ignoreValue === true || ignoreLease === true) && !exists) return { refused: "key-not-found" };
     return lease !== 0n && !this.leases.has(lease) ? { refused: "lease-not-found" } : undefined;
   }
 
   #put(request: PutRequest): StorePutResult {
     const main = this.revision + 1;
-    const old = this.seenAt(main).find(({ key }) => order(key, request.key) === 0);
+    const [old] = this.seenAt(main, { key: request.key });
     const kv: StoredKeyValue = {
       key: request.key,
       value: request.ignoreValue === true && old !== undefined ? old.value : request.value,
@@ -148,11 +167,8 @@ export class ModelStore {
     this.changes.push({ main, event: { type: "delete", kv } });
   }
 
-  #deleteRange(
-    request: { readonly key: Uint8Array; readonly rangeEnd?: Uint8Array; readonly prevKv?: boolean },
-    begun: number,
-  ): StoreDeleteResult {
-    const doomed = this.seenAt(begun + 1).filter(({ key }) => covers(request, key));
+  #deleteRange(request: KeyRange & { readonly prevKv?: boolean }, begun: number): StoreDeleteResult {
+    const doomed = this.seenAt(begun + 1, request);
     for (const { key } of doomed) this.#delete(key);
     const revision = this.changes.at(-1)?.main === begun + 1 ? begun + 1 : begun;
     return { revision, deleted: doomed.length, prevKvs: request.prevKv === true ? doomed : [] };
@@ -200,7 +216,7 @@ export class ModelStore {
       if (op.type === "txn") return { type: op.type, response: this.#execute(op.request, decisions) };
       if (op.type === "put") return { type: op.type, response: this.#put(op.request) };
       if (op.type === "delete-range") return { type: op.type, response: this.#deleteRange(op.request, this.revision) };
-      const response = this.range(op.request, current);
+      const response = this.range(op.request, { revision: current, compactRevision: this.compactRevision });
       if ("refused" in response) throw new Error("a range was checked, and refused all the same");
       return { type: op.type, response };
     });
@@ -209,7 +225,7 @@ export class ModelStore {
 
   #holds(compare: Compare): boolean {
     const absent = { value: new Uint8Array(0), createRevision: 0, modRevision: 0, version: 0, lease: 0n };
-    const inRange: Omit<StoredKeyValue, "key">[] = this.seenAt(this.revision).filter(({ key }) => covers(compare, key));
+    const inRange: Omit<StoredKeyValue, "key">[] = this.seenAt(this.revision, compare);
     if (inRange.length === 0 && compare.target === "value") return false;
     return (inRange.length === 0 ? [absent] : inRange).every((kv) => {
       const sign = this.#difference(compare, kv);

@@ -1,0 +1,206 @@
+// The upper bound of leases: the time by which a leader must propose to revoke each of them. lease-rules.ts has the lower bound.
+//
+// Problem: in true time there is no tight bound. A leader may be paused, its disk may be slow, and without a quorum it commits nothing. A
+// bound that allows for all of that also allows a lease that lives twice as long as it should.
+//
+// Idea: check the leader's decision, by its own clock and at its own ticks. Drift then doesn't matter, and a paused leader has no ticks.
+// Slow disks and a lost quorum delay the commit, but not the proposal, and R19 bounds the commit. The deadline of a lease is the latest of
+//
+//   its grant, when the leader applies it     + its TTL
+//   the leader's first entry, when applied    + its TTL, or what its last checkpoint left of it, + an election timeout
+//   its last renewal                          + its TTL
+//
+// A renewal counts until the leader can answer it, which may need the disk and a quorum: see `#canAnswer`. A pause of more than an election
+// timeout moves a deadline by its length, but at most to an election timeout and a third of the TTL after its end.
+//
+// With a TTL of 4 s and an election timeout of 0.5 s, by the clock of member 2:
+//
+//   10.0 s   2 is elected, but its disk is slow                            no deadline yet
+//   10.3 s   2 applies its first entry; a checkpoint has left 3 s          10.3 + 3 + 0.5 = 13.8 s
+//   11.0 s   a renewal arrives, and waits for the checkpoint's removal
+//   11.2 s   2 can answer it                                               11.2 + 4 = 15.2 s
+//   14.0 s   2 is paused for 3 s                                           15.2 + 3 = 18.2 s, which is before 17 + 0.5 + 4/3
+//   18.0 s   2 is cut off, but leads for another election timeout          its first tick after 18.2 s must propose the revocation
+//
+// Revocations have a rate limit, and Raft may refuse a proposal. So a lease may be overdue while the leader keeps proposing revocations at
+// that rate.
+//
+// Checkpoints bound a lease across leaders, so they are checked as well: each is on time, and leaves no more than the deadline does.
+import type { Lease, LeaseCheckpoint, LeaseId } from "../../../db/mvcc/index.ts";
+import { decodeProposal, type ReplicaLimits } from "../../../db/replica/index.ts";
+import type { LogIndex, Term } from "../../../raft/index.ts";
+import type { MemberIncarnation } from "../database/member.ts";
+import type { ModelLog } from "../model/model-log.ts";
+import { violated } from "./ground-truth.ts";
+
+/** Allows for the rounding of clock readings. */
+const ROUNDING_MS = 0.001;
+
+interface DeadlineSettings extends Pick<ReplicaLimits, "leaseRevokesPerSecond" | "leaseCheckpointMs"> {
+  readonly electionMs: number;
+}
+
+/** Times are ms of the leader's clock. */
+interface TimedLease {
+  readonly ttlMs: number;
+  deadline: number;
+  checkpointDue: number;
+  /** The indexes of the last checkpoint and the last revocation that this leader has appended for it; 0: none. */
+  checkpointIndex: LogIndex;
+  revocationIndex: LogIndex;
+}
+
+/** The deadlines of one leader in one term. */
+export class LeaseDeadlines {
+  readonly term: Term;
+  readonly #leader: MemberIncarnation;
+  readonly #log: ModelLog;
+  readonly #settings: DeadlineSettings;
+  readonly #leases = new Map<LeaseId, TimedLease>();
+  /** The leases with a pending renewal, each with the commit index at its arrival. */
+  readonly #renewals = new Map<LeaseId, LogIndex>();
+  /** The proposals since the last tick or turn. Those that Raft has refused have no index. */
+  readonly #proposals: { readonly bytes: Uint8Array; readonly index: LogIndex | undefined }[] = [];
+  /** The applied index and the time at the last tick or turn. */
+  #appliedIndex: LogIndex;
+  #activeAt = Number.POSITIVE_INFINITY;
+  /** When the rate limit allows the next revocation, at the latest. */
+  #mayRevokeAt = 0;
+
+  constructor(leader: MemberIncarnation, log: ModelLog, settings: DeadlineSettings) {
+    this.term = leader.node.term;
+    this.#leader = leader;
+    this.#log = log;
+    this.#settings = settings;
+    this.#appliedIndex = leader.replica.appliedIndex;
+  }
+
+  renewalArrived(lease: LeaseId): void {
+    this.#renewals.set(lease, this.#leader.node.commitIndex);
+  }
+
+  proposed(bytes: Uint8Array, index: LogIndex | undefined): void {
+    this.#proposals.push({ bytes, index });
+  }
+
+  /** The leader answers renewals once per turn, before it applies further entries. */
+  turned(now: number): void {
+    const appliedBefore = this.#appliedIndex;
+    this.#advance(now);
+    for (const id of this.#renewals.keys()) {
+      const lease = this.#leases.get(id);
+      if (lease !== undefined) lease.deadline = Math.max(lease.deadline, now + lease.ttlMs);
+      if (this.#canAnswer(id, { appliedIndex: appliedBefore, now })) this.#renewals.delete(id);
+    }
+  }
+
+  /** Checks that no revocation and no checkpoint is overdue. Throws RuleBroken. */
+  ticked(now: number): void {
+    this.#advance(now);
+    if (now < this.#mayRevokeAt + ROUNDING_MS) return;
+    for (const [id, { deadline, checkpointDue, revocationIndex }] of this.#leases) {
+      if (revocationIndex > this.#appliedIndex) continue;
+      if (now > deadline + ROUNDING_MS) {
+        violated("no lease ends late", this.#overdue(`the revocation of lease ${id}`, now - deadline));
+      }
+      if (now > checkpointDue + ROUNDING_MS) {
+        violated("long leases are checkpointed", this.#overdue(`a checkpoint of lease ${id}`, now - checkpointDue));
+      }
+    }
+  }
+
+  #overdue(what: string, ms: number): string {
+    return `the leader of term ${this.term} has not proposed ${what}, which was due ${Math.ceil(ms)} ms ago by its clock`;
+  }
+
+  /**
+   * A leader can answer a renewal when it has applied an entry of its term and all that was committed before the request, when no checkpoint
+   * of the lease is in force or in flight, and when a quorum has confirmed it recently.
+   */
+  #canAnswer(id: LeaseId, { appliedIndex, now }: { readonly appliedIndex: LogIndex; readonly now: number }): boolean {
+    const { term, state } = this.#log.at(appliedIndex);
+    const awaited = Math.max(this.#renewals.get(id) ?? 0, this.#leases.get(id)?.checkpointIndex ?? 0);
+    const hasCheckpoint = state.leases.some((lease) => lease.id === id && lease.remainingSeconds > 0);
+    return term === this.term && appliedIndex >= awaited && !hasCheckpoint && this.#leader.node.leadsByClock(now);
+  }
+
+  /** Accounts for everything since the last tick or turn. */
+  #advance(now: number): void {
+    this.#allowForPause(now);
+    while (this.#appliedIndex < this.#leader.replica.appliedIndex) this.#applied(++this.#appliedIndex, now);
+    for (const { bytes, index } of this.#proposals.splice(0)) {
+      const command = decodeProposal(bytes);
+      if (command?.type === "lease-revoke") this.#revocationProposed(command.id, { index, now });
+      if (command?.type !== "lease-checkpoint") continue;
+      for (const checkpoint of command.checkpoints) this.#checkpointProposed(checkpoint, { index, now });
+    }
+  }
+
+  #allowForPause(now: number): void {
+    const { electionMs } = this.#settings;
+    const pausedMs = now - this.#activeAt;
+    this.#activeAt = now;
+    if (pausedMs <= electionMs) return;
+    for (const lease of this.#leases.values()) {
+      const moved = Math.min(lease.deadline + pausedMs, now + electionMs + lease.ttlMs / 3);
+      lease.deadline = Math.max(lease.deadline, moved);
+    }
+  }
+
+  #applied(index: LogIndex, now: number): void {
+    const { term, command, result, state } = this.#log.at(index);
+    if (term !== this.term) return;
+    if (this.#log.at(index - 1).term !== term) this.#takeOver(state.leases, now);
+    if (result === undefined || "refused" in result) return;
+    if (command?.type === "lease-grant") this.#begin(command, { leftMs: 1000 * command.ttlSeconds, now });
+    if (command?.type === "lease-revoke") this.#leases.delete(command.id);
+  }
+
+  #takeOver(leases: readonly Lease[], now: number): void {
+    this.#restartRateLimit(now);
+    for (const lease of leases) {
+      const seconds = lease.remainingSeconds > 0 ? lease.remainingSeconds : lease.ttlSeconds;
+      this.#begin(lease, { leftMs: 1000 * seconds + this.#settings.electionMs, now });
+    }
+  }
+
+  #begin(
+    { id, ttlSeconds }: Pick<Lease, "id" | "ttlSeconds">,
+    { leftMs, now }: { readonly leftMs: number; readonly now: number },
+  ): void {
+    const { leaseCheckpointMs } = this.#settings;
+    const ttlMs = 1000 * ttlSeconds;
+    const checkpointDue = ttlMs > leaseCheckpointMs ? now + leaseCheckpointMs : Number.POSITIVE_INFINITY;
+    this.#leases.set(id, { ttlMs, deadline: now + leftMs, checkpointDue, checkpointIndex: 0, revocationIndex: 0 });
+  }
+
+  #revocationProposed(id: LeaseId, { index, now }: Proposal): void {
+    this.#restartRateLimit(now);
+    const lease = this.#leases.get(id);
+    if (lease !== undefined && index !== undefined) lease.revocationIndex = index;
+  }
+
+  #restartRateLimit(now: number): void {
+    this.#mayRevokeAt = now + 1000 / this.#settings.leaseRevokesPerSecond;
+  }
+
+  #checkpointProposed({ id, remainingSeconds }: LeaseCheckpoint, { index, now }: Proposal): void {
+    const lease = this.#leases.get(id);
+    if (lease === undefined) return;
+    lease.checkpointIndex = index ?? lease.checkpointIndex;
+    // 0 removes the checkpoint.
+    if (remainingSeconds === 0) return;
+    lease.checkpointDue = now + this.#settings.leaseCheckpointMs;
+    const secondsMax = Math.max(1, Math.ceil((lease.deadline - now + ROUNDING_MS) / 1000));
+    if (remainingSeconds <= secondsMax) return;
+    violated(
+      "no lease ends late",
+      `a checkpoint leaves lease ${id} ${remainingSeconds} s; it has at most ${secondsMax} s`,
+    );
+  }
+}
+
+interface Proposal {
+  readonly index: LogIndex | undefined;
+  readonly now: number;
+}

@@ -1,0 +1,68 @@
+// The model oracle in runs that no seed draws, but that a scenario file or the playground can describe. Planted bugs show that it can fail.
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import type { ReplicaLimits } from "../../src/db/replica/index.ts";
+import {
+  defaultDatabase,
+  defaultSettings,
+  type MemberRequest,
+  runScenario,
+  runScenarioWithoutModel,
+  type Scenario,
+} from "../../src/lab/simulator/index.ts";
+
+const NODES = ["a1", "a2", "a3"];
+
+/** A cluster without faults, which gets a request every 300 ms, at each member in turn. */
+function scenarioWith(requests: readonly MemberRequest[], limits: Partial<ReplicaLimits> = {}): Scenario {
+  const database = { ...defaultDatabase, limits, watchers: 3 };
+  return {
+    seed: "1",
+    liveness: true,
+    settings: { ...defaultSettings, nodes: NODES, voters: NODES, database, safetyMs: 8000 },
+    decisions: requests.map((request, at) => ({
+      type: "request",
+      at: 2000 + 300 * at,
+      node: `a${1 + (at % 3)}`,
+      request,
+    })),
+  };
+}
+
+const LOCKS = scenarioWith([
+  { kind: "lease-grant", lease: 1, ttlSeconds: 1 },
+  { kind: "lock", lock: "door", lease: 1 },
+  { kind: "put-locked", lock: "door", lease: 1, key: "room", value: "in time" },
+  { kind: "lease-revoke", lease: 1 },
+  { kind: "put-locked", lock: "door", lease: 1, key: "room", value: "too late" },
+  { kind: "lease-grant", lease: 1, ttlSeconds: 30 },
+  { kind: "lease-grant", lease: 1, ttlSeconds: 1 },
+  { kind: "lease-keep-alive", lease: 2 },
+]);
+
+test("the model agrees on locks, and on a lease that is granted again with a longer TTL", () => {
+  const { violation, coverage } = runScenario(LOCKS);
+  assert.equal(violation, undefined);
+  assert.equal(coverage["lease granted"], 2);
+});
+
+test("the model refuses writes under the alarm NOSPACE, as the members do", () => {
+  const scenario = scenarioWith(
+    [
+      { kind: "lease-grant", lease: 1, ttlSeconds: 2 },
+      { kind: "put-held", keys: ["small"], value: "fits", lease: 1 },
+      { kind: "put-held", keys: ["large"], value: "x".repeat(5000) },
+      { kind: "put-held", keys: ["small"], value: "would fit" },
+      { kind: "lease-grant", lease: 2, ttlSeconds: 2 },
+    ],
+    { quotaBytes: 4000 },
+  );
+  // The liveness phase would need space for its writes.
+  const { violation, coverage } = runScenario({ ...scenario, liveness: false });
+  assert.equal(violation, undefined);
+  assert.equal(coverage["lease granted"], 1);
+});
+
+test("the model doesn't change a run", () => {
+  assert.deepEqual(runScenarioWithoutModel(LOCKS), runScenario(LOCKS));
+});
