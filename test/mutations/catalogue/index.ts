@@ -6,6 +6,7 @@
 //        of its vote, and writes end in order
 //   214  removed rows are read until the next commit: every reader skips them by the index
 import { isHeldBack, type PlantedBug } from "../planted-bug.ts";
+import { commandBugs } from "./commands.ts";
 import { electionBugs } from "./elections.ts";
 import { inventedBugs } from "./inventions.ts";
 import { leaseBugs } from "./leases.ts";
@@ -31,6 +32,7 @@ export const plantedBugs: readonly PlantedBug[] = [
   ...shellBugs,
   ...inventedBugs,
   ...storeBugs,
+  ...commandBugs,
   ...watchBugs,
   ...leaseBugs,
   ...wholeMemberBugs,

@@ -83,4 +83,86 @@ export const leaseBugs: readonly PlantedBug[] = [
       'if (request.action === "keep-alive" && lease.remainingSeconds < 0) {',
     ],
   ),
+  memberBug(
+    {
+      name: "grace-doubled",
+      number: 250,
+      does: "a new leader gives the leases twice the grace",
+      kind: "L",
+      ceiling: 100,
+    },
+    ["db/replica/leases/leader-leases.ts", "graceMs: this.settings.graceMs }", "graceMs: 2 * this.settings.graceMs }"],
+  ),
+  memberBug(
+    {
+      name: "checkpoint-ignored",
+      number: 251,
+      does: "a new leader gives a lease its whole TTL, whatever its checkpoint left",
+      kind: "L",
+      ceiling: 100,
+    },
+    ["db/replica/leases/lease-clock.ts", "(remainingSeconds > 0 ? remainingSeconds : ttlSeconds)", "ttlSeconds"],
+  ),
+  memberBug(
+    {
+      name: "renewals-add-up",
+      number: 252,
+      does: "a renewal adds the TTL to the time that the lease has left",
+      kind: "L",
+      ceiling: 100,
+    },
+    [
+      "db/replica/leases/leader-leases.ts",
+      "Math.max(expiresAt, now + 1000 * ttlSeconds)",
+      "expiresAt + 1000 * ttlSeconds",
+    ],
+  ),
+  memberBug(
+    {
+      name: "one-checkpoint-per-term",
+      number: 253,
+      does: "a leader checkpoints its leases only once",
+      kind: "L",
+      ceiling: 100,
+    },
+    [
+      "db/replica/leases/leader-leases.ts",
+      "    this.nextCheckpointAt = now + this.settings.checkpointMs;\n    const checkpoints",
+      "    this.nextCheckpointAt = Number.POSITIVE_INFINITY;\n    const checkpoints",
+    ],
+  ),
+  memberBug(
+    {
+      name: "checkpoint-of-whole-ttl",
+      number: 254,
+      does: "a checkpoint records the TTL instead of the time that is left",
+      kind: "L",
+      ceiling: 100,
+    },
+    ["db/replica/leases/leader-leases.ts", "Math.max(1, Math.ceil((expiresAt - now) / 1000))", "ttlSeconds"],
+  ),
+  memberBug(
+    {
+      name: "pause-renews-leases",
+      number: 255,
+      does: "after a pause of the leader, leases get more time than they had left",
+      kind: "L",
+      ceiling: 500,
+    },
+    [
+      "db/replica/leases/leader-leases.ts",
+      "Math.min(expiresAt + stalledMs, now",
+      "Math.max(expiresAt + stalledMs, now",
+    ],
+  ),
+  memberBug(
+    {
+      name: "renewal-never-retried",
+      number: 256,
+      does: "a renewal is lost with its message, unless the leader changes",
+      kind: "L",
+      ceiling: 500,
+    },
+    ["db/replica/leases/lease-requests.ts", "now - asked.askedAt >= this.retryMs", "now - asked.askedAt < 0"],
+  ),
 ];
