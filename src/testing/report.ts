@@ -38,14 +38,23 @@ export function traceAdvice(file: string): string {
 }
 
 /** The command that runs the current test with one seed. Vitest and Jest don't tell the file, so they run all tests. */
-export function commandForSeed(seed: number, { env, argv }: Pick<NodeJS.Process, "env" | "argv"> = process): string {
-  const file = quoted(path.relative(process.cwd(), argv[1] ?? "."));
-  const command = (): string => {
-    if (env["VITEST"] !== undefined) return "npx vitest run";
-    if (env["JEST_WORKER_ID"] !== undefined) return env["npm_lifecycle_event"] === "test" ? "npm test" : "npx jest";
-    return env["NODE_TEST_CONTEXT"] === undefined ? `node ${file}` : `node --test ${file}`;
-  };
-  return `KEELSON_SEED=${seed} ${command()}`;
+export function commandForSeed(
+  seed: number,
+  started: Pick<NodeJS.Process, "env" | "argv" | "execArgv"> = process,
+): string {
+  return `KEELSON_SEED=${seed} ${testCommand(started)}`;
+}
+
+function testCommand({ env, argv, execArgv }: Pick<NodeJS.Process, "env" | "argv" | "execArgv">): string {
+  if (env["VITEST"] !== undefined) return "npx vitest run";
+  if (env["JEST_WORKER_ID"] !== undefined) {
+    const flag = "--experimental-vm-modules"; // Jest needs it for ES modules
+    const hasFlag = execArgv.includes(flag) || env["NODE_OPTIONS"]?.includes(flag) === true;
+    return hasFlag ? `NODE_OPTIONS=${flag} npx jest` : "npx jest";
+  }
+  const [, file = ".", ...args] = argv;
+  const program = [path.relative(process.cwd(), file), ...args].map(quoted).join(" ");
+  return env["NODE_TEST_CONTEXT"] === undefined ? `node ${program}` : `node --test ${program}`;
 }
 
 function faultCount(needed: number, drawn: number): string {

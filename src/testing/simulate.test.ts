@@ -167,9 +167,14 @@ test("invalid calls of a simulation are refused", () =>
   }));
 
 test("the replay command is that of the test runner", () => {
-  const commandUnder = (env: NodeJS.ProcessEnv): string => commandForSeed(4, { env, argv: ["node", "my test.js"] });
-  assert.equal(commandUnder({}), "KEELSON_SEED=4 node 'my test.js'");
+  const commandUnder = (env: NodeJS.ProcessEnv, given: object = {}): string =>
+    commandForSeed(4, { env, argv: ["node", "my test.js"], execArgv: [], ...given });
+  assert.equal(commandUnder({}, { argv: ["node", "a.js", "it's", "b"] }), "KEELSON_SEED=4 node a.js 'it'\\''s' b");
   assert.equal(commandUnder({ NODE_TEST_CONTEXT: "child-v8" }), "KEELSON_SEED=4 node --test 'my test.js'");
   assert.equal(commandUnder({ VITEST: "true" }), "KEELSON_SEED=4 npx vitest run");
   assert.equal(commandUnder({ JEST_WORKER_ID: "1" }), "KEELSON_SEED=4 npx jest");
+  assert.equal(
+    commandUnder({ JEST_WORKER_ID: "1" }, { execArgv: ["--experimental-vm-modules"] }),
+    "KEELSON_SEED=4 NODE_OPTIONS=--experimental-vm-modules npx jest",
+  );
 });

@@ -399,9 +399,12 @@ test("a run works under the test runner's fake timers, and doesn't advance them"
     await new Promise((resolve) => setTimeout(resolve, 1000));
   };
   const expected = await runSeed({ seed: 1 }, body);
+  const realDelay = delay;
   t.mock.timers.enable({ apis: ["setTimeout", "setInterval", "setImmediate", "Date"], now: 5 });
   assert.deepEqual(await runSeed({ seed: 1 }, body), { ...expected, failure: undefined });
   assert.equal(Date.now(), 5);
+  t.mock.timers.reset();
+  assert.equal(delay, realDelay, "the mock has reached the imports");
 });
 
 test("a run with open watches, timers and combined signals leaves nothing in memory", async () => {

@@ -2,6 +2,8 @@
 // runner stay real. Libraries of fake timers have one clock per process, and couldn't pause a single app.
 import { syncBuiltinESMExports } from "node:module";
 import { performance } from "node:perf_hooks";
+import * as importedTimers from "node:timers";
+import * as importedPromises from "node:timers/promises";
 import { useClock } from "../../../client/internal/index.ts";
 import { currentHost } from "../host.ts";
 import { replaceClocks } from "./clocks.ts";
@@ -15,7 +17,7 @@ const realNow = Date.now;
 /** Replaces the globals, the exports of Node's modules and the client's clock, until the result is disposed. */
 export function replaceGlobals(): Disposable {
   using stack = new DisposableStack();
-  stack.defer(syncBuiltinESMExports);
+  stack.defer(importsRestorer());
   const patches = stack.use(new Patches());
   replaceTimers(patches);
   replaceClocks(patches);
@@ -25,4 +27,23 @@ export function replaceGlobals(): Disposable {
   const RealDate = { now: () => currentHost()?.wallMs() ?? realNow() };
   stack.use(useClock({ ...process.getBuiltinModule("node:timers"), performance, RealDate }));
   return stack.move();
+}
+
+/**
+ * Returns the function that resets the named imports of Node's modules. Node copies them from the modules' objects, where `mock.timers` of
+ * node:test may have put its mocks. Those must not reach the imports, because they would stay there after `mock.timers.reset()`.
+ */
+function importsRestorer(): () => void {
+  const imported = [
+    { owner: process.getBuiltinModule("node:timers"), exports: { ...importedTimers } },
+    { owner: process.getBuiltinModule("node:timers/promises"), exports: { ...importedPromises } },
+  ];
+  return () => {
+    using unmocked = new Patches();
+    for (const { owner, exports } of imported)
+      for (const [name, value] of Object.entries(exports))
+        if (name in owner && Reflect.get(owner, name) !== value)
+          unmocked.define(owner, name, { value, writable: true });
+    syncBuiltinESMExports();
+  };
 }
