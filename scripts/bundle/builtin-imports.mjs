@@ -1,4 +1,4 @@
-// The only change that the bundler makes to the code of the programs: imports of Node's built-in modules become calls of getBuiltinModule.
+// A change to the bundled code of the programs: imports of Node's built-in modules become calls of getBuiltinModule.
 //
 // For an import, Node reads every export of the module, and some exports are getters that load further modules: `process.stdin`, `fs.promises`.
 // Packages such as commander import them, so this can't be avoided in our sources, and esbuild has no option for it.

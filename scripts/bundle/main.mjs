@@ -11,6 +11,7 @@ import { fileURLToPath } from "node:url";
 import { build } from "esbuild";
 import { buildAndStamp } from "../build-stamp.mjs";
 import { withoutBuiltinImports } from "./builtin-imports.mjs";
+import { withRepairedUsing } from "./lowered-using.mjs";
 
 const root = fileURLToPath(new URL("../..", import.meta.url));
 
@@ -25,6 +26,7 @@ const OPTIONS = {
   legalComments: "none",
   metafile: true,
   logLevel: "warning",
+  write: false,
 };
 
 /**
@@ -41,10 +43,15 @@ const lazyWellKnownTypes = {
   },
 };
 
-/** The entry points that other programs import. */
-function bundleLibrary(directory) {
+/** The entry points that other programs import. One build, so that they share one copy of the client and its classes. */
+async function bundleLibrary(directory) {
   const entryPoints = ["src/index.ts", "src/raft/index.ts", "src/lab/checker/index.ts"];
-  return build({ ...OPTIONS, entryPoints, outbase: "src", outdir: directory });
+  const result = await build({ ...OPTIONS, entryPoints, outbase: "src", outdir: directory });
+  for (const { path: file, text } of result.outputFiles) {
+    mkdirSync(path.dirname(file), { recursive: true });
+    writeFileSync(file, withRepairedUsing(text));
+  }
+  return result;
 }
 
 /** The command line, the course's replica, and the worker of `keelson simulate`. Each command loads only its own chunks. */
@@ -68,13 +75,12 @@ async function bundlePrograms(directory) {
     plugins: [lazyWellKnownTypes],
     sourcemap: "external",
     sourcesContent: false,
-    write: false,
   });
   mkdirSync(directory, { recursive: true });
   const sources = {};
   for (const { path: file, text } of result.outputFiles) {
     if (file.endsWith(".map")) sources[path.basename(file, ".map")] = firstLinesOfSources(JSON.parse(text));
-    else writeFileSync(file, withoutBuiltinImports(text));
+    else writeFileSync(file, withoutBuiltinImports(withRepairedUsing(text)));
   }
   writeFileSync(path.join(directory, "sources.json"), JSON.stringify(sources));
   return result;
