@@ -23,7 +23,7 @@ const PATTERNS: Readonly<Record<Tier, readonly string[]>> = {
   ],
   // Many seeds, or every crash point, in virtual time.
   sim: [
-    "test/{mutations,simulate,simulation,replay}/**",
+    "test/{mutations,simulate,simulation,replay,testing}/**",
     "test/course/{replica-in-virtual-time,explain/sound-replica}.test.ts",
     "test/explain/any-trace.test.ts",
     "test/replica/{long-commands,crash-points,memory}.test.ts",

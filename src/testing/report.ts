@@ -33,6 +33,10 @@ export function nondeterminismReport(seed: number, first: SeedResult, second: Se
   return new Error(lines.join("\n"), failure && { cause: failure.error });
 }
 
+export function realWorkReport(seed: number, cause: Error): Error {
+  return new Error(`seed ${seed} can't be repeated: ${cause.message}`, { cause });
+}
+
 export function traceAdvice(file: string): string {
   return `trace: npx keelson trace view ${quoted(file)}`;
 }

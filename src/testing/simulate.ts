@@ -4,7 +4,8 @@ import path from "node:path";
 import { TraceWriter } from "../lab/trace/index.ts";
 import { checkedSimulation, checkSimulateArguments, seedToReplay } from "./arguments.ts";
 import { isSameFailure, runSeed, type SeedOptions, type SeedResult, shrinkFaults } from "./engine/index.ts";
-import { commandForSeed, failureReport, nondeterminismReport, traceAdvice } from "./report.ts";
+import { guardAgainstRealWork, RealWorkError } from "./guard.ts";
+import { commandForSeed, failureReport, nondeterminismReport, realWorkReport, traceAdvice } from "./report.ts";
 import type { Simulation, SimulationOptions } from "./simulation.ts";
 
 /** Runs one seed again, with further options. */
@@ -29,7 +30,7 @@ export async function simulate(
   const [from, count] = replayed === undefined ? [firstSeed, seeds] : [replayed, 1];
   for (let seed = from; seed < from + count; seed++) {
     const run: Run = (more) => runSeed({ seed, limitMs, ...more }, (started) => body(checkedSimulation(started)));
-    const result = await run();
+    const result = await (seed === from ? runGuarded(seed, run) : run());
     if (seed === from || result.failure !== undefined) await checkRepeats(seed, result, run);
     const shrunk = result.failure && (await shrinkFaults(result, (skippedFaults) => run({ skippedFaults })));
     const traceFile = replayed === undefined ? undefined : await writeTrace(seed, shrunk ?? result, run);
@@ -39,8 +40,16 @@ export async function simulate(
   }
 }
 
+/** The guard slows a run down, so only some have it. A run with real work is neither repeated nor shrunk: it would differ each time. */
+async function runGuarded(seed: number, run: Run): Promise<SeedResult> {
+  const result = await run({ guard: guardAgainstRealWork });
+  const error = result.failure?.error;
+  if (error instanceof RealWorkError) throw realWorkReport(seed, error);
+  return result;
+}
+
 async function checkRepeats(seed: number, first: SeedResult, run: Run): Promise<void> {
-  const second = await run();
+  const second = await runGuarded(seed, run);
   if (second.hash !== first.hash || !isSameFailure(first, second)) throw nondeterminismReport(seed, first, second);
 }
 
