@@ -1,4 +1,4 @@
-// Writes package-lock.json: `npm run lock` after a change of dependencies in package.json.
+// Writes package-lock.json: `npm run lock` after a change of dependencies in package.json. `npm run lock -- DIRECTORY` does so for another project.
 //
 // Two things make a plain `npm install` the wrong tool. An old Node makes npm choose older versions, so npm runs under the
 // project's own Node. And a registry mirror may hold the platform packages of one system only; npm then leaves the others out of
@@ -12,7 +12,8 @@ import path from "node:path";
 import { fileURLToPath } from "node:url";
 
 const root = path.dirname(path.dirname(fileURLToPath(import.meta.url)));
-const lockFile = path.join(root, "package-lock.json");
+const project = path.resolve(process.argv[2] ?? root);
+const lockFile = path.join(project, "package-lock.json");
 
 /** `os`, `cpu` and `libc` of a platform package, read from its name: "…/binding-linux-x64-musl". */
 function platformOf(name) {
@@ -45,7 +46,7 @@ function completePlatforms(lock) {
 // In an empty directory: from an existing node_modules npm takes entries without their integrity.
 const workshop = mkdtempSync(path.join(tmpdir(), "keelson-lock-"));
 for (const file of ["package.json", "package-lock.json"]) {
-  if (existsSync(path.join(root, file))) copyFileSync(path.join(root, file), path.join(workshop, file));
+  if (existsSync(path.join(project, file))) copyFileSync(path.join(project, file), path.join(workshop, file));
 }
 const ownNode = path.join(root, "node_modules", "node", "bin");
 const words = ["install", "--package-lock-only", "--ignore-scripts", "--omit-lockfile-registry-resolved"];

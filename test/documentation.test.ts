@@ -65,7 +65,7 @@ test("every link between the pages leads to a file, and to a heading of it", () 
 });
 
 test("every source file that a page names exists", () => {
-  const files = globSync(["src/**/*.ts", "test/**/*.ts", "scripts/*", "examples/*"], { cwd: root });
+  const files = globSync(["src/**/*.ts", "test/**/*.ts", "scripts/*", "examples/**"], { cwd: root });
   for (const page of pages.filter((name) => name !== "CHANGELOG.md")) {
     const named = read(page)
       .replaceAll(/```.*?```/gs, "")
@@ -89,13 +89,14 @@ test("the functions that ARCHITECTURE.md names are in their files", () => {
   }
 });
 
-test("docs/dependencies.md gives a reason for exactly the packages of package.json", () => {
-  const packages = JSON.parse(read("package.json")) as Readonly<Record<string, Readonly<Record<string, string>>>>;
+test("docs/dependencies.md gives a reason for exactly the packages of each package.json", () => {
   const page = read("docs/dependencies.md");
-  for (const [heading, field] of [
-    ["## At run time", "dependencies"],
-    ["## For development", "devDependencies"],
+  for (const [heading, file, field] of [
+    ["## At run time", "package.json", "dependencies"],
+    ["## For development", "package.json", "devDependencies"],
+    ["## For the test of `keelson/testing`", "test/testing/runners/package.json", "devDependencies"],
   ] as const) {
+    const packages = JSON.parse(read(file)) as Readonly<Record<string, Readonly<Record<string, string>>>>;
     const [, , ...rows] = tableAfter(page, heading);
     assert.deepEqual(rows.map(([name]) => name).sort(), Object.keys(packages[field] ?? {}).sort());
     for (const [name, reason] of rows) assert.notEqual(reason, "", name);

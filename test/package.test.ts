@@ -6,6 +6,7 @@ import { test } from "node:test";
 import { RELEASES, readFacts } from "./releases/releases.ts";
 import {
   entries,
+  env,
   exportedNames,
   installPackage,
   packageJson,
@@ -15,6 +16,21 @@ import {
   workshop,
 } from "./support/installed-package.ts";
 import { ROOT } from "./support/repository.ts";
+import { RunningProgram } from "./support/run-program.ts";
+import { EXAMPLES } from "./testing/examples.ts";
+
+/** A project with Vitest and Jest. It installs them while the other tests run. */
+const runners = path.join(workshop, "runners");
+cpSync(path.join(ROOT, "test", "testing", "runners"), runners, { recursive: true });
+const runnersInstall = new RunningProgram(
+  "npm",
+  ["ci", "--ignore-scripts", "--no-audit", "--no-fund", "--prefer-offline"],
+  {
+    cwd: runners,
+    env,
+    inheritsEnv: false,
+  },
+);
 
 const tarball = installPackage();
 
@@ -46,6 +62,23 @@ test("what programs import needs no other package, and nothing of the server", (
   copyFileSync(path.join(installed, "package.json"), path.join(alone, "package.json"));
   const script = 'import("keelson").then((m) => new m.Client({ endpoints: ["127.0.0.1:1"] }).close())';
   run("node", ["-e", script], alone);
+  run(
+    "node",
+    ["-e", 'import("keelson/testing").then((m) => m.simulate({ seeds: 1 }, (sim) => sim.client().put("a", "b")))'],
+    alone,
+  );
+});
+
+test("the main entry loads nothing of keelson/testing", () => {
+  const script = `const { readFileSync } = require("node:fs");
+    require("node:module").registerHooks({ load(url, context, next) {
+      if (url.startsWith("file:")) console.log(readFileSync(new URL(url), "utf8").match(/^\\/\\/ src\\/.*/gm)?.join("\\n"));
+      return next(url, context);
+    } });
+    import("keelson");`;
+  const sources = run("node", ["-e", script], project);
+  assert.match(sources, /src\/client\/client\.ts/);
+  assert.doesNotMatch(sources, /src\/(testing|db|server|lab\/simulator)\//);
 });
 
 /** Type-checks `text` as a file of a strict project in which only the package is installed; throws what tsc says against it. */
@@ -130,6 +163,12 @@ test("the code on the page of the core type-checks", () => {
   for (const code of blocks) typeCheck(`/// <reference types="node" />\n${code}`, NODENEXT);
 });
 
+test("the examples of keelson/testing, as shipped, type-check", () => {
+  cpSync(path.join(project, "node_modules", "keelson", "examples", "testing"), project, { recursive: true });
+  const imports = EXAMPLES.map(({ name }) => `import "./${name}.js";\n`);
+  typeCheck(imports.join(""), NODENEXT);
+});
+
 test("the package holds its docs and examples, but no sources, tests or tools", () => {
   const files = readdirSync(path.join(project, "node_modules", "keelson"), { recursive: true, encoding: "utf8" });
   assert.ok(files.includes(path.join("dist", "LICENSES.txt")));
@@ -148,4 +187,21 @@ test("are-the-types-wrong finds nothing", () => {
   // The package has ES modules only: what it would be for older ways of resolution is left out. A problem makes it fail.
   const report = run("attw", [tarball, "--profile", "esm-only", "--exclude-entrypoints", "./package.json"], ROOT);
   for (const entry of entries) assert.ok(report.includes(`"${entry}"`), `${entry} is not in the report:\n${report}`);
+});
+
+test("keelson/testing works under node:test, Vitest and Jest, and a seed has the same hash in each", async () => {
+  assert.equal(await runnersInstall.ended(), 0, runnersInstall.output);
+  const installed = path.join("node_modules", "keelson");
+  cpSync(path.join(project, installed), path.join(runners, installed), { recursive: true });
+  const commands = {
+    node: ["--test", "node.spec.js"],
+    vitest: ["node_modules/vitest/vitest.mjs", "run", "--testTimeout=120000", "vitest.spec.js"],
+    jest: ["--experimental-vm-modules", "node_modules/jest/bin/jest.js", "--testTimeout=120000", "jest.spec.js"],
+  };
+  const hashes = Object.entries(commands).map(([runner, words]) => {
+    run("node", words, runners);
+    return readFileSync(path.join(runners, `${runner}.hash`), "utf8");
+  });
+  assert.match(String(hashes[0]), /^[\da-f]{16}$/);
+  assert.deepEqual(hashes, [hashes[0], hashes[0], hashes[0]]);
 });

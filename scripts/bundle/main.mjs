@@ -43,10 +43,24 @@ const lazyWellKnownTypes = {
   },
 };
 
+/**
+ * Leaves out a file that an index re-exports, if none of its exports is used. esbuild would keep it for its possible side effects:
+ * `keelson/testing` would load the JSON gateway with ws, and the scenario files with zod.
+ */
+const withoutUnusedReexports = {
+  name: "without-unused-reexports",
+  setup({ onResolve }) {
+    onResolve({ filter: /^\..*\.ts$/ }, ({ path: file, importer, resolveDir }) =>
+      path.basename(importer) === "index.ts" ? { path: path.join(resolveDir, file), sideEffects: false } : undefined,
+    );
+  },
+};
+
 /** The entry points that other programs import. One build, so that they share one copy of the client and its classes. */
 async function bundleLibrary(directory) {
-  const entryPoints = ["src/index.ts", "src/raft/index.ts", "src/lab/checker/index.ts"];
-  const result = await build({ ...OPTIONS, entryPoints, outbase: "src", outdir: directory });
+  const entryPoints = ["src/index.ts", "src/raft/index.ts", "src/lab/checker/index.ts", "src/testing/index.ts"];
+  const plugins = [withoutUnusedReexports];
+  const result = await build({ ...OPTIONS, entryPoints, outbase: "src", outdir: directory, plugins });
   for (const { path: file, text } of result.outputFiles) {
     mkdirSync(path.dirname(file), { recursive: true });
     writeFileSync(file, withRepairedUsing(text));

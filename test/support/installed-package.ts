@@ -25,11 +25,11 @@ export const entries = Object.keys(packageJson.exports)
   .filter((entry) => !entry.endsWith(".json"))
   .map((entry) => path.posix.join("keelson", entry));
 
-/** The environment of a user's shell: the same Node, but no variables of the npm that runs the tests. */
+/** The environment of a user's shell: the same Node, but no variables of the npm and the runner that run the tests. */
 export const env = {
   ...Object.fromEntries(
     Object.entries(process.env).filter(
-      ([name]) => !/^(npm_(package|lifecycle)_|INIT_CWD$|NODE_COMPILE_CACHE$)/.test(name),
+      ([name]) => !/^(npm_(package|lifecycle)_|INIT_CWD$|NODE_COMPILE_CACHE$|NODE_TEST_|KEELSON_SEED$)/.test(name),
     ),
   ),
   PATH: `${binaries}${path.delimiter}${process.env["PATH"]}`,

@@ -1,0 +1,17 @@
+// The programs in examples/testing, for their tests and the benchmark.
+import path from "node:path";
+import type { Simulation } from "../../src/testing/index.ts";
+import { ROOT } from "../support/repository.ts";
+
+/** The exports of each. */
+export interface Example {
+  readonly mistaken: unknown;
+  readonly corrected: unknown;
+  scenario(sim: Simulation, program: unknown): Promise<void>;
+}
+
+export const EXAMPLES = [
+  { name: "invoices", symptom: "was issued twice" },
+  { name: "cron", symptom: "a report was sent twice" },
+  { name: "settings", symptom: "a copy has missed a change" },
+].map((example) => ({ ...example, file: path.join(ROOT, "examples", "testing", `${example.name}.ts`) }));
