@@ -20,7 +20,8 @@ const programs = pages
   .flatMap((section) => {
     const heading = section.slice(0, section.indexOf("\n"));
     return [...section.matchAll(/```ts\n(.*?)```/gs)].map(([, text = ""]) => ({ heading, text }));
-  });
+  })
+  .filter(({ text }) => !text.includes('"keelson/testing"')); // test/testing/examples.test.ts runs that one
 
 // The files that `keelson cert` writes.
 const authority = await createAuthority();

@@ -1,0 +1,57 @@
+// Measures keelson/testing, bundled as in the package, on the corrected programs of examples/testing: seeds per second on one core, and the
+// live heap as the seeds go by. Each seed has 30 virtual seconds of faults.
+// Usage: node bench/testing.ts [seeds per example, default 1000]
+import os from "node:os";
+import path from "node:path";
+import { pathToFileURL } from "node:url";
+import Table from "cli-table3";
+import { build } from "esbuild";
+import type * as testing from "../src/testing/index.ts";
+import { heapBytes } from "../test/support/heap.ts";
+import { ROOT } from "../test/support/repository.ts";
+import { EXAMPLES, type Example } from "../test/testing/examples.ts";
+
+const seeds = Number(process.argv[2] ?? 1000);
+if (!Number.isInteger(seeds) || seeds < 10) {
+  process.stderr.write(`testing: "${process.argv[2]}" is not a number of seeds of at least 10\n`);
+  process.exit(2);
+}
+/** The heap is measured after these seeds. */
+const samples = [0.1, 0.5, 1].map((part) => Math.round(part * seeds));
+
+const table = new Table({
+  head: ["", "virtual s per seed", "seeds/s", "by CPU time", ...samples.map((seed) => `heap at ${seed}, MiB`)],
+  style: { head: [], border: [] },
+});
+for (const { name, file } of EXAMPLES) table.push([name, ...(await measure(await bundled(name, file)))]);
+console.log(`${os.cpus()[0]?.model}, Node ${process.versions.node}, ${seeds} seeds per row\n${table}`);
+
+async function bundled(name: string, file: string): Promise<Example & typeof testing> {
+  const outfile = path.join(ROOT, "node_modules", ".cache", `testing-${name}.mjs`);
+  await build({
+    stdin: { contents: `export * from ${JSON.stringify(file)}; export * from "keelson/testing";`, resolveDir: ROOT },
+    alias: { keelson: "./src/index.ts", "keelson/testing": "./src/testing/index.ts" },
+    absWorkingDir: ROOT,
+    outfile,
+    bundle: true,
+    format: "esm",
+    platform: "node",
+    packages: "external",
+  });
+  return import(pathToFileURL(outfile).href);
+}
+
+async function measure({ simulate, scenario, corrected }: Example & typeof testing): Promise<string[]> {
+  const heapsMiB: number[] = [];
+  let virtualMs = 0;
+  const onSeed = (passed: testing.PassedSeed): void => {
+    virtualMs += passed.virtualMs;
+    if (samples.includes(passed.seed)) heapsMiB.push(heapBytes() / 2 ** 20);
+  };
+  const [beganMs, beganCpu] = [performance.now(), process.cpuUsage()];
+  await simulate({ seeds, onSeed }, (sim) => scenario(sim, corrected));
+  const seconds = (performance.now() - beganMs) / 1000;
+  const { user, system } = process.cpuUsage(beganCpu);
+  const figures = [virtualMs / seeds / 1000, seeds / seconds, seeds / ((user + system) / 1e6), ...heapsMiB];
+  return figures.map((figure) => figure.toFixed(1));
+}

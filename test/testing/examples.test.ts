@@ -1,0 +1,43 @@
+// The examples of keelson/testing: each mistake is found, and each correction passes. The README and the manual show their code.
+// KEELSON_RUNS=1000 runs more seeds of the corrections.
+import "./package-sources.ts";
+import assert from "node:assert/strict";
+import { readFileSync, writeFileSync } from "node:fs";
+import path from "node:path";
+import { test } from "node:test";
+import { simulate } from "../../src/testing/index.ts";
+import { ROOT } from "../support/repository.ts";
+import { temporaryDirectory } from "../support/temporary-directory.ts";
+import { EXAMPLES, type Example } from "./examples.ts";
+
+const SEEDS = Number(process.env["KEELSON_RUNS"] ?? 5);
+const LIMIT_MS = 90_000;
+
+for (const { name, file, symptom } of EXAMPLES) {
+  const { mistaken, corrected, scenario }: Example = await import(file);
+
+  test(`${name}: the mistake is found within 100 seeds`, async () => {
+    const search = simulate({ seeds: 100, limitMs: LIMIT_MS }, (sim) => scenario(sim, mistaken));
+    await assert.rejects(search, { message: new RegExp(`^seed \\d+ fails .*${symptom}`, "s") });
+  });
+
+  test(`${name}: the correction passes ${SEEDS} seeds`, () =>
+    simulate({ seeds: SEEDS, limitMs: LIMIT_MS }, (sim) => scenario(sim, corrected)));
+}
+
+const read = (file: string): string => readFileSync(path.join(ROOT, file), "utf8");
+const blocksOf = (page: string): string[] => [...read(page).matchAll(/```ts\n(.*?)```/gs)].map(([, text = ""]) => text);
+
+test("the README's simulation finds the mistake", async () => {
+  const program = blocksOf("README.md").find((text) => text.includes('"keelson/testing"')) ?? "";
+  const file = path.join(temporaryDirectory(), "program.mts");
+  writeFileSync(file, program.replace("./examples", path.join(ROOT, "examples")));
+  await assert.rejects(import(file), /seed \d+ fails .*an invoice was issued twice/s);
+});
+
+test("the manual's code is that of the example", () => {
+  const example = read("examples/testing/invoices.ts").replaceAll(/^ +/gm, "");
+  const excerpts = blocksOf("docs/testing-your-program.md").flatMap((text) => text.split("// ...\n"));
+  assert.notEqual(excerpts.length, 0);
+  for (const excerpt of excerpts) assert.ok(example.includes(excerpt.replaceAll(/^ +/gm, "")), excerpt);
+});
