@@ -47,7 +47,8 @@ const MAY_IMPORT: Readonly<Record<string, readonly string[]>> = {
   "lab/explain": ["base", ...TRACES],
   "lab/analysis": ["base", "lab/trace", "lab/explain"],
   "lab/simulator": ["base", "raft", ...STORAGE, "db/replica", ...TRACES],
-  "lab/campaign": ["base", "platform/input", "lab/trace", "lab/simulator", "course"],
+  "lab/full": ["base", "client", "testing", ...TRACES],
+  "lab/campaign": ["base", "platform/input", "lab/trace", "lab/simulator", "lab/full", "course"],
 
   testing: [
     "base",
@@ -90,6 +91,7 @@ const MAY_USE_NODE = [
   "db/member",
   "client",
   "server",
+  "lab/full",
   "lab/campaign",
   "testing",
   "course",

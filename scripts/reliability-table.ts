@@ -55,7 +55,7 @@ function cellsOf(campaign: MergedCampaign): readonly string[] {
 function flagsOf({ job, seeds }: MergedCampaign): string {
   if (job.kind === "course") throw new RangeError("the table has no place for a campaign of the course's configs");
   return [
-    ...(job.kind === "members" ? ["--system members"] : []),
+    ...(job.kind === "cluster" ? [] : [`--system ${job.kind}`]),
     ...(job.replicas === undefined ? [] : [`--replicas ${job.replicas}`]),
     `--seeds ${seeds}`,
     ...(job.twice ? ["--twice"] : []),

@@ -9,6 +9,7 @@ import { fileURLToPath } from "node:url";
 import { gunzipSync } from "node:zlib";
 import { simulateCommand } from "../../src/cli/lab/commands/simulate.ts";
 import type { CampaignReport } from "../../src/lab/campaign/report.ts";
+import { simulateFullSeed } from "../../src/lab/full/index.ts";
 import { eventually } from "../support/eventually.ts";
 import { temporaryDirectory } from "../support/temporary-directory.ts";
 
@@ -59,6 +60,8 @@ for (const [words, message] of [
   [["--seed", "1", "--trace", "/dev/null/t.jsonl"], /--trace: .*\/dev\/null/],
   [["--seed", "1", "--config", "all", "--trace", "t.jsonl"], /--trace needs a single config/],
   [["--system", "store"], /--system.*'store'.*Allowed choices are core, members/],
+  [["--system", "full", "--config", "all"], /--config and --system full exclude each other/],
+  [["--system", "full", "--exhaustive"], /--exhaustive and --system full exclude each other/],
   [["--system", "members", "--config", "all"], /--config and --system members exclude each other/],
   [["--config", "crash-9"], /there is no config "crash-9"; give a file, all, or one of simple-1/],
   [["--config", "crash-1", "--replicas", "3"], /--replicas is for clusters/],
@@ -157,6 +160,32 @@ test("whole members: a campaign, and one seed of it again", () => {
   const checked = spawnSync(PROGRAM, ["check", "members.jsonl"], { cwd: directory, encoding: "utf8" });
   assert.match(checked.stdout, /linearizable/, checked.stderr);
   assert.ok(totals.operations > 100);
+});
+
+test("the full system: a campaign, and one seed of it again, traced, and from the sources", async () => {
+  const { status, stdout } = simulate("--system", "full", "--seeds", "1..3", "--jobs", "1", "--report", "full.json");
+  assert.equal(status, 0, stdout);
+  assert.match(stdout, /^seeds 1\.\.3: 3 runs, none failed/);
+  const { job, totals } = reportIn("full.json");
+  assert.deepEqual(job, { kind: "full", twice: false });
+  assert.equal(totals.operations, totals.coverage["calls answered"]);
+  for (const situation of ["calls answered", "calls denied", "events delivered", "locks acquired", "members removed"]) {
+    assert.ok(Number(totals.coverage[situation]) > 0, situation);
+  }
+  const one = simulate("--system", "full", "--seed", "2", "--twice", "--trace", "full.jsonl");
+  assert.equal(one.status, 0, one.stdout);
+  // In a clone that is set up, the command runs the bundle. It must behave as its sources do.
+  assert.match(one.stdout, new RegExp(`^trace hash ${(await simulateFullSeed("2")).traceHash}$`, "m"));
+  assert.match(readFileSync(path.join(directory, "full.jsonl"), "utf8"), /"type":"client-invoke".*"name":"update"/);
+  const stats = spawnSync(PROGRAM, ["trace", "stats", "full.jsonl"], { cwd: directory, encoding: "utf8" });
+  assert.deepEqual([stats.status, stats.stderr], [0, ""]);
+});
+
+test("shrink refuses the full system in one line", () => {
+  const words = ["shrink", "--system", "full", "--seed", "1", "-o", "full.scenario"];
+  const { status, stderr } = spawnSync(PROGRAM, words, { cwd: directory, encoding: "utf8" });
+  assert.equal(status, 2);
+  assert.match(stderr, /^keelson: --system full has no scenario files.*--seed 1 --view\n$/);
 });
 
 test("the exhaustive search says how much it has seen, and which bounds it has", () => {

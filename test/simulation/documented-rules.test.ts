@@ -3,6 +3,7 @@ import assert from "node:assert/strict";
 import { globSync, readFileSync } from "node:fs";
 import path from "node:path";
 import { test } from "node:test";
+import { CLIENT_RULES } from "../../src/lab/full/judges/index.ts";
 
 const root = path.resolve(import.meta.dirname, "../..");
 const RULE = /\b[RMLSD]\d+ [^"|;]+/g;
@@ -31,6 +32,6 @@ test("the manual names every rule of the database", () => {
     return [...found].map(([, rule = ""]) => rule);
   });
   assert.ok(rules.length > 50, `${rules.length} rules`);
-  const missing = rules.filter((rule) => !page.includes(rule));
+  const missing = [...rules, ...CLIENT_RULES].filter((rule) => !page.includes(rule));
   assert.deepEqual(missing, []);
 });

@@ -1,9 +1,9 @@
 // Mistakes planted into what lock clients and watchers saw are told of.
 import assert from "node:assert/strict";
 import { test } from "node:test";
+import type { SeenEvent } from "../../src/lab/full/judges/events.ts";
 import { earlyExpiries, wrongHolders } from "./lock-verdict.ts";
 import type { LeaseRecord } from "./locks.ts";
-import type { SeenEvent } from "./watchers.ts";
 
 const lease: LeaseRecord = { key: "lock/1", ttlMs: 3000, renewedAt: 1000, isGivenBack: false, expiredAt: undefined };
 const put = (revision: number, key: string, value = "waits"): SeenEvent => ({ revision, type: "put", key, value });

@@ -1,9 +1,9 @@
 // Mistakes planted into transactions over several keys and into reads are told of.
 import assert from "node:assert/strict";
 import { test } from "node:test";
+import type { SeenEvent } from "../../src/lab/full/judges/events.ts";
 import { pairViolations } from "./pair-verdict.ts";
 import type { Answered, Transaction, WholeRead } from "./pairs.ts";
-import type { SeenEvent } from "./watchers.ts";
 
 const [a, b] = ["pair/0", "pair/1"];
 const put = (revision: number, key: string, value: string): SeenEvent => ({ revision, type: "put", key, value });

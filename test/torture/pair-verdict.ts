@@ -1,6 +1,7 @@
 // Transactions over several keys and reads of all of them, put to the test against the store's history.
+
+import type { SeenEvent } from "../../src/lab/full/judges/events.ts";
 import { type Answered, type Contents, PAIR_PREFIX, type Transaction } from "./pairs.ts";
-import type { SeenEvent } from "./watchers.ts";
 
 /** Everything that is wrong, at most ten lines. */
 export function pairViolations(

@@ -2,9 +2,9 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import type { KeyValueInput, KeyValueOutput } from "../../src/lab/checker/index.ts";
+import type { SeenEvent } from "../../src/lab/full/judges/events.ts";
 import type { RecordedOperation } from "./clients.ts";
 import { type Evidence, napperViolations, violations } from "./verdict.ts";
-import type { SeenEvent } from "./watchers.ts";
 
 const key = "key/1";
 

@@ -1,7 +1,14 @@
 // The verdict on clients and watchers: the history is linearizable, no acknowledged write is lost or applied twice, and watchers miss nothing.
 import { checkHistory, keyValueModel } from "../../src/lab/checker/index.ts";
+import {
+  eventsDifferFrom,
+  eventsOutOfOrder,
+  revisionsByValue,
+  type SeenEvent,
+  valuesDifferFrom,
+} from "../../src/lab/full/judges/events.ts";
 import { KEY_PREFIX, MARKER_PREFIX, type RecordedOperation } from "./clients.ts";
-import type { Gap, SeenEvent } from "./watchers.ts";
+import type { Gap } from "./watchers.ts";
 
 export interface Evidence {
   readonly history: readonly RecordedOperation[];
@@ -17,9 +24,9 @@ export interface Evidence {
 export function violations(evidence: Evidence): readonly string[] {
   const log = [...evidence.watchers].sort((left, right) => right.length - left.length)[0] ?? [];
   return [
-    ...outOfOrder(log),
+    ...eventsOutOfOrder(log),
     ...evidence.watchers.flatMap((events, index) =>
-      differsFrom(log, events).map((what) => `watcher ${index}: ${what}`),
+      eventsDifferFrom(log, events).map((what) => `watcher ${index}: ${what}`),
     ),
     ...lostOrTwice(evidence, log),
     ...evidence.stores.flatMap((store, index) =>
@@ -27,32 +34,6 @@ export function violations(evidence: Evidence): readonly string[] {
     ),
     ...notLinearizable(evidence, log),
   ];
-}
-
-/** Revisions never go back, and a key changes once in a revision at most. */
-function outOfOrder(log: readonly SeenEvent[]): readonly string[] {
-  const found: string[] = [];
-  let newest = 0;
-  let keys = new Set<string>();
-  for (const { revision, key } of log) {
-    if (revision > newest) keys = new Set();
-    if (revision < newest || keys.has(key))
-      found.push(`the history has ${key} of revision ${revision} after ${newest}`);
-    keys.add(key);
-    newest = Math.max(newest, revision);
-  }
-  return found.slice(0, 5);
-}
-
-function differsFrom(log: readonly SeenEvent[], events: readonly SeenEvent[]): readonly string[] {
-  const at = Array.from({ length: Math.max(log.length, events.length) }).findIndex(
-    (_, index) => show(log[index]) !== show(events[index]),
-  );
-  return at === -1 ? [] : [`event ${at} should be ${show(log[at])}, is ${show(events[at])}`];
-}
-
-function show(event: SeenEvent | undefined): string {
-  return event === undefined ? "missing" : `${event.revision} ${event.type} ${event.key} ${event.value}`;
 }
 
 /** What a watcher saw that now and then fell behind the compacted revision. */
@@ -77,7 +58,7 @@ export function napperViolations(
     ...wrong.map(
       ({ from, to }) => `asked from ${from} on, it was told that ${to} is compacted; at most ${compacted} is`,
     ),
-    ...differsFrom(due, events),
+    ...eventsDifferFrom(due, events),
   ].slice(0, 5);
 }
 
@@ -99,26 +80,15 @@ function lostOrTwice({ marks }: Evidence, log: readonly SeenEvent[]): readonly s
 }
 
 function revisionsByMark(log: readonly SeenEvent[]): ReadonlyMap<string, readonly number[]> {
-  const revisions = new Map<string, number[]>();
-  for (const { type, key, value, revision } of log) {
-    if (type !== "put" || !isOurs(key)) continue;
-    const list = revisions.get(value);
-    if (list === undefined) revisions.set(value, [revision]);
-    else list.push(revision);
-  }
-  return revisions;
+  return revisionsByValue(log.filter(({ key }) => isOurs(key)));
 }
 
 function differsFromReplay(log: readonly SeenEvent[], store: ReadonlyMap<string, string>): readonly string[] {
-  const replayed = new Map<string, string>();
-  for (const { type, key, value } of log) {
-    if (type === "put") replayed.set(key, value);
-    else replayed.delete(key);
-  }
-  const keys = [...new Set([...replayed.keys(), ...store.keys()])].filter(isOurs);
-  return keys
-    .filter((key) => replayed.get(key) !== store.get(key))
-    .map((key) => `${key} is ${store.get(key) ?? "absent"}, should be ${replayed.get(key) ?? "absent"}`);
+  const ours = new Map([...store].filter(([key]) => isOurs(key)));
+  return valuesDifferFrom(
+    log.filter(({ key }) => isOurs(key)),
+    ours,
+  );
 }
 
 function isOurs(key: string): boolean {

@@ -1,18 +1,11 @@
 // Watchers under fire: each follows everything from the first revision on, from one member after the other, and keeps what it was told.
 import { setTimeout as delay } from "node:timers/promises";
+import type { SeenEvent } from "../../src/lab/full/judges/events.ts";
 import { Channel } from "../support/wire/channel.ts";
 import type { Message } from "../support/wire/messages.ts";
 import { decode, encode } from "../support/wire/protobuf.ts";
 import { WATCH_PATH } from "../support/wire/rpcs.ts";
 import { CONNECT } from "./connection.ts";
-
-/** One change of one key, as a watcher was told. */
-export interface SeenEvent {
-  readonly revision: number;
-  readonly type: "put" | "delete";
-  readonly key: string;
-  readonly value: string;
-}
 
 /** A watcher that fell behind was told that everything before revision `to` may be lost to it; it was to go on from `from`. */
 export interface Gap {

@@ -13,17 +13,17 @@ export async function viewRun({
   /** The title of the trace if it has no file. */
   readonly name: string;
   readonly trace: string | undefined;
-  readonly run: (trace: string) => void;
+  readonly run: (trace: string) => void | Promise<void>;
 }): Promise<void> {
   if (trace !== undefined) {
-    run(trace);
+    await run(trace);
     return showSite({ page: "trace.html", files: [trace], open: true });
   }
   const directory = mkdtempSync(path.join(tmpdir(), "keelson-view-"));
   const file = path.join(directory, "trace.jsonl.gz");
   let content: Buffer;
   try {
-    run(file);
+    await run(file);
     content = readFileSync(file);
   } finally {
     rmSync(directory, { recursive: true });

@@ -58,6 +58,7 @@ const CHECKPOINT_MS = 20_000;
 const COUNTERS: Readonly<Record<Job["kind"], readonly string[]>> = {
   cluster: situations,
   members: memberSituations,
+  full: [], // each run reports its zeros, so this process needn't load the system
   course: [],
 };
 

@@ -11,6 +11,11 @@ export interface ClusterJob {
   readonly twice: boolean;
 }
 
+/** Members with their API, and apps with the shipped client. */
+export interface FullJob extends Omit<ClusterJob, "kind"> {
+  readonly kind: "full";
+}
+
 /** Configs of the course with this project's replica. */
 export interface CourseJob {
   readonly kind: "course";
@@ -19,7 +24,7 @@ export interface CourseJob {
 }
 
 /** What all tasks of a campaign have in common. */
-export type Job = ClusterJob | CourseJob;
+export type Job = ClusterJob | FullJob | CourseJob;
 
 /** One run. */
 export interface Task {
@@ -59,8 +64,8 @@ export interface TaskReport {
   readonly sample?: RunSample;
 }
 
-/** Runs one task synchronously. */
-export type RunTask = (task: Task) => TaskReport;
+/** Runs one task. */
+export type RunTask = (task: Task) => TaskReport | Promise<TaskReport>;
 
 /** To a worker. */
 export type WorkerRequest =

@@ -25,9 +25,9 @@ test("a second execution that fails is a failure, whatever its hash", () => {
   assert.equal(compareExecutions(FIRST, second).failure?.oracle, "determinism");
 });
 
-test("a cluster has as many voters as are asked for, and the seed's other settings", () => {
+test("a cluster has as many voters as are asked for, and the seed's other settings", async () => {
   const run = (replicas: number) => prepareJob({ kind: "cluster", twice: true, replicas })({ seed: "1", config: 0 });
-  const [three, seven] = [run(3), run(7)];
+  const [three, seven] = [await run(3), await run(7)];
   assert.deepEqual([three.failure, seven.failure], [undefined, undefined]);
   assert.notEqual(three.traceHash, seven.traceHash);
 });

@@ -5,14 +5,15 @@ import type { CourseConfig, RunResult } from "../../course/runner/index.ts";
 import { simulateSeed } from "../simulator/index.ts";
 import { encodeTraceEvent, type TraceEvent } from "../trace/index.ts";
 import { withFormerNames } from "./former-names.ts";
-import type { ClusterJob, CourseJob, Job, RunTask, SeedFailure, Task, TaskReport } from "./job.ts";
+import type { ClusterJob, CourseJob, FullJob, Job, RunTask, SeedFailure, Task, TaskReport } from "./job.ts";
 
 /** Receives every event of a run. */
 export type Observe = (event: TraceEvent) => void;
 
 /** Makes a job ready to run. */
 export function prepareJob(job: Job): RunTask {
-  return job.kind === "course" ? courseRunner(job) : (task) => runClusterTask(job, task);
+  if (job.kind === "course") return courseRunner(job);
+  return (task) => (job.kind === "full" ? runFullTask(job, task) : runClusterTask(job, task));
 }
 
 /** One seed of the cluster simulator, or two executions of it. */
@@ -35,6 +36,21 @@ function runCluster({ kind, replicas: voters }: ClusterJob, seed: string, trace?
     coverage: kind === "members" ? withFormerNames(coverage) : coverage,
     ...(recovery && { recovery }),
   };
+}
+
+/** One seed of the system `full`, or two executions of it. Loads the client and the API, which no other job needs. */
+export async function runFullTask(
+  { replicas: size, twice }: FullJob,
+  { seed }: Task,
+  observe?: Observe,
+): Promise<TaskReport> {
+  const { simulateFullSeed } = await import("../full/index.ts");
+  const run = async (trace?: Observe): Promise<TaskReport> => {
+    const { violation, ...report } = await simulateFullSeed(seed, { size, trace });
+    return { ...(violation && { failure: violation }), ...report };
+  };
+  const first = await run(observe);
+  return twice && first.failure === undefined ? compareExecutions(first, await run()) : first;
 }
 
 function courseRunner({ configs, twice }: CourseJob): RunTask {

@@ -5,6 +5,7 @@ import {
   failedReport,
   type Job,
   type RunTask,
+  type Task,
   type TaskReport,
   type WorkerRequest,
   type WorkerResponse,
@@ -15,15 +16,19 @@ export function serve(prepare: (job: Job) => RunTask): void {
   let run: RunTask = () => {
     throw new Error("a task came before its job");
   };
+  // A task arrives while the one before still runs.
+  let previous = Promise.resolve();
   process.on("message", (message: unknown) => {
     const order = message as WorkerRequest; // the other end is our own
     if (order.type === "job") {
       run = prepare(order.job);
       answer({ type: "ready" });
     } else {
-      const startedAt = performance.now();
-      const report = runSafely(() => run(order.task));
-      answer({ type: "report", report, busyMs: performance.now() - startedAt });
+      previous = previous.then(async () => {
+        const startedAt = performance.now();
+        const report = await runSafely(run, order.task);
+        answer({ type: "report", report, busyMs: performance.now() - startedAt });
+      });
     }
   });
   // Ctrl-C reaches every process of the terminal; the one that started the workers decides when they end.
@@ -32,9 +37,9 @@ export function serve(prepare: (job: Job) => RunTask): void {
 }
 
 /** An exception fails the seed, not the worker. */
-function runSafely(run: () => TaskReport): TaskReport {
+async function runSafely(run: RunTask, task: Task): Promise<TaskReport> {
   try {
-    return run();
+    return await run(task);
   } catch (error) {
     const detail = stackOf(error);
     return failedReport({ oracle: "exception", rule: "a run throws nothing", detail });

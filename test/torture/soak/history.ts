@@ -1,6 +1,6 @@
 // The history as several watchers are told it: the same for each of them, every event once and in order. Only events that some watcher still
 // waits for are kept.
-import type { SeenEvent } from "../watchers.ts";
+import type { SeenEvent } from "../../../src/lab/full/judges/events.ts";
 
 export interface HistoryOptions {
   readonly watchers: number;

@@ -1,7 +1,7 @@
 // The short form of the soak, and its rules, which find what is planted here.
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import type { SeenEvent } from "../watchers.ts";
+import type { SeenEvent } from "../../../src/lab/full/judges/events.ts";
 import { Contents } from "./contents.ts";
 import { History } from "./history.ts";
 import { soak } from "./run.ts";

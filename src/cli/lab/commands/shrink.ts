@@ -10,7 +10,6 @@ import {
   type Scenario,
   type SeedReport,
   type ShrinkProgress,
-  type SystemName,
   scenarioOf,
   shrinking,
   simulateSeed,
@@ -19,12 +18,12 @@ import { formatScenarioFile, parseScenarioFile } from "../../../lab/simulator/sc
 import { StatusLines } from "../../../platform/terminal/index.ts";
 import { ConfigError, integer } from "../../flags.ts";
 import { packageVersion, programName } from "../../package.ts";
-import { systemOption } from "../simulate/options.ts";
+import { type SystemFlag, systemOption } from "../simulate/options.ts";
 
 interface ShrinkFlags {
   readonly seed: number;
   readonly out: string;
-  readonly system: SystemName;
+  readonly system: SystemFlag;
   readonly replicas?: number;
   readonly oracle?: boolean;
   readonly seconds: number;
@@ -39,7 +38,7 @@ export function shrinkCommand(): Command {
     .requiredOption("--seed <number>", "failing seed", integer({ from: 0, to: SEED_MAX }))
     .requiredOption("-o, --out <file>", "scenario file to write")
     .option("--output <file>", "same as --out")
-    .addOption(systemOption())
+    .addOption(systemOption("system under test: the Raft core, or complete members; full has no scenarios"))
     .option("--replicas <count>", "cluster size, as given to keelson simulate", integer({ from: 1, to: 9 }))
     .option("--oracle", "accept a violation of any rule of the same oracle (default: the same rule only)")
     .option("--seconds <number>", "start no replay after this time", integer({ from: 1, to: 86_400 }), 60)
@@ -58,6 +57,11 @@ or a seed that does not fail, 130 interrupted and scenario written`;
 
 async function shrinkSeed(flags: ShrinkFlags): Promise<void> {
   const seed = String(flags.seed);
+  if (flags.system === "full") {
+    throw new ConfigError(
+      `--system full has no scenario files, so its seeds can't be shrunk; see the run with keelson simulate --system full --seed ${seed} --view`,
+    );
+  }
   const settings = drawSettings(seed, { system: flags.system, voters: flags.replicas });
   const report = simulateSeed(seed, { settings, record: true });
   if (report.violation === undefined)

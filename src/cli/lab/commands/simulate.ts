@@ -20,7 +20,7 @@ import {
   stateOf,
   writeReport,
 } from "../../../lab/campaign/index.ts";
-import type { SearchBounds, SystemName } from "../../../lab/simulator/index.ts";
+import type { SearchBounds } from "../../../lab/simulator/index.ts";
 import { StatusLines, wantsColors } from "../../../platform/terminal/index.ts";
 import { loadConfigs } from "../../course/course-configs.ts";
 import { ConfigError, integer, type ValueParser } from "../../flags.ts";
@@ -34,13 +34,14 @@ import {
   formatConfigSeed,
   runClusterSeed,
   runConfigSeed,
+  runFullSeed,
 } from "../simulate/one-seed.ts";
-import { parseSeedRange, systemOption } from "../simulate/options.ts";
+import { parseSeedRange, type SystemFlag, systemOption } from "../simulate/options.ts";
 import { formatProgress } from "../simulate/progress.ts";
 import { formatCampaign, formatFailure } from "../simulate/summary.ts";
 
 interface SimulateFlags {
-  readonly system: SystemName;
+  readonly system: SystemFlag;
   readonly exhaustive?: SearchBounds | true;
   readonly config?: readonly string[];
   readonly seeds?: SeedRange;
@@ -67,8 +68,9 @@ export function simulateCommand(): Command {
     .description(
       "Tests clusters of the Raft core in virtual time. Each seed determines a cluster\n" +
         "and its faults; every response is checked. --system members tests complete\n" +
-        "members, with log, store, leases and watches. --config runs configs of the\n" +
-        "course with the bundled replica and prints the distribution of their scores.",
+        "members, with log, store, leases and watches; --system full adds their API and\n" +
+        "the client. --config runs configs of the course with the bundled replica and\n" +
+        "prints the distribution of their scores.",
     )
     .option("--seeds <range>", "range of seeds, such as 1..1000 (default: 1..100)", parseSeedRange)
     .option("--minutes <number>", "start no run after this time; without --seeds, start at a random seed", minutes)
@@ -79,7 +81,7 @@ export function simulateCommand(): Command {
     )
     .option("--trace <file>", "with --seed: write a trace; gzipped if the name ends with .gz")
     .option("--view", "with --seed: show the run in the browser, with its messages, logs and causes")
-    .addOption(systemOption())
+    .addOption(systemOption("system under test: the Raft core, complete members, or members with API and client"))
     .option("--exhaustive [bounds]", "visit every order of a few events in the Raft core, instead of seeds", bounds)
     .option("--config <configs...>", "run configs of the course instead: files, names, or all")
     .option("--replicas <count>", "cluster size (default: determined by the seed)", integer({ from: 1, to: 9 }))
@@ -97,7 +99,7 @@ export function simulateCommand(): Command {
       const job = jobOf(flags);
       if (flags.seed === undefined) await runCampaign(job, flags);
       else if (flags.view === true) await viewOne(job, String(flags.seed), flags);
-      else runOne(job, String(flags.seed), flags);
+      else await runOne(job, String(flags.seed), flags);
     });
 }
 
@@ -109,6 +111,7 @@ Examples:
   keelson simulate --seed 17 --view              look at one seed in the browser
   keelson simulate --seeds 1..1000 --twice       check for determinism
   keelson simulate --system members --seeds 1..1000
+  keelson simulate --system full --seeds 1..100
   keelson simulate --exhaustive timeouts=2,proposals=1,crashes=0
   keelson simulate --config configs/advanced-4.json --seeds 1..1000
   keelson simulate --seeds 1..100000 --report r.json --resume
@@ -127,12 +130,12 @@ function requireSense(flags: SimulateFlags): void {
     throw new ConfigError("--report is for --seeds; one --seed has --json");
   if (trace !== undefined && seed === undefined) throw new ConfigError("--trace needs --seed: it traces one run");
   if (flags.view === true && seed === undefined) throw new ConfigError("--view needs --seed: it shows one run");
-  if (system === "members" && config !== undefined)
-    throw new ConfigError("--config and --system members exclude each other");
+  if (system !== "core" && config !== undefined)
+    throw new ConfigError(`--config and --system ${system} exclude each other`);
   const others = { seed, seeds, trace, config, replicas, report };
   const other = Object.entries(others).find(([, value]) => value !== undefined)?.[0];
-  if (exhaustive !== undefined && (other !== undefined || system === "members"))
-    throw new ConfigError(`--exhaustive and --${other ?? "system members"} exclude each other`);
+  if (exhaustive !== undefined && (other !== undefined || system !== "core"))
+    throw new ConfigError(`--exhaustive and --${other ?? `system ${system}`} exclude each other`);
   if (config !== undefined && replicas !== undefined) {
     throw new ConfigError("--replicas is for clusters; a config says its own number of replicas");
   }
@@ -141,21 +144,22 @@ function requireSense(flags: SimulateFlags): void {
 
 function jobOf({ system, config, replicas, twice = false }: SimulateFlags): Job {
   if (config !== undefined) return { kind: "course", configs: loadConfigs(config), twice };
-  return { kind: system === "members" ? "members" : "cluster", twice, ...(replicas !== undefined && { replicas }) };
+  return { kind: system === "core" ? "cluster" : system, twice, ...(replicas !== undefined && { replicas }) };
 }
 
 async function viewOne(job: Job, seed: string, flags: SimulateFlags): Promise<void> {
   await viewRun({ name: `seed-${seed}`, trace: flags.trace, run: (trace) => runOne(job, seed, { ...flags, trace }) });
 }
 
-function runOne(job: Job, seed: string, { trace, json }: SimulateFlags): void {
+async function runOne(job: Job, seed: string, { trace, json }: SimulateFlags): Promise<void> {
   const colors = wantsColors(process.stdout, process.env);
   if (job.kind !== "course") {
-    const report = runClusterSeed(job, seed, trace);
+    const report = job.kind === "full" ? await runFullSeed(job, seed, trace) : runClusterSeed(job, seed, trace);
     const text = json
       ? toJson({ seed, ...report })
       : formatClusterSeed(report, { seed, job, colors, program: programName() });
-    const told = json || report.failure === undefined ? undefined : explainClusterSeed(job, seed);
+    const told =
+      json || report.failure === undefined || job.kind === "full" ? undefined : explainClusterSeed(job, seed);
     finish(told === undefined ? text : `${text}\n\n${told}`, report.failure !== undefined);
   } else {
     if (trace !== undefined && job.configs.length > 1)

@@ -2,7 +2,14 @@
 import { runOwnReplica } from "../../../course/distribution/index.ts";
 import { formatRun } from "../../../course/report/index.ts";
 import { type LoadedCourseConfig, type RunResult, runEventOf } from "../../../course/runner/index.ts";
-import { type ClusterJob, runClusterTask, type TaskReport } from "../../../lab/campaign/index.ts";
+import {
+  type ClusterJob,
+  type FullJob,
+  runClusterTask,
+  runFullTask,
+  type TaskReport,
+} from "../../../lab/campaign/index.ts";
+import type { TraceEvent } from "../../../lab/trace/index.ts";
 import { paintFor } from "../../../platform/terminal/index.ts";
 import { packageVersion } from "../../package.ts";
 import { traced } from "../../traced-run.ts";
@@ -12,6 +19,17 @@ import { formatFailure, type SummaryOptions } from "./summary.ts";
 /** Runs one seed of the cluster simulator. */
 export function runClusterSeed(job: ClusterJob, seed: string, traceFile: string | undefined): TaskReport {
   return traced(traceFile, (trace) => runClusterTask(job, { seed, config: 0 }, trace));
+}
+
+/** Runs one seed of the system `full`, which delivers its trace at the end. */
+export async function runFullSeed(job: FullJob, seed: string, traceFile: string | undefined): Promise<TaskReport> {
+  const events: TraceEvent[] = [];
+  const collect = traceFile === undefined ? undefined : (event: TraceEvent) => void events.push(event);
+  const report = await runFullTask(job, { seed, config: 0 }, collect);
+  traced(traceFile, (write) => {
+    for (const event of events) write?.(event);
+  });
+  return report;
 }
 
 /** Runs the seed again to explain its failure. Undefined if the trace gives no explanation. */

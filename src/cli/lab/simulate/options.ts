@@ -1,12 +1,14 @@
 // Flags of `keelson simulate` and `keelson shrink`.
 import { InvalidArgumentError, Option } from "commander";
 import type { SeedRange } from "../../../lab/campaign/index.ts";
+import type { SystemName } from "../../../lab/simulator/index.ts";
+
+/** The values of --system. */
+export type SystemFlag = SystemName | "full";
 
 /** What runs in the simulated clusters. */
-export function systemOption(): Option {
-  return new Option("--system <system>", "system under test: the Raft core, or complete members")
-    .choices(["core", "members"])
-    .default("core");
+export function systemOption(description: string): Option {
+  return new Option("--system <system>", description).choices(["core", "members", "full"]).default("core");
 }
 
 /** Reads "1..1000", or "7" for a single seed; throws InvalidArgumentError saying what is allowed. */

@@ -57,7 +57,7 @@ function replayCommand(
   { seed, config }: { readonly seed: string; readonly config?: string | undefined },
 ): string {
   const replicas = job.kind !== "course" && job.replicas !== undefined ? ["--replicas", String(job.replicas)] : [];
-  const system = job.kind === "members" ? ["--system", "members"] : [];
+  const system = job.kind === "members" || job.kind === "full" ? ["--system", job.kind] : [];
   const words = [
     "simulate",
     ...(config === undefined ? [] : ["--config", config]),
@@ -99,7 +99,7 @@ function figureLines({ totals, figures, wallMs, job }: CampaignReport): readonly
   return [
     `  virtual time  ${figures.virtualHours.toFixed(2)} h: ${count(perHour)} virtual hours per hour, ${count(figures.timesRealTimePerCore)} times real time per core`,
     `  events        ${count(totals.events)}: ${count(figures.eventsPerSecond)} a second`,
-    `  operations    ${count(totals.operations)} checked`,
+    `  operations    ${count(totals.operations)} ${job.kind === "full" ? "answered and checked" : "checked"}`,
     ...leastLines(totals),
     ...recoveryLines(totals),
     `  trace digest  ${digest}`,

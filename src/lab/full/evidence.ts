@@ -1,0 +1,107 @@
+// The evidence of a run: everything that its clients did and saw, as plain data for the judges. Times are true virtual ms.
+//
+// Every call has a mark, a value that no other call writes. So the store's history shows of each write whether it was applied, and how often.
+import type { RpcCode } from "../../client/index.ts";
+import type { TransactionOutput, TransactionStep } from "../checker/index.ts";
+import type { SeenEvent } from "./judges/events.ts";
+import type { LeasedKey } from "./judges/leases.ts";
+import type { Area, AreaAccess, RunUser } from "./users.ts";
+
+/** One call of a key-value method of the client, with all its retries. */
+export interface RecordedCall {
+  readonly app: string;
+  readonly user: RunUser;
+  readonly name: string;
+  readonly access: AreaAccess;
+  readonly mark: string;
+  readonly invokedAt: number;
+  /** Its effect, as far as the caller knows. Empty for a read that needn't be linearizable. */
+  steps: readonly TransactionStep[];
+  /** Undefined: the outcome is unknown. */
+  outcome: CallAnswer | CallRefusal | undefined;
+}
+
+export interface CallAnswer {
+  readonly type: "answered";
+  readonly at: number;
+  readonly output: TransactionOutput;
+  /** Undefined if the method reports none. */
+  readonly revision: number | undefined;
+}
+
+/** An error other than IndeterminateError, which promises that nothing was applied. */
+export interface CallRefusal {
+  readonly type: "refused";
+  readonly at: number;
+  readonly code: RpcCode;
+  readonly message: string;
+}
+
+/** All keys with a prefix, as a read returned them for a revision. */
+export interface RangeReading {
+  readonly reader: string;
+  readonly prefix: string;
+  readonly revision: number;
+  readonly values: ReadonlyMap<string, string>;
+}
+
+/** The life of one Watcher. */
+export interface RecordedWatch {
+  readonly app: string;
+  readonly area: Area;
+  readonly startRevision: number;
+  /** The events of each step of the iteration. */
+  readonly batches: (readonly SeenEvent[])[];
+  /** The revision of the CompactedError that ended it. */
+  compactRevision?: number;
+}
+
+/** A fencing token at a moment when it was current: its holder's `lost` signal wasn't aborted, or an observer had just received it. */
+export interface FenceSighting {
+  /** Sightings of one series are ordered: those of all holders of a lock or a leadership, or those of one observer. */
+  readonly series: string;
+  readonly app: string;
+  readonly fence: number;
+  readonly at: number;
+}
+
+/** A time in which bob may have had ann's role: from the call that granted it, until the return of the call that revoked it. */
+export interface RoleLoan {
+  readonly from: number;
+  until: number;
+}
+
+/** A call that needs root, by another caller, which got an answer. */
+export interface Trespass {
+  readonly caller: string;
+  readonly action: string;
+  readonly member: string;
+  readonly at: number;
+}
+
+export class RunEvidence {
+  /** The store's whole history, as the witness received it. The judges check it against all other evidence. */
+  readonly log: SeenEvent[] = [];
+  /** When the witness received each revision. */
+  readonly seenAt = new Map<number, number>();
+  /** By mark. */
+  readonly calls = new Map<string, RecordedCall>();
+  readonly readings: RangeReading[] = [];
+  readonly watches: RecordedWatch[] = [];
+  /** In order of time. */
+  readonly fences: FenceSighting[] = [];
+  readonly leasedKeys: LeasedKey[] = [];
+  readonly loans: RoleLoan[] = [];
+  readonly trespasses: Trespass[] = [];
+  /** For each activity that expects service: when the newest request began that it has seen succeed. */
+  readonly servedAt = new Map<string, number>();
+  /** The highest revision that the operator has asked to compact. */
+  compactedAtMost = 0;
+  /** The revision at which authentication was turned on. Undefined: it is off. */
+  authRevision: number | undefined;
+
+  /** The newest revision in `log`. An empty store is at revision 1. */
+  get revision(): number {
+    return this.log.at(-1)?.revision ?? 1;
+  }
+}

@@ -1,0 +1,74 @@
+// The judges of key-value calls: their answers and errors against the store's history, and against each other.
+
+import type { TransactionInput, TransactionOutput } from "../../checker/index.ts";
+import { checkHistory, type Operation, transactionsModel } from "../../checker/index.ts";
+import type { RecordedCall, RunEvidence } from "../evidence.ts";
+import { revisionsByValue, valuesDifferFrom } from "./events.ts";
+
+export function appliedTwice({ calls, log }: RunEvidence): readonly string[] {
+  return [...revisionsByValue(log)].flatMap(([mark, revisions]) => {
+    const call = calls.get(mark);
+    return call && revisions.length > 1 ? [`${callText(call)} was applied at revisions ${revisions.join(", ")}`] : [];
+  });
+}
+
+/** Writes that were applied although their error, or their failed comparison, said otherwise. */
+export function appliedThoughRefused({ calls, log }: RunEvidence): readonly string[] {
+  return [...revisionsByValue(log)].flatMap(([mark, [revision]]) => {
+    const call = calls.get(mark);
+    if (call?.outcome === undefined || (call.outcome.type === "answered" && writes(call))) return [];
+    const answer = call.outcome.type === "refused" ? `"${call.outcome.message}"` : "a failed comparison";
+    return [`${callText(call)} ended with ${answer}, and was applied at revision ${revision}`];
+  });
+}
+
+export function lostWrites({ calls, log }: RunEvidence): readonly string[] {
+  const revisions = revisionsByValue(log);
+  return [...calls.values()].filter(writes).flatMap((call) => {
+    if (call.outcome?.type !== "answered") return [];
+    const [applied] = revisions.get(call.mark) ?? [];
+    if (applied === undefined) return [`${callText(call)} was acknowledged, and isn't in the history`];
+    const { revision = applied } = call.outcome;
+    return revision === applied ? [] : [`${callText(call)} reported revision ${revision}, and is at ${applied}`];
+  });
+}
+
+export function wrongReadings({ readings, log }: RunEvidence): readonly string[] {
+  return readings.flatMap(({ reader, prefix, revision, values }) => {
+    const due = log.filter((event) => event.revision <= revision && event.key.startsWith(prefix));
+    return valuesDifferFrom(due, values).map((line) => `${reader} read revision ${revision}: ${line}`);
+  });
+}
+
+/** The history gives the revision of each write, also of one whose outcome is unknown. The checker verifies that order; it doesn't trust it. */
+export function notLinearizable({ calls, log }: RunEvidence): readonly string[] {
+  const revisions = revisionsByValue(log);
+  const places = new Map<Operation<TransactionInput, TransactionOutput>, number | undefined>();
+  for (const { app, steps, mark, invokedAt, outcome } of calls.values()) {
+    const [applied] = revisions.get(mark) ?? [];
+    if (steps.length === 0 || outcome?.type === "refused" || (outcome === undefined && applied === undefined)) continue;
+    const revision = outcome?.revision ?? applied;
+    const returned = outcome && { at: outcome.at, output: outcome.output, revision };
+    places.set({ process: app, input: { steps }, invokedAt, returned }, revision);
+  }
+  const history = [...places.keys()];
+  const result = checkHistory({ model: transactionsModel(), history, placeOf: (operation) => places.get(operation) });
+  if (result.verdict === "linearizable") return [];
+  // The store's own order is illegal, or the checker wouldn't have searched for another.
+  if (result.verdict === "unknown")
+    return [`the order of revisions is illegal, and no other was found: ${result.reason}`];
+  return result.violations.map(({ explanation }) => explanation);
+}
+
+/** Names a call in a finding. */
+export function callText({ name, mark, app, user, invokedAt }: RecordedCall): string {
+  return `${name} ${mark} of ${app} (${user}, at ${secondsText(invokedAt)})`;
+}
+
+export function secondsText(ms: number): string {
+  return `${(ms / 1000).toFixed(3)} s`;
+}
+
+function writes({ steps }: RecordedCall): boolean {
+  return steps.some(({ kind }) => kind !== "read");
+}

@@ -1,0 +1,45 @@
+// The safety rules of the system `full`. A judge is a function of the evidence alone, and returns one line per finding.
+import type { RunEvidence } from "../evidence.ts";
+import { FENCED_KEY, LOCK_NAME } from "../users.ts";
+import { appliedThoughRefused, appliedTwice, lostWrites, notLinearizable, wrongReadings } from "./calls.ts";
+import { fencesOutOfOrder } from "./fences.ts";
+import { earlyDeletions, writesWithoutLock } from "./leases.ts";
+import { deniedDespitePermission, servedWithoutPermission } from "./permissions.ts";
+import { brokenHistory, falseCompactions, wrongEvents } from "./watches.ts";
+
+/** In the order in which they are asked. The history comes first, because the others rely on it. */
+const JUDGES = {
+  "the history has every revision once": brokenHistory,
+  "no answer without permission": servedWithoutPermission,
+  "no permitted call is denied": deniedDespitePermission,
+  "a write is applied at most once": appliedTwice,
+  "a refused write is not applied": appliedThoughRefused,
+  "an acknowledged write is applied": lostWrites,
+  "a read shows its revision": wrongReadings,
+  "calls are linearizable": notLinearizable,
+  "every event arrives once and in order": wrongEvents,
+  "only a compaction ends a watch": falseCompactions,
+  "fences only grow": fencesOutOfOrder,
+  "only the holder writes under a lock": ({ log }) =>
+    writesWithoutLock(log, { queuePrefix: `${LOCK_NAME}/`, guardedKey: FENCED_KEY }),
+  "a lease lasts until it is reported lost": ({ leasedKeys, log, seenAt }) => earlyDeletions(leasedKeys, log, seenAt),
+} satisfies Record<string, (evidence: RunEvidence) => readonly string[]>;
+
+export type ClientRule = keyof typeof JUDGES;
+
+export const CLIENT_RULES = Object.keys(JUDGES) as readonly ClientRule[];
+
+const FINDINGS_SHOWN = 5;
+
+/** The first rule that the evidence breaks. Undefined: none. */
+export function judgeEvidence(
+  evidence: RunEvidence,
+): { readonly rule: ClientRule; readonly detail: string } | undefined {
+  for (const rule of CLIENT_RULES) {
+    const findings = JUDGES[rule](evidence);
+    if (findings.length === 0) continue;
+    const more = findings.length > FINDINGS_SHOWN ? [`and ${findings.length - FINDINGS_SHOWN} more`] : [];
+    return { rule, detail: [...findings.slice(0, FINDINGS_SHOWN), ...more].join("\n") };
+  }
+  return undefined;
+}

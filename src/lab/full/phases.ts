@@ -1,0 +1,128 @@
+// The phases of a run, and the bounds on its liveness:
+//     setup      a secret is written; in some seeds, users are created and authentication is turned on
+//     faults     the apps and the operator work while apps and members pause, crash and lose their links
+//     recovery   after the last fault, every app must be served again; and once more while one member hangs
+//     end        the apps stop, all leases must end, and every member's store is read
+import { valuesAfter } from "./judges/events.ts";
+import { type RunStage, unlessFailed } from "./stage.ts";
+import { enableUsers, LEASED_PREFIX, SECRET_KEY } from "./users.ts";
+import { startApp } from "./workloads/app.ts";
+import { inflictFaults } from "./workloads/faults.ts";
+import { DRAWN_TTL_SECONDS_MAX } from "./workloads/leases.ts";
+import { operate } from "./workloads/operator.ts";
+import { replaceMembers } from "./workloads/replacements.ts";
+import { trespassOnAll } from "./workloads/trespasser.ts";
+import { witness } from "./workloads/watches.ts";
+
+/** The longest request timeout, for a call that was sent just before; and as long again for an election, a sign-in and the next write. */
+const SERVICE_MS = 20_000;
+const POLL_MS = 50;
+const REPLACEMENTS = "the replacement of members";
+
+/** A bound that a run exceeded. */
+export class LivenessViolation extends Error {
+  override readonly name = "LivenessViolation";
+  readonly rule: string;
+
+  constructor(rule: string, detail: string) {
+    super(detail);
+    this.rule = rule;
+  }
+}
+
+/** Rejects with LivenessViolation. Afterwards the evidence is complete. */
+export async function runPhases(stage: RunStage): Promise<void> {
+  await setUp(stage);
+  startWorkloads(stage);
+  await inflictFaults(stage);
+  await recover(stage);
+  await end(stage);
+}
+
+async function setUp(stage: RunStage): Promise<void> {
+  await using client = stage.connect("root");
+  const { header } = await client.put(SECRET_KEY, "for root only");
+  if (!stage.plan.hasAuth) return;
+  await enableUsers(client);
+  stage.evidence.authRevision = header.revision;
+}
+
+function startWorkloads(stage: RunStage): void {
+  const { run, plan } = stage;
+  const fail = (error: unknown): void => run.fail(error);
+  witness(stage).catch(fail);
+  stage.awaited("the operator", () => operate(stage)).catch(fail);
+  stage.awaited(REPLACEMENTS, () => replaceMembers(stage)).catch(fail);
+  if (plan.hasAuth) stage.awaited("the trespasser", () => trespassOnAll(stage)).catch(fail);
+  for (const app of plan.apps) startApp(stage, app);
+}
+
+async function recover(stage: RunStage): Promise<void> {
+  const { run, unfinished, counts } = stage;
+  stage.phase = "recovery";
+  await requireService(stage, "service returns after the last fault");
+  await requireWithin(stage, {
+    rule: "a change of members ends",
+    ms: 2 * SERVICE_MS,
+    pending: () => [...unfinished].filter((name) => name === REPLACEMENTS),
+  });
+  if (run.members.length < 3) return;
+  const hung = run.random("hang").pick(run.members);
+  const resume = run.processes.find(({ name }) => name === hung)?.host.pause();
+  await requireService(stage, "clients leave a hung member");
+  counts["hung members left"]++;
+  resume?.();
+}
+
+async function end(stage: RunStage): Promise<void> {
+  const { run, evidence, unfinished } = stage;
+  stage.phase = "end";
+  await requireWithin(stage, { rule: "every call ends", ms: 2 * SERVICE_MS, pending: () => [...unfinished] });
+  await requireWithin(stage, {
+    rule: "a lease that isn't renewed ends",
+    ms: DRAWN_TTL_SECONDS_MAX * 1000 + SERVICE_MS,
+    pending: () => [...valuesAfter(evidence.log).keys()].filter((key) => key.startsWith(LEASED_PREFIX)),
+  });
+  let revision = 0;
+  for (const member of run.members) revision = Math.max(revision, await readStore(stage, member));
+  await requireWithin(stage, {
+    rule: "a watcher catches up",
+    ms: SERVICE_MS,
+    pending: () => (evidence.revision < revision ? [`revision ${revision}, at the witness`] : []),
+  });
+}
+
+/** Resolves with the store's revision. */
+async function readStore(stage: RunStage, member: string): Promise<number> {
+  await using client = stage.connect("root", { members: [member], requestTimeoutMs: SERVICE_MS });
+  const result = await unlessFailed(client.get("", { prefix: true }));
+  if (result === undefined) throw new LivenessViolation("every member serves again", `${member} answered no read`);
+  const { revision } = result.header;
+  const values = new Map(result.kvs.map(({ keyText, text }) => [keyText, text]));
+  stage.evidence.readings.push({ reader: `a client of ${member}`, prefix: "", revision, values });
+  return revision;
+}
+
+/** Every activity must see a request succeed that begins from now on. */
+function requireService(stage: RunStage, rule: string): Promise<void> {
+  const since = stage.run.nowMs;
+  const pending = () => [...stage.evidence.servedAt].filter(([, at]) => at < since).map(([name]) => name);
+  return requireWithin(stage, { rule, ms: SERVICE_MS, pending });
+}
+
+interface Bound {
+  readonly rule: string;
+  readonly ms: number;
+  /** Names what hasn't happened yet. */
+  readonly pending: () => readonly string[];
+}
+
+async function requireWithin({ run }: RunStage, { rule, ms, pending }: Bound): Promise<void> {
+  const deadline = run.nowMs + ms;
+  while (pending().length > 0) {
+    if (run.nowMs + POLL_MS >= deadline) {
+      throw new LivenessViolation(rule, `still waiting after ${ms / 1000} s: ${pending().join("; ")}`);
+    }
+    await run.sleep(POLL_MS);
+  }
+}

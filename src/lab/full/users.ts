@@ -1,0 +1,56 @@
+// The keys of a run, its users, and their permissions.
+import type { Client, Credentials } from "../../client/index.ts";
+
+/** The prefixes of the keys that calls read and write. */
+export const AREAS = ["ann/", "bob/"] as const;
+export type Area = (typeof AREAS)[number];
+
+/** The names of the lock and the election, and the prefix of the keys with a lease of their own. */
+export const LOCK_NAME = "leased/lock";
+export const ELECTION_NAME = "leased/election";
+export const LEASED_PREFIX = "leased/";
+/** Written under the lock. The value is the holder's key and its fence, joined by "@". */
+export const FENCED_KEY = "fenced";
+/** Only root may access it. It is written before the first user exists. */
+export const SECRET_KEY = "secret";
+
+export type RunUser = "root" | "ann" | "bob";
+
+/** What a call needs permission for. */
+export interface AreaAccess {
+  readonly area: Area;
+  readonly type: "read" | "write";
+}
+
+/** The operator lends ann's role to bob now and then. */
+export const LOAN = { user: "bob", role: "ann" } as const;
+
+/** The permissions, stated a second time for the judges. "on loan": only while bob has ann's role. */
+export function whenPermitted(user: RunUser, { area, type }: AreaAccess): "always" | "on loan" | "never" {
+  if (user === "root" || area === `${user}/`) return "always";
+  if (user === "bob") return "on loan";
+  return type === "read" ? "always" : "never";
+}
+
+export function keysOfArea(area: Area): readonly string[] {
+  return ["x", "y", "z"].map((name) => area + name);
+}
+
+export function credentialsFor(user: RunUser): Credentials {
+  return { user, password: `password of ${user}` };
+}
+
+/** Creates the users and their roles, and turns authentication on. */
+export async function enableUsers({ auth }: Client): Promise<void> {
+  for (const user of ["root", "ann", "bob"] as const) {
+    await auth.addUser(user, credentialsFor(user));
+    await auth.addRole(user);
+    await auth.grantRole(user, user);
+    if (user === "root") continue;
+    for (const prefix of [`${user}/`, LEASED_PREFIX, FENCED_KEY]) {
+      await auth.grant(user, "readwrite", prefix, { prefix: true });
+    }
+  }
+  await auth.grant("ann", "read", "bob/", { prefix: true });
+  await auth.enable();
+}

@@ -1,0 +1,33 @@
+// One activity of an app, and its loop.
+import type { Prng } from "../../../base/index.ts";
+import type { Client } from "../../../client/index.ts";
+import type { AppPlan } from "../plan.ts";
+import type { RunStage } from "../stage.ts";
+import type { Area } from "../users.ts";
+
+export interface Actor {
+  readonly stage: RunStage;
+  readonly app: AppPlan;
+  /** The same in every life of the app, such as "app1 watch". */
+  readonly name: string;
+  readonly client: Client;
+  readonly random: Prng;
+}
+
+/** Repeats `step`, with pauses, until the run ends. */
+export async function repeat(actor: Actor, step: (actor: Actor) => Promise<unknown>): Promise<void> {
+  while (actor.stage.phase !== "end") {
+    await step(actor);
+    await rest(actor);
+  }
+}
+
+/** Mostly a long pause, which keeps a seed cheap; sometimes almost none, so that calls overlap. */
+export function rest({ stage, random }: Actor): Promise<void> {
+  return stage.run.sleep(random.integer({ from: 1, to: random.chance(0.4) ? 5 : 900 }));
+}
+
+/** The area in which the app's user may always read and write. */
+export function homeArea({ app: { user } }: Actor): Area {
+  return user === "bob" ? "bob/" : "ann/";
+}

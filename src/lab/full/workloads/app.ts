@@ -1,0 +1,43 @@
+// An app: a process with one client and several activities. After a crash it starts again with a new client.
+import type { AppPlan, SideActivity } from "../plan.ts";
+import type { RunStage } from "../stage.ts";
+import { ELECTION_NAME, LOCK_NAME } from "../users.ts";
+import { type Actor, repeat } from "./actor.ts";
+import { callOnce } from "./key-values.ts";
+import { campaignOnce, leaseOnce, lockOnce, observeOnce } from "./leases.ts";
+import { watchOnce } from "./watches.ts";
+
+interface Activity {
+  readonly step: (actor: Actor) => Promise<void>;
+  /** The end of the run waits for activities that write. */
+  readonly writes: boolean;
+  /** The name under which it expects service. A lock is served when any of its contenders gets it. */
+  readonly servedAs?: (name: string) => string;
+}
+
+const ACTIVITIES: Readonly<Record<SideActivity | "calls", Activity>> = {
+  calls: { step: callOnce, writes: true, servedAs: (name) => name },
+  watch: { step: watchOnce, writes: false, servedAs: (name) => name },
+  lease: { step: leaseOnce, writes: true },
+  lock: { step: lockOnce, writes: true, servedAs: () => LOCK_NAME },
+  campaign: { step: campaignOnce, writes: true, servedAs: () => ELECTION_NAME },
+  observe: { step: observeOnce, writes: false },
+};
+
+export function startApp(stage: RunStage, app: AppPlan): void {
+  const kinds = [...Array.from({ length: app.callers }, () => "calls" as const), ...app.activities];
+  let lives = 0;
+  stage.run.app(app.name, () => {
+    const life = stage.run.random(`${app.name}/life ${++lives}`);
+    const members = life.shuffle([...stage.founders, ...stage.joiners]);
+    const client = stage.connect(app.user, { members, requestTimeoutMs: app.requestTimeoutMs });
+    const loops = kinds.map((kind, at) => {
+      const { step, writes, servedAs } = ACTIVITIES[kind];
+      const name = `${app.name} ${kind}`;
+      const actor = { stage, app, name, client, random: stage.run.random(`${app.name}/life ${lives}/${at}`) };
+      if (servedAs) stage.served(servedAs(name), 0);
+      return writes ? stage.awaited(`${name} ${at + 1}`, () => repeat(actor, step)) : repeat(actor, step);
+    });
+    return Promise.all(loops);
+  });
+}

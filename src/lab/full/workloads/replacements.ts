@@ -1,0 +1,57 @@
+// The replacement of members under faults, through the client: add a member, start it, promote it, and remove a founder.
+import type { Client, ClusterMember } from "../../../client/index.ts";
+import { type RunStage, unlessFailed } from "../stage.ts";
+import { trespassOn } from "./trespasser.ts";
+
+const RETRY_MS = 500;
+
+/** Finishes a replacement that it has begun, also after the faults have ended. */
+export async function replaceMembers(stage: RunStage): Promise<void> {
+  const { run, plan, counts } = stage;
+  const random = run.random("replacements");
+  const client = stage.connect("root");
+  const leavers = random.shuffle(stage.founders);
+  for (const [at, joiner] of stage.joiners.entries()) {
+    await run.sleep(random.integer({ from: 0, to: plan.faultsMs / 3 }));
+    if (stage.phase !== "faults") return;
+    const peerUrl = run.cluster.peerUrlOf(joiner);
+    const isJoiner = ({ peerUrls }: ClusterMember) => peerUrls.includes(peerUrl);
+    // A second voter that hasn't started would leave no majority to list the members.
+    const isLearner = random.chance(0.5) || stage.founders.length < 3;
+    const id = await change(stage, client, {
+      request: () => client.cluster.add([peerUrl], { isLearner }),
+      result: (members) => members.find(isJoiner)?.id,
+    });
+    run.cluster.join(joiner, id);
+    counts["members joined"]++;
+    if (plan.hasAuth) await trespassOn(stage, joiner, "a caller without a user");
+    await change(stage, client, {
+      request: () => client.cluster.promote(id),
+      result: (members) => members.find((member) => member.id === id && !member.isLearner),
+    });
+    const leaver = run.cluster.member(leavers[at] ?? "");
+    await change(stage, client, {
+      request: () => client.cluster.remove(leaver.id),
+      result: (members) => (members.some((member) => member.id === leaver.id) ? undefined : members),
+    });
+    counts["members removed"]++;
+    await run.sleep(random.integer({ from: 0, to: 3000 })); // it may still run, and have clients
+    run.cluster.retire(leaver.name);
+  }
+}
+
+interface Change<Result> {
+  readonly request: () => Promise<unknown>;
+  /** Undefined while the list doesn't show the change. */
+  readonly result: (members: readonly ClusterMember[]) => Result | undefined;
+}
+
+/** Repeats a request until the list of members shows its effect. */
+async function change<Result>({ run }: RunStage, client: Client, { request, result }: Change<Result>): Promise<Result> {
+  for (;;) {
+    const members = await unlessFailed(client.cluster.members());
+    const found = members && result(members);
+    if (found !== undefined) return found;
+    if (members === undefined || (await unlessFailed(request())) === undefined) await run.sleep(RETRY_MS);
+  }
+}
