@@ -16,7 +16,7 @@ npm run mutate -- [NAME|NUMBER...] [options]
   NAME|NUMBER     bugs to hunt (default: the two thirds that are open to tuning)
   --held-back     the third that is held back instead
   --all           both
-  --system SYSTEM only those that the swarm of this system hunts: core, or members
+  --system SYSTEM only those that the swarm of this system hunts: core, members or full
   --controls      run the controls instead: changes that are no bugs, and must raise nothing
   --seeds N       seeds of each control (default 300)
   --blocks N      disjoint blocks of seeds for each bug (default 1)
@@ -49,8 +49,8 @@ const { values, positionals } = parseArgs({
 const shrunkSizes = new Map(shrunk.map(({ bug, decisions }) => [bug, decisions]));
 const jobs = wholeNumber("jobs");
 const firstSeed = wholeNumber("from");
-if (values.system !== undefined && values.system !== "core" && values.system !== "members") {
-  throw new RangeError(`--system is ${values.system}; it must be core or members`);
+if (values.system !== undefined && !["core", "members", "full"].includes(values.system)) {
+  throw new RangeError(`--system is ${values.system}; it must be core, members or full`);
 }
 const isChosen = ({ system = "core" }: { readonly system?: System }) => system === (values.system ?? system);
 

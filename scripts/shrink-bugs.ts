@@ -9,6 +9,7 @@ import { parseArgs } from "node:util";
 import { Worker } from "node:worker_threads";
 import { messageOf } from "../src/base/index.ts";
 import { packageVersion } from "../src/cli/package.ts";
+import type { SystemName } from "../src/lab/simulator/index.ts";
 import { formatScenarioFile } from "../src/lab/simulator/scenario-file/index.ts";
 import { plantedBugs } from "../test/mutations/catalogue/index.ts";
 import { inParallel } from "../test/mutations/hunt.ts";
@@ -47,9 +48,13 @@ const SEEDS_TRIED = 200;
 const MANY = 30;
 const FINDS_MAX = 4;
 
+/** The system `full` has no scenarios. */
+type ShrinkableBug = PlantedBug & { readonly system?: SystemName };
+
 const seedOf: Readonly<Record<string, string>> = knownSeeds;
 const rows: Row[] = [];
-const bugs = plantedBugs.filter(({ name }) => positionals.length === 0 || positionals.includes(name));
+const shrinkable = plantedBugs.filter((bug): bug is ShrinkableBug => bug.system !== "full");
+const bugs = shrinkable.filter(({ name }) => positionals.length === 0 || positionals.includes(name));
 await inParallel(Number(values.jobs), bugs, async (bug) => {
   const row = await measure(bug);
   rows.push(row);
@@ -65,7 +70,7 @@ console.log(
 if (values.report !== undefined) writeFileSync(values.report, `${JSON.stringify(rows, null, 2)}\n`);
 
 /** The smallest scenario of several seeds. Further seeds are tried only if the first scenario is long. */
-async function measure(bug: PlantedBug): Promise<Row> {
+async function measure(bug: ShrinkableBug): Promise<Row> {
   const known = seedOf[bug.name];
   const others = Array.from({ length: SEEDS_TRIED }, (_, at) => `${at + 1}`).filter((seed) => seed !== known);
   let seeds = known === undefined ? others : [known, ...others];

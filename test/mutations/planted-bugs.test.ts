@@ -17,8 +17,8 @@ const MEMBER_SEEDS = 4;
 
 const seedOf: Readonly<Record<string, string>> = knownSeeds;
 const firstSeeds = Array.from({ length: FIRST_SEEDS }, (_, at) => `${at + 1}`);
-/** Of whole members, whose seeds take longer, only bugs whose seed is known: `npm run mutate -- NAME --known` makes it so. */
-const knownBugs = plantedBugs.filter(({ name, system }) => system !== "members" || seedOf[name] !== undefined);
+/** Of the other systems, whose seeds take longer, only bugs whose seed is known: `npm run mutate -- NAME --known` makes it so. */
+const knownBugs = plantedBugs.filter(({ name, system = "core" }) => system === "core" || seedOf[name] !== undefined);
 const seeds = knownBugs.map(({ name }) => process.env["KEELSON_SEED"] ?? seedOf[name] ?? "1");
 
 test("every planted bug is found with its known seed", async () => {

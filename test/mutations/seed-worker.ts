@@ -22,18 +22,24 @@ const { patches, seeds, system } = workerData as SeedTask;
 // Loading the simulator takes longer than many a seed; what is not patched needs to be compiled only once.
 enableCompileCache(path.join(import.meta.dirname, "../../node_modules/.cache/compiled"));
 patchModules(patches);
-const { simulateSeed } = await import("../../src/lab/simulator/index.ts");
+const simulate = await loadSystem();
 
 for (const seed of seeds) {
-  const result = run(seed);
+  const result = await run(seed);
   parentPort?.postMessage(result);
   if (result.violation !== undefined) break;
 }
 
+async function loadSystem() {
+  if (system === "full") return (await import("../../src/lab/full/index.ts")).simulateFullSeed;
+  const { simulateSeed } = await import("../../src/lab/simulator/index.ts");
+  return (seed: string) => simulateSeed(seed, { system });
+}
+
 /** A bug may also end in an exception of the language; it would stop a replica like a broken assertion. */
-function run(seed: string): SeedNews {
+async function run(seed: string): Promise<SeedNews> {
   try {
-    const { violation, traceHash } = simulateSeed(seed, { system });
+    const { violation, traceHash } = await simulate(seed);
     return { seed, traceHash, ...(violation && { violation }) };
   } catch (error) {
     const detail = error instanceof Error ? `${error.name}: ${error.message}` : String(error);

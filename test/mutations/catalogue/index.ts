@@ -6,6 +6,7 @@
 //        of its vote, and writes end in order
 //   214  removed rows are read until the next commit: every reader skips them by the index
 import { isHeldBack, type PlantedBug } from "../planted-bug.ts";
+import { clientAndApiBugs } from "./clients.ts";
 import { commandBugs } from "./commands.ts";
 import { electionBugs } from "./elections.ts";
 import { inventedBugs } from "./inventions.ts";
@@ -38,6 +39,7 @@ export const plantedBugs: readonly PlantedBug[] = [
   ...wholeMemberBugs,
   ...logBugs,
   ...bugsReadAfresh,
+  ...clientAndApiBugs,
 ].sort((one, other) => one.number - other.number);
 
 /** Whom faults and oracles may be tuned on. */
