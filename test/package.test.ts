@@ -202,6 +202,11 @@ test("keelson/testing works under node:test, Vitest and Jest, and a seed has the
     run("node", words, runners);
     return readFileSync(path.join(runners, `${runner}.hash`), "utf8");
   });
-  assert.match(String(hashes[0]), /^[\da-f]{16}$/);
-  assert.deepEqual(hashes, [hashes[0], hashes[0], hashes[0]]);
+
+  // The sources give that hash too, so the bundler has changed nothing that the run does.
+  const sources = path.join(ROOT, "test", "testing", "package-sources.ts");
+  run("node", ["--import", sources, "--test-name-pattern=a seed has a hash", "node.spec.js"], runners);
+  const expected = readFileSync(path.join(runners, "node.hash"), "utf8");
+  assert.match(expected, /^[\da-f]{16}$/);
+  assert.deepEqual(hashes, [expected, expected, expected]);
 });
