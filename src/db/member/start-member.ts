@@ -5,7 +5,7 @@
 //                            └─── outcomes ───┘   v   │
 //                                             storage, peers
 //
-// Time, randomness, storage and peers come from the host: src/server gives it real ones, test/support/memory-host.ts ones in memory.
+// Time, randomness, storage and peers come from the host: src/server gives it real ones, src/testing simulated ones.
 import { type Clock, messageOf, type Prng } from "../../base/index.ts";
 import { type Effects, Replica } from "../replica/index.ts";
 import { electionTicksOf, type MemberConfig, replicaOptions } from "./config.ts";
