@@ -3,7 +3,17 @@ import assert from "node:assert/strict";
 import { spawn, spawnSync } from "node:child_process";
 import { createSocket } from "node:dgram";
 import { once } from "node:events";
-import { chmodSync, cpSync, mkdirSync, readFileSync, rmSync, symlinkSync, utimesSync, writeFileSync } from "node:fs";
+import {
+  chmodSync,
+  cpSync,
+  mkdirSync,
+  readdirSync,
+  readFileSync,
+  rmSync,
+  symlinkSync,
+  utimesSync,
+  writeFileSync,
+} from "node:fs";
 import path from "node:path";
 import { test } from "node:test";
 import { setTimeout as delay } from "node:timers/promises";
@@ -226,4 +236,13 @@ test("3700kvstore becomes the replica itself, and a SIGTERM ends it", { timeout:
     replica.kill("SIGKILL");
     socket.close();
   }
+});
+
+test("a build of the package removes the old one, but not the pages, which may be in use", async () => {
+  const clone = temporaryDirectory();
+  const script = path.join(clone, "scripts", "clean-dist.mjs");
+  for (const file of [script, path.join(clone, "dist/site/trace.js"), path.join(clone, "dist/library/index.js")])
+    cpSync(path.join(root, "scripts", "clean-dist.mjs"), file);
+  await import(script);
+  assert.deepEqual(readdirSync(path.join(clone, "dist"), { recursive: true }), ["site", "site/trace.js"]);
 });
