@@ -27,7 +27,7 @@ const PATTERNS: Readonly<Record<Tier, readonly string[]>> = {
     "test/course/{replica-in-virtual-time,explain/sound-replica}.test.ts",
     "test/explain/any-trace.test.ts",
     "test/replica/{long-commands,crash-points,memory}.test.ts",
-    "test/wal/crash.test.ts",
+    "test/{api/fuzz,wal/crash}.test.ts",
     "src/testing/{simulate,engine/run-seed}.test.ts",
   ],
 };
