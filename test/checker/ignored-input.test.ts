@@ -188,6 +188,13 @@ test("a history in which nothing returned gets a warning", () => {
   assert.deepEqual(warnings("[]"), [`0: the history has no operations, ${says}`]);
 });
 
+test("a trace of apps gets a verdict only if it has operations", () => {
+  const run = RUN.replace("}", ',"programs":[{"name":"w1","kind":"app"}]}');
+  assert.match(verdict(run), /^0: the trace has the messages of apps, but no client operations to check/);
+  const call = { type: "client-invoke", at: 1, operation: 1, client: "w1", name: "put", key: "k", value: "v" };
+  assert.equal(readHistory(`${run}\n${JSON.stringify(call)}`).kind, "history");
+});
+
 test("events that a log or EDN skips get a warning, except those of the nemesis", () => {
   const log = "INFO jepsen.util - 0 :invoke :write 1\nINFO jepsen.util - 0 :ok :write 1\n";
   const rows = "[0 :invoke :write 1]\n[0 :ok :write 1]\n";

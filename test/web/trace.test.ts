@@ -9,6 +9,7 @@ import { type ServedSite, serveSite } from "../../src/cli/site/index.ts";
 import { TraceFile } from "../../src/course/log/index.ts";
 import { diagnose, plainText, story } from "../../src/lab/explain/index.ts";
 import { TRACE_FORMAT, TRACE_VERSION, type TraceEvent } from "../../src/lab/trace/index.ts";
+import { runSeed } from "../../src/testing/engine/index.ts";
 import { REPLICAS, Run } from "../course/explain/events.ts";
 import { recordingOf, storedEvents } from "../explain/recordings.ts";
 import { KEELSON } from "../support/repository.ts";
@@ -400,6 +401,31 @@ test("beside seven lanes, steps and advice are on the first screen; spare machin
   await page.getByRole("button", { name: "n7 not a member" }).waitFor();
   assert.equal(await page.locator(".lane-label").count(), 7);
   await keepPicture(page, "trace-spares");
+  assert.deepEqual(errors, []);
+});
+
+test("apps and services have lanes without Raft state, and a failed test shows its faults", { skip }, async () => {
+  const file = path.join(directory, "apps.jsonl");
+  const trace = new TraceFile(file);
+  await runSeed({ seed: 1, trace: (event) => trace.write(event) }, async (run) => {
+    const books = run.service("books", { last: () => 7 });
+    run.app("idle", () => undefined);
+    run.app("w1", async ({ client }) => {
+      await client.put("last", `${await books.last()}`);
+      throw new Error("unexpected: [7]");
+    });
+    run.inflict({ kind: "pause", target: "idle", ms: 5000 });
+    await run.sleep(5000);
+  });
+  trace.close();
+  const { page, errors } = await open([file]);
+  await page.getByText("Error in w1").waitFor();
+  for (const name of ["books service", "idle app, paused", "w1 app"])
+    await page.getByRole("button", { name, exact: true }).waitFor();
+  const text = (await page.locator("body").textContent()) ?? "";
+  assert.match(text, /pause idle for 5000 ms.*Error: unexpected: \[7\]/s);
+  assert.doesNotMatch(text, /not a member|log unknown|0 operations/);
+  await keepPicture(page, "trace-apps");
   assert.deepEqual(errors, []);
 });
 

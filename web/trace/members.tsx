@@ -4,7 +4,7 @@ import type { Recording } from "../../src/lab/explain/index.ts";
 import type { TraceNodeId } from "../../src/lab/trace/index.ts";
 import { MemberLabel } from "../shared/member-label.tsx";
 import { roleStateAfter } from "./moment.ts";
-import { countOf } from "./panels/headline-bar.tsx";
+import { countOf, recordsOperations } from "./panels/headline-bar.tsx";
 import type { Walk } from "./search/navigation.ts";
 
 export interface MembersProps {
@@ -48,10 +48,12 @@ export function Members(props: MembersProps): JSX.Element {
           )}
         </button>
       ))}
-      <div class="clients">
-        <h2>Clients</h2>
-        <p>{countOf(operations)}</p>
-      </div>
+      {recordsOperations(recording) && (
+        <div class="clients">
+          <h2>Clients</h2>
+          <p>{countOf(operations)}</p>
+        </div>
+      )}
     </div>
   );
 }
@@ -65,7 +67,9 @@ export function lanesOf(recording: Recording): readonly TraceNodeId[] {
     senders.some((sender, row) => sender === place && (messages.to.values[row] ?? 0) < replicas.length);
   return replicas.filter(
     (replica) =>
-      memberships.spans.some(({ from }) => memberships.has(replica, from)) || sendsToPeer(recording.placeOf(replica)),
+      recording.programKindOf(replica) !== undefined ||
+      memberships.spans.some(({ from }) => memberships.has(replica, from)) ||
+      sendsToPeer(recording.placeOf(replica)),
   );
 }
 
@@ -81,6 +85,16 @@ export function LaneLabel({
 }): JSX.Element {
   const at = event < 1 ? 0 : recording.event(event).at;
   const { role, term } = roleStateAfter(recording, replica, event);
+  const kind = recording.programKindOf(replica);
+  if (kind !== undefined) {
+    const status = role === "dead" ? ", down" : role === "paused" ? ", paused" : "";
+    return (
+      <div class="share program">
+        <div class="name">{replica}</div>
+        <div class="part">{kind + status}</div>
+      </div>
+    );
+  }
   // A leader that removes itself leads until that has committed.
   if (recording.memberships.has(replica, at) || role === "leader") {
     return <MemberLabel name={replica} {...{ role, term }} />;
@@ -105,10 +119,12 @@ function LeadShare({
     .filter(({ role }) => role === "leader")
     .reduce((sum, { from, to }) => sum + Math.min(to, recording.endMs) - from, 0);
   const isKnown = spans.some(({ role }) => role !== undefined);
+  const share = isKnown && `leads ${Math.round((100 * led) / Math.max(1, recording.endMs))} % of the time`;
+  const part = recording.programKindOf(replica) ?? share;
   return (
     <div class="share">
       <div class="name">{replica}</div>
-      {isKnown && <div class="part">leads {Math.round((100 * led) / Math.max(1, recording.endMs))} % of the time</div>}
+      {part && <div class="part">{part}</div>}
     </div>
   );
 }

@@ -74,6 +74,8 @@ export interface RunEvent {
   readonly seed: string;
   readonly replicas: readonly TraceNodeId[];
   readonly clients: readonly TraceNodeId[];
+  /** Those of `replicas` that run beside the cluster and have no Raft state. `kind` is a word such as "app". */
+  readonly programs?: readonly { readonly name: TraceNodeId; readonly kind: string }[];
   /** The whole config, as the run understood it. */
   readonly config?: JsonValue;
   /** Wall-clock start in ISO 8601; absent when time was virtual. */

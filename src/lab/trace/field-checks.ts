@@ -105,6 +105,7 @@ const FIELD_TYPES: { readonly [Type in TraceEventType | OtherLineType]: FieldTyp
     seed: STRING,
     replicas: STRINGS,
     clients: STRINGS,
+    programs: optional(listOf(recordOf({ name: STRING, kind: STRING }, ""), "a list of programs with name and kind")),
     producer: optional(STRING),
     config: optional(ANY),
     startedAt: optional(STRING),

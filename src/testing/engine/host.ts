@@ -127,7 +127,7 @@ export class Host implements Clock {
 
   /** Fails the run, unless the host is dead. */
   fail(error: unknown): void {
-    if (!this.#isDead) this.#timeline.fail(error);
+    if (!this.#isDead) this.#timeline.fail(error, this.kind === "test" ? undefined : this.name);
   }
 
   /** Suspends the host until the result is called. Pauses may overlap. */

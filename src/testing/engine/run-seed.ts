@@ -13,7 +13,7 @@ import { currentHost } from "./host.ts";
 import type { ClusterOptions } from "./members/cluster.ts";
 import { SeedRun } from "./seed-run.ts";
 import { errorText } from "./shrink.ts";
-import { RunTimeline } from "./timeline.ts";
+import { type RunFailure, RunTimeline } from "./timeline.ts";
 
 export interface SeedOptions extends ClusterOptions {
   readonly seed: number | string;
@@ -39,7 +39,7 @@ export interface SeedResult {
   /** The number of scheduled faults, including skipped ones and those after the end. */
   readonly faultsScheduled: number;
   readonly skippedFaults: ReadonlySet<number>;
-  readonly failure: { readonly error: unknown } | undefined;
+  readonly failure: RunFailure | undefined;
 }
 
 type Body = (run: SeedRun) => Promise<void> | void;
@@ -91,6 +91,7 @@ async function runAlone(options: SeedOptions, body: Body): Promise<SeedResult> {
       rule: "the test passes",
       oracle: "test",
       detail: errorText(failure.error),
+      ...(failure.thrower !== undefined && { replica: failure.thrower }),
     }));
   if (trace !== undefined) for (const event of [firstEvent(run, options), ...events]) trace(event);
   return {
@@ -141,6 +142,9 @@ function firstEvent(run: SeedRun, { seed, replay }: SeedOptions): TraceEvent {
     seed: String(seed),
     replicas: run.processes.map(({ name }) => name),
     clients: [],
+    programs: run.processes.flatMap(({ name, kind }) =>
+      kind === "member" ? [] : [{ name, kind: kind === "test" ? "body" : kind }],
+    ),
     ...(replay !== undefined && { replay }),
   };
 }

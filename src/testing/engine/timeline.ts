@@ -3,24 +3,30 @@ import { Prng } from "../../base/index.ts";
 import { EventQueue, HASH_START, hashBytes, hashText, Journal } from "../../lab/simulator/index.ts";
 import type { TraceEvent } from "../../lab/trace/index.ts";
 
+export interface RunFailure {
+  readonly error: unknown;
+  /** The app, service or member that threw it. Undefined: the body or the run itself did. */
+  readonly thrower: string | undefined;
+}
+
 export class RunTimeline {
   readonly seed: string;
   readonly queue = new EventQueue();
   readonly journal: Journal;
-  #failure: { readonly error: unknown } | undefined;
+  #failure: RunFailure | undefined;
 
   constructor(seed: string, trace: ((event: TraceEvent) => void) | undefined) {
     this.seed = seed;
     this.journal = new Journal(trace, () => this.queue.now);
   }
 
-  get failure(): { readonly error: unknown } | undefined {
+  get failure(): RunFailure | undefined {
     return this.#failure;
   }
 
   /** Ends the run after the current event. Only the first error counts. */
-  fail(error: unknown): void {
-    this.#failure ??= { error };
+  fail(error: unknown, thrower?: string): void {
+    this.#failure ??= { error, thrower };
   }
 
   /** Each purpose has its own stream, so that leaving out a fault changes as few other draws as possible. */

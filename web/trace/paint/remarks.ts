@@ -21,7 +21,7 @@ export function paintSpares(
     if (to <= scale.from || from >= scale.to) continue;
     const [left, right] = [xAt(scale, Math.max(from, scale.from)), xAt(scale, Math.min(to, scale.to))];
     for (const [place, member] of members.entries()) {
-      if (!memberships.has(member, from))
+      if (!memberships.has(member, from) && recording.programKindOf(member) === undefined)
         context.fillRect(left, top + laneHeight * place, right - left, laneHeight - 1);
     }
   }

@@ -125,12 +125,17 @@ function wholeTitle(recording: Recording): Headline {
 }
 
 function progressOf(recording: Recording, { state, damage, part }: Progress): readonly string[] {
-  const operations = countOf(recording.operations.all.length);
-  if (state === "reading") return [part === undefined ? "Reading" : `${Math.round(part * 100)} % read`, operations];
-  if (damage !== undefined) return [`Damaged at line ${damage.line.toLocaleString("en")}`, operations];
-  if (state === "stopped") return ["Reading was stopped", operations];
+  const operations = recordsOperations(recording) ? [countOf(recording.operations.all.length)] : [];
+  if (state === "reading") return [part === undefined ? "Reading" : `${Math.round(part * 100)} % read`, ...operations];
+  if (damage !== undefined) return [`Damaged at line ${damage.line.toLocaleString("en")}`, ...operations];
+  if (state === "stopped") return ["Reading was stopped", ...operations];
   const isInferred = recording.replicas.some((replica) => recording.isInferred(replica));
-  return isInferred ? [operations, "Roles inferred from messages"] : [operations];
+  return isInferred ? [...operations, "Roles inferred from messages"] : operations;
+}
+
+/** False if the trace has programs, whose calls it holds only as messages: "0 operations" would be untrue. */
+export function recordsOperations({ run, operations }: Recording): boolean {
+  return run?.programs === undefined || operations.all.length > 0;
 }
 
 /** "1 operation", "27,526 operations". */

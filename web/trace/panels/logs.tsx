@@ -22,7 +22,8 @@ export function hasLogs({ replicas }: RunView): boolean {
   return Object.values(replicas).some(({ log }) => log !== undefined);
 }
 
-export function Logs({ recording, members: replicas, view, onPick }: LogsProps): JSX.Element {
+export function Logs({ recording, members, view, onPick }: LogsProps): JSX.Element {
+  const replicas = members.filter((member) => recording.programKindOf(member) === undefined);
   const last = Math.max(0, ...replicas.map((replica) => lastIndexOf(view.replicas[replica])));
   const columns = last > COLUMNS_MAX ? COLUMNS_MAX - 1 : COLUMNS_MAX;
   const first = Math.max(1, last - columns + 1);

@@ -174,7 +174,7 @@ function report(file: string, result: RecordedCheckResult, options: CheckOptions
 }
 
 function textOf(file: string, result: RecordedCheckResult): string {
-  // Without a line there was no history to judge: a missing file, or damaged gzip.
+  // Without a line there was no history to judge: a missing file, damaged gzip, or a trace of apps.
   if (result.verdict === "malformed") return `${file}: ${result.line === 0 ? "not checked" : "malformed"}\n`;
   const { model, operations, parts, steps: taken, initial } = result;
   const beginning = initial === null || model === "mutex" ? "" : `, beginning with ${JSON.stringify(initial)}`;

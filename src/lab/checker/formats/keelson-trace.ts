@@ -10,6 +10,8 @@ import type { SkippedInput } from "./skipped.ts";
 
 const CALL_FIELDS = ["type", "at", "operation", "client", "name", "key", "value"];
 const RETURN_FIELDS = [...CALL_FIELDS, "outcome", "revision", "replica", "detail"];
+const NO_CALLS =
+  "the trace has the messages of apps, but no client operations to check; open it with `keelson trace view`";
 
 /** Whether JSON lines are a trace: the first one says so. */
 export function isTrace(first: JsonLine): boolean {
@@ -28,10 +30,13 @@ export function readTraceOperations(lines: Iterable<JsonLine>, skipped: SkippedI
 function* eventsOf(lines: Iterable<JsonLine>, skipped: SkippedInput): Generator<HistoryEvent> {
   const calls = new Map<unknown, HistoryEvent>();
   let runs = 0;
+  let lacksCalls = false;
   for (const { fields, line } of lines) {
     const { type, operation } = fields;
     if (type === "run" && ++runs > 1) throw new HistoryFormatError(line, "a second run line: a trace holds one run");
+    if (type === "run") lacksCalls = fields["programs"] !== undefined;
     if (type === "client-invoke") {
+      lacksCalls = false;
       const needed = needsOf(fields["name"], undefined).argument ? ["value"] : [];
       skipped.fields.add({ line, names: Object.keys(fields), known: CALL_FIELDS, needed, neededIfUsed: "key" });
       const event = callOf(fields, line);
@@ -51,6 +56,7 @@ function* eventsOf(lines: Iterable<JsonLine>, skipped: SkippedInput): Generator<
       skipped.warnings.add("type", line, reason);
     }
   }
+  if (lacksCalls) throw new HistoryFormatError(0, NO_CALLS);
 }
 
 function callOf(fields: JsonFields, line: number): HistoryEvent {

@@ -95,6 +95,11 @@ export class Recording {
     return [...this.#lanes.keys()];
   }
 
+  /** The kind of a program beside the cluster, such as "app". Undefined: it is a Raft replica. */
+  programKindOf(replica: TraceNodeId): string | undefined {
+    return this.#run?.programs?.find(({ name }) => name === replica)?.kind;
+  }
+
   /** The replicas that count towards a majority at a time: no learners, and no spare machines. */
   votersAt(ms: number): readonly TraceNodeId[] {
     return this.memberships.at(ms)?.voters ?? this.replicas;

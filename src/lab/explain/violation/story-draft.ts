@@ -15,6 +15,7 @@ export interface BrokenRule {
 
 /** The parts of a story that are specific to one violation. The rule's general words fill in the rest. */
 export interface StoryDraft {
+  readonly badge?: string;
   readonly title?: Phrase;
   readonly detail?: Phrase;
   readonly question?: Phrase;

@@ -13,6 +13,7 @@ import { readStory } from "./read-story.ts";
 import { ruleWords } from "./rules.ts";
 import { stallStory } from "./stall-story.ts";
 import { type BrokenRule, brokenStep, type DraftStep, type StoryDraft } from "./story-draft.ts";
+import { thrownStory } from "./thrown-story.ts";
 import { voteStory } from "./vote-story.ts";
 
 const STEPS_MAX = 5;
@@ -32,7 +33,9 @@ export function violationStory(
   const own = detailOf(violation) === violation.rule ? undefined : say`${detailOf(violation)}.`;
   const detail = draft.detail ?? (words === undefined ? own : say`${words.harm}`);
   return {
-    badge: violation.oracle === "assertion" ? "Program error" : `Rule broken: ${words?.name ?? violation.rule}`,
+    badge:
+      draft.badge ??
+      (violation.oracle === "assertion" ? "Program error" : `Rule broken: ${words?.name ?? violation.rule}`),
     title: draft.title ?? titleOf(broken),
     ...(detail && { detail }),
     question: draft.question ?? say`How did it come to this?`,
@@ -42,7 +45,11 @@ export function violationStory(
   };
 }
 
-function drafterOf({ rule }: ViolationEvent): (recording: Recording, broken: BrokenRule) => StoryDraft | undefined {
+function drafterOf({
+  rule,
+  oracle,
+}: ViolationEvent): (recording: Recording, broken: BrokenRule) => StoryDraft | undefined {
+  if (oracle === "test") return thrownStory;
   if (/^L5\b/.test(rule)) return readStory;
   if (/^(?:L1\b|linearizable)/.test(rule)) return answerStory;
   if (/^L4\b/.test(rule)) return twiceStory;
@@ -58,7 +65,6 @@ function isAboutAnswers({ rule }: ViolationEvent): boolean {
 
 function titleOf({ violation, replicas: [replica], words }: BrokenRule): Phrase {
   if (violation.oracle === "assertion") return say`A member stopped with an error: ${violation.rule}`;
-  if (violation.oracle === "test") return say`The test fails`;
   if (words === undefined) return say`This no longer holds: ${violation.rule}`;
   return say`${replica ?? "A member"} ${words.did}`;
 }
