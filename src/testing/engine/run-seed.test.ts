@@ -140,6 +140,30 @@ describe("services", () => {
       await assert.rejects(books.add({ amount: -1n }), RangeError);
     }));
 
+  test("Buffers stay Buffers, at any depth", () =>
+    passes(async (run) => {
+      const value = { list: [Buffer.from("a"), new Uint8Array(1)], map: new Map([["b", Buffer.from("b")]]), self: {} };
+      value.self = value;
+      assert.deepEqual(await run.service("mirror", { echo: (given: object) => given }).echo(value), value);
+    }));
+
+  test("a value that can't be copied fails the run, although the caller catches errors", async () => {
+    const failureWith = (argument: unknown): Promise<string> =>
+      failureOf(async (run) => {
+        const store = run.service("store", { open: (_: unknown) => ({ close: () => undefined }) });
+        await store.open(argument).catch(() => undefined);
+      });
+    assert.match(await failureWith(() => 1), /^TypeError: cannot copy the arguments of store.open: /);
+    assert.match(await failureWith(1), /^TypeError: cannot copy the result of store.open: /);
+  });
+
+  test("reading a field of the fake through its service throws", () =>
+    passes((run) => {
+      const books = run.service("books", new Books());
+      assert.throws(() => Reflect.get(books, "entries"), /books.entries isn't a method/);
+      assert.deepEqual(Object.keys(books), ["add"]);
+    }));
+
   test("the calls of an isolated app arrive late and in order, even after its crash", () =>
     passes(async (run) => {
       const fake = new Books();
@@ -303,6 +327,12 @@ describe("globals", () => {
       assert.deepEqual(fired, ["argument", "store"]);
     }));
 
+  test("a date's constructor is Date, and AbortSignal.timeout refuses what Node refuses", () =>
+    passes(() => {
+      assert.equal(new Date().constructor, Date);
+      for (const ms of [undefined, -1, 0.5]) assert.throws(() => AbortSignal.timeout(ms as number), RangeError);
+    }));
+
   test("random values depend on the seed alone", async () => {
     const drawsOf = async (seed: number): Promise<string[]> => {
       let draws: unknown[] = [];
@@ -317,6 +347,7 @@ describe("globals", () => {
           randomInt(2 ** 40),
           randomBytes(8).toString("hex"),
           (await promisify(randomBytes)(8)).toString("hex"),
+          nodeCrypto.randomUUIDv7(),
         ];
       };
       await passes(body, { seed });
@@ -329,6 +360,11 @@ describe("globals", () => {
       [],
     );
     assert.match(first[1] ?? "", /^[\da-f]{8}-[\da-f]{4}-4[\da-f]{3}-[89ab][\da-f]{3}-[\da-f]{12}$/);
+    assert.match(
+      first[9] ?? "",
+      /^01b8dac5-[\da-f]{4}-7[\da-f]{3}-[89ab][\da-f]{3}-[\da-f]{12}$/,
+      "at the start of 2030",
+    );
     assert.match(first[5] ?? "", /^0,\d+,0$/);
   });
 
@@ -336,6 +372,7 @@ describe("globals", () => {
     const owners = [
       globalThis,
       Date,
+      Date.prototype,
       Math,
       AbortSignal,
       performance,

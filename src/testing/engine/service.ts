@@ -1,5 +1,5 @@
 // A service: an object of the test, such as a fake of another database, that apps call over the simulated network.
-import { inspect } from "node:util";
+import { inspect, types } from "node:util";
 import type { Remote } from "../simulation.ts";
 import { currentHost, type Host } from "./host.ts";
 import type { Pipe, VirtualNetwork } from "./network.ts";
@@ -22,9 +22,13 @@ export function serveObject<Fake extends object>(network: VirtualNetwork, server
     ];
     connections.set(caller, [forth, back]);
     const { promise, resolve, reject } = Promise.withResolvers();
-    const copies = structuredClone(args);
+    const copies = copyFor(caller, args, `the arguments of ${server.name}.${name}`);
     const execute = async (): Promise<unknown> =>
-      structuredClone(await (fake as Record<string, Method>)[name]?.(...copies));
+      copyFor(
+        server,
+        await (fake as Record<string, Method>)[name]?.(...copies),
+        `the result of ${server.name}.${name}`,
+      );
     const answer = (settle: () => void, text: string): void =>
       back.sendFrom(server, () => caller.deliver(settle), describe(`${name} response`, text));
     const serve = (): void =>
@@ -42,21 +46,51 @@ export function serveObject<Fake extends object>(network: VirtualNetwork, server
     return () => ({ message, summary: content.slice(0, SUMMARY_LENGTH_MAX) });
   };
 
-  const names = methodNamesOf(fake);
-  if (names.length === 0) throw new TypeError(`the service ${server.name} has no methods`);
-  return Object.fromEntries(names.map((name) => [name, (...args: unknown[]) => call(name, args)])) as Remote<Fake>;
+  const remote = {};
+  for (const [name, { value }] of propertiesOf(fake)) {
+    const method = { value: (...args: unknown[]) => call(name, args), enumerable: true, writable: true };
+    const get = (): never => {
+      throw new TypeError(`${server.name}.${name} isn't a method; a service offers only the methods of its fake`);
+    };
+    Object.defineProperty(remote, name, { configurable: true, ...(typeof value === "function" ? method : { get }) });
+  }
+  if (Object.keys(remote).length === 0) throw new TypeError(`the service ${server.name} has no methods`);
+  return remote as Remote<Fake>;
 }
 
-/** Own and inherited methods, without those of Object. */
-function methodNamesOf(object: object): string[] {
-  const names = new Set<string>();
+/** A value that can't be copied fails the run: the retry loop of an app would take a mere rejection for an outage. */
+function copyFor<Value>(sender: Host, value: Value, subject: string): Value {
+  try {
+    const copy = structuredClone(value);
+    restoreBuffers(value, copy, new Set());
+    return copy;
+  } catch (cause) {
+    const error = new TypeError(`cannot copy ${subject}: ${Object(cause).message}`, { cause });
+    sender.fail(error);
+    throw error;
+  }
+}
+
+/** `structuredClone` turns a Buffer into a Uint8Array, whose `toString()` gives "97,98" instead of "ab". */
+function restoreBuffers(original: unknown, copy: unknown, seen: Set<unknown>): void {
+  if (typeof copy !== "object" || copy === null || seen.has(copy)) return;
+  seen.add(copy);
+  if (Buffer.isBuffer(original)) Object.setPrototypeOf(copy, Buffer.prototype);
+  else if (types.isMap(copy) || types.isSet(copy)) restoreBuffers([...Object(original)], [...copy], seen);
+  else if (!ArrayBuffer.isView(copy))
+    for (const [name, part] of Object.entries(copy)) restoreBuffers(Object(original)[name], part, seen);
+}
+
+/** Own and inherited properties, without those of Object. */
+function propertiesOf(object: object): Map<string, PropertyDescriptor> {
+  const properties = new Map<string, PropertyDescriptor>();
   for (
     let owner = object;
     owner !== null && !Object.hasOwn(owner, "isPrototypeOf");
     owner = Object.getPrototypeOf(owner)
   ) {
-    for (const [name, { value }] of Object.entries(Object.getOwnPropertyDescriptors(owner)))
-      if (typeof value === "function" && name !== "constructor") names.add(name);
+    for (const [name, descriptor] of Object.entries(Object.getOwnPropertyDescriptors(owner)))
+      if (name !== "constructor" && !properties.has(name)) properties.set(name, descriptor);
   }
-  return [...names];
+  return properties;
 }

@@ -22,6 +22,8 @@ export function replaceClocks(patches: Patches): void {
     construct: (real, args, target) => Reflect.construct(real, args.length === 0 ? [real.now()] : args, target),
     apply: (real) => new real(real.now()).toString(),
   });
+  // Libraries recognize a date by `date.constructor === Date`.
+  patches.define(Date.prototype, "constructor", { value, writable: true });
   patches.define(globalThis, "Date", { value, writable: true });
 }
 

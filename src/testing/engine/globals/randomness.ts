@@ -12,6 +12,7 @@ export function replaceRandomness(patches: Patches): void {
     patches.inHosts(owner, "randomUUID", uuid);
   }
   patches.inHosts(nodeCrypto, "randomUUID", uuid);
+  if (nodeCrypto.randomUUIDv7 !== undefined) patches.inHosts(nodeCrypto, "randomUUIDv7", timedUuid); // early releases of Node 24 lack it
   patches.inHosts(
     nodeCrypto,
     "randomBytes",
@@ -53,4 +54,10 @@ function fill(host: Host, target: Fillable, offset = 0, size?: number): Fillable
 function uuid(host: Host): string {
   const digits = host.fillRandom(Buffer.alloc(16)).toString("hex");
   return digits.replace(/(.{8})(.{4}).(.{3}).(.{3})(.{12})/, `$1-$2-4$3-${host.random.pick([..."89ab"])}$4-$5`);
+}
+
+/** Version 7: the first 48 bits are the time. */
+function timedUuid(host: Host): string {
+  const time = host.wallMs().toString(16).padStart(12, "0");
+  return `${time.slice(0, 8)}-${time.slice(8)}-7${uuid(host).slice(15)}`;
 }

@@ -1,6 +1,6 @@
 // Node's timers in virtual time: the global ones, those of `node:timers` and `node:timers/promises`, and those of AbortSignal.
 import { AsyncResource } from "node:async_hooks";
-import { promisify } from "node:util";
+import { inspect, promisify } from "node:util";
 import type { Timer } from "../../../base/index.ts";
 import { LinkedAbort } from "../../../client/internal/index.ts";
 import { currentHost, type Host, TURN_MS } from "../host.ts";
@@ -49,6 +49,8 @@ export function replaceTimers(patches: Patches): void {
   }
 
   patches.inHosts(AbortSignal, "timeout", (host, ms) => {
+    if (!Number.isInteger(ms) || ms < 0 || ms >= 2 ** 32)
+      throw new RangeError(`AbortSignal.timeout needs an integer from 0 to 2^32 - 1, but got ${inspect(ms)}`);
     const controller = new AbortController();
     host.after(ms, () =>
       controller.abort(new DOMException("The operation was aborted due to timeout", "TimeoutError")),

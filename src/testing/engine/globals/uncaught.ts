@@ -1,4 +1,4 @@
-// Unhandled rejections and uncaught exceptions of simulated code. They would end a real process; here they fail the seed.
+// Unhandled rejections, uncaught exceptions and `process.exit` in simulated code. They would end a real process; here they fail the seed.
 //
 // A listener wouldn't do: the test runner has its own, and would report the error without its seed, once for every run of the shrinking.
 import { runInThisContext } from "node:vm";
@@ -19,4 +19,9 @@ export function catchUncaught(patches: Patches): void {
         return true;
       },
   );
+  patches.inHosts(process, "exit", (host, code = "") => {
+    const error = new Error(`process.exit(${code}) isn't simulated; return from main or throw instead`);
+    host.fail(error); // even if the caller catches it
+    throw error;
+  });
 }
