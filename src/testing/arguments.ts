@@ -4,6 +4,11 @@ import { didYouMean, similarNames } from "../base/index.ts";
 import { FAULT_KINDS } from "./engine/index.ts";
 import type { Simulation, SimulationOptions } from "./simulation.ts";
 
+/** A step that the body has begun and must wait for. */
+interface Unfinished {
+  readonly complaint: string;
+}
+
 export function checkSimulateArguments(options: SimulationOptions, body: unknown): void {
   checkFields("the options of simulate", options, ["seeds", "firstSeed", "limitMs", "onSeed"]);
   const { seeds = 1, firstSeed = 1, limitMs = 1, onSeed } = options;
@@ -21,13 +26,25 @@ export function seedToReplay(text: string | undefined): number | undefined {
   return Number(text);
 }
 
+/** Runs a body with a checked simulation. A body that lacks an `await` ends before its apps and faults have run, and must not pass. */
+export async function runChecked(run: Simulation, body: (sim: Simulation) => Promise<void> | void): Promise<void> {
+  const unfinished = new Set<Unfinished>();
+  await body(checkedSimulation(run, unfinished));
+  for (const { complaint } of unfinished) throw new Error(`the body ended before ${complaint}`);
+}
+
 /** The public part of a run, with checked arguments. Its methods also work when they are destructured. */
-export function checkedSimulation(run: Simulation): Simulation {
+function checkedSimulation(run: Simulation, unfinished: Set<Unfinished>): Simulation {
   return {
     app(name, main) {
       checkName("an app", name);
       check(typeof main === "function", `the main of the app ${name}`, "a function", main);
-      run.app(name, main);
+      const start = { complaint: `the app ${name} started; await sim.chaos() or sim.sleep()` };
+      run.app(name, (context) => {
+        unfinished.delete(start);
+        return main(context);
+      });
+      unfinished.add(start);
     },
     service(name, fake) {
       checkName("a service", name);
@@ -46,7 +63,10 @@ export function checkedSimulation(run: Simulation): Simulation {
       checkDuration("the time of sim.chaos", ms);
       check(Array.isArray(kinds) && kinds.length > 0, "the kinds of sim.chaos", "an array that isn't empty", kinds);
       for (const kind of kinds) checkKnown("kind of fault", kind, FAULT_KINDS);
-      return run.chaos(ms, kinds);
+      const end = { complaint: "sim.chaos() did; await it" };
+      const ended = run.chaos(ms, kinds).then(() => void unfinished.delete(end));
+      unfinished.add(end);
+      return ended;
     },
     inflict(fault) {
       checkFields("a fault", fault, ["kind", "target", "ms"]);

@@ -35,7 +35,7 @@ const REAL_WORK: readonly RealWork[] = [
   {
     types: /^(TCP\w*WRAP|UDP\w*WRAP|PIPE(CONNECT|SERVER)WRAP|HTTPCLIENTREQUEST)$/,
     deed: "used a real socket",
-    remedy: USE_A_FAKE,
+    remedy: `${USE_A_FAKE} Instead of a new Client, use the one that main receives, or sim.client().`,
   },
   { types: /^(GET\w+INFOREQWRAP|QUERYWRAP)$/, deed: "looked up a real host", remedy: USE_A_FAKE },
   { types: /^(PROCESSWRAP|WORKER)$/, deed: "started a real process or thread", remedy: USE_A_FAKE },

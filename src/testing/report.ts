@@ -8,10 +8,13 @@ interface Failed {
   readonly traceFile: string | undefined;
 }
 
+const LOADING_FLAG = /^--(import|require|(experimental-)?loader|conditions|env-file(-if-exists)?)(?==|$)/;
+
 export function failureReport(seed: number, { shrunk, traceFile }: Failed): Error {
   const { virtualMs, faults, faultsScheduled, failure, hash } = shrunk;
+  const place = failure?.thrower === undefined ? "" : ` in ${failure.thrower}`;
   const lines = [
-    `seed ${seed} fails at ${(virtualMs / 1000).toFixed(3)} s${faultCount(faults.length, faultsScheduled)}:`,
+    `seed ${seed} fails${place} at ${timeText(virtualMs)}${faultCount(faults.length, faultsScheduled)}:`,
     ...faults.map((fault) => `  ${faultText(fault)}`),
     errorText(failure?.error),
     `hash: ${hash}`,
@@ -21,8 +24,8 @@ export function failureReport(seed: number, { shrunk, traceFile }: Failed): Erro
 }
 
 export function nondeterminismReport(seed: number, first: SeedResult, second: SeedResult): Error {
-  const outcomeOf = ({ hash, failure }: SeedResult): string =>
-    `hash ${hash}, ${failure === undefined ? "passes" : `fails with ${errorText(failure.error)}`}`;
+  const outcomeOf = ({ hash, virtualMs, failure }: SeedResult): string =>
+    `hash ${hash} at ${timeText(virtualMs)}, ${failure === undefined ? "passes" : `fails with ${errorText(failure.error)}`}`;
   const lines = [
     `seed ${seed} ran differently the second time, so the test has hidden nondeterminism:`,
     `  first run: ${outcomeOf(first)}`,
@@ -56,9 +59,22 @@ function testCommand({ env, argv, execArgv }: Pick<NodeJS.Process, "env" | "argv
     const hasFlag = execArgv.includes(flag) || env["NODE_OPTIONS"]?.includes(flag) === true;
     return hasFlag ? `NODE_OPTIONS=${flag} npx jest` : "npx jest";
   }
-  const [, file = ".", ...args] = argv;
-  const program = [path.relative(process.cwd(), file), ...args].map(quoted).join(" ");
-  return env["NODE_TEST_CONTEXT"] === undefined ? `node ${program}` : `node --test ${program}`;
+  const [, file, ...args] = argv;
+  const flags = env["NODE_TEST_CONTEXT"] === undefined ? execArgv : [...loadingFlags(execArgv), "--test"];
+  const program = file === undefined ? [] : [path.relative(process.cwd(), file), ...args];
+  return ["node", ...flags, ...program].map(quoted).join(" ");
+}
+
+/** The flags that a test file needs to load, such as `--import tsx`. Node's runner passes dozens more, and some twice. */
+function loadingFlags(execArgv: readonly string[]): string[] {
+  const flags = execArgv.map((word, at) =>
+    LOADING_FLAG.exec(word)?.[0] === word ? `${word}=${execArgv[at + 1]}` : word,
+  );
+  return [...new Set(flags.filter((flag) => LOADING_FLAG.test(flag) || flag === "--experimental-transform-types"))];
+}
+
+function timeText(ms: number): string {
+  return `${(ms / 1000).toFixed(3)} s`;
 }
 
 function faultCount(needed: number, drawn: number): string {
@@ -67,5 +83,5 @@ function faultCount(needed: number, drawn: number): string {
 }
 
 function quoted(word: string): string {
-  return /^[\w./-]+$/.test(word) ? word : `'${word.replaceAll("'", "'\\''")}'`;
+  return /^[\w./=-]+$/.test(word) ? word : `'${word.replaceAll("'", "'\\''")}'`;
 }

@@ -1,7 +1,7 @@
 // `simulate`: its reports, its replay, and the input that it refuses.
 import assert from "node:assert/strict";
 import { readdirSync, readFileSync } from "node:fs";
-import { test } from "node:test";
+import { type TestContext, test } from "node:test";
 import { temporaryDirectory } from "../../test/support/temporary-directory.ts";
 import { parseTraceLine } from "../lab/trace/index.ts";
 import { type PassedSeed, type Simulation, type SimulationOptions, simulate } from "./index.ts";
@@ -24,6 +24,17 @@ async function rejectionOf(work: Promise<void>): Promise<Error> {
   );
 }
 
+/** Sets KEELSON_SEED and an empty working directory, until the test ends. */
+function replaying(t: TestContext, seed: string): void {
+  const before = process.cwd();
+  t.after(() => {
+    delete process.env["KEELSON_SEED"];
+    process.chdir(before);
+  });
+  process.env["KEELSON_SEED"] = seed;
+  process.chdir(temporaryDirectory());
+}
+
 test("a failure names its seed and the faults that it needs, and KEELSON_SEED replays it with a trace", async (t) => {
   const { message, cause } = await rejectionOf(simulate({ seeds: 50 }, startsOnce));
   const [head = "", fault = "", error, hash, replay = ""] = message.split("\n");
@@ -34,13 +45,7 @@ test("a failure names its seed and the faults that it needs, and KEELSON_SEED re
   assert.match(replay, new RegExp(`^replay, with a trace: KEELSON_SEED=${seed} node .*simulate\\.test\\.ts$`));
   assert.ok(cause instanceof assert.AssertionError);
 
-  const [directory, before] = [temporaryDirectory(), process.cwd()];
-  t.after(() => {
-    delete process.env["KEELSON_SEED"];
-    process.chdir(before);
-  });
-  process.env["KEELSON_SEED"] = seed;
-  process.chdir(directory);
+  replaying(t, seed);
   const replayed = await rejectionOf(simulate({ seeds: 1, firstSeed: 1000 }, startsOnce));
   const [file = ""] = readdirSync(".");
   assert.deepEqual(replayed.message.split("\n").slice(0, 4), [head, fault, error, hash]);
@@ -92,7 +97,7 @@ test("all faults have ended when chaos resolves", () =>
 
 test("state that outlasts a run is reported as nondeterminism", async () => {
   const report =
-    /^seed 1 ran differently the second time.*\n {2}first run: hash \w+, passes\n {2}second run: hash \w+, /;
+    /^seed 1 ran differently the second time.*\n {2}first run: hash \w+ at [\d.]+ s, passes\n {2}second run: hash /;
   let runs = 0;
   await assert.rejects(
     simulate({}, async (sim) => void (await sim.client().put("key", `${runs++}`))),
@@ -100,6 +105,10 @@ test("state that outlasts a run is reported as nondeterminism", async () => {
   );
   await assert.rejects(
     simulate({}, (sim) => sim.service("log", { add: (_: number) => undefined }).add(runs++)),
+    { message: report },
+  );
+  await assert.rejects(
+    simulate({}, (sim) => sim.sleep(runs++ / 100)),
     { message: report },
   );
   runs = 0;
@@ -119,7 +128,48 @@ test("an unhandled rejection names its seed, and doesn't reach the test runner",
     sim.app("worker", () => void Promise.reject(new Error("forgotten")));
     await sim.sleep(100);
   };
-  await assert.rejects(simulate({ firstSeed: 7 }, body), { message: /^seed 7 fails at [\d.]+ s:\nError: forgotten\n/ });
+  await assert.rejects(simulate({ firstSeed: 7 }, body), {
+    message: /^seed 7 fails in worker at [\d.]+ s:\nError: forgotten\n/,
+  });
+});
+
+test("a body that doesn't wait for its apps or faults fails", async () => {
+  await assert.rejects(
+    simulate({}, (sim) => sim.app("w", () => undefined)),
+    /the body ended before the app w started/,
+  );
+  const forgetful = async (sim: Simulation): Promise<void> => {
+    void sim.chaos(5000);
+    await sim.client().get("key");
+  };
+  await assert.rejects(simulate({}, forgetful), /the body ended before sim.chaos\(\) did/);
+});
+
+test("process.exit fails the seed, even if the app catches its error", async () => {
+  const body = (sim: Simulation): Promise<void> => {
+    sim.app("w", () => assert.throws(() => process.exit(3)));
+    return sim.sleep(100);
+  };
+  await assert.rejects(simulate({}, body), /fails in w at .*\nError: process.exit\(3\) isn't simulated/);
+});
+
+test("a trace has the console output of its run", async (t) => {
+  const log = t.mock.method(console, "log", () => undefined);
+  replaying(t, "3");
+  await simulate({}, (sim) => {
+    sim.app("w", () => console.log("%d lines:\nsecond", 2));
+    return sim.sleep(100);
+  });
+  const lines = readFileSync(readdirSync(".")[0] ?? "", "utf8")
+    .trimEnd()
+    .split("\n");
+  const printed = lines.map((line) => JSON.parse(line)).filter(({ replica }) => replica === "w");
+  assert.deepEqual(
+    printed.map(({ stream, text }) => `${stream} ${text}`),
+    ["stdout 2 lines:", "stdout second"],
+  );
+  assert.equal(log.mock.callCount(), 3, "the run, its check and the traced run");
+  assert.equal(Reflect.get(console, "log"), log);
 });
 
 test("invalid options are refused", async () => {
@@ -171,6 +221,12 @@ test("the replay command is that of the test runner", () => {
     commandForSeed(4, { env, argv: ["node", "my test.js"], execArgv: [], ...given });
   assert.equal(commandUnder({}, { argv: ["node", "a.js", "it's", "b"] }), "KEELSON_SEED=4 node a.js 'it'\\''s' b");
   assert.equal(commandUnder({ NODE_TEST_CONTEXT: "child-v8" }), "KEELSON_SEED=4 node --test 'my test.js'");
+  assert.equal(commandUnder({}, { execArgv: ["--import", "tsx"] }), "KEELSON_SEED=4 node --import tsx 'my test.js'");
+  const execArgv = ["--test-timeout=0", "--import=tsx", "--require-module", "--import", "tsx", "--env-file", ".env"];
+  assert.equal(
+    commandUnder({ NODE_TEST_CONTEXT: "child-v8" }, { execArgv }),
+    "KEELSON_SEED=4 node --import=tsx --env-file=.env --test 'my test.js'",
+  );
   assert.equal(commandUnder({ VITEST: "true" }), "KEELSON_SEED=4 npx vitest run");
   assert.equal(commandUnder({ JEST_WORKER_ID: "1" }), "KEELSON_SEED=4 npx jest");
   assert.equal(

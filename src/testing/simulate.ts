@@ -2,7 +2,8 @@
 import { writeFile } from "node:fs/promises";
 import path from "node:path";
 import { TraceWriter } from "../lab/trace/index.ts";
-import { checkedSimulation, checkSimulateArguments, seedToReplay } from "./arguments.ts";
+import { checkSimulateArguments, runChecked, seedToReplay } from "./arguments.ts";
+import { traceConsole } from "./console-output.ts";
 import { isSameFailure, runSeed, type SeedOptions, type SeedResult, shrinkFaults } from "./engine/index.ts";
 import { guardAgainstRealWork, RealWorkError } from "./guard.ts";
 import { commandForSeed, failureReport, nondeterminismReport, realWorkReport, traceAdvice } from "./report.ts";
@@ -29,7 +30,7 @@ export async function simulate(
   const { firstSeed = 1, seeds = SEEDS, limitMs, onSeed } = options;
   const [from, count] = replayed === undefined ? [firstSeed, seeds] : [replayed, 1];
   for (let seed = from; seed < from + count; seed++) {
-    const run: Run = (more) => runSeed({ seed, limitMs, ...more }, (started) => body(checkedSimulation(started)));
+    const run: Run = (more) => runSeed({ seed, limitMs, ...more }, (started) => runChecked(started, body));
     const result = await (seed === from ? runGuarded(seed, run) : run());
     if (seed === from || result.failure !== undefined) await checkRepeats(seed, result, run);
     const shrunk = result.failure && (await shrinkFaults(result, (skippedFaults) => run({ skippedFaults })));
@@ -50,14 +51,20 @@ async function runGuarded(seed: number, run: Run): Promise<SeedResult> {
 
 async function checkRepeats(seed: number, first: SeedResult, run: Run): Promise<void> {
   const second = await runGuarded(seed, run);
-  if (second.hash !== first.hash || !isSameFailure(first, second)) throw nondeterminismReport(seed, first, second);
+  const isSame = second.hash === first.hash && second.virtualMs === first.virtualMs && isSameFailure(first, second);
+  if (!isSame) throw nondeterminismReport(seed, first, second);
 }
 
 /** Repeats a run with a trace, and returns the file's path. The hash in its name keeps the tests of one command apart. */
 async function writeTrace(seed: number, { hash, skippedFaults }: SeedResult, run: Run): Promise<string> {
   const lines: string[] = [];
   const writer = new TraceWriter((line) => lines.push(`${line}\n`));
-  await run({ skippedFaults, replay: commandForSeed(seed), trace: (event) => writer.write(event) });
+  await run({
+    skippedFaults,
+    replay: commandForSeed(seed),
+    trace: (event) => writer.write(event),
+    guard: (started) => traceConsole((make) => started.emit(make)),
+  });
   const file = path.resolve(`keelson-seed-${seed}-${hash.slice(0, 8)}.jsonl`);
   await writeFile(file, lines.join(""));
   return file;

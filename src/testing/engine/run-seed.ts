@@ -26,7 +26,7 @@ export interface SeedOptions extends ClusterOptions {
   /** The command that repeats the run, for the trace. */
   readonly replay?: string | undefined;
   /** Called when the globals have been replaced. Its result is disposed before they are restored. */
-  readonly guard?: (() => AsyncDisposable | Disposable) | undefined;
+  readonly guard?: ((run: SeedRun) => AsyncDisposable | Disposable) | undefined;
 }
 
 export interface SeedResult {
@@ -72,7 +72,7 @@ async function runAlone(options: SeedOptions, body: Body): Promise<SeedResult> {
   const run = new SeedRun(timeline, options, skippedFaults);
   {
     using _globals = replaceGlobals();
-    await using _guard = options.guard?.();
+    await using _guard = options.guard?.(run);
     await drive(timeline, { isDone: () => run.cluster.isReady, limitMs: START_MS_MAX, subject: "the cluster's start" });
     let hasEnded = false;
     const runBody = async (): Promise<void> => {
