@@ -2,6 +2,7 @@
 // KEELSON_RUNS=1000 runs more seeds of the corrections.
 import "./package-sources.ts";
 import assert from "node:assert/strict";
+import { spawnSync } from "node:child_process";
 import { readFileSync, writeFileSync } from "node:fs";
 import path from "node:path";
 import { test } from "node:test";
@@ -28,11 +29,26 @@ for (const { name, file, symptom } of EXAMPLES) {
 const read = (file: string): string => readFileSync(path.join(ROOT, file), "utf8");
 const blocksOf = (page: string): string[] => [...read(page).matchAll(/```ts\n(.*?)```/gs)].map(([, text = ""]) => text);
 
-test("the README's simulation finds the mistake", async () => {
+/** A page's excerpt of an output, without the command and the omissions. */
+function outputIn(page: string): string {
+  return /^Error: seed .*?(?=\n(\.\.\.|```))/ms.exec(read(page))?.[0] ?? assert.fail(`${page} shows no failure`);
+}
+
+test("the README's simulation fails as shown", async () => {
   const program = blocksOf("README.md").find((text) => text.includes('"keelson/testing"')) ?? "";
   const file = path.join(temporaryDirectory(), "program.mts");
   writeFileSync(file, program.replace("./examples", path.join(ROOT, "examples")));
-  await assert.rejects(import(file), /seed \d+ fails .*an invoice was issued twice/s);
+  const error = await import(file).then(() => "it passes", String);
+  assert.equal(error.split("\nhash: ")[0], outputIn("README.md"));
+});
+
+test("the manual's example fails as shown", () => {
+  const { stderr } = spawnSync(process.execPath, ["examples/testing/invoices.ts"], {
+    cwd: ROOT,
+    env: { NODE_OPTIONS: `--import=${import.meta.resolve("./package-sources.ts")}` },
+    encoding: "utf8",
+  });
+  assert.equal(/^Error: seed .*?(?=\n +at )/ms.exec(stderr)?.[0] ?? stderr, outputIn("docs/testing-your-program.md"));
 });
 
 test("the manual's code is that of the example", () => {
