@@ -309,6 +309,24 @@ describe("globals", () => {
       }
     }));
 
+  test("the iterator of setInterval keeps the ticks of a slow consumer, merges those of a pause, and can be aborted", () =>
+    passes(async (run) => {
+      const beganMs = run.nowMs;
+      const seen: unknown[] = [];
+      run.app("worker", async () => {
+        try {
+          for await (const _ of timerPromises.setInterval(1000, 0, { signal: AbortSignal.timeout(10_000) }))
+            if (seen.push(Math.floor((run.nowMs - beganMs) / 1000)) === 1) await delay(2500);
+        } catch (error) {
+          seen.push(Object(error).code);
+        }
+      });
+      await run.sleep(4500);
+      run.inflict({ kind: "pause", target: "worker", ms: 4000 });
+      await run.sleep(6000);
+      assert.deepEqual(seen, [1, 3, 3, 4, 8, 9, "ABORT_ERR"]);
+    }));
+
   test("timers can be cleared and refreshed, and keep the program's own context", () =>
     passes(async (run) => {
       const fired: unknown[] = [];

@@ -19,10 +19,7 @@ export function replaceTimers(patches: Patches): void {
   const promises = process.getBuiltinModule("node:timers/promises");
   patches.inHosts(promises, "setTimeout", (host, ms, value, options) => wait(host, delayOf(ms), value, options));
   patches.inHosts(promises, "setImmediate", (host, value, options) => wait(host, TURN_MS, value, options));
-  patches.inHosts(promises, "setInterval", async function* (host, ms, value, options) {
-    for (let dueMs = host.now() + delayOf(ms); ; dueMs += delayOf(ms))
-      yield await wait(host, Math.max(0, dueMs - host.now()), value, options);
-  });
+  patches.inHosts(promises, "setInterval", (host, ms, value, options) => ticks(host, delayOf(ms), value, options));
   patches.inHosts(promises.scheduler, "wait", (host, ms, options) => wait(host, delayOf(ms), undefined, options));
   patches.inHosts(promises.scheduler, "yield", (host) => wait(host, TURN_MS, undefined, undefined));
 
@@ -80,13 +77,43 @@ function virtualOf(timer: unknown): VirtualTimeout | undefined {
   return host && numbered.get(host)?.[Number(timer) - 1];
 }
 
+/** As in Node, a slow consumer gets every tick, while the ticks of a pause become one. */
+async function* ticks(host: Host, ms: number, value: unknown, options: Cancellable): AsyncGenerator<unknown> {
+  const signal = options?.signal;
+  let unread = 0;
+  let wake = (): void => undefined;
+  const timer = host.every(ms, () => {
+    unread++;
+    wake();
+  });
+  const abort = (): void => {
+    timer.cancel();
+    wake();
+  };
+  signal?.addEventListener("abort", abort, { once: true });
+  try {
+    while (signal?.aborted !== true) {
+      if (unread === 0) await new Promise<void>((resolve) => (wake = resolve));
+      for (; unread > 0; unread--) yield value;
+    }
+    throw abortError(signal);
+  } finally {
+    timer.cancel();
+    signal?.removeEventListener("abort", abort);
+  }
+}
+
+function abortError(signal: AbortSignal | undefined): Error {
+  const error = new Error("The operation was aborted", { cause: signal?.reason });
+  return Object.assign(error, { name: "AbortError", code: "ABORT_ERR" });
+}
+
 function wait(host: Host, ms: number, value: unknown, options: Cancellable): Promise<unknown> {
   const signal = options?.signal;
   return new Promise((resolve, reject) => {
     const abort = (): void => {
       timer.cancel();
-      const error = new Error("The operation was aborted", { cause: signal?.reason });
-      reject(Object.assign(error, { name: "AbortError", code: "ABORT_ERR" }));
+      reject(abortError(signal));
     };
     const timer = host.after(ms, () => {
       signal?.removeEventListener("abort", abort);
