@@ -5,7 +5,7 @@
 //
 // `since` is User.since, so a token becomes invalid when its user is deleted or gets a new password. A new key invalidates all tokens.
 
-import { createHmac, timingSafeEqual } from "node:crypto";
+import { createHmac, createSecretKey, type KeyObject, timingSafeEqual } from "node:crypto";
 import type { Principal, User } from "../../auth/index.ts";
 import type { ApiHost } from "../host.ts";
 import type { Member } from "../member.ts";
@@ -18,6 +18,9 @@ type Issuer = Pick<Member, "auth" | "clusterVersion">;
 const DATED_VERSION = 4;
 const NONCE_BYTES = 9;
 const TOKEN = /^((\d{1,15})\.([\w-]+)(?:\.(\d{1,15})\.[\w-]+)?)\.([\w-]+)$/;
+
+/** Each call is checked, and Node takes several times as long with a key in plain bytes. */
+const secrets = new WeakMap<Uint8Array, KeyObject>();
 
 /** A token for a user whose password was verified. */
 export function issueToken(
@@ -51,7 +54,9 @@ export function verifyToken(
 }
 
 function signature(claim: string, key: Uint8Array): string {
-  return createHmac("sha256", key).update(claim).digest("base64url");
+  const secret = secrets.get(key) ?? createSecretKey(key);
+  secrets.set(key, secret);
+  return createHmac("sha256", secret).update(claim).digest("base64url");
 }
 
 function isEqual(one: string, other: string): boolean {
