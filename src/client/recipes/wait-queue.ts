@@ -75,8 +75,8 @@ async function contend(
   const cancelCleanup = lease.revokeAtClose();
   let acquisition: Acquisition | undefined;
   try {
-    const entry = await enqueue(connection, { name, value, lease: lease.id, signal: ended });
-    const header = await waitThroughOutages(connection, { name, entry, signal: ended, waits });
+    const { entry, place } = await enqueue(connection, { name, value, lease: lease.id, signal: ended });
+    const header = await waitUntilFirst(connection, { name, entry, signal: ended, waits }, place);
     if (header !== undefined) acquisition = { entry, header };
     return acquisition;
   } catch (error) {
@@ -87,7 +87,17 @@ async function contend(
   }
 }
 
-/** Creates the lease's key, or finds it if an earlier attempt did. That makes the write idempotent. */
+/** The place of an entry in the queue, as of the header's revision. */
+interface Place {
+  /** The key just before it. Undefined: it is at the head. */
+  readonly ahead: Uint8Array | undefined;
+  readonly header: Header;
+}
+
+/** The newest two keys of a queue: an entry, and the one before it. */
+const LAST_TWO = { prefix: true, limit: 2, sortBy: "create", order: "descend" } as const;
+
+/** Creates the lease's key, or finds it if an earlier attempt did. That makes the write idempotent. A free lock needs no other call. */
 async function enqueue(
   connection: Connection,
   {
@@ -96,26 +106,19 @@ async function enqueue(
     lease,
     signal,
   }: { readonly name: Bytes; readonly value: Bytes; readonly lease: bigint; readonly signal: AbortSignal },
-): Promise<QueueEntry> {
+): Promise<{ readonly entry: QueueEntry; readonly place: Place | undefined }> {
   const key = Buffer.concat([queuePrefix(name), toBytes(lease.toString(16))]);
   const request = toTxnRequest({
     when: [compare.createRevision(key, "=", 0)],
-    do: [op.put(key, value, { lease })],
+    do: [op.put(key, value, { lease }), op.get(queuePrefix(name), LAST_TWO)],
     otherwise: [op.get(key)],
   });
-  const call = { kind: "idempotent write", signal } as const;
-  const { succeeded, header, responses } = await commitTxn(connection, request, call);
-  if (succeeded) return { key, revision: header.revision, header };
-  const [own] = responses;
-  const found = own?.type === "get" ? own.kvs[0] : undefined;
-  if (found === undefined) throw new RpcError("internal", "a transaction answered without its operation's answer");
-  return { key, revision: found.createRevision, header };
-}
-
-/** A key of the queue, if there is one, as of the header's revision. */
-interface Found {
-  readonly kv: KeyValue | undefined;
-  readonly header: Header;
+  const { succeeded, header, responses } = await commitTxn(connection, request, { kind: "idempotent write", signal });
+  const read = responses.at(-1);
+  const [own, before] = read?.type === "get" ? read.kvs : [];
+  if (own === undefined) throw new RpcError("internal", "a transaction answered without its operation's answer");
+  const entry = { key, revision: own.createRevision, header };
+  return { entry, place: succeeded ? { ahead: before?.key, header } : undefined };
 }
 
 interface Wait {
@@ -125,58 +128,48 @@ interface Wait {
   readonly waits: boolean;
 }
 
-/** Like `waitUntilFirst`, but retries reads that time out. The entry stays in the queue during an outage for as long as its lease lasts. */
-async function waitThroughOutages(connection: Connection, wait: Wait): Promise<Header | undefined> {
-  for (;;) {
+/**
+ * Waits until no key of the queue is older than `entry`. Without `waits`, resolves with undefined if one is. The entry stays in the queue
+ * during an outage for as long as its lease lasts.
+ */
+async function waitUntilFirst(
+  connection: Connection,
+  wait: Wait,
+  first: Place | undefined,
+): Promise<Header | undefined> {
+  const { signal, waits } = wait;
+  for (let known = first; ; known = undefined) {
+    signal.throwIfAborted();
     try {
-      return await waitUntilFirst(connection, wait);
+      const { ahead, header } = known ?? (await placeOf(connection, wait));
+      if (ahead === undefined) return header;
+      if (!waits) return undefined;
+      await awaitDeletion(connection, { key: ahead, startRevision: header.revision + 1, signal });
     } catch (error) {
-      if (!isOutage(error) || !wait.waits) throw error;
+      if (!isOutage(error) || !waits) throw error;
     }
   }
 }
 
-/**
- * Waits until no key of the queue is older than `entry`. Without `waits`, resolves with undefined if one is. Rejects with RpcError
- * "not-found" if the entry's own key is gone.
- */
-async function waitUntilFirst(
-  connection: Connection,
-  { name, entry, signal, waits }: Wait,
-): Promise<Header | undefined> {
-  for (;;) {
-    signal.throwIfAborted();
-    const before = await lastBefore(connection, { name, revision: entry.revision, signal });
-    if (before.kv === undefined) break;
-    if (!waits) return undefined;
-    await awaitDeletion(connection, { key: before.kv.key, startRevision: before.header.revision + 1, signal });
-  }
-  // If the entry's lease ended during the wait, later contenders no longer wait for it, and one of them may hold the lock.
-  const own = await range(connection, toRangeRequest(entry.key, {}), { signal });
-  if (own.kvs[0]?.createRevision !== entry.revision) {
+/** Rejects with RpcError "not-found" if the entry's key is gone: later contenders no longer wait for it, and one of them may hold the lock. */
+async function placeOf(connection: Connection, { name, entry, signal }: Wait): Promise<Place> {
+  const request = toRangeRequest(queuePrefix(name), { ...LAST_TWO, maxCreateRevision: entry.revision });
+  const { kvs, header } = await range(connection, request, { signal });
+  const [own, before] = kvs;
+  if (own?.createRevision !== entry.revision)
     throw new RpcError("not-found", "the lease ended while waiting for the turn");
-  }
-  return own.header;
+  return { ahead: before?.key, header };
+}
+
+/** A key of the queue, if there is one, as of the header's revision. */
+interface Found {
+  readonly kv: KeyValue | undefined;
+  readonly header: Header;
 }
 
 /** The key at the head of the queue. */
 export async function firstInQueue(connection: Connection, name: Bytes, { signal }: Cancellable): Promise<Found> {
   const request = toRangeRequest(queuePrefix(name), { prefix: true, limit: 1, sortBy: "create", order: "ascend" });
-  const { kvs, header } = await range(connection, request, { signal });
-  return { kv: kvs[0], header };
-}
-
-async function lastBefore(
-  connection: Connection,
-  { name, revision, signal }: { readonly name: Bytes; readonly revision: number; readonly signal: AbortSignal },
-): Promise<Found> {
-  const request = toRangeRequest(queuePrefix(name), {
-    prefix: true,
-    limit: 1,
-    sortBy: "create",
-    order: "descend",
-    maxCreateRevision: revision - 1,
-  });
   const { kvs, header } = await range(connection, request, { signal });
   return { kv: kvs[0], header };
 }

@@ -66,13 +66,14 @@ export function lockTests(transport: Transport): void {
     const route = await testbed.addRoute();
     const other = testbed.client({ ...route.options, requestTimeoutMs: 1000 });
     const held = await one.lock("name");
-    const outage = holdAtNextRead(t, testbed, route); // it has entered the queue by then
     const waiting = other.lock("name");
     waiting.catch(() => undefined); // awaited below
+    await awaitQueueLength(one, 2);
+    const outage = holdAtNextRead(t, testbed, route); // the waiter's, when the key ahead is gone
+    await held.release();
     await outage;
     await assert.rejects(other.get("k"), RpcError);
     route.release();
-    await held.release();
     await (await waiting).release();
   });
 
