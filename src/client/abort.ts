@@ -3,6 +3,9 @@
 // Node keeps the listeners of a signal in a list, and walks it to add or remove one: 10,000 waiters cost 100 million steps. `AbortSignal.any`
 // walks all dependent signals whenever one of them is collected. So a signal gets a single listener here, and its waiters are kept in a set.
 
+/** The reason for aborting work that is no longer needed. Without a reason, Node builds an error with a stack each time. */
+export const UNNEEDED = new DOMException("This operation was aborted", "AbortError");
+
 /** The single listener of a signal, registered while it has waiters. */
 class Waiters extends Set<() => void> {
   handleEvent(): void {
@@ -55,6 +58,6 @@ export class LinkedAbort implements Disposable {
   }
 
   [Symbol.dispose](): void {
-    this.abort();
+    this.abort(UNNEEDED);
   }
 }

@@ -6,6 +6,7 @@ import {
   type LeaseKeepAliveResponse,
   Lease as LeaseService,
 } from "../protocol/etcd/proto/index.ts";
+import { UNNEEDED } from "./abort.ts";
 import type { CallOptions, Cancellable, Connection } from "./connection/connection.ts";
 import { rpcErrorOf } from "./errors.ts";
 import { StreamError } from "./grpc/call-stream.ts";
@@ -80,7 +81,7 @@ async function requestRenewal(
     throw error;
   } finally {
     answered();
-    stream.cancel();
+    stream.destroy();
   }
 }
 
@@ -229,7 +230,7 @@ export class KeptLease implements AsyncDisposable {
 
   /** Stops renewing. The lease expires after its TTL. */
   close(): void {
-    this.#end.abort();
+    this.#end.abort(UNNEEDED);
   }
 
   /** Revokes it. */

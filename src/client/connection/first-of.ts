@@ -1,5 +1,5 @@
 // A staggered race of attempts, as in Happy Eyeballs (RFC 8305): the first success wins.
-import { LinkedAbort } from "../abort.ts";
+import { LinkedAbort, UNNEEDED } from "../abort.ts";
 import { clearTimeout, setTimeout } from "../real-time.ts";
 
 /** A result that must be destroyed if it loses the race. */
@@ -46,7 +46,7 @@ export function firstOf<T extends Destroyable>(
     clearTimeout(timer);
     signal.removeEventListener("abort", aborted);
     settle();
-    over.abort();
+    over.abort(UNNEEDED);
   };
   const aborted = (): void => end(() => reject(new AggregateError(errors)));
   if (signal.aborted || tries.length === 0) aborted();

@@ -67,6 +67,12 @@ export class CallStream<Request, Response> extends Duplex implements ResponseLis
     this.#over({ code: CANCELLED, details: "cancelled by the client" });
   }
 
+  /** @internal Cancels the call, and ends the messages without an error. Building one costs as much as a small call. */
+  abandon(): void {
+    this.#stream.reset();
+    this.#over({ code: OK, details: "" });
+  }
+
   // ---- as Node's stream
 
   override _read(): void {

@@ -134,15 +134,15 @@ async function* oneStream(
   const cancel = (): void => {
     answered();
     progress?.close(); // the consumer may never ask for another message
-    stream.cancel();
+    stream.abandon();
   };
-  stream.on("error", () => {}); // the iteration reports errors, except those of a cancelled stream
+  stream.on("error", () => {}); // the iteration reports errors, unless it has ended
   const stopListening = onAbort(signal, cancel);
   if (signal.aborted) cancel(); // while the stream was being opened
   try {
     send({ case: "createRequest", value: { ...request, watchId: WATCH_ID } });
     // Backpressure: messages that a slow program hasn't taken wait at the server.
-    for await (const response of stream as AsyncIterable<WatchResponse>) {
+    for await (const response of stream.iterator({ destroyOnReturn: false }) as AsyncIterable<WatchResponse>) {
       if (response.created && !response.canceled) {
         answered();
         const isProxy = response.watchId !== WATCH_ID;
@@ -155,7 +155,7 @@ async function* oneStream(
       if (response.watchId === WATCH_ID) response.watchId = request.watchId ?? 0n;
       yield response;
     }
-    connection.moveOn(endpoint); // members end streams when they are about to exit
+    if (!signal.aborted) connection.moveOn(endpoint); // members end streams when they are about to exit
   } catch (error) {
     if (!(error instanceof StreamError)) throw error;
     if (leavesMember({ type: "status", ...error })) connection.moveOn(endpoint);

@@ -8,7 +8,7 @@ import {
   type WatchCreateRequestSchema,
   type WatchResponse,
 } from "../../protocol/etcd/proto/index.ts";
-import { LinkedAbort } from "../abort.ts";
+import { LinkedAbort, UNNEEDED } from "../abort.ts";
 import type { Connection } from "../connection/connection.ts";
 import { type Bytes, type Header, type KeySelection, KeyValue, keyRange, toHeader } from "../kv/key-value.ts";
 import { watchMessages } from "./watch-messages.ts";
@@ -77,7 +77,7 @@ export class Watcher implements AsyncIterable<WatchedChange>, AsyncDisposable {
   }
 
   close(): void {
-    this.#end.abort();
+    this.#end.abort(UNNEEDED);
   }
 
   async [Symbol.asyncDispose](): Promise<void> {
