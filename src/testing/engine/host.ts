@@ -6,7 +6,7 @@
 //
 // Code outside the simulated network can still resume a host, by resolving a promise that both share. Such a host is contained: its timers and
 // messages wait for the end of its pause, or are dropped with its errors if it has crashed.
-import { AsyncLocalStorage } from "node:async_hooks";
+import { AsyncLocalStorage, AsyncResource } from "node:async_hooks";
 import type { Clock, Prng, Timer } from "../../base/index.ts";
 import type { RunTimeline } from "./timeline.ts";
 
@@ -45,6 +45,8 @@ export class Host implements Clock {
   readonly #deferred: (() => void)[] = [];
   /** Packets that it tried to send during a pause. */
   readonly #unsent: (() => void)[] = [];
+  /** The context in which it is the current host. Entering one is cheaper than making one. */
+  #scope: AsyncResource | undefined;
   #pauses = 0;
   #pausedAtMs = 0;
   #isDead = false;
@@ -169,7 +171,8 @@ export class Host implements Clock {
 
   #run(act: () => void): void {
     try {
-      running.run(this, act);
+      this.#scope ??= running.run(this, () => new AsyncResource("Host"));
+      this.#scope.runInAsyncScope(act);
     } catch (error) {
       this.fail(error);
     }
