@@ -48,7 +48,9 @@ test("the manual's example fails as shown", () => {
     env: { NODE_OPTIONS: `--import=${import.meta.resolve("./package-sources.ts")}` },
     encoding: "utf8",
   });
-  assert.equal(/^Error: seed .*?(?=\n +at )/ms.exec(stderr)?.[0] ?? stderr, outputIn("docs/testing-your-program.md"));
+  const report = /^Error: seed .*?(?=\n +at )/ms.exec(stderr)?.[0] ?? stderr;
+  // The page omits the hash, which changes with any byte that a client sends.
+  assert.equal(report.replace(/^hash: [\da-f]{16}$/m, "hash: ..."), outputIn("docs/testing-your-program.md"));
 });
 
 test("the manual's code is that of the example", () => {
