@@ -63,10 +63,10 @@ function checkedSimulation(run: Simulation, unfinished: Set<Unfinished>): Simula
       checkDuration("the time of sim.chaos", ms);
       check(Array.isArray(kinds) && kinds.length > 0, "the kinds of sim.chaos", "an array that isn't empty", kinds);
       for (const kind of kinds) checkKnown("kind of fault", kind, FAULT_KINDS);
-      const end = { complaint: "sim.chaos() did; await it" };
-      const ended = run.chaos(ms, kinds).then(() => void unfinished.delete(end));
-      unfinished.add(end);
-      return ended;
+      const start = { complaint: "sim.chaos() began; await it" };
+      unfinished.add(start);
+      void run.sleep(0).then(() => unfinished.delete(start));
+      return run.chaos(ms, kinds);
     },
     inflict(fault) {
       checkFields("a fault", fault, ["kind", "target", "ms"]);

@@ -138,11 +138,11 @@ test("a body that doesn't wait for its apps or faults fails", async () => {
     simulate({}, (sim) => sim.app("w", () => undefined)),
     /the body ended before the app w started/,
   );
-  const forgetful = async (sim: Simulation): Promise<void> => {
-    void sim.chaos(5000);
-    await sim.client().get("key");
-  };
-  await assert.rejects(simulate({}, forgetful), /the body ended before sim.chaos\(\) did/);
+  await assert.rejects(
+    simulate({}, (sim) => void sim.chaos(5000)),
+    /the body ended before sim.chaos\(\) began/,
+  );
+  await simulate({ seeds: 1 }, (sim) => Promise.race([sim.chaos(5000), sim.sleep(1000)]));
 });
 
 test("process.exit fails the seed, even if the app catches its error", async () => {
