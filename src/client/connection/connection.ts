@@ -15,7 +15,7 @@ import { Auth, Maintenance } from "../../protocol/etcd/proto/index.ts";
 import type { ResponseListener } from "../../protocol/http2/index.ts";
 import { CONCURRENCY_LIMITS, ConcurrencyLimiter } from "../concurrency-limiter.ts";
 import { type Endpoint, EndpointError, endpointOf } from "../endpoint.ts";
-import { rpcErrorOf } from "../errors.ts";
+import { type IndeterminateError, rpcErrorOf } from "../errors.ts";
 import { CallStream } from "../grpc/call-stream.ts";
 import type { Channel } from "../grpc/channel.ts";
 import { SpreadQueue } from "../grpc/spread.ts";
@@ -181,8 +181,8 @@ export class Connection {
     message: Uint8Array,
     options: CallOptions & { readonly key?: Uint8Array | undefined },
   ): Promise<Uint8Array> {
-    const call = (metadata: CallOptions["metadata"]) =>
-      sendWithRetries(this.#members, this.#requestOf(path, message, { ...options, metadata }));
+    const call = (metadata: CallOptions["metadata"], earlier?: IndeterminateError) =>
+      sendWithRetries(this.#members, this.#requestOf(path, message, { ...options, metadata }), earlier);
     try {
       return await (this.#signIn?.withToken(options, call) ?? call(options.metadata));
     } catch (error) {

@@ -48,12 +48,16 @@ const TIMED_OUT: CallOutcome = { type: "status", code: 4, details: "context dead
 const AUTHENTICATE = "/etcdserverpb.Auth/Authenticate";
 const CANCELLED: CallOutcome = { type: "lost", reason: "the program gave up waiting for the answer" };
 
-/** Resolves with the encoded response. Rejects as `Connection.unary` does. */
-export async function sendWithRetries(members: PickFirst, request: Request): Promise<Uint8Array> {
+/** Resolves with the encoded response. Rejects as `Connection.unary` does. `earlier`: the outcome of attempts with another token. */
+export async function sendWithRetries(
+  members: PickFirst,
+  request: Request,
+  earlier?: IndeterminateError,
+): Promise<Uint8Array> {
   const { kind, deadlineMs } = request;
   let { dialDeadlineMs } = request;
   /** Set if an attempt of an idempotent write may have been applied. No later failure can rule that out. */
-  let indeterminate: IndeterminateError | undefined;
+  let indeterminate = earlier;
   /** The last "not-now" answer. It explains more than a later failure to reach other members. */
   let refusal: RpcError | undefined;
   for (let tries = 1; ; tries++) {

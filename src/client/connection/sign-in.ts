@@ -1,8 +1,9 @@
 // Sign-in with a password, and the cached token.
 //
 // Members refuse a token after authentication was turned on or off, or the cluster was restored. The client then signs in again and retries
-// the call, which is safe: a refused call wasn't applied.
+// the call, which is safe: a refused attempt wasn't applied. An earlier attempt of an idempotent write may have been, and the retry must know that.
 import { RpcError } from "../../protocol/etcd/index.ts";
+import { IndeterminateError } from "../errors.ts";
 import { within } from "../within.ts";
 
 /** A user of the cluster (`keelson user`). */
@@ -36,14 +37,19 @@ export class SignIn {
     this.#authenticate = authenticate;
   }
 
-  /** Makes a call with a token in its metadata. */
-  async withToken<Answer>(context: CallContext, call: (metadata: Metadata) => Promise<Answer>): Promise<Answer> {
+  /** Makes a call with a token in its metadata. `earlier`: an attempt with the refused token may have been applied. */
+  async withToken<Answer>(
+    context: CallContext,
+    call: (metadata: Metadata, earlier?: IndeterminateError) => Promise<Answer>,
+  ): Promise<Answer> {
     const token = this.#current();
     try {
       return await call(await addToken(context, token));
     } catch (error) {
       if (!this.refuses(error, token)) throw error;
-      return call(await this.metadata(context));
+      const earlier = error instanceof RpcError && error.cause instanceof IndeterminateError ? error.cause : undefined;
+      const metadata = await this.metadata(context).catch((failure: unknown) => Promise.reject(earlier ?? failure));
+      return call(metadata, earlier);
     }
   }
 
