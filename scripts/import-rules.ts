@@ -47,7 +47,7 @@ const MAY_IMPORT: Readonly<Record<string, readonly string[]>> = {
   "lab/explain": ["base", ...TRACES],
   "lab/analysis": ["base", "lab/trace", "lab/explain"],
   "lab/simulator": ["base", "raft", ...STORAGE, "db/replica", ...TRACES],
-  "lab/full": ["base", "client", "testing", ...TRACES],
+  "lab/full": ["base", "protocol/etcd", "db/api", "client", "testing", ...TRACES],
   "lab/campaign": ["base", "platform/input", "lab/trace", "lab/simulator", "lab/full", "course"],
 
   testing: [

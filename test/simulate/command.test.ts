@@ -163,9 +163,9 @@ test("whole members: a campaign, and one seed of it again", () => {
 });
 
 test("the full system: a campaign, and one seed of it again, traced, and from the sources", async () => {
-  const { status, stdout } = simulate("--system", "full", "--seeds", "1..3", "--jobs", "1", "--report", "full.json");
+  const { status, stdout } = simulate("--system", "full", "--seeds", "1..4", "--jobs", "1", "--report", "full.json");
   assert.equal(status, 0, stdout);
-  assert.match(stdout, /^seeds 1\.\.3: 3 runs, none failed/);
+  assert.match(stdout, /^seeds 1\.\.4: 4 runs, none failed/);
   const { job, totals } = reportIn("full.json");
   assert.deepEqual(job, { kind: "full", twice: false });
   assert.equal(totals.operations, totals.coverage["calls answered"]);

@@ -1,11 +1,11 @@
 // The evidence of a run: everything that its clients did and saw, as plain data for the judges. Times are true virtual ms.
 //
 // Every call has a mark, a value that no other call writes. So the store's history shows of each write whether it was applied, and how often.
-import type { RpcCode } from "../../client/index.ts";
+import type { GetOptions, RpcCode, WatchOptions } from "../../client/index.ts";
 import type { TransactionOutput, TransactionStep } from "../checker/index.ts";
 import type { SeenEvent } from "./judges/events.ts";
 import type { LeasedKey } from "./judges/leases.ts";
-import type { Area, AreaAccess, RunUser } from "./users.ts";
+import type { AreaAccess, RunUser } from "./users.ts";
 
 /** One call of a key-value method of the client, with all its retries. */
 export interface RecordedCall {
@@ -37,23 +37,65 @@ export interface CallRefusal {
   readonly message: string;
 }
 
-/** All keys with a prefix, as a read returned them for a revision. */
-export interface RangeReading {
-  readonly reader: string;
-  readonly prefix: string;
-  readonly revision: number;
-  readonly values: ReadonlyMap<string, string>;
+/** A key and its state. A long value is reduced to its mark (values.ts). */
+export interface SeenKey {
+  readonly key: string;
+  readonly value: string;
+  readonly createRevision: number;
+  readonly modRevision: number;
+  readonly version: number;
+  readonly lease: bigint;
 }
 
-/** The life of one Watcher. */
+/** The arguments of a get, as text. */
+export interface RangeQuery extends Omit<GetOptions, "rangeEnd" | "fromKey" | "revision" | "serializable"> {
+  readonly key: string;
+  readonly rangeEnd?: string;
+}
+
+/** Keys as an answer showed them: that of a get, or the previous keys of a write, a watch event, or an election's leader. */
+export interface RangeReading {
+  readonly reader: string;
+  readonly query: RangeQuery;
+  /** Undefined: the answer doesn't name its revision. */
+  readonly revision: number | undefined;
+  /** The revision is at least this one. For a linearizable read: the newest that was known when the read began. */
+  readonly notBefore?: number;
+  /** Only the fields that the answer has are judged. */
+  readonly kvs: readonly Partial<SeenKey>[];
+  readonly count?: number;
+  readonly more?: boolean;
+}
+
+/** The life of one Watcher, or one call of `history`. */
 export interface RecordedWatch {
   readonly app: string;
-  readonly area: Area;
-  readonly startRevision: number;
+  readonly query: Pick<RangeQuery, "key" | "prefix"> & Pick<WatchOptions, "without">;
+  /** Undefined: the member chose it, before `readyAt`. */
+  readonly startRevision: number | undefined;
+  readonly readyAt: number;
   /** The events of each step of the iteration. */
   readonly batches: (readonly SeenEvent[])[];
+  /** It was told that it has all events up to this revision. */
+  progress?: number;
+  /** Only for a watcher that needs the loan: when it received each mark. */
+  readonly borrowed?: Map<string, number>;
   /** The revision of the CompactedError that ended it. */
   compactRevision?: number;
+}
+
+/** A result that its caller can predict, because no other caller changes the state behind it. */
+export interface Prediction {
+  readonly subject: string;
+  readonly actual: unknown;
+  readonly expected: unknown;
+  readonly at: number;
+}
+
+/** An error that neither the request nor the faults of the run explain. */
+export interface StrayError {
+  readonly text: string;
+  readonly at: number;
 }
 
 /** A fencing token at a moment when it was current: its holder's `lost` signal wasn't aborted, or an observer had just received it. */
@@ -81,7 +123,7 @@ export interface Trespass {
 
 export class RunEvidence {
   /** The store's whole history, as the witness received it. The judges check it against all other evidence. */
-  readonly log: SeenEvent[] = [];
+  readonly log: (SeenEvent & { readonly lease?: bigint })[] = [];
   /** When the witness received each revision. */
   readonly seenAt = new Map<number, number>();
   /** By mark. */
@@ -91,17 +133,26 @@ export class RunEvidence {
   /** In order of time. */
   readonly fences: FenceSighting[] = [];
   readonly leasedKeys: LeasedKey[] = [];
+  readonly predictions: Prediction[] = [];
+  readonly strayErrors: StrayError[] = [];
   readonly loans: RoleLoan[] = [];
   readonly trespasses: Trespass[] = [];
   /** For each activity that expects service: when the newest request began that it has seen succeed. */
   readonly servedAt = new Map<string, number>();
   /** The highest revision that the operator has asked to compact. */
   compactedAtMost = 0;
+  /** The newest revision in an answer to a write. */
+  acknowledged = 1;
   /** The revision at which authentication was turned on. Undefined: it is off. */
   authRevision: number | undefined;
 
   /** The newest revision in `log`. An empty store is at revision 1. */
   get revision(): number {
     return this.log.at(-1)?.revision ?? 1;
+  }
+
+  /** A linearizable read that begins now must show at least this revision. */
+  get known(): number {
+    return Math.max(this.revision, this.acknowledged);
   }
 }

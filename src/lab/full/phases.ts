@@ -1,21 +1,24 @@
 // The phases of a run, and the bounds on its liveness:
 //     setup      a secret is written; in some seeds, users are created and authentication is turned on
 //     faults     the apps and the operator work while apps and members pause, crash and lose their links
-//     recovery   after the last fault, every app must be served again; and once more while one member hangs
-//     end        the apps stop, all leases must end, and every member's store is read
+//     recovery   after the last fault, every app must be served again; in some seeds once more, while one member hangs
+//     end        the apps stop, all leases must end, every member's store is read, and authentication is turned off
 import { valuesAfter } from "./judges/events.ts";
-import { type RunStage, unlessFailed } from "./stage.ts";
+import type { RunStage } from "./stage.ts";
 import { enableUsers, LEASED_PREFIX, SECRET_KEY } from "./users.ts";
+import { administer } from "./workloads/admin.ts";
+import { noteRange } from "./workloads/answers.ts";
 import { startApp } from "./workloads/app.ts";
 import { inflictFaults } from "./workloads/faults.ts";
 import { DRAWN_TTL_SECONDS_MAX } from "./workloads/leases.ts";
 import { operate } from "./workloads/operator.ts";
 import { replaceMembers } from "./workloads/replacements.ts";
-import { trespassOnAll } from "./workloads/trespasser.ts";
+import { trespassByRpcs, trespassOnAll, useExpiredToken } from "./workloads/trespasser.ts";
 import { witness } from "./workloads/watches.ts";
 
 /** The longest request timeout, for a call that was sent just before; and as long again for an election, a sign-in and the next write. */
 const SERVICE_MS = 20_000;
+const SECRET = "for root only";
 const POLL_MS = 50;
 const REPLACEMENTS = "the replacement of members";
 
@@ -41,7 +44,7 @@ export async function runPhases(stage: RunStage): Promise<void> {
 
 async function setUp(stage: RunStage): Promise<void> {
   await using client = stage.connect("root");
-  const { header } = await client.put(SECRET_KEY, "for root only");
+  const { header } = await client.put(SECRET_KEY, SECRET);
   if (!stage.plan.hasAuth) return;
   await enableUsers(client);
   stage.evidence.authRevision = header.revision;
@@ -49,9 +52,19 @@ async function setUp(stage: RunStage): Promise<void> {
 
 function startWorkloads(stage: RunStage): void {
   const { run, plan } = stage;
+  stage.phase = "faults";
   const fail = (error: unknown): void => run.fail(error);
   witness(stage).catch(fail);
   stage.awaited("the operator", () => operate(stage)).catch(fail);
+  if (plan.hasAdmin)
+    run.spawn({
+      name: "admin",
+      kind: "test",
+      boot: () => void stage.awaited("the admin", () => administer(stage)).catch(fail),
+    });
+  const { tokenTtlMs } = plan;
+  if (tokenTtlMs !== undefined)
+    stage.awaited("the expired token", () => stage.unlessFailed(useExpiredToken(stage, tokenTtlMs))).catch(fail);
   stage.awaited(REPLACEMENTS, () => replaceMembers(stage)).catch(fail);
   if (plan.hasAuth) stage.awaited("the trespasser", () => trespassOnAll(stage)).catch(fail);
   for (const app of plan.apps) startApp(stage, app);
@@ -66,7 +79,7 @@ async function recover(stage: RunStage): Promise<void> {
     ms: 2 * SERVICE_MS,
     pending: () => [...unfinished].filter((name) => name === REPLACEMENTS),
   });
-  if (run.members.length < 3) return;
+  if (!stage.plan.hasHang || run.members.length < 3) return;
   const hung = run.random("hang").pick(run.members);
   const resume = run.processes.find(({ name }) => name === hung)?.host.pause();
   await requireService(stage, "clients leave a hung member");
@@ -83,24 +96,35 @@ async function end(stage: RunStage): Promise<void> {
     ms: DRAWN_TTL_SECONDS_MAX * 1000 + SERVICE_MS,
     pending: () => [...valuesAfter(evidence.log).keys()].filter((key) => key.startsWith(LEASED_PREFIX)),
   });
-  let revision = 0;
-  for (const member of run.members) revision = Math.max(revision, await readStore(stage, member));
+  const revision = Math.max(...(await Promise.all(run.members.map((member) => readStore(stage, member)))));
   await requireWithin(stage, {
     rule: "a watcher catches up",
     ms: SERVICE_MS,
     pending: () => (evidence.revision < revision ? [`revision ${revision}, at the witness`] : []),
   });
+  if (stage.plan.hasAuth) await stage.unlessFailed(endAuth(stage));
 }
 
 /** Resolves with the store's revision. */
 async function readStore(stage: RunStage, member: string): Promise<number> {
   await using client = stage.connect("root", { members: [member], requestTimeoutMs: SERVICE_MS });
-  const result = await unlessFailed(client.get("", { prefix: true }));
+  const { known: notBefore } = stage.evidence;
+  const result = await stage.unlessFailed(client.get("", { fromKey: true }));
   if (result === undefined) throw new LivenessViolation("every member serves again", `${member} answered no read`);
-  const { revision } = result.header;
-  const values = new Map(result.kvs.map(({ keyText, text }) => [keyText, text]));
-  stage.evidence.readings.push({ reader: `a client of ${member}`, prefix: "", revision, values });
+  const { revision, memberId, raftTerm } = result.header;
+  noteRange(stage, { reader: `a client of ${member}`, query: { key: "", prefix: true }, revision, notBefore }, result);
+  stage.predict(`the id in a header of ${member}`, memberId, stage.run.cluster.member(member).id);
+  stage.predict(`whether a header of ${member} has a term`, raftTerm > 0, true);
   return revision;
+}
+
+/** The client keeps its token, which members refuse once authentication is off. */
+async function endAuth(stage: RunStage): Promise<void> {
+  await trespassByRpcs(stage, stage.run.random("last member").pick(stage.run.members));
+  if (!stage.plan.hasAdmin) return;
+  await using client = stage.connect("root");
+  await client.auth.disable();
+  stage.predict("the secret without authentication", (await client.getKey(SECRET_KEY))?.text, SECRET);
 }
 
 /** Every activity must see a request succeed that begins from now on. */

@@ -36,13 +36,29 @@ export interface FullReport {
   readonly traceHash: string;
 }
 
+/** Above the sum of all bounds. It ends a run whose setup, or the clean stop of a member, hangs. */
+const LIMIT_MS = 400_000;
+
 /** Runs one seed. A violation is in the report, never thrown. */
-export async function simulateFullSeed(seed: string, { size, trace }: FullOptions = {}): Promise<FullReport> {
+export async function simulateFullSeed(seed: string, options: FullOptions = {}): Promise<FullReport> {
+  if (options.trace !== undefined) return runAndJudge(seed, options);
+  // Errors are common under faults, and their stacks are costly. Only the report of an exception shows one.
+  const report = await runAndJudge(seed, options, withoutStacks);
+  return report.violation?.oracle === "exception" ? runAndJudge(seed, options) : report;
+}
+
+function withoutStacks(): Disposable {
+  const { stackTraceLimit } = Error;
+  Error.stackTraceLimit = 0;
+  return { [Symbol.dispose]: () => void Object.assign(Error, { stackTraceLimit }) };
+}
+
+async function runAndJudge(seed: string, { size, trace }: FullOptions, guard?: () => Disposable): Promise<FullReport> {
   const plan = drawPlan(seed, size);
   const replay = `keelson simulate --system full --seed ${seed}${size === undefined ? "" : ` --replicas ${size}`}`;
   let stage: RunStage | undefined;
   const { failure, virtualMs, events, hash } = await runSeed(
-    { seed, ...plan.cluster, replay, ...(trace && { trace }) },
+    { seed, ...plan.cluster, limitMs: LIMIT_MS, guard, replay, ...(trace && { trace }) },
     (run) => {
       stage = new RunStage(run, plan);
       return runPhases(stage);

@@ -1,5 +1,5 @@
 // The state that the workloads of one run share. It holds no promise: a crashed app would continue if another host resolved one.
-import { type Client, type ConnectionOptions, RpcError } from "../../client/index.ts";
+import { type Client, type ConnectionOptions, type RpcCode, RpcError } from "../../client/index.ts";
 import type { SeedRun } from "../../testing/engine/index.ts";
 import { RunEvidence } from "./evidence.ts";
 import type { RunPlan } from "./plan.ts";
@@ -14,6 +14,10 @@ const SITUATIONS = [
   "conflicts retried by update or transaction",
   "events delivered",
   "watches ended by a compaction",
+  "progress notifications",
+  "histories read",
+  "batches deleted",
+  "batches with large values",
   "leases kept",
   "locks acquired",
   "writes under a lock",
@@ -22,13 +26,18 @@ const SITUATIONS = [
   "leaders observed",
   "leases reported lost",
   "trespassers refused",
+  "expired tokens refused",
   "token keys replaced",
+  "administrative tours finished",
   "leadership transfers",
   "clean restarts",
   "members joined",
   "members removed",
   "hung members left",
 ] as const;
+
+/** The codes of calls that faults have hit. A client signs in again only once, so a second new token key refuses it. */
+const FAULT_CODES: readonly RpcCode[] = ["unavailable", "deadline-exceeded", "unauthenticated"];
 
 type FullSituation = (typeof SITUATIONS)[number];
 
@@ -48,7 +57,7 @@ export class RunStage {
   /** The activities that the end of the run waits for. */
   readonly unfinished = new Set<string>();
   /** Each phase ends the loops of the one before: those of the operator, then those of the apps. */
-  phase: "faults" | "recovery" | "end" = "faults";
+  phase: "setup" | "faults" | "recovery" | "end" = "setup";
 
   constructor(run: SeedRun, plan: RunPlan) {
     this.run = run;
@@ -66,7 +75,31 @@ export class RunStage {
     }: { members?: readonly string[] } & Partial<ConnectionOptions> = {},
   ): Client {
     const credentials = this.plan.hasAuth && user !== undefined ? credentialsFor(user) : undefined;
-    return this.run.client({ endpoints: members.map((name) => `${name}:2379`), credentials, ...options });
+    const endpoints = members.map((name) => `${name}:2379`);
+    return this.run.client({ endpoints, credentials, ...options });
+  }
+
+  /** Resolves with undefined if the call fails. See `noteError`. */
+  async unlessFailed<T>(call: Promise<T>, ...expected: readonly RpcCode[]): Promise<T | undefined> {
+    try {
+      return await call;
+    } catch (error) {
+      this.noteError(error, ...expected);
+      return undefined;
+    }
+  }
+
+  /** Records an RpcError for the judges, unless its code is expected or faults explain it. Other errors are bugs, and are thrown. */
+  noteError(error: unknown, ...expected: readonly RpcCode[]): void {
+    if (!(error instanceof RpcError)) throw error;
+    if (expected.includes(error.code) || (!this.plan.isCalm && FAULT_CODES.includes(error.code))) return;
+    const text = `${error.call ?? "a call"} failed with ${error.code}: ${error.message}`;
+    this.evidence.strayErrors.push({ text, at: this.run.nowMs });
+  }
+
+  /** Records a result, and the one that its caller predicts. */
+  predict<T>(subject: string, actual: T, expected: T): void {
+    this.evidence.predictions.push({ subject, actual, expected, at: this.run.nowMs });
   }
 
   /** Notes that a request which began at `beganAt` has succeeded. */
@@ -76,19 +109,9 @@ export class RunStage {
   }
 
   /** Runs an activity that the end of the run waits for. After a crash, its next life takes its place. */
-  async awaited(activity: string, work: () => Promise<void>): Promise<void> {
+  async awaited(activity: string, work: () => Promise<unknown>): Promise<void> {
     this.unfinished.add(activity);
     await work();
     this.unfinished.delete(activity);
-  }
-}
-
-/** Resolves with undefined if the call fails with an RpcError, as any call may under faults. Other errors are bugs, and fail the seed. */
-export async function unlessFailed<T>(call: Promise<T>): Promise<T | undefined> {
-  try {
-    return await call;
-  } catch (error) {
-    if (error instanceof RpcError) return undefined;
-    throw error;
   }
 }

@@ -9,6 +9,8 @@ export type Area = (typeof AREAS)[number];
 export const LOCK_NAME = "leased/lock";
 export const ELECTION_NAME = "leased/election";
 export const LEASED_PREFIX = "leased/";
+/** Each key below it is changed by one caller only. */
+export const PRIVATE_PREFIX = "private/";
 /** Written under the lock. The value is the holder's key and its fence, joined by "@". */
 export const FENCED_KEY = "fenced";
 /** Only root may access it. It is written before the first user exists. */
@@ -42,15 +44,15 @@ export function credentialsFor(user: RunUser): Credentials {
 
 /** Creates the users and their roles, and turns authentication on. */
 export async function enableUsers({ auth }: Client): Promise<void> {
-  for (const user of ["root", "ann", "bob"] as const) {
-    await auth.addUser(user, credentialsFor(user));
-    await auth.addRole(user);
-    await auth.grantRole(user, user);
-    if (user === "root") continue;
-    for (const prefix of [`${user}/`, LEASED_PREFIX, FENCED_KEY]) {
-      await auth.grant(user, "readwrite", prefix, { prefix: true });
-    }
-  }
+  const create = async (user: RunUser): Promise<void> => {
+    await Promise.all([auth.addUser(user, credentialsFor(user)), auth.addRole(user)]);
+    const prefixes = user === "root" ? [] : [`${user}/`, LEASED_PREFIX, PRIVATE_PREFIX, FENCED_KEY];
+    await Promise.all([
+      auth.grantRole(user, user),
+      ...prefixes.map((prefix) => auth.grant(user, "readwrite", prefix, { prefix: true })),
+    ]);
+  };
+  await Promise.all([create("root"), create("ann"), create("bob")]);
   await auth.grant("ann", "read", "bob/", { prefix: true });
   await auth.enable();
 }

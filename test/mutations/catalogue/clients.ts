@@ -3,8 +3,11 @@ import type { Patch, PlantedBug } from "../planted-bug.ts";
 
 const REQUEST = "src/client/connection/request.ts";
 
-function bug(facts: Pick<PlantedBug, "number" | "name" | "kind" | "does">, ...patches: readonly Patch[]): PlantedBug {
-  return { ...facts, system: "full", ceiling: 100, patches };
+function bug(
+  facts: Pick<PlantedBug, "number" | "name" | "kind" | "does"> & { ceiling?: number },
+  ...patches: readonly Patch[]
+): PlantedBug {
+  return { ceiling: 100, ...facts, system: "full", patches };
 }
 
 export const clientAndApiBugs: readonly PlantedBug[] = [
@@ -95,6 +98,140 @@ export const clientAndApiBugs: readonly PlantedBug[] = [
       file: "src/client/recipes/transaction.ts",
       find: "of this.#reads.values()) txn.when",
       replace: "of this.#reads.values()) if (this.#writes.has(toMapKey(key))) txn.when",
+    },
+  ),
+  bug(
+    {
+      number: 308,
+      name: "fragments-dropped",
+      kind: "S",
+      does: "Of a revision that comes in fragments, a watch delivers only the last one.",
+      ceiling: 300,
+    },
+    {
+      file: "src/client/watch/watch-messages.ts",
+      find: "[...this.#fragments, ...response.events]",
+      replace: "[...response.events]",
+    },
+  ),
+  bug(
+    {
+      number: 309,
+      name: "expired-token-accepted",
+      kind: "S",
+      does: "A member accepts a token that has been idle for longer than its TTL.",
+    },
+    { file: "src/db/api/access/token-expiry.ts", find: "nowMs)) return false;", replace: "nowMs)) return true;" },
+  ),
+  bug(
+    {
+      number: 310,
+      name: "defragment-for-every-user",
+      kind: "S",
+      does: "A user without the role root may defragment a member.",
+    },
+    {
+      file: "src/db/api/access/requirements.ts",
+      find: 'defragment: "root of this member"',
+      replace: 'defragment: "user"',
+    },
+  ),
+  bug(
+    {
+      number: 311,
+      name: "watcher-outlives-permission",
+      kind: "S",
+      does: "A watcher receives events after its user has lost the permission to read them.",
+      ceiling: 300,
+    },
+    {
+      file: "src/db/api/services/watch/watch-session.ts",
+      find: "member.onUsersChange(() => this.endForbidden())",
+      replace: "() => {}",
+    },
+  ),
+  bug(
+    {
+      number: 312,
+      name: "renewal-not-counted",
+      kind: "L",
+      does: "The client reports a lease as lost after its first TTL, although it has renewed it.",
+    },
+    { file: "src/client/lease.ts", find: "this.#expiry.extend(askedMs, Number(response.TTL) * 1000);", replace: ";" },
+  ),
+  bug(
+    {
+      number: 313,
+      name: "closed-lease-renewed",
+      kind: "L",
+      does: "The client renews a lease after the program has closed it.",
+    },
+    { file: "src/client/lease.ts", find: "    this.#end.abort(UNNEEDED);\n", replace: "" },
+  ),
+  bug(
+    {
+      number: 314,
+      name: "promotion-ignored",
+      kind: "L",
+      does: "A member acknowledges the promotion of a learner, and doesn't propose it.",
+    },
+    {
+      file: "src/db/api/services/cluster-service.ts",
+      find: "await member.cluster.promote(ID, principal);",
+      replace: ";",
+    },
+  ),
+  bug(
+    {
+      number: 315,
+      name: "unlock-keeps-the-key",
+      kind: "L",
+      does: "The Lock service acknowledges an unlock, and deletes another key.",
+    },
+    {
+      file: "src/db/api/services/lock-service.ts",
+      find: "request: { key } }",
+      replace: "request: { key: key.subarray(1) } }",
+    },
+  ),
+  bug(
+    {
+      number: 316,
+      name: "empty-prefix-selects-nothing",
+      kind: "L",
+      does: "The empty prefix selects no key, instead of all.",
+    },
+    {
+      file: "src/client/kv/key-value.ts",
+      find: "return { key: OPEN_END, rangeEnd: OPEN_END };",
+      replace: "return { key: OPEN_END, rangeEnd: NO_BYTES };",
+    },
+  ),
+  bug(
+    {
+      number: 317,
+      name: "empty-key-sent-as-start",
+      kind: "L",
+      does: "A read of all keys from the empty one sends that key, which members refuse.",
+    },
+    {
+      file: "src/client/kv/key-value.ts",
+      find: "if (begin.length === 0)",
+      replace: "if (begin.length === 0 && prefix === true)",
+    },
+  ),
+  bug(
+    {
+      number: 318,
+      name: "stream-window-not-returned",
+      kind: "L",
+      does: "A receiver never returns the window of a stream, so a long response stalls.",
+      ceiling: 300,
+    },
+    {
+      file: "src/protocol/http2/stream.ts",
+      find: "this.port.windowUpdate(this.id, this.windowBytes - this.receiveWindow);",
+      replace: ";",
     },
   ),
 ];

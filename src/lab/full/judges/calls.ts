@@ -1,9 +1,10 @@
 // The judges of key-value calls: their answers and errors against the store's history, and against each other.
 
+import { inspect, isDeepStrictEqual } from "node:util";
 import type { TransactionInput, TransactionOutput } from "../../checker/index.ts";
 import { checkHistory, type Operation, transactionsModel } from "../../checker/index.ts";
 import type { RecordedCall, RunEvidence } from "../evidence.ts";
-import { revisionsByValue, valuesDifferFrom } from "./events.ts";
+import { revisionsByValue } from "./events.ts";
 
 export function appliedTwice({ calls, log }: RunEvidence): readonly string[] {
   return [...revisionsByValue(log)].flatMap(([mark, revisions]) => {
@@ -33,11 +34,17 @@ export function lostWrites({ calls, log }: RunEvidence): readonly string[] {
   });
 }
 
-export function wrongReadings({ readings, log }: RunEvidence): readonly string[] {
-  return readings.flatMap(({ reader, prefix, revision, values }) => {
-    const due = log.filter((event) => event.revision <= revision && event.key.startsWith(prefix));
-    return valuesDifferFrom(due, values).map((line) => `${reader} read revision ${revision}: ${line}`);
-  });
+export function wrongPredictions({ predictions }: RunEvidence): readonly string[] {
+  return predictions
+    .filter(({ actual, expected }) => !isDeepStrictEqual(actual, expected))
+    .map(
+      ({ subject, actual, expected, at }) =>
+        `${subject} is ${inspected(actual)} at ${secondsText(at)}, should be ${inspected(expected)}`,
+    );
+}
+
+export function errorsWithoutCause({ strayErrors }: RunEvidence): readonly string[] {
+  return strayErrors.map(({ text, at }) => `${text}, at ${secondsText(at)}`);
 }
 
 /** The history gives the revision of each write, also of one whose outcome is unknown. The checker verifies that order; it doesn't trust it. */
@@ -67,6 +74,10 @@ export function callText({ name, mark, app, user, invokedAt }: RecordedCall): st
 
 export function secondsText(ms: number): string {
   return `${(ms / 1000).toFixed(3)} s`;
+}
+
+export function inspected(value: unknown): string {
+  return inspect(value, { breakLength: Number.POSITIVE_INFINITY, compact: true, depth: 4 });
 }
 
 function writes({ steps }: RecordedCall): boolean {

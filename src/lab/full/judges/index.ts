@@ -1,10 +1,18 @@
 // The safety rules of the system `full`. A judge is a function of the evidence alone, and returns one line per finding.
 import type { RunEvidence } from "../evidence.ts";
 import { FENCED_KEY, LOCK_NAME } from "../users.ts";
-import { appliedThoughRefused, appliedTwice, lostWrites, notLinearizable, wrongReadings } from "./calls.ts";
+import {
+  appliedThoughRefused,
+  appliedTwice,
+  errorsWithoutCause,
+  lostWrites,
+  notLinearizable,
+  wrongPredictions,
+} from "./calls.ts";
 import { fencesOutOfOrder } from "./fences.ts";
 import { earlyDeletions, writesWithoutLock } from "./leases.ts";
 import { deniedDespitePermission, servedWithoutPermission } from "./permissions.ts";
+import { wrongReadings } from "./readings.ts";
 import { brokenHistory, falseCompactions, wrongEvents } from "./watches.ts";
 
 /** In the order in which they are asked. The history comes first, because the others rely on it. */
@@ -17,6 +25,8 @@ const JUDGES = {
   "an acknowledged write is applied": lostWrites,
   "a read shows its revision": wrongReadings,
   "calls are linearizable": notLinearizable,
+  "a caller finds the state that it made": wrongPredictions,
+  "every error has a cause": errorsWithoutCause,
   "every event arrives once and in order": wrongEvents,
   "only a compaction ends a watch": falseCompactions,
   "fences only grow": fencesOutOfOrder,

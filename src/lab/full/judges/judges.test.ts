@@ -2,7 +2,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import type { TransactionStep } from "../../checker/index.ts";
-import { type RecordedCall, RunEvidence } from "../evidence.ts";
+import { type RangeReading, type RecordedCall, type RecordedWatch, RunEvidence } from "../evidence.ts";
 import type { SeenEvent } from "./events.ts";
 import { CLIENT_RULES, type ClientRule, judgeEvidence } from "./index.ts";
 
@@ -12,6 +12,8 @@ const READ: TransactionStep = { kind: "read", key: "ann/x" };
 const [FIRST, SECOND] = [put(2, "ann/x", "v1"), put(3, "ann/x", "v2")];
 const answered = (at: number, revision: number, ...output: string[]) =>
   ({ type: "answered", at, revision, output }) as const;
+const AREA = { key: "ann/", prefix: true };
+const NEWEST_CONTENDER = { key: "leased/", prefix: true, sortBy: "create", order: "descend", limit: 1 } as const;
 const DENIED = {
   type: "refused",
   at: 90,
@@ -53,9 +55,20 @@ function soundEvidence(): RunEvidence {
   call(evidence, "v3", { invokedAt: 40, steps: [READ], outcome: answered(50, 3, "v2") });
   call(evidence, "v4", { user: "bob", invokedAt: 80, outcome: DENIED });
   evidence.loans.push({ from: 25, until: 30 });
-  evidence.readings.push({ reader: "app1", prefix: "ann/", revision: 2, values: new Map([["ann/x", "v1"]]) });
+  evidence.readings.push({ reader: "app1", query: AREA, revision: 2, kvs: [{ key: "ann/x", value: "v1" }] });
+  evidence.readings.push({
+    reader: "app1",
+    query: NEWEST_CONTENDER,
+    revision: undefined,
+    kvs: [{ createRevision: 5 }],
+    count: 2,
+    more: true,
+  });
+  evidence.predictions.push({ subject: "a list", actual: [1], expected: [1], at: 0 });
   watch(evidence, [[FIRST], [SECOND]]);
-  watch(evidence, [], 3);
+  watch(evidence, [], { compactRevision: 3 });
+  watch(evidence, [[SECOND]], { startRevision: undefined, readyAt: 15, borrowed: new Map([["v2", 60]]) });
+  watch(evidence, [], { query: { ...AREA, without: "puts" }, progress: 7 });
   evidence.fences.push(
     { series: "lock", app: "app1", fence: 4, at: 400 },
     { series: "lock", app: "app2", fence: 5, at: 510 },
@@ -64,8 +77,13 @@ function soundEvidence(): RunEvidence {
   return evidence;
 }
 
-function watch({ watches }: RunEvidence, batches: SeenEvent[][], compactRevision?: number): void {
-  watches.push({ app: "app1", area: "ann/", startRevision: 2, batches, ...(compactRevision && { compactRevision }) });
+function watch({ watches }: RunEvidence, batches: SeenEvent[][], fields: Partial<RecordedWatch> = {}): void {
+  watches.push({ app: "app1", query: AREA, startRevision: 2, readyAt: 0, batches, ...fields });
+}
+
+/** By default, a correct reading of ann's area at revision 3. */
+function read(fields: Partial<RangeReading>): (evidence: RunEvidence) => unknown {
+  return ({ readings }) => readings.push({ reader: "r", query: AREA, revision: 3, kvs: [{ value: "v2" }], ...fields });
 }
 
 type Mistake = readonly [detail: RegExp, plant: (evidence: RunEvidence) => unknown];
@@ -78,6 +96,7 @@ const MISTAKES: Readonly<Record<ClientRule, readonly Mistake[]>> = {
   "no answer without permission": [
     [/v2 of app1 \(bob/, (evidence) => call(evidence, "v2", { user: "bob", invokedAt: 31 })],
     [/v1 of app1 \(bob/, (evidence) => call(evidence, "v1", { user: "bob", outcome: answered(10, 2) })],
+    [/received v1 without/, (evidence) => watch(evidence, [[FIRST]], { borrowed: new Map([["v1", 20]]) })],
     [/to write bob\//, (evidence) => call(evidence, "v1", { access: { area: "bob/", type: "write" } })],
     [
       /m4 answered a get of bob/,
@@ -98,11 +117,22 @@ const MISTAKES: Readonly<Record<ClientRule, readonly Mistake[]>> = {
     [/reported revision 3, and is at 2/, (evidence) => call(evidence, "v1", { outcome: answered(10, 3) })],
   ],
   "a read shows its revision": [
+    [/key 0 is undefined, should be .*'v2'/, read({ kvs: [] })],
+    [/key 0 is { version: 1 }, should be .*version: 2/, read({ kvs: [{ version: 1 }] })],
+    [/key 1 is .*, should be undefined/, read({ kvs: [{ value: "v2" }, { value: "v2" }] })],
+    [/the count is 2, should be 1/, read({ count: 2 })],
+    [/"more" is true/, read({ more: true })],
+    [/after revision 4 was known/, read({ notBefore: 4 })],
+    [/the history ends at 7/, read({ revision: 8 })],
+    [/no revision from 3 on has/, read({ revision: undefined, notBefore: 3, kvs: [{ value: "v1" }] })],
+  ],
+  "a caller finds the state that it made": [
     [
-      /ann\/x is absent, should be v2/,
-      ({ readings }) => readings.push({ reader: "r", prefix: "ann/", revision: 3, values: new Map() }),
+      /a list is \[ 1 \] .* should be \[ 2 \]/,
+      ({ predictions }) => predictions.push({ subject: "a list", actual: [1], expected: [2], at: 0 }),
     ],
   ],
+  "every error has a cause": [[/Put failed/, ({ strayErrors }) => strayErrors.push({ text: "Put failed", at: 0 })]],
   "calls are linearizable": [
     [
       /read "ann\/x" -> "v1"/,
@@ -112,11 +142,17 @@ const MISTAKES: Readonly<Record<ClientRule, readonly Mistake[]>> = {
   "every event arrives once and in order": [
     [/event 0 should be 2 put/, (evidence) => watch(evidence, [[SECOND]])],
     [/event 1 should be 3 put ann\/x v2, is 2 put/, (evidence) => watch(evidence, [[FIRST, FIRST, SECOND]])],
+    [/event 1 should be 3 put .* is missing/, (evidence) => watch(evidence, [[FIRST]], { progress: 3 })],
+    [
+      /event 0 should be 3 put/,
+      (evidence) => watch(evidence, [], { startRevision: undefined, readyAt: 15, progress: 3 }),
+    ],
+    [/event 0 should be missing/, (evidence) => watch(evidence, [[FIRST]], { query: { ...AREA, without: "puts" } })],
     [/revision 2 came in parts/, (evidence) => watch(evidence, [[FIRST], [FIRST]])],
   ],
   "only a compaction ends a watch": [
-    [/compaction at 4; at most 3/, (evidence) => watch(evidence, [], 4)],
-    [/needed revision 3/, (evidence) => watch(evidence, [[FIRST]], 3)],
+    [/compaction at 4; at most 3/, (evidence) => watch(evidence, [], { compactRevision: 4 })],
+    [/needed revision 3/, (evidence) => watch(evidence, [[FIRST]], { compactRevision: 3 })],
   ],
   "fences only grow": [
     [

@@ -1,6 +1,8 @@
 // The judges of watches: the witness's history has no gaps, and every other watcher received its part of it.
 import type { RunEvidence } from "../evidence.ts";
+import { inspected } from "./calls.ts";
 import { eventsDifferFrom, eventsOutOfOrder } from "./events.ts";
+import { isSelected } from "./readings.ts";
 
 /** Every revision after the first changes a key, so a watcher of all keys receives each of them. */
 export function brokenHistory({ log }: RunEvidence): readonly string[] {
@@ -12,24 +14,34 @@ export function brokenHistory({ log }: RunEvidence): readonly string[] {
 }
 
 /** A watcher may end at any time, but only between revisions. */
-export function wrongEvents({ watches, log }: RunEvidence): readonly string[] {
-  return watches.flatMap(({ app, area, startRevision, batches }) => {
+export function wrongEvents(evidence: RunEvidence): readonly string[] {
+  return evidence.watches.flatMap((watch) => {
+    const { app, query, batches, progress = 0 } = watch;
     const events = batches.flat();
-    const reached = events.reduce((newest, { revision }) => Math.max(newest, revision), 0);
-    const due = log.filter(
-      ({ key, revision }) => key.startsWith(area) && startRevision <= revision && revision <= reached,
+    const start =
+      watch.startRevision ??
+      Math.min(events[0]?.revision ?? Number.POSITIVE_INFINITY, firstWriteAfter(evidence, watch.readyAt));
+    const reached = events.reduce((newest, { revision }) => Math.max(newest, revision), progress);
+    const due = evidence.log.filter(
+      ({ type, key, revision }) =>
+        isSelected(key, query) && query.without !== `${type}s` && start <= revision && revision <= reached,
     );
     const splits = batches.flatMap(([first], at) =>
       first && first.revision === batches[at - 1]?.at(-1)?.revision ? [`revision ${first.revision} came in parts`] : [],
     );
-    const name = `${app}, watching ${area} from revision ${startRevision}`;
+    const name = `${app}, watching ${inspected(query)} from revision ${start}`;
     return [...eventsDifferFrom(due, events), ...splits].map((line) => `${name}: ${line}`);
   });
 }
 
+/** The revision of the first write that was invoked after a time. */
+function firstWriteAfter({ log, calls }: RunEvidence, ms: number): number {
+  return log.find(({ value }) => (calls.get(value)?.invokedAt ?? 0) > ms)?.revision ?? Number.POSITIVE_INFINITY;
+}
+
 export function falseCompactions({ watches, compactedAtMost }: RunEvidence): readonly string[] {
-  return watches.flatMap(({ app, startRevision, batches, compactRevision }) => {
-    const next = (batches.at(-1)?.at(-1)?.revision ?? startRevision - 1) + 1;
+  return watches.flatMap(({ app, startRevision = 1, batches, progress = 0, compactRevision }) => {
+    const next = Math.max(batches.at(-1)?.at(-1)?.revision ?? startRevision - 1, progress) + 1;
     if (compactRevision === undefined || (next < compactRevision && compactRevision <= compactedAtMost)) return [];
     const limit = `at most ${compactedAtMost} was compacted`;
     return [`${app} needed revision ${next}, and its watch ended with a compaction at ${compactRevision}; ${limit}`];

@@ -16,15 +16,17 @@ export interface Actor {
 
 /** Repeats `step`, with pauses, until the run ends. */
 export async function repeat(actor: Actor, step: (actor: Actor) => Promise<unknown>): Promise<void> {
-  while (actor.stage.phase !== "end") {
+  const isOver = (): boolean => actor.stage.phase === "end";
+  while (!isOver()) {
     await step(actor);
-    await rest(actor);
+    if (!isOver()) await rest(actor);
   }
 }
 
-/** Mostly a long pause, which keeps a seed cheap; sometimes almost none, so that calls overlap. */
+/** Mostly a long pause, which keeps a seed cheap; sometimes almost none, so that calls overlap. The recovery waits for each loop, so its pauses are shorter. */
 export function rest({ stage, random }: Actor): Promise<void> {
-  return stage.run.sleep(random.integer({ from: 1, to: random.chance(0.4) ? 5 : 900 }));
+  const longMs = stage.phase === "faults" ? 900 : 500;
+  return stage.run.sleep(random.integer({ from: 1, to: random.chance(0.4) ? 5 : longMs }));
 }
 
 /** The area in which the app's user may always read and write. */

@@ -1,8 +1,9 @@
 // An app: a process with one client and several activities. After a crash it starts again with a new client.
-import type { AppPlan, SideActivity } from "../plan.ts";
+import type { AppPlan, RunPlan, SideActivity } from "../plan.ts";
 import type { RunStage } from "../stage.ts";
 import { ELECTION_NAME, LOCK_NAME } from "../users.ts";
 import { type Actor, repeat } from "./actor.ts";
+import { batchOnce } from "./batches.ts";
 import { callOnce } from "./key-values.ts";
 import { campaignOnce, leaseOnce, lockOnce, observeOnce } from "./leases.ts";
 import { watchOnce } from "./watches.ts";
@@ -12,16 +13,21 @@ interface Activity {
   /** The end of the run waits for activities that write. */
   readonly writes: boolean;
   /** The name under which it expects service. A lock is served when any of its contenders gets it. */
-  readonly servedAs?: (name: string) => string;
+  readonly servedAs: (name: string, plan: RunPlan) => string | undefined;
 }
 
 const ACTIVITIES: Readonly<Record<SideActivity | "calls", Activity>> = {
   calls: { step: callOnce, writes: true, servedAs: (name) => name },
   watch: { step: watchOnce, writes: false, servedAs: (name) => name },
-  lease: { step: leaseOnce, writes: true },
+  batch: { step: batchOnce, writes: true, servedAs: () => undefined },
+  lease: { step: leaseOnce, writes: true, servedAs: (name) => name },
   lock: { step: lockOnce, writes: true, servedAs: () => LOCK_NAME },
   campaign: { step: campaignOnce, writes: true, servedAs: () => ELECTION_NAME },
-  observe: { step: observeOnce, writes: false },
+  observe: {
+    step: observeOnce,
+    writes: false,
+    servedAs: (name, { apps }) => (apps.some(({ activities }) => activities.includes("campaign")) ? name : undefined),
+  },
 };
 
 export function startApp(stage: RunStage, app: AppPlan): void {
@@ -35,7 +41,8 @@ export function startApp(stage: RunStage, app: AppPlan): void {
       const { step, writes, servedAs } = ACTIVITIES[kind];
       const name = `${app.name} ${kind}`;
       const actor = { stage, app, name, client, random: stage.run.random(`${app.name}/life ${lives}/${at}`) };
-      if (servedAs) stage.served(servedAs(name), 0);
+      const service = servedAs(name, stage.plan);
+      if (service !== undefined) stage.served(service, 0);
       return writes ? stage.awaited(`${name} ${at + 1}`, () => repeat(actor, step)) : repeat(actor, step);
     });
     return Promise.all(loops);

@@ -1,9 +1,10 @@
 // The key-value workload: one call after another, drawn from all methods of the client, and recorded with its outcome.
-import { type Client, compare, type GetResult, IndeterminateError, op, RpcError } from "../../../client/index.ts";
+import { type Client, compare, IndeterminateError, op, RpcError, type Transaction } from "../../../client/index.ts";
 import type { TransactionOutput, TransactionStep } from "../../checker/index.ts";
 import type { RecordedCall } from "../evidence.ts";
 import { AREAS, type Area, keysOfArea, whenPermitted } from "../users.ts";
 import { type Actor, homeArea } from "./actor.ts";
+import { noteKeys, noteRange, recordedGet } from "./answers.ts";
 
 /** The arguments of a call. */
 interface Request {
@@ -34,6 +35,8 @@ const METHODS: Readonly<Record<string, Method>> = {
   get: { type: "read", send: get },
   "serializable get": { type: "stale read", send: getSerializable },
   "get of the past": { type: "stale read", send: getPast },
+  "get with options": { type: "read", send: getWithOptions },
+  "reading transaction": { type: "read", send: readInTransaction },
   put: { type: "write", send: put },
   cas: { type: "write", send: compareAndSwap },
   move: { type: "write", send: move },
@@ -79,9 +82,11 @@ export async function callOnce(actor: Actor): Promise<void> {
   try {
     const { revision, output = [] } = await send({ actor, client, area, key, other, mark, signal, does });
     call.outcome = { type: "answered", at: run.nowMs, revision, output };
+    if (type === "write") evidence.acknowledged = Math.max(evidence.acknowledged, revision ?? 0);
     run.emit((at) => ({ type: "client-return", at, ...traced, outcome: "ok" }));
   } catch (error) {
     if (!(error instanceof RpcError)) throw error;
+    stage.noteError(error, "permission-denied", ...(signal?.aborted ? (["cancelled"] as const) : []));
     const { code, message } = error;
     if (!(error instanceof IndeterminateError)) call.outcome = { type: "refused", at: run.nowMs, code, message };
     run.emit((at) => ({
@@ -108,40 +113,75 @@ function count({ stage, name }: Actor, { user, access, invokedAt, outcome }: Rec
   }
 }
 
-async function get(request: Request): Promise<Answer> {
-  const { client, area, signal, does } = request;
-  const result = await client.get(area, { prefix: true, signal });
-  const values = noteReading(request, result);
-  does(...keysOfArea(area).map((key) => ({ kind: "read", key }) as const));
-  return { revision: result.header.revision, output: keysOfArea(area).map((key) => values.get(key) ?? null) };
+async function get({ actor, area, signal, does }: Request): Promise<Answer> {
+  const { header, kvs } = await recordedGet(actor, { key: area, prefix: true }, { signal });
+  const keys = keysOfArea(area);
+  does(...keys.map((key) => ({ kind: "read", key }) as const));
+  return { revision: header.revision, output: keys.map((key) => kvs.find((kv) => kv.keyText === key)?.text ?? null) };
 }
 
-async function getSerializable(request: Request): Promise<Answer> {
-  const { client, area, signal } = request;
-  noteReading(request, await client.get(area, { prefix: true, serializable: true, signal }));
+async function getSerializable({ actor, area, signal }: Request): Promise<Answer> {
+  await recordedGet(actor, { key: area, prefix: true }, { serializable: true, signal });
   return { revision: undefined };
 }
 
-async function getPast(request: Request): Promise<Answer> {
-  const { actor, client, area, signal } = request;
-  const revision = Math.max(1, actor.stage.evidence.revision - actor.random.integer({ from: 0, to: 20 }));
-  noteReading(request, await client.get(area, { prefix: true, revision, signal }), revision);
+async function getPast({ actor, area, signal }: Request): Promise<Answer> {
+  const { evidence } = actor.stage;
+  const revision = Math.max(1, evidence.revision - actor.random.integer({ from: 0, to: 20 }));
+  try {
+    await recordedGet(actor, { key: area, prefix: true }, { revision, signal });
+  } catch (error) {
+    if (!(error instanceof RpcError && error.code === "out-of-range" && revision < evidence.compactedAtMost))
+      throw error;
+  }
   return { revision: undefined };
 }
 
-function noteReading(
-  { actor, area }: Request,
-  { kvs, header }: GetResult,
-  revision = header.revision,
-): Map<string, string> {
-  const values = new Map(kvs.map(({ keyText, text }) => [keyText, text]));
-  actor.stage.evidence.readings.push({ reader: actor.app.name, prefix: area, revision, values });
-  return values;
+async function getWithOptions({ actor, area, key, signal }: Request): Promise<Answer> {
+  const { random, stage } = actor;
+  const recent = () => Math.max(1, stage.evidence.revision - random.integer({ from: 0, to: 15 }));
+  const filter = random.pick(["minModRevision", "maxModRevision", "minCreateRevision", "maxCreateRevision"] as const);
+  const query = {
+    ...random.pick([{ key }, { key: area, prefix: true }, { key: area, prefix: true }, { key: area, rangeEnd: key }]),
+    // No two keys of an area have the same value, or were put in the same revision, so the order is defined.
+    ...(random.chance(0.6) && { sortBy: random.pick(["key", "create", "mod", "value"] as const) }),
+    ...(random.chance(0.5) && { order: random.pick(["ascend", "descend"] as const) }),
+    ...(random.chance(0.5) && { limit: random.integer({ from: 1, to: 3 }) }),
+    ...(random.chance(0.3) && { [filter]: recent() }),
+    ...random.pick([{}, {}, {}, { keysOnly: true }, { countOnly: true }]),
+  };
+  await recordedGet(actor, query, { signal });
+  return { revision: undefined };
 }
 
-async function put({ client, key, mark, signal, does }: Request): Promise<Answer> {
+/** Reads the keys one by one. They must be those of one revision. */
+async function readInTransaction({ actor, client, area, signal }: Request): Promise<Answer> {
+  const { evidence } = actor.stage;
+  const notBefore = evidence.known;
+  const read = async (tx: Transaction) => {
+    const found = [];
+    for (const key of keysOfArea(area)) {
+      const value = await tx.getText(key);
+      if (value !== undefined) found.push({ key, value });
+      await think(actor, 1);
+    }
+    return found;
+  };
+  const kvs = await client.transaction(read, { signal });
+  evidence.readings.push({
+    reader: actor.name,
+    query: { key: area, prefix: true },
+    revision: undefined,
+    notBefore,
+    kvs,
+  });
+  return { revision: undefined };
+}
+
+async function put({ actor, client, key, mark, signal, does }: Request): Promise<Answer> {
   does({ kind: "read", key }, { kind: "write", key, value: mark });
   const { header, prevKv } = await client.put(key, mark, { prevKv: true, signal });
+  noteKeys(actor.stage, { reader: actor.name, query: { key }, revision: header.revision - 1 }, [prevKv]);
   return { revision: header.revision, output: [prevKv?.text ?? null] };
 }
 
@@ -150,23 +190,38 @@ async function compareAndSwap({ actor, client, key, mark, signal, does }: Reques
   const last = actor.stage.evidence.log.findLast((event) => event.key === key);
   const from = last?.type === "put" ? last.value : null;
   does({ kind: "cas", key, from, to: mark });
-  const { header, responses } = await client
+  const { header, succeeded, responses } = await client
     .txn()
     .when(from === null ? compare.version(key, "=", 0) : compare.value(key, "=", from))
     .do(op.put(key, mark))
     .otherwise(op.get(key))
     .commit({ signal });
   const [response] = responses;
+  const isEqual = response?.type !== "get" || (response.kvs[0]?.text ?? null) === from;
+  actor.stage.predict(`the comparison of ${mark}`, [succeeded, response?.type], [isEqual, isEqual ? "put" : "get"]);
   if (response?.type !== "get") return { revision: header.revision };
+  noteRange(actor.stage, { reader: actor.name, query: { key }, revision: header.revision }, response);
   does({ kind: "read", key });
   return { revision: header.revision, output: [response.kvs[0]?.text ?? null] };
 }
 
 /** Deletes one key and writes another in one revision. */
-async function move({ client, key, other, mark, signal, does }: Request): Promise<Answer> {
+async function move({ actor, client, key, other, mark, signal, does }: Request): Promise<Answer> {
   does({ kind: "write", key: other, value: null }, { kind: "write", key, value: mark });
-  const { header } = await client.txn().do(op.delete(other), op.put(key, mark)).commit({ signal });
-  return { revision: header.revision };
+  const nested = op.txn({ do: [op.put(key, mark), op.get(key)] });
+  const { header, responses } = await client
+    .txn()
+    .do(op.delete(other, { prevKv: true }), nested)
+    .commit({ signal });
+  const { revision } = header;
+  const [deletion, inner] = responses;
+  const read = inner?.type === "txn" ? inner.responses[1] : undefined;
+  if (deletion?.type !== "delete" || read?.type !== "get")
+    throw new Error(`${mark} got the responses of other operations`);
+  const { stage, name: reader } = actor;
+  noteKeys(stage, { reader, query: { key: other }, revision: revision - 1, count: deletion.deleted }, deletion.prevKvs);
+  noteRange(stage, { reader, query: { key }, revision }, read);
+  return { revision };
 }
 
 async function update({ actor, client, key, mark, signal, does }: Request): Promise<Answer> {
@@ -180,6 +235,7 @@ async function update({ actor, client, key, mark, signal, does }: Request): Prom
     },
     { signal },
   );
+  noteKeys(actor.stage, { reader: actor.name, query: { key }, revision: written?.modRevision }, [written]);
   return { revision: written?.modRevision };
 }
 
@@ -193,6 +249,7 @@ async function transaction({ actor, client, key, other, mark, signal, does }: Re
       const from = (await tx.getText(key)) ?? null;
       does({ kind: "cas", key: other, from: unchanged, to: unchanged }, { kind: "cas", key, from, to: mark });
       tx.put(key, mark);
+      actor.stage.predict("a transaction's own write", await tx.getText(key), mark);
     },
     { signal },
   );

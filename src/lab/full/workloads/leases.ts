@@ -1,61 +1,85 @@
 // The workloads with leases: a kept lease, the lock, the election, and its observer.
-import { type Lock, op } from "../../../client/index.ts";
-import { unlessFailed } from "../stage.ts";
+import { type Leadership, type Lock, op, type RpcCode } from "../../../client/index.ts";
 import { ELECTION_NAME, FENCED_KEY, LEASED_PREFIX, LOCK_NAME } from "../users.ts";
 import { type Actor, rest } from "./actor.ts";
+import { noteKeys } from "./answers.ts";
 
-export const DRAWN_TTL_SECONDS_MAX = 5;
+const LEADER = { key: `${ELECTION_NAME}/`, prefix: true, sortBy: "create", limit: 1 } as const;
+
+export const DRAWN_TTL_SECONDS_MAX = 3;
 
 /** Keeps a key alive for a while. Then it revokes the lease, or leaves it to expire. */
 export async function leaseOnce(actor: Actor): Promise<void> {
   const { stage, client, random } = actor;
-  const lease = await unlessFailed(client.lease(drawTtl(actor)));
+  const [ttlSeconds, beganAt] = [drawTtl(actor), stage.run.nowMs];
+  const lease = await stage.unlessFailed(client.lease(ttlSeconds));
   if (lease === undefined) return;
+  stage.predict("the TTL of a new lease", lease.ttlSeconds, ttlSeconds);
   const key = `${LEASED_PREFIX}key/${lease.id}`;
-  if (await unlessFailed(client.put(key, "alive", { lease: lease.id }))) {
+  if (await stage.unlessFailed(client.put(key, "alive", { lease: lease.id }), ...lossCodes(actor))) {
+    stage.served(actor.name, beganAt);
     stage.counts["leases kept"]++;
     await rely(actor, { key, lost: lease.lost, rounds: 30 });
   }
-  if (random.chance(0.5)) lease.close();
-  else await unlessFailed(lease.revoke());
+  if (stage.phase === "faults" && random.chance(0.5)) lease.close();
+  else await stage.unlessFailed(lease.revoke());
 }
 
 export async function lockOnce(actor: Actor): Promise<void> {
   const { stage, client, random } = actor;
-  const options = { ttlSeconds: drawTtl(actor) };
-  const lock = await unlessFailed(
-    random.chance(0.2) ? client.tryLock(LOCK_NAME, options) : client.lock(LOCK_NAME, options),
-  );
-  if (lock === undefined) return;
+  const signal = random.chance(0.2) ? AbortSignal.timeout(random.integer({ from: 1, to: 500 })) : undefined;
+  const options = { ttlSeconds: drawTtl(actor), signal };
+  const waiting = random.chance(0.2) ? client.tryLock(LOCK_NAME, options) : client.lock(LOCK_NAME, options);
+  const lock = await waiting.catch((error: unknown) => {
+    if (error !== signal?.reason)
+      stage.noteError(error, ...lossCodes(actor), ...(signal ? (["cancelled"] as const) : []));
+  });
+  if (!lock) return;
   stage.counts["locks acquired"]++;
   await hold(actor, { series: LOCK_NAME, held: lock, work: () => writeFenced(actor, lock) });
   await writeFenced(actor, lock); // also after a loss, as a careless program would
-  await unlessFailed(lock.release());
+  await stage.unlessFailed(lock.release());
 }
 
 export async function campaignOnce(actor: Actor): Promise<void> {
   const { stage, app, client } = actor;
-  const leadership = await unlessFailed(client.campaign(ELECTION_NAME, app.name, { ttlSeconds: drawTtl(actor) }));
+  const leadership = await stage.unlessFailed(
+    client.campaign(ELECTION_NAME, app.name, { ttlSeconds: drawTtl(actor) }),
+    ...lossCodes(actor),
+  );
   if (leadership === undefined) return;
   stage.counts["campaigns won"]++;
   await hold(actor, {
     series: ELECTION_NAME,
     held: leadership,
-    work: () => unlessFailed(leadership.proclaim(app.name)),
+    work: () => stage.unlessFailed(proclaim(actor, leadership), "failed-precondition", ...lossCodes(actor)),
   });
-  await unlessFailed(leadership.resign());
+  await stage.unlessFailed(leadership.resign());
+}
+
+async function proclaim({ stage, app, client }: Actor, leadership: Leadership): Promise<void> {
+  const value = `${app.name} at ${stage.run.nowMs}`;
+  await leadership.proclaim(value);
+  const notBefore = stage.evidence.known;
+  const leader = await client.leader(ELECTION_NAME);
+  noteKeys(stage, { reader: app.name, query: LEADER, revision: undefined, notBefore }, [leader]);
+  // An earlier proclamation of unknown outcome may be applied after this one.
+  if (stage.plan.isCalm) stage.predict("the leader's value", leader?.text, value);
 }
 
 /** Follows the election's leader. It returns only if its first read fails. */
-export async function observeOnce({ stage, app, client }: Actor): Promise<void> {
+export async function observeOnce({ stage, app, name, client }: Actor): Promise<void> {
   const series = `${ELECTION_NAME}, as ${app.name} observed it`;
   const follow = async (): Promise<void> => {
-    for await (const { createRevision } of client.observe(ELECTION_NAME, { signal: client.connection.ended })) {
-      stage.evidence.fences.push({ series, app: app.name, fence: createRevision, at: stage.run.nowMs });
+    for await (const leader of client.observe(ELECTION_NAME, { signal: client.connection.ended })) {
+      stage.evidence.fences.push({ series, app: app.name, fence: leader.createRevision, at: stage.run.nowMs });
+      noteKeys(stage, { reader: name, query: LEADER, revision: undefined, notBefore: leader.modRevision }, [leader]);
+      stage.served(name, stage.run.nowMs);
       stage.counts["leaders observed"]++;
     }
+    throw new Error(`the iteration of ${name} has ended by itself`);
   };
-  await unlessFailed(follow());
+  await stage.unlessFailed(follow());
 }
 
 interface Tenure {
@@ -88,19 +112,22 @@ async function rely(actor: Actor, { key, lost, rounds, onRound }: Reliance): Pro
   const { stage, random } = actor;
   const leased = { key, lastsUntil: 0 };
   stage.evidence.leasedKeys.push(leased);
-  for (let left = random.integer({ from: 1, to: rounds }); left > 0 && stage.phase !== "end"; left--) {
+  for (let left = random.integer({ from: 1, to: rounds }); left > 0; left--) {
     if (lost.aborted) {
+      stage.noteError(lost.reason, ...lossCodes(actor));
       stage.counts["leases reported lost"]++;
       return;
     }
     leased.lastsUntil = stage.run.nowMs;
     await onRound?.();
+    if (stage.phase === "end") return;
     await rest(actor);
+    if (stage.phase !== "faults") left = Math.min(left, 2); // the recovery waits for the next holder
   }
 }
 
 async function writeFenced({ stage, client }: Actor, { key, revision, held }: Lock): Promise<void> {
-  const result = await unlessFailed(
+  const result = await stage.unlessFailed(
     client
       .txn()
       .when(held)
@@ -108,6 +135,11 @@ async function writeFenced({ stage, client }: Actor, { key, revision, held }: Lo
       .commit(),
   );
   if (result !== undefined) stage.counts[result.succeeded ? "writes under a lock" : "writes stopped by a fence"]++;
+}
+
+/** Under faults, a lease may end at any time. */
+function lossCodes({ stage }: Actor): readonly RpcCode[] {
+  return stage.plan.isCalm ? [] : ["not-found"];
 }
 
 function drawTtl({ random }: Actor): number {

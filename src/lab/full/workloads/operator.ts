@@ -1,8 +1,8 @@
 // The operator, who works as root while the faults last: it compacts, lends a role, replaces the token key, and moves the leadership.
 import type { Prng } from "../../../base/index.ts";
 import { type Client, IndeterminateError, RpcError } from "../../../client/index.ts";
-import { type RunStage, unlessFailed } from "../stage.ts";
-import { LOAN } from "../users.ts";
+import type { RunStage } from "../stage.ts";
+import { LOAN, SECRET_KEY } from "../users.ts";
 
 interface Operator {
   readonly stage: RunStage;
@@ -14,35 +14,46 @@ export async function operate(stage: RunStage): Promise<void> {
   const { run, plan } = stage;
   const operator = { stage, client: stage.connect("root"), random: run.random("operator") };
   const duties = [
-    moveLeader,
+    ...(plan.isCalm ? [] : [moveLeader]),
     ...(plan.compacts ? [compact, compact] : []),
-    ...(plan.hasAuth ? [lendRole, lendRole, replaceTokenKey] : []),
+    ...(plan.hasAuth ? [lendRole, lendRole] : []),
+    ...(plan.hasAuth && !plan.isCalm ? [replaceTokenKey] : []),
   ];
-  while (stage.phase === "faults") {
-    await unlessFailed(operator.random.pick(duties)(operator));
-    await run.sleep(operator.random.integer({ from: 200, to: 4000 }));
+  while (stage.phase === "faults" && duties.length > 0) {
+    await operator.random
+      .pick(duties)(operator)
+      .catch((error) => stage.noteError(error));
+    await run.sleep(operator.random.integer({ from: 100, to: 1500 }));
   }
 }
 
 /** Keeps the revisions that the witness still needs. */
-async function compact({ stage: { evidence }, client }: Operator): Promise<void> {
-  evidence.compactedAtMost = evidence.revision;
-  await client.compact(evidence.revision);
+async function compact({ stage, client, random }: Operator): Promise<void> {
+  const { evidence } = stage;
+  const { revision } = evidence;
+  if (revision === evidence.compactedAtMost) return;
+  evidence.compactedAtMost = revision;
+  await client.compact(revision, { physical: random.chance(0.3) });
+  const read = await stage.unlessFailed(client.get(SECRET_KEY, { revision: revision - 1 }), "out-of-range");
+  if (revision > 1) stage.predict("a read of a compacted revision", read, undefined);
 }
 
 /** A loan ends only if both calls have a known outcome: a grant of unknown outcome may be applied after the revocation. */
-async function lendRole({ stage: { run, evidence }, client, random }: Operator): Promise<void> {
+async function lendRole({ stage, client, random }: Operator): Promise<void> {
+  const { run, evidence } = stage;
   const loan = { from: run.nowMs, until: Number.POSITIVE_INFINITY };
+  const end = (): void => {
+    loan.until = run.nowMs;
+  };
   evidence.loans.push(loan);
   try {
     await client.auth.grantRole(LOAN.user, LOAN.role);
   } catch (error) {
-    if (error instanceof RpcError && !(error instanceof IndeterminateError)) loan.until = run.nowMs;
+    if (error instanceof RpcError && !(error instanceof IndeterminateError)) end();
     throw error;
   }
-  await run.sleep(random.integer({ from: 100, to: 3000 }));
-  await client.auth.revokeRole(LOAN.user, LOAN.role);
-  loan.until = run.nowMs;
+  await run.sleep(random.integer({ from: 100, to: 1500 }));
+  await stage.unlessFailed(client.auth.revokeRole(LOAN.user, LOAN.role).then(end), "failed-precondition"); // an earlier one may be applied late
 }
 
 async function replaceTokenKey({ stage, client }: Operator): Promise<void> {
@@ -53,7 +64,9 @@ async function replaceTokenKey({ stage, client }: Operator): Promise<void> {
 async function moveLeader({ stage, client, random }: Operator): Promise<void> {
   const { run, counts } = stage;
   const target = random.pick(run.members);
-  if (target === run.leader || random.chance(0.5)) return;
-  await client.maintenance.moveLeader(run.cluster.member(target).id);
-  counts["leadership transfers"]++;
+  if (target === run.leader) return;
+  const moved = client.maintenance
+    .moveLeader(run.cluster.member(target).id)
+    .then(() => counts["leadership transfers"]++);
+  await stage.unlessFailed(moved, "failed-precondition"); // its member doesn't lead, or the target can't
 }

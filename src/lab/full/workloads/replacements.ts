@@ -1,9 +1,12 @@
 // The replacement of members under faults, through the client: add a member, start it, promote it, and remove a founder.
 import type { Client, ClusterMember } from "../../../client/index.ts";
-import { type RunStage, unlessFailed } from "../stage.ts";
+import type { RunStage } from "../stage.ts";
+import { SECRET_KEY } from "../users.ts";
 import { trespassOn } from "./trespasser.ts";
 
-const RETRY_MS = 500;
+const RETRY_MS = 250;
+/** An earlier request may have made the change, or a learner may still lag. */
+const REFUSALS = ["failed-precondition", "not-found"] as const;
 
 /** Finishes a replacement that it has begun, also after the faults have ended. */
 export async function replaceMembers(stage: RunStage): Promise<void> {
@@ -29,15 +32,22 @@ export async function replaceMembers(stage: RunStage): Promise<void> {
       request: () => client.cluster.promote(id),
       result: (members) => members.find((member) => member.id === id && !member.isLearner),
     });
+    await awaitVote(stage, joiner);
     const leaver = run.cluster.member(leavers[at] ?? "");
     await change(stage, client, {
       request: () => client.cluster.remove(leaver.id),
       result: (members) => (members.some((member) => member.id === leaver.id) ? undefined : members),
     });
     counts["members removed"]++;
-    await run.sleep(random.integer({ from: 0, to: 3000 })); // it may still run, and have clients
+    await run.sleep(random.integer({ from: 0, to: 1500 })); // it may still run, and have clients
     run.cluster.retire(leaver.name);
   }
+}
+
+/** A new voter is listed as one before it has its vote. It serves linearizable reads only afterwards (docs/maintenance.md). */
+async function awaitVote(stage: RunStage, joiner: string): Promise<void> {
+  await using client = stage.connect("root", { members: [joiner] });
+  while ((await stage.unlessFailed(client.get(SECRET_KEY))) === undefined) await stage.run.sleep(RETRY_MS);
 }
 
 interface Change<Result> {
@@ -47,11 +57,12 @@ interface Change<Result> {
 }
 
 /** Repeats a request until the list of members shows its effect. */
-async function change<Result>({ run }: RunStage, client: Client, { request, result }: Change<Result>): Promise<Result> {
+async function change<Result>(stage: RunStage, client: Client, { request, result }: Change<Result>): Promise<Result> {
   for (;;) {
-    const members = await unlessFailed(client.cluster.members());
+    const members = await stage.unlessFailed(client.cluster.members());
     const found = members && result(members);
     if (found !== undefined) return found;
-    if (members === undefined || (await unlessFailed(request())) === undefined) await run.sleep(RETRY_MS);
+    if (members === undefined || (await stage.unlessFailed(request(), ...REFUSALS)) === undefined)
+      await stage.run.sleep(RETRY_MS);
   }
 }

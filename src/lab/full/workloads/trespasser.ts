@@ -1,7 +1,11 @@
 // The trespasser: callers other than root ask single members for what only root may have.
+import { create } from "@bufbuild/protobuf";
 import { type Client, RpcError } from "../../../client/index.ts";
+import { Auth } from "../../../protocol/etcd/proto/index.ts";
+import { RPCS, type Rpc } from "../rpcs.ts";
 import type { RunStage } from "../stage.ts";
 import { credentialsFor, SECRET_KEY } from "../users.ts";
+import { firstMessageOf } from "./answers.ts";
 
 const CALLERS = {
   "a caller without a user": undefined,
@@ -27,12 +31,14 @@ const ACTIONS: Readonly<Record<string, (client: Client, signal: AbortSignal) => 
 
 const REFUSALS = ["permission-denied", "unauthenticated", "invalid-argument"];
 const TIMEOUT_MS = 1500;
+const RPCS_TRIED = 8;
 
 export async function trespassOnAll(stage: RunStage): Promise<void> {
   const random = stage.run.random("trespasser");
   while (stage.phase === "faults") {
-    await trespassOn(stage, random.pick(stage.run.members), random.pick(Object.keys(CALLERS) as Caller[]));
-    await stage.run.sleep(random.integer({ from: 200, to: 4000 }));
+    await stage.run.sleep(random.integer({ from: 200, to: 3000 }));
+    if (stage.phase === "faults")
+      await trespassOn(stage, random.pick(stage.run.members), random.pick(Object.keys(CALLERS) as Caller[]));
   }
 }
 
@@ -55,4 +61,58 @@ export async function trespassOn(stage: RunStage, member: string, caller: Caller
     }
   });
   await Promise.all(attempts);
+}
+
+/** Sends some RPCs without the user that they need, to a member that is up to date. The requests are empty: the check of the caller comes first. */
+export async function trespassByRpcs(stage: RunStage, member: string): Promise<void> {
+  const random = stage.run.random("trespasser/rpcs");
+  const caller = random.pick(["a caller without a user", "bob"] as const);
+  const refusal = caller === "bob" ? "etcdserver: permission denied" : "etcdserver: user name is empty";
+  const forbidden = RPCS.filter(({ needs }) => needs === "root" || (needs === "user" && caller !== "bob"));
+  await using client = stage.connect(undefined, { members: [member], credentials: CALLERS[caller] });
+  const attempts = random
+    .shuffle(forbidden)
+    .slice(0, RPCS_TRIED)
+    .map(async ({ method }) => {
+      const outcome = await sendEmpty(client, method).then(
+        () => "an answer",
+        (error: Error) => error.message,
+      );
+      if (outcome === refusal) stage.counts["trespassers refused"]++;
+      else
+        stage.evidence.trespasses.push({
+          caller,
+          action: `${method.name} (with "${outcome}")`,
+          member,
+          at: stage.run.nowMs,
+        });
+    });
+  await Promise.all(attempts);
+}
+
+async function sendEmpty({ connection }: Client, method: Rpc["method"]): Promise<unknown> {
+  if (method.methodKind === "unary") return connection.unary({ ...method, methodKind: "unary" }, {}, { kind: "write" });
+  if (method.methodKind === "server_streaming")
+    return firstMessageOf(await connection.answers({ ...method, methodKind: "server_streaming" }, {}));
+  const { stream } = await connection.duplex({ ...method, methodKind: "bidi_streaming" }, { requireLeader: false });
+  stream.end(create(method.input));
+  return firstMessageOf(stream);
+}
+
+/** Signs in, and uses the token only when it has expired. */
+export async function useExpiredToken(stage: RunStage, ttlMs: number): Promise<void> {
+  const { run, evidence, counts } = stage;
+  await using client = stage.connect(undefined);
+  const { user: name, password } = credentialsFor("root");
+  const { token } = await client.connection.unary(Auth.method.authenticate, { name, password }, { kind: "read" });
+  await run.sleep(ttlMs + 1);
+  const users = client.connection.unary(Auth.method.userList, {}, { kind: "read", metadata: { token } });
+  if ((await stage.unlessFailed(users, "unauthenticated")) === undefined) counts["expired tokens refused"]++;
+  else
+    evidence.trespasses.push({
+      caller: "root with an expired token",
+      action: "UserList",
+      member: "a member",
+      at: run.nowMs,
+    });
 }

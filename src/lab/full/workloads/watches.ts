@@ -1,47 +1,160 @@
 // The watch workloads: the witness, which records the store's whole history, and the apps' watchers, which come and go.
-import { CompactedError, RestoredError, type WatchEvent } from "../../../client/index.ts";
+import {
+  CompactedError,
+  RestoredError,
+  RpcError,
+  type WatchEvent,
+  type WatchedChange,
+  type WatchOptions,
+} from "../../../client/index.ts";
 import type { RecordedWatch } from "../evidence.ts";
 import type { SeenEvent } from "../judges/events.ts";
-import { type RunStage, unlessFailed } from "../stage.ts";
+import type { RunStage } from "../stage.ts";
+import { keysOfArea, LOAN } from "../users.ts";
+import { reducedValue } from "../values.ts";
 import { type Actor, homeArea, rest } from "./actor.ts";
+import { noteKeys } from "./answers.ts";
+
+/** The arguments of a watch. */
+interface Watching extends Pick<WatchOptions, "startRevision" | "prevKv" | "progressNotify" | "signal"> {
+  readonly query: RecordedWatch["query"];
+  readonly needsLoan?: boolean;
+  /** Called after each step of the iteration that has events. */
+  readonly isDone: (events: readonly WatchEvent[]) => boolean | Promise<boolean>;
+}
 
 /** Never resolves. The operator compacts only what the witness has received, so any error of its watch is a bug. */
 export async function witness(stage: RunStage): Promise<void> {
   const { log, seenAt } = stage.evidence;
   for await (const { events } of stage.connect("root").watch("", { prefix: true, startRevision: 1 })) {
-    for (const event of events.map(seenEventOf)) {
-      log.push(event);
-      seenAt.set(event.revision, stage.run.nowMs);
+    for (const event of events) {
+      log.push({ ...seenEventOf(event), lease: event.kv.lease });
+      seenAt.set(event.kv.modRevision, stage.run.nowMs);
     }
   }
 }
 
-/** Watches the app's area from a recent revision, for some steps. The watch has no time limit, so one that stalls is noticed. */
-export async function watchOnce(actor: Actor): Promise<void> {
-  const { stage, app, client, random } = actor;
-  const { evidence, counts } = stage;
-  const area = homeArea(actor);
-  const startRevision = Math.max(1, evidence.revision + random.integer({ from: -30, to: 3 }));
-  const watch: RecordedWatch = { app: app.name, area, startRevision, batches: [] };
-  const [steps, isSlow] = [random.integer({ from: 1, to: 80 }), random.chance(0.2)];
-  await using watcher = client.watch(area, { prefix: true, startRevision });
-  if ((await unlessFailed(watcher.ready().then(() => true))) === undefined) return;
-  evidence.watches.push(watch);
-  try {
-    for await (const { events } of watcher) {
-      watch.batches.push(events.map(seenEventOf));
-      counts["events delivered"] += events.length;
-      for (const { kv } of events) stage.served(actor.name, evidence.calls.get(kv.text)?.invokedAt ?? 0);
-      if (watch.batches.length === steps) return;
+export function watchOnce(actor: Actor): Promise<void> {
+  const { stage, random } = actor;
+  if (stage.phase !== "faults" || random.chance(0.4)) return watchArea(actor);
+  // A compaction during a history leaves a gap in it.
+  return !stage.plan.compacts && random.chance(0.25) ? readHistory(actor) : watchBriefly(actor);
+}
+
+/** Watches the app's area for some steps. The watch has no time limit, so one that stalls is noticed. */
+function watchArea(actor: Actor): Promise<void> {
+  const { stage, random } = actor;
+  const isSlow = random.chance(0.2);
+  let steps = random.integer({ from: 1, to: 30 });
+  return follow(actor, {
+    ...drawWatchOptions(actor),
+    query: { key: homeArea(actor), prefix: true },
+    async isDone(events) {
+      for (const { kv } of events) stage.served(actor.name, stage.evidence.calls.get(kv.text)?.invokedAt ?? 0);
       if (isSlow && stage.phase === "faults") await rest(actor);
+      return --steps === 0;
+    },
+  });
+}
+
+/** A watch that may never receive an event: of one key, with a filter, or on a lent role. */
+function watchBriefly(actor: Actor): Promise<void> {
+  const { stage, app, random } = actor;
+  const needsLoan = stage.plan.hasAuth && app.user === LOAN.user && random.chance(0.6);
+  const area = needsLoan ? "ann/" : homeArea(actor);
+  const keys = random.chance(0.3) ? { key: random.pick(keysOfArea(area)) } : { key: area, prefix: true };
+  return follow(actor, {
+    ...drawWatchOptions(actor),
+    query: { ...keys, ...random.pick([{}, { without: "puts" }, { without: "deletes" }] as const) },
+    needsLoan,
+    signal: AbortSignal.timeout(random.integer({ from: 1, to: 2500 })),
+    isDone: () => false,
+  });
+}
+
+function drawWatchOptions({ stage, random }: Actor): Pick<Watching, "startRevision" | "prevKv" | "progressNotify"> {
+  const recent = Math.max(1, stage.evidence.revision + random.integer({ from: -30, to: 3 }));
+  return {
+    startRevision: random.chance(0.3) ? undefined : recent,
+    prevKv: random.chance(0.5),
+    progressNotify: random.chance(0.5),
+  };
+}
+
+/** Runs one Watcher, and records what it delivers. */
+export async function follow(actor: Actor, { query, needsLoan = false, isDone, ...options }: Watching): Promise<void> {
+  const { stage, app, client } = actor;
+  const { startRevision, prevKv = false, signal } = options;
+  await using watcher = client.watch(query.key, { ...query, ...options });
+  const denials = needsLoan ? (["permission-denied"] as const) : [];
+  const ready = watcher.ready().then(() => true);
+  if (!(await stage.unlessFailed(ready, ...denials, ...(signal ? (["cancelled"] as const) : [])))) return;
+  const borrowing = needsLoan && { borrowed: new Map<string, number>() };
+  const watch: RecordedWatch = {
+    app: app.name,
+    query,
+    startRevision,
+    readyAt: stage.run.nowMs,
+    batches: [],
+    ...borrowing,
+  };
+  stage.evidence.watches.push(watch);
+  try {
+    for await (const change of watcher) {
+      noteChange(actor, watch, change, { prevKv });
+      if (change.events.length === 0)
+        stage.predict("whether a watcher asked for progress", options.progressNotify, true);
+      else if (await isDone(change.events)) return;
     }
+    if (signal?.aborted !== true) throw new Error(`the iteration of ${actor.name} has ended by itself`);
   } catch (error) {
+    if (needsLoan && error instanceof RpcError && error.code === "permission-denied") return;
     if (!(error instanceof CompactedError) || error instanceof RestoredError) throw error;
     watch.compactRevision = error.compactRevision;
-    counts["watches ended by a compaction"]++;
+    stage.counts["watches ended by a compaction"]++;
+  }
+}
+
+async function readHistory(actor: Actor): Promise<void> {
+  const { stage, app, client } = actor;
+  const { run, evidence, counts } = stage;
+  const query = { key: homeArea(actor), prefix: true };
+  const { known } = evidence;
+  const watch: RecordedWatch = { app: app.name, query, startRevision: 1, readyAt: run.nowMs, batches: [] };
+  evidence.watches.push(watch);
+  try {
+    for await (const change of client.history(query.key, query)) noteChange(actor, watch, change, { prevKv: true });
+    watch.progress = known;
+    counts["histories read"]++;
+  } catch (error) {
+    stage.noteError(error);
+  }
+}
+
+function noteChange(
+  { stage, name: reader }: Actor,
+  watch: RecordedWatch,
+  { header, events }: WatchedChange,
+  asked: { readonly prevKv: boolean },
+): void {
+  const { run, evidence, counts } = stage;
+  if (events.length === 0) {
+    watch.progress = Math.max(watch.progress ?? 0, header.revision);
+    counts["progress notifications"]++;
+    return;
+  }
+  watch.batches.push(events.map(seenEventOf));
+  counts["events delivered"] += events.length;
+  for (const { type, kv, prevKv } of events) {
+    const [query, revision] = [{ key: kv.keyText }, kv.modRevision];
+    if (type === "put") noteKeys(stage, { reader, query, revision }, [kv]);
+    if (type === "put") watch.borrowed?.set(kv.text, run.nowMs);
+    // A compaction may have removed the previous state.
+    if (prevKv !== undefined || (asked.prevKv && revision > evidence.compactedAtMost))
+      noteKeys(stage, { reader, query, revision: revision - 1 }, [prevKv]);
   }
 }
 
 function seenEventOf({ type, kv }: WatchEvent): SeenEvent {
-  return { revision: kv.modRevision, type, key: kv.keyText, value: kv.text };
+  return { revision: kv.modRevision, type, key: kv.keyText, value: reducedValue(kv.text) };
 }

@@ -1,0 +1,99 @@
+// The judge of readings. It rebuilds the keys of a revision from the history, and answers the same query on them.
+import { isDeepStrictEqual } from "node:util";
+import type { RangeQuery, RangeReading, RunEvidence, SeenKey } from "../evidence.ts";
+import { inspected } from "./calls.ts";
+
+/** For each key, in the order of keys: its state after each of its changes. Undefined: deleted. */
+type KeyHistories = readonly (readonly [key: string, changes: readonly KeyChange[]])[];
+
+interface KeyChange {
+  readonly revision: number;
+  readonly state: SeenKey | undefined;
+}
+
+const SORT_FIELDS = {
+  key: "key",
+  version: "version",
+  create: "createRevision",
+  mod: "modRevision",
+  value: "value",
+} as const;
+
+export function wrongReadings(evidence: RunEvidence): readonly string[] {
+  const histories = historiesOf(evidence.log);
+  return evidence.readings.flatMap((reading) => {
+    const fault = faultOf(reading, histories, evidence.revision);
+    return fault === undefined ? [] : [`${reading.reader} read ${inspected(reading.query)} ${fault}`];
+  });
+}
+
+/** Whether the range of a query includes the key. All keys are ASCII, so strings compare as bytes do. */
+export function isSelected(candidate: string, { key, prefix, rangeEnd }: RangeQuery): boolean {
+  if (rangeEnd !== undefined) return key <= candidate && candidate < rangeEnd;
+  return prefix === true ? candidate.startsWith(key) : candidate === key;
+}
+
+function faultOf(reading: RangeReading, histories: KeyHistories, newest: number): string | undefined {
+  const { revision, notBefore = 0, query } = reading;
+  const selected = histories.filter(([key]) => isSelected(key, query));
+  const differenceAt = (at: number) => differenceFrom(answerTo(query, keysAt(selected, at)), reading);
+  if (revision === undefined) {
+    for (let at = notBefore; at <= newest; at++) if (differenceAt(at) === undefined) return undefined;
+    return `as ${inspected(reading.kvs)}, which no revision from ${notBefore} on has`;
+  }
+  if (revision < notBefore) return `at revision ${revision}, after revision ${notBefore} was known`;
+  if (revision > newest) return `at revision ${revision}, and the history ends at ${newest}`;
+  const difference = differenceAt(revision);
+  return difference && `at revision ${revision}: ${difference}`;
+}
+
+function historiesOf(log: RunEvidence["log"]): KeyHistories {
+  const byKey = new Map<string, KeyChange[]>();
+  for (const { revision, type, key, value, lease = 0n } of log) {
+    const changes = byKey.get(key) ?? [];
+    const { createRevision = revision, version = 0 } = changes.at(-1)?.state ?? {};
+    const state = { key, value, createRevision, modRevision: revision, version: version + 1, lease };
+    changes.push({ revision, state: type === "put" ? state : undefined });
+    byKey.set(key, changes);
+  }
+  return [...byKey].sort(([one], [other]) => ascending(one, other));
+}
+
+function keysAt(histories: KeyHistories, at: number): readonly SeenKey[] {
+  return histories.flatMap(([, changes]) => changes.findLast(({ revision }) => revision <= at)?.state ?? []);
+}
+
+type RangeAnswer = Required<Pick<RangeReading, "count" | "more">> & { readonly kvs: readonly SeenKey[] };
+
+function answerTo(query: RangeQuery, keys: readonly SeenKey[]): RangeAnswer {
+  const { sortBy = "key", order, limit = Number.POSITIVE_INFINITY, keysOnly, countOnly } = query;
+  if (countOnly === true) return { kvs: [], count: keys.length, more: false };
+  const field = SORT_FIELDS[sortBy];
+  const found = keys
+    .filter(({ modRevision }) => isWithin(modRevision, query.minModRevision, query.maxModRevision))
+    .filter(({ createRevision }) => isWithin(createRevision, query.minCreateRevision, query.maxCreateRevision))
+    .sort((one, other) => ascending(one[field], other[field]) * (order === "descend" ? -1 : 1));
+  const kvs = found.slice(0, limit).map((kv) => (keysOnly === true ? { ...kv, value: "" } : kv));
+  return { kvs, count: keys.length, more: found.length > limit };
+}
+
+function differenceFrom(
+  due: RangeAnswer,
+  { kvs, count = due.count, more = due.more }: RangeReading,
+): string | undefined {
+  for (let at = 0; at < Math.max(kvs.length, due.kvs.length); at++) {
+    const [seen, expected] = [kvs[at], due.kvs[at]];
+    if (seen === undefined || expected === undefined || !isDeepStrictEqual({ ...expected, ...seen }, expected))
+      return `key ${at} is ${inspected(seen)}, should be ${inspected(expected)}`;
+  }
+  if (count !== due.count) return `the count is ${count}, should be ${due.count}`;
+  return more === due.more ? undefined : `"more" is ${more}`;
+}
+
+function isWithin(revision: number, min = 0, max = Number.POSITIVE_INFINITY): boolean {
+  return min <= revision && revision <= max;
+}
+
+function ascending<T extends string | number>(one: T, other: T): number {
+  return Number(one > other) - Number(one < other);
+}

@@ -1,0 +1,98 @@
+// Every RPC of the API: the process that calls it, and the user that it needs. An RPC without an entry doesn't compile, and a test compares
+// the callers with the calls that members answered. The needs are stated here a second time, for the trespasser.
+import type { DescMethod, DescService } from "@bufbuild/protobuf";
+import {
+  Auth,
+  Cluster,
+  Election,
+  Health,
+  KV,
+  Lease,
+  Lock,
+  Maintenance,
+  Tokens,
+  Watch,
+} from "../../protocol/etcd/proto/index.ts";
+
+export interface Rpc {
+  readonly method: DescMethod;
+  /** "test" runs the phases, the operator and the replacements. */
+  readonly caller: "app" | "admin" | "test";
+  readonly needs: "nothing" | "user" | "root";
+}
+
+type Entry = readonly [Rpc["caller"], Rpc["needs"]];
+
+export const RPCS: readonly Rpc[] = [
+  ...rpcsOf(KV, {
+    range: ["app", "user"],
+    rangeStream: ["admin", "user"],
+    put: ["app", "user"],
+    deleteRange: ["app", "user"],
+    txn: ["app", "user"],
+    compact: ["test", "user"],
+  }),
+  // A member refuses single watchers, not their stream.
+  ...rpcsOf(Watch, { watch: ["app", "nothing"] }),
+  ...rpcsOf(Lease, {
+    leaseGrant: ["app", "user"],
+    leaseRevoke: ["app", "user"],
+    leaseKeepAlive: ["app", "user"],
+    leaseTimeToLive: ["admin", "user"],
+    leaseLeases: ["admin", "user"],
+  }),
+  ...rpcsOf(Cluster, {
+    memberAdd: ["test", "root"],
+    memberRemove: ["test", "root"],
+    memberUpdate: ["admin", "root"],
+    memberList: ["admin", "user"],
+    memberPromote: ["test", "root"],
+  }),
+  ...rpcsOf(Maintenance, {
+    alarm: ["admin", "user"],
+    status: ["admin", "user"],
+    defragment: ["admin", "root"],
+    hash: ["admin", "root"],
+    hashKV: ["admin", "root"],
+    snapshot: ["admin", "root"],
+    moveLeader: ["test", "root"],
+    downgrade: ["admin", "root"],
+  }),
+  ...rpcsOf(Auth, {
+    authEnable: ["test", "root"],
+    authDisable: ["test", "root"],
+    authStatus: ["admin", "nothing"],
+    authenticate: ["app", "nothing"],
+    userAdd: ["admin", "root"],
+    // A user may get itself and its roles. The trespasser names neither.
+    userGet: ["admin", "root"],
+    roleGet: ["admin", "root"],
+    userList: ["admin", "root"],
+    userDelete: ["admin", "root"],
+    userChangePassword: ["admin", "root"],
+    userGrantRole: ["admin", "root"],
+    userRevokeRole: ["admin", "root"],
+    roleAdd: ["admin", "root"],
+    roleList: ["admin", "root"],
+    roleDelete: ["admin", "root"],
+    roleGrantPermission: ["admin", "root"],
+    roleRevokePermission: ["admin", "root"],
+  }),
+  ...rpcsOf(Tokens, { rotateKey: ["test", "root"] }),
+  ...rpcsOf(Lock, { lock: ["admin", "user"], unlock: ["admin", "user"] }),
+  ...rpcsOf(Election, {
+    campaign: ["admin", "user"],
+    proclaim: ["admin", "user"],
+    leader: ["admin", "user"],
+    observe: ["admin", "user"],
+    resign: ["admin", "user"],
+  }),
+  ...rpcsOf(Health, { check: ["admin", "nothing"], watch: ["admin", "nothing"] }),
+];
+
+function rpcsOf<Service extends DescService>(service: Service, entries: Record<keyof Service["method"], Entry>): Rpc[] {
+  return service.methods.map((method) => {
+    const [caller, needs] = entries[method.localName as keyof Service["method"]];
+    return { method, caller, needs };
+  });
+}

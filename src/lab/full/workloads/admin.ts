@@ -1,0 +1,211 @@
+// The admin, who calls the RPCs that apps don't. Each tour is a fixed sequence of calls on state of its own, so it can predict every answer.
+// A tour ends at its first error.
+import { createHash } from "node:crypto";
+import type { Client, RpcCode } from "../../../client/index.ts";
+import { KeyValue } from "../../../client/internal/index.ts";
+import {
+  Election,
+  Health,
+  HealthCheckResponse_ServingStatus,
+  KV,
+  Lock,
+  Maintenance,
+} from "../../../protocol/etcd/proto/index.ts";
+import type { RunStage } from "../stage.ts";
+import { PRIVATE_PREFIX } from "../users.ts";
+import { firstMessageOf, messagesOf, noteKeys, recordedGet } from "./answers.ts";
+
+interface Tour {
+  readonly stage: RunStage;
+  readonly client: Client;
+  /** Unique in the run. It names the tour's user, role, key, lock or election. */
+  readonly name: string;
+}
+
+const TOURS = [tourUsers, tourLeases, tourLock, tourElection, tourMembers, tourStore];
+/** Longer than any run. */
+const TTL_SECONDS = 1000;
+const READ = { kind: "read" } as const;
+const WRITE = { kind: "write" } as const;
+
+export async function administer(stage: RunStage): Promise<void> {
+  const random = stage.run.random("admin");
+  for (const tour of random.shuffle(TOURS)) {
+    await stage.run.sleep(random.integer({ from: 0, to: stage.plan.faultsMs / 5 }));
+    if (stage.phase !== "faults") return;
+    await using client = stage.connect("root", { members: random.shuffle(stage.run.members) });
+    const name = `${PRIVATE_PREFIX}admin/${TOURS.indexOf(tour)}`;
+    await stage.unlessFailed(tour({ stage, client, name }).then(() => stage.counts["administrative tours finished"]++));
+  }
+}
+
+async function tourUsers({ stage, client, name }: Tour): Promise<void> {
+  const { auth } = client;
+  stage.predict("whether authentication is on", (await auth.status()).isEnabled, stage.plan.hasAuth);
+  await auth.addUser(name, { password: "first" });
+  await auth.addRole(name);
+  await auth.grant(name, "read", name);
+  await auth.grantRole(name, name);
+  stage.predict("the roles of a user", await auth.user(name), { roles: [name] });
+  stage.predict(
+    "the permissions of a role",
+    (await auth.role(name)).map(({ type, key }) => [type, textOf(key)]),
+    [["read", name]],
+  );
+  await using first = stage.connect(undefined, { credentials: { user: name, password: "first" } });
+  await using second = stage.connect(undefined, { credentials: { user: name, password: "second" } });
+  await first.get(name);
+  await requireRefusal(stage, "a put with the permission to read", () => first.put(name, ""), "permission-denied");
+  await auth.changePassword(name, "second");
+  await requireRefusal(stage, "a get with an old password", () => first.get(name), "invalid-argument");
+  await using watcher = second.watch(name);
+  await watcher.ready();
+  await auth.revoke(name, name);
+  await client.put(name, "not for the user");
+  const nextChange = () => watcher[Symbol.asyncIterator]().next();
+  await requireRefusal(stage, "a watch with a revoked permission", nextChange, "permission-denied");
+  await requireRefusal(stage, "a get with a revoked permission", () => second.get(name), "permission-denied");
+  await auth.revokeRole(name, name);
+  await auth.removeRole(name);
+  await auth.removeUser(name);
+  stage.predict(
+    "whether a removed user or role is listed",
+    [...(await auth.users()), ...(await auth.roles())].includes(name),
+    false,
+  );
+}
+
+async function requireRefusal(
+  stage: RunStage,
+  subject: string,
+  call: () => Promise<unknown>,
+  code: RpcCode,
+): Promise<void> {
+  if (stage.plan.hasAuth)
+    stage.predict(
+      subject,
+      await stage.unlessFailed(
+        call().then(() => "answered"),
+        code,
+      ),
+      undefined,
+    );
+}
+
+async function tourLeases(tour: Tour): Promise<void> {
+  const { stage, client, name } = tour;
+  const beganAt = stage.run.nowMs;
+  const { id } = await client.grantLease(TTL_SECONDS);
+  await client.put(name, "first", { lease: id });
+  await client.put(name, "second", { ignoreLease: true });
+  await client.put(name, "", { ignoreValue: true, lease: id });
+  const updated = await client.update(name, (kv) => `${kv?.text} and third`);
+  stage.predict("a key that kept its value and its lease", [updated?.text, updated?.lease], ["second and third", id]);
+  await recordedGet(tour, { key: name });
+  const { ttlSeconds, grantedTtlSeconds, keys } = await client.leaseTime(id, { keys: true });
+  const ageSeconds = Math.ceil((stage.run.nowMs - beganAt) / 1000);
+  stage.predict("the TTL and the keys of a lease", [grantedTtlSeconds, keys.map(textOf)], [TTL_SECONDS, [name]]);
+  // A new leader extends each lease by an election timeout.
+  const isPlausible = TTL_SECONDS - ageSeconds <= ttlSeconds && ttlSeconds <= TTL_SECONDS + 1;
+  stage.predict(`whether a lease of ${ageSeconds} s can have ${ttlSeconds} s left`, isPlausible, true);
+  stage.predict("whether a lease is listed", (await client.leases()).includes(id), true);
+  await client.revokeLease(id);
+  stage.predict("the key of a revoked lease", await client.getKey(name), undefined);
+  stage.predict("the time of a revoked lease", (await client.leaseTime(id)).ttlSeconds, -1);
+}
+
+/** The members' own lock. A second contender gets it only after the first has begun to unlock. */
+async function tourLock({ stage, client, name }: Tour): Promise<void> {
+  const lock = async () => {
+    const { id: lease } = await client.grantLease(TTL_SECONDS);
+    return client.connection.unary(Lock.method.lock, { name: Buffer.from(name), lease }, WRITE);
+  };
+  const { key } = await lock();
+  let isHeld = true;
+  const release = async (): Promise<void> => {
+    await stage.run.sleep(100);
+    stage.predict("whether a held lock has a holder", (await client.lockHolder(name)) !== undefined, true);
+    isHeld = false;
+    await client.connection.unary(Lock.method.unlock, { key }, WRITE);
+  };
+  await Promise.all([release(), lock().then(() => stage.predict("whether a lock has two holders", isHeld, false))]);
+}
+
+/** The members' own election. A second candidate wins only after the first has begun to resign. */
+async function tourElection({ stage, client, name: text }: Tour): Promise<void> {
+  const { connection } = client;
+  const name = Buffer.from(text);
+  const campaign = async (value: string) => {
+    const { id: lease } = await client.grantLease(TTL_SECONDS);
+    return connection.unary(Election.method.campaign, { name, lease, value: Buffer.from(value) }, WRITE);
+  };
+  const leaderValue = async () => textOf((await connection.unary(Election.method.leader, { name }, READ)).kv?.value);
+  const { leader } = await campaign("first");
+  let isLeading = true;
+  const lead = async (): Promise<void> => {
+    await connection.unary(Election.method.proclaim, { leader, value: Buffer.from("proclaimed") }, WRITE);
+    const { kv } = await firstMessageOf(await connection.answers(Election.method.observe, { name }));
+    stage.predict(
+      "the observed and the read value of a leader",
+      [textOf(kv?.value), await leaderValue()],
+      ["proclaimed", "proclaimed"],
+    );
+    isLeading = false;
+    await connection.unary(Election.method.resign, { leader }, WRITE);
+  };
+  await Promise.all([
+    lead(),
+    campaign("second").then(() => stage.predict("whether an election has two leaders", isLeading, false)),
+  ]);
+  stage.predict("the value of the next leader", await leaderValue(), "second");
+}
+
+async function tourMembers({ stage, client: { connection, cluster, maintenance } }: Tour): Promise<void> {
+  const { SERVING } = HealthCheckResponse_ServingStatus;
+  const checked = await connection.unary(Health.method.check, {}, READ);
+  const watched = await firstMessageOf(await connection.answers(Health.method.watch, {}));
+  stage.predict("the health of a member", [checked.status, watched.status], [SERVING, SERVING]);
+  const { raftIndex, raftAppliedIndex } = await maintenance.status();
+  stage.predict("whether a member has applied more than is committed", raftAppliedIndex > raftIndex, false);
+  stage.predict("the alarms", (await connection.unary(Maintenance.method.alarm, {}, READ)).alarms, []);
+  await stage.unlessFailed(connection.unary(Maintenance.method.downgrade, {}, WRITE), "unimplemented");
+  if (stage.plan.replacements > 0) return;
+  const founders = stage.founders.map((name) => stage.run.cluster.member(name));
+  for (const { id, peerUrl } of founders.slice(0, 1)) await cluster.update(id, [peerUrl]);
+  const listed = (await cluster.members()).map(({ id, name, peerUrls }) => `${name} ${id} ${peerUrls}`);
+  stage.predict(
+    "the members",
+    listed.sort(),
+    founders.map(({ id, name, peerUrl }) => `${name} ${id} ${peerUrl}`).sort(),
+  );
+}
+
+async function tourStore({ stage, client: { connection, maintenance } }: Tour): Promise<void> {
+  const notBefore = stage.evidence.known;
+  const all = { key: Uint8Array.of(0), rangeEnd: Uint8Array.of(0) };
+  const chunks = await allOf(messagesOf(await connection.answers(KV.method.rangeStream, all)));
+  const kvs = chunks.flatMap(({ rangeResponse }) => rangeResponse?.kvs ?? []).map((kv) => new KeyValue(kv));
+  const { header, count } = chunks.at(-1)?.rangeResponse ?? {};
+  const revision = Number(header?.revision ?? 0);
+  noteKeys(
+    stage,
+    { reader: "the admin", query: { key: "", prefix: true }, revision, notBefore, count: Number(count) },
+    kvs,
+  );
+  await maintenance.defragment();
+  await connection.unary(Maintenance.method.hash, {}, READ);
+  await maintenance.hashKv();
+  const blobs = (await allOf(maintenance.snapshot())).map(({ blob }) => blob);
+  const checksum = Buffer.from(blobs.pop() ?? []).toString("hex");
+  stage.predict("the checksum of a backup", checksum, createHash("sha256").update(Buffer.concat(blobs)).digest("hex"));
+}
+
+function textOf(bytes: Uint8Array | undefined): string {
+  return Buffer.from(bytes ?? []).toString();
+}
+
+async function allOf<Item>(items: AsyncIterable<Item>): Promise<Item[]> {
+  const all: Item[] = [];
+  for await (const item of items) all.push(item);
+  return all;
+}

@@ -1,0 +1,67 @@
+// The conversion of the client's answers into evidence.
+import {
+  type Cancellable,
+  type Client,
+  type GetOptions,
+  type GetResult,
+  type KeyValue,
+  RpcError,
+} from "../../../client/index.ts";
+import { rpcErrorOf, StreamError } from "../../../client/internal/index.ts";
+import type { RangeQuery, RangeReading } from "../evidence.ts";
+import type { RunStage } from "../stage.ts";
+import { reducedValue } from "../values.ts";
+
+export interface RangeReader {
+  readonly stage: RunStage;
+  readonly name: string;
+  readonly client: Client;
+}
+
+type Question = Omit<RangeReading, "kvs">;
+
+/** A get whose answer is recorded. */
+export async function recordedGet(
+  { stage, name, client }: RangeReader,
+  query: RangeQuery,
+  options: Pick<GetOptions, "revision" | "serializable"> & Cancellable = {},
+): Promise<GetResult> {
+  const notBefore = options.serializable === true || options.revision !== undefined ? 0 : stage.evidence.known;
+  const result = await client.get(query.key, { ...query, ...options });
+  noteRange(stage, { reader: name, query, revision: options.revision ?? result.header.revision, notBefore }, result);
+  return result;
+}
+
+export function noteRange(stage: RunStage, question: Question, { kvs, count, more }: GetResult): void {
+  noteKeys(stage, { ...question, count, more }, kvs);
+}
+
+/** Undefined stands for a key that doesn't exist. */
+export function noteKeys({ evidence }: RunStage, question: Question, found: readonly (KeyValue | undefined)[]): void {
+  const kvs = found
+    .filter((kv) => kv !== undefined)
+    .map(({ keyText, text, createRevision, modRevision, version, lease }) => ({
+      ...{ key: keyText, value: reducedValue(text) },
+      ...{ createRevision, modRevision, version, lease },
+    }));
+  evidence.readings.push({ ...question, kvs });
+}
+
+/** The messages of a stream that the client has no method for. Throws RpcError, as its methods do. */
+export async function* messagesOf<Message>(
+  stream: AsyncIterable<Message> & { cancel(): void; on(event: "error", listener: () => void): unknown },
+): AsyncGenerator<Message> {
+  stream.on("error", () => {}); // the iteration reports errors
+  try {
+    for await (const message of stream) yield message;
+  } catch (error) {
+    throw error instanceof StreamError ? rpcErrorOf(error) : error;
+  } finally {
+    stream.cancel();
+  }
+}
+
+export async function firstMessageOf<Message>(stream: Parameters<typeof messagesOf<Message>>[0]): Promise<Message> {
+  for await (const message of messagesOf(stream)) return message;
+  throw new RpcError("unavailable", "the stream ended without a message");
+}

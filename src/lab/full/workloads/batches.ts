@@ -1,0 +1,63 @@
+// The batch workload: it puts some keys of its own at once, reads them, and deletes them, while it watches them.
+//
+// A large batch exceeds an HTTP/2 window in both directions, and its deletion reaches the watcher in fragments.
+import { PRIVATE_PREFIX } from "../users.ts";
+import { largeValue, reducedValue } from "../values.ts";
+import type { Actor } from "./actor.ts";
+import { noteKeys, recordedGet } from "./answers.ts";
+import { follow } from "./watches.ts";
+
+const LARGE = { keys: 6, bytes: { from: 170_000, to: 220_000 } };
+/** Up to two frames. */
+const SMALL = { keys: 3, bytes: { from: 0, to: 20_000 } };
+/** The watcher's time to deliver the deletion. */
+const LINGER_MS = 3000;
+
+export async function batchOnce(actor: Actor): Promise<void> {
+  const { stage, app } = actor;
+  const { run, plan, evidence, counts } = stage;
+  await run.sleep(actor.random.integer({ from: 0, to: 1000 }));
+  if (stage.phase !== "faults") return;
+  const isLarge = counts["batches with large values"] < plan.largeBatches && actor.random.chance(0.5);
+  if (isLarge) counts["batches with large values"]++;
+  const prefix = `${PRIVATE_PREFIX}${app.name}/${run.nowMs.toFixed(3)}/`;
+  const end = new AbortController();
+  follow(actor, {
+    query: { key: prefix, prefix: true },
+    startRevision: evidence.known + 1,
+    prevKv: true,
+    signal: end.signal,
+    isDone: (events) => events.at(-1)?.type === "delete",
+  }).catch((error) => run.fail(error));
+  await stage.unlessFailed(putReadAndDelete(actor, prefix, isLarge ? LARGE : SMALL));
+  void run.sleep(LINGER_MS).then(() => end.abort());
+}
+
+async function putReadAndDelete(actor: Actor, prefix: string, { keys, bytes }: typeof LARGE): Promise<void> {
+  const { stage, name: reader, client, random } = actor;
+  const names = Array.from({ length: keys }, (_, at) => prefix + at);
+  const query = { key: prefix, prefix: true };
+  await Promise.all(names.map((key) => client.put(key, largeValue(key, random.integer(bytes)))));
+  const { header, kvs } = await recordedGet(actor, query);
+  stage.predict(
+    `the batch ${prefix}`,
+    kvs.map(({ text, version }) => [reducedValue(text), version]),
+    names.map((key) => [key, 1]),
+  );
+  const page = {
+    key: `${prefix}1`,
+    rangeEnd: `${prefix}~`,
+    limit: random.integer({ from: 1, to: keys }),
+    keysOnly: true,
+  };
+  await stage.unlessFailed(
+    recordedGet(actor, page, { revision: header.revision }),
+    ...(stage.plan.compacts ? (["out-of-range"] as const) : []),
+  );
+  const deletion = await client.delete(prefix, { prefix: true, prevKv: true });
+  const { revision } = deletion.header;
+  stage.predict(`the number of keys deleted of ${prefix}`, deletion.deleted, keys);
+  noteKeys(stage, { reader, query, revision: revision - 1 }, deletion.prevKvs);
+  noteKeys(stage, { reader, query, revision }, []);
+  stage.counts["batches deleted"]++;
+}
