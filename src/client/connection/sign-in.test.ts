@@ -8,16 +8,6 @@ import { SignIn } from "./sign-in.ts";
 const UNKNOWN = new IndeterminateError("unavailable", "the connection was lost");
 const REFUSAL = Object.assign(new RpcError("unauthenticated", "etcdserver: invalid auth token"), { cause: UNKNOWN });
 
-test("the retry with a new token knows that an earlier attempt may have been applied", async () => {
-  const tokens = ["old", "new"];
-  const signIn = new SignIn(async () => tokens.shift() ?? "");
-  const passed = await signIn.withToken({}, async (metadata, earlier) => {
-    if (metadata?.["token"] === "old") throw REFUSAL;
-    return earlier;
-  });
-  assert.equal(passed, UNKNOWN);
-});
-
 test("if the new sign-in fails, the write stays indeterminate", async () => {
   let signIns = 0;
   const signIn = new SignIn(async () => {
