@@ -76,8 +76,9 @@ export async function trespassByRpcs(stage: RunStage, member: string): Promise<v
     .map(async ({ method }) => {
       const outcome = await sendEmpty(client, method).then(
         () => "an answer",
-        (error: Error) => error.message,
+        (error: RpcError) => (["unavailable", "deadline-exceeded"].includes(error.code) ? undefined : error.message),
       );
+      if (outcome === undefined) return; // the leader may still change
       if (outcome === refusal) stage.counts["trespassers refused"]++;
       else
         stage.evidence.trespasses.push({
