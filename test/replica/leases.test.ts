@@ -38,6 +38,25 @@ test("a lease expires without renewals, takes its keys with it, and survives a c
   assert.equal(keepAlive(next), undefined);
 });
 
+test("a leader renews leases after a leadership transfer that failed", () => {
+  const cluster = started();
+  const [leader, target] = [leaderOf(cluster), followerOf(cluster)];
+  const { term } = leader.replica;
+  cluster.propose(leader, { type: "lease-grant", id: 5n, ttlSeconds: 30 });
+  cluster.converge();
+  target.kill();
+  leader.turn((replica, now) => assert.equal(replica.transferLeadership(target.id, now), "started"));
+  cluster.run(3000);
+  let renewed: number | undefined;
+  leader.turn((replica, now) => {
+    leader.waiting.leases.set(replica.leaseKeepAlive(5n, now) ?? 0, ({ time }) => {
+      renewed = time?.remainingSeconds;
+    });
+  });
+  cluster.run(1000);
+  assert.deepEqual([leader.replica.role, leader.replica.term, renewed], ["leader", term, 30]);
+});
+
 test("a lease that expires under the alarm CORRUPT ends when that is disarmed", () => {
   const cluster = started();
   const leader = leaderOf(cluster);

@@ -143,15 +143,17 @@ export class LeaderLeases {
   answerRequests(now: number, appliedIndex: LogIndex): void {
     this.stopUnlessLeading();
     this.forgiveStall(now);
-    // A leader that hasn't heard from a majority for an election timeout answers nothing, and leaves the requests
-    // queued. A successor may have been elected, and could expire a lease before the time that an answer would promise.
-    if (this.clock === undefined || this.queue.length === 0 || !this.node.leadsByClock(now)) return;
+    if (this.clock === undefined || this.queue.length === 0) return;
+    // Unless the clock rules out a successor, a majority must first confirm this leader. A successor could expire a lease
+    // before the time that an answer would promise. After a failed transfer, that holds for the rest of the term.
+    const confirmedAt = this.node.leadsByClock(now) ? now : this.node.ledAt;
     const queue = this.queue;
     this.queue = [];
     const clearings: LeaseCheckpoint[] = [];
     const answers = new Map<Requester | undefined, LeaseAnswer[]>();
     for (const queued of queue) {
-      const answer = queued.atIndex > appliedIndex ? undefined : this.answerTo(queued, { now, clearings });
+      const isReady = queued.atIndex <= appliedIndex && queued.askedAt <= confirmedAt;
+      const answer = isReady ? this.answerTo(queued, { now, clearings }) : undefined;
       if (answer === undefined) this.keepWaiting(queued, now);
       else answersTo(answers, queued.requester).push(answer);
     }
