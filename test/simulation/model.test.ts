@@ -9,7 +9,10 @@ import {
   runScenario,
   runScenarioWithoutModel,
   type Scenario,
+  scenarioOf,
+  simulateSeed,
 } from "../../src/lab/simulator/index.ts";
+import { formatScenarioFile, parseScenarioFile } from "../../src/lab/simulator/scenario-file/index.ts";
 
 const NODES = ["a1", "a2", "a3"];
 
@@ -57,10 +60,30 @@ test("the model refuses writes under the alarm NOSPACE, as the members do", () =
     ],
     { quotaBytes: 4000 },
   );
-  // The liveness phase would need space for its writes.
-  const { violation, coverage } = runScenario({ ...scenario, liveness: false });
+  // The liveness phase needs space for its writes, so healing must disarm the alarm.
+  const { violation, coverage } = runScenario(scenario);
   assert.equal(violation, undefined);
   assert.equal(coverage["lease granted"], 1);
+});
+
+test("calls survive a scenario file, and replay to the same run", () => {
+  for (const seed of ["1", "2", "3", "4", "5", "6"]) {
+    const drawn = simulateSeed(seed, { system: "members", record: true });
+    const scenario = scenarioOf(drawn);
+    assert.ok(scenario.decisions.some((each) => each.type === "request" && each.request.kind === "call"));
+    const text = formatScenarioFile({ scenario, expect: "passes" }, { keelson: "0" });
+    const replayed = runScenario(parseScenarioFile(text, "file").scenario);
+    assert.deepEqual(
+      [replayed.traceHash, replayed.coverage["query range"]],
+      [drawn.traceHash, drawn.coverage["query range"]],
+      `seed ${seed}`,
+    );
+  }
+});
+
+test("a run without the model refuses calls", () => {
+  const { violation } = runScenarioWithoutModel(scenarioWith([{ kind: "call", call: { type: "lease-list" } }]));
+  assert.match(violation?.rule ?? "", /calls need the model/);
 });
 
 test("the model doesn't change a run", () => {

@@ -1,4 +1,5 @@
 // Coverage counters: how often runs reached each interesting situation. A run says nothing about a situation that it never reached.
+import { type CallSituation, callSituations } from "./calls/call-coverage.ts";
 
 /** Situations that a campaign should reach at least once. */
 export const situations = [
@@ -119,12 +120,14 @@ const ofDatabase = [
 ] as const;
 
 /** As `situations`, where whole members run. */
-export const memberSituations: readonly Situation[] = [
-  ...situations.filter((situation) => !ofCoreAlone.includes(situation)),
-  ...ofDatabase,
-];
+export const memberSituations: readonly Situation[] = /* @__PURE__ */ ofMembers();
 
-export type Situation = (typeof situations)[number] | (typeof ofDatabase)[number];
+/** A function, so that a bundle that doesn't use the list leaves out the tables of calls. */
+function ofMembers(): readonly Situation[] {
+  return [...situations.filter((situation) => !ofCoreAlone.includes(situation)), ...ofDatabase, ...callSituations()];
+}
+
+export type Situation = (typeof situations)[number] | (typeof ofDatabase)[number] | CallSituation;
 
 /** How often each situation occurred; those that did not are absent. */
 export type Coverage = Readonly<Partial<Record<Situation, number>>>;

@@ -32,8 +32,23 @@ export interface FixedSettings {
 export function drawSettings(seed: string, { system, voters }: FixedSettings = {}): RunSettings {
   const prng = new Prng(`${seed}/settings`);
   const drawn = system === "members" ? withStreams(new Prng(`${seed}/lanes`), drawMembers(prng)) : drawCore(prng);
-  const settings = withDeathNotices(new Prng(`${seed}/deaths`), drawn);
+  const settings = withCalls(new Prng(`${seed}/call rates`), withDeathNotices(new Prng(`${seed}/deaths`), drawn));
   return voters === undefined ? settings : resized(settings, voters);
+}
+
+/** Adds calls to whole members. A third of the seeds run with authentication, which needs a recent cluster version, and a fifth with alarms. */
+function withCalls(prng: Prng, settings: RunSettings): RunSettings {
+  const { database } = settings;
+  if (database === undefined) return settings;
+  const alarm = prng.chance(0.2) ? { alarm: 6 * ELECTION_MS } : {};
+  const rates = { ...settings.rates, call: prng.pick([80, 200, 500]), ...alarm };
+  if (!prng.chance(1 / 3)) return { ...settings, rates };
+  const { users: _, ...others } = rates;
+  return {
+    ...settings,
+    database: { ...database, version: NEWEST_VERSION },
+    rates: { ...others, call: prng.pick([80, 200]), authChange: prng.pick([100, 400]) },
+  };
 }
 
 /** Adds death notices to some seeds. Nodes that serve reads by lease must ignore them. */

@@ -113,6 +113,12 @@ export interface Rates {
   readonly upgrade?: number;
   /** An operator turns authentication on and changes permissions, and a user tries them. */
   readonly users?: number;
+  /** A command or a query of any kind: see calls/. */
+  readonly call?: number;
+  /** Authentication is on from the start, and users, roles and permissions change. */
+  readonly authChange?: number;
+  /** An operator raises an alarm, and disarms it soon. */
+  readonly alarm?: number;
 }
 
 /** What clients do. */

@@ -62,7 +62,7 @@ const SAFETY_STRETCH = 6;
 /** Runs one seed. A violation is in the report, never thrown. */
 export function simulateSeed(seed: string, options: SimulateOptions = {}): SeedReport {
   const settings = options.settings ?? drawSettings(seed, options);
-  return simulateObserved(seed, { ...options, settings }, new ModelOracle(settings));
+  return simulateObserved(seed, { ...options, settings }, settings.database && new ModelOracle(settings));
 }
 
 /** `simulateSeed` with the given observer of whole members, or with none. */

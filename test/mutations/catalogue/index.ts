@@ -6,6 +6,7 @@
 //        of its vote, and writes end in order
 //   214  removed rows are read until the next commit: every reader skips them by the index
 import { isHeldBack, type PlantedBug } from "../planted-bug.ts";
+import { callBugs } from "./calls.ts";
 import { clientAndApiBugs } from "./clients.ts";
 import { commandBugs } from "./commands.ts";
 import { electionBugs } from "./elections.ts";
@@ -34,6 +35,7 @@ export const plantedBugs: readonly PlantedBug[] = [
   ...inventedBugs,
   ...storeBugs,
   ...commandBugs,
+  ...callBugs,
   ...watchBugs,
   ...leaseBugs,
   ...wholeMemberBugs,

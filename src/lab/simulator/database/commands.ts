@@ -18,7 +18,7 @@ export function attributesOf(id: string): MemberAttributes {
 
 /** The command for a request. `lockRevision` is the revision at which its lease acquired its lock, or 0 if it never did. */
 export function commandOf(
-  request: Exclude<MemberRequest, { kind: "lease-keep-alive" | "users" | "put-as-ann" }>,
+  request: Exclude<MemberRequest, { kind: "lease-keep-alive" | "users" | "put-as-ann" | "call" }>,
   lockRevision = 0,
 ): MemberCommand {
   switch (request.kind) {

@@ -1,5 +1,5 @@
 // The whole database as a system under test: its members, watchers, lease holders and invariants.
-import { encodeText, Prng } from "../../../base/index.ts";
+import { assert, encodeText, Prng } from "../../../base/index.ts";
 import {
   decodeProposal,
   type Effects,
@@ -10,6 +10,7 @@ import {
 } from "../../../db/replica/index.ts";
 import { type Entry, members, membershipOf } from "../../../raft/index.ts";
 import type { TraceEntry } from "../../trace/index.ts";
+import type { CallRequest } from "../calls/call.ts";
 import { type ClientRequest, operationIdOf } from "../clients/client-messages.ts";
 import type { ClientHistory } from "../clients/history.ts";
 import { SimulatedWatcher } from "../clients/watcher.ts";
@@ -29,7 +30,7 @@ import { memberContents } from "./contents.ts";
 import { DatabaseChaos } from "./database-chaos.ts";
 import { type MemberIncarnation, type MemberListener, SimulatedMember } from "./member.ts";
 import { MemberService, proposalName } from "./member-service.ts";
-import type { DatabaseObserver } from "./observer.ts";
+import type { Calls, DatabaseObserver } from "./observer.ts";
 import { quiesce } from "./quiesce.ts";
 
 /** The intervals at which watchers poll, and at which leases are checked. */
@@ -51,6 +52,7 @@ export class DatabaseSystem implements System, MemberListener {
   readonly #world: Environment;
   readonly #settings: DatabaseSettings;
   readonly #observer: DatabaseObserver | undefined;
+  readonly #calls: Calls | undefined;
   readonly #service: MemberService;
   readonly #leases: LeasePromises;
   readonly #permissions = new Permissions();
@@ -73,7 +75,17 @@ export class DatabaseSystem implements System, MemberListener {
     });
     this.#looks = new Prng(`${world.seed}/looks`);
     this.firstMembers = world.settings.voters.map(attributesOf);
-    const { ledger } = this;
+    const { ledger, members } = this;
+    this.#calls = observer?.calls({
+      world,
+      members,
+      ledger,
+      leases: this.#leases,
+      mayChange: (request, { node }) => {
+        this.#noteChange(request);
+        return request.kind !== "member-remove" || this.#canSpare(request.id, node);
+      },
+    });
     const { coverage } = world;
     const learnt = world.learnt.bind(world);
     this.watchers = Array.from(
@@ -96,6 +108,7 @@ export class DatabaseSystem implements System, MemberListener {
     this.#every(LOOK_EVERY_MS, () => {
       this.#leases.requireKept(runningMembers(this.members), this.#world.queue.now);
       this.#install();
+      this.#disarm();
     });
     this.#every(PUBLISH_EVERY_MS, () => this.#publish());
   }
@@ -142,7 +155,8 @@ export class DatabaseSystem implements System, MemberListener {
   perform(action: Action): void {
     switch (action.type) {
       case "request":
-        this.#ask(this.#memberOf(action.node), action.request);
+        if (action.request.kind === "call") this.#call(this.#memberOf(action.node), action.request);
+        else this.#ask(this.#memberOf(action.node), action.request);
         break;
       case "watch": {
         const member = this.#memberOf(action.node);
@@ -158,7 +172,8 @@ export class DatabaseSystem implements System, MemberListener {
   }
 
   chaos(ports: ChaosPorts): SystemFaults {
-    return new DatabaseChaos(this, ports).faults();
+    const faults = new DatabaseChaos(this, ports).faults();
+    return { ...faults, atRates: { ...faults.atRates, ...this.#calls?.chaos(ports) } };
   }
 
   end(world: QuiescingWorld, history: ClientHistory): void {
@@ -198,6 +213,18 @@ export class DatabaseSystem implements System, MemberListener {
       if (member.isInvited || member.retired || !added.has(member.id)) continue;
       member.isInvited = true;
       this.#world.queue.after(this.#settings.installMs, () => member.start());
+    }
+  }
+
+  /** After healing, an operator disarms all alarms. */
+  #disarm(): void {
+    for (const member of this.members) {
+      if (!member.isCalm || member.running?.node.role !== "leader") continue;
+      for (const alarm of member.running.replica.alarms()) {
+        member.turn(({ replica }) =>
+          replica.propose({ type: "alarm", action: "deactivate", alarm, by: "cluster" }, member.clock),
+        );
+      }
     }
   }
 
@@ -245,11 +272,21 @@ export class DatabaseSystem implements System, MemberListener {
     }
   }
 
-  #ask(member: SimulatedMember | undefined, request: MemberRequest): void {
+  #call(member: SimulatedMember | undefined, request: CallRequest): void {
+    assert(this.#calls !== undefined, "calls need the model, which `keelson replay` has");
+    if (request.call.type === "auth") this.#service.signs = true;
+    if (member !== undefined) this.#calls.make(member, request);
+  }
+
+  #noteChange({ kind, id }: { readonly kind: string; readonly id: string }): void {
+    if (kind === "member-remove") this.changing.leaving.add(id);
+    else this.changing.joining.add(id);
+  }
+
+  #ask(member: SimulatedMember | undefined, request: Exclude<MemberRequest, CallRequest>): void {
     const askedAt = this.#world.queue.now;
     // Noted now, because a paused member handles the request only when it resumes.
-    if (request.kind === "member-remove") this.changing.leaving.add(request.id);
-    if (request.kind === "member-add" || request.kind === "member-promote") this.changing.joining.add(request.id);
+    if ("id" in request) this.#noteChange(request);
     member?.turn((running) => {
       if (request.kind === "lease-keep-alive") this.#keepAlive(member, running, { lease: request.lease, askedAt });
       else if (request.kind === "users") this.#createUsers(member, running);

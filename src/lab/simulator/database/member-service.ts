@@ -70,7 +70,13 @@ export class MemberService {
     proposals.set(id, (outcome) => {
       // An indeterminate write gets no response, so its client times out.
       if (outcome.type === "indeterminate" || (outcome.type === "applied" && isUnsigned(outcome.result))) return;
-      this.#answer(member, message, outcome.type === "refused" ? REFUSED : answerTo(outcome.result));
+      if (outcome.type === "applied" && isAlarmed(outcome.result)) {
+        // The entry had no effect, so a retry is no duplicate.
+        const facts = this.#world.operationTable.of(message.client, message.seq);
+        delete facts.committedAt;
+        delete facts.result;
+        this.#answer(member, message, REFUSED);
+      } else this.#answer(member, message, outcome.type === "refused" ? REFUSED : answerTo(outcome.result));
     });
     member.later(running, TIMEOUT_SHARE * this.#world.settings.clients.giveUpMs, () => {
       if (!proposals.delete(id) || replica.abandon(id) === "unknown") return;
@@ -102,6 +108,10 @@ export class MemberService {
 /** It was proposed before there were users, and applied when authentication was on. It is in the log, so its client must not repeat it. */
 function isUnsigned(result: MemberCommandResult): boolean {
   return "refused" in result && result.refused === "not-signed-in";
+}
+
+function isAlarmed(result: MemberCommandResult): boolean {
+  return "refused" in result && (result.refused === "no-space" || result.refused === "corrupt");
 }
 
 /** A proposal's name in the log. */

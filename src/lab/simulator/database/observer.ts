@@ -2,12 +2,35 @@
 import type { RangeRequest, StoreRangeResult } from "../../../db/mvcc/index.ts";
 import type { RequestId } from "../../../db/replica/index.ts";
 import type { Entry } from "../../../raft/index.ts";
+import type { CallRequest } from "../calls/call.ts";
+import type { LeasePromises } from "../invariants/lease-rules.ts";
 import type { Ledger } from "../invariants/ledger.ts";
 import type { LiveMember } from "../invariants/store-rules.ts";
-import type { ProcessObserver, SimulatedMember } from "./member.ts";
+import type { Environment } from "../machine/machine.ts";
+import type { ChaosPorts, SystemFaults } from "../system.ts";
+import type { MemberIncarnation, ProcessObserver, SimulatedMember } from "./member.ts";
 
-/** Each method is called right after its event, and may throw RuleBroken. An observer must not change the run. */
+/** The parts of a run that calls use. */
+export interface CallPorts {
+  readonly world: Environment;
+  readonly members: readonly SimulatedMember[];
+  readonly ledger: Ledger;
+  readonly leases: LeasePromises;
+  /** Notes that a member may join or leave. False: the cluster might never recover from that. */
+  readonly mayChange: (request: { readonly kind: string; readonly id: string }, at: MemberIncarnation) => boolean;
+}
+
+/** The calls of a run: see calls/call.ts. */
+export interface Calls {
+  /** Makes a call at a running member, and checks its answer. */
+  make(member: SimulatedMember, request: CallRequest): void;
+  chaos(ports: ChaosPorts): SystemFaults["atRates"];
+}
+
+/** Each method is called right after its event, and may throw RuleBroken. Only its calls may change the run. */
 export interface DatabaseObserver extends ProcessObserver {
+  /** Called once, before the run. Calls belong to the observer, because only its model can judge their answers. */
+  calls(ports: CallPorts): Calls;
   /** An entry was committed for the first time. */
   committed(entry: Entry): void;
   /** A client of the member has asked to renew a lease. */

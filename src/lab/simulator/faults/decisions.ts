@@ -5,6 +5,7 @@
 // recorded list is a valid run, which is what shrinking relies on. A decision about an event that doesn't occur, such as the 90th message
 // on a link that carries 50, is skipped.
 import type { MembershipChange } from "../../../raft/index.ts";
+import type { CallRequest } from "../calls/call.ts";
 import type { WriteKind } from "../core/command.ts";
 
 /**
@@ -52,7 +53,8 @@ export type MemberRequest =
   | { readonly kind: "permission"; readonly isAllowed: boolean }
   | { readonly kind: "put-as-ann"; readonly value: string }
   | { readonly kind: "member-add"; readonly id: string; readonly isLearner: boolean }
-  | { readonly kind: "member-promote" | "member-remove"; readonly id: string };
+  | { readonly kind: "member-promote" | "member-remove"; readonly id: string }
+  | CallRequest;
 
 /** Something that happens at a time, in the safety phase. Nodes and clients by name ("n1", "c1"); times in virtual ms. */
 export type Action = { readonly at: number } & (

@@ -48,6 +48,8 @@ interface TimedLease {
   /** The indexes of the last checkpoint and the last revocation that this leader has appended for it; 0: none. */
   checkpointIndex: LogIndex;
   revocationIndex: LogIndex;
+  /** The alarm CORRUPT has refused its revocation. The leader retries when an alarm is disarmed. */
+  isBlocked?: boolean;
 }
 
 /** The deadlines of one leader in one term. */
@@ -98,8 +100,8 @@ export class LeaseDeadlines {
   ticked(now: number): void {
     this.#advance(now);
     if (now < this.#mayRevokeAt + ROUNDING_MS) return;
-    for (const [id, { deadline, checkpointDue, revocationIndex }] of this.#leases) {
-      if (revocationIndex > this.#appliedIndex) continue;
+    for (const [id, { deadline, checkpointDue, revocationIndex, isBlocked }] of this.#leases) {
+      if (revocationIndex > this.#appliedIndex || isBlocked === true) continue;
       if (now > deadline + ROUNDING_MS) {
         violated("no lease ends late", this.#overdue(`the revocation of lease ${id}`, now - deadline));
       }
@@ -151,7 +153,15 @@ export class LeaseDeadlines {
     const { term, command, result, state } = this.#log.at(index);
     if (term !== this.term) return;
     if (this.#log.at(index - 1).term !== term) this.#takeOver(state.leases, now);
-    if (result === undefined || "refused" in result) return;
+    if (result === undefined) return;
+    if ("refused" in result) {
+      const lease = command?.type === "lease-revoke" ? this.#leases.get(command.id) : undefined;
+      if (lease !== undefined && result.refused === "corrupt") lease.isBlocked = true;
+      return;
+    }
+    if (command?.type === "alarm" && command.action === "deactivate") {
+      for (const lease of this.#leases.values()) lease.isBlocked = false;
+    }
     if (command?.type === "lease-grant") this.#begin(command, { leftMs: 1000 * command.ttlSeconds, now });
     if (command?.type === "lease-revoke") this.#leases.delete(command.id);
   }

@@ -37,6 +37,11 @@ export class LeasePromises {
     else known.until = Math.max(known.until, until);
   }
 
+  /** The time until which a lease is promised; 0: it isn't. */
+  until(lease: number): number {
+    return this.#promises.get(lease)?.until ?? 0;
+  }
+
   /** The holder revokes the lease, which voids all promises. */
   givenBack(lease: number): void {
     this.#promises.delete(lease);

@@ -2,6 +2,7 @@
 // reads of past revisions must agree with it.
 import { countWhile, decodeText, type Prng } from "../../../base/index.ts";
 import type { KeyEvent, Store, StoredKeyValue } from "../../../db/mvcc/index.ts";
+import { FIRST_KEY_OF_CALLS } from "../calls/call.ts";
 import { RuleBroken } from "../violation.ts";
 
 /** All keys, as a range. */
@@ -49,11 +50,15 @@ export class Ledger {
     return this.at(revision).some(({ kv }) => decodeText(kv.key) === key);
   }
 
-  /** Every value that was ever put. Values are unique, so a repeated one means that a proposal was applied twice. Throws RuleBroken. */
+  /**
+   * Every value that was ever put, except by calls. Those values are unique, so a repeated one means that a proposal was applied twice.
+   * Throws RuleBroken.
+   */
   values(): ReadonlySet<string> {
     const seen = new Set<string>();
     for (const [revision, events] of this.#events) {
       for (const { type, kv } of events) {
+        if (decodeText(kv.key) >= FIRST_KEY_OF_CALLS) continue;
         const value = decodeText(kv.value);
         if (type === "put" && seen.has(value)) broken("no put happens twice", `${value} again at revision ${revision}`);
         if (type === "put") seen.add(value);

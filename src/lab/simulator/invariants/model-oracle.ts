@@ -6,22 +6,28 @@
 // Idea: the log determines every result. A naive model, which shares no code with the store, computes them again. Watchers are compared
 // with the ledger, and the ledger with the model, so every watch event is the model's.
 import { decodeText } from "../../../base/index.ts";
-import type { RangeRequest, Store, StoreRangeResult } from "../../../db/mvcc/index.ts";
+import type { RangeRequest, StoreRangeResult } from "../../../db/mvcc/index.ts";
 import { type Effects, limitsOf, type PeerMessage, type RequestId } from "../../../db/replica/index.ts";
 import type { Entry, LogIndex } from "../../../raft/index.ts";
+import { CallChaos } from "../calls/call-chaos.ts";
+import { Caller } from "../calls/caller.ts";
 import type { MemberIncarnation, SimulatedMember } from "../database/member.ts";
-import type { DatabaseObserver } from "../database/observer.ts";
-import { ModelLog, type ModelState } from "../model/model-log.ts";
+import type { CallPorts, Calls, DatabaseObserver } from "../database/observer.ts";
+import { ModelLog, type ReplayedEntry } from "../model/model-log.ts";
 import { electionMs, type RunSettings } from "../settings.ts";
 import { violated } from "./ground-truth.ts";
 import { LeaseDeadlines } from "./lease-deadlines.ts";
-import { ALL_KEYS, haveSameBytes, type Ledger } from "./ledger.ts";
+import { ALL_KEYS, type Ledger } from "./ledger.ts";
+import { differenceOf, requireAnswer, requireState, requireStore } from "./model-difference.ts";
+import { ProposalRules } from "./proposal-rules.ts";
 import type { LiveMember } from "./store-rules.ts";
 
 /** The oracle's notes on one process. */
 interface Notes {
   /** The applied index at which its state was last compared. */
   comparedAt: LogIndex | undefined;
+  /** The entry at which its users and its cluster state were last compared, and the object that held its users then. */
+  above: { readonly entry: ReplayedEntry; readonly auth: object } | undefined;
   /** The unanswered renewals of its own clients, with their leases. */
   readonly renewals: Map<RequestId, bigint>;
   /** Those of the last term that it led. */
@@ -29,18 +35,33 @@ interface Notes {
 }
 
 export class ModelOracle implements DatabaseObserver {
-  readonly #log = new ModelLog();
+  readonly #log: ModelLog;
+  readonly #proposals: ProposalRules;
+  #caller: Caller | undefined;
   readonly #electionMs: number;
   readonly #notes = new WeakMap<MemberIncarnation, Notes>();
   /** The first revision of the ledger that is not compared yet. */
   #nextRevision = 2;
 
   constructor(settings: RunSettings) {
+    this.#log = new ModelLog(settings.voters);
+    this.#proposals = new ProposalRules(this.#log);
     this.#electionMs = electionMs(settings);
   }
 
+  calls(ports: CallPorts): Calls {
+    const caller = new Caller(this.#log, { ...ports, observer: this });
+    this.#caller = caller;
+    return {
+      make: (member, request) => caller.make(member, request),
+      chaos: (chaos) => new CallChaos(ports, chaos).atRates(),
+    };
+  }
+
   committed(entry: Entry): void {
-    this.#log.append(entry);
+    const replayed = this.#log.append(entry);
+    this.#proposals.committed(entry);
+    this.#caller?.committed(replayed);
   }
 
   ticked(member: SimulatedMember): void {
@@ -65,11 +86,8 @@ export class ModelOracle implements DatabaseObserver {
   turned(member: SimulatedMember, effects: Effects): void {
     const { id, running } = member;
     if (running === undefined) return;
-    for (const outcome of effects.outcomes) {
-      if (outcome.type !== "applied") continue;
-      const { result } = this.#log.at(outcome.index);
-      if (result !== undefined) requireAnswer(`${id}, entry ${outcome.index}`, outcome.result, result);
-    }
+    for (const outcome of effects.outcomes) this.#proposals.concluded({ id, running }, outcome);
+    this.#requireLayersAbove({ id, running }, effects);
     this.#requireState({ id, running });
     const { renewals } = this.#notesOn(running);
     const deadlines = this.#deadlinesOf(member);
@@ -106,7 +124,38 @@ export class ModelOracle implements DatabaseObserver {
     const notes = this.#notesOn(running);
     if (notes.comparedAt === appliedIndex || store.isApplying || store.isReplaced) return;
     notes.comparedAt = appliedIndex;
-    requireStore(`${id} at index ${appliedIndex}`, sorted(stateOf(store)), sorted(this.#log.at(appliedIndex).state));
+    requireState(`${id} at index ${appliedIndex}`, store, this.#log.at(appliedIndex).state);
+  }
+
+  /** Compares the users and the cluster state when they change, and when they were read from a store. */
+  #requireLayersAbove({ id, running }: LiveMember, effects: Effects): void {
+    const { replica } = running;
+    const notes = this.#notesOn(running);
+    const entry = this.#log.at(replica.appliedIndex);
+    const before = notes.above?.auth === replica.auth ? notes.above.entry : undefined;
+    if (entry === before) return;
+    notes.above = { entry, auth: replica.auth };
+    const where = `${id} at index ${replica.appliedIndex}`;
+    if (entry.access !== before?.access || entry.command?.type === "auth") {
+      const { isEnabled, revision, tokenKey, users, roles } = replica.auth;
+      requireStore(where, { auth: { isEnabled, revision, tokenKey, users, roles } }, { auth: entry.access });
+    }
+    if (entry.cluster === before?.cluster) return;
+    const { version, alarms, members, removed } = entry.cluster;
+    const found = {
+      version: replica.clusterVersion,
+      alarms: replica.alarms(),
+      removed: removed.filter((each) => replica.wasRemoved(each)),
+    };
+    requireStore(where, found, { version, alarms, removed });
+    // A member that joins knows no members before the first change.
+    const listed = replica.members();
+    if (members !== undefined && listed.length > 0) requireStore(where, { members: listed }, { members });
+    if (before === undefined) return;
+    const isSilent =
+      (members !== before.cluster.members && !effects.membersChanged) ||
+      (alarms !== before.cluster.alarms && !effects.alarmsChanged);
+    if (isSilent) violated("changes of members and alarms are announced", where);
   }
 
   /** Undefined unless the member leads. */
@@ -123,53 +172,8 @@ export class ModelOracle implements DatabaseObserver {
   #notesOn(running: MemberIncarnation): Notes {
     const known = this.#notes.get(running);
     if (known !== undefined) return known;
-    const notes: Notes = { comparedAt: undefined, renewals: new Map(), deadlines: undefined };
+    const notes: Notes = { comparedAt: undefined, above: undefined, renewals: new Map(), deadlines: undefined };
     this.#notes.set(running, notes);
     return notes;
   }
-}
-
-function stateOf(store: Store): ModelState {
-  return { revision: store.revision, compactRevision: store.compactRevision, leases: store.leases() };
-}
-
-/** The order of a store's leases depends on when it was opened. */
-function sorted(state: ModelState): ModelState {
-  return { ...state, leases: state.leases.toSorted((one, other) => (one.id < other.id ? -1 : 1)) };
-}
-
-function requireAnswer(where: string, found: object, expected: object): void {
-  const difference = differenceOf(found, expected, "result");
-  if (difference !== undefined) violated("answers match the model", `${where}: ${difference}`);
-}
-
-function requireStore(where: string, found: object, expected: object): void {
-  const difference = differenceOf(found, expected, "store");
-  if (difference !== undefined) violated("stores match the model", `${where}: ${difference}`);
-}
-
-/** The first difference between two pieces of plain data, for example "result.deleted is 3, in the model 2". */
-function differenceOf(found: unknown, expected: unknown, path: string): string | undefined {
-  if (found === expected) return undefined;
-  if (!hasFields(found) || !hasFields(expected)) {
-    const isSame = found instanceof Uint8Array && expected instanceof Uint8Array && haveSameBytes(found, expected);
-    return isSame ? undefined : `${path} is ${textOf(found)}, in the model ${textOf(expected)}`;
-  }
-  for (const name of Object.keys({ ...expected, ...found })) {
-    const difference = differenceOf(found[name], expected[name], `${path}.${name}`);
-    if (difference !== undefined) return difference;
-  }
-  return undefined;
-}
-
-function hasFields(value: unknown): value is Readonly<Record<string, unknown>> {
-  return typeof value === "object" && value !== null && !(value instanceof Uint8Array);
-}
-
-function textOf(value: unknown): string {
-  if (value === undefined) return "absent";
-  if (value instanceof Uint8Array) return `"${decodeText(value)}"`;
-  if (!hasFields(value)) return String(value);
-  const fields = Object.entries(value).map(([name, field]) => `${name}: ${textOf(field)}`);
-  return `{${fields.join(", ")}}`;
 }

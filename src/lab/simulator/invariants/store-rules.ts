@@ -25,7 +25,8 @@ export function storesAreEqual(members: readonly LiveMember[], { isWhole }: { re
   for (const { id, running } of members) {
     const { replica } = running;
     const { store } = replica.watchable;
-    if (store.isApplying) continue;
+    // The hash counts the rows that a compaction has yet to delete.
+    if (store.isApplying || store.isCompactionHeld) continue;
     const isHashed = isWhole || store.revision - store.compactRevision <= HASHED_REVISIONS_MAX;
     const state = [store.hash(), isHashed && finish(store.hashKv(0))];
     requireEqual(states, { id, at: `index ${replica.appliedIndex}`, state });

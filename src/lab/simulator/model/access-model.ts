@@ -1,89 +1,170 @@
-// The model of users, permissions and alarms: the reasons to refuse a command before it reaches the store. It covers the commands that the
-// simulator proposes, and throws at any other. It shares no code with db/auth.
-import { AssertionError, assert, decodeText } from "../../../base/index.ts";
-import type { Attributed, AuthCommand, AuthRefusal } from "../../../db/auth/index.ts";
-import type { Command, RequestOp } from "../../../db/mvcc/index.ts";
-import type { ClusterCommand, ClusterRefusal, MemberCommandResult } from "../../../db/replica/index.ts";
+// The model of users, roles and permissions, as functions of an immutable state. It shares only types with db/auth.
+import type { AuthChange, AuthRefusal, AuthRole, KeyPermission, Principal, User } from "../../../db/auth/index.ts";
+import type { Command, LeaseId, RequestOp } from "../../../db/mvcc/index.ts";
+import { coverAll, type KeyRange, order } from "./key-ranges.ts";
 
 const ROOT = "root";
+const NO_KEY = new Uint8Array(0);
+const EVERY_KEY = { key: Uint8Array.of(0), rangeEnd: Uint8Array.of(0) };
 
-export class ModelAccess {
-  #isEnabled = false;
-  readonly #rolesOfUser = new Map<string, Set<string>>();
-  readonly #writableKeysOfRole = new Map<string, Set<string>>();
-  /** Members raise it themselves, and no simulated operator disarms it. */
-  #isOutOfSpace = false;
+export interface ModelAccess {
+  readonly isEnabled: boolean;
+  readonly revision: number;
+  readonly tokenKey: Uint8Array;
+  readonly users: readonly User[];
+  readonly roles: readonly AuthRole[];
+}
 
-  /** The reason to refuse a command of the store, if there is one. */
-  refusalOf(command: Command & Attributed): AuthRefusal | ClusterRefusal | undefined {
-    if (command.type === "lease-checkpoint") return undefined;
-    const needsSpace = command.type === "lease-grant" || mayPut(command);
-    return this.#refusalOfPrincipal(command) ?? (this.#isOutOfSpace && needsSpace ? "no-space" : undefined);
-  }
+export const NO_ACCESS_CONTROL: ModelAccess = { isEnabled: false, revision: 1, tokenKey: NO_KEY, users: [], roles: [] };
 
-  changeAlarm({ action, alarm }: Extract<ClusterCommand, { type: "alarm" }>): void {
-    assert(action === "activate" && alarm.type === "nospace", "the model knows the alarm");
-    this.#isOutOfSpace = true;
-  }
+/** A permission that a request needs. */
+export interface Need {
+  readonly mode: "read" | "write";
+  readonly range: KeyRange;
+}
 
-  changeUsers({ change, by }: AuthCommand & Attributed): MemberCommandResult {
-    assert(typeof by !== "object", "a simulated user only puts");
-    const refused = this.#isEnabled && by === undefined ? "not-signed-in" : this.#change(change);
-    return refused === undefined ? { type: "auth" } : { refused };
-  }
+/** The reason to refuse a principal, if there is one. */
+export function refusalOf(
+  { isEnabled, users, roles }: ModelAccess,
+  by: Principal | undefined,
+  needs: readonly Need[] | "root",
+): AuthRefusal | undefined {
+  if (!isEnabled || by === "cluster") return undefined;
+  if (by === undefined) return "not-signed-in";
+  const user = users.find(({ name }) => name === by.name);
+  // A certificate that names no user has the greatest revision.
+  if (user === undefined) return by.since === Number.MAX_SAFE_INTEGER ? "permission-denied" : "principal-stale";
+  if (user.since !== by.since) return "principal-stale";
+  if (user.roles.includes(ROOT)) return undefined;
+  const held = roles.filter(({ name }) => user.roles.includes(name)).flatMap(({ permissions }) => permissions);
+  const isMet = ({ mode, range }: Need) =>
+    coverAll(
+      held.filter(({ type }) => type.includes(mode)),
+      range,
+    );
+  return needs !== "root" && needs.every(isMet) ? undefined : "permission-denied";
+}
 
-  #refusalOfPrincipal(command: Command & Attributed): AuthRefusal | undefined {
-    const { by } = command;
-    if (!this.#isEnabled || by === "cluster") return undefined;
-    if (by === undefined) return "not-signed-in";
-    assert(command.type === "put", "a simulated user only puts");
-    const key = decodeText(command.request.key);
-    const roles = [...(this.#rolesOfUser.get(by.name) ?? [])];
-    return roles.some((role) => this.#writableKeysOfRole.get(role)?.has(key)) ? undefined : "permission-denied";
-  }
-
-  #change(change: AuthCommand["change"]): AuthRefusal | undefined {
-    switch (change.type) {
-      case "enable": {
-        const roles = this.#rolesOfUser.get(ROOT);
-        if (roles === undefined) return "root-user-missing";
-        if (!roles.has(ROOT)) return "root-role-missing";
-        this.#isEnabled = true;
-        return undefined;
-      }
-      case "user-add":
-        if (this.#rolesOfUser.has(change.user)) return "user-exists";
-        this.#rolesOfUser.set(change.user, new Set());
-        return undefined;
-      case "role-add":
-        if (this.#writableKeysOfRole.has(change.role)) return "role-exists";
-        this.#writableKeysOfRole.set(change.role, new Set());
-        return undefined;
-      case "user-grant": {
-        const roles = this.#rolesOfUser.get(change.user);
-        if (roles === undefined) return "user-not-found";
-        if (change.role !== ROOT && !this.#writableKeysOfRole.has(change.role)) return "role-not-found";
-        roles.add(change.role);
-        return undefined;
-      }
-      case "role-grant":
-      case "role-revoke": {
-        const { type, key, rangeEnd } = change.permission;
-        assert(type === "write" && rangeEnd.length === 0, "a simulated permission is to write one key");
-        const keys = this.#writableKeysOfRole.get(change.role);
-        if (keys === undefined) return "role-not-found";
-        if (change.type === "role-revoke") return keys.delete(decodeText(key)) ? undefined : "permission-not-granted";
-        keys.add(decodeText(key));
-        return undefined;
-      }
-      default:
-        throw new AssertionError(`the model knows ${change.type}`);
+/** The permissions that a request needs, for all its branches. `keysOf` gives the keys of a lease. */
+export function needsOf(request: Command | RequestOp, keysOf: (lease: LeaseId) => readonly Uint8Array[]): Need[] {
+  const ofLease = (lease = 0n) =>
+    lease === 0n ? [] : keysOf(lease).map((key): Need => ({ mode: "write", range: { key } }));
+  switch (request.type) {
+    case "range":
+      return [{ mode: "read", range: request.request }];
+    case "put":
+      return [...toChange(request.request), ...ofLease(request.request.lease)];
+    case "delete-range":
+      return toChange(request.request);
+    case "txn": {
+      const { compare, success, failure } = request.request;
+      const compared = compare.map((range): Need => ({ mode: "read", range }));
+      return [...compared, ...[...success, ...failure].flatMap((op) => needsOf(op, keysOf))];
     }
+    case "compact":
+      return [{ mode: "write", range: EVERY_KEY }];
+    case "lease-revoke":
+      return ofLease(request.id);
+    case "lease-grant":
+    case "lease-checkpoint":
+      return [];
   }
 }
 
-/** Whether it has a put, in any branch. */
-function mayPut(command: Command | RequestOp): boolean {
-  if (command.type !== "txn") return command.type === "put";
-  return [...command.request.success, ...command.request.failure].some(mayPut);
+function toChange(range: KeyRange & { readonly prevKv?: boolean }): Need[] {
+  const modes = range.prevKv === true ? (["write", "read"] as const) : (["write"] as const);
+  return modes.map((mode) => ({ mode, range }));
+}
+
+/** The state after a change that root has asked for, or the reason to refuse it. */
+export function changedAccess(access: ModelAccess, change: AuthChange): ModelAccess | AuthRefusal {
+  const { isEnabled, users } = access;
+  switch (change.type) {
+    case "enable": {
+      if (isEnabled) return access;
+      const root = users.find(({ name }) => name === ROOT);
+      if (root === undefined) return "root-user-missing";
+      // As in etcd, this doesn't count as a revision.
+      return root.roles.includes(ROOT)
+        ? { ...access, isEnabled: true, tokenKey: change.tokenKey }
+        : "root-role-missing";
+    }
+    case "disable":
+      return isEnabled ? revised(access, { isEnabled: false, tokenKey: NO_KEY }) : access;
+    case "token-key":
+      return isEnabled && access.tokenKey.length === 0 ? { ...access, tokenKey: change.tokenKey } : access;
+    case "rotate-token-key": {
+      const signedOut = users.map((user) => ({ ...user, since: access.revision + 1 }));
+      return isEnabled ? revised(access, { tokenKey: change.tokenKey, users: signedOut }) : "not-enabled";
+    }
+    default:
+      return "user" in change ? changedUser(access, change) : changedRole(access, change);
+  }
+}
+
+type UserChange = Extract<AuthChange, { readonly user: string }>;
+type RoleChange = Exclude<Extract<AuthChange, { readonly role: string }>, UserChange>;
+
+function changedUser(access: ModelAccess, change: UserChange): ModelAccess | AuthRefusal {
+  const { user: name } = change;
+  const user = access.users.find((each) => each.name === name);
+  const become = (next: User | undefined) => revised(access, { users: replaced(access.users, name, next) });
+  const since = access.revision + 1;
+  if (change.type === "user-add") {
+    return user === undefined ? become({ name, roles: [], passwordHash: change.passwordHash, since }) : "user-exists";
+  }
+  if (user === undefined) return "user-not-found";
+  const isNeeded = access.isEnabled && name === ROOT;
+  switch (change.type) {
+    case "user-delete":
+      return isNeeded ? "root-is-needed" : become(undefined);
+    case "user-password":
+      return become({ ...user, since, ...(user.passwordHash !== undefined && { passwordHash: change.passwordHash }) });
+    case "user-grant":
+      if (change.role !== ROOT && !access.roles.some((role) => role.name === change.role)) return "role-not-found";
+      return user.roles.includes(change.role)
+        ? access
+        : become({ ...user, roles: [...user.roles, change.role].sort() });
+    case "user-revoke":
+      if (isNeeded && change.role === ROOT) return "root-is-needed";
+      return user.roles.includes(change.role) ? become(without(user, change.role)) : "role-not-granted";
+  }
+}
+
+function changedRole(access: ModelAccess, change: RoleChange): ModelAccess | AuthRefusal {
+  const { role: name } = change;
+  const role = access.roles.find((each) => each.name === name);
+  const allow = (permissions: readonly KeyPermission[]) =>
+    revised(access, { roles: replaced(access.roles, name, { name, permissions }) });
+  if (change.type === "role-add") return role === undefined ? allow([]) : "role-exists";
+  if (change.type === "role-delete" && access.isEnabled && name === ROOT) return "root-is-needed";
+  if (role === undefined) return "role-not-found";
+  if (change.type === "role-delete") {
+    const users = access.users.map((user) => without(user, name));
+    return revised(access, { users, roles: replaced(access.roles, name, undefined) });
+  }
+  const { permission } = change;
+  const others = role.permissions.filter(
+    ({ key, rangeEnd }) => order(key, permission.key) !== 0 || order(rangeEnd, permission.rangeEnd) !== 0,
+  );
+  if (change.type === "role-grant") return allow([...others, permission].sort((a, b) => order(a.key, b.key)));
+  return others.length < role.permissions.length ? allow(others) : "permission-not-granted";
+}
+
+function revised(access: ModelAccess, change: Partial<ModelAccess>): ModelAccess {
+  return { ...access, ...change, revision: access.revision + 1 };
+}
+
+function without(user: User, role: string): User {
+  return { ...user, roles: user.roles.filter((held) => held !== role) };
+}
+
+/** The list with `next` in place of the element of this name, sorted by name. */
+function replaced<Named extends { readonly name: string }>(
+  list: readonly Named[],
+  name: string,
+  next: Named | undefined,
+): readonly Named[] {
+  const others = list.filter((each) => each.name !== name);
+  return next === undefined ? others : [...others, next].sort((a, b) => (a.name < b.name ? -1 : 1));
 }

@@ -1,10 +1,23 @@
 // The committed log, replayed on the model. It keeps the result and the state after every entry, because members apply an entry at
 // different times.
 import { assert } from "../../../base/index.ts";
-import type { KeyEvent, Lease, RangeRequest, Refused, StoreRangeResult } from "../../../db/mvcc/index.ts";
+import type { Attributed, AuthCommand } from "../../../db/auth/index.ts";
+import type {
+  Command,
+  HashKv,
+  KeyEvent,
+  Lease,
+  LeaseId,
+  RangeRequest,
+  Refused,
+  RequestOp,
+  StoreRangeResult,
+} from "../../../db/mvcc/index.ts";
 import { decodeProposal, type MemberCommand, type MemberCommandResult } from "../../../db/replica/index.ts";
-import type { Entry, LogIndex, Term } from "../../../raft/index.ts";
-import { ModelAccess } from "./access-model.ts";
+import type { Entry, LogIndex, NodeId, Term } from "../../../raft/index.ts";
+import { changedAccess, type ModelAccess, NO_ACCESS_CONTROL, needsOf, refusalOf } from "./access-model.ts";
+import { ModelCluster, type ModelClusterState } from "./cluster-model.ts";
+import { hashKvOf } from "./hash-model.ts";
 import { ModelStore } from "./store-model.ts";
 
 /** The state of the store after an entry, apart from its keys. */
@@ -18,23 +31,41 @@ export interface ReplayedEntry {
   readonly term: Term;
   /** Undefined for Raft's own entries. */
   readonly command: MemberCommand | undefined;
-  /** Undefined also for commands about members, alarms and versions, whose results the model doesn't predict. */
+  /** Why no leader should have appended the command. */
+  readonly objection?: string | undefined;
+  /** Undefined for a no-op, and for a list of members before the log names the first ones. */
   readonly result: MemberCommandResult | undefined;
   readonly state: ModelState;
+  readonly access: ModelAccess;
+  readonly cluster: ModelClusterState;
 }
 
 export class ModelLog {
   readonly #store = new ModelStore();
-  readonly #access = new ModelAccess();
+  readonly #cluster: ModelCluster;
+  #access = NO_ACCESS_CONTROL;
   /** By log index. Index 0 has the state of a new store. */
-  readonly #entries: ReplayedEntry[] = [{ term: 0, command: undefined, result: undefined, state: this.#state() }];
+  readonly #entries: ReplayedEntry[];
+
+  constructor(firstVoters: readonly NodeId[]) {
+    this.#cluster = new ModelCluster(firstVoters);
+    this.#entries = [{ term: 0, command: undefined, result: undefined, ...this.#states() }];
+  }
+
+  /** The index of the last committed entry. */
+  get lastIndex(): LogIndex {
+    return this.#entries.length - 1;
+  }
 
   /** Replays the next committed entry. */
-  append(entry: Entry): void {
+  append(entry: Entry): ReplayedEntry {
     assert(entry.index === this.#entries.length, "entries are replayed in order, each once");
     const command = entry.type === "command" ? decodeProposal(entry.command) : undefined;
-    const result = command && this.#apply(command);
-    this.#entries.push({ term: entry.term, command, result, state: this.#state() });
+    const objection = command && this.#cluster.objectionTo(command);
+    const result =
+      entry.type === "membership" ? this.#cluster.changeMembership(entry.membership) : command && this.#apply(command);
+    this.#entries.push({ term: entry.term, command, objection, result, ...this.#states() });
+    return this.at(entry.index);
   }
 
   at(index: LogIndex): ReplayedEntry {
@@ -48,9 +79,25 @@ export class ModelLog {
     return this.#store.range(request, this.at(index).state);
   }
 
+  hashKv(revision: number, index: LogIndex): HashKv | Refused {
+    return hashKvOf(this.#store, revision, this.at(index).state);
+  }
+
+  /** A copy of the keys as they were at `index`, on which a command can be tried. */
+  storeAt(index: LogIndex): ModelStore {
+    const { revision, compactRevision } = this.at(index).state;
+    const changes = this.#store.changes.filter(({ main }) => main <= revision);
+    return Object.assign(new ModelStore(), { changes, revision, compactRevision });
+  }
+
   /** The changes of a revision, in order. */
   eventsOf(revision: number): readonly KeyEvent[] {
     return this.#store.changes.filter(({ main }) => main === revision).map(({ event }) => event);
+  }
+
+  /** The whole history, up to the last committed entry. */
+  get history(): Pick<ModelStore, "changes" | "seenAt" | "keysOf"> {
+    return this.#store;
   }
 
   #apply(command: MemberCommand): MemberCommandResult | undefined {
@@ -59,24 +106,50 @@ export class ModelLog {
       case "member-remove":
       case "member-promote":
       case "member-update":
+      case "alarm": {
+        const refused = refusalOf(this.#access, command.by, "root");
+        return refused === undefined ? this.#cluster.apply(command) : { refused };
+      }
       case "member-publish":
       case "bootstrap":
       case "cluster-version":
-        return undefined;
-      case "alarm":
-        this.#access.changeAlarm(command);
-        return undefined;
+        return this.#cluster.apply(command);
       case "auth":
-        return this.#access.changeUsers(command);
-      default: {
-        const refused = this.#access.refusalOf(command);
-        return refused === undefined ? this.#store.apply(command).result : { refused };
-      }
+        return this.#changeAccess(command);
+      case "lease-checkpoint":
+        return this.#store.apply(command).result;
+      default:
+        return this.#changeStore(command);
     }
   }
 
-  #state(): ModelState {
-    const { revision, compactRevision, leases } = this.#store;
-    return { revision, compactRevision, leases: [...leases.values()] };
+  #changeAccess({ change, by }: AuthCommand & Attributed): MemberCommandResult {
+    const changed = refusalOf(this.#access, by, "root") ?? changedAccess(this.#access, change);
+    if (typeof changed === "string") return { refused: changed };
+    this.#access = changed;
+    return { type: "auth" };
   }
+
+  #changeStore(command: Command & Attributed): MemberCommandResult {
+    const keysOf = (lease: LeaseId) => this.#store.keysOf(lease, this.#store.revision);
+    const refused = refusalOf(this.#access, command.by, typeof command.by === "object" ? needsOf(command, keysOf) : []);
+    if (refused !== undefined) return { refused };
+    const { alarms } = this.#cluster.state;
+    if (alarms.some(({ type }) => type === "corrupt")) return { refused: "corrupt" };
+    const needsSpace = command.type === "lease-grant" || mayPut(command);
+    if (needsSpace && alarms.some(({ type }) => type === "nospace")) return { refused: "no-space" };
+    return this.#store.apply(command).result;
+  }
+
+  #states(): Pick<ReplayedEntry, "state" | "access" | "cluster"> {
+    const { revision, compactRevision, leases } = this.#store;
+    const state = { revision, compactRevision, leases: [...leases.values()] };
+    return { state, access: this.#access, cluster: this.#cluster.state };
+  }
+}
+
+/** Whether it has a put, in any branch. */
+function mayPut(command: Command | RequestOp): boolean {
+  if (command.type !== "txn") return command.type === "put";
+  return [...command.request.success, ...command.request.failure].some(mayPut);
 }

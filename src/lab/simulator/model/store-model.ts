@@ -6,6 +6,7 @@ import type {
   Compare,
   KeyEvent,
   Lease,
+  LeaseId,
   PutRequest,
   RangeRequest,
   Refused,
@@ -18,28 +19,11 @@ import type {
   StoreTxnResult,
   TxnRequest,
 } from "../../../db/mvcc/index.ts";
+import { covers, type KeyRange, order } from "./key-ranges.ts";
 
 interface Change {
   readonly main: number;
   readonly event: KeyEvent;
-}
-
-interface KeyRange {
-  readonly key: Uint8Array;
-  readonly rangeEnd?: Uint8Array;
-}
-
-function order(a: Uint8Array, b: Uint8Array): number {
-  let at = 0;
-  while (at < a.length && a[at] === b[at]) at++;
-  return (a[at] ?? -1) - (b[at] ?? -1);
-}
-
-function covers(range: KeyRange, key: Uint8Array): boolean {
-  const { rangeEnd } = range;
-  if (rangeEnd === undefined || rangeEnd.length === 0) return order(range.key, key) === 0;
-  const open = rangeEnd.length === 1 && rangeEnd[0] === 0;
-  return order(range.key, key) <= 0 && (open || order(key, rangeEnd) < 0);
 }
 
 /** A store by definition. Its answers are those of Store; it forgets nothing, so compaction is only a number. */
@@ -59,6 +43,11 @@ export class ModelStore {
       else seen.delete(name);
     }
     return [...seen.values()].sort((a, b) => order(a.key, b.key));
+  }
+
+  /** The keys that are attached to a lease at a revision, in order. */
+  keysOf(id: LeaseId, at: number): Uint8Array[] {
+    return this.seenAt(at).flatMap(({ key, lease }) => (lease === id ? [key] : []));
   }
 
   /** The answer of this store, or of the one that it was at earlier revisions. */
@@ -127,8 +116,8 @@ export class ModelStore {
         return { type: "lease-grant", revision, id: command.id, ttlSeconds: command.ttlSeconds };
       case "lease-revoke": {
         if (!this.leases.delete(command.id)) return { refused: "lease-not-found" };
-        const held = this.seenAt(revision).filter(({ lease }) => lease === command.id);
-        for (const { key } of held) this.#delete(key);
+        const held = this.keysOf(command.id, revision);
+        for (const key of held) this.#delete(key);
         return { type: "lease-revoke", revision: held.length > 0 ? revision + 1 : revision };
       }
       case "lease-checkpoint":

@@ -2,6 +2,7 @@
 import * as z from "zod";
 import { boundaries } from "../faults/decisions.ts";
 import { defaultDatabase } from "../scenario.ts";
+import { callRequest } from "./call-schema.ts";
 
 const whole = (from: number, to: number) => {
   const error = `must be a whole number from ${from} to ${to}`;
@@ -59,11 +60,12 @@ const memberRequest = z.discriminatedUnion(
     z.strictObject({ kind: z.literal("put-as-ann"), value: z.string() }),
     z.strictObject({ kind: z.literal("member-add"), id: node, isLearner: z.boolean() }),
     z.strictObject({ kind: z.enum(["member-promote", "member-remove"]), id: node }),
+    callRequest,
   ],
   {
     error:
       "must have a known kind: lease-grant, lease-keep-alive, lease-revoke, put-held, delete-held, lock, put-locked, compact, users, permission, put-as-ann, " +
-      "member-add, member-promote or member-remove",
+      "member-add, member-promote, member-remove or call",
   },
 );
 

@@ -25,6 +25,8 @@ const CLASSES: readonly Selects[] = [
   ({ type }) => type === "transfer" || type === "campaign",
   ({ type }) => type === "death-notice",
   ({ type }) => type === "request",
+  (decision) => decision.type === "request" && decision.request.kind !== "call",
+  (decision) => decision.type === "request" && decision.request.kind === "call",
   (decision) => decision.type === "request" && decision.request.kind.startsWith("member-"),
   (decision) => decision.type === "request" && /lease|held/.test(decision.request.kind),
   (decision) => decision.type === "request" && decision.request.kind === "compact",

@@ -1,0 +1,103 @@
+// Random calls: their times, their members and their users.
+import { Prng } from "../../../base/index.ts";
+import { NO_SUCH_USER, ROOT } from "../../../db/auth/index.ts";
+import type { CallPorts } from "../database/observer.ts";
+import type { ChaosPorts, SystemFaults } from "../system.ts";
+import type { CallRequest } from "./call.ts";
+import { drawSetup, USER_NAMES } from "./draw-auth.ts";
+import { type CallDrawing, COMMANDS, drawCall } from "./draw-calls.ts";
+
+/** The changes that turn authentication on follow each other at this interval, and are drawn again after the pause if it is still off. */
+const SETUP_STEP_MS = 15;
+const SETUP_PAUSE_MS = 500;
+
+/** A running member, and the draws for it. */
+interface Target extends CallDrawing {
+  readonly node: string;
+}
+
+export class CallChaos {
+  readonly #run: CallPorts;
+  readonly #ports: ChaosPorts;
+  readonly #prng: Prng;
+  /** The auth revision of each user's last token. It may be stale. */
+  readonly #tokens = new Map<string, number>();
+  #setupDue = 0;
+
+  constructor(run: CallPorts, ports: ChaosPorts) {
+    this.#run = run;
+    this.#ports = ports;
+    this.#prng = new Prng(`${run.world.seed}/calls`);
+  }
+
+  atRates(): SystemFaults["atRates"] {
+    return {
+      call: () => {
+        this.#repair();
+        this.#call(drawCall, { rootChance: 0.3 });
+      },
+      authChange: () => this.#call(COMMANDS.auth[1], { rootChance: 0.85 }),
+      alarm: () => {
+        // Alarms overlap.
+        for (const ms of [0, 50]) this.#ports.after(ms, () => this.#call(COMMANDS.alarm[1], { rootChance: 0.7 }));
+      },
+    };
+  }
+
+  #call(draw: (drawing: CallDrawing) => CallRequest["call"], { rootChance }: { readonly rootChance: number }): void {
+    const target = (this.#prng.chance(0.4) ? this.#leader() : undefined) ?? this.#anyMember();
+    if (target === undefined) return;
+    const call = draw(target);
+    this.#send(target.node, { call, ...this.#drawSigner(target, this.#prng.chance(rootChance)) });
+  }
+
+  /** An operator disarms alarms, and turns authentication on if this seed runs with it. */
+  #repair(): void {
+    const leader = this.#leader();
+    if (leader === undefined) return;
+    const { node, replica } = leader;
+    for (const { memberId, type } of replica.alarms().filter(() => this.#prng.chance(0.4))) {
+      const alarm = { memberId: memberId.toString(16), type };
+      this.#send(node, { call: { type: "alarm", action: "deactivate", alarm }, by: "cluster" });
+    }
+    const { settings, queue } = this.#run.world;
+    if (settings.rates.authChange === undefined || replica.auth.isEnabled || queue.now < this.#setupDue) return;
+    if (replica.clusterVersion < 3) return;
+    this.#setupDue = queue.now + SETUP_PAUSE_MS;
+    for (const [at, change] of drawSetup(leader, replica.auth).entries()) {
+      this.#ports.after(at * SETUP_STEP_MS, () => this.#send(node, { call: { type: "auth", change }, by: "cluster" }));
+    }
+  }
+
+  /** Mostly a user who has just signed in. Some use their last token, have a certificate of no user, or are anonymous. */
+  #drawSigner({ replica: { auth } }: Target, isRoot: boolean): Pick<CallRequest, "by"> {
+    const prng = this.#prng;
+    if (auth.users.length === 0 || prng.chance(0.03)) return {};
+    const known = USER_NAMES.filter((name) => auth.user(name) !== undefined);
+    const name = isRoot ? ROOT : prng.pick(known.length > 0 && prng.chance(0.9) ? known : USER_NAMES);
+    const since = this.#tokens.get(name);
+    if (since !== undefined && prng.chance(0.4)) return { by: { name, since } };
+    this.#tokens.set(name, auth.user(name)?.since ?? NO_SUCH_USER);
+    return { by: { name } };
+  }
+
+  #send(node: string, request: Omit<CallRequest, "kind">): void {
+    this.#ports.do({ type: "request", node, request: { kind: "call", ...request } });
+  }
+
+  #leader(): Target | undefined {
+    return this.#targetAt(this.#ports.leader()?.id);
+  }
+
+  #anyMember(): Target | undefined {
+    const running = this.#run.members.filter((member) => member.running !== undefined);
+    return running.length === 0 ? undefined : this.#targetAt(this.#prng.pick(running).id);
+  }
+
+  #targetAt(node: string | undefined): Target | undefined {
+    const { members } = this.#run;
+    const replica = members.find(({ id }) => id === node)?.running?.replica;
+    const spares = members.filter(({ isInvited, retired }) => !isInvited && !retired).map(({ id }) => id);
+    return node === undefined || replica === undefined ? undefined : { node, replica, spares, prng: this.#prng };
+  }
+}

@@ -1,0 +1,98 @@
+// The coverage counters of calls. They are derived from the tables of the draws, so every kind and every option has one.
+import type { AuthRefusal } from "../../../db/auth/index.ts";
+import type { RequestOp } from "../../../db/mvcc/index.ts";
+import type { MemberCommand } from "../../../db/replica/index.ts";
+import type { Query } from "./call.ts";
+import { AUTH_CHANGES } from "./draw-auth.ts";
+import { ALARM_TYPES, COMMANDS, QUERIES } from "./draw-calls.ts";
+import {
+  COMPARE_TARGETS,
+  DELETE_OPTIONS,
+  namesOf,
+  OPERATIONS,
+  PUT_OPTIONS,
+  RANGE_OPTIONS,
+  WATCH_OPTIONS,
+} from "./draw-requests.ts";
+
+const AUTH_REFUSALS: Record<AuthRefusal, null> = {
+  "not-enabled": null,
+  "root-user-missing": null,
+  "root-role-missing": null,
+  "user-exists": null,
+  "user-not-found": null,
+  "role-exists": null,
+  "role-not-found": null,
+  "role-not-granted": null,
+  "permission-not-granted": null,
+  "root-is-needed": null,
+  "not-signed-in": null,
+  "principal-stale": null,
+  "permission-denied": null,
+};
+
+/** A counter is named by its group and its key, such as "range with limit". */
+const GROUPS = {
+  command: COMMANDS,
+  query: QUERIES,
+  auth: AUTH_CHANGES,
+  refusal: AUTH_REFUSALS,
+  alarm: ALARM_TYPES,
+  "txn with": OPERATIONS,
+  "txn comparing": COMPARE_TARGETS,
+  "range with": RANGE_OPTIONS,
+  "put with": PUT_OPTIONS,
+  "delete-range with": DELETE_OPTIONS,
+  "watch with": WATCH_OPTIONS,
+};
+
+type Group = keyof typeof GROUPS;
+export type CallSituation = { [Name in Group]: `${Name} ${keyof (typeof GROUPS)[Name] & string}` }[Group];
+
+export function callSituations(): readonly CallSituation[] {
+  return namesOf(GROUPS).flatMap((group) => among(group, Object.keys(GROUPS[group])));
+}
+
+/** The counters of a command that was executed, or of a query that was answered. */
+export function situationsOf(call: MemberCommand | Query): readonly CallSituation[] {
+  return [...among("command", [call.type]), ...among("query", [call.type]), ...partsIn(call)];
+}
+
+export function situationsOfRefusal(refused: string): readonly CallSituation[] {
+  return among("refusal", [refused]);
+}
+
+function partsIn(call: MemberCommand | Query | RequestOp): readonly CallSituation[] {
+  switch (call.type) {
+    case "auth":
+      return among("auth", [call.change.type]);
+    case "alarm":
+      return among("alarm", [call.alarm.type]);
+    case "range":
+    case "put":
+    case "delete-range":
+    case "watch":
+      return among(
+        `${call.type} with`,
+        Object.entries(call.request).flatMap(([name, value]) => (value ? [name] : [])),
+      );
+    case "txn":
+    case "read-txn": {
+      const { compare, success, failure } = call.request;
+      const operations = [...success, ...failure].flatMap((op) => [...among("txn with", [op.type]), ...partsIn(op)]);
+      return [
+        ...among(
+          "txn comparing",
+          compare.map(({ target }) => target),
+        ),
+        ...operations,
+      ];
+    }
+    default:
+      return [];
+  }
+}
+
+function among(group: Group, names: readonly string[]): readonly CallSituation[] {
+  return names.filter((name) => name in GROUPS[group]).map((name) => `${group} ${name}` as CallSituation);
+}

@@ -1,0 +1,82 @@
+// Calls: the commands and queries of a member, as plain JSON.
+//
+// The simulated clients use single keys, so that their history can be checked for linearizability. Calls cover everything else that a
+// replica can be asked. They reach it without a network, and the model checks every answer.
+import { encodeText } from "../../../base/index.ts";
+import type { AuthCommand } from "../../../db/auth/index.ts";
+import type { Command, LeaseId, RangeRequest, TxnRequest, WatchRequest } from "../../../db/mvcc/index.ts";
+import type { ClusterCommand } from "../../../db/replica/index.ts";
+
+/** Calls write only keys from this one on, so that they don't disturb the other checks. They read all keys. */
+export const FIRST_KEY_OF_CALLS = "x";
+
+/** A request that doesn't go through the log. A serializable one is served at once, the others after a read-index round. */
+export type Query = (
+  | { readonly type: "range"; readonly request: RangeRequest }
+  /** Reads one key every `everyMs`. Unless the cursor `isReleased`, compaction waits for it. */
+  | {
+      readonly type: "range-stream";
+      readonly request: RangeRequest;
+      readonly everyMs: number;
+      readonly isReleased: boolean;
+    }
+  | { readonly type: "read-txn"; readonly request: TxnRequest }
+  | { readonly type: "hash-kv"; readonly revision: number }
+  /** Lists the leases with their keys. */
+  | { readonly type: "lease-list" }
+  | { readonly type: "lease-keep-alive" | "lease-time-to-live"; readonly id: LeaseId }
+  /** Adds a watcher to the member's one stream of calls, and cancels it after `forMs`. */
+  | { readonly type: "watch"; readonly request: WatchRequest; readonly forMs: number }
+  /** Takes a backup, and restores it. */
+  | { readonly type: "backup" }
+) & { readonly isSerializable?: boolean };
+
+/** The commands that only replicas propose. */
+export type OwnCommandType = "lease-checkpoint" | "member-publish" | "bootstrap" | "cluster-version";
+
+export type CalledCommand = Exclude<Command | ClusterCommand | AuthCommand, { readonly type: OwnCommandType }>;
+
+export type Call = CalledCommand | Query;
+
+/** The JSON form of a value: bytes are text, ids are hexadecimal, and undefined is null. */
+export type Plain<Value> = Value extends Uint8Array | bigint
+  ? string
+  : Value extends undefined
+    ? null
+    : Value extends object
+      ? { readonly [Name in keyof Value]: Plain<Required<Value>[Name]> }
+      : Value;
+
+/** The decision to make a call. */
+export interface CallRequest {
+  readonly kind: "call";
+  readonly call: Plain<Call>;
+  /** Absent: anonymous. Without `since`, the user signs in at the member just before the call. */
+  readonly by?: "cluster" | { readonly name: string; readonly since?: number };
+}
+
+const BYTES = ["key", "rangeEnd", "value", "tokenKey"];
+const IDS = ["id", "lease", "memberId"];
+
+/** The call that a JSON form stands for. */
+export function callOf(plain: Plain<Call>): Call {
+  return revived(plain, "") as Call;
+}
+
+function revived(value: unknown, name: string): unknown {
+  if (typeof value === "string")
+    return BYTES.includes(name) ? encodeText(value) : IDS.includes(name) ? idOf(value) : value;
+  if (typeof value !== "object" || value === null) return value ?? undefined;
+  if (Array.isArray(value)) return value.map((each) => revived(each, name));
+  // An operand has the type of the field that it is compared with.
+  const target = "target" in value ? String(value.target) : "";
+  const fields = Object.entries(value).map(([field, each]) => [
+    field,
+    revived(each, field === "operand" ? target : field),
+  ]);
+  return Object.fromEntries(fields);
+}
+
+function idOf(hexadecimal: string): bigint {
+  return hexadecimal.startsWith("-") ? -idOf(hexadecimal.slice(1)) : BigInt(`0x${hexadecimal}`);
+}

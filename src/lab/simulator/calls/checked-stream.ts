@@ -1,0 +1,123 @@
+// A watch stream with many short-lived watchers, whose responses are compared with the model's history.
+import type { KeyEvent, WatchRequest, WatchResponse, WatchStream } from "../../../db/mvcc/index.ts";
+import type { MemberIncarnation, SimulatedMember } from "../database/member.ts";
+import { violated } from "../invariants/ground-truth.ts";
+import { requireAnswer } from "../invariants/model-difference.ts";
+import { covers } from "../model/key-ranges.ts";
+import type { ModelLog } from "../model/model-log.ts";
+
+/** A watcher asks for progress and reads the stream this often during its life. In between, the stream may fill up. */
+const POLLS = 3;
+
+interface Watcher {
+  readonly request: WatchRequest;
+  /** The first revision that it has not heard of. */
+  next: number;
+}
+
+export class CheckedStream {
+  readonly #log: ModelLog;
+  readonly #member: SimulatedMember;
+  readonly #running: MemberIncarnation;
+  readonly #stream: WatchStream;
+  readonly #watchers = new Map<number, Watcher>();
+
+  constructor(
+    log: ModelLog,
+    { member, running }: { readonly member: SimulatedMember; readonly running: MemberIncarnation },
+  ) {
+    this.#log = log;
+    this.#member = member;
+    this.#running = running;
+    this.#stream = running.replica.watchable.openStream();
+  }
+
+  /** Adds a watcher, and cancels it after `forMs`. Throws RuleBroken. */
+  watch(request: WatchRequest, forMs: number): void {
+    // A pending response may end a watcher, and free its id.
+    if (request.watchId !== undefined) this.#take();
+    const { revision } = this.#state;
+    const refused = this.#refusalOf(request);
+    const created = this.#stream.watch(request);
+    const watchId = request.watchId ?? ("watchId" in created ? created.watchId : 0);
+    requireAnswer(
+      `${this.#member.id}, a new watcher`,
+      created,
+      refused === undefined ? { watchId, revision } : { refused },
+    );
+    if (refused !== undefined) return;
+    if (this.#watchers.has(watchId)) this.#take();
+    if (this.#watchers.has(watchId)) this.#broken(watchId, "is created twice");
+    const watcher = { request, next: request.startRevision || revision + 1 };
+    this.#watchers.set(watchId, watcher);
+    for (let poll = 1; poll <= POLLS; poll++) {
+      this.#member.later(this.#running, (poll * forMs) / POLLS, () => {
+        if (this.#watchers.get(watchId) !== watcher) return;
+        this.#stream.progress(watchId);
+        this.#take();
+      });
+    }
+    // Later than the last poll, so that a cancellation meets queued responses.
+    this.#member.later(this.#running, forMs + forMs / POLLS, () => {
+      if (this.#watchers.get(watchId) === watcher && this.#stream.cancel(watchId)) this.#watchers.delete(watchId);
+    });
+  }
+
+  get #state() {
+    return this.#log.at(this.#running.replica.appliedIndex).state;
+  }
+
+  #refusalOf(request: WatchRequest): string | undefined {
+    if (!covers(request, request.key)) return "empty-range";
+    if (request.watchId !== undefined && this.#watchers.has(request.watchId)) return "duplicate-watch-id";
+    return (request.startRevision ?? 0) < 0 ? "compacted" : undefined;
+  }
+
+  #take(): void {
+    for (const response of this.#stream.take()) {
+      const watcher = this.#watchers.get(response.watchId);
+      if (watcher === undefined) this.#broken(response.watchId, `gets ${response.type} after its end`);
+      this.#check(watcher, response);
+    }
+  }
+
+  #check(watcher: Watcher, response: WatchResponse): void {
+    const { watchId } = response;
+    const { next, request } = watcher;
+    const { revision, compactRevision } = this.#state;
+    if (response.type === "compacted") {
+      const isTrue = next < response.compactRevision && response.compactRevision <= compactRevision;
+      if (!isTrue)
+        this.#broken(watchId, `needs revision ${next}, and is ended by a compaction at ${response.compactRevision}`);
+      this.#watchers.delete(watchId);
+      return;
+    }
+    const isInOrder =
+      response.revision >= next - (response.type === "progress" ? 1 : 0) && response.revision <= revision;
+    if (!isInOrder) this.#broken(watchId, `needs revision ${next}, and gets ${response.type} of ${response.revision}`);
+    watcher.next = response.revision + 1;
+    const found = response.type === "events" ? response.events : [];
+    const expected = this.#log.history.changes
+      .filter(({ main, event }) => next <= main && main <= response.revision && isWanted(request, event))
+      .map(({ main, event }, at) => {
+        // The previous version may have been compacted before the response was made.
+        const isGone = main - 1 < compactRevision && found[at]?.prevKv === undefined;
+        const [prevKv] =
+          request.prevKv === true && !isGone ? this.#log.history.seenAt(main - 1, { key: event.kv.key }) : [];
+        return { ...event, prevKv };
+      });
+    requireAnswer(
+      `${this.#member.id}, watcher ${watchId} from revision ${next} to ${response.revision}`,
+      found,
+      expected,
+    );
+  }
+
+  #broken(watchId: number, what: string): never {
+    violated("a watcher sees everything, once and in order", `at ${this.#member.id}, watcher ${watchId} ${what}`);
+  }
+}
+
+function isWanted(request: WatchRequest, { type, kv }: KeyEvent): boolean {
+  return covers(request, kv.key) && (type === "put" ? request.noPut : request.noDelete) !== true;
+}

@@ -1,0 +1,201 @@
+// Random requests to the store. Every table is total by type, so a new option, target or operation doesn't compile until it is drawn.
+import { decodeText, encodeText, type Prng } from "../../../base/index.ts";
+import type {
+  Compare,
+  DeleteRangeRequest,
+  PutRequest,
+  RangeRequest,
+  RequestOp,
+  SortTarget,
+  StoredKeyValue,
+  TxnRequest,
+  WatchRequest,
+} from "../../../db/mvcc/index.ts";
+import type { Replica } from "../../../db/replica/index.ts";
+import type { Plain } from "./call.ts";
+
+/** The inputs of a draw. It looks at the member that will be called, to aim at the boundaries of its state. */
+export interface Drawing {
+  readonly prng: Prng;
+  readonly replica: Replica;
+}
+
+/** Few, so that requests meet. There are neighbors, prefixes of each other, bytes above 127, and a length above 127. */
+export const WRITTEN_KEYS = ["x", "x\0", "xa", "xb", "y", "yé", "z", `é${"long".repeat(32)}`];
+const READ_KEYS = [...WRITTEN_KEYS, "\0", "held b", "k0"];
+const VALUES = ["", "1", "2", "10", "é", "wide".repeat(40)];
+/** Other than those of the lease holders, which count from 1. */
+const LEASES = ["1001", "100000002", "7fffffffffffffff", "-5"];
+
+/** For each optional field, its chance and its draw. */
+type Options<Request> = {
+  readonly [Name in keyof Request as object extends Pick<Request, Name> ? Name : never]-?: readonly [
+    chance: number,
+    draw: (drawing: Drawing, key: string) => Plain<Required<Request>[Name]>,
+  ];
+};
+
+const yes = () => true;
+
+const SORT_TARGETS: Record<SortTarget, null> = { key: null, version: null, create: null, mod: null, value: null };
+const SORT_ORDERS: Record<Required<RangeRequest>["sortOrder"], null> = { none: null, ascend: null, descend: null };
+const RESULTS: Record<Compare["result"], null> = { equal: null, "not-equal": null, greater: null, less: null };
+
+export const RANGE_OPTIONS: Options<RangeRequest> = {
+  rangeEnd: [0.85, drawEnd],
+  limit: [0.4, ({ prng }) => prng.integer({ from: -1, to: 4 })],
+  revision: [0.3, drawRevision],
+  sortOrder: [0.4, ({ prng }) => prng.pick(namesOf(SORT_ORDERS))],
+  sortTarget: [0.5, ({ prng }) => prng.pick(namesOf(SORT_TARGETS))],
+  keysOnly: [0.2, yes],
+  countOnly: [0.1, yes],
+  minModRevision: [0.12, (drawing) => drawVersion(drawing)?.modRevision ?? 1],
+  maxModRevision: [0.12, (drawing) => drawVersion(drawing)?.modRevision ?? 1],
+  minCreateRevision: [0.12, (drawing) => drawVersion(drawing)?.createRevision ?? 1],
+  maxCreateRevision: [0.12, (drawing) => drawVersion(drawing)?.createRevision ?? 1],
+};
+
+export const PUT_OPTIONS: Options<PutRequest> = {
+  lease: [0.3, drawLease],
+  prevKv: [0.3, yes],
+  ignoreValue: [0.1, yes],
+  ignoreLease: [0.1, yes],
+};
+
+export const DELETE_OPTIONS: Options<DeleteRangeRequest> = { rangeEnd: [0.5, drawEnd], prevKv: [0.5, yes] };
+
+export const WATCH_OPTIONS: Options<WatchRequest> = {
+  rangeEnd: [0.7, drawEnd],
+  startRevision: [0.6, drawRevision],
+  watchId: [0.3, ({ prng }) => prng.integer({ from: 0, to: 3 })],
+  prevKv: [0.5, yes],
+  noPut: [0.2, yes],
+  noDelete: [0.2, yes],
+};
+
+/** The draw of an operand, given a version of the compared key. */
+export const COMPARE_TARGETS: {
+  readonly [Target in Compare["target"]]: (
+    drawing: Drawing,
+    kv: StoredKeyValue | undefined,
+  ) => Plain<Pick<Compare & { target: Target }, "target" | "operand">>;
+} = {
+  version: ({ prng }, kv) => ({ target: "version", operand: near(prng, kv?.version ?? 0) }),
+  create: ({ prng }, kv) => ({ target: "create", operand: near(prng, kv?.createRevision ?? 0) }),
+  mod: ({ prng }, kv) => ({ target: "mod", operand: near(prng, kv?.modRevision ?? 0) }),
+  value: ({ prng }, kv) => ({
+    target: "value",
+    operand: kv && prng.chance(0.5) ? decodeText(kv.value) : prng.pick(VALUES),
+  }),
+  lease: (drawing, kv) => ({
+    target: "lease",
+    operand: drawing.prng.chance(0.5) ? (kv?.lease ?? 0n).toString(16) : drawLease(drawing),
+  }),
+};
+
+interface TxnShape {
+  /** The levels of nesting that are left. */
+  readonly depth: number;
+  readonly isReadOnly: boolean;
+}
+
+export const OPERATIONS: {
+  readonly [Type in RequestOp["type"]]: (drawing: Drawing, shape: TxnShape) => Plain<RequestOp & { type: Type }>;
+} = {
+  range: (drawing) => ({ type: "range", request: drawRange(drawing) }),
+  put: (drawing) => ({ type: "put", request: drawPut(drawing) }),
+  "delete-range": (drawing) => ({ type: "delete-range", request: drawDelete(drawing) }),
+  txn: (drawing, shape) => ({ type: "txn", request: drawTxn(drawing, { ...shape, depth: shape.depth - 1 }) }),
+};
+
+export function drawRange(drawing: Drawing): Plain<RangeRequest> {
+  const key = drawing.prng.pick(READ_KEYS);
+  return { key, ...drawOptions(drawing, RANGE_OPTIONS, key) };
+}
+
+export function drawPut(drawing: Drawing): Plain<PutRequest> {
+  const key = drawing.prng.pick(WRITTEN_KEYS);
+  const { lease, ...options } = drawOptions(drawing, PUT_OPTIONS, key);
+  const value = options.ignoreValue === true ? "" : drawing.prng.pick(VALUES);
+  return { key, value, ...options, ...(lease !== undefined && options.ignoreLease !== true && { lease }) };
+}
+
+export function drawDelete(drawing: Drawing): Plain<DeleteRangeRequest> {
+  const key = drawing.prng.pick(WRITTEN_KEYS);
+  return { key, ...drawOptions(drawing, DELETE_OPTIONS, key) };
+}
+
+export function drawWatch(drawing: Drawing): Plain<WatchRequest> {
+  const key = drawing.prng.pick(READ_KEYS);
+  return { key, ...drawOptions(drawing, WATCH_OPTIONS, key) };
+}
+
+export function drawTxn(drawing: Drawing, shape: TxnShape): Plain<TxnRequest> {
+  const { prng } = drawing;
+  const types = namesOf(OPERATIONS).filter((type) =>
+    type === "txn" ? shape.depth > 0 : type === "range" || !shape.isReadOnly,
+  );
+  const some = <Item>(counts: readonly number[], draw: () => Item) => Array.from({ length: prng.pick(counts) }, draw);
+  const operation = () => OPERATIONS[prng.pick(types)](drawing, shape);
+  return {
+    compare: some([0, 1, 1, 2], () => drawCompare(drawing)),
+    success: some([1, 2, 3], operation),
+    failure: some([0, 1, 2], operation),
+  };
+}
+
+function drawCompare(drawing: Drawing): Plain<Compare> {
+  const { prng } = drawing;
+  const key = prng.pick(WRITTEN_KEYS);
+  const range = prng.chance(0.3) ? { key, rangeEnd: drawEnd(drawing, key) } : { key };
+  const target = COMPARE_TARGETS[prng.pick(namesOf(COMPARE_TARGETS))](drawing, drawVersion(drawing, key));
+  return { ...range, result: prng.pick(namesOf(RESULTS)), ...target };
+}
+
+/** The end of a range: mostly a later key or no bound, sometimes one that selects a single key or none. */
+export function drawEnd({ prng }: Drawing, key: string): string {
+  if (prng.chance(0.15)) return prng.pick(["", ...WRITTEN_KEYS]);
+  return prng.pick(["\0", "\0", ...WRITTEN_KEYS.filter((end) => end > key)]);
+}
+
+/** A revision at an end of the history, just outside of it, or within it. */
+export function drawRevision({ prng, replica }: Drawing): number {
+  const { revision, compactRevision } = replica.watchable.store;
+  const within = prng.integer({ from: Math.max(1, compactRevision), to: revision });
+  return prng.pick([within, within, near(prng, revision), near(prng, compactRevision)]);
+}
+
+/** Mostly a lease that exists. */
+export function drawLease({ prng, replica }: Drawing): string {
+  const granted = replica.watchable.store.leases().map(({ id }) => id.toString(16));
+  const own = LEASES.filter((id) => granted.includes(id));
+  return prng.pick(own.length > 0 && prng.chance(0.85) ? own : LEASES);
+}
+
+export function drawLeaseId({ prng }: Drawing): string {
+  return prng.pick(LEASES);
+}
+
+export function namesOf<Name extends string>(table: Readonly<Record<Name, unknown>>): Name[] {
+  return Object.keys(table) as Name[];
+}
+
+function drawOptions<Table extends Record<string, readonly [number, (drawing: Drawing, key: string) => unknown]>>(
+  drawing: Drawing,
+  table: Table,
+  key: string,
+) {
+  const chosen = Object.entries(table).filter(([, [chance]]) => drawing.prng.chance(chance));
+  const options = Object.fromEntries(chosen.map(([name, [, draw]]) => [name, draw(drawing, key)]));
+  return options as { readonly [Name in keyof Table]?: ReturnType<Table[Name][1]> };
+}
+
+/** The current version of a key, if it exists. */
+function drawVersion({ prng, replica }: Drawing, key = prng.pick(WRITTEN_KEYS)): StoredKeyValue | undefined {
+  const found = replica.watchable.store.range({ key: encodeText(key) });
+  return "kvs" in found ? found.kvs[0] : undefined;
+}
+
+function near(prng: Prng, value: number): number {
+  return value + prng.pick([-1, 0, 0, 1]);
+}

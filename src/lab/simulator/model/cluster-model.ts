@@ -1,0 +1,148 @@
+// The model of the cluster state: members, alarms and the cluster version. It shares only types with db/replica.
+import type {
+  Alarm,
+  ClusterCommand,
+  ClusterMember,
+  MemberAttributes,
+  MemberCommand,
+  MemberCommandResult,
+  MemberId,
+} from "../../../db/replica/index.ts";
+import type { Membership, NodeId } from "../../../raft/index.ts";
+
+/** A field keeps its identity until an entry concerns it. */
+export interface ModelClusterState {
+  readonly version: number;
+  readonly alarms: readonly Alarm[];
+  /** Undefined until the log names the first members. */
+  readonly members: readonly ClusterMember[] | undefined;
+  readonly removed: readonly MemberId[];
+}
+
+const UNNAMED = { name: "", peerUrls: [], clientUrls: [] };
+
+export class ModelCluster {
+  state: ModelClusterState = { version: 1, alarms: [], members: undefined, removed: [] };
+  readonly #attributes = new Map<MemberId, MemberAttributes>();
+  /** Added as voters, but learners in Raft until they have caught up. */
+  readonly #joining = new Set<MemberId>();
+  #voters: readonly MemberId[];
+  #learners: readonly MemberId[] = [];
+  #isBootstrapped = false;
+
+  constructor(firstVoters: readonly NodeId[]) {
+    this.#voters = firstVoters.map(idOf);
+  }
+
+  /** Undefined: the result lists members that only their configuration knows yet. */
+  apply(command: ClusterCommand): MemberCommandResult | undefined {
+    switch (command.type) {
+      case "alarm":
+        return this.#changeAlarm(command);
+      case "bootstrap":
+        if (!this.#isBootstrapped) this.#bootstrap(command.members);
+        break;
+      case "cluster-version":
+        this.state = { ...this.state, version: Math.max(this.state.version, command.version) };
+        break;
+      case "member-add":
+        this.#attributes.set(command.id, { ...UNNAMED, id: command.id, peerUrls: command.peerUrls });
+        if (command.isLearner || this.state.version < 2) this.#joining.delete(command.id);
+        else this.#joining.add(command.id);
+        break;
+      case "member-update":
+      case "member-publish": {
+        const { id } = command;
+        const known = this.#attributes.get(id);
+        if (known === undefined && this.#isBootstrapped) return { refused: "member-not-found" };
+        const change =
+          command.type === "member-update"
+            ? { peerUrls: command.peerUrls }
+            : { name: command.name, clientUrls: command.clientUrls };
+        this.#attributes.set(id, { ...UNNAMED, ...known, ...change, id });
+        break;
+      }
+      case "member-promote":
+      case "member-remove":
+        break;
+    }
+    return this.#listMembers();
+  }
+
+  changeMembership({ voters, learners }: Membership): MemberCommandResult | undefined {
+    this.#voters = voters.map(idOf);
+    this.#learners = learners.map(idOf);
+    const gone = [...this.#attributes.keys()].filter((id) => !this.#has(id));
+    for (const id of gone) this.#attributes.delete(id);
+    if (this.state.version >= 2) this.state = { ...this.state, removed: [...this.state.removed, ...gone] };
+    for (const id of this.#joining) if (!this.#learners.includes(id)) this.#joining.delete(id);
+    return this.#listMembers();
+  }
+
+  /** Why no leader may append this command now, if there is a reason. */
+  objectionTo(command: MemberCommand): string | undefined {
+    const { version, removed } = this.state;
+    if (versionOf(command) > version) return `needs cluster version ${versionOf(command)}, not ${version}`;
+    switch (command.type) {
+      case "member-add":
+        return this.#has(command.id) || removed.includes(command.id) ? "adds an id that was used before" : undefined;
+      case "member-promote":
+        return this.#isLearner(command.id) ? undefined : "promotes no learner";
+      case "member-remove":
+        return this.#has(command.id) ? undefined : "removes no member";
+      default:
+        return undefined;
+    }
+  }
+
+  #has(id: MemberId): boolean {
+    return this.#voters.includes(id) || this.#learners.includes(id);
+  }
+
+  #isLearner(id: MemberId): boolean {
+    return this.#learners.includes(id) && !this.#joining.has(id);
+  }
+
+  /** Earlier entries override the configuration. */
+  #bootstrap(members: readonly MemberAttributes[]): void {
+    this.#isBootstrapped = true;
+    for (const first of members) {
+      const { name, peerUrls, clientUrls } = this.#attributes.get(first.id) ?? UNNAMED;
+      this.#attributes.set(first.id, {
+        ...first,
+        ...(name !== "" && { name }),
+        ...(peerUrls.length > 0 && { peerUrls }),
+        ...(clientUrls.length > 0 && { clientUrls }),
+      });
+    }
+  }
+
+  #changeAlarm({ action, alarm }: Extract<ClusterCommand, { type: "alarm" }>): MemberCommandResult {
+    const alarms = this.state.alarms.filter(({ memberId, type }) => memberId !== alarm.memberId || type !== alarm.type);
+    if (action === "activate") alarms.push(alarm);
+    alarms.sort((a, b) => Number(a.memberId - b.memberId) || (a.type < b.type ? -1 : 1));
+    this.state = { ...this.state, alarms };
+    return { type: "alarms", alarms };
+  }
+
+  #listMembers(): MemberCommandResult | undefined {
+    if (!this.#isBootstrapped) return undefined;
+    const members = [...this.#voters, ...this.#learners]
+      .sort((a, b) => Number(a - b))
+      .map((id) => ({ ...UNNAMED, ...this.#attributes.get(id), id, isLearner: this.#isLearner(id) }));
+    this.state = { ...this.state, members };
+    return { type: "members", members };
+  }
+}
+
+/** The cluster version that introduced a command. */
+function versionOf(command: MemberCommand): number {
+  if (command.type === "auth") return command.change.type === "rotate-token-key" ? 4 : 3;
+  if (command.by !== undefined) return 3;
+  return command.type === "txn" && command.visitsMax !== undefined ? 2 : 1;
+}
+
+/** The name of a node is its member id, in hexadecimal. */
+function idOf(node: NodeId): MemberId {
+  return BigInt(`0x${node}`);
+}
