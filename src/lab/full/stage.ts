@@ -1,4 +1,6 @@
 // The state that the workloads of one run share. It holds no promise: a crashed app would continue if another host resolved one.
+import type { Duplex } from "node:stream";
+import type { Prng } from "../../base/index.ts";
 import { type Client, type ConnectionOptions, type RpcCode, RpcError } from "../../client/index.ts";
 import type { SeedRun } from "../../testing/engine/index.ts";
 import { RunEvidence } from "./evidence.ts";
@@ -29,6 +31,7 @@ const SITUATIONS = [
   "expired tokens refused",
   "token keys replaced",
   "administrative tours finished",
+  "connections reset",
   "leadership transfers",
   "clean restarts",
   "members joined",
@@ -58,10 +61,12 @@ export class RunStage {
   readonly unfinished = new Set<string>();
   /** Each phase ends the loops of the one before: those of the operator, then those of the apps. */
   phase: "setup" | "faults" | "recovery" | "end" = "setup";
+  readonly #resets: Prng;
 
   constructor(run: SeedRun, plan: RunPlan) {
     this.run = run;
     this.plan = plan;
+    this.#resets = run.random("resets");
     this.founders = [...run.members];
     this.joiners = Array.from({ length: plan.replacements }, (_, at) => `m${this.founders.length + at + 1}`);
   }
@@ -76,7 +81,18 @@ export class RunStage {
   ): Client {
     const credentials = this.plan.hasAuth && user !== undefined ? credentialsFor(user) : undefined;
     const endpoints = members.map((name) => `${name}:2379`);
-    return this.run.client({ endpoints, credentials, ...options });
+    return this.run.client({ endpoints, credentials, ...options }, (socket) => this.#planReset(socket));
+  }
+
+  /** Resets a connection after a drawn number of packets, so mostly while a call is in flight or a response is incomplete. */
+  #planReset(socket: Duplex): void {
+    if (!this.plan.hasResets) return;
+    let packetsLeft = this.#resets.integer({ from: 1, to: this.#resets.pick([10, 100]) });
+    socket.prependListener("data", () => {
+      if (--packetsLeft > 0 || this.phase !== "faults") return;
+      socket.destroy(Object.assign(new Error("read ECONNRESET"), { code: "ECONNRESET", syscall: "read" }));
+      this.counts["connections reset"]++;
+    });
   }
 
   /** Resolves with undefined if the call fails. See `noteError`. */

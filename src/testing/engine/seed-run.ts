@@ -1,4 +1,5 @@
 // One run as its body sees it: the cluster, the apps and services beside it, and their faults.
+import type { Duplex } from "node:stream";
 import type { Prng } from "../../base/index.ts";
 import { Client, type ConnectionOptions } from "../../client/index.ts";
 import type { TraceEvent } from "../../lab/trace/index.ts";
@@ -80,19 +81,22 @@ export class SeedRun implements Simulation {
     return serveObject(this.#network, this.spawn({ name, kind: "service" }).host, fake);
   }
 
-  /** A client of the calling host. By default it knows all members, in an order that the seed chooses. */
-  client(options: Partial<ConnectionOptions> = {}): Client {
+  /** A client of the calling host. By default it knows all members, in an order that the seed chooses. `opened` receives each of its sockets. */
+  client(options: Partial<ConnectionOptions> = {}, opened?: (socket: Duplex) => void): Client {
     const host = this.#caller("client");
     return new Client({
       endpoints: host.random.shuffle(this.members).map((name) => this.cluster.member(name).endpoint),
       holderName: host.name,
       ...options,
-      dialer: ({ host: name }) =>
-        openSocket(this.#network, host, {
+      dialer: ({ host: name }) => {
+        const socket = openSocket(this.#network, host, {
           name,
           listener: () => this.cluster.listenerOf(name),
           fromPort: FIRST_CLIENT_PORT + this.#connections++,
-        }),
+        });
+        opened?.(socket);
+        return socket;
+      },
     });
   }
 
