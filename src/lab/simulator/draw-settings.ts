@@ -41,13 +41,13 @@ function withCalls(prng: Prng, settings: RunSettings): RunSettings {
   const { database } = settings;
   if (database === undefined) return settings;
   const alarm = prng.chance(0.2) ? { alarm: 6 * ELECTION_MS } : {};
-  const rates = { ...settings.rates, call: prng.pick([80, 200, 500]), ...alarm };
+  const rates = { ...settings.rates, call: prng.pick([150, 400, 800]), ...alarm };
   if (!prng.chance(1 / 3)) return { ...settings, rates };
   const { users: _, ...others } = rates;
   return {
     ...settings,
-    database: { ...database, version: NEWEST_VERSION },
-    rates: { ...others, call: prng.pick([80, 200]), authChange: prng.pick([100, 400]) },
+    database: { ...database, version: NEWEST_VERSION, knowsVersions: true },
+    rates: { ...others, call: prng.pick([120, 250]), authChange: prng.pick([200, 600]) },
   };
 }
 

@@ -88,6 +88,8 @@ export interface DatabaseSettings {
   readonly installMs: number;
   /** The version that members start with. */
   readonly version: number;
+  /** Members know each other's versions without having connected, so the first leader raises the cluster version at once. */
+  readonly knowsVersions?: boolean;
 }
 
 /** Mean time between two events of a kind over the whole cluster, virtual ms; absent: it does not happen in this seed. */

@@ -38,10 +38,10 @@ export const callBugs: readonly PlantedBug[] = [
     "const version = holdsForAll ? history.at(window.revision) : undefined;",
     "const version = history.at(window.revision);",
   ]),
-  callBug(336, "compaction-ignores-readers", "a compaction deletes the records that an open range still needs", [
-    "db/mvcc/compaction.ts",
-    "  if (isCompactionHeld(state)) return false;\n",
-    "",
+  callBug(336, "compaction-ends-open-range", "a range fails if its revision is compacted while it is being read", [
+    "db/mvcc/range.ts",
+    "this.at < compactRevision && !openReads.has(this)",
+    "this.at < compactRevision",
   ]),
   callBug(337, "cancellation-empties-stream", "cancelling a watcher drops the queued events of the others", [
     "db/mvcc/watch/watchable-store.ts",

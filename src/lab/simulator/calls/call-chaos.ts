@@ -6,10 +6,20 @@ import type { ChaosPorts, SystemFaults } from "../system.ts";
 import type { CallRequest } from "./call.ts";
 import { drawSetup, USER_NAMES } from "./draw-auth.ts";
 import { type CallDrawing, COMMANDS, drawCall } from "./draw-calls.ts";
+import { drawFilling } from "./draw-requests.ts";
 
 /** The changes that turn authentication on follow each other at this interval, and are drawn again after the pause if it is still off. */
-const SETUP_STEP_MS = 15;
-const SETUP_PAUSE_MS = 500;
+const SETUP_STEP_MS = 5;
+const SETUP_PAUSE_MS = 300;
+
+/** The time that a write usually needs. */
+const OVERTAKE_MS = 100;
+
+type Draw = (drawing: CallDrawing) => CallRequest["call"];
+
+interface Signing {
+  readonly rootChance: number;
+}
 
 /** A running member, and the draws for it. */
 interface Target extends CallDrawing {
@@ -31,24 +41,40 @@ export class CallChaos {
   }
 
   atRates(): SystemFaults["atRates"] {
+    const burst = (most: number, draw: Draw, signing: Signing) => {
+      this.#repair();
+      const target = this.#target();
+      // The calls of a burst share their messages and their sync, so they cost little more than one.
+      for (let left = this.#prng.integer({ from: 1, to: most }); left > 0 && target !== undefined; left--) {
+        this.#call(target, draw, signing);
+      }
+    };
     return {
-      call: () => {
-        this.#repair();
-        this.#call(drawCall, { rootChance: 0.3 });
-      },
-      authChange: () => this.#call(COMMANDS.auth[1], { rootChance: 0.85 }),
-      alarm: () => {
-        // Alarms overlap.
-        for (const ms of [0, 50]) this.#ports.after(ms, () => this.#call(COMMANDS.alarm[1], { rootChance: 0.7 }));
-      },
+      call: () => burst(3, drawCall, { rootChance: 0.3 }),
+      authChange: () => burst(3, COMMANDS.auth[1], { rootChance: 0.9 }),
+      alarm: () => burst(3, COMMANDS.alarm[1], { rootChance: 0.7 }),
     };
   }
 
-  #call(draw: (drawing: CallDrawing) => CallRequest["call"], { rootChance }: { readonly rootChance: number }): void {
-    const target = (this.#prng.chance(0.4) ? this.#leader() : undefined) ?? this.#anyMember();
-    if (target === undefined) return;
+  /** Mostly a member that knows a leader: at the others, most calls would only wait. */
+  #target(): Target | undefined {
+    const target = (this.#prng.chance(0.5) ? this.#leader() : undefined) ?? this.#anyMember();
+    return target?.replica.leader !== undefined || this.#prng.chance(0.2) ? target : undefined;
+  }
+
+  #call(target: Target, draw: Draw, { rootChance }: Signing): void {
     const call = draw(target);
     this.#send(target.node, { call, ...this.#drawSigner(target, this.#prng.chance(rootChance)) });
+    if ((call.type === "range-stream" || call.type === "watch") && this.#prng.chance(0.1)) this.#overtake(target);
+  }
+
+  /** Overwrites the keys, and compacts their history while a slow reader still needs it. */
+  #overtake(target: Target): void {
+    this.#send(target.node, { call: { type: "txn", request: drawFilling(target) }, by: "cluster" });
+    this.#ports.after(OVERTAKE_MS, () => {
+      const { revision } = target.replica.watchable.store;
+      this.#send(target.node, { call: { type: "compact", revision }, by: "cluster" });
+    });
   }
 
   /** An operator disarms alarms, and turns authentication on if this seed runs with it. */
@@ -76,7 +102,7 @@ export class CallChaos {
     const known = USER_NAMES.filter((name) => auth.user(name) !== undefined);
     const name = isRoot ? ROOT : prng.pick(known.length > 0 && prng.chance(0.9) ? known : USER_NAMES);
     const since = this.#tokens.get(name);
-    if (since !== undefined && prng.chance(0.4)) return { by: { name, since } };
+    if (since !== undefined && prng.chance(isRoot ? 0.1 : 0.3)) return { by: { name, since } };
     this.#tokens.set(name, auth.user(name)?.since ?? NO_SUCH_USER);
     return { by: { name } };
   }

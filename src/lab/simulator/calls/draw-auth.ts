@@ -32,7 +32,7 @@ export const AUTH_CHANGES: {
   "role-revoke": [3, (drawing) => ({ type: "role-revoke", ...drawGrant(drawing, { heldChance: 0.8 }) })],
 };
 
-/** The changes that turn authentication on. A cluster that has no other users gets two, with different permissions. */
+/** The changes that turn authentication on. A cluster that has no permissions yet gets two users with different ones. */
 export function drawSetup(drawing: Drawing, auth: AuthState): readonly Plain<AuthChange>[] {
   const root = auth.user(ROOT);
   const changes: Plain<AuthChange>[] = [];
@@ -42,7 +42,7 @@ export function drawSetup(drawing: Drawing, auth: AuthState): readonly Plain<Aut
   if (root?.roles.includes(ROOT) !== true) changes.push(...tooEarly(), { type: "user-grant", user: ROOT, role: ROOT });
   // A restored cluster has no token key at first.
   changes.push({ type: "enable", tokenKey: drawing.prng.chance(0.3) ? "" : drawSecret(drawing) });
-  if (auth.users.some(({ name }) => name !== ROOT)) return changes;
+  if (auth.roles.some(({ permissions }) => permissions.length > 0)) return changes;
   const wide = {
     type: drawing.prng.pick(["write", "readwrite"] as const),
     key: "x",

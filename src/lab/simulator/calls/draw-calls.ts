@@ -7,6 +7,7 @@ import { AUTH_CHANGES } from "./draw-auth.ts";
 import {
   type Drawing,
   drawDelete,
+  drawFilling,
   drawLease,
   drawLeaseId,
   drawPut,
@@ -32,9 +33,15 @@ export const ALARM_TYPES: Record<AlarmType, null> = { nospace: null, corrupt: nu
 export const COMMANDS: {
   readonly [Type in MemberCommand["type"]]: Type extends OwnCommandType ? "proposed by replicas" : Draw<Type>;
 } = {
-  put: [16, (drawing) => ({ type: "put", request: drawPut(drawing) })],
+  put: [12, (drawing) => ({ type: "put", request: drawPut(drawing) })],
   "delete-range": [4, (drawing) => ({ type: "delete-range", request: drawDelete(drawing) })],
-  txn: [20, (drawing) => ({ type: "txn", request: drawTxn(drawing, { depth: 2, isReadOnly: false }) })],
+  txn: [
+    20,
+    (drawing) => ({
+      type: "txn",
+      request: drawing.prng.chance(0.2) ? drawFilling(drawing) : drawTxn(drawing, { depth: 2, isReadOnly: false }),
+    }),
+  ],
   compact: [1, (drawing) => ({ type: "compact", revision: drawRevision(drawing) })],
   "lease-grant": [
     4,
@@ -76,7 +83,7 @@ export const QUERIES: { readonly [Type in Query["type"]]: Draw<Type> } = {
     },
   ],
   "read-txn": [
-    6,
+    9,
     (drawing) => ({
       type: "read-txn",
       request: drawTxn(drawing, { depth: 1, isReadOnly: true }),
@@ -106,8 +113,8 @@ export const QUERIES: { readonly [Type in Query["type"]]: Draw<Type> } = {
 };
 
 export function drawCall(drawing: CallDrawing): Plain<Call> {
-  const draws = [...Object.values(COMMANDS), ...Object.values(QUERIES)].filter((draw) => typeof draw !== "string");
-  return weighted(drawing.prng, draws)[1](drawing);
+  const commands = Object.values(COMMANDS).filter((draw) => typeof draw !== "string");
+  return weighted(drawing.prng, [...commands, ...Object.values(QUERIES)])[1](drawing);
 }
 
 function weighted<Choice extends readonly [number, unknown]>(prng: Prng, choices: readonly Choice[]): Choice {

@@ -144,10 +144,23 @@ export function drawTxn(drawing: Drawing, shape: TxnShape): Plain<TxnRequest> {
   };
 }
 
+/** A transaction that puts most keys, so that ranges have something to filter, sort and compare. */
+export function drawFilling(drawing: Drawing): Plain<TxnRequest> {
+  const { prng } = drawing;
+  const lease = prng.chance(0.3) ? { lease: drawLease(drawing) } : {};
+  const success = prng
+    .shuffle(WRITTEN_KEYS)
+    .slice(prng.integer({ from: 0, to: 4 }))
+    .map(
+      (key) => ({ type: "put", request: { key, value: prng.pick(VALUES), ...(prng.chance(0.5) && lease) } }) as const,
+    );
+  return { compare: [], success, failure: [] };
+}
+
 function drawCompare(drawing: Drawing): Plain<Compare> {
   const { prng } = drawing;
   const key = prng.pick(WRITTEN_KEYS);
-  const range = prng.chance(0.3) ? { key, rangeEnd: drawEnd(drawing, key) } : { key };
+  const range = prng.chance(0.4) ? { key, rangeEnd: drawEnd(drawing, key) } : { key };
   const target = COMPARE_TARGETS[prng.pick(namesOf(COMPARE_TARGETS))](drawing, drawVersion(drawing, key));
   return { ...range, result: prng.pick(namesOf(RESULTS)), ...target };
 }

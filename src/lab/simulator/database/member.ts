@@ -218,6 +218,8 @@ export class SimulatedMember extends SimulatedMachine<MemberIncarnation> {
     const past = { wal, recovered, firstMembers: this.#firstMembers, engines: this.#engines };
     const replica = new Replica(options, past, this.clock);
     if (node === undefined) throw new AssertionError("a replica makes its node at once");
+    const peers = this.#settings.knowsVersions === true ? this.world.settings.nodes.filter((id) => id !== this.id) : [];
+    for (const id of peers) replica.peerConnected(memberIdOf(id), this.#settings.version, this.clock);
     const { coverage } = this.world;
     if (replica.appliedIndex < replica.commitIndex) coverage.note("store behind its log at a start");
     if (replica.watchable.store.isCompacting) coverage.note("compaction interrupted by a crash");

@@ -167,6 +167,7 @@ const database = z.strictObject({
   watchers: whole(0, 100).optional(),
   installMs: ms.optional(),
   version: whole(1, defaultDatabase.version).optional(),
+  knowsVersions: z.boolean().optional(),
 });
 
 const settings = z.strictObject({
