@@ -36,7 +36,7 @@ function merge(one: MergedCampaign, other: MergedCampaign): MergedCampaign {
 
 /** Markdown with one row per campaign, without a final newline. */
 export function campaignTable(campaigns: readonly MergedCampaign[]): string {
-  const head = ["`keelson simulate`", "violations", "virtual hours", "operations", "not checked", "commit"];
+  const head = ["`keelson simulate`", "violations", "virtual hours", "operations answered", "not checked", "commit"];
   return [head, head.map(() => "---"), ...campaigns.map(cellsOf)].map((row) => `| ${row.join(" | ")} |`).join("\n");
 }
 
@@ -46,7 +46,9 @@ function cellsOf(campaign: MergedCampaign): readonly string[] {
     `\`${flagsOf(campaign)}\``,
     count(totals.failing),
     count(ratesOf(totals, wallMs).virtualHours),
-    count(totals.operations),
+    totals.answered === undefined
+      ? count(totals.operations)
+      : `${count(totals.answered)} of ${count(totals.operations)}`,
     gapsOf(campaign).join("; ") || "-",
     provenance.commit?.replace(/^(\w{7})\w*/, "$1") ?? provenance.version,
   ];

@@ -109,9 +109,11 @@ test("a campaign of clusters: result, coverage and report; the same seeds again 
   const report = reportIn("cluster.json");
   assert.deepEqual([report.passed, report.interrupted, report.seeds], [true, false, [{ from: 1, to: 3 }]]);
   assert.equal(report.command, "keelson simulate --seeds 1..3 --report cluster.json");
-  const { virtualMs, operations, events, coverage, traceDigest } = report.totals;
-  assert.ok(virtualMs >= 3 * 20_000 && operations >= 3 * 200 && events > operations, JSON.stringify(report.totals));
+  const { virtualMs, operations, answered, events, coverage, traceDigest } = report.totals;
+  assert.ok(virtualMs >= 3 * 20_000 && operations > 0 && events > operations, JSON.stringify(report.totals));
   assert.ok((coverage["elections won"] ?? 0) > 0);
+  assert.deepEqual([answered, operations], [coverage["operations answered"], coverage["operations begun"]]);
+  assert.match(first.stdout.replaceAll(",", ""), new RegExp(`operations +${answered} of ${operations} answered`));
 
   const twice = simulate("--seeds", "2..3", "--twice", "--json", "--jobs", "1");
   assert.equal(twice.status, 0, twice.stdout);
@@ -136,7 +138,7 @@ test("a campaign of clusters: result, coverage and report; the same seeds again 
 test("one seed tells what happened in it, and its trace can be kept, gzipped", () => {
   const { status, stdout } = simulate("--seed", "1", "--trace", "seed.jsonl.gz", "--replicas", "3");
   assert.equal(status, 0, stdout);
-  assert.match(stdout, /^seed 1 {2}passed {2}[\d.]+ s of virtual time, \d+ events, \d+ operations checked\n/);
+  assert.match(stdout, /^seed 1 {2}passed {2}[\d.]+ s of virtual time, \d+ events, \d+ of \d+ operations answered\n/);
   const lines = gunzipSync(readFileSync(path.join(directory, "seed.jsonl.gz")))
     .toString("utf8")
     .trimEnd()

@@ -31,12 +31,17 @@ for (const { system, expected, count } of [
       coverage = addCoverage(coverage, report.coverage);
       if (violation !== undefined)
         assert.fail(`seed ${each}, ${violation.oracle}: ${violation.rule}: ${violation.detail}\n${replayOf(each)}`);
-      assert.ok(report.virtualMs >= 12_000 && report.operations >= 200, `seed ${each} lasts long enough`);
+      const { safetyMs, operationsMin } = report.settings;
+      const isEnough = report.answered >= operationsMin || report.safetyMs >= 1.5 * safetyMs;
+      assert.ok(report.safetyMs >= safetyMs && isEnough, `seed ${each} lasts long enough`);
     }
     const lines = expected.map((situation) => `${String(coverage[situation] ?? 0).padStart(9)}  ${situation}`);
     console.log(`${seeds.length} seeds; what happened in them:\n${lines.join("\n")}`);
     const missing = expected.filter((situation) => coverage[situation] === undefined && !unwanted.includes(situation));
-    if (isWholeDefault) assert.deepEqual(missing, [], "the seeds must reach every situation, or they do not test it");
+    if (!isWholeDefault) return;
+    assert.deepEqual(missing, [], "the seeds must reach every situation, or they do not test it");
+    const { "operations answered": answered = 0, "operations begun": begun = 0 } = coverage;
+    assert.ok(answered >= 0.8 * begun, `only ${answered} of ${begun} operations got an answer`);
   });
 
   test(`${system}: one seed is one execution`, () => {

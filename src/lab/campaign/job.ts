@@ -52,8 +52,10 @@ export interface TaskReport {
   /** Of this, under faults and load. */
   readonly safetyMs: number;
   readonly events: number;
-  /** Client operations whose answers were checked. */
+  /** Client operations that began. The system `full` counts only those that got an answer. */
   readonly operations: number;
+  /** Of the systems `core` and `members`: those that returned a value or a write's result. */
+  readonly answered?: number;
   /** Named counters of what happened. */
   readonly coverage: Readonly<Record<string, number>>;
   /** Equal for equal executions; empty where none was computed. */

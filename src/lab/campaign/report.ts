@@ -139,8 +139,14 @@ export function parseReport(file: string): CampaignReport {
   } catch (error) {
     throw new ReportError(`cannot read ${file}: ${messageOf(error)}`);
   }
-  if (isReport(parsed)) return parsed;
+  if (isReport(parsed)) return withAnswered(parsed);
   throw new ReportError(`${file} is no report of a campaign, version 1`);
+}
+
+/** Earlier reports count the answers only in their coverage. */
+function withAnswered(report: CampaignReport): CampaignReport {
+  const answered = report.totals.answered ?? report.totals.coverage["operations answered"];
+  return answered === undefined ? report : { ...report, totals: { ...report.totals, answered } };
 }
 
 /** The file is this program's own; its format and version vouch for the rest. */

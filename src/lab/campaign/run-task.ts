@@ -25,14 +25,11 @@ export function runClusterTask(job: ClusterJob, { seed }: Task, observe?: Observ
 
 function runCluster({ kind, replicas: voters }: ClusterJob, seed: string, trace?: Observe): TaskReport {
   const system = kind === "members" ? "members" : "core";
-  const { violation, coverage, virtualMs, safetyMs, events, operations, traceHash, recovery } = simulateSeed(seed, {
-    system,
-    voters,
-    ...(trace && { trace }),
-  });
+  const report = simulateSeed(seed, { system, voters, ...(trace && { trace }) });
+  const { violation, coverage, virtualMs, safetyMs, events, operations, answered, traceHash, recovery } = report;
   return {
     ...(violation && { failure: violation }),
-    ...{ virtualMs, safetyMs, events, operations, traceHash },
+    ...{ virtualMs, safetyMs, events, operations, answered, traceHash },
     coverage: kind === "members" ? withFormerNames(coverage) : coverage,
     ...(recovery && { recovery }),
   };

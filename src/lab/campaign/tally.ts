@@ -20,11 +20,14 @@ export interface Totals {
   /** How often each situation was reached, including zeros. */
   readonly coverage: Readonly<Record<string, number>>;
   readonly virtualMs: number;
-  /** The minimum time and operations under faults of any passing run; absent before the first. */
+  /** The minimum time under faults, operations and answers of any passing run; absent before the first. */
   readonly leastSafetyMs?: number;
   readonly leastOperations?: number;
+  readonly leastAnswered?: number;
   readonly events: number;
+  /** As in TaskReport. */
   readonly operations: number;
+  readonly answered?: number;
   /** Wall time that workers spent on runs, summed over all of them. */
   readonly busyMs: number;
   /** After healing, the times to the first committed write, and until all agreed; virtual ms. */
@@ -91,6 +94,7 @@ export class Tally {
       virtualMs: virtualMs + Math.round(report.virtualMs),
       events: events + report.events,
       operations: operations + report.operations,
+      ...sumOfAnswers(this.#totals, report),
       busyMs: busyBefore + busyMs,
     };
     if (report.recovery !== undefined) this.#addRecovery(report.recovery);
@@ -106,12 +110,13 @@ export class Tally {
     return failed;
   }
 
-  #noteLeast({ safetyMs, operations }: TaskReport): void {
+  #noteLeast({ safetyMs, operations, answered }: TaskReport): void {
     const { leastSafetyMs = safetyMs, leastOperations = operations } = this.#totals;
     this.#totals = {
       ...this.#totals,
       leastSafetyMs: Math.min(leastSafetyMs, safetyMs),
       leastOperations: Math.min(leastOperations, operations),
+      ...(answered !== undefined && { leastAnswered: Math.min(this.#totals.leastAnswered ?? answered, answered) }),
     };
   }
 
@@ -137,8 +142,10 @@ export function addTotals(one: Totals, other: Totals): Totals {
     virtualMs: one.virtualMs + other.virtualMs,
     ...least("leastSafetyMs", one, other),
     ...least("leastOperations", one, other),
+    ...least("leastAnswered", one, other),
     events: one.events + other.events,
     operations: one.operations + other.operations,
+    ...sumOfAnswers(one, other),
     busyMs: one.busyMs + other.busyMs,
     firstWrite: addHistograms(one.firstWrite, other.firstWrite),
     converged: addHistograms(one.converged, other.converged),
@@ -146,7 +153,16 @@ export function addTotals(one: Totals, other: Totals): Totals {
   };
 }
 
-function least(name: "leastSafetyMs" | "leastOperations", one: Totals, other: Totals): Partial<Totals> {
+function sumOfAnswers(...parts: readonly Pick<Totals, "answered">[]): Partial<Totals> {
+  const counts = parts.map(({ answered }) => answered).filter((answered) => answered !== undefined);
+  return counts.length === 0 ? {} : { answered: counts.reduce((sum, answered) => sum + answered) };
+}
+
+function least(
+  name: "leastSafetyMs" | "leastOperations" | "leastAnswered",
+  one: Totals,
+  other: Totals,
+): Partial<Totals> {
   const values = [one[name], other[name]].filter((value) => value !== undefined);
   return values.length === 0 ? {} : { [name]: Math.min(...values) };
 }

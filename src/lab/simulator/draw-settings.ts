@@ -31,7 +31,8 @@ export interface FixedSettings {
 /** Draws the settings of a seed. */
 export function drawSettings(seed: string, { system, voters }: FixedSettings = {}): RunSettings {
   const prng = new Prng(`${seed}/settings`);
-  const drawn = system === "members" ? withStreams(new Prng(`${seed}/lanes`), drawMembers(prng)) : drawCore(prng);
+  const drawn =
+    system === "members" ? withStreams(new Prng(`${seed}/lanes`), drawMembers(prng, seed)) : drawCore(prng, seed);
   const settings = withCalls(new Prng(`${seed}/call rates`), withDeathNotices(new Prng(`${seed}/deaths`), drawn));
   return voters === undefined ? settings : resized(settings, voters);
 }
@@ -49,6 +50,15 @@ function withCalls(prng: Prng, settings: RunSettings): RunSettings {
     database: { ...database, version: NEWEST_VERSION, knowsVersions: true },
     rates: { ...others, call: prng.pick([120, 250]), authChange: prng.pick([200, 600]) },
   };
+}
+
+/** Adds episodes of late answers and of stalled disks. Members, which have more kinds of both, get them in more seeds. */
+function withCoincidences(prng: Prng, settings: RunSettings): RunSettings {
+  const chance = settings.database === undefined ? 0.3 : 0.6;
+  const sometimes = (name: keyof Rates, timeouts: { from: number; to: number }) =>
+    prng.chance(chance) ? { [name]: logUniform(prng, timeouts) * ELECTION_MS } : {};
+  const rates = { ...sometimes("heldAnswers", { from: 0.5, to: 4 }), ...sometimes("stalledDisk", { from: 2, to: 8 }) };
+  return { ...settings, rates: { ...settings.rates, ...rates } };
 }
 
 /** Adds death notices to some seeds. Nodes that serve reads by lease must ignore them. */
@@ -80,8 +90,8 @@ function namesOf(letter: "n" | "a", count: number): string[] {
   return Array.from({ length: count }, (_, at) => `${letter}${at + 1}`);
 }
 
-function drawCore(prng: Prng): RunSettings {
-  const general = drawGeneral(prng);
+function drawCore(prng: Prng, seed: string): RunSettings {
+  const general = withCoincidences(new Prng(`${seed}/coincidences`), drawGeneral(prng));
   if (prng.chance(0.35)) return stressingLeases(prng, general);
   if (!prng.chance(0.15)) return general;
   return { ...general, network: { ...general.network, heldType: prng.pick(heldTypes) } };
@@ -123,8 +133,8 @@ function stressingLeases(prng: Prng, general: RunSettings): RunSettings {
     },
     network: { ...general.network, delayMs: 5, loss: 0, duplication: 0, holding: 0.01, ...network },
     process: { ...general.process, gatherMs: 0, syncMs: 1, applyMs: 0, crashAtBoundary: 0, downMaxMs: ELECTION_MS / 2 },
-    // A short timeout keeps some client idle and ready to read.
-    clients: { ...general.clients, count: 10, reads: 0.6, giveUpMs: ELECTION_MS },
+    // Short timeouts keep some client idle and ready to read.
+    clients: { ...general.clients, count: 16, reads: 0.6, attemptMs: 0.4 * ELECTION_MS, giveUpMs: 3 * ELECTION_MS },
     rates: {
       operation: 40,
       cutOffLeader: 4 * ELECTION_MS,
@@ -156,9 +166,9 @@ const leaseStresses: readonly {
 /** Machines that may join later. */
 const SPARES = 6;
 
-function drawMembers(prng: Prng): RunSettings {
+function drawMembers(prng: Prng, seed: string): RunSettings {
   const settings = drawDatabase(prng);
-  return prng.chance(0.5) ? outOfStep(prng, settings) : settings;
+  return withCoincidences(new Prng(`${seed}/coincidences`), prng.chance(0.5) ? outOfStep(prng, settings) : settings);
 }
 
 /** Provokes logs that are compacted while a follower needs them, full queues, and very late messages. */
@@ -209,8 +219,8 @@ function drawDatabase(prng: Prng): DatabaseRun {
       uncommittedBytesMax: prng.pick([1000, 1_000_000]),
     },
     clocks: drawClocks(prng, { nodes, drift: clockDriftMax, shares: prng.pick([[0], [0, 1, prng.float()]]) }),
-    // These clients don't retry writes, so a lost response blocks them until their timeout. More clients keep the load up.
-    clients: { ...general.clients, count: 3 * general.clients.count },
+    // These clients don't retry writes, so a member without a quorum blocks them. More clients keep the load up.
+    clients: { ...general.clients, count: 3 * general.clients.count, giveUpMs: 24 * ELECTION_MS },
     safetyMs: 12_000,
     process: { ...general.process, gatherMs: prng.pick([0, 0, 1, 5]) },
     database: {
@@ -234,6 +244,8 @@ function drawDatabase(prng: Prng): DatabaseRun {
       misreading: sometimes(0.3),
       watchers: 3,
       installMs: prng.pick([100, 100, 5000]),
+      // The server's default. A short timeout makes members abandon requests that are still in flight.
+      requestTimeoutMs: prng.pick([7000, 7000, 7000, 7000, 1000]),
       version: prng.pick([1, 2, NEWEST_VERSION, NEWEST_VERSION]),
     },
     rates: {
@@ -315,7 +327,8 @@ function drawClients(prng: Prng): ClientSettings {
     operationsPerKey: prng.pick([10, 20, 40]),
     reads: prng.pick([0.2, 0.5, 0.7]),
     attemptMs: prng.pick([0.4, 1, 1]) * ELECTION_MS,
-    giveUpMs: prng.pick([2, 4, 4, 6]) * ELECTION_MS,
+    giveUpMs: prng.pick([8, 16, 16, 16]) * ELECTION_MS,
+    connections: true,
   };
 }
 

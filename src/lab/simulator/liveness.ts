@@ -14,9 +14,16 @@ import { partition } from "./tracing/trace-events.ts";
 import { RuleBroken } from "./violation.ts";
 import { canDoWithout, type World } from "./world.ts";
 
-/** Bounds for the first commit and for convergence, in election timeouts. */
-const PROBE_WITHIN = 20;
-const CONVERGED_WITHIN = 60;
+/**
+ * The election timeouts that a healed core may need apart from replication: 2 for late arrivals, 2 for a stale leader to step down, and 8
+ * rounds of an election of at most 2 each. Split votes are random, so this part is an allowance and no proof.
+ */
+const ELECTED_WITHIN = 20;
+/**
+ * The same for convergence: 10 until a leader gives up a store transfer that stalled, 4 for clients, 6 for a pending membership change,
+ * and another election if that change removes the leader.
+ */
+const CONVERGED_WITHIN = 20 + ELECTED_WITHIN;
 /**
  * The allowance per entry to replicate. With the smallest limits, eager replication moves one entry per round trip, thrifty one per
  * heartbeat.
@@ -25,6 +32,8 @@ const ENTRY_BY_ROUND_TRIP = 0.1;
 const ENTRY_BY_HEARTBEAT = 0.6;
 /** Messages in flight at the time of healing, such as a TimeoutNow, arrive within this many election timeouts. */
 const LATE_ARRIVALS = 2;
+/** After healing, clients with connections give up after this many election timeouts: their member may be an outsider. */
+const CLIENTS_WAIT = 4;
 /** After SETTLED_AFTER election timeouts, the leader must stay for CALM more. */
 const SETTLED_AFTER = 4;
 const CALM = 5;
@@ -60,7 +69,7 @@ export function checkLiveness(world: World, outsiders: Outsiders | undefined): R
   const unit = electionMs(world.settings);
   const core = coreOf(world);
   const probeAfterMs = world.queue.now - healedAt;
-  const convergedWithin = (CONVERGED_WITHIN + longestLogOf(core) * ENTRY_BY_HEARTBEAT) * unit;
+  const convergedWithin = convergedWithinMs(world);
   if (!world.run(convergedWithin, converged(world, core))) {
     broken("R19 a healed core converges", `logs differ ${Math.round(convergedWithin)} virtual ms later`, world);
   }
@@ -86,8 +95,21 @@ function probeWithinMs(world: World): number {
   const longest = longestLogOf(core);
   const uncommitted = Math.max(0, longest - world.invariants.truth.committed.length);
   const missing = longest - shortestVoterLog(world, core);
-  const entries = uncommitted * ENTRY_BY_ROUND_TRIP + missing * ENTRY_BY_HEARTBEAT;
-  return (PROBE_WITHIN + entries) * electionMs(world.settings);
+  const entries = uncommitted * ENTRY_BY_ROUND_TRIP + missing * entryAllowance(world);
+  return (ELECTED_WITHIN + entries) * electionMs(world.settings);
+}
+
+/** A member that was just added starts after `installMs`, and needs the whole log. */
+function convergedWithinMs(world: World): number {
+  const { settings } = world;
+  const entries = longestLogOf(coreOf(world)) * entryAllowance(world);
+  const { connections, giveUpMs } = settings.clients;
+  const waitMs = Math.max(settings.database?.installMs ?? 0, connections === true ? 0 : giveUpMs);
+  return (CONVERGED_WITHIN + entries) * electionMs(settings) + waitMs;
+}
+
+function entryAllowance({ settings }: World): number {
+  return settings.raft.replication === "thrifty" ? ENTRY_BY_HEARTBEAT : ENTRY_BY_ROUND_TRIP;
 }
 
 /**
@@ -199,10 +221,14 @@ function heal(world: World, outsiders: Outsiders | undefined): string[] {
   world.network.heal(cut, LATE_ARRIVALS * electionMs(world.settings));
   for (const replica of world.machines) {
     replica.calm();
+    world.holds.release(replica);
     const state = out.find(({ node }) => node === replica.id)?.state;
     replica.excluded = state !== undefined;
     if (state === "down") replica.crash("any time", { downMs: 0, damage: undefined });
     else replica.start();
+  }
+  if (world.settings.clients.connections === true) {
+    for (const client of world.clients) client.shortenTimeout(CLIENTS_WAIT * electionMs(world.settings));
   }
   return cut;
 }

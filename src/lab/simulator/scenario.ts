@@ -3,7 +3,7 @@ import { NEWEST_VERSION } from "../../db/replica/index.ts";
 import type { TraceEvent } from "../trace/index.ts";
 import type { Decision } from "./faults/decisions.ts";
 import type { DatabaseSettings, RunSettings } from "./settings.ts";
-import { type SeedReport, simulateObserved, simulateSeed } from "./simulate-seed.ts";
+import { replaySchedule, type SeedReport, simulateSeed } from "./simulate-seed.ts";
 
 /** One run, to be replayed. Election timeouts come from the seed, everything else from the settings and the decisions. */
 export interface Scenario {
@@ -32,7 +32,7 @@ export function runScenario(
 
 /** `runScenario` without the model oracle, for a bundle that has no room for it. The run and its trace hash are the same. */
 export function runScenarioWithoutModel({ seed, settings, liveness, decisions }: Scenario): SeedReport {
-  return simulateObserved(seed, { settings, schedule: decisions, safetyOnly: !liveness });
+  return replaySchedule(seed, { settings, schedule: decisions, safetyOnly: !liveness });
 }
 
 /**
@@ -98,14 +98,14 @@ function withoutDraws(settings: RunSettings): RunSettings {
   const { network, process, clients, rates, operationsMin } = defaultSettings;
   const { delayMs, bytesPerMs } = settings.network;
   const { gatherMs, syncMs, applyMs, pipelineMax, stateSurvives, snapshotEvery, keepEntries } = settings.process;
-  const { count, attemptMs, giveUpMs } = settings.clients;
+  const { count, attemptMs, giveUpMs, connections } = settings.clients;
   const { database } = settings;
   return {
     ...settings,
     ...(database && { database: { ...database, misreading: defaultDatabase.misreading } }),
     network: { ...network, delayMs, ...(bytesPerMs !== undefined && { bytesPerMs }) },
     process: { ...process, gatherMs, syncMs, applyMs, pipelineMax, stateSurvives, snapshotEvery, keepEntries },
-    clients: { ...clients, count, attemptMs, giveUpMs },
+    clients: { ...clients, count, attemptMs, giveUpMs, ...(connections && { connections }) },
     rates,
     operationsMin,
   };

@@ -86,6 +86,8 @@ export interface DatabaseSettings {
   readonly watchers: number;
   /** The delay between the addition of a member and its first start. */
   readonly installMs: number;
+  /** A member abandons a request after this time. Default: 6,000. */
+  readonly requestTimeoutMs?: number;
   /** The version that members start with. */
   readonly version: number;
   /** Members know each other's versions without having connected, so the first leader raises the cluster version at once. */
@@ -104,6 +106,9 @@ export interface Rates {
   readonly pause?: number;
   readonly wipe?: number;
   readonly membership?: number;
+  /** Episodes of `faults/coincidences.ts`. */
+  readonly heldAnswers?: number;
+  readonly stalledDisk?: number;
   readonly transfer?: number;
   readonly campaign?: number;
   /** Nodes are notified that their leader has died. The notice may be late, or wrong. */
@@ -136,6 +141,11 @@ export interface ClientSettings {
   /** A client tries another replica after `attemptMs`. After `giveUpMs` it gives up, and the outcome is unknown. Virtual ms. */
   readonly attemptMs: number;
   readonly giveUpMs: number;
+  /**
+   * Clients hold connections, and retry only at current members. A machine that is down refuses the connection, a crash breaks it, and a
+   * member reports its own timeout. Absent: in all these cases a client waits for `giveUpMs`.
+   */
+  readonly connections?: boolean;
 }
 
 /** A replica's clock: it shows `offsetMs` at the beginning of the run, and runs `speed` times as fast as virtual time. */
@@ -158,7 +168,7 @@ export interface RunSettings {
   readonly database?: DatabaseSettings;
   readonly clients: ClientSettings;
   readonly rates: Rates;
-  /** The safety phase lasts until `safetyMs` have passed and `operationsMin` operations have begun. */
+  /** The safety phase lasts until `safetyMs` have passed and `operationsMin` operations have got an answer, within a limit. */
   readonly safetyMs: number;
   readonly operationsMin: number;
 }

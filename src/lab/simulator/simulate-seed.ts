@@ -47,6 +47,8 @@ export interface SeedReport {
   readonly events: number;
   /** Client operations that began. */
   readonly operations: number;
+  /** Those that returned a value or a write's result. A refusal, a timeout or a broken connection is no answer. */
+  readonly answered: number;
   /** Equal for equal runs, on every machine. */
   readonly traceHash: string;
   /** Absent if the run did not complete its liveness phase. */
@@ -56,24 +58,27 @@ export interface SeedReport {
   readonly decisions?: readonly Decision[];
 }
 
-/** A safety phase that lacks operations is extended to at most this multiple of its length. */
-const SAFETY_STRETCH = 6;
+/** A safety phase that lacks answers is extended to at most this multiple of its length. A cluster may stay without a quorum for good. */
+const SAFETY_STRETCH = 1.5;
 
 /** Runs one seed. A violation is in the report, never thrown. */
 export function simulateSeed(seed: string, options: SimulateOptions = {}): SeedReport {
   const settings = options.settings ?? drawSettings(seed, options);
-  return simulateObserved(seed, { ...options, settings }, settings.database && new ModelOracle(settings));
+  const record: Decision[] | undefined = options.record === true ? [] : undefined;
+  const safety = options.schedule === undefined ? drawnSafety : replayedSafety;
+  return simulate({ seed, settings, record, options, safety }, settings.database && new ModelOracle(settings));
 }
 
-/** `simulateSeed` with the given observer of whole members, or with none. */
-export function simulateObserved(
+/** `simulateSeed` for a schedule, without the model oracle. A bundle that only calls this needs neither the model nor the fault injector. */
+export function replaySchedule(
   seed: string,
-  options: SimulateOptions & { readonly settings: RunSettings },
-  observer?: DatabaseObserver,
+  options: SimulateOptions & Required<Pick<SimulateOptions, "settings" | "schedule">>,
 ): SeedReport {
-  const { settings } = options;
-  const record: Decision[] | undefined = options.record === true ? [] : undefined;
-  const run = { seed, settings, record, options };
+  return simulate({ seed, settings: options.settings, record: undefined, options, safety: replayedSafety });
+}
+
+function simulate(run: Run, observer?: DatabaseObserver): SeedReport {
+  const { seed, settings, record, options } = run;
   const world = createWorld({ ...run, schedule: options.schedule, trace: options.trace, observer });
   const { violation, safetyMs, recovery } = attempt(world, run);
   return {
@@ -84,6 +89,7 @@ export function simulateObserved(
     safetyMs: safetyMs ?? world.queue.now,
     events: world.queue.happened,
     operations: world.operations,
+    answered: world.answered,
     traceHash: world.journal.hash,
     ...(recovery && { recovery }),
     settings,
@@ -120,6 +126,8 @@ interface Run {
   readonly settings: RunSettings;
   readonly record: Decision[] | undefined;
   readonly options: SimulateOptions;
+  /** Runs the safety phase, and returns the nodes that stay faulty after it. */
+  readonly safety: (world: World, run: Run) => Outsiders | undefined;
 }
 
 /** The results of a run so far. A violation ends it early. */
@@ -132,7 +140,7 @@ interface Outcome {
 /** Both phases; `outcome` says how far they came. Throws what an oracle throws. */
 function live(world: World, run: Run, outcome: Outcome): void {
   world.start();
-  const outsiders = run.options.schedule === undefined ? drawnSafety(world, run) : replayedSafety(world, run);
+  const outsiders = run.safety(world, run);
   outcome.safetyMs = world.queue.now;
   if (run.options.safetyOnly !== true) {
     outcome.recovery = checkLiveness(world, outsiders);
@@ -147,7 +155,7 @@ function drawnSafety(world: World, { seed, settings, record }: Run): Outsiders |
   world.run(settings.safetyMs);
   const limit = settings.safetyMs * SAFETY_STRETCH;
   const unit = electionMs(settings);
-  while (world.operations < settings.operationsMin && world.queue.now < limit) world.run(unit);
+  while (world.answered < settings.operationsMin && world.queue.now < limit) world.run(unit);
   chaos.end();
   return drawOutsiders(world, { seed, record });
 }

@@ -51,6 +51,8 @@ export interface SystemFaults {
   readonly atRates: Readonly<Partial<Record<keyof Rates, () => void>>>;
   /** Sends a request to a leader that was wrongly reported dead, about a change that its successor may have made. */
   readonly askReplaced?: (leader: SimulatedMachine) => void;
+  /** Sends a request about a recent lease to a member. */
+  readonly askAboutLease?: (member: SimulatedMachine) => void;
 }
 
 /** The means by which a system performs its own random actions. */

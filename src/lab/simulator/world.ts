@@ -6,6 +6,7 @@ import {
   type Entry,
   type LogIndex,
   type Membership,
+  members,
   membershipOf,
   type Ready,
   type Snapshot,
@@ -29,6 +30,7 @@ import type { NodeInput, ObservedNode, WatchedReplica } from "./invariants/watch
 import type { Environment, SimulatedMachine } from "./machine/machine.ts";
 import type { CrashDamage } from "./machine/machine-disk.ts";
 import { Bandwidth } from "./network/bandwidth.ts";
+import { Holds } from "./network/holds.ts";
 import { type NetworkObserver, type Sent, SimulatedNetwork } from "./network/network.ts";
 import { isQuorumOf } from "./quorums.ts";
 import type { RunSettings } from "./settings.ts";
@@ -68,6 +70,7 @@ export class World
   readonly names: EndpointNames;
   readonly queue = new EventQueue();
   readonly coverage = new CoverageCounter();
+  readonly holds = new Holds(this.queue, this.coverage);
   readonly operationTable = new OperationTable();
   readonly choices: Choices;
   readonly journal: Journal;
@@ -79,7 +82,9 @@ export class World
   readonly machines: readonly SimulatedMachine[];
   readonly clients: readonly SimulatedClient[];
   readonly #history: History;
+  /** The clients' operations that have begun, and those that have got an answer. */
   operations = 0;
+  answered = 0;
 
   constructor(options: WorldOptions) {
     const { settings, seed, names } = options;
@@ -144,6 +149,13 @@ export class World
     return found;
   }
 
+  /** The machines that clients know: those of the committed configuration that aren't gone for good. Never empty. */
+  get currentMembers(): readonly SimulatedMachine[] {
+    const ids = members(committedMembership(this.invariants.truth));
+    const current = this.machines.filter(({ id, retired }) => !retired && ids.includes(id));
+    return current.length > 0 ? current : this.machines;
+  }
+
   machineOf(id: string): SimulatedMachine | undefined {
     return this.machines[this.settings.nodes.indexOf(id)];
   }
@@ -178,23 +190,38 @@ export class World
   // ---- NetworkObserver
 
   delivered(message: Carried, sent: Sent): void {
+    const receiver = this.machines[sent.to];
+    if (receiver === undefined) this.#deliver(message, sent);
+    else this.holds.pass(receiver, message.type, () => this.#deliver(message, sent));
+  }
+
+  #deliver(message: Carried, sent: Sent): void {
     const { from, to, id } = sent;
     this.journal.note(NOTED.delivered, from, to, id);
     if (message.type === "ClientResponse") {
       this.#traceDelivery(message, sent);
-      this.clients[message.client]?.receive(message);
+      this.clients[message.client]?.receive(message, from);
       return;
     }
     const machine = this.machines[to];
     if (machine?.running === undefined) {
       if (this.isTraced)
         this.journal.emit(() => trace.dropped(this.journal.at, { sent, message, names: this.names, reason: "dead" }));
+      if (message.type === "ClientRequest" && this.settings.clients.connections === true) this.#refuse(message, to);
       return;
     }
     this.#traceDelivery(message, sent);
     if (message.type === "ClientRequest") machine.serve(message);
     else if (this.machines[from] !== undefined)
       machine.receive(message, { from: this.machines[from], life: sent.life });
+  }
+
+  /** No process listens on the machine, so the client learns that this attempt has no effect. */
+  #refuse({ client, seq, attempt }: ClientRequest, machine: number): void {
+    this.coverage.note("connections refused");
+    const answer = { type: "refused", leader: undefined } as const;
+    const response = { type: "ClientResponse", client, seq, attempt, answer } as const;
+    this.queue.after(this.settings.network.delayMs, () => this.clients[client]?.receive(response, machine));
   }
 
   #traceDelivery(message: Carried, sent: Sent): void {
@@ -210,8 +237,9 @@ export class World
 
   // ---- ClientPort
 
-  get replicaCount(): number {
-    return this.machines.length;
+  replicaAfter(target: number): number {
+    const known = this.settings.clients.connections === true ? this.currentMembers : this.machines;
+    return (known.find(({ number }) => number > target) ?? known[0])?.number ?? target;
   }
 
   numberOf(id: string): number | undefined {
@@ -242,6 +270,7 @@ export class World
       this.journal.emit(() =>
         trace.returned(this.journal.at, { client: client.name, operation: operationId(client, pending), outcome }),
       );
+    if (outcome.type === "answered") this.answered++;
     this.#history.returned(client, pending, outcome);
   }
 
@@ -249,6 +278,7 @@ export class World
 
   sent(machine: SimulatedMachine, message: PeerMessage): void {
     if (isRaftMessage(message)) this.invariants.sent(machine, message);
+    this.holds.sent(machine, message.type);
     const to = this.invariants.truth.numbers.get(message.to);
     if (to !== undefined) this.#transmit(message, { from: machine.number, to, life: machine.lives });
   }
@@ -270,6 +300,8 @@ export class World
     if (kept > 0) this.coverage.note("un-synced writes kept", kept);
     if (torn > 0) this.coverage.note("un-synced writes torn", torn);
     if (lost + kept + torn > 0) this.coverage.note("crashes while writing");
+    if (this.settings.clients.connections === true)
+      for (const client of this.clients) client.disconnect(machine.number);
     this.journal.note(NOTED.crashed, machine.number, why.length, 0);
     if (this.isTraced) this.journal.emitAll(replicaTrace.crashed(this.journal.at, { replica: machine, why, damage }));
   }
@@ -291,10 +323,16 @@ export class World
 
   leaderChanged(): void {
     this.network.releaseHeld();
+    this.holds.leaderChanged();
   }
 
   committed(entry: Entry): void {
     this.system.committed(entry);
+    for (const machine of this.machines) {
+      if (machine.stalledMs("sync") === 0 || machine.durable.log.lastIndex >= entry.index) continue;
+      const role = machine.running?.node.role === "leader" ? "leader" : "follower";
+      this.coverage.note(`commits ahead of a ${role}'s stalled disk`);
+    }
   }
 
   sweepIsDue(): void {

@@ -8,6 +8,7 @@
 import { isHeldBack, type PlantedBug } from "../planted-bug.ts";
 import { callBugs } from "./calls.ts";
 import { clientAndApiBugs } from "./clients.ts";
+import { coincidenceBugs } from "./coincidences.ts";
 import { commandBugs } from "./commands.ts";
 import { electionBugs } from "./elections.ts";
 import { inventedBugs } from "./inventions.ts";
@@ -41,6 +42,7 @@ export const plantedBugs: readonly PlantedBug[] = [
   ...wholeMemberBugs,
   ...logBugs,
   ...bugsReadAfresh,
+  ...coincidenceBugs,
   ...clientAndApiBugs,
 ].sort((one, other) => one.number - other.number);
 

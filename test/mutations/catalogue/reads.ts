@@ -76,6 +76,11 @@ export const readBugs: readonly PlantedBug[] = [
         find: "(leader.progress.get(id)?.ackedSentAt ?? Number.NEGATIVE_INFINITY)",
         replace: "raft.now - (leader.progress.get(id)?.ticksSinceHeard ?? Number.POSITIVE_INFINITY) * config.tickMs",
       },
+      {
+        file: READS,
+        find: "ledAt({ leader, stateMachine, node }: Raft): number {",
+        replace: "ledAt(raft: Raft): number {\n  const { leader, stateMachine, node, config } = raft;",
+      },
     ],
     kind: "S",
     ceiling: 500,

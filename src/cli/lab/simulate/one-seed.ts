@@ -54,12 +54,14 @@ export function formatClusterSeed(
   report: TaskReport,
   { seed, ...options }: SummaryOptions & { readonly seed: string },
 ): string {
-  const { failure, virtualMs, events, operations, coverage, traceHash } = report;
+  const { failure, virtualMs, events, operations, answered, coverage, traceHash } = report;
+  const load =
+    answered === undefined ? `${operations} operations checked` : `${answered} of ${operations} operations answered`;
   const paint = paintFor(options);
   const outcome = failure === undefined ? paint("good", "passed") : paint("bad", "FAILED");
   const happened = Object.entries(coverage).filter(([, times]) => times > 0);
   return [
-    `seed ${seed}  ${outcome}  ${(virtualMs / 1000).toFixed(1)} s of virtual time, ${events} events, ${operations} operations checked`,
+    `seed ${seed}  ${outcome}  ${(virtualMs / 1000).toFixed(1)} s of virtual time, ${events} events, ${load}`,
     `trace hash ${traceHash}`,
     ...happened.map(([name, times]) => `${String(times).padStart(9)}  ${name}`),
     ...(failure === undefined ? [] : [formatFailure({ seed, ...failure }, options)]),

@@ -99,7 +99,7 @@ function figureLines({ totals, figures, wallMs, job }: CampaignReport): readonly
   return [
     `  virtual time  ${figures.virtualHours.toFixed(2)} h: ${count(perHour)} virtual hours per hour, ${count(figures.timesRealTimePerCore)} times real time per core`,
     `  events        ${count(totals.events)}: ${count(figures.eventsPerSecond)} a second`,
-    `  operations    ${count(totals.operations)} ${job.kind === "full" ? "answered and checked" : "checked"}`,
+    `  operations    ${operationsText(totals, job)}`,
     ...leastLines(totals),
     ...recoveryLines(totals),
     `  trace digest  ${digest}`,
@@ -109,11 +109,16 @@ function figureLines({ totals, figures, wallMs, job }: CampaignReport): readonly
   ];
 }
 
-function leastLines({ leastSafetyMs, leastOperations }: CampaignReport["totals"]): readonly string[] {
+function operationsText({ operations, answered }: CampaignReport["totals"], { kind }: CampaignReport["job"]): string {
+  if (answered === undefined) return `${count(operations)} ${kind === "full" ? "answered and checked" : "checked"}`;
+  const percent = Math.floor((100 * answered) / Math.max(1, operations));
+  return `${count(answered)} of ${count(operations)} answered (${percent} %)`;
+}
+
+function leastLines({ leastSafetyMs, leastOperations, leastAnswered }: CampaignReport["totals"]): readonly string[] {
   if (leastSafetyMs === undefined || leastOperations === undefined) return [];
-  return [
-    `  each seed     at least ${(leastSafetyMs / 1000).toFixed(1)} s and ${leastOperations} operations under faults, then healing`,
-  ];
+  const load = leastAnswered === undefined ? `${leastOperations} operations` : `${leastAnswered} answers`;
+  return [`  each seed     at least ${load}, and ${(leastSafetyMs / 1000).toFixed(1)} s under faults, then healing`];
 }
 
 function recoveryLines({ firstWrite, converged }: CampaignReport["totals"]): readonly string[] {

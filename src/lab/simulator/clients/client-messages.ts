@@ -31,7 +31,8 @@ export interface ClientResponse {
   readonly client: number;
   readonly seq: number;
   readonly attempt: number;
-  readonly answer: ClientAnswer;
+  /** "indeterminate": the member has given up on a write, which may or may not be applied. */
+  readonly answer: ClientAnswer | { readonly type: "indeterminate" };
 }
 
 /** The number that identifies a client's operation in traces. Unique in runs with up to 64 clients. */

@@ -5,7 +5,10 @@ import type { OperationRequest } from "../faults/decisions.ts";
 import type { ClientSettings } from "../settings.ts";
 import type { ClientAnswer, ClientRequest, ClientResponse } from "./client-messages.ts";
 
-/** How an operation ended for its client. "failed": certainly without effect. */
+/**
+ * How an operation ended for its client. "answered": with the value read or the write's result. "failed": every attempt was refused, so
+ * it had no effect. "unknown": after a timeout or a broken connection.
+ */
 export type OperationOutcome =
   | { readonly type: "answered"; readonly answer: ClientAnswer }
   | { readonly type: "failed" }
@@ -30,7 +33,8 @@ export interface ClientPort {
   returned(client: SimulatedClient, pending: PendingOperation, outcome: OperationOutcome): void;
   /** A replica by its id; undefined if there is none. */
   numberOf(id: string): number | undefined;
-  readonly replicaCount: number;
+  /** The replica to try after this one, by number. */
+  replicaAfter(target: number): number;
 }
 
 /** The backoff after a refusal, as a share of the attempt timeout. */
@@ -41,12 +45,15 @@ export class SimulatedClient {
   readonly name: string;
   /** The last value seen, by key. A cas uses it as the expected value. */
   readonly lastSeen = new Map<number, string>();
+  /** The replica that answered its last operation, by number; undefined if that got no answer. */
+  answeredBy: number | undefined;
   readonly #settings: ClientSettings;
   readonly #queue: EventQueue;
   readonly #port: ClientPort;
   /** Whether the store deduplicates writes. If not, a write is retried only after a definite refusal. */
   readonly #repeatsWrites: boolean;
   #pending: PendingOperation | undefined;
+  #giveUpMs: number;
   #seq = 0;
 
   constructor(
@@ -57,12 +64,19 @@ export class SimulatedClient {
     this.number = number;
     this.name = `c${number + 1}`;
     this.#settings = options.settings;
+    this.#giveUpMs = options.settings.giveUpMs;
     this.#queue = options.queue;
     this.#port = options.port;
   }
 
   get isIdle(): boolean {
     return this.#pending === undefined;
+  }
+
+  /** Whether a write that began before `since` waits for this replica, and can't be retried at another. */
+  isWritingAt(target: number, since: number): boolean {
+    const pending = this.#pending;
+    return pending?.target === target && pending.invokedAt < since && !this.#isRepeatable(pending);
   }
 
   /** Starts an operation at a replica and returns true, unless one is pending. */
@@ -72,25 +86,45 @@ export class SimulatedClient {
     const pending: PendingOperation = { seq, request, invokedAt: this.#queue.now, attempt: 0, target, open: 0 };
     this.#pending = pending;
     this.#port.invoked(this, pending);
-    this.#queue.after(this.#settings.giveUpMs, () => {
-      if (this.#pending === pending) this.#giveUp(pending);
-    });
+    this.#giveUpLater(pending);
     this.#ask(pending);
     return true;
   }
 
-  receive({ seq, attempt, answer }: ClientResponse): void {
+  receive({ seq, attempt, answer }: ClientResponse, from: number): void {
     const pending = this.#pending;
     if (pending === undefined || pending.seq !== seq) return;
+    if (answer.type === "indeterminate") {
+      this.#giveUp(pending);
+      return;
+    }
     if (answer.type !== "refused") {
+      this.answeredBy = from;
       this.#finish(pending, { type: "answered", answer });
       return;
     }
     pending.open--;
     if (attempt !== pending.attempt) return;
     const hinted = answer.leader === undefined ? undefined : this.#port.numberOf(answer.leader);
-    const backoff = BACKOFF_SHARE * this.#settings.attemptMs;
-    this.#retry(pending, { after: backoff, target: hinted ?? this.#next(pending.target) });
+    const { attemptMs, connections } = this.#settings;
+    const share = connections === true ? Math.min(1, BACKOFF_SHARE * attempt) : BACKOFF_SHARE;
+    this.#retry(pending, { after: share * attemptMs, target: hinted ?? this.#port.replicaAfter(pending.target) });
+  }
+
+  /** A replica has crashed. A write that waits for it ends as unknown, unless a response is on its way. */
+  disconnect(target: number): void {
+    const pending = this.#pending;
+    if (pending?.target !== target || pending.open === 0 || this.#isRepeatable(pending)) return;
+    const { attempt } = pending;
+    this.#queue.after(this.#settings.attemptMs, () => {
+      if (this.#pending === pending && pending.attempt === attempt && pending.open > 0) this.#giveUp(pending);
+    });
+  }
+
+  /** Waits at most `ms` from now on, for the pending operation and for each later one. */
+  shortenTimeout(ms: number): void {
+    this.#giveUpMs = Math.min(ms, this.#giveUpMs);
+    if (this.#pending !== undefined) this.#giveUpLater(this.#pending);
   }
 
   /** Gives up the pending operation at the end of the run. */
@@ -103,10 +137,15 @@ export class SimulatedClient {
     const attempt = ++pending.attempt;
     pending.open++;
     this.#port.send({ type: "ClientRequest", client: this.number, seq, attempt, request }, target);
-    if (request.kind !== "get" && !this.#repeatsWrites) return;
+    if (!this.#isRepeatable(pending)) return;
     // Exponential backoff: eager retries would fill the log with duplicates.
-    const timeoutMs = this.#settings.attemptMs * 2 ** Math.min(attempt - 1, 4);
-    this.#retry(pending, { after: timeoutMs, target: this.#next(target) });
+    const { attemptMs, connections } = this.#settings;
+    const doublings = connections === true ? Math.min(pending.open - 1, 2) : Math.min(attempt - 1, 4);
+    this.#retry(pending, { after: attemptMs * 2 ** doublings, target: this.#port.replicaAfter(target) });
+  }
+
+  #isRepeatable({ request }: PendingOperation): boolean {
+    return request.kind === "get" || this.#repeatsWrites;
   }
 
   #retry(pending: PendingOperation, { after, target }: { after: number; target: number }): void {
@@ -118,11 +157,14 @@ export class SimulatedClient {
     });
   }
 
-  #next(target: number): number {
-    return (target + 1) % this.#port.replicaCount;
+  #giveUpLater(pending: PendingOperation): void {
+    this.#queue.after(this.#giveUpMs, () => {
+      if (this.#pending === pending) this.#giveUp(pending);
+    });
   }
 
   #giveUp(pending: PendingOperation): void {
+    this.answeredBy = undefined;
     this.#finish(pending, pending.open <= 0 ? { type: "failed" } : { type: "unknown" });
   }
 

@@ -92,7 +92,7 @@ export class CorePipeline {
   #sync(running: CoreProcess, done: () => void): void {
     const n = ++this.#counts.sync;
     const failure = this.#world.choices.syncError(this.#replica.number, n);
-    this.#replica.later(running, this.#world.choices.duration(this.#replica.number, "sync", n), () => {
+    this.#replica.later(running, this.#replica.durationOf("sync", n), () => {
       running.writing = false;
       // Healing cancels a planned failure.
       if (this.#log.finish({ fails: failure !== undefined && !this.#replica.isCalm })) {
@@ -110,7 +110,7 @@ export class CorePipeline {
     underway.stage = "sent";
     if (this.#replica.diesAt("before applying")) return;
     const nothing = ready.snapshot === undefined && ready.committedEntries.length === 0;
-    const ms = nothing ? 0 : this.#world.choices.duration(this.#replica.number, "apply", ++this.#counts.apply);
+    const ms = nothing ? 0 : this.#replica.durationOf("apply", ++this.#counts.apply);
     this.#replica.later(running, ms, () => this.#applyNext(running));
     this.#writeNext(running);
   }

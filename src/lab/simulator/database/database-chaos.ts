@@ -35,7 +35,17 @@ export class DatabaseChaos {
       watch: () => this.#moveWatcher(),
       upgrade: () => this.#ports.do({ type: "upgrade", node: this.#ports.prng.pick(this.#population.members).id }),
     };
-    return { atRates, askReplaced: ({ id }) => this.#renewNewLeaseAt(id) };
+    return {
+      atRates,
+      askReplaced: ({ id }) => this.#renewNewLeaseAt(id),
+      askAboutLease: ({ id }) => this.#renewRecentLeaseAt(id),
+    };
+  }
+
+  /** The lease may also be the next one. Then "not found" is right now, and wrong later. */
+  #renewRecentLeaseAt(node: string): void {
+    const lease = Math.max(1, this.#leases + this.#ports.prng.integer({ from: -2, to: 1 }));
+    this.#ports.do({ type: "request", node, request: { kind: "lease-keep-alive", lease } });
   }
 
   #renewNewLeaseAt(node: string): void {

@@ -1,14 +1,15 @@
 // The client service of a simulated member. It turns requests into commands and reads, and their outcomes into responses.
 import { decodeText, encodeText } from "../../../base/index.ts";
 import type { MemberCommand, MemberCommandResult } from "../../../db/replica/index.ts";
-import type { ClientAnswer, ClientRequest } from "../clients/client-messages.ts";
+import type { LogIndex } from "../../../raft/index.ts";
+import type { ClientAnswer, ClientRequest, ClientResponse } from "../clients/client-messages.ts";
 import type { OperationRequest } from "../faults/decisions.ts";
 import { readSeesCommitted } from "../invariants/client-rules.ts";
 import type { Environment } from "../machine/machine.ts";
 import type { MemberIncarnation, SimulatedMember } from "./member.ts";
 import type { DatabaseObserver } from "./observer.ts";
 
-/** A member abandons a write after this share of its client's timeout, in time to report a definite failure. */
+/** Without connections, a member abandons a write after this share of its client's timeout, in time to report a definite failure. */
 const TIMEOUT_SHARE = 0.8;
 
 export class MemberService {
@@ -45,7 +46,19 @@ export class MemberService {
       return;
     }
     const { reads } = running.waiting;
-    reads.set(id, [...(reads.get(id) ?? []), () => this.#serve(member, running, message)]);
+    if (!reads.has(id) && this.#world.settings.clients.connections === true) {
+      member.later(running, member.requestTimeoutMs, () => {
+        // After healing a read stays pending, so that "a healed member answers" notices one that is stuck.
+        if (!member.isCalm && reads.delete(id)) running.replica.abandonRead(id);
+      });
+    }
+    const floor = this.#world.invariants.truth.committed.length;
+    const serve = (index: LogIndex) => {
+      this.#serve(member, running, message);
+      // The store is usually ahead of the read index, which would hide one that is too low.
+      readSeesCommitted({ floor }, { id: member.id, what: `a read of c${message.client + 1}`, index });
+    };
+    reads.set(id, [...(reads.get(id) ?? []), serve]);
   }
 
   /** Clients other than ann may do everything. */
@@ -68,9 +81,9 @@ export class MemberService {
     const { proposals } = running.waiting;
     this.#askedFor.set(proposalName({ member: member.memberId, incarnation, number: id }), message);
     proposals.set(id, (outcome) => {
-      // An indeterminate write gets no response, so its client times out.
-      if (outcome.type === "indeterminate" || (outcome.type === "applied" && isUnsigned(outcome.result))) return;
-      if (outcome.type === "applied" && isAlarmed(outcome.result)) {
+      if (outcome.type === "indeterminate" || (outcome.type === "applied" && isUnsigned(outcome.result))) {
+        this.#reportIndeterminate(member, message);
+      } else if (outcome.type === "applied" && isAlarmed(outcome.result)) {
         // The entry had no effect, so a retry is no duplicate.
         const facts = this.#world.operationTable.of(message.client, message.seq);
         delete facts.committedAt;
@@ -78,11 +91,21 @@ export class MemberService {
         this.#answer(member, message, REFUSED);
       } else this.#answer(member, message, outcome.type === "refused" ? REFUSED : answerTo(outcome.result));
     });
-    member.later(running, TIMEOUT_SHARE * this.#world.settings.clients.giveUpMs, () => {
-      if (!proposals.delete(id) || replica.abandon(id) === "unknown") return;
+    const { connections, giveUpMs } = this.#world.settings.clients;
+    member.later(running, connections === true ? member.requestTimeoutMs : TIMEOUT_SHARE * giveUpMs, () => {
+      if (!proposals.delete(id)) return;
+      if (replica.abandon(id) === "unknown") {
+        this.#reportIndeterminate(member, message);
+        return;
+      }
       this.#world.coverage.note("write withdrawn");
       this.#answer(member, message, REFUSED);
     });
+  }
+
+  /** A client without connections gets no response, and times out. */
+  #reportIndeterminate(member: SimulatedMember, message: ClientRequest): void {
+    if (this.#world.settings.clients.connections === true) this.#answer(member, message, { type: "indeterminate" });
   }
 
   /** Answers a read from the store as it is now. */
@@ -100,7 +123,7 @@ export class MemberService {
     this.#answer(member, message, { type: "value", value, index, revision: found.revision });
   }
 
-  #answer(member: SimulatedMember, { client, seq, attempt }: ClientRequest, answer: ClientAnswer): void {
+  #answer(member: SimulatedMember, { client, seq, attempt }: ClientRequest, answer: ClientResponse["answer"]): void {
     this.#world.respond(member, { type: "ClientResponse", client, seq, attempt, answer });
   }
 }

@@ -20,6 +20,7 @@ import type { ClientRequest } from "../clients/client-messages.ts";
 import type { Death } from "../faults/choices.ts";
 import type { TimedStep } from "../faults/decisions.ts";
 import { LogImage } from "../invariants/log-image.ts";
+import { appliedIsDurable } from "../invariants/log-rules.ts";
 import { WatchedNode } from "../invariants/watched-node.ts";
 import { observeNode } from "../invariants/watched-replica.ts";
 import {
@@ -38,7 +39,7 @@ import type { DatabaseSettings } from "../settings.ts";
 export interface Waiting {
   readonly proposals: Map<RequestId, (outcome: ProposalOutcome) => void>;
   /** Reads that wait for the same round of messages share a number. */
-  readonly reads: Map<RequestId, readonly (() => void)[]>;
+  readonly reads: Map<RequestId, readonly ((readIndex: LogIndex) => void)[]>;
   readonly leases: Map<RequestId, (outcome: LeaseOutcome) => void>;
 }
 
@@ -51,6 +52,8 @@ export interface MemberIncarnation extends Process {
   readonly incarnation: number;
   /** The latest life of each peer that it has heard from, by number. */
   readonly heardFrom: Map<number, number>;
+  /** The applied index of the store when it was opened or installed. A store from the leader may be ahead of the log. */
+  storeFrom: LogIndex;
   /** Something has happened since the effects were taken. */
   hasEvents: boolean;
   isTurnPlanned: boolean;
@@ -81,8 +84,8 @@ export interface MemberSetup extends MachineIdentity {
 }
 
 const CLUSTER_ID = 7n;
-/** As in the server, a proposal times out after 5 s plus two election timeouts, which are 500 ms here. */
-const PROPOSAL_TIMEOUT_MS = 6000;
+/** The default of the setting `requestTimeoutMs`. Saved scenarios rely on it. */
+const REQUEST_TIMEOUT_MS = 6000;
 /** The delay of background work. */
 const MAINTENANCE_MS = 1;
 
@@ -116,6 +119,10 @@ export class SimulatedMember extends SimulatedMachine<MemberIncarnation> {
     this.#observer = place.observer;
     this.version = place.settings.version;
     this.isInvited = place.firstMembers.length > 0;
+  }
+
+  get requestTimeoutMs(): number {
+    return this.#settings.requestTimeoutMs ?? REQUEST_TIMEOUT_MS;
   }
 
   get isWriting(): boolean {
@@ -193,7 +200,7 @@ export class SimulatedMember extends SimulatedMachine<MemberIncarnation> {
   ): void {
     const { proposals } = running.waiting;
     proposals.set(id, heard);
-    this.later(running, PROPOSAL_TIMEOUT_MS, () => {
+    this.later(running, this.requestTimeoutMs, () => {
       if (proposals.delete(id)) running.replica.abandon(id);
     });
   }
@@ -234,6 +241,7 @@ export class SimulatedMember extends SimulatedMachine<MemberIncarnation> {
       incarnation,
       heardFrom: new Map(),
       appliedIndex: replica.appliedIndex,
+      storeFrom: replica.appliedIndex,
       hasEvents: false,
       isTurnPlanned: false,
     };
@@ -315,9 +323,12 @@ export class SimulatedMember extends SimulatedMachine<MemberIncarnation> {
 
   #deliver(running: MemberIncarnation, effects: Effects): void {
     this.#observer?.turned(this, effects);
+    const { appliedIndex } = running.replica;
+    if (effects.storeReplaced) running.storeFrom = appliedIndex;
+    if (appliedIndex > running.storeFrom) appliedIsDurable(this.world.invariants.truth, this, appliedIndex);
     const { proposals, reads, leases } = running.waiting;
     for (const outcome of effects.outcomes) take(proposals, outcome.id)?.(outcome);
-    for (const { id } of effects.reads) for (const answer of take(reads, id) ?? []) answer();
+    for (const { id, readIndex } of effects.reads) for (const answer of take(reads, id) ?? []) answer(readIndex);
     for (const outcome of effects.leases) take(leases, outcome.id)?.(outcome);
     if (this.running === running) this.#listener.delivered(this, running, effects);
     if (this.running === running && effects.storeReplaced) this.diesAt("after installing");
@@ -347,8 +358,7 @@ export class SimulatedMember extends SimulatedMachine<MemberIncarnation> {
 
   #drawSync(): { readonly ms: number; readonly failure: Death | undefined } {
     const n = ++this.#counts.sync;
-    const { choices } = this.world;
-    return { failure: choices.syncError(this.number, n), ms: choices.duration(this.number, "sync", n) };
+    return { failure: this.world.choices.syncError(this.number, n), ms: this.durationOf("sync", n) };
   }
 
   #beginAppend(work: Work): void {
@@ -375,7 +385,7 @@ export class SimulatedMember extends SimulatedMachine<MemberIncarnation> {
   #workInBackground(running: MemberIncarnation, work: Work): void {
     this.#disk.beginBackground(work);
     if (this.diesAt("in the background")) return;
-    const ms = this.world.choices.duration(this.number, "background", ++this.#counts.background);
+    const ms = this.durationOf("background", ++this.#counts.background);
     this.later(running, ms, () => {
       this.#disk.finishBackground();
       this.turn(({ replica }) => replica.backgroundDone(this.clock));
@@ -384,7 +394,7 @@ export class SimulatedMember extends SimulatedMachine<MemberIncarnation> {
 
   /** Makes the storage engine's commits durable after a delay. */
   #flushEngines(): void {
-    const ms = this.world.choices.duration(this.number, "flush", ++this.#counts.flush);
+    const ms = this.durationOf("flush", ++this.#counts.flush);
     const flush = this.#engines.flushing();
     if (ms === 0) flush();
     else this.world.queue.after(ms, flush);

@@ -34,6 +34,11 @@ export function perform(world: World, action: Action): void {
       network.clog(action.link, action.ms);
       coverage.note("links clogged");
       break;
+    case "hold":
+    case "release":
+    case "stall":
+      delay(world, action);
+      break;
     case "request":
     case "watch":
     case "upgrade":
@@ -67,6 +72,14 @@ function pause(world: World, { node, ms }: Extract<Action, { type: "pause" }>): 
   if (!journal.isTraced) return;
   journal.emit(() => ({ type: "pause", at: journal.at, replica: node }));
   queue.after(ms, () => journal.emit(() => ({ type: "resume", at: journal.at, replica: node })));
+}
+
+function delay(world: World, action: Extract<Action, { type: "hold" | "release" | "stall" }>): void {
+  const machine = world.machineOf(action.node);
+  if (machine === undefined || machine.isCalm) return;
+  if (action.type === "hold") world.holds.begin(machine, action.message);
+  else if (action.type === "release") world.holds.release(machine, action.count);
+  else machine.stall(action.steps, action.ms);
 }
 
 function ask(

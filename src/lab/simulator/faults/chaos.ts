@@ -6,12 +6,14 @@ import type { SimulatedMachine } from "../machine/machine.ts";
 import { RELEASED_AFTER_MS } from "../network/network.ts";
 import { drawCut, linksWhere } from "../network/partitions.ts";
 import { electionMs, type Rates } from "../settings.ts";
-import type { SystemFaults } from "../system.ts";
+import type { ChaosPorts, SystemFaults } from "../system.ts";
 import type { World } from "../world.ts";
 import { perform } from "./actions.ts";
 import { deathFields, drawDeath } from "./choices.ts";
-import type { Action, Decision, OperationRequest, UntimedAction } from "./decisions.ts";
-import { exponential } from "./distributions.ts";
+import { Coincidences } from "./coincidences.ts";
+import type { Action, Decision, UntimedAction } from "./decisions.ts";
+import { exponential, logUniform } from "./distributions.ts";
+import { Load } from "./load.ts";
 
 export class Chaos {
   readonly #world: World;
@@ -19,7 +21,9 @@ export class Chaos {
   readonly #record: Decision[] | undefined;
   readonly #election: number;
   readonly #ofSystem: SystemFaults | undefined;
-  #values = 0;
+  readonly #load: Load;
+  readonly #coincidences: Coincidences;
+  #isPartitioned = false;
   #over = false;
 
   constructor(world: World, { seed, record }: { seed: string; record: Decision[] | undefined }) {
@@ -27,17 +31,25 @@ export class Chaos {
     this.#prng = new Prng(`${seed}/chaos`);
     this.#record = record;
     this.#election = electionMs(world.settings);
-    this.#ofSystem = world.system.chaos?.({
+    const ports: ChaosPorts = {
       prng: this.#prng,
       do: (action) => this.#do(action),
       after: (ms, act) => this.#after(ms, act),
       leader: () => world.leader,
+    };
+    this.#ofSystem = world.system.chaos?.(ports);
+    this.#load = new Load(world, ports);
+    this.#coincidences = new Coincidences(world, {
+      ...ports,
+      load: this.#load,
+      askAboutLease: this.#ofSystem?.askAboutLease,
+      announceDeath: (dead) => this.#announceDeath(dead),
     });
   }
 
   begin(): void {
     const faults: SystemFaults["atRates"] = {
-      operation: () => this.#operation(),
+      operation: () => this.#load.operate(),
       partition: () => this.#partition(),
       cutOffLeader: () => this.#cutOffLeader(),
       swizzle: () => this.#swizzle(),
@@ -46,6 +58,8 @@ export class Chaos {
       crashMany: () => this.#crashMany(),
       pause: () => this.#pause(),
       wipe: () => this.#do({ type: "wipe", node: this.#anyMachine().id }),
+      heldAnswers: () => this.#coincidences.holdAnswers(),
+      stalledDisk: () => this.#coincidences.stallDisk(),
       membership: () => this.#changeMembership(),
       transfer: () => this.#do({ type: "transfer", node: this.#likely().id, target: this.#anyMachine().id }),
       campaign: () => this.#do({ type: "campaign", node: this.#anyMachine().id }),
@@ -54,6 +68,7 @@ export class Chaos {
     };
     const { rates } = this.#world.settings;
     for (const [name, act] of Object.entries(faults)) this.#every(rates[name as keyof Rates], act);
+    this.#endOutages();
   }
 
   end(): void {
@@ -63,6 +78,7 @@ export class Chaos {
   #do(untimed: UntimedAction): void {
     const action: Action = { at: this.#world.queue.now, ...untimed };
     this.#record?.push(action);
+    if (action.type === "partition") this.#isPartitioned = action.cut.length > 0;
     perform(this.#world, action);
   }
 
@@ -78,6 +94,16 @@ export class Chaos {
   #after(delay: number, act: () => void): void {
     this.#world.queue.after(delay, () => {
       if (!this.#over) act();
+    });
+  }
+
+  /** Heals a partition under which nothing was committed for a while. A longer outage adds nothing, and its end is a test too. */
+  #endOutages(): void {
+    const { committed } = this.#world.invariants.truth;
+    const before = committed.length;
+    this.#after(logUniform(this.#prng, { from: 1.5, to: 6 }) * this.#election, () => {
+      if (this.#isPartitioned && committed.length === before) this.#do({ type: "partition", cut: [] });
+      this.#endOutages();
     });
   }
 
@@ -97,29 +123,6 @@ export class Chaos {
     const others = this.#world.machines.length - writing.length;
     const share = (10 * writing.length) / (10 * writing.length + others);
     return writing.length > 0 && this.#prng.chance(share) ? this.#prng.pick(writing) : this.#anyMachine();
-  }
-
-  #operation(): void {
-    const idle = this.#world.clients.filter(({ isIdle }) => isIdle);
-    if (idle.length === 0) return;
-    const client = this.#prng.pick(idle);
-    const key = this.#hotKey();
-    const request = this.#drawRequest(key, client.lastSeen.get(key));
-    this.#do({ type: "operation", client: client.name, node: this.#likely().id, request });
-  }
-
-  #drawRequest(key: number, seen: string | undefined): OperationRequest {
-    if (this.#prng.chance(this.#world.settings.clients.reads)) return { kind: "get", key };
-    const value = `${++this.#values}`;
-    if (this.#world.settings.database !== undefined) {
-      const kind = this.#prng.pick(["put", "put", "cas", "create", "delete"] as const);
-      if (kind === "delete") return { kind, key };
-      if (kind === "create") return { kind, key, value };
-      return kind === "cas" && seen !== undefined ? { kind, key, value, expected: seen } : { kind: "put", key, value };
-    }
-    const kind = this.#prng.pick(["put", "append", "cas"] as const);
-    if (kind === "append") return { kind, key, value: `,${value}` };
-    return kind === "cas" && seen !== undefined ? { kind, key, value, expected: seen } : { kind: "put", key, value };
   }
 
   #partition(): void {
@@ -185,7 +188,7 @@ export class Chaos {
       this.#after(1.5 * RELEASED_AFTER_MS, cutOff);
     });
     for (let after = 0; after < 3 * this.#election; after += this.#election / 25)
-      this.#after(after, () => this.#readAt(leader));
+      this.#after(after, () => this.#load.operateAt(leader, 1));
   }
 
   /** Reports an isolated leader as dead. For a while it leads beside its successor, and clients use both. */
@@ -194,19 +197,6 @@ export class Chaos {
     const ask = this.#ofSystem?.askReplaced;
     if (ask === undefined) return;
     for (let after = 0; after < this.#election; after += this.#election / 10) this.#after(after, () => ask(leader));
-  }
-
-  #readAt(replica: SimulatedMachine): void {
-    const client = this.#world.clients.find(({ isIdle }) => isIdle);
-    if (client === undefined) return;
-    const request = { kind: "get", key: this.#hotKey() } as const;
-    this.#do({ type: "operation", client: client.name, node: replica.id, request });
-  }
-
-  #hotKey(): number {
-    const { keys, operationsPerKey } = this.#world.settings.clients;
-    const generation = Math.floor(this.#world.operations / (keys * operationsPerKey));
-    return generation * keys + this.#prng.integer({ from: 0, to: keys - 1 });
   }
 
   #clog(): void {

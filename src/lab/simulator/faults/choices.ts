@@ -83,6 +83,8 @@ export class DrawnChoices implements Choices {
   #drawArrivals(type: string): readonly number[] {
     const { loss, duplication, holding, heldMaxMs, heldType } = this.#settings.network;
     const prng = this.#network;
+    // A connection retransmits: a client's message is late instead of lost.
+    if (this.#settings.clients.connections === true && type.startsWith("Client")) return this.#once(this.#drawDelay());
     if (loss > 0 && prng.chance(loss)) return [];
     if (type === heldType) {
       this.isHeld = true;
@@ -94,7 +96,11 @@ export class DrawnChoices implements Choices {
     }
     const first = this.#drawDelay();
     if (duplication > 0 && prng.chance(duplication)) return [first, this.#drawSecondDelay()];
-    return first === this.#usual[0] ? this.#usual : [first];
+    return this.#once(first);
+  }
+
+  #once(delay: number): readonly number[] {
+    return delay === this.#usual[0] ? this.#usual : [delay];
   }
 
   #drawSecondDelay(): number {

@@ -4,6 +4,7 @@
 // departure from a default: without decisions there are no requests and no faults, and every message takes `delayMs`. So any subset of a
 // recorded list is a valid run, which is what shrinking relies on. A decision about an event that doesn't occur, such as the 90th message
 // on a link that carries 50, is skipped.
+import type { PeerMessage } from "../../../db/replica/index.ts";
 import type { MembershipChange } from "../../../raft/index.ts";
 import type { CallRequest } from "../calls/call.ts";
 import type { WriteKind } from "../core/command.ts";
@@ -71,6 +72,12 @@ export type Action = { readonly at: number } & (
   | { readonly type: "partition"; readonly cut: readonly string[] }
   /** What is sent on the link arrives only when the clog ends. */
   | { readonly type: "clog"; readonly link: string; readonly ms: number }
+  /** From now on messages of this type wait at the node. A node has one hold at a time. */
+  | { readonly type: "hold"; readonly node: string; readonly message: HoldableType }
+  /** The node gets the oldest `count` of its held messages. Without `count` it gets all, and the hold ends. */
+  | { readonly type: "release"; readonly node: string; readonly count?: number }
+  /** No step of these kinds that the node begins within `ms` completes before then. A crash ends the stall. */
+  | { readonly type: "stall"; readonly node: string; readonly steps: readonly TimedStep[]; readonly ms: number }
   | { readonly type: "membership"; readonly node: string; readonly changes: readonly MembershipChange[] }
   | { readonly type: "transfer"; readonly node: string; readonly target: string }
   | { readonly type: "campaign"; readonly node: string }
@@ -82,6 +89,23 @@ export type Action = { readonly at: number } & (
   /** The member restarts with the newest version. */
   | { readonly type: "upgrade"; readonly node: string }
 );
+
+/** The messages that a hold can delay. Each answer names its request. */
+export const REQUEST_OF = {
+  AppendEntries: undefined,
+  AppendEntriesResponse: "AppendEntries",
+  InstallSnapshot: undefined,
+  PreVoteResponse: "PreVote",
+  RequestVoteResponse: "RequestVote",
+  ReadIndexRequest: undefined,
+  ReadIndexResponse: "ReadIndexRequest",
+  ProposalsForwarded: undefined,
+  ProposalsRefused: "ProposalsForwarded",
+  LeasesAsked: undefined,
+  LeasesAnswered: "LeasesAsked",
+  StoreChunkResponse: "StoreChunk",
+} as const satisfies Partial<Record<PeerMessage["type"], PeerMessage["type"] | undefined>>;
+export type HoldableType = keyof typeof REQUEST_OF;
 
 /** An action without its time. */
 export type UntimedAction = Action extends infer Each ? (Each extends Action ? Omit<Each, "at"> : never) : never;

@@ -243,3 +243,9 @@ export function recoversWhatWasSynced(
   const [now, before] = [found, synced].map(({ lastIndex, lastTerm }) => `entry ${lastIndex} of term ${lastTerm}`);
   violated("D1 synced writes survive", `${id} found a log up to ${now} after a crash; one up to ${before} was synced`);
 }
+
+/** D2: a member applies an entry only once its own log holds it durably. Otherwise a power loss leaves the store ahead of the log. */
+export function appliedIsDurable(truth: GroundTruth, { id, durable }: WatchedReplica, index: LogIndex): void {
+  if (index <= durable.log.baseIndex || durable.log.hashAt(index) === committedHash(truth, index)) return;
+  violated("D2 applied entries are durable", `${id} has applied entry ${index}, which its disk doesn't hold yet`);
+}

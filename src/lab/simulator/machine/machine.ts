@@ -7,7 +7,7 @@ import type { ClientRequest, ClientResponse } from "../clients/client-messages.t
 import type { CoverageCounter } from "../coverage.ts";
 import type { EventQueue } from "../event-queue.ts";
 import type { Choices, Death } from "../faults/choices.ts";
-import type { Boundary } from "../faults/decisions.ts";
+import type { Boundary, TimedStep } from "../faults/decisions.ts";
 import { HASH_START } from "../hash.ts";
 import type { OperationTable } from "../invariants/client-rules.ts";
 import { LogImage } from "../invariants/log-image.ts";
@@ -86,6 +86,8 @@ export abstract class SimulatedMachine<Running extends Process = Process> implem
   #pausedUntil = 0;
   /** Events that arrived during a pause, in order. */
   #deferred: (() => void)[] = [];
+  /** The end of the stall of each kind of step, virtual ms. */
+  readonly #stalledUntil = new Map<TimedStep, number>();
   #isCalm = false;
 
   constructor(world: Environment, { id, number, membership }: MachineIdentity) {
@@ -170,6 +172,8 @@ export abstract class SimulatedMachine<Running extends Process = Process> implem
     this.#pausedUntil = 0;
     this.#deferred = [];
     const damage = this.shutDown({ damage: death.damage, processOnly: death.processOnly ?? false });
+    if (damage.isPowerLost && this.stalledMs("sync") > 0) this.world.coverage.note("power lost during a stall");
+    this.#stalledUntil.clear();
     this.world.crashed(this, why, damage);
     if (!this.#isCalm) this.world.queue.after(death.downMs, () => this.start());
   }
@@ -203,9 +207,25 @@ export abstract class SimulatedMachine<Running extends Process = Process> implem
     queue.at(this.#pausedUntil, () => this.#resume());
   }
 
-  /** Ends pauses, and caps all further delays. */
+  /** No step of these kinds that begins within `ms` completes before then. */
+  stall(steps: readonly TimedStep[], ms: number): void {
+    for (const step of steps) this.#stalledUntil.set(step, this.world.queue.now + Math.max(ms, this.stalledMs(step)));
+  }
+
+  /** The remaining time of a stall; 0 without one. */
+  stalledMs(step: TimedStep): number {
+    return Math.max(0, (this.#stalledUntil.get(step) ?? 0) - this.world.queue.now);
+  }
+
+  /** The duration of the n-th step of a kind, which begins now. */
+  durationOf(step: TimedStep, n: number): number {
+    return this.stalledMs(step) + this.world.choices.duration(this.number, step, n);
+  }
+
+  /** Ends pauses and stalls, and caps all further delays. */
   calm(): void {
     this.#isCalm = true;
+    this.#stalledUntil.clear();
     this.#pausedUntil = 0;
     this.#resume();
   }

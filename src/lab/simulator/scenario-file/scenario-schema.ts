@@ -1,6 +1,6 @@
 // The schema of scenario files: every field with its type and range. Unknown fields are errors.
 import * as z from "zod";
-import { boundaries } from "../faults/decisions.ts";
+import { boundaries, type HoldableType, REQUEST_OF } from "../faults/decisions.ts";
 import { defaultDatabase } from "../scenario.ts";
 import { callRequest } from "./call-schema.ts";
 
@@ -70,6 +70,8 @@ const memberRequest = z.discriminatedUnion(
 );
 
 const boundary = z.enum(boundaries);
+const step = z.enum(["sync", "apply", "background", "flush"]);
+const holdable = z.enum(Object.keys(REQUEST_OF) as HoldableType[]);
 
 const decision = z.discriminatedUnion(
   "type",
@@ -80,6 +82,9 @@ const decision = z.discriminatedUnion(
     z.strictObject({ type: z.literal("pause"), at: ms, node, ms }),
     z.strictObject({ type: z.literal("partition"), at: ms, cut: z.array(link) }),
     z.strictObject({ type: z.literal("clog"), at: ms, link, ms }),
+    z.strictObject({ type: z.literal("hold"), at: ms, node, message: holdable }),
+    z.strictObject({ type: z.literal("release"), at: ms, node, count: count.optional() }),
+    z.strictObject({ type: z.literal("stall"), at: ms, node, steps: z.array(step).min(1), ms }),
     z.strictObject({ type: z.literal("membership"), at: ms, node, changes: z.array(change).min(1) }),
     z.strictObject({ type: z.literal("transfer"), at: ms, node, target: node }),
     z.strictObject({ type: z.literal("campaign"), at: ms, node }),
@@ -88,13 +93,7 @@ const decision = z.discriminatedUnion(
     z.strictObject({ type: z.literal("watch"), at: ms, watcher: z.string().regex(/^w\d+$/), node }),
     z.strictObject({ type: z.literal("upgrade"), at: ms, node }),
     z.strictObject({ type: z.literal("message"), link, n: count, arrivesAfter: z.array(ms) }),
-    z.strictObject({
-      type: z.literal("slow"),
-      node,
-      step: z.enum(["sync", "apply", "background", "flush"]),
-      n: count,
-      ms,
-    }),
+    z.strictObject({ type: z.literal("slow"), node, step, n: count, ms }),
     z.strictObject({ type: z.literal("sync-error"), node, n: count, ...death }),
     z.strictObject({ type: z.literal("misread"), node, n: count, ...death }),
     z.strictObject({ type: z.literal("die"), node, boundary, n: count, ...death }),
@@ -105,8 +104,8 @@ const decision = z.discriminatedUnion(
   ],
   {
     error:
-      "must have a known type: operation, crash, wipe, pause, partition, clog, membership, transfer, campaign, death-notice, request, " +
-      "watch, upgrade, message, slow, sync-error, misread, die or outsiders",
+      "must have a known type: operation, crash, wipe, pause, partition, clog, hold, release, stall, membership, transfer, campaign, " +
+      "death-notice, request, watch, upgrade, message, slow, sync-error, misread, die or outsiders",
   },
 );
 
@@ -166,6 +165,7 @@ const database = z.strictObject({
   flushMs: ms.optional(),
   watchers: whole(0, 100).optional(),
   installMs: ms.optional(),
+  requestTimeoutMs: ms.optional(),
   version: whole(1, defaultDatabase.version).optional(),
   knowsVersions: z.boolean().optional(),
 });
@@ -192,7 +192,12 @@ const settings = z.strictObject({
     .optional(),
   database: database.optional(),
   clients: z
-    .strictObject({ count: whole(1, 100).optional(), attemptMs: ms.optional(), giveUpMs: ms.optional() })
+    .strictObject({
+      count: whole(1, 100).optional(),
+      attemptMs: ms.optional(),
+      giveUpMs: ms.optional(),
+      connections: z.boolean().optional(),
+    })
     .optional(),
 });
 

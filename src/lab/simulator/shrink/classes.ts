@@ -19,6 +19,8 @@ const CLASSES: readonly Selects[] = [
   ({ type }) => type === "sync-error" || type === "die" || type === "misread",
   ({ type }) => type === "crash",
   ({ type }) => type === "partition" || type === "clog",
+  ({ type }) => type === "hold" || type === "release",
+  ({ type }) => type === "stall",
   ({ type }) => type === "pause",
   ({ type }) => type === "wipe",
   ({ type }) => type === "membership",

@@ -1,0 +1,259 @@
+// Coincidences that independent faults rarely produce: late answers, and commits that outrun a disk.
+//
+// Each is an episode of ordinary actions. It delays one thing, keeps clients busy there, and changes the cluster meanwhile. It then
+// waits for the state in which the delay is most dangerous. Only the actions are recorded, so a replay doesn't run this code.
+import type { Prng } from "../../../base/index.ts";
+import type { SimulatedMachine } from "../machine/machine.ts";
+import { linksWhere } from "../network/partitions.ts";
+import { electionMs } from "../settings.ts";
+import type { ChaosPorts } from "../system.ts";
+import type { World } from "../world.ts";
+import type { HoldableType, TimedStep } from "./decisions.ts";
+import type { Load } from "./load.ts";
+
+/** The means of an episode. */
+export interface EpisodePorts extends ChaosPorts {
+  readonly load: Load;
+  /** Sends a request about a lease to a member. Absent for the core. */
+  readonly askAboutLease: ((member: SimulatedMachine) => void) | undefined;
+  readonly announceDeath: (dead: string) => void;
+}
+
+/** A message to hold, its receiver, and the requests that cause it. */
+interface Delay {
+  readonly message: HoldableType;
+  readonly at: "leader" | "follower";
+  readonly requests: "reads" | "writes" | "leases";
+}
+
+/** Repeated rows are drawn more often. */
+const DELAYS: readonly Delay[] = [
+  { message: "ReadIndexResponse", at: "follower", requests: "reads" },
+  { message: "ReadIndexResponse", at: "follower", requests: "reads" },
+  { message: "ReadIndexRequest", at: "leader", requests: "reads" },
+  { message: "AppendEntriesResponse", at: "leader", requests: "reads" },
+  { message: "AppendEntriesResponse", at: "leader", requests: "reads" },
+  { message: "AppendEntriesResponse", at: "leader", requests: "writes" },
+  { message: "AppendEntries", at: "follower", requests: "writes" },
+  { message: "RequestVoteResponse", at: "follower", requests: "reads" },
+  { message: "InstallSnapshot", at: "follower", requests: "writes" },
+  { message: "PreVoteResponse", at: "follower", requests: "reads" },
+];
+const DELAYS_OF_MEMBERS: readonly Delay[] = [
+  ...DELAYS,
+  { message: "ProposalsForwarded", at: "leader", requests: "writes" },
+  { message: "ProposalsRefused", at: "follower", requests: "writes" },
+  { message: "ProposalsRefused", at: "follower", requests: "writes" },
+  { message: "LeasesAsked", at: "leader", requests: "leases" },
+  { message: "LeasesAnswered", at: "follower", requests: "leases" },
+  { message: "LeasesAnswered", at: "follower", requests: "leases" },
+  { message: "AppendEntriesResponse", at: "leader", requests: "leases" },
+  { message: "StoreChunkResponse", at: "leader", requests: "writes" },
+];
+
+/** The change that makes a held message stale. */
+type Upset = "retry" | "transfer" | "isolate" | "mute" | "restart";
+const UPSETS: readonly Upset[] = ["retry", "transfer", "transfer", "isolate", "isolate", "isolate", "restart"];
+const UPSETS_OF_FOLLOWERS: readonly Upset[] = ["retry", "transfer", "isolate", "restart", "restart"];
+
+/** The kinds of work that stall together. One that stalls alone is overtaken by the others. */
+const STALLS: readonly (readonly TimedStep[])[] = [["sync"], ["sync"], ["sync"], ["apply"]];
+const STALLS_OF_MEMBERS: readonly (readonly TimedStep[])[] = [
+  ["sync"],
+  ["sync"],
+  ["sync"],
+  ["flush"],
+  ["background"],
+  ["sync", "background", "flush"],
+];
+
+/** An episode acts about this often per election timeout. */
+const STEPS_PER_TIMEOUT = 10;
+/** An episode waits at most this many election timeouts for its moment. */
+const WAIT_MAX = 3;
+
+/** The two replicas that an episode is about. */
+interface Pair {
+  readonly leader: SimulatedMachine;
+  readonly follower: SimulatedMachine;
+}
+
+export class Coincidences {
+  readonly #world: World;
+  readonly #ports: EpisodePorts;
+  readonly #prng: Prng;
+  readonly #election: number;
+  readonly #isCore: boolean;
+  /** One hold at a time: several would mask each other. */
+  #isHolding = false;
+
+  constructor(world: World, ports: EpisodePorts) {
+    this.#world = world;
+    this.#ports = ports;
+    this.#prng = ports.prng;
+    this.#election = electionMs(world.settings);
+    this.#isCore = world.settings.database === undefined;
+  }
+
+  /** Holds one type of message at one replica until it is stale, and then delivers it among new requests. */
+  holdAnswers(): void {
+    const pair = this.#drawPair();
+    if (pair === undefined || this.#isHolding) return;
+    this.#isHolding = true;
+    const delay = this.#prng.pick(this.#isCore ? DELAYS : DELAYS_OF_MEMBERS);
+    const upset = this.#prng.pick(delay.at === "leader" ? UPSETS : UPSETS_OF_FOLLOWERS);
+    // Each process numbers its requests from 1. So the numbers of two processes collide only if both are young.
+    if (upset === "restart" && delay.at === "follower") this.#restart(pair.follower);
+    const isReady = () => pair[delay.at].running?.node.leader !== undefined;
+    this.#repeat(nothing, { forMs: this.#election, until: isReady }, () => this.#hold(pair, delay, upset));
+  }
+
+  /** Stalls a disk under writes while the links stay fast, and usually cuts its power before it has caught up. */
+  stallDisk(): void {
+    const pair = this.#drawPair();
+    if (pair === undefined) return;
+    const victim = this.#prng.chance(0.5) ? pair.leader : pair.follower;
+    const steps = this.#prng.pick(this.#isCore ? STALLS : STALLS_OF_MEMBERS);
+    const stall = (ms: number) => this.#ports.do({ type: "stall", node: victim.id, steps, ms });
+    const ms = (0.3 + 2.5 * this.#prng.float()) * this.#election;
+    stall(ms);
+    // The disk stutters: the first write completes, and the next one stalls too.
+    const againMs = this.#prng.chance(0.5) ? this.#prng.float() * this.#election : 0;
+    if (againMs > 0) this.#ports.after(0.9 * ms, () => stall(0.1 * ms + againMs));
+    // Votes, and entries that replace others, queue up behind the stalled write.
+    if (this.#prng.chance(0.5)) {
+      const { isDone, undo } = this.#upset(
+        this.#prng.pick(["transfer", "isolate", "mute", "mute"] as const),
+        pair,
+        victim,
+      );
+      this.#repeat(nothing, { forMs: WAIT_MAX * this.#election, until: isDone }, undo);
+    }
+    const write = () => this.#ports.load.operateAt(this.#prng.chance(0.5) ? victim : this.#world.leader, 0.2);
+    this.#repeat(write, { forMs: (ms + againMs) * (0.3 + 0.8 * this.#prng.float()) }, () => {
+      if (this.#prng.chance(0.6)) this.#restart(victim);
+    });
+  }
+
+  /** In a third of the pairs the follower is the one that lags most, and may be about to get a snapshot. */
+  #drawPair(): Pair | undefined {
+    const { leader, currentMembers } = this.#world;
+    const followers = currentMembers.filter((member) => member !== leader && member.running !== undefined);
+    if (leader === undefined || followers.length === 0) return undefined;
+    const shortest = Math.min(...followers.map(({ durable }) => durable.log.lastIndex));
+    const lagging = followers.filter(({ durable }) => durable.log.lastIndex === shortest);
+    return { leader, follower: this.#prng.pick(this.#prng.chance(1 / 3) ? lagging : followers) };
+  }
+
+  #hold(pair: Pair, delay: Delay, upset: Upset): void {
+    const { leader, follower } = pair;
+    const receiver = pair[delay.at];
+    this.#ports.do({ type: "hold", node: receiver.id, message: delay.message });
+    if (delay.message.includes("Vote")) this.#transfer(leader, follower);
+    if (delay.message === "ProposalsRefused") this.#failToTransfer(pair);
+    const ask = () => this.#ask(pair, delay);
+    const heldMs = this.#prng.float() * this.#prng.pick([0.3, 1.5]) * this.#election;
+    this.#repeat(ask, { forMs: heldMs }, () => {
+      const { isDone, undo } = this.#upset(upset, pair, receiver);
+      this.#repeat(ask, { forMs: WAIT_MAX * this.#election, until: isDone }, () => this.#trickle(pair, delay, undo));
+    });
+  }
+
+  /** Sends a request that causes the held message. Writes go on at the present leader, so that old answers become wrong. */
+  #ask({ leader, follower }: Pair, { message, requests }: Delay): void {
+    const { load, askAboutLease } = this.#ports;
+    const asked = message.startsWith("AppendEntries") && this.#prng.chance(0.7) ? leader : follower;
+    if (requests === "leases") askAboutLease?.(asked);
+    else load.operateAt(asked, requests === "reads" ? 1 : 0);
+    if (this.#prng.chance(0.4)) load.operateAt(this.#world.leader, 0);
+  }
+
+  /** Replaces the leader, restarts `delayed`, or only lets retries happen. `isDone` holds once that has taken effect. */
+  #upset(
+    upset: Upset,
+    { leader, follower }: Pair,
+    delayed: SimulatedMachine,
+  ): { isDone: () => boolean; undo: () => void } {
+    const { queue, invariants } = this.#world;
+    const { committed } = invariants.truth;
+    const term = leader.running?.node.term ?? 0;
+    const isReplaced = () => (committed.at(-1)?.term ?? 0) > term;
+    const undo = nothing;
+    switch (upset) {
+      case "retry": {
+        const until = queue.now + 0.6 * this.#election;
+        return { isDone: () => queue.now > until, undo };
+      }
+      case "transfer":
+        this.#transfer(leader, this.#drawPair()?.follower ?? follower);
+        return { isDone: isReplaced, undo };
+      case "isolate":
+      case "mute":
+        return { isDone: isReplaced, undo: this.#cutOff(leader, { hears: upset === "mute" }) };
+      case "restart":
+        this.#restart(delayed);
+        return { isDone: () => delayed.running?.node.leader !== undefined, undo };
+    }
+  }
+
+  /** Releases the held messages a few at a time, so that each meets other pending requests, and at last the rest. */
+  #trickle(pair: Pair, delay: Delay, done: () => void): void {
+    const receiver = pair[delay.at];
+    const node = receiver.id;
+    const forMs = this.#prng.float() * this.#election;
+    // An answer that is too old does harm only at a replica that lags.
+    if (delay.at === "follower" && this.#prng.chance(0.5))
+      this.#ports.do({ type: "stall", node, steps: ["sync"], ms: forMs });
+    const step = () => {
+      this.#ask(pair, delay);
+      const held = this.#world.holds.countAt(receiver) ?? 0;
+      const count = this.#prng.integer({ from: 1, to: 1 + (held >> 1) });
+      if (held > 0) this.#ports.do({ type: "release", node, count });
+    };
+    this.#repeat(step, { forMs }, () => {
+      this.#ports.do({ type: "release", node });
+      this.#isHolding = false;
+      done();
+    });
+  }
+
+  #transfer(leader: SimulatedMachine, target: SimulatedMachine): void {
+    this.#ports.do({ type: "transfer", node: leader.id, target: target.id });
+  }
+
+  /** A leader refuses proposals while it hands over. If the target doesn't hear of that, the leader goes on in its term. */
+  #failToTransfer({ leader, follower }: Pair): void {
+    const target = this.#world.currentMembers.find((member) => member !== leader && member !== follower);
+    if (target === undefined) return;
+    this.#ports.do({ type: "clog", link: `${leader.id}>${target.id}`, ms: 3 * this.#election });
+    this.#transfer(leader, target);
+  }
+
+  /** Cuts a leader off, and returns a function that heals the network. If it is taken for dead, it leads beside its successor. */
+  #cutOff({ id }: SimulatedMachine, { hears }: { hears: boolean }): () => void {
+    const cut = linksWhere(this.#world.settings.nodes, (from, to) => from === id || (to === id && !hears));
+    this.#ports.do({ type: "partition", cut });
+    if (this.#prng.chance(0.6)) this.#ports.announceDeath(id);
+    return () => this.#ports.do({ type: "partition", cut: [] });
+  }
+
+  /** A short outage. Half of them lose every unsynced write. */
+  #restart({ id: node }: SimulatedMachine): void {
+    const damage = this.#prng.chance(0.5) ? { damage: this.#prng.uint32() } : {};
+    this.#ports.do({ type: "crash", node, downMs: 0.3 * this.#prng.float() * this.#election, ...damage });
+  }
+
+  /** Runs `step` at random intervals for `forMs`, or until the condition holds, and then `next`. */
+  #repeat(step: () => void, { forMs, until }: { forMs: number; until?: () => boolean }, next: () => void): void {
+    const { queue } = this.#world;
+    const end = queue.now + forMs;
+    const again = () => {
+      step();
+      const pauseMs = (2 * this.#prng.float() * this.#election) / STEPS_PER_TIMEOUT;
+      this.#ports.after(pauseMs, () => (queue.now >= end || until?.() === true ? next() : again()));
+    };
+    again();
+  }
+}
+
+function nothing(): void {}

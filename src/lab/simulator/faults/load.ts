@@ -1,0 +1,89 @@
+// The load of the safety phase: which client sends which operation to which replica.
+//
+// An operation without an answer checks little, so clients behave as real ones do. They use current members, stay with one that
+// answers, and send no more writes to one that hangs. Some still go to any replica that considers itself the leader, isolated or not.
+import type { Prng } from "../../../base/index.ts";
+import type { SimulatedClient } from "../clients/client.ts";
+import type { SimulatedMachine } from "../machine/machine.ts";
+import { electionMs } from "../settings.ts";
+import type { ChaosPorts } from "../system.ts";
+import type { World } from "../world.ts";
+import type { OperationRequest } from "./decisions.ts";
+
+/** A replica hangs if a write has waited there for this many election timeouts. */
+const HANGS_AFTER = 0.5;
+/** The operations that start at once after an outage. */
+const CATCHING_UP = 3;
+/** The ordinary load leaves this many clients idle, for faults that need a request at a certain moment. */
+const RESERVED = 2;
+
+export class Load {
+  readonly #world: World;
+  readonly #prng: Prng;
+  readonly #do: ChaosPorts["do"];
+  #values = 0;
+  /** The answers of the run at the previous `operate`. */
+  #answered = 0;
+
+  constructor(world: World, ports: ChaosPorts) {
+    this.#world = world;
+    this.#prng = ports.prng;
+    this.#do = ports.do;
+  }
+
+  /** Starts an operation. A run that is behind its minimum of answers catches up while the cluster answers. */
+  operate(): void {
+    const { answered, queue, settings } = this.#world;
+    const isBehind = answered < (settings.operationsMin * queue.now) / settings.safetyMs;
+    const count = isBehind && answered > this.#answered ? CATCHING_UP : 1;
+    this.#answered = answered;
+    for (let started = 0; started < count; started++) this.operateAt(undefined, settings.clients.reads);
+  }
+
+  /** An idle client starts an operation at `replica`, or at one of its choice. `reads`: the chance that it is a read. */
+  operateAt(replica: SimulatedMachine | undefined, reads: number): void {
+    const idle = this.#world.clients.filter(({ isIdle }) => isIdle);
+    if (idle.length <= (replica === undefined ? RESERVED : 0)) return;
+    const client = this.#prng.pick(idle);
+    const target = replica ?? this.#targetOf(client);
+    const key = this.#hotKey();
+    const isRead = this.#prng.chance(reads);
+    if (!isRead && this.#hangs(target)) return;
+    const request = isRead ? ({ kind: "get", key } as const) : this.#drawWrite(key, client.lastSeen.get(key));
+    this.#do({ type: "operation", client: client.name, node: target.id, request });
+  }
+
+  #targetOf({ answeredBy }: SimulatedClient): SimulatedMachine {
+    const { machines, currentMembers, settings } = this.#world;
+    const leaders = machines.filter(({ running }) => running?.node.role === "leader");
+    // Followers of the core refuse writes; those of the database forward them.
+    const leaderShare = settings.database === undefined ? 0.8 : 0.4;
+    if (leaders.length > 0 && this.#prng.chance(leaderShare)) return this.#prng.pick(leaders);
+    const last = currentMembers.find(({ number }) => number === answeredBy);
+    return last !== undefined && this.#prng.chance(0.6) ? last : this.#prng.pick(currentMembers);
+  }
+
+  #hangs({ number }: SimulatedMachine): boolean {
+    const { clients, queue, settings } = this.#world;
+    const since = queue.now - HANGS_AFTER * electionMs(settings);
+    return clients.some((client) => client.isWritingAt(number, since));
+  }
+
+  #drawWrite(key: number, seen: string | undefined): OperationRequest {
+    const value = `${++this.#values}`;
+    const isCore = this.#world.settings.database === undefined;
+    const kind = this.#prng.pick<OperationRequest["kind"]>(
+      isCore ? ["put", "append", "cas"] : ["put", "put", "cas", "create", "delete"],
+    );
+    if (kind === "delete") return { kind, key };
+    if (kind === "append") return { kind, key, value: `,${value}` };
+    if (kind !== "cas") return { kind, key, value };
+    return seen === undefined ? { kind: "put", key, value } : { kind, key, value, expected: seen };
+  }
+
+  #hotKey(): number {
+    const { keys, operationsPerKey } = this.#world.settings.clients;
+    const generation = Math.floor(this.#world.operations / (keys * operationsPerKey));
+    return generation * keys + this.#prng.integer({ from: 0, to: keys - 1 });
+  }
+}

@@ -1,0 +1,83 @@
+// Messages that are held at their receiver until a decision releases them.
+//
+// Random delays rarely make an answer arrive at the worst moment. A hold lets the fault injector wait for that moment:
+//
+//   hold      node 2 gets no ReadIndexResponse. It asks leader 1, and retries
+//   ...       node 3 becomes the leader, commits a write, and a client reads at node 2
+//   release   node 2 gets the answers of node 1, the oldest first
+//
+// A held message has crossed the network, so a later partition doesn't lose it.
+import type { CoverageCounter } from "../coverage.ts";
+import type { EventQueue } from "../event-queue.ts";
+import { type HoldableType, REQUEST_OF } from "../faults/decisions.ts";
+import type { SimulatedMachine } from "../machine/machine.ts";
+import { RELEASED_AFTER_MS } from "./network.ts";
+
+interface HeldMessage {
+  readonly deliver: () => void;
+  /** The counts at its arrival: elections won, processes of the receiver, and requests of the receiver. */
+  readonly leaders: number;
+  readonly lives: number;
+  readonly requests: number;
+}
+
+/** The hold of one receiver. */
+interface Hold {
+  readonly type: HoldableType;
+  readonly messages: HeldMessage[];
+  /** The requests that the receiver has sent for this type of answer. */
+  requests: number;
+}
+
+export class Holds {
+  readonly #queue: EventQueue;
+  readonly #coverage: CoverageCounter;
+  readonly #holds = new Map<SimulatedMachine, Hold>();
+  #leaders = 0;
+
+  constructor(queue: EventQueue, coverage: CoverageCounter) {
+    this.#queue = queue;
+    this.#coverage = coverage;
+  }
+
+  /** Holds all messages of a type that reach `receiver` from now on. Skipped if it has a hold already. */
+  begin(receiver: SimulatedMachine, type: HoldableType): void {
+    if (!this.#holds.has(receiver)) this.#holds.set(receiver, { type, messages: [], requests: 0 });
+  }
+
+  /** The number of messages that are held for `receiver`; undefined if it has no hold. */
+  countAt(receiver: SimulatedMachine): number | undefined {
+    return this.#holds.get(receiver)?.messages.length;
+  }
+
+  /** Calls `deliver` now, or when the message is released. */
+  pass(receiver: SimulatedMachine, type: string, deliver: () => void): void {
+    const hold = this.#holds.get(receiver);
+    if (hold?.type !== type) deliver();
+    else hold.messages.push({ deliver, leaders: this.#leaders, lives: receiver.lives, requests: hold.requests });
+  }
+
+  /** Delivers the oldest `count` messages. Without `count` it delivers all, and ends the hold. */
+  release(receiver: SimulatedMachine, count?: number): void {
+    const hold = this.#holds.get(receiver);
+    if (hold === undefined) return;
+    if (count === undefined) this.#holds.delete(receiver);
+    for (const { deliver, leaders, lives, requests } of hold.messages.splice(0, count ?? hold.messages.length)) {
+      const [isRepeated, isReplaced] = [hold.requests > requests, this.#leaders > leaders];
+      if (isRepeated) this.#coverage.note("answers held until the next request");
+      if (isReplaced) this.#coverage.note("messages held until the leader was replaced");
+      if (isRepeated && isReplaced) this.#coverage.note("answers held across a request and a change of leader");
+      if (receiver.lives > lives) this.#coverage.note("messages held across a restart");
+      this.#queue.after(RELEASED_AFTER_MS, deliver);
+    }
+  }
+
+  sent(sender: SimulatedMachine, type: string): void {
+    const hold = this.#holds.get(sender);
+    if (hold !== undefined && REQUEST_OF[hold.type] === type) hold.requests++;
+  }
+
+  leaderChanged(): void {
+    this.#leaders++;
+  }
+}
