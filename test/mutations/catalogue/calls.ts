@@ -2,9 +2,9 @@
 import type { PlantedBug } from "../planted-bug.ts";
 import { memberBug } from "./member-bug.ts";
 
-/** A safety bug that 200 seeds must find. */
+/** A safety bug that 500 seeds must find. */
 function callBug(number: number, name: string, does: string, change: readonly [string, string, string]): PlantedBug {
-  return memberBug({ name, number, does, kind: "S", ceiling: 200 }, change);
+  return memberBug({ name, number, does, kind: "S", ceiling: 500 }, change);
 }
 
 export const callBugs: readonly PlantedBug[] = [

@@ -36,7 +36,7 @@ export type OwnCommandType = "lease-checkpoint" | "member-publish" | "bootstrap"
 
 export type CalledCommand = Exclude<Command | ClusterCommand | AuthCommand, { readonly type: OwnCommandType }>;
 
-export type Call = CalledCommand | Query;
+export type MemberCall = CalledCommand | Query;
 
 /** The JSON form of a value: bytes are text, ids are hexadecimal, and undefined is null. */
 export type Plain<Value> = Value extends Uint8Array | bigint
@@ -50,7 +50,7 @@ export type Plain<Value> = Value extends Uint8Array | bigint
 /** The decision to make a call. */
 export interface CallRequest {
   readonly kind: "call";
-  readonly call: Plain<Call>;
+  readonly call: Plain<MemberCall>;
   /** Absent: anonymous. Without `since`, the user signs in at the member just before the call. */
   readonly by?: "cluster" | { readonly name: string; readonly since?: number };
 }
@@ -59,8 +59,8 @@ const BYTES = ["key", "rangeEnd", "value", "tokenKey"];
 const IDS = ["id", "lease", "memberId"];
 
 /** The call that a JSON form stands for. */
-export function callOf(plain: Plain<Call>): Call {
-  return revived(plain, "") as Call;
+export function callOf(plain: Plain<MemberCall>): MemberCall {
+  return revived(plain, "") as MemberCall;
 }
 
 function revived(value: unknown, name: string): unknown {

@@ -2,7 +2,7 @@
 import type { Prng } from "../../../base/index.ts";
 import type { AlarmType, MemberCommand } from "../../../db/replica/index.ts";
 import { attributesOf } from "../database/commands.ts";
-import type { Call, OwnCommandType, Plain, Query } from "./call.ts";
+import type { MemberCall, OwnCommandType, Plain, Query } from "./call.ts";
 import { AUTH_CHANGES } from "./draw-auth.ts";
 import {
   type Drawing,
@@ -24,7 +24,7 @@ export interface CallDrawing extends Drawing {
 }
 
 /** The weight of a kind among the calls, and its draw. A kind without weight has a rate of its own. */
-type Draw<Type> = readonly [weight: number, draw: (drawing: CallDrawing) => Plain<Call & { type: Type }>];
+type Draw<Type> = readonly [weight: number, draw: (drawing: CallDrawing) => Plain<MemberCall & { type: Type }>];
 
 /** No machine has this id. */
 const STRANGER = "ff";
@@ -112,7 +112,7 @@ export const QUERIES: { readonly [Type in Query["type"]]: Draw<Type> } = {
   backup: [0.3, () => ({ type: "backup", isSerializable: true })],
 };
 
-export function drawCall(drawing: CallDrawing): Plain<Call> {
+export function drawCall(drawing: CallDrawing): Plain<MemberCall> {
   const commands = Object.values(COMMANDS).filter((draw) => typeof draw !== "string");
   return weighted(drawing.prng, [...commands, ...Object.values(QUERIES)])[1](drawing);
 }
@@ -135,13 +135,13 @@ function drawMember({ prng, replica }: Drawing): string {
 }
 
 /** Adds a spare, or one of the first members again: it is still a member, or is remembered as removed. */
-function drawAddition({ prng, replica, spares }: CallDrawing): Plain<Call & { type: "member-add" }> {
+function drawAddition({ prng, replica, spares }: CallDrawing): Plain<MemberCall & { type: "member-add" }> {
   const isRemembered = replica.wasRemoved(0xa1n) || (replica.clusterVersion >= 2 && replica.voters().includes(0xa1n));
   const id = isRemembered && prng.chance(0.5) ? "a1" : (spares[0] ?? STRANGER);
   return { type: "member-add", id, peerUrls: [`http://added-${id}`], isLearner: prng.chance(0.5) };
 }
 
-function drawUpdate(drawing: Drawing): Plain<Call & { type: "member-update" }> {
+function drawUpdate(drawing: Drawing): Plain<MemberCall & { type: "member-update" }> {
   const id = drawMember(drawing);
   const moved = `http://moved-${id}:${drawing.prng.integer({ from: 1, to: 9 })}`;
   return {

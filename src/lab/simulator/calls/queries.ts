@@ -13,7 +13,7 @@ import {
 import type { MemberIncarnation, SimulatedMember } from "../database/member.ts";
 import { ALL_KEYS } from "../invariants/ledger.ts";
 import { requireAnswer, requireState } from "../invariants/model-difference.ts";
-import { needsOf, refusalOf } from "../model/access-model.ts";
+import { permissionsFor, refusalOf } from "../model/access-model.ts";
 import type { ModelLog } from "../model/model-log.ts";
 import type { Query } from "./call.ts";
 import { CheckedStream } from "./checked-stream.ts";
@@ -96,7 +96,7 @@ export class Queries {
       refusalOf(
         access,
         by,
-        needsOf(read, () => []),
+        permissionsFor(read, () => []),
       ),
     );
   }

@@ -10,7 +10,7 @@ import type { RangeRequest, StoreRangeResult } from "../../../db/mvcc/index.ts";
 import { type Effects, limitsOf, type PeerMessage, type RequestId } from "../../../db/replica/index.ts";
 import type { Entry, LogIndex } from "../../../raft/index.ts";
 import { CallChaos } from "../calls/call-chaos.ts";
-import { Caller } from "../calls/caller.ts";
+import { CallRunner } from "../calls/call-runner.ts";
 import type { MemberIncarnation, SimulatedMember } from "../database/member.ts";
 import type { CallPorts, Calls, DatabaseObserver } from "../database/observer.ts";
 import { ModelLog, type ReplayedEntry } from "../model/model-log.ts";
@@ -37,7 +37,7 @@ interface Notes {
 export class ModelOracle implements DatabaseObserver {
   readonly #log: ModelLog;
   readonly #proposals: ProposalRules;
-  #caller: Caller | undefined;
+  #calls: CallRunner | undefined;
   readonly #electionMs: number;
   readonly #notes = new WeakMap<MemberIncarnation, Notes>();
   /** The first revision of the ledger that is not compared yet. */
@@ -50,10 +50,10 @@ export class ModelOracle implements DatabaseObserver {
   }
 
   calls(ports: CallPorts): Calls {
-    const caller = new Caller(this.#log, { ...ports, observer: this });
-    this.#caller = caller;
+    const runner = new CallRunner(this.#log, { ...ports, observer: this });
+    this.#calls = runner;
     return {
-      make: (member, request) => caller.make(member, request),
+      make: (member, request) => runner.make(member, request),
       chaos: (chaos) => new CallChaos(ports, chaos).atRates(),
     };
   }
@@ -61,7 +61,7 @@ export class ModelOracle implements DatabaseObserver {
   committed(entry: Entry): void {
     const replayed = this.#log.append(entry);
     this.#proposals.committed(entry);
-    this.#caller?.committed(replayed);
+    this.#calls?.committed(replayed);
   }
 
   ticked(member: SimulatedMember): void {

@@ -1,7 +1,7 @@
 // The model of users, roles and permissions, as functions of an immutable state. It shares only types with db/auth.
 import type { AuthChange, AuthRefusal, AuthRole, KeyPermission, Principal, User } from "../../../db/auth/index.ts";
 import type { Command, LeaseId, RequestOp } from "../../../db/mvcc/index.ts";
-import { coverAll, type KeyRange, order } from "./key-ranges.ts";
+import { coverAll, type ModelRange, order } from "./key-ranges.ts";
 
 const ROOT = "root";
 const NO_KEY = new Uint8Array(0);
@@ -20,7 +20,7 @@ export const NO_ACCESS_CONTROL: ModelAccess = { isEnabled: false, revision: 1, t
 /** A permission that a request needs. */
 export interface Need {
   readonly mode: "read" | "write";
-  readonly range: KeyRange;
+  readonly range: ModelRange;
 }
 
 /** The reason to refuse a principal, if there is one. */
@@ -46,7 +46,10 @@ export function refusalOf(
 }
 
 /** The permissions that a request needs, for all its branches. `keysOf` gives the keys of a lease. */
-export function needsOf(request: Command | RequestOp, keysOf: (lease: LeaseId) => readonly Uint8Array[]): Need[] {
+export function permissionsFor(
+  request: Command | RequestOp,
+  keysOf: (lease: LeaseId) => readonly Uint8Array[],
+): Need[] {
   const ofLease = (lease = 0n) =>
     lease === 0n ? [] : keysOf(lease).map((key): Need => ({ mode: "write", range: { key } }));
   switch (request.type) {
@@ -59,7 +62,7 @@ export function needsOf(request: Command | RequestOp, keysOf: (lease: LeaseId) =
     case "txn": {
       const { compare, success, failure } = request.request;
       const compared = compare.map((range): Need => ({ mode: "read", range }));
-      return [...compared, ...[...success, ...failure].flatMap((op) => needsOf(op, keysOf))];
+      return [...compared, ...[...success, ...failure].flatMap((op) => permissionsFor(op, keysOf))];
     }
     case "compact":
       return [{ mode: "write", range: EVERY_KEY }];
@@ -71,7 +74,7 @@ export function needsOf(request: Command | RequestOp, keysOf: (lease: LeaseId) =
   }
 }
 
-function toChange(range: KeyRange & { readonly prevKv?: boolean }): Need[] {
+function toChange(range: ModelRange & { readonly prevKv?: boolean }): Need[] {
   const modes = range.prevKv === true ? (["write", "read"] as const) : (["write"] as const);
   return modes.map((mode) => ({ mode, range }));
 }

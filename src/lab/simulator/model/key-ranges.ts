@@ -1,6 +1,6 @@
 // The model's order of keys, and etcd's ranges of keys.
 
-export interface KeyRange {
+export interface ModelRange {
   readonly key: Uint8Array;
   /** Absent or empty: one key. One zero byte: all keys from `key` on. */
   readonly rangeEnd?: Uint8Array;
@@ -12,18 +12,18 @@ export function order(a: Uint8Array, b: Uint8Array): number {
   return (a[at] ?? -1) - (b[at] ?? -1);
 }
 
-export function covers(range: KeyRange, key: Uint8Array): boolean {
+export function covers(range: ModelRange, key: Uint8Array): boolean {
   const { rangeEnd } = range;
   if (rangeEnd === undefined || rangeEnd.length === 0) return order(range.key, key) === 0;
   return order(range.key, key) <= 0 && (isOpen(range) || order(key, rangeEnd) < 0);
 }
 
-export function isOpen({ rangeEnd }: KeyRange): boolean {
+export function isOpen({ rangeEnd }: ModelRange): boolean {
   return rangeEnd?.length === 1 && rangeEnd[0] === 0;
 }
 
 /** Whether `ranges` together cover every possible key of `asked`. A gap would begin at its first key, or where one of them ends. */
-export function coverAll(ranges: readonly KeyRange[], asked: KeyRange): boolean {
+export function coverAll(ranges: readonly ModelRange[], asked: ModelRange): boolean {
   const ends = ranges
     .filter((range) => !isOpen(range))
     .map(({ key, rangeEnd }) =>

@@ -15,7 +15,7 @@ import type {
 } from "../../../db/mvcc/index.ts";
 import { decodeProposal, type MemberCommand, type MemberCommandResult } from "../../../db/replica/index.ts";
 import type { Entry, LogIndex, NodeId, Term } from "../../../raft/index.ts";
-import { changedAccess, type ModelAccess, NO_ACCESS_CONTROL, needsOf, refusalOf } from "./access-model.ts";
+import { changedAccess, type ModelAccess, NO_ACCESS_CONTROL, permissionsFor, refusalOf } from "./access-model.ts";
 import { ModelCluster, type ModelClusterState } from "./cluster-model.ts";
 import { hashKvOf } from "./hash-model.ts";
 import { ModelStore } from "./store-model.ts";
@@ -132,7 +132,11 @@ export class ModelLog {
 
   #changeStore(command: Command & Attributed): MemberCommandResult {
     const keysOf = (lease: LeaseId) => this.#store.keysOf(lease, this.#store.revision);
-    const refused = refusalOf(this.#access, command.by, typeof command.by === "object" ? needsOf(command, keysOf) : []);
+    const refused = refusalOf(
+      this.#access,
+      command.by,
+      typeof command.by === "object" ? permissionsFor(command, keysOf) : [],
+    );
     if (refused !== undefined) return { refused };
     const { alarms } = this.#cluster.state;
     if (alarms.some(({ type }) => type === "corrupt")) return { refused: "corrupt" };

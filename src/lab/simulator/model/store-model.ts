@@ -19,7 +19,7 @@ import type {
   StoreTxnResult,
   TxnRequest,
 } from "../../../db/mvcc/index.ts";
-import { covers, type KeyRange, order } from "./key-ranges.ts";
+import { covers, type ModelRange, order } from "./key-ranges.ts";
 
 interface Change {
   readonly main: number;
@@ -34,7 +34,7 @@ export class ModelStore {
   readonly leases = new Map<bigint, Lease>();
 
   /** The live keys that a reader at `at` sees, in order: all of them, or those in `range`. */
-  seenAt(at: number, range?: KeyRange): StoredKeyValue[] {
+  seenAt(at: number, range?: ModelRange): StoredKeyValue[] {
     const seen = new Map<string, StoredKeyValue>();
     for (const { main, event } of this.changes) {
       if (main > at || (range !== undefined && !covers(range, event.kv.key))) continue;
@@ -156,7 +156,7 @@ export class ModelStore {
     this.changes.push({ main, event: { type: "delete", kv } });
   }
 
-  #deleteRange(request: KeyRange & { readonly prevKv?: boolean }, begun: number): StoreDeleteResult {
+  #deleteRange(request: ModelRange & { readonly prevKv?: boolean }, begun: number): StoreDeleteResult {
     const doomed = this.seenAt(begun + 1, request);
     for (const { key } of doomed) this.#delete(key);
     const revision = this.changes.at(-1)?.main === begun + 1 ? begun + 1 : begun;

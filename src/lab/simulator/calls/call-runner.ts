@@ -10,14 +10,14 @@ import { requireAnswer } from "../invariants/model-difference.ts";
 import type { ModelLog, ReplayedEntry } from "../model/model-log.ts";
 import { conflictIn } from "../model/txn-conflicts.ts";
 import { electionMs } from "../settings.ts";
-import { type Call, type CalledCommand, type CallRequest, callOf, type Query } from "./call.ts";
+import { type CalledCommand, type CallRequest, callOf, type MemberCall, type Query } from "./call.ts";
 import { type CallSituation, situationsOf, situationsOfRefusal } from "./call-coverage.ts";
 import { QUERIES } from "./draw-calls.ts";
 import { type Asked, Queries } from "./queries.ts";
 
 type LeaseQuery = Extract<Query, { readonly id: LeaseId }>;
 
-export class Caller {
+export class CallRunner {
   readonly #log: ModelLog;
   readonly #ports: CallPorts & { readonly observer: DatabaseObserver };
   readonly #queries: Queries;
@@ -52,7 +52,7 @@ export class Caller {
   }
 
   /** Rules out the calls that the other checks can't follow. */
-  #isHarmless(call: Call, running: MemberIncarnation): boolean {
+  #isHarmless(call: MemberCall, running: MemberIncarnation): boolean {
     const { ledger, members, mayChange } = this.#ports;
     switch (call.type) {
       case "compact":
@@ -154,7 +154,7 @@ export class Caller {
   }
 }
 
-function isQuery(call: Call): call is Query {
+function isQuery(call: MemberCall): call is Query {
   return call.type in QUERIES;
 }
 
