@@ -10,6 +10,7 @@ import { administer } from "./workloads/admin.ts";
 import { noteRange } from "./workloads/answers.ts";
 import { startApp } from "./workloads/app.ts";
 import { inflictFaults } from "./workloads/faults.ts";
+import { readFreshly } from "./workloads/fresh-reads.ts";
 import { DRAWN_TTL_SECONDS_MAX } from "./workloads/leases.ts";
 import { operate } from "./workloads/operator.ts";
 import { replaceMembers } from "./workloads/replacements.ts";
@@ -62,6 +63,7 @@ function startWorkloads(stage: RunStage): void {
       kind: "test",
       boot: () => void stage.awaited("the admin", () => administer(stage)).catch(fail),
     });
+  if (plan.hasFreshReads) stage.awaited("the fresh reads", () => readFreshly(stage)).catch(fail);
   const { tokenTtlMs } = plan;
   if (tokenTtlMs !== undefined)
     stage.awaited("the expired token", () => stage.unlessFailed(useExpiredToken(stage, tokenTtlMs))).catch(fail);

@@ -30,6 +30,7 @@ export interface RunPlan {
   readonly tokenTtlMs: number | undefined;
   readonly compacts: boolean;
   readonly hasAdmin: boolean;
+  readonly hasFreshReads: boolean;
   /** Clients' connections are reset now and then. */
   readonly hasResets: boolean;
   /** One member hangs after the recovery. */
@@ -78,6 +79,7 @@ export function drawPlan(seed: string, size: number | undefined): RunPlan {
     tokenTtlMs,
     compacts: random.chance(0.5),
     hasAdmin: random.chance(isCalm ? 0.8 : 0.25),
+    hasFreshReads: new Prng(`${seed}/plan/fresh reads`).chance(0.25),
     hasResets: !isCalm && new Prng(`${seed}/plan/resets`).chance(0.35),
     hasHang: !isCalm && random.chance(0.25),
     largeBatches: isLarge ? 2 : 0,

@@ -14,6 +14,7 @@ const SITUATIONS = [
   "writes of unknown outcome",
   "calls served on a lent role",
   "conflicts retried by update or transaction",
+  "reads that raced a write",
   "events delivered",
   "watches ended by a compaction",
   "progress notifications",

@@ -1,0 +1,59 @@
+// Reads that race the replication of a write. As soon as one member has acknowledged it, the others get every kind of linearizable read.
+//
+// A follower learns of a commit about a round trip after the leader. So a read that skips its ReadIndex is stale here even without faults.
+import { type Client, compare, op } from "../../../client/index.ts";
+import type { RunStage } from "../stage.ts";
+import { PRIVATE_PREFIX } from "../users.ts";
+
+interface Written {
+  readonly key: string;
+  readonly lease: bigint;
+}
+
+/** Each resolves with whether the reader's member shows the write. */
+const READS: Readonly<Record<string, (reader: Client, written: Written) => Promise<boolean>>> = {
+  "a get": async (reader, { key }) => (await reader.getKey(key)) !== undefined,
+  "a count": async (reader, { key }) => (await reader.get(key, { countOnly: true })).count === 1,
+  "a comparison": async (reader, { key }) =>
+    (
+      await reader
+        .txn()
+        .when(compare.version(key, "=", 1))
+        .commit()
+    ).succeeded,
+  "a transaction of gets": async (reader, { key }) => {
+    const { responses } = await reader
+      .txn()
+      .do(op.get(key, { serializable: true }), op.get(key))
+      .commit();
+    return responses.every((response) => response.type === "get" && response.count === 1);
+  },
+  "the keys of a lease": async (reader, { lease }) => (await reader.leaseTime(lease, { keys: true })).keys.length === 1,
+};
+/** Longer than any run. */
+const TTL_SECONDS = 1000;
+const REQUEST_TIMEOUT_MS = 2000;
+const PAUSE_MS_MAX = 1500;
+
+export async function readFreshly(stage: RunStage): Promise<void> {
+  const random = stage.run.random("fresh reads");
+  const clients = stage.founders.map((member) =>
+    stage.connect("root", { members: [member], requestTimeoutMs: REQUEST_TIMEOUT_MS }),
+  );
+  const race = async (key: string): Promise<void> => {
+    const writer = random.pick(clients);
+    const { id: lease } = await writer.grantLease(TTL_SECONDS);
+    await writer.put(key, "fresh", { lease });
+    const check = async (reader: Client): Promise<void> => {
+      const [name, read] = random.pick(Object.entries(READS));
+      stage.predict(`whether ${name} shows the acknowledged put of ${key}`, await read(reader, { key, lease }), true);
+      stage.counts["reads that raced a write"]++;
+    };
+    await Promise.all(clients.map((reader) => stage.unlessFailed(check(reader))));
+  };
+  for (let round = 1; stage.phase === "faults"; round++) {
+    await stage.unlessFailed(race(`${PRIVATE_PREFIX}fresh/${round}`));
+    await stage.run.sleep(random.integer({ from: 0, to: PAUSE_MS_MAX }));
+  }
+  for (const client of clients) client.close();
+}
