@@ -1,6 +1,7 @@
 // A distributed lock: the first client in a wait queue holds it.
 import { hostname } from "node:os";
 import { RpcError } from "../../protocol/etcd/index.ts";
+import { is, type OptionRules } from "../arguments.ts";
 import type { Cancellable, Connection } from "../connection/connection.ts";
 import { type Bytes, type Header, toText } from "../kv/key-value.ts";
 import { type Comparison, compare } from "../kv/txn.ts";
@@ -14,6 +15,8 @@ export interface LockOptions {
   /** Cancels the wait; the call then rejects with the signal's reason. */
   readonly signal?: AbortSignal | undefined;
 }
+
+export const LOCK_OPTIONS: OptionRules<LockOptions> = { ttlSeconds: is.seconds, signal: is.signal };
 
 /** The holder of a lock. */
 export interface LockHolder {

@@ -1,0 +1,128 @@
+// Run-time checks of arguments and options, for programs that no compiler has checked.
+//
+// A value of the wrong kind is a TypeError. An unknown option is only a warning: programs pass objects that have other fields, too.
+import { didYouMean, similarNames } from "../base/index.ts";
+
+/** The values that an argument or an option may have. */
+export interface ValueRule {
+  /** Completes "limit must be ...". */
+  readonly expected: string;
+  readonly accepts: (value: unknown) => boolean;
+}
+
+/** A rule for each option of `T`. The compiler rejects a table that lacks one. */
+export type OptionRules<T> = { readonly [Name in keyof T]-?: ValueRule };
+
+/** The common rules. Numbers may be bigints or decimal strings, as environment variables are. */
+export const is = {
+  /** For a value that is checked where it is used. */
+  anything: rule("anything", () => true),
+  flag: rule("true or false", (value) => !value || value === true || value === 1),
+  text: rule("a string", (value) => typeof value === "string"),
+  bytes: rule("a string or a Uint8Array", (value) => typeof value === "string" || value instanceof Uint8Array),
+  callback: rule("a function", (value) => typeof value === "function"),
+  integer: rule("a whole number", (value) => Number.isInteger(numberOf(value))),
+  seconds: rule("a number of seconds", (value) => Number.isFinite(numberOf(value))),
+  milliseconds: rule("a number of milliseconds", (value) => numberOf(value) >= 0),
+  signal: rule("an AbortSignal", (value) => isObject(value) && "aborted" in value),
+  oneOf: (...words: readonly string[]): ValueRule =>
+    rule(`one of "${words.join('", "')}"`, (value) => words.some((word) => word === value)),
+};
+
+/** The options of a method that only takes a signal. */
+export const CANCELLABLE = { signal: is.signal };
+
+/** Options, and the names that other libraries have for them. The first match is suggested. */
+const SYNONYMS = Object.entries({
+  endpoints: /^(host|url|server|address|node|port)/i,
+  ttlSeconds: /ttl|expir|duration|^(ex|px|maxAge)$/i,
+  dialTimeoutMs: /^(dial|connect(ion)?)Timeout/i,
+  requestTimeoutMs: /^(request|call|command)?Timeout/i,
+  timeoutMs: /timeout|deadline/i,
+  signal: /timeout|deadline|abort|retry|wait/i,
+  credentials: /^(auth|user|pass)/i,
+  user: /name$/i,
+  tls: /^(ssl|ca$|cert)/i,
+  insecureSkipVerify: /^rejectUnauthorized$/,
+  prefix: /^recursive$/,
+  startRevision: /rev(ision)?$/i,
+  do: /^(then|success)$/,
+  otherwise: /^(else|failure)$/,
+  when: /^(if|compare)$/,
+});
+
+/** Limits the memory and the output of a program that passes its data as options. */
+const WARNINGS_MAX = 1000;
+const warned = new Set<string>();
+
+/**
+ * Warns of each unknown option, once per method and name. Throws TypeError if an option has a value of the wrong kind; undefined and null
+ * mean that it isn't given. `method` is the name in the messages: "client.lock".
+ */
+export function checkOptions<T extends object>(method: string, options: T, rules: NoInfer<OptionRules<T>>): void {
+  if (!isObject(options) || Array.isArray(options) || options instanceof AbortSignal) {
+    const hint = typeof options === "function" ? "; it takes no callback" : "";
+    const names = Object.keys(rules).join(", ");
+    throw new TypeError(`${method}: the options must be an object { ${names} }, not ${describeValue(options)}${hint}`);
+  }
+  for (const name of Object.keys(options) as (keyof T & string)[]) {
+    if (!Object.hasOwn(rules, name)) warnOfOption(method, name, Object.keys(rules));
+    else if (options[name] !== undefined && options[name] !== null)
+      checkValue(method, name, options[name], rules[name]);
+  }
+}
+
+/** Throws TypeError unless the rule accepts the value. */
+export function checkValue(method: string, name: string, value: unknown, { accepts, expected }: ValueRule): void {
+  if (!accepts(value)) throw new TypeError(`${method}: ${name} must be ${expected}, not ${describeValue(value, name)}`);
+}
+
+/** Emits a process warning, unless one with the same subject was emitted before. */
+export function warnOnce(subject: string, advice: () => string): void {
+  if (warned.has(subject) || warned.size >= WARNINGS_MAX) return;
+  warned.add(subject);
+  process.emitWarning(subject + advice(), "KeelsonWarning");
+}
+
+/** A value in an error message, on one line. Long strings and the value of a password are left out. */
+export function describeValue(value: unknown, name = ""): string {
+  if (typeof value === "function") return "a function";
+  if (value === undefined || value === null) return String(value);
+  if (isObject(value)) {
+    const type = value.constructor?.name || "Object";
+    return type === "Promise" ? "a Promise (is an await missing?)" : `${/^[AEIO]/.test(type) ? "an" : "a"} ${type}`;
+  }
+  if (/password|credentials|secret/.test(name) || String(value).length > 40) return `a ${typeof value}`;
+  return typeof value === "string" ? JSON.stringify(value) : String(value);
+}
+
+export function rule(expected: string, accepts: ValueRule["accepts"]): ValueRule {
+  return { expected, accepts };
+}
+
+export function isObject(value: unknown): value is object {
+  return typeof value === "object" && value !== null;
+}
+
+function warnOfOption(method: string, name: string, known: readonly string[]): void {
+  warnOnce(
+    `${method}: the unknown option ${JSON.stringify(name)} is ignored`,
+    () => didYouMean(nearestOptions(name, known)) || `; the options are ${known.join(", ")}`,
+  );
+}
+
+/** The options that `name` misspells, stands for in other libraries, or overlaps with: "leaseId" contains "lease". */
+function nearestOptions(name: string, known: readonly string[]): readonly string[] {
+  const similar = similarNames(name, known);
+  if (similar.length > 0) return similar;
+  const [synonym] = SYNONYMS.find(([option, pattern]) => known.includes(option) && pattern.test(name)) ?? [];
+  if (synonym !== undefined) return [synonym];
+  const contains = (whole: string, part: string) => part.length > 2 && whole.toLowerCase().includes(part.toLowerCase());
+  return known.filter((option) => contains(option, name) || contains(name, option));
+}
+
+/** NaN for anything but a number, a bigint or the text of one. */
+function numberOf(value: unknown): number {
+  if (typeof value === "string") return value.trim() === "" ? Number.NaN : Number(value);
+  return typeof value === "number" || typeof value === "bigint" ? Number(value) : Number.NaN;
+}
