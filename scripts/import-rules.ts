@@ -41,6 +41,7 @@ const MAY_IMPORT: Readonly<Record<string, readonly string[]>> = {
     "db/member",
   ],
   client: ["base", "platform/dns", "platform/pki", "protocol/etcd", "protocol/http2"],
+  embedded: ["base", "platform/package", "client", "server"],
 
   "lab/checker": ["base"],
   "lab/trace": ["base"],
@@ -91,6 +92,7 @@ const MAY_USE_NODE = [
   "db/member",
   "client",
   "server",
+  "embedded",
   "lab/full",
   "lab/campaign",
   "testing",

@@ -58,7 +58,13 @@ const withoutUnusedReexports = {
 
 /** The entry points that other programs import. One build, so that they share one copy of the client and its classes. */
 async function bundleLibrary(directory) {
-  const entryPoints = ["src/index.ts", "src/raft/index.ts", "src/lab/checker/index.ts", "src/testing/index.ts"];
+  const entryPoints = [
+    "src/index.ts",
+    "src/raft/index.ts",
+    "src/lab/checker/index.ts",
+    "src/testing/index.ts",
+    "src/embedded/index.ts",
+  ];
   const plugins = [withoutUnusedReexports];
   const result = await build({ ...OPTIONS, entryPoints, outbase: "src", outdir: directory, plugins });
   for (const { path: file, text } of result.outputFiles) {
@@ -68,13 +74,14 @@ async function bundleLibrary(directory) {
   return result;
 }
 
-/** The command line, the course's replica, and the worker of `keelson simulate`. Each command loads only its own chunks. */
+/** The command line, the course's replica, the embedded member, and the worker of `keelson simulate`. Each command loads only its own chunks. */
 async function bundlePrograms(directory) {
   const result = await build({
     ...OPTIONS,
     entryPoints: {
       keelson: "src/cli/main.ts",
       "3700kvstore": "src/course/replica/main.ts",
+      "keelson-member": "src/embedded/main.ts",
       worker: "src/lab/campaign/worker.ts",
     },
     outdir: directory,

@@ -1,17 +1,10 @@
 // The running package as its user sees it: the version, the manual, and the name of the program.
-import { existsSync, readFileSync } from "node:fs";
+import { existsSync } from "node:fs";
 import path from "node:path";
-import { PACKAGE_ROOT } from "../platform/package/index.ts";
+import { PACKAGE_ROOT, packageVersion } from "../platform/package/index.ts";
 import { shellWords } from "./shell-words.ts";
 
-export { PACKAGE_ROOT };
-
-/** The version in package.json. */
-export function packageVersion(): string {
-  const parsed: unknown = JSON.parse(readFileSync(path.join(PACKAGE_ROOT, "package.json"), "utf8"));
-  if (typeof parsed === "object" && parsed !== null && "version" in parsed) return String(parsed.version);
-  throw new Error("package.json names no version");
-}
+export { PACKAGE_ROOT, packageVersion };
 
 /** The path of a page of the manual, which clone and package hold; relative where that is inside the working directory. */
 export function manualPage(name: string): string {

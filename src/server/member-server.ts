@@ -28,6 +28,8 @@ import { type DataFiles, openDataFiles } from "./storage/data-files.ts";
 
 /** Events of a member, for the program that started it. Ids in hexadecimal. */
 export interface ServerEvents {
+  /** The peer port is open, and the member waits for other members of a new cluster. */
+  waiting?(): void;
   started(member: string, clientPorts: readonly number[]): void;
   /** "0": no leader. */
   leader(member: string, term: number): void;
@@ -62,7 +64,7 @@ export async function startServer(config: ServerConfig, options: StartOptions): 
     await requireUsableJwt(config);
     const clientSide = await openClientSide(config, options, resources);
     const { api, monitoring } = clientSide;
-    const { peers, ...bootstrapped } = await findIdentity(config, { ...clientSide, log, resources });
+    const { peers, ...bootstrapped } = await findIdentity(config, { ...clientSide, log, events, resources });
     api.reportStep("opening its data", { isLong: false });
     const layout = dataLayout(config);
     const reading = beginReading(layout);
@@ -88,6 +90,7 @@ export async function startServer(config: ServerConfig, options: StartOptions): 
 
 interface Opened extends ClientSide {
   readonly log: Logger;
+  readonly events: ServerEvents;
   /** Disposed when the start fails, or the member has stopped. */
   readonly resources: AsyncDisposableStack;
 }
@@ -95,7 +98,7 @@ interface Opened extends ClientSide {
 /** Locks the data directory, and decides which member this is. The peer port opens on the way, because first members ask each other. */
 async function findIdentity(
   config: ServerConfig,
-  { security, monitoring, api, log, resources }: Opened,
+  { security, monitoring, api, log, events, resources }: Opened,
 ): Promise<Bootstrapped & { readonly peers: Peers }> {
   const layout = dataLayout(config);
   if (existsSync(layout.identity)) api.delayHandshakes(); // reading the data may take long
@@ -114,6 +117,7 @@ async function findIdentity(
     answerPage: (url) => monitoring.view?.answer(url),
   });
   resources.defer(() => peers.close());
+  if (start === "first" && config.initialCluster.length > 1) events.waiting?.();
   const identity =
     start === "first"
       ? await awaitFirstStart(
@@ -160,7 +164,10 @@ function processAsHost({ files, peers, api, monitoring, log, events, onAssembled
 }
 
 /** Stops the member once, on request or after its removal, and then releases the resources. */
-function supervise(running: RunningMember, { api, monitoring, resources }: Omit<Opened, "log">): MemberServer {
+function supervise(
+  running: RunningMember,
+  { api, monitoring, resources }: Omit<Opened, "log" | "events">,
+): MemberServer {
   const seconds = systemClock.every(1000, () => monitoring.endSecond());
   const shutDown = async (): Promise<void> => {
     seconds.cancel();

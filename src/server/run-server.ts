@@ -1,9 +1,10 @@
 // The life of a server process: it runs a member until a signal or a fatal error, and returns the exit status.
 import { flushCompileCache } from "node:module";
 import { stackOf } from "../base/index.ts";
+import { awaitUnlocked, dataLayout } from "./bootstrap/index.ts";
 import type { ServerConfig } from "./config/server-config.ts";
 import { type Logger, openLog, writeLastLinesAtExit } from "./log/log.ts";
-import { type ServerEvents, type StartOptions, startServer } from "./member-server.ts";
+import { type MemberServer, type ServerEvents, type StartOptions, startServer } from "./member-server.ts";
 import { collectBuffers } from "./process/collect-buffers.ts";
 import { fitToLimits, memoryBudget } from "./process/memory-limit.ts";
 import { configureV8 } from "./process/v8-settings.ts";
@@ -18,7 +19,12 @@ export interface RunOptions {
   readonly events: ServerEvents;
   /** Resolves when the process that started this one has ended: this one then stops as after a signal. */
   readonly ownerGone: Promise<void>;
+  /** The member is part of its owner's program, which handles the signals. See also `startEmbeddedServer`. */
+  readonly isEmbedded?: boolean;
 }
+
+/** Enough for a shutdown whose transfer of leadership times out. */
+const PREDECESSOR_MS = 2000;
 
 /**
  * Runs a member, and resolves with the exit status: 0 after a clean shutdown, 1 after a failure. Everything acknowledged is durable then, and the
@@ -27,7 +33,7 @@ export interface RunOptions {
  */
 export async function runServer(
   configured: ServerConfig,
-  { warnings, version, events, ownerGone }: RunOptions,
+  { warnings, version, events, ownerGone, isEmbedded = false }: RunOptions,
 ): Promise<number> {
   const { config, warnings: ofLimits } = fitToLimits(configured);
   const memberLog = openLog(config);
@@ -35,27 +41,40 @@ export async function runServer(
   for (const warning of [...warnings, ...ofLimits]) log.warn(warning);
   writeLastLinesAtExit(memberLog);
   exitAfterBug(config, log);
-  const stopRequested = Promise.race([firstSignal(log), ownerGone]).then(() => "stop" as const);
+  const stopRequested = Promise.race(isEmbedded ? [ownerGone] : [firstSignal(log), ownerGone]);
+  collectBuffers(memoryBudget().bufferBytes);
+  const options = { log, droppedLogLines: memberLog.droppedLines, accessed: memberLog.accessed, version, events };
+  const starting = (isEmbedded ? startEmbeddedServer : startOwnServer)(config, options).catch((error: unknown) => {
+    throw startError(error, config);
+  });
   const status = await run(
-    config,
-    { log, droppedLogLines: memberLog.droppedLines, accessed: memberLog.accessed, version, events },
-    stopRequested,
+    starting,
+    stopRequested.then(() => "stop"),
+    log,
   );
   await memberLog.written();
   return status;
 }
 
-async function run(config: ServerConfig, options: StartOptions, stopRequested: Promise<"stop">): Promise<number> {
-  const { log } = options;
-  collectBuffers(memoryBudget().bufferBytes);
-  const starting = startServer(config, options)
-    .catch((error: unknown) => {
-      if (isDiskFull(error)) return startReadOnlyServer(config, options);
-      throw error;
-    })
-    .catch((error: unknown) => {
-      throw startError(error, config);
-    });
+async function startOwnServer(config: ServerConfig, options: StartOptions): Promise<MemberServer> {
+  try {
+    return await startServer(config, options);
+  } catch (error) {
+    if (isDiskFull(error)) return startReadOnlyServer(config, options);
+    throw error;
+  }
+}
+
+/**
+ * A program that is restarted right after `kill -9` may find its previous member still shutting down, so the start waits for that. A full disk
+ * is an error: a member that only serves reads never becomes ready, and its program would wait forever.
+ */
+async function startEmbeddedServer(config: ServerConfig, options: StartOptions): Promise<MemberServer> {
+  await awaitUnlocked(dataLayout(config), { waitMs: PREDECESSOR_MS });
+  return await startServer(config, options);
+}
+
+async function run(starting: Promise<MemberServer>, stopRequested: Promise<"stop">, log: Logger): Promise<number> {
   const server = await Promise.race([starting, stopRequested]);
   if (server === "stop") {
     log.info("stopped during startup"); // as safe as a crash at this point: the next start repairs or repeats what was begun

@@ -5,6 +5,7 @@ import { ROOT } from "../support/repository.ts";
 
 const SOURCES = new Map([
   ["keelson", path.join(ROOT, "src", "index.ts")],
+  ["keelson/embedded", path.join(ROOT, "src", "embedded", "index.ts")],
   ["keelson/testing", path.join(ROOT, "src", "testing", "index.ts")],
 ]);
 

@@ -4,4 +4,5 @@ export { checkOptions, checkValue, is, type OptionRules } from "../arguments.ts"
 export { rpcErrorOf } from "../errors.ts";
 export { StreamError } from "../grpc/call-stream.ts";
 export { KeyValue } from "../kv/key-value.ts";
+export { requireNode } from "../node-version.ts";
 export { useClock } from "../real-time.ts";

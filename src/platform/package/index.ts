@@ -1,9 +1,16 @@
-// The directory of the package that is running: a clone, or an installed one.
-import { existsSync } from "node:fs";
+// The directory and version of the package that is running: a clone, or an installed one.
+import { existsSync, readFileSync } from "node:fs";
 import path from "node:path";
 
 /** The nearest directory with a package.json above this file, or above the bundle that contains it. */
 export const PACKAGE_ROOT = packageRootOf(import.meta.dirname);
+
+/** The version in package.json. */
+export function packageVersion(): string {
+  const parsed: unknown = JSON.parse(readFileSync(path.join(PACKAGE_ROOT, "package.json"), "utf8"));
+  if (typeof parsed === "object" && parsed !== null && "version" in parsed) return String(parsed.version);
+  throw new Error("package.json names no version");
+}
 
 function packageRootOf(directory: string): string {
   const parent = path.dirname(directory);

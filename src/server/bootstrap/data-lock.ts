@@ -1,8 +1,11 @@
 // The locks on all directories of a member: --wal-dir may be outside the data directory, even in another member's.
+import { setTimeout as delay } from "node:timers/promises";
 import { type DirectoryLock, lockDirectory, lockDirectoryForReading } from "../../db/adapters/index.ts";
 import type { DataLayout } from "./bootstrap.ts";
 
 type Directories = Pick<DataLayout, "member" | "wal">;
+
+const POLL_MS = 20;
 
 /** For a process that writes. Rejects with StorageError if another process uses one of the directories. */
 export function lockData(layout: Directories): Promise<DirectoryLock> {
@@ -12,6 +15,14 @@ export function lockData(layout: Directories): Promise<DirectoryLock> {
 /** For a process that only reads, and must not change the directories. Rejects with StorageError if another process writes there. */
 export function lockDataForReading(layout: Directories): Promise<DirectoryLock> {
   return lockAll(layout, lockDirectoryForReading);
+}
+
+/** Waits until no process writes to the directories, but at most `waitMs`. Never rejects: `lockData` reports what is wrong. */
+export async function awaitUnlocked(layout: Directories, { waitMs }: { readonly waitMs: number }): Promise<void> {
+  for (const endMs = performance.now() + waitMs; performance.now() < endMs; await delay(POLL_MS)) {
+    const lock = await lockDataForReading(layout).catch(() => undefined);
+    if (lock !== undefined) return lock.release();
+  }
 }
 
 async function lockAll(

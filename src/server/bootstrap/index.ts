@@ -11,7 +11,7 @@ export {
   requireSelf,
   requireUnused,
 } from "./bootstrap.ts";
-export { lockData, lockDataForReading } from "./data-lock.ts";
+export { awaitUnlocked, lockData, lockDataForReading } from "./data-lock.ts";
 export { requireNeverStarted } from "./data-loss.ts";
 export {
   type MemberIdentity,

@@ -1,0 +1,66 @@
+// `open`, and the client that owns its member.
+import { connect } from "node:net";
+import { Client, type Credentials } from "../client/index.ts";
+import { requireNode } from "../client/internal/index.ts";
+import { MemberProcess } from "./member-process.ts";
+import { launchOf, type OpenOptions } from "./options.ts";
+
+/** A client gives up a slow member for another one. This client has no other, so it waits as long as a call does. */
+const SLOW_MEMBER_MS = 10_000;
+
+/**
+ * Starts a member, and resolves with its client. Alone, the member is ready then. In a cluster it listens for its peers, which may start
+ * later: see `ready`. Rejects with one line if the options are invalid or the member can't start.
+ */
+export async function open(options: OpenOptions = {}): Promise<Embedded> {
+  requireNode(process.versions.node);
+  const member = new MemberProcess(launchOf(options));
+  try {
+    await (options.cluster === undefined ? member.ready() : member.listening());
+    return new Embedded(member, options.credentials);
+  } catch (error) {
+    await member.stop();
+    throw error;
+  }
+}
+
+/** The client of a member that runs in a child process. Like every client, it keeps the program alive only while calls are pending. */
+export class Embedded extends Client {
+  /** Aborted if the member fails, or exits without `stop`. The reason is an Error. The client is closed then, and nothing restarts. */
+  readonly failed: AbortSignal;
+  readonly #member: MemberProcess;
+
+  /** Programs call `open` instead. */
+  constructor(member: MemberProcess, credentials: Credentials | undefined) {
+    super({
+      endpoints: ["embedded:2379"], // only a name, for error messages
+      dialer: () => connect(member.socket),
+      credentials,
+      dialTimeoutMs: SLOW_MEMBER_MS,
+      dialKeepAliveTimeoutMs: SLOW_MEMBER_MS,
+    });
+    this.#member = member;
+    this.failed = member.failed;
+    this.failed.addEventListener("abort", () => this.close());
+  }
+
+  /** Resolves when the member knows a leader. It has no timeout. Rejects if the member fails or is stopped, or with the signal's reason. */
+  ready(options: { readonly signal?: AbortSignal | undefined } = {}): Promise<void> {
+    return this.#member.ready(options.signal);
+  }
+
+  /** Closes the client, and resolves when the member has transferred its leadership and exited. Never rejects: see `failed`. */
+  stop(): Promise<void> {
+    super.close();
+    return this.#member.stop();
+  }
+
+  /** Like `stop`, without waiting. */
+  override close(): void {
+    void this.stop();
+  }
+
+  override [Symbol.asyncDispose](): Promise<void> {
+    return this.stop();
+  }
+}

@@ -1,0 +1,120 @@
+// The child process of an embedded member, as its owner sees it.
+//
+// A worker thread would share libuv's four threads with the program, so the log's writes would wait behind the program's work.
+import type { ChildProcess } from "node:child_process";
+import { EventEmitter, once } from "node:events";
+import { rm } from "node:fs/promises";
+import { createInterface } from "node:readline";
+import { messageOf } from "../base/index.ts";
+import { inTermsOfOptions, type Launch } from "./options.ts";
+import { type Report, STOP_MS_MAX } from "./protocol.ts";
+import { spawnMember } from "./spawn.ts";
+
+/** The lines that explain an exit: the member's own, V8's when the heap is full, and an uncaught error. */
+const FATAL_LINE = /\bFATAL\b|"level":"fatal"|^\w*Error\b|removed from the cluster; shutting down/;
+
+export class MemberProcess {
+  readonly socket: string;
+  readonly #child: ChildProcess;
+  readonly #failed = new AbortController();
+  /** Aborted by a failure or by `stop`. */
+  readonly #ended = new AbortController();
+  /** Resolves when the process has exited, and its directory is removed. */
+  readonly #gone: Promise<void>;
+  readonly #changes = new EventEmitter().setMaxListeners(0);
+  #isListening = false;
+  #isReady = false;
+  #refusal: string | undefined;
+  #fatalLine: string | undefined;
+
+  /** Starts the process. Throws if its program is missing. */
+  constructor(launch: Launch) {
+    this.socket = launch.socket;
+    this.#child = spawnMember(launch);
+    this.#child.on("message", (report: Report) => this.#receive(report));
+    this.#gone = this.#supervise(launch);
+  }
+
+  get failed(): AbortSignal {
+    return this.#failed.signal;
+  }
+
+  listening(): Promise<void> {
+    return this.#until(() => this.#isListening);
+  }
+
+  ready(signal?: AbortSignal): Promise<void> {
+    return this.#until(() => this.#isReady, signal);
+  }
+
+  async stop(): Promise<void> {
+    this.#end(new Error("the embedded member was stopped"));
+    if (this.#child.connected) this.#child.disconnect();
+    const deadline = setTimeout(() => this.#child.kill("SIGKILL"), STOP_MS_MAX);
+    await this.#gone;
+    clearTimeout(deadline);
+  }
+
+  async #until(isMet: () => boolean, signal?: AbortSignal): Promise<void> {
+    const keepAlive = setInterval(() => undefined, 3_600_000); // the child doesn't keep the program alive, but a caller that waits for it does
+    try {
+      for (;;) {
+        signal?.throwIfAborted();
+        this.#ended.signal.throwIfAborted();
+        if (isMet()) return;
+        await once(this.#changes, "change", { signal }).catch(() => undefined);
+      }
+    } finally {
+      clearInterval(keepAlive);
+    }
+  }
+
+  #receive(report: Report): void {
+    if (report.type === "refused") this.#refusal = inTermsOfOptions(report.reason);
+    if (report.type === "listening") this.#isListening = true;
+    if (report.type === "ready") this.#isReady = report.isReady;
+    this.#changes.emit("change");
+  }
+
+  #end(reason: Error): void {
+    this.#ended.abort(reason);
+    this.#changes.emit("change");
+  }
+
+  async #supervise({ directory }: Launch): Promise<void> {
+    const problem = await this.#exit().catch((error: unknown) => `cannot start: ${messageOf(error)}`);
+    // The member removes the directory itself, unless it was killed. Whatever can't be removed holds up nothing.
+    await rm(directory.path, { recursive: true, force: true }).catch(() => undefined);
+    if (problem === undefined) return;
+    const error = new Error(`the embedded member ${problem}`);
+    if (this.#isListening) process.stderr.write(`keelson: ${error.message}\n`); // until then, `open` rejects with it
+    this.#end(error);
+    this.#failed.abort(error);
+  }
+
+  /** Forwards the output until the process has exited. Resolves with the problem; with undefined after a clean stop. */
+  async #exit(): Promise<string | undefined> {
+    const child = this.#child;
+    // Node emits no "close" after `disconnect()`.
+    const [[status, signal]] = await Promise.all([
+      once(child, "exit"),
+      once(child, "disconnect"),
+      this.#forwardOutput(),
+    ]);
+    if (status === 0 && this.#ended.signal.aborted) return undefined;
+    if (this.#refusal !== undefined) return `cannot start: ${this.#refusal}`;
+    const how = signal === null ? `exited with status ${status}` : `was killed by ${signal}`;
+    return this.#fatalLine === undefined ? how : `${how}: ${this.#fatalLine}`;
+  }
+
+  async #forwardOutput(): Promise<void> {
+    const { stdout, stderr } = this.#child;
+    if (!stdout || !stderr) return; // the system has refused to start a process
+    stdout.on("data", (bytes: Buffer) => process.stdout.write(bytes));
+    for await (const text of createInterface({ input: stderr })) {
+      const line = inTermsOfOptions(text);
+      if (FATAL_LINE.test(line)) this.#fatalLine = line;
+      process.stderr.write(line.startsWith("{") ? `${line}\n` : `keelson: ${line}\n`);
+    }
+  }
+}
