@@ -45,6 +45,7 @@ export const SYSTEM_PROGRAMS = [
   "openssl",
   "patroni",
   "python3",
+  "redis-server",
 ];
 
 /** The test files below `root`, as relative paths in the order in which they start. Throws if a pattern matches none. */

@@ -5,6 +5,7 @@ import { parseArgs } from "node:util";
 import { Cluster } from "../../test/support/cluster/cluster.ts";
 import { PRODUCTS, type Product } from "../../test/support/cluster/member-process.ts";
 import { etcdVersion, skipWithout } from "../../test/support/system-programs.ts";
+import { fail, progress, wholeNumber } from "../command-line.ts";
 import { buildLibrary, CLIENT_ROWS, measureClient, measureImport } from "./client-rows.ts";
 import { measureLoad } from "./load-row.ts";
 import { LOOP_ROWS, measureRow } from "./loop-rows.ts";
@@ -214,21 +215,7 @@ function note<Result>(
   figures.push({ row, figure, unit, higherIsBetter: better === "more", keelson, peer });
 }
 
-function progress(text: string): void {
-  if (process.stderr.isTTY) process.stderr.write(`\r\x1b[K${text}`);
-  else console.error(text);
-}
-
 function peerOf(name: string): Product {
   const peer = PRODUCTS.find((product) => product === name);
   return peer ?? fail(`--peer ${name}: allowed is ${PRODUCTS.join(" or ")}`);
-}
-
-function wholeNumber(flag: string, text: string): number {
-  return /^\d+$/.test(text) ? Number(text) : fail(`--${flag} ${text}: a whole number is allowed`);
-}
-
-function fail(message: string): never {
-  console.error(`bench: ${message}`);
-  process.exit(2);
 }

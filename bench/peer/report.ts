@@ -58,7 +58,8 @@ function times(ratio: number): string {
   return Number.isNaN(ratio) ? "" : ratio.toFixed(2);
 }
 
-function short(value: number): string {
+/** A figure with three significant digits, or all digits before the point. */
+export function short(value: number): string {
   if (value >= 1000) return Math.round(value).toLocaleString("en-US");
   return value >= 100 ? value.toFixed(0) : value >= 10 ? value.toFixed(1) : value.toFixed(2);
 }

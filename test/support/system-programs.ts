@@ -12,6 +12,7 @@ const INSTALL_COMMANDS: Readonly<Record<string, string>> = {
   patroni: "apt-get install patroni",
   patronictl: "apt-get install patroni",
   python3: "apt-get install python3-etcd3",
+  "redis-server": "apt-get install redis-server",
 };
 
 /** Where .ci/etcd-3.5 puts the programs of etcd 3.5, beside an older etcd on the PATH. */

@@ -1,0 +1,15 @@
+// Flags, progress and usage errors of the benchmarks' commands.
+
+export function wholeNumber(flag: string, text: string): number {
+  return /^\d+$/.test(text) ? Number(text) : fail(`--${flag} ${text}: a whole number is allowed`);
+}
+
+export function progress(text: string): void {
+  if (process.stderr.isTTY) process.stderr.write(`\r\x1b[K${text}`);
+  else console.error(text);
+}
+
+export function fail(message: string): never {
+  console.error(`bench: ${message}`);
+  process.exit(2);
+}

@@ -1,0 +1,119 @@
+// `npm run bench:locks`: Keelson's lock beside redlock on Redis, under the same load, pauses and kills.
+import { parseArgs } from "node:util";
+import { median } from "../../src/base/index.ts";
+import { skipWithout } from "../../test/support/system-programs.ts";
+import { fail, progress, wholeNumber } from "../command-line.ts";
+import { short } from "../peer/report.ts";
+import { crashServers, cycleLocks, killHolder, type Load, pauseHolder, SHORT_TTL_SECONDS } from "./procedures.ts";
+import { redisVersion, SERVER_COUNT } from "./servers.ts";
+import { SETUPS, Side } from "./side.ts";
+
+const HELP = `Usage: npm run bench:locks -- [options]
+
+Compares Keelson's lock with redlock, each on three servers on this machine, and prints a Markdown table.
+Needs redis-server. With the defaults it takes between 3 and 4 minutes.
+
+  --rounds N    rounds of every procedure (4)
+  --seconds N   length of a round of load, and of its warm-up (2)
+  --only PART   load, pause, kill or restart; may be repeated
+`;
+
+const LOADS: Readonly<Record<string, Load>> = {
+  "1 caller": { workers: 1, callersPerWorker: 1, isContended: false },
+  "32 callers, a lock each": { workers: 4, callersPerWorker: 8, isContended: false },
+  "8 callers, one lock": { workers: 4, callersPerWorker: 2, isContended: true },
+};
+
+/** Restarts come last: a restarted member has to compile its code again. */
+const PARTS = { load: runLoads, pause: runPauses, kill: runKills, restart: runRestarts };
+
+const { values } = parseArgs({
+  options: {
+    rounds: { type: "string", default: "4" },
+    seconds: { type: "string", default: "2" },
+    only: { type: "string", multiple: true, default: Object.keys(PARTS) },
+    help: { type: "boolean", short: "h", default: false },
+  },
+});
+
+const rounds = wholeNumber("rounds", values.rounds);
+const seconds = wholeNumber("seconds", values.seconds);
+const sides: Side[] = [];
+const rows: string[][] = [];
+
+if (values.help) console.log(HELP);
+else await run();
+
+async function run(): Promise<void> {
+  if (rounds === 0 || seconds === 0) fail("--rounds and --seconds must be at least 1");
+  for (const part of values.only)
+    if (!Object.hasOwn(PARTS, part)) fail(`--only ${part}: allowed is ${Object.keys(PARTS).join(", ")}`);
+  const missing = skipWithout("redis-server");
+  if (missing !== false) fail(missing);
+
+  await using started = new AsyncDisposableStack();
+  for (const setup of SETUPS) sides.push(started.use(await Side.start(setup)));
+  for (const [part, runPart] of Object.entries(PARTS)) if (values.only.includes(part)) await runPart();
+
+  progress(`Redis ${redisVersion()}, Node ${process.versions.node}, rounds: ${rounds}\n`);
+  console.log(`| row | ${SETUPS.map(({ name }) => name).join(" | ")} |`);
+  console.log(`|---|${"---:|".repeat(SETUPS.length)}`);
+  for (const cells of rows) console.log(`| ${cells.join(" | ")} |`);
+}
+
+async function runLoads(): Promise<void> {
+  for (const [name, load] of Object.entries(LOADS)) {
+    progress(`warming up: ${name}`);
+    for (const side of sides) await cycleLocks(side, load, seconds);
+  }
+  for (const [name, load] of Object.entries(LOADS)) {
+    const results = await inTurns(name, (side) => cycleLocks(side, load, seconds));
+    addRow(`locks per second, ${name}`, results, (all) => medianOf(all.map(({ perSecond }) => perSecond)));
+    if (load.isContended)
+      addRow(`longest wait, ${name}, ms`, results, (all) => medianOf(all.map(({ longestWaitMs }) => longestWaitMs)));
+  }
+}
+
+async function runPauses(): Promise<void> {
+  const results = await inTurns("a holder is paused", pauseHolder);
+  addRow("stale writes accepted, guarded", results, (all) => countOf(all.map(({ guarded }) => guarded)));
+  addRow("stale writes accepted, unguarded", results, (all) => countOf(all.map(({ plain }) => plain)));
+}
+
+async function runKills(): Promise<void> {
+  const results = await inTurns("a holder is killed", killHolder);
+  const row = `a killed holder's lock (TTL ${SHORT_TTL_SECONDS} s) is free after`;
+  addRow(`${row}, median, s`, results, (all) => medianOf(all.flat()));
+  addRow(`${row}, maximum, s`, results, (all) => short(Math.max(...all.flat())));
+}
+
+async function runRestarts(): Promise<void> {
+  for (const count of [1, SERVER_COUNT]) {
+    const name = `${count} of ${SERVER_COUNT} servers restarted`;
+    addRow(`two holders, ${name}`, await inTurns(name, (side) => crashServers(side, count)), countOf);
+  }
+}
+
+/** The results of all rounds, for each side. The sides take turns going first. */
+async function inTurns<Result>(name: string, measure: (side: Side) => Promise<Result>): Promise<Result[][]> {
+  const turns = sides.map((side) => ({ side, results: [] as Result[] }));
+  for (let round = 0; round < rounds; round++) {
+    progress(`${name}: round ${round + 1} of ${rounds}`);
+    const first = round % turns.length;
+    for (const { side, results } of [...turns.slice(first), ...turns.slice(0, first)])
+      results.push(await measure(side));
+  }
+  return turns.map(({ results }) => results);
+}
+
+function addRow<Result>(name: string, results: readonly Result[][], cellOf: (all: Result[]) => string): void {
+  rows.push([name, ...results.map(cellOf)]);
+}
+
+function medianOf(samples: readonly number[]): string {
+  return short(median(samples) ?? Number.NaN);
+}
+
+function countOf(outcomes: readonly boolean[]): string {
+  return `${outcomes.filter(Boolean).length} of ${outcomes.length}`;
+}

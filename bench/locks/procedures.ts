@@ -1,0 +1,102 @@
+// The procedures of the comparison. None of them knows which library it runs on.
+import assert from "node:assert/strict";
+import { randomUUID } from "node:crypto";
+import { setTimeout as delay } from "node:timers/promises";
+import type { Side } from "./side.ts";
+
+/** The TTL of a holder that is paused or killed: the shortest that a member grants by default. */
+export const SHORT_TTL_SECONDS = 2;
+/** The TTL of all other locks. No procedure lasts this long. */
+const LONG_TTL_SECONDS = 60;
+const LOCKS_PER_CRASH = 10;
+
+export interface Load {
+  readonly workers: number;
+  readonly callersPerWorker: number;
+  /** Whether all callers want the same lock. Otherwise each has its own. */
+  readonly isContended: boolean;
+}
+
+/** Callers acquire and release locks as fast as they can. */
+export async function cycleLocks(
+  side: Side,
+  { workers: length, callersPerWorker, isContended }: Load,
+  seconds: number,
+): Promise<{ readonly perSecond: number; readonly longestWaitMs: number }> {
+  const shared = randomUUID();
+  const names = (): string[] => Array.from({ length: callersPerWorker }, () => (isContended ? shared : randomUUID()));
+  const workers = await Promise.all(Array.from({ length }, (_, index) => side.worker(index)));
+  const results = await Promise.all(
+    workers.map((worker) => worker.call("cycle", names(), { seconds, ttlSeconds: LONG_TTL_SECONDS })),
+  );
+  return {
+    perSecond: results.reduce((sum, { cycles }) => sum + cycles, 0) / seconds,
+    longestWaitMs: Math.max(...results.map(({ longestWaitMs }) => longestWaitMs)),
+  };
+}
+
+/**
+ * A holder checks its lock, and is paused before it writes. Its successor gets the lock and writes two keys. Then the first holder
+ * continues, and writes one key plainly and one under a guard. The result says which of these stale writes the store accepted.
+ */
+export async function pauseHolder(side: Side): Promise<{ readonly plain: boolean; readonly guarded: boolean }> {
+  const [holder, successor] = await Promise.all([side.worker(0), side.worker(1)]);
+  const name = randomUUID();
+  const keys = { plain: `plain-${name}`, guarded: `guarded-${name}` };
+
+  // A guard that refuses every write would look perfect.
+  await successor.call("lock", name, LONG_TTL_SECONDS);
+  await successor.call("putGuarded", name, keys.guarded, "control");
+  assert.equal(await successor.call("get", keys.guarded), "control", "the guard accepts the holder's write");
+  await successor.call("release", name);
+
+  const takeOver = async (): Promise<void> => {
+    await successor.call("lock", name, LONG_TTL_SECONDS);
+    for (const key of Object.values(keys)) await successor.call("put", key, "current");
+    holder.signal("SIGCONT");
+  };
+  await holder.call("lock", name, SHORT_TTL_SECONDS);
+  await Promise.all([holder.call("pauseBeforeWriting", name, keys, "stale"), takeOver()]);
+
+  const isStale = async (key: string): Promise<boolean> => (await successor.call("get", key)) === "stale";
+  const accepted = { plain: await isStale(keys.plain), guarded: await isStale(keys.guarded) };
+  await Promise.all([holder.call("release", name), successor.call("release", name)]);
+  return accepted;
+}
+
+/**
+ * Kills a holder, and returns the seconds until a waiter has each of its locks. That time depends on the last renewal, so the holder
+ * acquires its locks spread over one TTL.
+ */
+export async function killHolder(side: Side): Promise<readonly number[]> {
+  const waiter = await side.worker(0);
+  await using holder = await side.startWorker();
+  const takeOver = async (name: string): Promise<number> => {
+    await waiter.call("lock", name, LONG_TTL_SECONDS);
+    const acquiredMs = performance.now();
+    await waiter.call("release", name);
+    return acquiredMs;
+  };
+  const takeOvers: Promise<number>[] = [];
+  for (let count = 0; count < LOCKS_PER_CRASH; count++) {
+    const name = randomUUID();
+    await holder.call("lock", name, SHORT_TTL_SECONDS);
+    takeOvers.push(takeOver(name));
+    await delay((1000 * SHORT_TTL_SECONDS) / LOCKS_PER_CRASH);
+  }
+  holder.signal("SIGKILL");
+  const killedMs = performance.now();
+  // On an overloaded machine a holder can lose a lock before it is killed. That is no sample.
+  return (await Promise.all(takeOvers)).filter((atMs) => atMs > killedMs).map((atMs) => (atMs - killedMs) / 1000);
+}
+
+/** Servers crash and restart while a lock is held. True if a second worker then gets the lock, and the holder has no sign of a loss. */
+export async function crashServers(side: Side, count: number): Promise<boolean> {
+  const [holder, rival] = await Promise.all([side.worker(0), side.worker(1)]);
+  const name = randomUUID();
+  await holder.call("lock", name, LONG_TTL_SECONDS);
+  await side.servers.crashAndRestart(count);
+  const hasTwoHolders = (await rival.call("canLock", name, LONG_TTL_SECONDS)) && !(await holder.call("isLost", name));
+  await holder.call("release", name);
+  return hasTwoHolders;
+}
