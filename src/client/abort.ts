@@ -31,6 +31,20 @@ export function onAbort(signal: AbortSignal, listener: () => void): () => void {
   };
 }
 
+/** Makes the signal's `aborted` and `throwIfAborted` call `check` first, which may abort it. */
+export function checkBeforeReads(signal: AbortSignal, check: () => void): void {
+  const isAborted = (): boolean => {
+    check();
+    return Reflect.get(AbortSignal.prototype, "aborted", signal);
+  };
+  Object.defineProperty(signal, "aborted", { get: isAborted });
+  Object.defineProperty(signal, "throwIfAborted", {
+    value: () => {
+      if (isAborted()) throw signal.reason;
+    },
+  });
+}
+
 /** An AbortController that also aborts with any of its sources, and with that source's reason. Disposing of it aborts it. */
 export class LinkedAbort implements Disposable {
   readonly #controller = new AbortController();

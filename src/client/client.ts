@@ -19,8 +19,12 @@ import { KeptLease, type LeaseTime, requestLease } from "./lease.ts";
 import { MaintenanceCalls } from "./maintenance.ts";
 import { requireNode } from "./node-version.ts";
 import { KeyedMutex } from "./recipes/conflict.ts";
+import type { Duty } from "./recipes/duty.ts";
+import { elect } from "./recipes/elect.ts";
 import { Leadership, observeLeader } from "./recipes/election.ts";
+import { type Live, LiveMap, type LiveOptions } from "./recipes/live.ts";
 import { Lock, type LockHolder, type LockOptions, lockHolder } from "./recipes/lock.ts";
+import { type OnceOptions, type OnceResult, once } from "./recipes/once.ts";
 import { type Transaction, transaction } from "./recipes/transaction.ts";
 import { type Change, update } from "./recipes/update.ts";
 import { firstInQueue } from "./recipes/wait-queue.ts";
@@ -188,6 +192,27 @@ export class Client implements AsyncDisposable {
   /** Yields the leader of the election `name`, now and after every change. */
   observe(name: Bytes, { signal }: { readonly signal: AbortSignal }): AsyncGenerator<KeyValue, void, undefined> {
     return observeLeader(this.connection, { name, signal });
+  }
+
+  /**
+   * Runs `job` unless a caller with the same key has: `client.once("report/2030-01-01", sendReport)`. Waits through outages. By default the
+   * job runs at most once; with `ifInterrupted: "rerun"` it runs until one run has returned. `ttlSeconds` defaults to 15.
+   */
+  async once<T>(key: string, job: Duty<T>, options: OnceOptions = {}): Promise<OnceResult<T>> {
+    return await once(this, key, job, options);
+  }
+
+  /**
+   * Waits for the lock `name`, also through outages, runs `duty`, releases the lock, and settles as the duty did. If the duty rejects after
+   * the lock was lost, waits for another turn instead. `signal` also aborts the duty; the call then rejects. `ttlSeconds` defaults to 15.
+   */
+  async elect<T>(name: string, duty: Duty<T>, options: LockOptions = {}): Promise<T> {
+    return await elect(this, name, duty, options);
+  }
+
+  /** Reads the keys under `prefix` into a map, and keeps it up to date: `await using flags = await client.live("flags/")`. */
+  async live<T = string>(prefix: string, options: LiveOptions<T> = {}): Promise<Live<T>> {
+    return await LiveMap.open(this, prefix, options);
   }
 
   /** Grants the lease of a lock or a leadership. If the signal is aborted, rejects with its reason, as the wait that follows does. */

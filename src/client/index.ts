@@ -28,8 +28,11 @@ export {
 } from "./kv/txn.ts";
 export { KeptLease, type LeaseTime, renewals, renewLease } from "./lease.ts";
 export { type EndpointStatus, MaintenanceCalls } from "./maintenance.ts";
+export type { Duty, Turn } from "./recipes/duty.ts";
 export { Leadership, observeLeader } from "./recipes/election.ts";
+export type { Live, LiveOptions } from "./recipes/live.ts";
 export { Lock, type LockHolder, type LockOptions } from "./recipes/lock.ts";
+export type { OnceOptions, OnceResult } from "./recipes/once.ts";
 export type { Transaction } from "./recipes/transaction.ts";
 export { type PemSource, type TlsOptions, TlsOptionsError } from "./tls/tls-options.ts";
 export { type HistoryOptions, history } from "./watch/history.ts";

@@ -4,6 +4,7 @@
 // of the program runs before any timer, and would find the lock still held. So the signal reads the clocks whenever the program reads the
 // signal.
 import { RpcError } from "../protocol/etcd/index.ts";
+import { checkBeforeReads } from "./abort.ts";
 import { clearTimeout, performance, RealDate, setTimeout } from "./real-time.ts";
 import { TIMER_MS_MAX } from "./within.ts";
 
@@ -21,18 +22,8 @@ export class LeaseExpiry {
   readonly signal: AbortSignal;
 
   constructor() {
-    const { signal } = this.#controller;
-    const isAborted = (): boolean => {
-      this.#checkClocks();
-      return Reflect.get(AbortSignal.prototype, "aborted", signal);
-    };
-    Object.defineProperty(signal, "aborted", { get: isAborted });
-    Object.defineProperty(signal, "throwIfAborted", {
-      value: () => {
-        if (isAborted()) throw signal.reason;
-      },
-    });
-    this.signal = signal;
+    this.signal = this.#controller.signal;
+    checkBeforeReads(this.signal, () => this.#checkClocks());
   }
 
   /** Sets the deadline to `ttlMs` after `askedMs`: the `performance.now` at which the successful request was sent. */

@@ -4,10 +4,16 @@ import type { Bytes } from "../kv/key-value.ts";
 import type { GetOptions } from "../kv/options.ts";
 import type { GetResult } from "../kv/results.ts";
 import type { Txn } from "../kv/txn.ts";
+import type { Watcher, WatchOptions } from "../watch/watch.ts";
+import type { Lock, LockOptions } from "./lock.ts";
 
 export interface RecipeClient {
   /** `ended` is aborted when the client is closed. */
   readonly connection: { readonly ended: AbortSignal };
   get(key: Bytes, options: GetOptions & Cancellable): Promise<GetResult>;
   txn(): Txn;
+  watch(key: Bytes, options: WatchOptions): Watcher;
+  grantLease(ttlSeconds: number, options: Cancellable): Promise<{ readonly id: bigint }>;
+  revokeLease(id: bigint): Promise<unknown>;
+  lock(name: Bytes, options: LockOptions): Promise<Lock>;
 }

@@ -48,15 +48,30 @@ export class Watcher implements AsyncIterable<WatchedChange>, AsyncDisposable {
   readonly #messages: AsyncGenerator<WatchResponse, void, undefined>;
   readonly #created: Promise<IteratorResult<WatchResponse, void>>;
   readonly #end: LinkedAbort;
+  #isInterrupted = false;
 
   /** @internal */
   constructor(connection: Connection, key: Bytes, options: WatchOptions) {
     this.#end = new LinkedAbort([options.signal, connection.ended]);
     const { signal } = this.#end;
     const requireLeader = options.requireLeader ?? true;
-    this.#messages = watchMessages(connection, createRequest(key, options), { signal, requireLeader });
+    this.#messages = watchMessages(connection, createRequest(key, options), {
+      signal,
+      requireLeader,
+      lost: () => {
+        this.#isInterrupted = true;
+      },
+      resumed: () => {
+        this.#isInterrupted = false;
+      },
+    });
     this.#created = this.#messages.next();
     this.#created.catch(() => this.close()); // ready() and the iteration report the error
+  }
+
+  /** Whether the watch has lost its member, and hasn't resumed yet. It notices that only while it is iterated. */
+  get isInterrupted(): boolean {
+    return this.#isInterrupted;
   }
 
   /** Resolves when a member has created the watcher: all later changes will be delivered. Rejects if the watch ends first. */

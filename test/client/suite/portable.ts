@@ -2,13 +2,12 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { setTimeout as delay } from "node:timers/promises";
-import { type Client, compare, op, RpcError } from "../../../src/client/index.ts";
+import { compare, op, RpcError } from "../../../src/client/index.ts";
 import { eventually } from "../../support/eventually.ts";
-
-/** A cluster for one test, which may have served earlier ones. Disposing of it closes its clients. */
-interface Backend extends AsyncDisposable {
-  client(): Client;
-}
+import { portableElectTests } from "./elect.ts";
+import { portableLiveTests } from "./live.ts";
+import { portableOnceTests } from "./once.ts";
+import type { Backend } from "./testbed.ts";
 
 export function portableTests(start: () => Promise<Backend>): void {
   test("keys, ranges and transactions", async () => {
@@ -133,4 +132,8 @@ export function portableTests(start: () => Promise<Backend>): void {
     }
     assert.equal(changes.at(-1)?.length, 5, "the events of one revision come together");
   });
+
+  portableOnceTests(start);
+  portableElectTests(start);
+  portableLiveTests(start);
 }

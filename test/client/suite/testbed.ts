@@ -4,6 +4,11 @@ import { Client, type ConnectionOptions } from "../../../src/client/index.ts";
 import type { Member } from "../../../src/db/api/index.ts";
 import { MemoryCluster } from "../../support/memory-host.ts";
 
+/** A cluster for one test, which may have served earlier ones. Disposing of it closes its clients. */
+export interface Backend extends AsyncDisposable {
+  client(): Client;
+}
+
 /** A way from clients to all members of a cluster, on which a test can inject faults. */
 export interface Route extends AsyncDisposable {
   readonly options: Pick<ConnectionOptions, "endpoints" | "dialer">;

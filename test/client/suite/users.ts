@@ -76,7 +76,7 @@ export function userTests(transport: Transport): void {
 }
 
 /** Turns authentication on, and returns a client for each user. Ann may read and write "app/". */
-async function withUsers(testbed: Testbed): Promise<{ readonly root: Client; readonly ann: Client }> {
+export async function withUsers(testbed: Testbed): Promise<{ readonly root: Client; readonly ann: Client }> {
   const { auth } = testbed.client();
   await auth.addUser("root", { password: "secret" });
   await auth.grantRole("root", "root");

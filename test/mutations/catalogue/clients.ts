@@ -52,8 +52,8 @@ export const clientAndApiBugs: readonly PlantedBug[] = [
     },
     {
       file: "src/client/lease-expiry.ts",
-      find: "      this.#checkClocks();\n      return Reflect",
-      replace: "      return Reflect",
+      find: "    checkBeforeReads(this.signal, () => this.#checkClocks());\n",
+      replace: "",
     },
   ),
   bug(

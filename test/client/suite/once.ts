@@ -1,0 +1,181 @@
+// `client.once`: one run among many callers, and the keys and leases that remain.
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { type Client, type Comparison, op } from "../../../src/client/index.ts";
+import { eventually } from "../../support/eventually.ts";
+import { type Backend, Testbed, type Transport } from "./testbed.ts";
+
+const MODES = ["skip", "rerun"] as const;
+const NOT_RUN = { ran: false };
+const RAN = { ran: true, value: "result" };
+
+const job = (): string => "result";
+const never = (): never => assert.fail("the job must not run");
+
+/** The tests that also run on etcd. They share its keys and leases with other tests. */
+export function portableOnceTests(start: () => Promise<Backend>): void {
+  for (const ifInterrupted of MODES) {
+    test(`once, ${ifInterrupted}: one of five callers runs the job, and only the key's lease remains`, async () => {
+      await using backend = await start();
+      const [client, key] = [backend.client(), `once/race-${ifInterrupted}`];
+      const earlier = await client.leases();
+      const results = await Promise.all(
+        Array.from({ length: 5 }, () => backend.client().once(key, job, { ifInterrupted })),
+      );
+      assert.deepEqual(
+        results.filter(({ ran }) => ran),
+        [RAN],
+      );
+      assert.deepEqual(await client.once(key, never, { ifInterrupted }), NOT_RUN);
+      const { kvs } = await client.get(key, { prefix: true });
+      const lease = kvs[0]?.lease ?? 0n;
+      assert.deepEqual([kvs.length, (await client.leaseTime(lease)).grantedTtlSeconds], [1, 86_400]);
+      const added = async () => (await client.leases()).filter((id) => !earlier.includes(id));
+      await eventually("the losers' leases are revoked", async () => (await added()).length === 1);
+
+      await client.revokeLease(lease); // as after `keepSeconds`
+      assert.deepEqual(await client.once(key, job, { ifInterrupted, keepSeconds: Number.POSITIVE_INFINITY }), RAN);
+      assert.deepEqual([(await client.getKey(key))?.lease, await added()], [0n, []]);
+    });
+
+    test(`once, ${ifInterrupted}: keys that are prefixes of each other are independent`, async () => {
+      await using backend = await start();
+      const client = backend.client();
+      const options = { ifInterrupted, keepSeconds: Number.POSITIVE_INFINITY };
+      for (const suffix of ["/lock/a", "/lock", "/a", "", "/"]) {
+        assert.deepEqual(await client.once(`once/nested-${ifInterrupted}${suffix}`, job, options), RAN, suffix);
+      }
+    });
+
+    test(`once, ${ifInterrupted}: a job that throws ${ifInterrupted === "skip" ? "stays done" : "runs again"}`, async () => {
+      await using backend = await start();
+      const [client, key] = [backend.client(), `once/thrown-${ifInterrupted}`];
+      const options = { ifInterrupted, keepSeconds: Number.POSITIVE_INFINITY };
+      await assert.rejects(client.once(key, never, options), /must not run/);
+      assert.deepEqual(await client.once(key, job, options), ifInterrupted === "skip" ? NOT_RUN : RAN);
+    });
+  }
+
+  test("once, skip: others don't wait for the job, and `held` is true while its key exists", async () => {
+    await using backend = await start();
+    const [client, key] = [backend.client(), "once/held"];
+    const options = { keepSeconds: Number.POSITIVE_INFINITY };
+    const result = await client.once(
+      key,
+      async ({ revision, held }) => {
+        assert.deepEqual(await client.once(key, never), NOT_RUN);
+        assert.deepEqual([(await client.getKey(key))?.createRevision, await holds(client, held)], [revision, true]);
+        await client.delete(key);
+        const next = await client.once(key, (turn) => turn.revision > revision, options);
+        return [next, await holds(client, held)];
+      },
+      options,
+    );
+    assert.deepEqual(result, { ran: true, value: [{ ran: true, value: true }, false] });
+  });
+
+  test("once, rerun: others wait, and one takes over when the runner loses its lock; both have run", async () => {
+    await using backend = await start();
+    const [client, key] = [backend.client(), "once/taken-over"];
+    const options = { ifInterrupted: "rerun", keepSeconds: Number.POSITIVE_INFINITY } as const;
+    const queue = async () => (await client.get(`${key}#once/`, { prefix: true, sortBy: "create" })).kvs;
+    const first = await client.once(
+      key,
+      async ({ signal, held }) => {
+        const second = backend.client().once(key, job, options);
+        await eventually("the second caller waits", async () => (await queue()).length === 2);
+        await client.revokeLease((await queue())[0]?.lease ?? 0n);
+        await eventually("the signal is aborted", () => signal.aborted);
+        return [await second, await holds(client, held)];
+      },
+      options,
+    );
+    assert.deepEqual(first, { ran: true, value: [RAN, false] });
+  });
+}
+
+export function onceTests(transport: Transport): void {
+  for (const keepSeconds of [60, Number.POSITIVE_INFINITY]) {
+    test(`a claim whose response is lost is recognized, with keepSeconds ${keepSeconds}`, async (t) => {
+      await using testbed = await Testbed.start(transport);
+      const client = testbed.client();
+      const txn = client.txn.bind(client);
+      let writes = (): number => 0;
+      const loseResponse = () => {
+        writes = testbed.loseNextWriteAnswer(t);
+        return txn();
+      };
+      t.mock.method(client, "txn", loseResponse, { times: 1 });
+      assert.deepEqual(await client.once("k", job, { keepSeconds }), RAN);
+      assert.ok(writes() > 1, "the transaction was repeated");
+      const lease = (await client.getKey("k"))?.lease;
+      await eventually("only the key's lease remains", async () => (await client.leases()).every((id) => id === lease));
+      assert.equal(lease === 0n, keepSeconds !== 60);
+    });
+  }
+
+  test("a lease that ends between its grant and the claim is replaced", async (t) => {
+    await using testbed = await Testbed.start(transport);
+    const client = testbed.client();
+    const grantLease = client.grantLease.bind(client);
+    const grantExpired = async (ttlSeconds: number) => {
+      const lease = await grantLease(ttlSeconds);
+      await client.revokeLease(lease.id);
+      return lease;
+    };
+    t.mock.method(client, "grantLease", grantExpired, { times: 1 });
+    assert.deepEqual(await client.once("k", job, { keepSeconds: 59.5 }), RAN);
+    assert.equal((await client.leaseTime((await client.getKey("k"))?.lease ?? 0n)).grantedTtlSeconds, 60);
+  });
+
+  test("rerun: a job that returns after its lock was lost is done; after a cancellation it isn't", async () => {
+    await using testbed = await Testbed.start(transport);
+    const client = testbed.client();
+    const cancel = new AbortController();
+    const options = { ifInterrupted: "rerun", signal: cancel.signal } as const;
+    await client.once(
+      "lost",
+      async ({ signal }) => {
+        await client.delete("lost#once/", { prefix: true });
+        await eventually("the signal is aborted", () => signal.aborted);
+      },
+      options,
+    );
+    const cancelled = client.once("cancelled", () => cancel.abort(new Error("enough")), options);
+    await assert.rejects(cancelled, /enough/);
+    const { kvs } = await client.get("", { prefix: true });
+    assert.deepEqual(
+      kvs.map(({ keyText }) => keyText),
+      ["lost"],
+    );
+  });
+
+  test("skip: cancelling and closing abort the job's signal, and the call still settles as the job does", async () => {
+    await using testbed = await Testbed.start(transport);
+    const client = testbed.client();
+    const cancel = new AbortController();
+    const abortsBy = (key: string, end: () => void, signal?: AbortSignal) =>
+      client.once(key, (turn) => [turn.signal.aborted, end(), turn.signal.aborted], { signal });
+    const expected = { ran: true, value: [false, undefined, true] };
+    assert.deepEqual(await abortsBy("a", () => cancel.abort(new Error("enough")), cancel.signal), expected);
+    await assert.rejects(client.once("b", never, { signal: cancel.signal }), /enough/);
+    assert.deepEqual(await abortsBy("b", () => client.close()), expected);
+    await assert.rejects(client.once("c", never), { code: "cancelled", message: "the client is closed" });
+  });
+
+  test("wrong arguments are refused before the key is claimed", async () => {
+    await using testbed = await Testbed.start(transport);
+    const client = testbed.client();
+    for (const keepSeconds of [0, -1, Number.NaN, 1e10]) {
+      await assert.rejects(client.once("k", never, { keepSeconds }), /^TypeError: client.once: keepSeconds must be/);
+    }
+    await assert.rejects(client.once("k", never, { ifInterrupted: "retry" as never }), /one of "skip", "rerun"/);
+    await assert.rejects(client.once("k", Promise.resolve() as never), /the job must be a function/);
+    await assert.rejects(client.once("", never), { code: "invalid-argument" });
+    assert.equal((await client.get("", { prefix: true })).count, 0);
+  });
+}
+
+export async function holds(client: Client, held: Comparison): Promise<boolean> {
+  return (await client.txn().when(held).do(op.put("fenced", "")).commit()).succeeded;
+}
