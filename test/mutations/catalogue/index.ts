@@ -6,6 +6,7 @@
 //        of its vote, and writes end in order
 //   214  removed rows are read until the next commit: every reader skips them by the index
 import { isHeldBack, type PlantedBug } from "../planted-bug.ts";
+import { blindBugs } from "./blind.ts";
 import { callBugs } from "./calls.ts";
 import { clientAndApiBugs } from "./clients.ts";
 import { coincidenceBugs } from "./coincidences.ts";
@@ -44,6 +45,7 @@ export const plantedBugs: readonly PlantedBug[] = [
   ...bugsReadAfresh,
   ...coincidenceBugs,
   ...clientAndApiBugs,
+  ...blindBugs,
 ].sort((one, other) => one.number - other.number);
 
 /** Whom faults and oracles may be tuned on. */
