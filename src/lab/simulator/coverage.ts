@@ -101,6 +101,7 @@ const ofCoreAlone: readonly string[] = [
 const ofDatabase = [
   "power lost",
   "process killed",
+  "pauses of all at once",
   "crashes in the background",
   "crashes after installing",
   "write withdrawn",

@@ -1,6 +1,6 @@
 // The deadlines of all leases, by the leader's monotonic clock.
 
-import { Heap } from "../../../base/index.ts";
+import { assert, Heap } from "../../../base/index.ts";
 import type { Lease, LeaseId } from "../../mvcc/index.ts";
 
 interface Deadline {
@@ -32,9 +32,11 @@ export class LeaseClock {
     return this.expiresAt.get(lease);
   }
 
-  /** `expiresAt` is never earlier than before. */
   renew(lease: LeaseId, expiresAt: number): void {
-    if (this.expiresAt.has(lease)) this.expiresAt.set(lease, expiresAt);
+    const before = this.expiresAt.get(lease);
+    if (before === undefined) return;
+    assert(expiresAt >= before, "the deadline of a lease never moves back");
+    this.expiresAt.set(lease, expiresAt);
   }
 
   revoked(lease: LeaseId): void {

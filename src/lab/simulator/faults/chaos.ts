@@ -235,9 +235,18 @@ export class Chaos {
   }
 
   #pause(): void {
+    if (this.#world.settings.database !== undefined && this.#prng.chance(0.3)) return this.#pauseAll();
     const replica = this.#prng.chance(0.5) ? this.#likely() : this.#anyMachine();
     const ms = this.#prng.float() * this.#prng.pick([1, 4, 10]) * this.#election;
     if (replica.running !== undefined) this.#do({ type: "pause", node: replica.id, ms });
+  }
+
+  /** As when their common host is suspended. The leader keeps its term, but its clock jumps past the deadlines of leases. */
+  #pauseAll(): void {
+    const { machines, coverage } = this.#world;
+    coverage.note("pauses of all at once");
+    const ms = (1 + 2 * this.#prng.float()) * this.#election;
+    for (const { id, running } of machines) if (running !== undefined) this.#do({ type: "pause", node: id, ms });
   }
 
   #changeMembership(): void {

@@ -86,6 +86,7 @@ export class ModelOracle implements DatabaseObserver {
   turned(member: SimulatedMember, effects: Effects): void {
     const { id, running } = member;
     if (running === undefined) return;
+    for (const message of effects.messages) this.#proposals.sent(message);
     for (const outcome of effects.outcomes) this.#proposals.concluded({ id, running }, outcome);
     this.#requireLayersAbove({ id, running }, effects);
     this.#requireState({ id, running });

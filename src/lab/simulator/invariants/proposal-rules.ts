@@ -1,5 +1,11 @@
 // The invariants of proposals: each is in the log at most once, and its outcome is the one that the log gives it.
-import { type MemberCommand, memberIdOf, type ProposalOutcome, proposalIdOf } from "../../../db/replica/index.ts";
+import {
+  type MemberCommand,
+  memberIdOf,
+  type PeerMessage,
+  type ProposalOutcome,
+  proposalIdOf,
+} from "../../../db/replica/index.ts";
 import type { Entry, LogIndex } from "../../../raft/index.ts";
 import { proposalName } from "../database/member-service.ts";
 import type { ModelLog } from "../model/model-log.ts";
@@ -50,6 +56,19 @@ export class ProposalRules {
     const isUnknown = expected.result === undefined || ("members" in result && result.members.length === 0);
     requireAnswer(`${id}, entry ${index}`, { index: outcome.index, term: outcome.term }, expected.place);
     if (!isUnknown) requireAnswer(`${id}, entry ${index}`, result, expected.result);
+  }
+
+  /** A leader's refusal makes the follower propose again, unless it has learned the outcome by then. So it must be true. Throws RuleBroken. */
+  sent(message: PeerMessage): void {
+    if (message.type !== "ProposalsRefused") return;
+    const { from, to, incarnation, refusals } = message;
+    for (const { id: number } of refusals) {
+      const index = this.#indexes.get(proposalName({ member: memberIdOf(to), incarnation, number }));
+      if (index === undefined) continue;
+      const { term, command } = this.#log.at(index);
+      if (term === message.term && !changesMembership(command))
+        violated("L3 no phantoms", `${from} refuses a ${command?.type} of ${to} that it has appended at ${index}`);
+    }
   }
 
   /** A change of the membership is concluded by Raft's entry, which follows its command unless a new leader has removed it. */
