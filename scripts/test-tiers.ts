@@ -25,6 +25,7 @@ const PATTERNS: Readonly<Record<Tier, readonly string[]>> = {
   sim: [
     "test/{mutations,simulate,simulation,replay,testing}/**",
     "test/course/{replica-in-virtual-time,explain/sound-replica}.test.ts",
+    "test/client/javascript.test.ts",
     "test/explain/any-trace.test.ts",
     "test/replica/{long-commands,crash-points,memory}.test.ts",
     "test/{api/fuzz,wal/crash}.test.ts",

@@ -51,7 +51,7 @@ export class LinkedAbort implements Disposable {
   readonly #unlinks: readonly (() => void)[] = [];
 
   constructor(signals: readonly (AbortSignal | undefined)[]) {
-    const sources = signals.filter((signal) => signal !== undefined);
+    const sources = signals.filter((signal) => signal !== undefined && signal !== null);
     const aborted = sources.find((source) => source.aborted);
     if (aborted !== undefined) this.abort(aborted.reason);
     else this.#unlinks = sources.map((source) => onAbort(source, () => this.abort(source.reason)));

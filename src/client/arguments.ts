@@ -8,7 +8,12 @@ export interface ValueRule {
   /** Completes "limit must be ...". */
   readonly expected: string;
   readonly accepts: (value: unknown) => boolean;
+  /** Messages don't offer this option. */
+  readonly isInternal?: boolean;
 }
+
+/** The id of a lease or a member, or an object that has it. */
+export type Identified = bigint | { readonly id: bigint };
 
 /** A rule for each option of `T`. The compiler rejects a table that lacks one. */
 export type OptionRules<T> = { readonly [Name in keyof T]-?: ValueRule };
@@ -20,10 +25,12 @@ export const is = {
   flag: rule("true or false", (value) => !value || value === true || value === 1),
   text: rule("a string", (value) => typeof value === "string"),
   bytes: rule("a string or a Uint8Array", (value) => typeof value === "string" || value instanceof Uint8Array),
+  object: rule("an object", isObject),
   callback: rule("a function", (value) => typeof value === "function"),
   integer: rule("a whole number", (value) => Number.isInteger(numberOf(value))),
   seconds: rule("a number of seconds", (value) => Number.isFinite(numberOf(value))),
   milliseconds: rule("a number of milliseconds", (value) => numberOf(value) >= 0),
+  id: rule("a bigint, or an object with the id", (value) => isId(isObject(value) && "id" in value ? value.id : value)),
   signal: rule("an AbortSignal", (value) => isObject(value) && "aborted" in value),
   oneOf: (...words: readonly string[]): ValueRule =>
     rule(`one of "${words.join('", "')}"`, (value) => words.some((word) => word === value)),
@@ -60,13 +67,15 @@ const warned = new Set<string>();
  * mean that it isn't given. `method` is the name in the messages: "client.lock".
  */
 export function checkOptions<T extends object>(method: string, options: T, rules: NoInfer<OptionRules<T>>): void {
-  if (!isObject(options) || Array.isArray(options) || options instanceof AbortSignal) {
+  if (!isObject(options) || Array.isArray(options) || options instanceof AbortSignal || options instanceof Promise) {
     const hint = typeof options === "function" ? "; it takes no callback" : "";
-    const names = Object.keys(rules).join(", ");
-    throw new TypeError(`${method}: the options must be an object { ${names} }, not ${describeValue(options)}${hint}`);
+    const names = namesOf(rules).join(", ");
+    throw new TypeError(
+      `${method}: the options must be an object { ${names} }, not ${describeArgument(options)}${hint}`,
+    );
   }
   for (const name of Object.keys(options) as (keyof T & string)[]) {
-    if (!Object.hasOwn(rules, name)) warnOfOption(method, name, Object.keys(rules));
+    if (!Object.hasOwn(rules, name)) warnOfOption(method, name, namesOf(rules));
     else if (options[name] !== undefined && options[name] !== null)
       checkValue(method, name, options[name], rules[name]);
   }
@@ -74,7 +83,23 @@ export function checkOptions<T extends object>(method: string, options: T, rules
 
 /** Throws TypeError unless the rule accepts the value. */
 export function checkValue(method: string, name: string, value: unknown, { accepts, expected }: ValueRule): void {
-  if (!accepts(value)) throw new TypeError(`${method}: ${name} must be ${expected}, not ${describeValue(value, name)}`);
+  if (!accepts(value))
+    throw new TypeError(`${method}: ${name} must be ${expected}, not ${describeArgument(value, name)}`);
+}
+
+/** Checks the options of a method that only takes a signal, and returns that. */
+export function signalOf(
+  method: string,
+  options: { readonly signal?: AbortSignal | undefined },
+): AbortSignal | undefined {
+  checkOptions(method, options, CANCELLABLE);
+  return options.signal;
+}
+
+/** Throws TypeError if the value is no id. */
+export function idOf(method: string, name: string, value: Identified): bigint {
+  checkValue(method, name, value, is.id);
+  return BigInt(isObject(value) ? value.id : value);
 }
 
 /** Emits a process warning, unless one with the same subject was emitted before. */
@@ -85,7 +110,7 @@ export function warnOnce(subject: string, advice: () => string): void {
 }
 
 /** A value in an error message, on one line. Long strings and the value of a password are left out. */
-export function describeValue(value: unknown, name = ""): string {
+export function describeArgument(value: unknown, name = ""): string {
   if (typeof value === "function") return "a function";
   if (value === undefined || value === null) return String(value);
   if (isObject(value)) {
@@ -104,10 +129,14 @@ export function isObject(value: unknown): value is object {
   return typeof value === "object" && value !== null;
 }
 
+function namesOf(rules: Readonly<Record<string, ValueRule>>): readonly string[] {
+  return Object.keys(rules).filter((name) => rules[name]?.isInternal !== true);
+}
+
 function warnOfOption(method: string, name: string, known: readonly string[]): void {
   warnOnce(
     `${method}: the unknown option ${JSON.stringify(name)} is ignored`,
-    () => didYouMean(nearestOptions(name, known)) || `; the options are ${known.join(", ")}`,
+    () => didYouMean(nearestOptions(name, known)) || `; known options: ${known.join(", ") || "none"}`,
   );
 }
 
@@ -119,6 +148,12 @@ function nearestOptions(name: string, known: readonly string[]): readonly string
   if (synonym !== undefined) return [synonym];
   const contains = (whole: string, part: string) => part.length > 2 && whole.toLowerCase().includes(part.toLowerCase());
   return known.filter((option) => contains(option, name) || contains(name, option));
+}
+
+/** A number above 2^53 has lost digits, so it names another lease or member. */
+function isId(value: unknown): boolean {
+  if (typeof value === "string") return /^(-?\d+|0x[\da-f]+)$/i.test(value);
+  return typeof value === "bigint" || Number.isSafeInteger(value);
 }
 
 /** NaN for anything but a number, a bigint or the text of one. */

@@ -1,21 +1,32 @@
 // The Client class: the methods that programs call.
 import { KV, Lease } from "../protocol/etcd/proto/index.ts";
+import { CANCELLABLE, checkOptions, checkValue, type Identified, idOf, is, signalOf } from "./arguments.ts";
 import { AuthCalls } from "./auth.ts";
 import { ClusterCalls } from "./cluster.ts";
-import { type Cancellable, Connection, type ConnectionOptions } from "./connection/connection.ts";
+import { type Cancellable, Connection } from "./connection/connection.ts";
+import type { ClientOptions } from "./connection/connection-options.ts";
+import { CLIENT_PUT_RULES, type ClientPutOptions, putExpiring } from "./expiring-put.ts";
 import { deleteRange, put, range } from "./kv/index.ts";
-import { type Bytes, type Header, type KeyValue, toHeader } from "./kv/key-value.ts";
+import { type Bytes, type Header, KEY_SELECTION, type KeyValue, toHeader } from "./kv/key-value.ts";
 import {
+  DELETE_RULES,
   type DeleteOptions,
+  GET_RULES,
   type GetOptions,
-  type PutOptions,
   toDeleteRequest,
   toPutRequest,
   toRangeRequest,
 } from "./kv/options.ts";
 import type { DeleteResult, GetResult, PutResult } from "./kv/results.ts";
-import { Txn } from "./kv/txn.ts";
-import { KeptLease, type LeaseTime, requestLease } from "./lease.ts";
+import { TXN_PARTS, Txn, type TxnParts } from "./kv/txn.ts";
+import {
+  grantOptionsOf,
+  KeptLease,
+  type LeaseOptions,
+  type LeaseTime,
+  requestLease,
+  warnOfMilliseconds,
+} from "./lease.ts";
 import { MaintenanceCalls } from "./maintenance.ts";
 import { requireNode } from "./node-version.ts";
 import { KeyedMutex } from "./recipes/conflict.ts";
@@ -23,15 +34,27 @@ import type { Duty } from "./recipes/duty.ts";
 import { elect } from "./recipes/elect.ts";
 import { Leadership, observeLeader } from "./recipes/election.ts";
 import { type Live, LiveMap, type LiveOptions } from "./recipes/live.ts";
-import { Lock, type LockHolder, type LockOptions, lockHolder } from "./recipes/lock.ts";
+import {
+  LOCK_OPTIONS,
+  Lock,
+  type LockArgument,
+  type LockedAction,
+  type LockHolder,
+  type LockOptions,
+  lockArguments,
+  lockHolder,
+  whileHeld,
+} from "./recipes/lock.ts";
 import { type OnceOptions, type OnceResult, once } from "./recipes/once.ts";
-import { type Transaction, transaction } from "./recipes/transaction.ts";
+import { type ClientTransaction, transaction } from "./recipes/transaction.ts";
 import { type Change, update } from "./recipes/update.ts";
 import { firstInQueue } from "./recipes/wait-queue.ts";
 import { type HistoryOptions, history } from "./watch/history.ts";
-import { type WatchedChange, Watcher, type WatchOptions } from "./watch/watch.ts";
+import { WATCH_RULES, type WatchedChange, Watcher, type WatchOptions } from "./watch/watch.ts";
 
 const LOCK_TTL_SECONDS = 60;
+const CLIENT_GET_RULES = { ...GET_RULES, ...CANCELLABLE };
+const CLIENT_DELETE_RULES = { ...DELETE_RULES, ...CANCELLABLE };
 
 /**
  * A client of a Keelson or etcd cluster: `await using client = new Client({ endpoints: ["127.0.0.1:2379"] })`.
@@ -48,7 +71,7 @@ export class Client implements AsyncDisposable {
   readonly #updates = new KeyedMutex();
 
   /** Connects with the first call. Throws EndpointError, TlsOptionsError, and an Error if Node.js is too old. */
-  constructor(options: ConnectionOptions) {
+  constructor(options: ClientOptions | ClientOptions["endpoints"]) {
     requireNode(process.versions.node);
     this.connection = new Connection(options);
     this.cluster = new ClusterCalls(this.connection);
@@ -65,21 +88,27 @@ export class Client implements AsyncDisposable {
     this.close();
   }
 
-  async put(key: Bytes, value: Bytes, options: PutOptions & Cancellable = {}): Promise<PutResult> {
+  async put(key: Bytes, value: Bytes, options: ClientPutOptions = {}): Promise<PutResult> {
+    checkOptions("client.put", options, CLIENT_PUT_RULES);
+    const ttlSeconds = options.ttlSeconds ?? undefined;
+    if (ttlSeconds !== undefined) return await putExpiring(this.connection, { key, value, ttlSeconds }, options);
     return await put(this.connection, toPutRequest(key, value, options), { signal: options.signal });
   }
 
   /** Reads the key, or the keys that the options select. */
   async get(key: Bytes, options: GetOptions & Cancellable = {}): Promise<GetResult> {
+    checkOptions("client.get", options, CLIENT_GET_RULES);
     return await range(this.connection, toRangeRequest(key, options), { signal: options.signal });
   }
 
   /** Reads one key. Undefined if it doesn't exist. */
-  async getKey(key: Bytes, options: Cancellable = {}): Promise<KeyValue | undefined> {
-    return (await this.get(key, options)).kvs[0];
+  async getKey(key: Bytes, options: GetOptions & Cancellable = {}): Promise<KeyValue | undefined> {
+    checkOptions("client.getKey", options, CLIENT_GET_RULES);
+    return (await range(this.connection, toRangeRequest(key, options), { signal: options.signal })).kvs[0];
   }
 
   async delete(key: Bytes, options: DeleteOptions & Cancellable = {}): Promise<DeleteResult> {
+    checkOptions("client.delete", options, CLIENT_DELETE_RULES);
     return await deleteRange(this.connection, toDeleteRequest(key, options), { signal: options.signal });
   }
 
@@ -88,7 +117,9 @@ export class Client implements AsyncDisposable {
    * if the key changed concurrently. If `change` returns undefined, nothing is written. The key keeps its lease. Resolves with its
    * resulting state.
    */
-  async update(key: Bytes, change: Change, { signal }: Cancellable = {}): Promise<KeyValue | undefined> {
+  async update(key: Bytes, change: Change, options: Cancellable = {}): Promise<KeyValue | undefined> {
+    checkValue("client.update", "the change", change, is.callback);
+    const signal = signalOf("client.update", options);
     return await update(this, { key, change, mutex: this.#updates, signal });
   }
 
@@ -96,101 +127,131 @@ export class Client implements AsyncDisposable {
    * Reads and writes several keys atomically: `client.transaction(async (tx) => tx.put("b", (await tx.get("a")) ?? ""))`. Runs the function
    * again if a key that it read changes before the commit.
    */
-  async transaction<T>(action: (tx: Transaction) => Promise<T> | T, options: Cancellable = {}): Promise<T> {
-    return await transaction(this, action, options);
+  async transaction<T>(action: (tx: ClientTransaction) => Promise<T> | T, options: Cancellable = {}): Promise<T> {
+    checkValue("client.transaction", "the action", action, is.callback);
+    return await transaction(this, action, { signal: signalOf("client.transaction", options) });
   }
 
-  txn(): Txn {
-    return new Txn(this.connection);
+  /** Builds a transaction, beginning with `parts`. Nothing is sent before `commit()`. */
+  txn(parts: TxnParts = {}): Txn {
+    checkOptions("client.txn", parts, TXN_PARTS);
+    return new Txn(this.connection, parts);
   }
 
   /** Discards the history before `revision`. With `physical`, resolves when it is removed from the member's disk. */
   async compact(
     revision: number,
-    { physical = false, signal }: { readonly physical?: boolean | undefined } & Cancellable = {},
+    options: { readonly physical?: boolean | undefined } & Cancellable = {},
   ): Promise<Header> {
-    const request = { revision: BigInt(revision), physical };
+    checkValue("client.compact", "the revision", revision, is.integer);
+    checkOptions("client.compact", options, { physical: is.flag, signal: is.signal });
+    const { physical, signal } = options;
+    const request = { revision: BigInt(revision), physical: Boolean(physical) };
     return toHeader((await this.connection.unary(KV.method.compact, request, { kind: "write", signal })).header);
   }
 
   /** The changes of a key or a range, oldest first, from the last compaction until now. */
   history(key: Bytes, options: HistoryOptions = {}): AsyncGenerator<WatchedChange, void, undefined> {
+    checkOptions("client.history", options, { ...KEY_SELECTION, ...CANCELLABLE });
     return history(this.connection, key, options);
   }
 
-  watch(key: Bytes, options: WatchOptions = {}): Watcher {
+  /** Watches a key or a range: `for await (const { events } of client.watch("users/", { prefix: true }))`. */
+  watch(key: Bytes, options: WatchOptions = {}, ...surplus: readonly never[]): Watcher {
+    if ([options, ...surplus].some(is.callback.accepts)) {
+      throw new TypeError("client.watch takes no callback; write: for await (const { events } of client.watch(key))");
+    }
+    checkOptions("client.watch", options, WATCH_RULES);
     return new Watcher(this.connection, key, options);
   }
 
   /** Grants a lease, and renews it until it is revoked, closed or lost. */
-  async lease(
-    ttlSeconds: number,
-    { id, signal }: { readonly id?: bigint | undefined } & Cancellable = {},
-  ): Promise<KeptLease> {
-    return KeptLease.grant(this.connection, { ttlSeconds, id, signal });
+  async lease(ttlSeconds: number, options: LeaseOptions = {}): Promise<KeptLease> {
+    const grant = grantOptionsOf("client.lease", ttlSeconds, options);
+    warnOfMilliseconds(grant.ttlSeconds);
+    return KeptLease.grant(this.connection, grant);
   }
 
   /** Grants a lease that isn't renewed. The granted TTL may be longer than the requested one. */
   async grantLease(
     ttlSeconds: number,
-    { id, signal }: { readonly id?: bigint | undefined } & Cancellable = {},
+    options: LeaseOptions = {},
   ): Promise<{ readonly id: bigint; readonly ttlSeconds: number }> {
-    const granted = await requestLease(this.connection, { ttlSeconds, id, signal });
+    const granted = await requestLease(this.connection, grantOptionsOf("client.grantLease", ttlSeconds, options));
     return { id: granted.id, ttlSeconds: granted.ttlSeconds };
   }
 
   /** Ends a lease and deletes its keys. */
-  async revokeLease(id: bigint, { signal }: Cancellable = {}): Promise<Header> {
+  async revokeLease(lease: Identified, options: Cancellable = {}): Promise<Header> {
+    const id = idOf("client.revokeLease", "the lease", lease);
+    const signal = signalOf("client.revokeLease", options);
     const { header } = await this.connection.unary(Lease.method.leaseRevoke, { ID: id }, { kind: "write", signal });
     return toHeader(header);
   }
 
   async leaseTime(
-    id: bigint,
-    { keys = false, signal }: { readonly keys?: boolean | undefined } & Cancellable = {},
+    lease: Identified,
+    options: { readonly keys?: boolean | undefined } & Cancellable = {},
   ): Promise<LeaseTime> {
-    const time = await this.connection.unary(Lease.method.leaseTimeToLive, { ID: id, keys }, { kind: "read", signal });
+    checkOptions("client.leaseTime", options, { keys: is.flag, signal: is.signal });
+    const request = { ID: idOf("client.leaseTime", "the lease", lease), keys: Boolean(options.keys) };
+    const call = { kind: "read", signal: options.signal } as const;
+    const time = await this.connection.unary(Lease.method.leaseTimeToLive, request, call);
     return { ttlSeconds: Number(time.TTL), grantedTtlSeconds: Number(time.grantedTTL), keys: time.keys };
   }
 
-  async leases({ signal }: Cancellable = {}): Promise<readonly bigint[]> {
+  async leases(options: Cancellable = {}): Promise<readonly bigint[]> {
+    const signal = signalOf("client.leases", options);
     const { leases } = await this.connection.unary(Lease.method.leaseLeases, {}, { kind: "read", signal });
     return leases.map(({ ID }) => ID);
   }
 
   /** Waits for the lock `name`. `await using lock = await client.lock("name")` releases it at the end of the block. */
-  async lock(name: Bytes, { ttlSeconds = LOCK_TTL_SECONDS, signal }: LockOptions = {}): Promise<Lock> {
-    return Lock.acquire(this.connection, { name, lease: await this.#session(ttlSeconds, signal), signal });
+  lock(name: Bytes, options?: LockOptions): Promise<Lock>;
+  /** Waits for the lock `name`, runs `action`, and releases the lock. Settles as `action` does. */
+  lock<T>(name: Bytes, action: LockedAction<T>, options?: LockOptions): Promise<T>;
+  lock<T>(name: Bytes, options: LockOptions | undefined, action: LockedAction<T>): Promise<T>;
+  async lock(name: Bytes, ...rest: readonly LockArgument[]): Promise<unknown> {
+    const { options, action } = lockArguments("client.lock", name, rest);
+    const lock = Lock.acquire(this.connection, { name, lease: await this.#session(options), signal: options.signal });
+    return action === undefined ? lock : whileHeld(await lock, action);
   }
 
   /** Takes the lock `name` if it is free. Otherwise resolves with undefined, without waiting; `lockHolder` names the holder. */
-  async tryLock(name: Bytes, { ttlSeconds = LOCK_TTL_SECONDS, signal }: LockOptions = {}): Promise<Lock | undefined> {
+  tryLock(name: Bytes, options?: LockOptions): Promise<Lock | undefined>;
+  /** Runs `action` under the lock `name`, and settles as it does. If the lock isn't free, resolves with undefined instead. */
+  tryLock<T>(name: Bytes, action: LockedAction<T>, options?: LockOptions): Promise<T | undefined>;
+  tryLock<T>(name: Bytes, options: LockOptions | undefined, action: LockedAction<T>): Promise<T | undefined>;
+  async tryLock(name: Bytes, ...rest: readonly LockArgument[]): Promise<unknown> {
+    const { options, action } = lockArguments("client.tryLock", name, rest);
+    const { signal } = options;
     if ((await this.lockHolder(name, { signal })) !== undefined) return undefined; // saves granting a lease
-    return await Lock.tryAcquire(this.connection, { name, lease: await this.#session(ttlSeconds, signal), signal });
+    const lock = await Lock.tryAcquire(this.connection, { name, lease: await this.#session(options), signal });
+    return lock === undefined || action === undefined ? lock : whileHeld(lock, action);
   }
 
   /** The holder of the lock `name`. Undefined if it is free. */
   async lockHolder(name: Bytes, options: Cancellable = {}): Promise<LockHolder | undefined> {
-    return await lockHolder(this.connection, name, options);
+    return await lockHolder(this.connection, name, { signal: signalOf("client.lockHolder", options) });
   }
 
   /** Waits to become leader of the election `name`. Observers see `value`. */
-  async campaign(
-    name: Bytes,
-    value: Bytes,
-    { ttlSeconds = LOCK_TTL_SECONDS, signal }: LockOptions = {},
-  ): Promise<Leadership> {
-    const lease = await this.#session(ttlSeconds, signal);
-    return Leadership.campaign(this.connection, { name, value, lease, signal });
+  async campaign(name: Bytes, value: Bytes, options: LockOptions = {}): Promise<Leadership> {
+    checkValue("client.campaign", "the name", name, is.bytes);
+    checkValue("client.campaign", "the value", value, is.bytes);
+    checkOptions("client.campaign", options, LOCK_OPTIONS);
+    const lease = await this.#session(options);
+    return Leadership.campaign(this.connection, { name, value, lease, signal: options.signal });
   }
 
   /** The key and value of the leader of the election `name`. Undefined if there is none. */
   async leader(name: Bytes, options: Cancellable = {}): Promise<KeyValue | undefined> {
-    return (await firstInQueue(this.connection, name, options)).kv;
+    return (await firstInQueue(this.connection, name, { signal: signalOf("client.leader", options) })).kv;
   }
 
   /** Yields the leader of the election `name`, now and after every change. */
-  observe(name: Bytes, { signal }: { readonly signal: AbortSignal }): AsyncGenerator<KeyValue, void, undefined> {
+  observe(name: Bytes, options: Cancellable = {}): AsyncGenerator<KeyValue, void, undefined> {
+    const signal = signalOf("client.observe", options) ?? this.connection.ended;
     return observeLeader(this.connection, { name, signal });
   }
 
@@ -216,9 +277,9 @@ export class Client implements AsyncDisposable {
   }
 
   /** Grants the lease of a lock or a leadership. If the signal is aborted, rejects with its reason, as the wait that follows does. */
-  async #session(ttlSeconds: number, signal: AbortSignal | undefined): Promise<KeptLease> {
+  async #session({ ttlSeconds, signal }: LockOptions): Promise<KeptLease> {
     try {
-      return await this.lease(ttlSeconds, signal && { signal });
+      return await this.lease(ttlSeconds ?? LOCK_TTL_SECONDS, { signal });
     } catch (error) {
       throw signal?.aborted === true ? signal.reason : error;
     }

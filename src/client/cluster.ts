@@ -1,5 +1,6 @@
 // Cluster membership: listing, adding, removing, updating and promoting members.
 import { Cluster, type Member } from "../protocol/etcd/proto/index.ts";
+import { checkOptions, checkValue, type Identified, idOf, is, signalOf } from "./arguments.ts";
 import type { Cancellable, Connection } from "./connection/connection.ts";
 
 /** A member that was added but never started has an empty name and no client URLs. */
@@ -20,18 +21,20 @@ export class ClusterCalls {
     this.#connection = connection;
   }
 
-  async members({ signal }: Cancellable = {}): Promise<readonly ClusterMember[]> {
+  async members(options: Cancellable = {}): Promise<readonly ClusterMember[]> {
     const request = { linearizable: true };
-    const call = { kind: "read", signal } as const;
+    const call = { kind: "read", signal: signalOf("cluster.members", options) } as const;
     return (await this.#connection.unary(Cluster.method.memberList, request, call)).members.map(memberOf);
   }
 
   /** Adds a member; start it afterwards. A learner has no vote until it is promoted. */
   async add(
-    peerUrls: readonly string[],
-    { isLearner = false, signal }: { readonly isLearner?: boolean | undefined } & Cancellable = {},
+    peerUrls: string | readonly string[],
+    options: { readonly isLearner?: boolean | undefined } & Cancellable = {},
   ): Promise<{ readonly member: ClusterMember; readonly members: readonly ClusterMember[] }> {
-    const request = { peerURLs: [...peerUrls], isLearner };
+    checkOptions("cluster.add", options, { isLearner: is.flag, signal: is.signal });
+    const { isLearner, signal } = options;
+    const request = { peerURLs: urlsOf("cluster.add", peerUrls), isLearner: Boolean(isLearner) };
     const { member, members } = await this.#connection.unary(Cluster.method.memberAdd, request, {
       kind: "write",
       signal,
@@ -40,34 +43,34 @@ export class ClusterCalls {
     return { member: memberOf(member), members: members.map(memberOf) };
   }
 
-  async remove(id: bigint, { signal }: Cancellable = {}): Promise<readonly ClusterMember[]> {
-    const { members } = await this.#connection.unary(
-      Cluster.method.memberRemove,
-      { ID: id },
-      { kind: "write", signal },
-    );
-    return members.map(memberOf);
+  async remove(member: Identified, options: Cancellable = {}): Promise<readonly ClusterMember[]> {
+    const request = { ID: idOf("cluster.remove", "the member", member) };
+    const call = { kind: "write", signal: signalOf("cluster.remove", options) } as const;
+    return (await this.#connection.unary(Cluster.method.memberRemove, request, call)).members.map(memberOf);
   }
 
   async update(
-    id: bigint,
-    peerUrls: readonly string[],
-    { signal }: Cancellable = {},
+    member: Identified,
+    peerUrls: string | readonly string[],
+    options: Cancellable = {},
   ): Promise<readonly ClusterMember[]> {
-    const request = { ID: id, peerURLs: [...peerUrls] };
-    const { members } = await this.#connection.unary(Cluster.method.memberUpdate, request, { kind: "write", signal });
-    return members.map(memberOf);
+    const request = { ID: idOf("cluster.update", "the member", member), peerURLs: urlsOf("cluster.update", peerUrls) };
+    const call = { kind: "write", signal: signalOf("cluster.update", options) } as const;
+    return (await this.#connection.unary(Cluster.method.memberUpdate, request, call)).members.map(memberOf);
   }
 
   /** Makes a learner a voter. */
-  async promote(id: bigint, { signal }: Cancellable = {}): Promise<readonly ClusterMember[]> {
-    const { members } = await this.#connection.unary(
-      Cluster.method.memberPromote,
-      { ID: id },
-      { kind: "write", signal },
-    );
-    return members.map(memberOf);
+  async promote(member: Identified, options: Cancellable = {}): Promise<readonly ClusterMember[]> {
+    const request = { ID: idOf("cluster.promote", "the member", member) };
+    const call = { kind: "write", signal: signalOf("cluster.promote", options) } as const;
+    return (await this.#connection.unary(Cluster.method.memberPromote, request, call)).members.map(memberOf);
   }
+}
+
+function urlsOf(method: string, peerUrls: string | readonly string[]): string[] {
+  const urls = [peerUrls].flat();
+  for (const url of urls) checkValue(method, "a peer URL", url, is.text);
+  return urls;
 }
 
 function memberOf({ ID, name, peerURLs, clientURLs, isLearner }: Member): ClusterMember {

@@ -5,7 +5,7 @@ import type { CallFailure } from "./grpc/outcome.ts";
 
 /**
  * A write whose outcome is unknown: it was sent, and may have been applied or may still be. Send it again only if it is idempotent.
- * `message` and `code` give the reason why there is no answer.
+ * `message` and `code` give the reason why there is no answer, or why a repeated attempt was refused.
  */
 export class IndeterminateError extends RpcError {
   override readonly name = "IndeterminateError";

@@ -6,15 +6,19 @@
 // The types use Node's, such as AbortSignal. The reference below loads those for projects that list their own `types`.
 /// <reference types="node" preserve="true" />
 export { RPC_CODES, type RpcCode, RpcError } from "../protocol/etcd/index.ts";
+export { Auth, Cluster, KV, Lease, Maintenance, Watch } from "../protocol/etcd/proto/index.ts";
+export type { Identified } from "./arguments.ts";
 export { AuthCalls, type Permission, type PermissionType } from "./auth.ts";
 export { Client } from "./client.ts";
 export type { ClusterCalls, ClusterMember } from "./cluster.ts";
-export { type CallOptions, type Cancellable, Connection, type ConnectionOptions } from "./connection/connection.ts";
+export { type CallOptions, type Cancellable, Connection } from "./connection/connection.ts";
+export type { ClientOptions, ConnectionOptions } from "./connection/connection-options.ts";
 export type { Credentials } from "./connection/sign-in.ts";
 export { addressOf, EndpointError } from "./endpoint.ts";
 export { CompactedError, IndeterminateError, RestoredError } from "./errors.ts";
+export type { ClientPutOptions } from "./expiring-put.ts";
 export { type Bytes, type Header, type KeyRange, type KeySelection, type KeyValue, keyRange } from "./kv/key-value.ts";
-export type { DeleteOptions, GetOptions, PutOptions } from "./kv/options.ts";
+export type { DeleteOptions, GetOptions, PutOperationOptions, PutOptions } from "./kv/options.ts";
 export type { DeleteResult, GetResult, OperationResult, PutResult, TxnResult } from "./kv/results.ts";
 export {
   type Comparison,
@@ -26,14 +30,14 @@ export {
   type Txn,
   type TxnParts,
 } from "./kv/txn.ts";
-export { KeptLease, type LeaseTime, renewals, renewLease } from "./lease.ts";
+export { KeptLease, type LeaseOptions, type LeaseTime, renewals, renewLease } from "./lease.ts";
 export { type EndpointStatus, MaintenanceCalls } from "./maintenance.ts";
 export type { Duty, Turn } from "./recipes/duty.ts";
 export { Leadership, observeLeader } from "./recipes/election.ts";
 export type { Live, LiveOptions } from "./recipes/live.ts";
-export { Lock, type LockHolder, type LockOptions } from "./recipes/lock.ts";
+export { Lock, type LockedAction, type LockHolder, type LockOptions } from "./recipes/lock.ts";
 export type { OnceOptions, OnceResult } from "./recipes/once.ts";
-export type { Transaction } from "./recipes/transaction.ts";
+export type { ClientTransaction, Transaction } from "./recipes/transaction.ts";
 export { type PemSource, type TlsOptions, TlsOptionsError } from "./tls/tls-options.ts";
 export { type HistoryOptions, history } from "./watch/history.ts";
 export { type WatchEvent, type WatchedChange, Watcher, type WatchOptions } from "./watch/watch.ts";

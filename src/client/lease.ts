@@ -7,8 +7,9 @@ import {
   Lease as LeaseService,
 } from "../protocol/etcd/proto/index.ts";
 import { UNNEEDED } from "./abort.ts";
+import { checkOptions, checkValue, type Identified, idOf, is, signalOf, warnOnce } from "./arguments.ts";
 import type { CallOptions, Cancellable, Connection } from "./connection/connection.ts";
-import { rpcErrorOf } from "./errors.ts";
+import { IndeterminateError, rpcErrorOf } from "./errors.ts";
 import { StreamError } from "./grpc/call-stream.ts";
 import { LeaseExpiry } from "./lease-expiry.ts";
 import { performance } from "./real-time.ts";
@@ -152,6 +153,31 @@ export interface GrantOptions extends Pick<CallOptions, "signal" | "timeoutMs"> 
   readonly id?: bigint | undefined;
 }
 
+export interface LeaseOptions extends Cancellable {
+  /** The id of the new lease. Default: a random one. */
+  readonly id?: Identified | undefined;
+}
+
+/** The checked arguments of a method that grants a lease. TTLs are whole seconds; rounding up never ends a lease early. */
+export function grantOptionsOf(method: string, ttlSeconds: number, options: LeaseOptions): GrantOptions {
+  checkValue(method, "ttlSeconds", ttlSeconds, is.seconds);
+  checkOptions(method, options, { id: is.id, signal: is.signal });
+  return {
+    ttlSeconds: Math.ceil(Number(ttlSeconds)),
+    id: idOf(method, "id", options.id ?? 0n),
+    signal: options.signal,
+  };
+}
+
+/** A lease that is renewed needs no long TTL, and other lock libraries count in milliseconds. */
+export function warnOfMilliseconds(ttlSeconds: number): void {
+  if (ttlSeconds < 1000 || ttlSeconds % 1000 !== 0) return;
+  warnOnce(
+    `ttlSeconds is ${ttlSeconds}, so a lock or lease outlives a crash by ${Math.round(ttlSeconds / 60)} minutes`,
+    () => `; if that is in milliseconds, pass ${ttlSeconds / 1000}`,
+  );
+}
+
 /** Grants a lease. Its TTL counts from the first request that may have been applied. */
 export async function requestLease(
   connection: Connection,
@@ -168,7 +194,7 @@ export async function requestLease(
     return { id, ttlSeconds: Number(TTL), askedMs };
   } catch (error) {
     // The lease exists because an earlier attempt was applied, whose answer was lost.
-    const isOurs = error instanceof RpcError && error.message === ALREADY_EXISTS && error.cause !== undefined;
+    const isOurs = error instanceof IndeterminateError && error.message === ALREADY_EXISTS;
     if (!isOurs) throw error;
     return { id, ttlSeconds, askedMs };
   }
@@ -222,7 +248,8 @@ export class KeptLease implements AsyncDisposable {
   }
 
   /** Ends the lease and deletes its keys. */
-  async revoke({ signal }: Cancellable = {}): Promise<void> {
+  async revoke(options: Cancellable = {}): Promise<void> {
+    const signal = signalOf("lease.revoke", options);
     this.close();
     this.#expiry.release();
     await revokeLease(this.#connection, this.id, { signal });
@@ -249,7 +276,7 @@ export class KeptLease implements AsyncDisposable {
 }
 
 /** Revokes a lease, unless it is gone already. Retried until a member answers: otherwise the waiters of a lock would wait for the whole TTL. */
-async function revokeLease(connection: Connection, id: bigint, { signal }: Cancellable): Promise<void> {
+export async function revokeLease(connection: Connection, id: bigint, { signal }: Cancellable): Promise<void> {
   try {
     await connection.unary(LeaseService.method.leaseRevoke, { ID: id }, { kind: "idempotent write", signal });
   } catch (error) {

@@ -1,6 +1,7 @@
 // Maintenance calls. Each concerns the member in use; to choose the member, give the client a single endpoint.
 import { Maintenance, type SnapshotResponse } from "../protocol/etcd/proto/index.ts";
 import { onAbort } from "./abort.ts";
+import { checkValue, type Identified, idOf, is, signalOf } from "./arguments.ts";
 import type { Cancellable, Connection } from "./connection/connection.ts";
 import { rpcErrorOf } from "./errors.ts";
 import { StreamError } from "./grpc/call-stream.ts";
@@ -31,7 +32,8 @@ export class MaintenanceCalls {
     this.#connection = connection;
   }
 
-  async status({ signal }: Cancellable = {}): Promise<EndpointStatus> {
+  async status(options: Cancellable = {}): Promise<EndpointStatus> {
+    const signal = signalOf("maintenance.status", options);
     const status = await this.#connection.unary(Maintenance.method.status, {}, { kind: "read", signal });
     return {
       header: toHeader(status.header),
@@ -50,8 +52,10 @@ export class MaintenanceCalls {
   /** A hash of the history up to `revision` (0: the current one). It is equal on all members of a healthy cluster. */
   async hashKv(
     revision = 0,
-    { signal }: Cancellable = {},
+    options: Cancellable = {},
   ): Promise<{ readonly hash: number; readonly compactRevision: number }> {
+    checkValue("maintenance.hashKv", "the revision", revision, is.integer);
+    const signal = signalOf("maintenance.hashKv", options);
     const request = { revision: BigInt(revision) };
     const { hash, compactRevision } = await this.#connection.unary(Maintenance.method.hashKV, request, {
       kind: "read",
@@ -61,7 +65,8 @@ export class MaintenanceCalls {
   }
 
   /** Returns unused space in the member's files to the file system. */
-  async defragment({ signal }: Cancellable = {}): Promise<void> {
+  async defragment(options: Cancellable = {}): Promise<void> {
+    const signal = signalOf("maintenance.defragment", options);
     await this.#connection.unary(
       Maintenance.method.defragment,
       {},
@@ -70,12 +75,18 @@ export class MaintenanceCalls {
   }
 
   /** Transfers leadership to `target`. The member in use must be the leader. */
-  async moveLeader(target: bigint, { signal }: Cancellable = {}): Promise<void> {
-    await this.#connection.unary(Maintenance.method.moveLeader, { targetID: target }, { kind: "write", signal });
+  async moveLeader(target: Identified, options: Cancellable = {}): Promise<void> {
+    const request = { targetID: idOf("maintenance.moveLeader", "the member", target) };
+    const signal = signalOf("maintenance.moveLeader", options);
+    await this.#connection.unary(Maintenance.method.moveLeader, request, { kind: "write", signal });
   }
 
   /** Yields a backup of the member's store in chunks. Throws RpcError if it is incomplete. */
-  async *snapshot({ signal }: Cancellable = {}): AsyncGenerator<SnapshotResponse, void, undefined> {
+  snapshot(options: Cancellable = {}): AsyncGenerator<SnapshotResponse, void, undefined> {
+    return this.#snapshot(signalOf("maintenance.snapshot", options));
+  }
+
+  async *#snapshot(signal: AbortSignal | undefined): AsyncGenerator<SnapshotResponse, void, undefined> {
     let hasBegun = false;
     try {
       for await (const response of this.#snapshotOnce(signal)) {

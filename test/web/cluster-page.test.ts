@@ -267,7 +267,7 @@ test("behind 250 leases, every member shows the lock, and the lease that ends ne
   const leases = await Promise.all(Array.from({ length: 250 }, () => client.grantLease(7200)));
   const next = await client.grantLease(3600);
   await client.put("ends-next", "", { lease: next.id });
-  const held = await client.lock("locks/deploy", { ttlSeconds: 9000 });
+  const held = await client.lock("locks/deploy", { ttlSeconds: 10_800 });
   const page = await openPage();
   for (const endpoint of cluster.clientUrls) {
     await page.goto(`${endpoint}/ui/`);

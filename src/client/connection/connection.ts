@@ -13,8 +13,9 @@ import {
 import { RpcError } from "../../protocol/etcd/index.ts";
 import { Auth, Maintenance } from "../../protocol/etcd/proto/index.ts";
 import type { ResponseListener } from "../../protocol/http2/index.ts";
+import { checkOptions, checkValue, is, isObject, type OptionRules, rule } from "../arguments.ts";
 import { CONCURRENCY_LIMITS, ConcurrencyLimiter } from "../concurrency-limiter.ts";
-import { type Endpoint, EndpointError, endpointOf } from "../endpoint.ts";
+import { type Endpoint, endpointOf } from "../endpoint.ts";
 import { type IndeterminateError, rpcErrorOf } from "../errors.ts";
 import { CallStream } from "../grpc/call-stream.ts";
 import type { Channel } from "../grpc/channel.ts";
@@ -22,37 +23,13 @@ import { SpreadQueue } from "../grpc/spread.ts";
 import type { CallOutcome } from "../grpc/unary-call.ts";
 import { performance } from "../real-time.ts";
 import { TlsConnector } from "../tls/tls-connector.ts";
-import type { TlsOptions } from "../tls/tls-options.ts";
+import { type ClientOptions, type ConnectionOptions, connectionOptionsOf, msOf } from "./connection-options.ts";
 import { isSameTarget, type MemberLink } from "./dial.ts";
-import { type Dialer, dialerNetwork, type Network, tcpNetwork } from "./network.ts";
+import { dialerNetwork, type Network, tcpNetwork } from "./network.ts";
 import { type CleanupRequest, PickFirst } from "./pick-first.ts";
 import { openStream, type Request, sendWithRetries } from "./request.ts";
 import { headersOf } from "./request-headers.ts";
 import { type Credentials, SignIn } from "./sign-in.ts";
-
-export interface ConnectionOptions {
-  /**
-   * `host:port`, `http://host:port` or `https://host:port` of some or all members of one cluster. The first that answers is used. An
-   * endpoint without a scheme uses TLS if the option `tls` is given.
-   */
-  readonly endpoints: readonly string[];
-  /** For members that speak TLS. */
-  readonly tls?: TlsOptions | undefined;
-  /** For clusters with authentication. Signs in with the first call, and again when a token is refused. */
-  readonly credentials?: Credentials | undefined;
-  /** The timeout for finding a member that can be reached. Default: 2000. */
-  readonly dialTimeoutMs?: number | undefined;
-  /** The timeout of a call, including retries. Default: 10,000, so that a member's own "request timed out" arrives first. */
-  readonly requestTimeoutMs?: number | undefined;
-  /** The client pings a member whose answer is outstanding for this long. Default: 300. */
-  readonly dialKeepAliveTimeMs?: number | undefined;
-  /** The client switches members if nothing arrives for this long after a ping. Default: 500. */
-  readonly dialKeepAliveTimeoutMs?: number | undefined;
-  /** @internal Replaces DNS, TCP and TLS. Excludes `tls`. */
-  readonly dialer?: Dialer | undefined;
-  /** @internal The name that `lockHolder` reports for this client's locks. Default: host name and process id, which differ between runs. */
-  readonly holderName?: string | undefined;
-}
 
 export interface Cancellable {
   /** Cancels the call. A read then rejects with "cancelled"; a write that was already sent rejects with IndeterminateError. */
@@ -82,6 +59,18 @@ interface StreamOptions extends Omit<CallOptions, "kind"> {
 interface StreamLink extends Omit<MemberLink, "channel"> {
   readonly channel: { readonly canOpen: boolean; call(...args: Parameters<Channel["call"]>): void };
 }
+
+const CALL_OPTIONS: OptionRules<CallOptions> = {
+  kind: is.oneOf("read", "idempotent write", "write"),
+  timeoutMs: is.milliseconds,
+  requireLeader: is.flag,
+  metadata: is.object,
+  signal: is.signal,
+};
+const UNARY_METHOD = rule(
+  "a unary one, such as KV.method.range",
+  (value) => isObject(value) && Reflect.get(value, "methodKind") === "unary",
+);
 
 const DIAL_TIMEOUT_MS = 2000;
 const REQUEST_TIMEOUT_MS = 10_000;
@@ -113,8 +102,8 @@ export class Connection {
   readonly #versions = new WeakMap<StreamLink["channel"], Promise<string | undefined>>();
 
   /** Throws EndpointError for an invalid endpoint, and TlsOptionsError for unusable certificates. Connects with the first call. */
-  constructor(options: ConnectionOptions) {
-    if (options.endpoints.length === 0) throw new EndpointError("no endpoint is given");
+  constructor(given: ClientOptions | ClientOptions["endpoints"]) {
+    const options = connectionOptionsOf(given);
     const endpoints = options.endpoints.map((text) => endpointOf(text, { hasTls: options.tls !== undefined }));
     this.#dialTimeoutMs = options.dialTimeoutMs ?? DIAL_TIMEOUT_MS;
     this.requestTimeoutMs = options.requestTimeoutMs ?? REQUEST_TIMEOUT_MS;
@@ -167,12 +156,17 @@ export class Connection {
   async unary<I extends DescMessage, O extends DescMessage>(
     method: DescMethodUnary<I, O>,
     request: MessageInitShape<I>,
-    options: CallOptions,
+    options: CallOptions = { kind: "write" },
   ): Promise<MessageShape<O>> {
+    checkValue("connection.unary", "the method", method, UNARY_METHOD);
+    checkValue("connection.unary", "the request", request, is.object);
+    checkOptions("connection.unary", options, CALL_OPTIONS);
     const message = toBinary(method.input, create(method.input, request));
     const requireLeader = options.requireLeader ?? needsLeader(method, request);
     const key = "key" in request && request.key instanceof Uint8Array ? request.key : undefined;
-    return fromBinary(method.output, await this.request(pathOf(method), message, { ...options, requireLeader, key }));
+    // Without a kind, the call must not be repeated.
+    const call = { ...options, kind: options.kind ?? "write", timeoutMs: msOf(options.timeoutMs), requireLeader, key };
+    return fromBinary(method.output, await this.request(pathOf(method), message, call));
   }
 
   /** @internal Like `unary`, with a method's path ("/package.Service/Method") and encoded messages. Errors name `key`. */

@@ -7,8 +7,8 @@
 //     unknown           retry   retry              IndeterminateError
 //     refused           reject  reject             reject
 //
-// An idempotent write that times out after one attempt of unknown outcome rejects with IndeterminateError, whatever its later attempts
-// said.
+// After one attempt of unknown outcome, an idempotent write succeeds or rejects with IndeterminateError. A later refusal only shows that the
+// later attempt wasn't applied.
 import { RpcError } from "../../protocol/etcd/index.ts";
 import { onAbort } from "../abort.ts";
 import { IndeterminateError, leavesMember, meaningOf, rpcErrorOf, type UnreachableError } from "../errors.ts";
@@ -74,7 +74,7 @@ export async function sendWithRetries(
     const nowMs = performance.now();
     if (showsBadMember(link, outcome, { sentMs, endedMs: nowMs })) members.leave(link);
     const meaning = isBusySignIn(request, outcome) ? "not-now" : meaningOf(outcome, link);
-    if (meaning === "refused") throw Object.assign(rpcErrorOf(outcome), indeterminate && { cause: indeterminate });
+    if (meaning === "refused") throw refusalAfter(indeterminate, rpcErrorOf(outcome));
 
     const error = cancellation(request) ?? rpcErrorOf(outcome);
     if (meaning === "not-now") refusal = error;
@@ -99,6 +99,12 @@ export async function openStream<T>(members: PickFirst, request: Request, open: 
     if (link !== undefined) return open(link);
     await waitForLink(members, request, {});
   }
+}
+
+/** The error of a refused call. It has the refusal's code and text, even if an `earlier` attempt leaves the outcome unknown. */
+function refusalAfter(earlier: IndeterminateError | undefined, refusal: RpcError): RpcError {
+  if (earlier === undefined) return refusal;
+  return Object.assign(new IndeterminateError(refusal.code, refusal.message), { cause: earlier });
 }
 
 /** Whether a failed attempt is a reason to switch members. */

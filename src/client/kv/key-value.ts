@@ -3,6 +3,7 @@
 // Revisions, versions and terms are numbers: they count changes, and 2^53 of them take 285 years at a million per second. Ids of leases,
 // members and clusters use all 64 bits, so they are bigints.
 import type { ResponseHeader } from "../../protocol/etcd/proto/index.ts";
+import { describeArgument, is, type OptionRules } from "../arguments.ts";
 
 /** A key or a value. Strings are encoded as UTF-8. */
 export type Bytes = string | Uint8Array;
@@ -65,14 +66,18 @@ const NO_BYTES = new Uint8Array(0);
 const OPEN_END = Uint8Array.of(0);
 
 /** Throws TypeError for other types, which JavaScript programs may pass: they would be stored as an empty or unintended value. */
-export function toBytes(bytes: Bytes): Uint8Array {
+export function toBytes(bytes: Bytes, role: "key" | "value" = "key"): Uint8Array {
   if (typeof bytes === "string") return ENCODER.encode(bytes);
   if (bytes instanceof Uint8Array) return bytes;
-  throw new TypeError(`keys and values are strings or Uint8Arrays, not ${kindOf(bytes)}`);
+  const hint = role === "value" && isData(bytes) ? "; convert it with JSON.stringify()" : "";
+  throw new TypeError(
+    `keys and values are strings or Uint8Arrays, but the ${role} is ${describeArgument(bytes)}${hint}`,
+  );
 }
 
-function kindOf(value: unknown): string {
-  return typeof value === "object" && value !== null ? (value.constructor?.name ?? "object") : String(value);
+/** Whether JSON.stringify keeps the value. */
+function isData(value: unknown): boolean {
+  return ["Object", "Array", "Number", "Boolean"].includes(value?.constructor?.name ?? "");
 }
 
 /** A string that distinguishes any two keys, for use in a Map. Decoding as UTF-8 would merge keys that aren't valid text. */
@@ -123,6 +128,8 @@ export interface KeySelection {
   readonly rangeEnd?: Bytes | undefined;
 }
 
+export const KEY_SELECTION: OptionRules<KeySelection> = { prefix: is.flag, fromKey: is.flag, rangeEnd: is.bytes };
+
 /** @internal A range as the API encodes it. An empty end means the key alone. */
 export interface KeyRange {
   readonly key: Uint8Array;
@@ -131,13 +138,13 @@ export interface KeyRange {
 
 /** @internal The range that a key and a selection describe. Throws TypeError if the selection has more than one option. */
 export function keyRange(key: Bytes, { prefix, fromKey, rangeEnd }: KeySelection): KeyRange {
-  const ways = [prefix === true, fromKey === true, rangeEnd !== undefined].filter(Boolean).length;
+  const ways = [prefix, fromKey, rangeEnd !== undefined].filter(Boolean).length;
   if (ways > 1) throw new TypeError("prefix, fromKey and rangeEnd exclude each other");
   const begin = toBytes(key);
   if (rangeEnd !== undefined) return { key: begin, rangeEnd: toBytes(rangeEnd) };
-  if (prefix !== true && fromKey !== true) return { key: begin, rangeEnd: NO_BYTES };
+  if (!prefix && !fromKey) return { key: begin, rangeEnd: NO_BYTES };
   if (begin.length === 0) return { key: OPEN_END, rangeEnd: OPEN_END };
-  return { key: begin, rangeEnd: prefix === true ? endOfPrefix(begin) : OPEN_END };
+  return { key: begin, rangeEnd: prefix ? endOfPrefix(begin) : OPEN_END };
 }
 
 /** Whether `range` includes the key. */

@@ -7,7 +7,8 @@ import {
   RangeRequest_SortTarget,
   type RangeRequestSchema,
 } from "../../protocol/etcd/proto/index.ts";
-import { type Bytes, type KeySelection, keyRange, toBytes } from "./key-value.ts";
+import { checkOptions, type Identified, idOf, is, isObject, type OptionRules, rule } from "../arguments.ts";
+import { type Bytes, KEY_SELECTION, type KeySelection, keyRange, toBytes } from "./key-value.ts";
 
 export interface PutOptions {
   /** The lease to attach the key to; it must exist. Default: the key has no lease afterwards. */
@@ -18,6 +19,12 @@ export interface PutOptions {
   readonly ignoreValue?: boolean | undefined;
   /** Keep the lease, for an existing key: `lease` must not be given. */
   readonly ignoreLease?: boolean | undefined;
+}
+
+/** The options of `op.put`: those of PutOptions, and `lease` may be the lease itself. */
+export interface PutOperationOptions extends Omit<PutOptions, "lease"> {
+  /** The lease to attach the key to, or its id; it must exist. Default: the key has no lease afterwards. */
+  readonly lease?: Identified | undefined;
 }
 
 export interface GetOptions extends KeySelection {
@@ -44,6 +51,30 @@ export interface DeleteOptions extends KeySelection {
   readonly prevKv?: boolean | undefined;
 }
 
+export const PUT_RULES: OptionRules<PutOperationOptions> = {
+  lease: is.id,
+  prevKv: is.flag,
+  ignoreValue: is.flag,
+  ignoreLease: is.flag,
+};
+
+export const GET_RULES: OptionRules<GetOptions> = {
+  ...KEY_SELECTION,
+  limit: is.integer,
+  revision: is.integer,
+  sortBy: is.oneOf("key", "version", "create", "mod", "value"),
+  order: rule('"ascend" or "descend"', (value) => /^(asc|desc)(end|ending)?$/i.test(String(value))),
+  serializable: is.flag,
+  keysOnly: is.flag,
+  countOnly: is.flag,
+  minModRevision: is.integer,
+  maxModRevision: is.integer,
+  minCreateRevision: is.integer,
+  maxCreateRevision: is.integer,
+};
+
+export const DELETE_RULES: OptionRules<DeleteOptions> = { ...KEY_SELECTION, prevKv: is.flag };
+
 const SORT_TARGETS = {
   key: RangeRequest_SortTarget.KEY,
   version: RangeRequest_SortTarget.VERSION,
@@ -52,11 +83,15 @@ const SORT_TARGETS = {
   value: RangeRequest_SortTarget.VALUE,
 };
 
-export function toPutRequest(key: Bytes, value: Bytes, options: PutOptions): MessageInitShape<typeof PutRequestSchema> {
+export function toPutRequest(
+  key: Bytes,
+  value: Bytes,
+  options: PutOperationOptions,
+): MessageInitShape<typeof PutRequestSchema> {
   return {
     key: toBytes(key),
-    value: toBytes(value),
-    lease: options.lease ?? 0n,
+    value: toBytes(value, "value"),
+    lease: options.lease ? idOf("put", "lease", options.lease) : 0n,
     prevKv: options.prevKv ?? false,
     ignoreValue: options.ignoreValue ?? false,
     ignoreLease: options.ignoreLease ?? false,
@@ -82,11 +117,23 @@ export function toRangeRequest(key: Bytes, options: GetOptions): MessageInitShap
 
 /** `sortBy` implies ascending order. Without an order, etcd would apply the limit before it sorts. */
 function sortOrder({ order, sortBy }: GetOptions): RangeRequest_SortOrder {
-  if (order === "descend") return RangeRequest_SortOrder.DESCEND;
-  if (order === "ascend" || (sortBy !== undefined && sortBy !== "key")) return RangeRequest_SortOrder.ASCEND;
-  return RangeRequest_SortOrder.NONE;
+  if (order) return /^desc/i.test(order) ? RangeRequest_SortOrder.DESCEND : RangeRequest_SortOrder.ASCEND;
+  return (sortBy ?? "key") === "key" ? RangeRequest_SortOrder.NONE : RangeRequest_SortOrder.ASCEND;
 }
 
 export function toDeleteRequest(key: Bytes, options: DeleteOptions): MessageInitShape<typeof DeleteRangeRequestSchema> {
   return { ...keyRange(key, options), prevKv: options.prevKv ?? false };
+}
+
+/** `checkOptions` for a function of one key. `keys.map(op.get)` passes an index in the place of the options. */
+export function checkKeyOptions<T extends object>(method: string, options: T, rules: NoInfer<OptionRules<T>>): void {
+  if (typeof options !== "number") checkOptions<T>(method, options, rules);
+}
+
+/** Throws TypeError if a put inside a transaction has a TTL. That needs a lease, which a transaction can't grant. */
+export function refuseTtl(method: string, options: object): void {
+  if (!isObject(options) || (Reflect.get(options, "ttlSeconds") ?? undefined) === undefined) return;
+  throw new TypeError(
+    `${method}: a transaction can't grant the lease for ttlSeconds; pass { lease: await client.grantLease(ttlSeconds) }`,
+  );
 }

@@ -7,13 +7,30 @@ import {
   type RequestOpSchema,
   type TxnRequestSchema,
 } from "../../protocol/etcd/proto/index.ts";
+import {
+  checkOptions,
+  checkValue,
+  type Identified,
+  idOf,
+  is,
+  isObject,
+  type OptionRules,
+  rule,
+  signalOf,
+  type ValueRule,
+} from "../arguments.ts";
 import type { Cancellable, Connection } from "../connection/connection.ts";
 import { commitTxn } from "./index.ts";
-import { type Bytes, type KeySelection, keyRange, toBytes } from "./key-value.ts";
+import { type Bytes, KEY_SELECTION, type KeySelection, keyRange, toBytes } from "./key-value.ts";
 import {
+  checkKeyOptions,
+  DELETE_RULES,
   type DeleteOptions,
+  GET_RULES,
   type GetOptions,
-  type PutOptions,
+  PUT_RULES,
+  type PutOperationOptions,
+  refuseTtl,
   toDeleteRequest,
   toPutRequest,
   toRangeRequest,
@@ -27,12 +44,23 @@ export type Operation = MessageInitShape<typeof RequestOpSchema>;
 
 export type Relation = "=" | "!=" | "<" | ">";
 
-const RESULTS: Readonly<Record<Relation, Compare_CompareResult>> = {
+/** With JavaScript's spellings. */
+const RESULTS: Readonly<Record<Relation | "==" | "===" | "!==", Compare_CompareResult>> = {
   "=": Compare_CompareResult.EQUAL,
+  "==": Compare_CompareResult.EQUAL,
+  "===": Compare_CompareResult.EQUAL,
   "!=": Compare_CompareResult.NOT_EQUAL,
+  "!==": Compare_CompareResult.NOT_EQUAL,
   "<": Compare_CompareResult.LESS,
   ">": Compare_CompareResult.GREATER,
 };
+
+const RELATION = rule('"=", "!=", "<" or ">"', (value) => Object.hasOwn(RESULTS, String(value)));
+const COMPARISON = rule(
+  "made by compare, or lock.held",
+  (value) => isObject(value) && "key" in value && value.key instanceof Uint8Array,
+);
+const OPERATION = rule("made by op", (value) => isObject(value) && "request" in value);
 
 /**
  * Conditions. The counters of a missing key compare as 0; any comparison of its value is false, even "!=". A condition on a range must hold
@@ -40,30 +68,49 @@ const RESULTS: Readonly<Record<Relation, Compare_CompareResult>> = {
  */
 export const compare = {
   version: (key: Bytes, relation: Relation, version: number, keys: KeySelection = {}): Comparison =>
-    comparison(key, keys, relation, Compare_CompareTarget.VERSION, { case: "version", value: BigInt(version) }),
+    comparison(key, keys, relation, Compare_CompareTarget.VERSION, {
+      case: "version",
+      value: counter("version", version),
+    }),
   createRevision: (key: Bytes, relation: Relation, revision: number, keys: KeySelection = {}): Comparison =>
-    comparison(key, keys, relation, Compare_CompareTarget.CREATE, { case: "createRevision", value: BigInt(revision) }),
+    comparison(key, keys, relation, Compare_CompareTarget.CREATE, {
+      case: "createRevision",
+      value: counter("createRevision", revision),
+    }),
   modRevision: (key: Bytes, relation: Relation, revision: number, keys: KeySelection = {}): Comparison =>
-    comparison(key, keys, relation, Compare_CompareTarget.MOD, { case: "modRevision", value: BigInt(revision) }),
+    comparison(key, keys, relation, Compare_CompareTarget.MOD, {
+      case: "modRevision",
+      value: counter("modRevision", revision),
+    }),
   value: (key: Bytes, relation: Relation, value: Bytes, keys: KeySelection = {}): Comparison =>
-    comparison(key, keys, relation, Compare_CompareTarget.VALUE, { case: "value", value: toBytes(value) }),
-  lease: (key: Bytes, relation: Relation, lease: bigint, keys: KeySelection = {}): Comparison =>
-    comparison(key, keys, relation, Compare_CompareTarget.LEASE, { case: "lease", value: lease }),
+    comparison(key, keys, relation, Compare_CompareTarget.VALUE, { case: "value", value: toBytes(value, "value") }),
+  lease: (key: Bytes, relation: Relation, lease: Identified, keys: KeySelection = {}): Comparison =>
+    comparison(key, keys, relation, Compare_CompareTarget.LEASE, {
+      case: "lease",
+      value: idOf("compare.lease", "the lease", lease),
+    }),
 };
 
 /** Operations. They are applied in order, so a get sees earlier writes of its transaction. */
 export const op = {
-  put: (key: Bytes, value: Bytes, options: PutOptions = {}): Operation => ({
-    request: { case: "requestPut", value: toPutRequest(key, value, options) },
-  }),
-  get: (key: Bytes, options: GetOptions = {}): Operation => ({
-    request: { case: "requestRange", value: toRangeRequest(key, options) },
-  }),
-  delete: (key: Bytes, options: DeleteOptions = {}): Operation => ({
-    request: { case: "requestDeleteRange", value: toDeleteRequest(key, options) },
-  }),
+  put: (key: Bytes, value: Bytes, options: PutOperationOptions = {}): Operation => {
+    refuseTtl("op.put", options);
+    checkOptions("op.put", options, PUT_RULES);
+    return { request: { case: "requestPut", value: toPutRequest(key, value, options) } };
+  },
+  get: (key: Bytes, options: GetOptions = {}): Operation => {
+    checkKeyOptions("op.get", options, GET_RULES);
+    return { request: { case: "requestRange", value: toRangeRequest(key, options) } };
+  },
+  delete: (key: Bytes, options: DeleteOptions = {}): Operation => {
+    checkKeyOptions("op.delete", options, DELETE_RULES);
+    return { request: { case: "requestDeleteRange", value: toDeleteRequest(key, options) } };
+  },
   /** A nested transaction. All conditions are evaluated before any operation is applied. */
-  txn: (txn: TxnParts): Operation => ({ request: { case: "requestTxn", value: toTxnRequest(txn) } }),
+  txn: (txn: TxnParts): Operation => {
+    checkOptions("op.txn", txn, TXN_PARTS);
+    return { request: { case: "requestTxn", value: toTxnRequest(txn) } };
+  },
 };
 
 /** If all conditions in `when` hold, the operations in `do` are applied, else those in `otherwise`. */
@@ -73,19 +120,24 @@ export interface TxnParts {
   readonly otherwise?: readonly Operation[] | undefined;
 }
 
+export const TXN_PARTS: OptionRules<TxnParts> = { when: is.anything, do: is.anything, otherwise: is.anything };
+
 /**
  * Builds a transaction: `await client.txn().when(compare.version("k", "=", 0)).do(op.put("k", "v")).otherwise(op.get("k")).commit()`. Each
  * call appends. No method is named `then`, because `await` would mistake the builder for a promise.
  */
 export class Txn {
   readonly #connection: Connection;
-  readonly #when: Comparison[] = [];
-  readonly #do: Operation[] = [];
-  readonly #otherwise: Operation[] = [];
+  readonly #when: Comparison[];
+  readonly #do: Operation[];
+  readonly #otherwise: Operation[];
 
   /** @internal */
-  constructor(connection: Connection) {
+  constructor(connection: Connection, parts: TxnParts = {}) {
     this.#connection = connection;
+    this.#when = [parts.when ?? []].flat();
+    this.#do = [parts.do ?? []].flat();
+    this.#otherwise = [parts.otherwise ?? []].flat();
   }
 
   when(...comparisons: readonly Comparison[]): this {
@@ -104,7 +156,8 @@ export class Txn {
   }
 
   /** Sends the transaction. It is retried like a read if it has only gets, and otherwise like a write. */
-  async commit({ signal }: Cancellable = {}): Promise<TxnResult> {
+  async commit(options: Cancellable = {}): Promise<TxnResult> {
+    const signal = signalOf("txn.commit", options);
     const request = toTxnRequest({ when: this.#when, do: this.#do, otherwise: this.#otherwise });
     return commitTxn(this.#connection, request, { kind: kindOf(request), signal });
   }
@@ -121,7 +174,23 @@ export function kindOf(request: MessageInitShape<typeof TxnRequestSchema>): "rea
 }
 
 export function toTxnRequest({ when, do: then, otherwise }: TxnParts): MessageInitShape<typeof TxnRequestSchema> {
-  return { compare: [...(when ?? [])], success: [...(then ?? [])], failure: [...(otherwise ?? [])] };
+  return {
+    compare: listOf("a condition", when, COMPARISON),
+    success: listOf("an operation", then, OPERATION),
+    failure: listOf("an operation", otherwise, OPERATION),
+  };
+}
+
+/** A checked copy. JavaScript programs also pass one item for a list, and a list for an item. */
+function listOf<T>(name: string, items: readonly T[] | undefined, itemRule: ValueRule): T[] {
+  const list = ([] as T[]).concat(items ?? []).flat() as T[];
+  for (const item of list) checkValue("txn", name, item, itemRule);
+  return list;
+}
+
+function counter(name: string, value: number): bigint {
+  checkValue(`compare.${name}`, "the operand", value, is.integer);
+  return BigInt(value);
 }
 
 function comparison(
@@ -131,5 +200,8 @@ function comparison(
   target: Compare_CompareTarget,
   targetUnion: NonNullable<Comparison["targetUnion"]>,
 ): Comparison {
+  const method = `compare.${targetUnion.case}`;
+  checkValue(method, "the relation", relation, RELATION);
+  checkOptions(method, keys, KEY_SELECTION);
   return { ...keyRange(key, keys), result: RESULTS[relation], target, targetUnion };
 }

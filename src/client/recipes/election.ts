@@ -1,5 +1,6 @@
 // Leader election: the first candidate in a wait queue leads, and its value is visible to observers.
 import { RpcError } from "../../protocol/etcd/index.ts";
+import { signalOf } from "../arguments.ts";
 import type { Cancellable, Connection } from "../connection/connection.ts";
 import { CompactedError, isOutage } from "../errors.ts";
 import { type Bytes, type Header, type KeyValue, toText } from "../kv/key-value.ts";
@@ -38,7 +39,8 @@ export class Leadership implements AsyncDisposable {
   }
 
   /** Changes the value that observers see. Rejects with RpcError "failed-precondition" if the leadership is lost. */
-  async proclaim(value: Bytes, { signal }: Cancellable = {}): Promise<void> {
+  async proclaim(value: Bytes, options: Cancellable = {}): Promise<void> {
+    const signal = signalOf("leadership.proclaim", options);
     const { key, revision } = this.#entry;
     const { succeeded } = await new Txn(this.#connection)
       .when(compare.createRevision(key, "=", revision))
@@ -47,8 +49,8 @@ export class Leadership implements AsyncDisposable {
     if (!succeeded) throw new RpcError("failed-precondition", "election: session expired");
   }
 
-  async resign({ signal }: Cancellable = {}): Promise<void> {
-    await this.#lease.revoke({ signal }); // deletes the key, too
+  async resign(options: Cancellable = {}): Promise<void> {
+    await this.#lease.revoke({ signal: signalOf("leadership.resign", options) }); // deletes the key, too
   }
 
   async [Symbol.asyncDispose](): Promise<void> {

@@ -1,12 +1,13 @@
 // A distributed lock: the first client in a wait queue holds it.
 import { hostname } from "node:os";
 import { RpcError } from "../../protocol/etcd/index.ts";
-import { is, type OptionRules } from "../arguments.ts";
+import { checkOptions, checkValue, is, type OptionRules, signalOf } from "../arguments.ts";
 import type { Cancellable, Connection } from "../connection/connection.ts";
 import { type Bytes, type Header, toText } from "../kv/key-value.ts";
 import { type Comparison, compare } from "../kv/txn.ts";
 import type { KeptLease } from "../lease.ts";
 import { Watcher } from "../watch/watch.ts";
+import type { Turn } from "./duty.ts";
 import { type Acquisition, acquire, firstInQueue, tryAcquire } from "./wait-queue.ts";
 
 export interface LockOptions {
@@ -17,6 +18,12 @@ export interface LockOptions {
 }
 
 export const LOCK_OPTIONS: OptionRules<LockOptions> = { ttlSeconds: is.seconds, signal: is.signal };
+
+/** A function that runs while a lock is held. */
+export type LockedAction<T> = (lock: Lock) => T | Promise<T>;
+
+/** An argument of `lock` and `tryLock` after the name. They take options and a function in either order. */
+export type LockArgument = LockOptions | LockedAction<unknown> | undefined;
 
 /** The holder of a lock. */
 export interface LockHolder {
@@ -35,7 +42,7 @@ export interface LockSession {
 }
 
 /** A lock that is held until it is released or lost. */
-export class Lock implements AsyncDisposable {
+export class Lock implements Turn, AsyncDisposable {
   /** The key that exists while the lock is held. */
   readonly key: string;
   /** A fencing token: greater for each holder than for all earlier ones. Send it with writes to other systems, so that they can reject stale ones. */
@@ -73,12 +80,18 @@ export class Lock implements AsyncDisposable {
     return this.#lease.lost;
   }
 
+  /** The same as `lost`, under the name that `once`, `elect` and `fetch` use. */
+  get signal(): AbortSignal {
+    return this.lost;
+  }
+
   /** A condition that is true while the lock is held: `client.txn().when(lock.held).do(...)` writes nothing after a loss. */
   get held(): Comparison {
     return compare.createRevision(this.key, "=", this.revision);
   }
 
-  async release({ signal }: Cancellable = {}): Promise<void> {
+  async release(options: Cancellable = {}): Promise<void> {
+    const signal = signalOf("lock.release", options);
     this.#watcher.close();
     await this.#lease.revoke({ signal }); // deletes the key, too
   }
@@ -94,6 +107,28 @@ export class Lock implements AsyncDisposable {
       this.#lease.lose(new RpcError("not-found", "the lock's key was deleted"));
       return;
     }
+  }
+}
+
+/** Checks the arguments of `lock` and `tryLock`, and puts them in order. */
+export function lockArguments(
+  method: string,
+  name: Bytes,
+  [first, second]: readonly LockArgument[],
+): { readonly options: LockOptions; readonly action: LockedAction<unknown> | undefined } {
+  const [options = {}, action] = typeof first === "function" ? [second, first] : [first, second];
+  checkValue(method, "the name", name, is.bytes);
+  checkOptions(method, options as LockOptions, LOCK_OPTIONS);
+  if (action !== undefined) checkValue(method, "the last argument", action, is.callback);
+  return { options: options as LockOptions, action: action as LockedAction<unknown> | undefined };
+}
+
+/** Runs `action`, and releases the lock. A failed release doesn't hide the action's outcome: renewals have stopped, so the lock expires. */
+export async function whileHeld<T>(lock: Lock, action: LockedAction<T>): Promise<T> {
+  try {
+    return await action(lock);
+  } finally {
+    await lock.release().catch(() => undefined);
   }
 }
 

@@ -3,8 +3,10 @@
 // All reads of an attempt use one revision, and writes are buffered. The commit is one Txn, on the condition that no key that was read has
 // changed. If one has, the function runs again.
 import { RpcError } from "../../protocol/etcd/index.ts";
+import { checkOptions, type Identified, is } from "../arguments.ts";
 import type { Cancellable } from "../connection/connection.ts";
 import { type Bytes, type KeyValue, toBytes, toMapKey, toText } from "../kv/key-value.ts";
+import { checkKeyOptions, refuseTtl } from "../kv/options.ts";
 import { compare, type Operation, op } from "../kv/txn.ts";
 import { performance } from "../real-time.ts";
 import { backOff } from "./conflict.ts";
@@ -21,13 +23,18 @@ export interface Transaction {
   delete(key: Bytes): void;
 }
 
+/** The Transaction that the client provides. Its `put` also takes the lease itself, which a program's own implementation need not. */
+export interface ClientTransaction extends Transaction {
+  put(key: Bytes, value: Bytes, options?: { readonly lease?: Identified | undefined }): void;
+}
+
 /**
  * Runs `action` and commits its writes atomically. It runs again after a conflict, so it should have no other side effects. If the outcome
  * of the commit is unknown, rejects with IndeterminateError and doesn't retry.
  */
 export async function transaction<T>(
   client: RecipeClient,
-  action: (tx: Transaction) => Promise<T> | T,
+  action: (tx: ClientTransaction) => Promise<T> | T,
   { signal }: Cancellable,
 ): Promise<T> {
   for (let conflicts = 1; ; conflicts++) {
@@ -44,7 +51,7 @@ export async function transaction<T>(
 }
 
 /** One run of the function. */
-class Attempt implements Transaction {
+class Attempt implements ClientTransaction {
   readonly #client: RecipeClient;
   readonly #signal: AbortSignal | undefined;
   /** Both by `toMapKey`. */
@@ -58,23 +65,30 @@ class Attempt implements Transaction {
     this.#signal = signal;
   }
 
-  async get(key: Bytes): Promise<Uint8Array | undefined> {
+  /** Options are only taken to warn of them: `prefix` must not go unnoticed. */
+  async get(key: Bytes, options = {}): Promise<Uint8Array | undefined> {
+    checkKeyOptions("tx.get", options, {});
     const name = toMapKey(key);
     const written = this.#writes.get(name);
     if (written !== undefined) return written.value;
     return (await this.#read(name, toBytes(key)))?.value;
   }
 
-  async getText(key: Bytes): Promise<string | undefined> {
+  async getText(key: Bytes, options = {}): Promise<string | undefined> {
+    checkKeyOptions("tx.getText", options, {});
     const value = await this.get(key);
     return value && toText(value);
   }
 
-  put(key: Bytes, value: Bytes, { lease }: { readonly lease?: bigint | undefined } = {}): void {
-    this.#writes.set(toMapKey(key), { value: toBytes(value), operation: op.put(key, value, { lease }) });
+  put(key: Bytes, value: Bytes, options: { readonly lease?: Identified | undefined } = {}): void {
+    refuseTtl("tx.put", options);
+    checkOptions("tx.put", options, { lease: is.id });
+    const { lease } = options;
+    this.#writes.set(toMapKey(key), { value: toBytes(value, "value"), operation: op.put(key, value, { lease }) });
   }
 
-  delete(key: Bytes): void {
+  delete(key: Bytes, options = {}): void {
+    checkKeyOptions("tx.delete", options, {});
     this.#writes.set(toMapKey(key), { value: undefined, operation: op.delete(key) });
   }
 

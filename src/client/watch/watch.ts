@@ -9,8 +9,17 @@ import {
   type WatchResponse,
 } from "../../protocol/etcd/proto/index.ts";
 import { LinkedAbort, UNNEEDED } from "../abort.ts";
+import { is, type OptionRules, rule } from "../arguments.ts";
 import type { Connection } from "../connection/connection.ts";
-import { type Bytes, type Header, type KeySelection, KeyValue, keyRange, toHeader } from "../kv/key-value.ts";
+import {
+  type Bytes,
+  type Header,
+  KEY_SELECTION,
+  type KeySelection,
+  KeyValue,
+  keyRange,
+  toHeader,
+} from "../kv/key-value.ts";
 import { watchMessages } from "./watch-messages.ts";
 
 export interface WatchOptions extends KeySelection {
@@ -27,6 +36,16 @@ export interface WatchOptions extends KeySelection {
   /** Ends the watch, as `close()` does. */
   readonly signal?: AbortSignal | undefined;
 }
+
+export const WATCH_RULES: OptionRules<WatchOptions> = {
+  ...KEY_SELECTION,
+  startRevision: is.integer,
+  prevKv: is.flag,
+  without: rule('"puts" or "deletes"', (value) => /^(put|delete)s?$/.test(String(value))),
+  progressNotify: is.flag,
+  requireLeader: is.flag,
+  signal: is.signal,
+};
 
 export type WatchEvent =
   | { readonly type: "put"; readonly kv: KeyValue; readonly prevKv: KeyValue | undefined }
@@ -116,8 +135,8 @@ function createRequest(key: Bytes, options: WatchOptions): MessageInitShape<type
 }
 
 function filtersOf(without: WatchOptions["without"]): WatchCreateRequest_FilterType[] {
-  if (without === undefined) return [];
-  return [without === "puts" ? WatchCreateRequest_FilterType.NOPUT : WatchCreateRequest_FilterType.NODELETE];
+  if (!without) return [];
+  return [without.startsWith("put") ? WatchCreateRequest_FilterType.NOPUT : WatchCreateRequest_FilterType.NODELETE];
 }
 
 function eventOf({ type, kv, prevKv }: EventMessage): WatchEvent {

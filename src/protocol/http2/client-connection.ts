@@ -5,7 +5,7 @@ import { KIND } from "./field-rules.ts";
 import { ConnectionError, ERROR, FRAME, PREFACE, SETTING } from "./frames.ts";
 import type { Headers } from "./header-reader.ts";
 
-export interface ClientOptions extends CommonOptions {
+export interface ClientConnectionOptions extends CommonOptions {
   /** The server's first settings have arrived: streams can be opened. */
   readonly ready: () => void;
   /** A stream has ended, for any reason. */
@@ -17,14 +17,14 @@ const STREAM_ID_MAX = 0x7fff_ffff;
 const PING_PAYLOAD = new Uint8Array(8);
 
 export class ClientConnection extends BaseConnection<ClientStream> {
-  private readonly options: ClientOptions;
+  private readonly options: ClientConnectionOptions;
   private nextStream = 1;
   private _responseFrames = 0;
   private _isPingPending = false;
   /** The number of streams that the server allows to be open. */
   private streamsMax = Number.POSITIVE_INFINITY;
 
-  constructor(options: ClientOptions) {
+  constructor(options: ClientConnectionOptions) {
     super(options, { peer: "server", preface: PREFACE });
     this.options = options;
     this.sendSettings([[SETTING.enablePush, 0]]);

@@ -1,0 +1,334 @@
+// The client as a JavaScript program uses it: each call works as it was meant, fails with one clear line, or gets a warning.
+import assert from "node:assert/strict";
+import { after, afterEach, describe, mock, test } from "node:test";
+import { Client, compare, IndeterminateError, KV, op, RpcError } from "../../src/client/index.ts";
+import { eventually } from "../support/eventually.ts";
+import { serveMember } from "../support/memory-host.ts";
+import { PUBLIC_METHODS } from "./public-methods.ts";
+
+// biome-ignore lint/suspicious/noExplicitAny: these calls are those that the compiler would refuse
+type Untyped = any;
+
+const served = await serveMember({ limits: { bcryptCost: 4 } });
+const client = new Client({ endpoints: served.address });
+const js: Untyped = {
+  client,
+  op,
+  compare,
+  auth: client.auth,
+  cluster: client.cluster,
+  maintenance: client.maintenance,
+};
+const JsClient: Untyped = Client;
+after(async () => {
+  client.close();
+  await served[Symbol.asyncDispose]();
+});
+
+const emitted = mock.method(process, "emitWarning", () => undefined).mock;
+
+function takeWarnings(): string[] {
+  const warnings = emitted.calls.map((call) => String(call.arguments[0]));
+  emitted.resetCalls();
+  return warnings;
+}
+
+afterEach(() => assert.deepEqual(takeWarnings(), []));
+
+async function grantedTtlOf(key: string): Promise<number> {
+  const [kv] = (await client.get(key, { prefix: true })).kvs;
+  return (await client.leaseTime(kv?.lease ?? 0n)).grantedTtlSeconds;
+}
+
+/** The member applies its `nth` next write, and then answers as if the leader had changed. */
+function loseAnswer(nth: number): Disposable {
+  const execute = served.member.execute.bind(served.member);
+  let writes = 0;
+  const replaced = mock.method(served.member, "execute", async (...args: Parameters<typeof execute>) => {
+    const result = await execute(...args);
+    if (++writes === nth) throw new RpcError("unavailable", "etcdserver: leader changed");
+    return result;
+  });
+  return { [Symbol.dispose]: () => replaced.mock.restore() };
+}
+
+describe("a key with a time to live", () => {
+  test("expires", async () => {
+    await client.put("brief", "v", { ttlSeconds: 1 });
+    await eventually("the key expires", async () => (await client.getKey("brief")) === undefined);
+  });
+
+  test("takes a fraction, and the text of a number", async () => {
+    for (const ttlSeconds of [99.2, "100"]) {
+      await js.client.put("session", "v", { ttlSeconds });
+      assert.equal(await grantedTtlOf("session"), 100);
+    }
+  });
+
+  test("leaves no lease if the put is refused", async () => {
+    const before = await client.leases();
+    await assert.rejects(client.put("", "v", { ttlSeconds: 100 }), { message: "etcdserver: key is not provided" });
+    await assert.rejects(js.client.put("k", 5, { ttlSeconds: 100 }), TypeError);
+    assert.deepEqual(await client.leases(), before);
+  });
+
+  test("keeps its lease if the put is indeterminate", async () => {
+    using _ = loseAnswer(2);
+    await assert.rejects(client.put("unsure", "v", { ttlSeconds: 100 }), IndeterminateError);
+    assert.equal(await grantedTtlOf("unsure"), 100);
+  });
+
+  test("isn't indeterminate if only the grant is", async (t) => {
+    const cancel = new AbortController();
+    t.mock.method(served.member, "execute", () => new Promise(() => cancel.abort()), { times: 1 });
+    const put = client.put("unwritten", "v", { ttlSeconds: 100, signal: cancel.signal });
+    await assert.rejects(put, { name: "RpcError", code: "cancelled" });
+  });
+});
+
+describe("a lock around a function", () => {
+  for (const method of ["lock", "tryLock"]) {
+    test(`${method} takes the options before or after it, and resolves with its result`, async () => {
+      const [action, options] = [() => grantedTtlOf("job/"), { ttlSeconds: 77 }];
+      assert.equal(await js.client[method]("job", action), 60);
+      assert.equal(await js.client[method]("job", undefined, action), 60);
+      assert.equal(await js.client[method]("job", options, action), 77);
+      assert.equal(await js.client[method]("job", action, options), 77);
+      assert.equal(await client.lockHolder("job"), undefined);
+    });
+
+    test(`${method} releases when it throws`, async () => {
+      await assert.rejects(
+        js.client[method]("job", () => assert.fail("its own")),
+        { message: "its own" },
+      );
+      assert.equal(await client.lockHolder("job"), undefined);
+    });
+  }
+
+  test("tryLock doesn't call it while the lock is held", async () => {
+    assert.equal(await client.lock("job", () => client.tryLock("job", () => assert.fail("called"))), undefined);
+  });
+
+  test("gets a fence, and a signal of the lock's loss", async () => {
+    await client.lock("job", async ({ key, signal, revision, held }) => {
+      assert.equal(revision, (await client.lockHolder("job"))?.revision);
+      assert.equal((await client.txn().when(held).commit()).succeeded, true);
+      await client.delete(key);
+      await eventually("the signal aborts", () => signal.aborted);
+      assert.equal((await client.txn().when(held).commit()).succeeded, false);
+    });
+  });
+
+  test("keeps its result if the release fails", async () => {
+    const other = new Client(served.address);
+    const closing = (): string => {
+      other.close();
+      return "done";
+    };
+    assert.equal(await other.lock("abandoned", closing), "done");
+  });
+});
+
+describe("what is plainly meant", () => {
+  test("a lease stands for its id", async () => {
+    const lease = await client.lease(100);
+    await client.put("own/1", "", { lease });
+    await client.transaction((tx) => tx.put("own/2", "", { lease }));
+    await client
+      .txn()
+      .when(compare.lease("own/1", "=", lease))
+      .do(op.put("own/3", "", { lease }))
+      .commit();
+    await js.client.put("own/4", "", { lease: String(lease.id) });
+    assert.equal((await client.leaseTime(lease, { keys: true })).keys.length, 4);
+    lease.close();
+    await client.revokeLease(lease);
+    assert.equal((await client.get("own/", { prefix: true })).count, 0);
+  });
+
+  test("endpoints may be one string, and timeouts the text of a number", async () => {
+    const { address } = served;
+    const forms = [address, [address], { endpoints: `${address}, ${address}` }, { endpoints: address, tls: false }];
+    for (const options of [...forms, { endpoints: address, requestTimeoutMs: "9000" }]) {
+      await using other = new JsClient(options);
+      assert.equal((await other.get("nothing")).count, 0);
+      assert.equal(typeof other.connection.requestTimeoutMs, "number");
+    }
+  });
+
+  test("addUser takes the password itself", async () => {
+    await using own = await serveMember({ limits: { bcryptCost: 4 } });
+    await using root = new Client({ endpoints: own.address, credentials: { user: "root", password: "secret" } });
+    await root.auth.addUser("root", "secret");
+    await root.auth.grantRole("root", "root");
+    await root.auth.enable();
+    assert.deepEqual(await root.auth.users(), ["root"]);
+  });
+
+  test("observe needs no options", async () => {
+    await using _ = await client.campaign("boss", "me");
+    const leaders = client.observe("boss");
+    assert.equal((await leaders.next()).value?.text, "me");
+    await leaders.return();
+  });
+
+  test("JavaScript's relations, lists for items, items for lists, and SQL's orders", async () => {
+    await client.txn({ do: [op.put("n/1", "1"), op.put("n/2", "2")] }).commit();
+    const holds = async (...when: unknown[]) =>
+      (
+        await js.client
+          .txn()
+          .when(...when)
+          .commit()
+      ).succeeded;
+    assert.equal(await holds(js.compare.value("n/1", "===", "1")), true);
+    assert.equal(await holds([js.compare.value("n/1", "!==", "1")]), false);
+    assert.equal((await js.client.txn({ do: op.get("n/1") }).commit()).responses.length, 1);
+    assert.equal((await js.client.txn().do(["n/1", "n/2"].map(js.op.get)).commit()).responses.length, 2);
+    assert.equal((await js.client.getKey("n/", { prefix: true, order: "DESC", limit: "1" })).text, "2");
+  });
+
+  test("a call without a kind is never repeated", async () => {
+    using _ = loseAnswer(1);
+    await assert.rejects(
+      js.client.connection.unary(KV.method.put, { key: Buffer.from("raw") }, {}),
+      IndeterminateError,
+    );
+    assert.equal((await client.getKey("raw"))?.version, 1);
+  });
+});
+
+test("a refusal after an attempt of unknown outcome is indeterminate", async (t) => {
+  const errors = [new RpcError("unavailable", "etcdserver: leader changed"), new RpcError("permission-denied", "no")];
+  t.mock.method(served.member, "execute", () => Promise.reject(errors.shift()), { times: 2 });
+  await assert.rejects(client.grantLease(100), { name: "IndeterminateError", code: "permission-denied" });
+});
+
+describe("a mistake fails with one line, and sends nothing", () => {
+  const endpoints = served.address;
+  const nothing = (): void => undefined;
+  const mistakes: readonly (readonly [call: () => unknown, message: RegExp])[] = [
+    [() => new JsClient(), /^no endpoint is given; for example: new Client/],
+    [() => new JsClient({ endpoints: [undefined] }), /endpoints must be "host:port" or a list/],
+    [() => new JsClient({ endpoints, requestTimeoutMs: "5s" }), /a number of milliseconds, not "5s"/],
+    [() => new JsClient({ endpoints, credentials: "root:secret" }), /{ user, password }, not a string$/],
+    [() => new JsClient({ endpoints, tls: { insecureSkipVerify: "false" } }), /true or false, not "false"/],
+    [() => new JsClient({ endpoints, tls: { ca: { path: "ca.crt" } } }), /ca must be PEM text or { file }/],
+    [() => js.client.put("k", 5), /the value is 5; convert it with JSON.stringify/],
+    [() => js.client.put("k", { a: 1 }), /the value is an Object; convert/],
+    [() => js.client.put("k", Promise.resolve("v")), /a Promise \(is an await missing\?\)$/],
+    [() => js.client.get(undefined), /the key is undefined$/],
+    [() => js.client.put("k", "v", 5), /the options must be an object {.*ttlSeconds.*}, not 5/],
+    [() => js.client.put("k", "v", { ttlSeconds: "5s" }), /ttlSeconds must be a number of seconds, not "5s"/],
+    [() => client.put("k", "v", { ttlSeconds: 0 }), /ttlSeconds must be above 0/],
+    [() => client.put("k", "v", { ttlSeconds: 5, lease: 1n }), /excludes lease/],
+    [() => js.client.put("k", "v", { lease: 2 ** 60 }), /lease must be a bigint, or an object with the id/],
+    [() => js.op.put("k", "v", { ttlSeconds: 5 }), /^op.put: a transaction can't grant the lease/],
+    [() => js.client.transaction((tx: Untyped) => tx.put("k", "v", { ttlSeconds: 5 })), /^tx.put: a transaction can't/],
+    [() => js.client.get("k", nothing), /it takes no callback/],
+    [() => js.client.delete("", { prefix: "users/" }), /prefix must be true or false, not "users\/"/],
+    [() => js.client.get("k", { sortBy: "modRevision" }), /sortBy must be one of "key", /],
+    [() => js.client.get("k", { signal: new AbortController() }), /an AbortSignal, not an AbortController/],
+    [() => js.client.get("k", AbortSignal.abort()), /the options must be an object/],
+    [() => js.client.update("k", "v"), /the change must be a function/],
+    [() => js.client.watch("k", nothing), /no callback; write: for await/],
+    [() => js.client.watch("k", {}, nothing), /no callback; write: for await/],
+    [() => js.client.lease(), /ttlSeconds must be a number of seconds, not undefined/],
+    [() => js.client.lock("k", 5000, nothing), /{ ttlSeconds, signal }, not 5000/],
+    [() => js.client.lock(["a", "b"]), /the name must be a string or a Uint8Array, not an Array/],
+    [() => js.client.lock("k", Promise.resolve()), /not a Promise/],
+    [() => js.client.lock("k", {}, Promise.resolve()), /the last argument must be a function/],
+    [() => js.client.campaign("k"), /the value must be a string/],
+    [() => js.client.compact(), /the revision must be a whole number/],
+    [() => js.compare.version("k", ">=", 1), /the relation must be "=", "!=", "<" or ">", not ">="/],
+    [() => js.compare.modRevision("k", "=", undefined), /the operand must be a whole number/],
+    [() => js.client.txn().when(true).commit(), /a condition must be made by compare/],
+    [() => js.client.txn().do(Promise.resolve()).commit(), /an operation must be made by op/],
+    [() => js.auth.addUser("u", 1234), /password must be a string, not a number$/],
+    [() => js.auth.changePassword("u"), /password must be a string, not undefined/],
+    [() => js.auth.grant("r", "rw", "k"), /type must be one of "read", /],
+    [() => js.cluster.remove("m1"), /the member must be a bigint/],
+    [() => js.maintenance.snapshot("backup.db"), /the options must be an object/],
+    [() => js.client.connection.unary("Range", {}), /such as KV.method.range/],
+  ];
+  for (const [call, message] of mistakes) {
+    test(String(call).replaceAll(/\s+/g, " "), async (t) => {
+      const execute = t.mock.method(served.member, "execute");
+      const isClear = (error: Error): boolean => message.test(error.message) && !error.message.includes("\n");
+      await assert.rejects(async () => await call(), isClear);
+      assert.equal(execute.mock.callCount(), 0);
+    });
+  }
+});
+
+describe("an unknown option", () => {
+  test("is ignored with one warning per method and name", async () => {
+    for (const value of ["1", "2"]) await js.client.put("plain", value, { ttl: 5 });
+    await js.client.lock("job", { ttl: 5 }, () => undefined);
+    assert.deepEqual(takeWarnings(), [
+      'client.put: the unknown option "ttl" is ignored; did you mean ttlSeconds?',
+      'client.lock: the unknown option "ttl" is ignored; did you mean ttlSeconds?',
+    ]);
+    assert.equal((await client.getKey("plain"))?.lease, 0n);
+  });
+
+  test("gets the nearest right one", async () => {
+    assert.throws(() => new JsClient({ hosts: served.address }), { name: "EndpointError" });
+    const nested = { credentials: { username: "u" }, tls: { servername: "m1" } };
+    new JsClient({ endpoints: served.address, timeout: 1, connectTimeout: 1, color: 1, ...nested }).close();
+    await js.client.get("k", { timeout: 1, limt: 1 });
+    await js.client.put("k", "v", { leaseId: 1n, EX: 1 });
+    js.client.watch("k", { revision: 1 }).close();
+    assert.deepEqual(
+      takeWarnings().map((warning) => warning.replace(/.*"(\w+)" is ignored;( did you mean)?/, "$1")),
+      [
+        "hosts endpoints?",
+        "timeout requestTimeoutMs?",
+        "connectTimeout dialTimeoutMs?",
+        "color known options: endpoints, tls, credentials, dialTimeoutMs, requestTimeoutMs, dialKeepAliveTimeMs, dialKeepAliveTimeoutMs",
+        "username user?",
+        "servername serverName?",
+        "timeout signal?",
+        "limt limit?",
+        "leaseId lease?",
+        "EX ttlSeconds?",
+        "revision startRevision?",
+      ],
+    );
+  });
+
+  test("is noticed by every method", async () => {
+    const closed = new Client(served.address);
+    closed.close();
+    const owners = {
+      ...js,
+      client: closed,
+      auth: closed.auth,
+      cluster: closed.cluster,
+      maintenance: closed.maintenance,
+    };
+    const action = (): void => undefined;
+    /** The arguments before the options, by the methods that take them. Other methods take one string. */
+    const leading: readonly (readonly [RegExp, readonly unknown[]])[] = [
+      [/\.(txn|leases|members|status|defragment|snapshot|enable|disable|rotateTokenKey|users|roles)$/, []],
+      [/\.(put|campaign|changePassword|grantRole|revokeRole|revoke)$|cluster.update/, ["1", "1"]],
+      [/client.(update|once|elect)$/, ["1", action]],
+      [/\.transaction$/, [action]],
+      [/\.grant$/, ["1", "read", "1"]],
+      [/^compare/, ["1", "=", "1"]],
+    ];
+    for (const method of PUBLIC_METHODS.filter((name) => name !== "client.close")) {
+      const [owner = "", name = ""] = method.split(".");
+      const [, args = ["1"]] = leading.find(([pattern]) => pattern.test(method)) ?? [];
+      await Promise.allSettled([owners[owner][name](...args, { surplus: 1 })]);
+      const subjects = takeWarnings().map((warning) => warning.split(";")[0]);
+      assert.deepEqual(subjects, [`${method}: the unknown option "surplus" is ignored`]);
+    }
+  });
+});
+
+test("a lock's TTL that looks like milliseconds gets a warning", async () => {
+  assert.equal(await client.lock("slow", { ttlSeconds: 30_000 }, () => grantedTtlOf("slow/")), 30_000);
+  assert.match(takeWarnings().join(), /^ttlSeconds is 30000, .* if that is in milliseconds, pass 30$/);
+});
