@@ -1,29 +1,38 @@
-// The programs in README.md and docs/client.md run as they stand there, and print what their comments say.
+// The examples of docs/client.md and docs/client-api.md run as they stand there, with the results that their comments show.
+//
+// Each block is a module of this process, with a new member. The reference's first block precedes its others.
 import assert from "node:assert/strict";
-import { execFile } from "node:child_process";
 import { readFileSync, writeFileSync } from "node:fs";
 import path from "node:path";
 import { test } from "node:test";
-import { promisify } from "node:util";
+import { format } from "node:util";
+import { Txn } from "../../src/client/kv/txn.ts";
+import { KeptLease, Leadership, Lock, Watcher } from "../../src/index.ts";
 import { createAuthority, issueCertificate, writeCredentials } from "../../src/server/certificates/index.ts";
 import { Cable } from "../support/cable.ts";
 import { serveMember } from "../support/memory-host.ts";
 import { ROOT } from "../support/repository.ts";
 import { temporaryDirectory } from "../support/temporary-directory.ts";
+import { membersOf, PUBLIC_METHODS } from "./public-methods.ts";
 
+interface Example {
+  readonly heading: string;
+  readonly text: string;
+}
+
+/** `console.log(value); // text` and `expression; // => value`. */
+const PRINTED = /console\.log\(.*; \/\/ (.*)/g;
+const RESULT = /^(.*); \/\/ => (.*)$/gm;
+
+const read = (page: string): string => readFileSync(path.join(ROOT, "docs", page), "utf8");
+const reference = read("client-api.md");
+const programs = examplesOf(read("client.md"));
+const [prelude, ...fragments] = examplesOf(reference);
+const examples = [...programs, ...fragments.map(({ heading, text }) => ({ heading, text: prelude?.text + text }))];
+
+// The files that `keelson cert` writes. An example reads them by relative paths.
 const folder = temporaryDirectory();
-
-const pages = ["README.md", "docs/client.md"].map((page) => readFileSync(path.join(ROOT, page), "utf8"));
-const programs = pages
-  .join("\n")
-  .split(/^##? /m)
-  .flatMap((section) => {
-    const heading = section.slice(0, section.indexOf("\n"));
-    return [...section.matchAll(/```ts\n(.*?)```/gs)].map(([, text = ""]) => ({ heading, text }));
-  })
-  .filter(({ text }) => !text.includes('"keelson/testing"')); // test/testing/examples.test.ts runs that one
-
-// The files that `keelson cert` writes.
+process.chdir(folder);
 const authority = await createAuthority();
 const member = await issueCertificate(authority, { name: "m1", hosts: ["127.0.0.1"] });
 for (const [name, credentials] of [
@@ -34,21 +43,65 @@ for (const [name, credentials] of [
   writeCredentials(credentials, { certFile: `${base}.crt`, keyFile: `${base}.key` });
 }
 
-test("there are programs to run", () => assert.ok(programs.length >= 5));
-
-for (const { heading, text } of programs) {
-  test(`the program of "${heading}" runs, and prints what the page says`, async () => {
-    await using served = await serveMember();
+for (const [at, { heading, text }] of examples.entries()) {
+  test(`the example of "${heading}" has the results that it shows, and no warning`, async (t) => {
+    await using served = await serveMember({ limits: { bcryptCost: 4 } });
     await using secure = await Cable.to(served.address, { ...member, ca: authority.cert, requestCert: true });
-    const file = path.join(folder, "program.ts");
-    const here = text
-      .replace('"keelson"', JSON.stringify(path.join(ROOT, "src", "index.ts")))
+    const file = path.join(folder, `example-${at}.mts`);
+    const program = text
+      .replaceAll(/from "(.*)"/g, (_, name: string) => `from "${urlOf(name)}"`)
       .replaceAll("https://127.0.0.1:2379", `https://${secure.endpoint}`)
-      .replaceAll("127.0.0.1:2379", served.address);
-    writeFileSync(file, here);
-    const { stdout, stderr } = await promisify(execFile)(process.execPath, [file], { cwd: folder });
-    assert.doesNotMatch(stderr, /Error/);
-    const expected = [...text.matchAll(/console\.log\(.*; \/\/ (.*\n)/g)].map(([, line]) => line);
-    assert.equal(stdout, expected.join(""));
+      .replaceAll("127.0.0.1:2379", served.address)
+      .replaceAll(RESULT, "results.push([$1, $2]);");
+    writeFileSync(file, `export const results = [];\n${program}`);
+    const [log, warn] = [t.mock.method(console, "log", () => {}), t.mock.method(process, "emitWarning", () => {})];
+    const { results }: { results: readonly [actual: unknown, shown: unknown][] } = await import(file);
+
+    const printed = log.mock.calls.map((call) => format(...call.arguments));
+    assert.deepEqual(
+      printed,
+      Array.from(text.matchAll(PRINTED), ([, line]) => line),
+    );
+    assert.equal(results.length, text.split("// =>").length - 1);
+    for (const [actual, shown] of results) assert.deepEqual(actual, shown);
+    assert.deepEqual(
+      warn.mock.calls.map((call) => call.arguments[0]),
+      [],
+    );
   });
+}
+
+test("both pages have examples", () => assert.ok(programs.length >= 5 && fragments.length >= 10));
+
+test("the reference has a signature and an example of every method", () => {
+  const prose = reference.replaceAll(/```.*?```/gs, "");
+  const code = fragments.map(({ text }) => text).join("\n");
+  for (const page of [prose, code]) {
+    assert.deepEqual(
+      PUBLIC_METHODS.filter((method) => !page.includes(`${method}(`)),
+      [],
+    );
+  }
+});
+
+test("the reference names the members of the objects that methods return", () => {
+  const internal = ["lease.lose", "lease.revokeAtClose"];
+  const classes = { lease: KeptLease, leadership: Leadership, lock: Lock, txn: Txn, watcher: Watcher };
+  const members = Object.entries(classes).flatMap(([name, type]) => membersOf(type).map((one) => `${name}.${one}`));
+  assert.deepEqual(
+    members.filter((name) => !new RegExp(`\`${name}[(\`]`).test(reference)),
+    internal,
+  );
+});
+
+function examplesOf(page: string): Example[] {
+  return page.split(/^#+ /m).flatMap((section) => {
+    const heading = section.slice(0, section.indexOf("\n"));
+    return Array.from(section.matchAll(/```ts\n(.*?)```/gs), ([, text = ""]) => ({ heading, text }));
+  });
+}
+
+/** The examples' folder has no packages. */
+function urlOf(name: string): string {
+  return import.meta.resolve(name === "keelson" ? "../../src/index.ts" : name);
 }
