@@ -8,6 +8,7 @@ import { test } from "node:test";
 import { fileURLToPath } from "node:url";
 import { runOwnReplica } from "../../src/course/distribution/index.ts";
 import { type CourseConfig, parseConfig, type RunResult } from "../../src/course/runner/index.ts";
+import { chosenSeeds } from "../support/seed-range.ts";
 import { harshWorld, type Kills } from "./virtual/harsh-worlds.ts";
 
 const folder = fileURLToPath(new URL("../../configs/", import.meta.url));
@@ -20,7 +21,7 @@ test("the course's 17 configs are all here", () => assert.equal(names.length, 17
 for (const name of names.sort()) {
   test(`${name}: every check passes, within the message bonus, without duplicates where nothing gets lost`, () => {
     const config = configOf(readFileSync(`${folder}${name}`, "utf8"), name);
-    for (const seed of seeds({ from: 1, to: 5 })) {
+    for (const seed of chosenSeeds(5)) {
       explain({ name, seed }, () => judgeConfig(config, runOwnReplica(config, { seed })));
     }
   });
@@ -30,7 +31,7 @@ test("shared keys: no client reads what another client's put has replaced, throu
   const settings = JSON.parse(readFileSync(`${folder}crash-4.json`, "utf8"));
   const { events } = JSON.parse(readFileSync(`${folder}partition-4.json`, "utf8"));
   const text = JSON.stringify({ ...settings, mix: 0.5, shared_keys: 5, events: [...settings.events, ...events] });
-  for (const seed of seeds({ from: 1, to: 3 })) {
+  for (const seed of chosenSeeds(3)) {
     explain({ name: "shared keys", seed }, () => {
       assert.deepEqual(failedChecks(runOwnReplica(configOf(text, "shared"), { seed })), []);
     });
@@ -53,7 +54,7 @@ for (const [what, kills] of [
   ["anybody is killed and finds its state again", "anybody"],
 ] as const) {
   test(`loss, delay, disorder, duplicates, partitions, pauses; ${what}`, () => {
-    for (const seed of seeds({ from: 1, to: 40 })) {
+    for (const seed of chosenSeeds(40)) {
       explain({ name: what, seed }, () => {
         judgeHarshWorld(runOwnReplica(harshWorld(seed, { kills }), { seed }), { kills });
       });
@@ -110,14 +111,4 @@ function explain({ name, seed }: { name: string; seed: string }, judge: () => vo
       cause: error,
     });
   }
-}
-
-/** KEELSON_SEED, or the range KEELSON_SEEDS, or the given one. */
-function seeds({ from, to }: { from: number; to: number }): string[] {
-  const { KEELSON_SEED: one, KEELSON_SEEDS: range = `${from}..${to}` } = process.env;
-  if (one !== undefined) return [one];
-  const match = /^(\d+)\.\.(\d+)$/.exec(range);
-  if (match === null) throw new RangeError(`KEELSON_SEEDS is ${range}; it must be two numbers, for example 1..500`);
-  const [first, last] = [Number(match[1]), Number(match[2])];
-  return Array.from({ length: last - first + 1 }, (_, at) => `${first + at}`);
 }

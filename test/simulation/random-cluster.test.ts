@@ -13,6 +13,7 @@ import {
   situations,
   unwanted,
 } from "../../src/lab/simulator/index.ts";
+import { chosenSeeds } from "../support/seed-range.ts";
 
 const { KEELSON_SEED: seed, KEELSON_SEEDS: range } = process.env;
 const isWholeDefault = seed === undefined && range === undefined;
@@ -52,16 +53,4 @@ for (const { system, expected, count } of [
       assert.equal(again.traceHash, first.traceHash, `seed ${each} gives the same events, recorded and traced or not`);
     }
   });
-}
-
-function chosenSeeds(count: number): string[] {
-  if (seed !== undefined) return [seed];
-  if (range === undefined) return numbers({ from: 1, to: count });
-  const match = /^(\d+)\.\.(\d+)$/.exec(range);
-  if (match === null) throw new RangeError(`KEELSON_SEEDS is ${range}; it must be two numbers, for example 1..500`);
-  return numbers({ from: Number(match[1]), to: Number(match[2]) });
-}
-
-function numbers({ from, to }: { from: number; to: number }): string[] {
-  return Array.from({ length: to - from + 1 }, (_, at) => `${from + at}`);
 }

@@ -2,7 +2,8 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { Client, CompactedError, RestoredError } from "../../../src/client/index.ts";
-import { FakeMember } from "../fake-member.ts";
+import { eventually } from "../../support/eventually.ts";
+import { FakeMember, type WatchStream } from "../fake-member.ts";
 
 /** What a watch does that has seen revision 25 of cluster 1, and goes on at a member that answers so. */
 async function watchOn(answer: {
@@ -64,4 +65,24 @@ test("an observer gets the leader of a restored cluster, though its revision is 
   await using client = new Client({ endpoints: [member.endpoint] });
   const leaders = client.observe("name", { signal: AbortSignal.timeout(30_000) });
   assert.deepEqual([(await leaders.next()).value?.text, (await leaders.next()).value?.text], ["old", "new"]);
+});
+
+test("a live map goes back to the restored keys, also to one whose revision was reused", async () => {
+  const kv = (key: string, value: string) => ({ key: Buffer.from(key), value: Buffer.from(value), modRevision: 4n });
+  let cluster = { header: { clusterId: 1n, revision: 25n }, kvs: [kv("a", "old"), kv("b", "same"), kv("c", "gone")] };
+  const streams: WatchStream[] = [];
+  await using member = await FakeMember.start({
+    watch: (stream) => {
+      stream.send({ created: true, header: cluster.header });
+      streams.push(stream);
+    },
+    range: () => cluster,
+  });
+  await using client = new Client({ endpoints: [member.endpoint] });
+  await using map = await client.live("");
+  await eventually("it watches", () => streams.length > 0);
+  const changed = new Promise((resolve) => map.onChange(resolve));
+  cluster = { header: { clusterId: 2n, revision: 5n }, kvs: [kv("a", "new"), kv("b", "same")] };
+  streams[0]?.end();
+  assert.deepEqual([await changed, map.revision, Object.fromEntries(map)], [["a", "c"], 5, { a: "new", b: "same" }]);
 });

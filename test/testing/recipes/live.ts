@@ -1,0 +1,121 @@
+// `client.live` in virtual time, beside a writer that also compacts.
+import assert from "node:assert/strict";
+import { type Client, compare, type Live, op } from "../../../src/client/index.ts";
+import type { Simulation } from "../../../src/testing/index.ts";
+import { failSeed, ignoreOutage, testInVirtualTime, testUnderRandomFaults, until } from "./runs.ts";
+
+/** The values under the prefix, by key. */
+type State = ReadonlyMap<string, string>;
+
+const PREFIX = "settings/";
+/** More than the first page of a read. */
+const KEYS = 40;
+const INVALID = "invalid";
+
+export function liveSimulations(): void {
+  testUnderRandomFaults("the map equals the prefix at its revision, also with compactions", async (sim) => {
+    /** By revision, from that of the empty store. The writer adds a state before it sends the write. */
+    const states: State[] = [new Map(), new Map()];
+    const maps = new Map<string, Live>();
+    for (const name of ["web1", "web2"]) {
+      sim.app(name, async ({ client }) => {
+        maps.delete(name);
+        const map = await retried(() => client.live(PREFIX, { parse }));
+        maps.set(name, map);
+        checkContinuously(map, states);
+      });
+    }
+    const writer = sim.client();
+    const endMs = Date.now() + 20_000;
+    const chaos = sim.chaos(20_000);
+    while (Date.now() < endMs) await writeNext(sim, writer, states);
+    await chaos;
+    const isCurrent = (map: Live) => map.isConnected && states[map.revision] === states.at(-1);
+    await until(sim, () => maps.size === 2 && [...maps.values()].every(isCurrent));
+  });
+
+  for (const isWatching of [true, false]) {
+    testInVirtualTime(
+      `it outlasts a long outage ${isWatching ? "of its watch" : "just after its read"}`,
+      async (sim) => {
+        const client = sim.client();
+        await client.put("a", "1");
+        await using map = await client.live("");
+        if (isWatching) await sim.sleep(1000);
+        for (const target of sim.members) sim.inflict({ kind: "crash", target, ms: 40_000 });
+        await sim.sleep(30_000);
+        assert.deepEqual([map.isConnected, map.failed.aborted, map.get("a")], [false, false, "1"]);
+        await assert.rejects(client.live(""), { code: "unavailable" });
+        await until(sim, () => map.isConnected);
+        await client.put("a", "2");
+        await until(sim, () => map.get("a") === "2");
+      },
+    );
+  }
+}
+
+function parse(text: string): string {
+  if (text === INVALID) throw new Error(text);
+  return text;
+}
+
+/** Checks the map after each change, and between changes. A copy that follows only the reported keys must stay equal to it. */
+function checkContinuously(map: Live, states: readonly State[]): void {
+  const textOf = (key: string) => (map.invalid.has(key) ? INVALID : map.get(key));
+  const copy = new Map<string, string | undefined>(states[map.revision]);
+  let { revision } = map;
+  const check = (): void => {
+    map.failed.throwIfAborted();
+    assert.ok(map.revision >= revision, "the revision went back");
+    revision = map.revision;
+    const state = states[revision] ?? assert.fail("the revision doesn't exist");
+    assert.equal(map.size + map.invalid.size, state.size, "the map has the wrong keys");
+    for (const [key, text] of state) assert.equal(textOf(key), text, "the map has a wrong value");
+    for (const key of [...copy.keys(), ...state.keys()])
+      assert.equal(copy.get(key), state.get(key), "a change wasn't reported");
+  };
+  map.onChange((keys) => {
+    for (const key of keys) copy.set(key, textOf(key));
+    try {
+      check();
+    } catch (error) {
+      failSeed(error);
+    }
+  });
+  check();
+  setInterval(check, 700);
+}
+
+/** Creates exactly one revision, which changes some keys or none, and may compact up to it. The cluster has no other writer. */
+async function writeNext(sim: Simulation, writer: Client, states: State[]): Promise<void> {
+  const revision = states.length;
+  const randomKey = () => `${Math.floor(Math.random() * KEYS)}`;
+  const keys = new Set(revision === 2 ? Array.from({ length: KEYS }, (_, at) => `${at}`) : []);
+  while (Math.random() < 0.7) keys.add(randomKey());
+  const state = new Map(states.at(-1));
+  const txn = writer
+    .txn()
+    .when(compare.version("step", "=", revision - 2))
+    .do(op.put("step", ""));
+  for (const key of keys) {
+    const draw = Math.random();
+    if (draw < 0.1 && state.delete(key)) {
+      txn.do(op.delete(PREFIX + key));
+      continue;
+    }
+    const text = draw < 0.2 ? INVALID : `${revision}`;
+    state.set(key, text);
+    txn.do(op.put(PREFIX + key, text));
+  }
+  states.push(keys.size > 0 ? state : (states.at(-1) ?? state));
+  await retried(() => txn.commit());
+  if (Math.random() < 0.25) await writer.compact(revision).catch(ignoreOutage);
+  await sim.sleep(Math.random() < 0.3 ? 0 : Math.random() * 2000);
+}
+
+async function retried<T>(call: () => Promise<T>): Promise<T> {
+  for (;;) {
+    const result = await call().catch(ignoreOutage);
+    if (result !== undefined) return result;
+  }
+}
