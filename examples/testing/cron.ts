@@ -4,7 +4,7 @@
 //   node cron.ts corrected   passes
 import assert from "node:assert/strict";
 import { setTimeout as sleep } from "node:timers/promises";
-import { type Client, compare, op, RpcError } from "keelson";
+import { type Client, RpcError } from "keelson";
 import { type Simulation, simulate } from "keelson/testing";
 
 const PERIOD_MS = 5000;
@@ -18,13 +18,10 @@ export async function mistaken(client: Client, period: number, job: Job): Promis
 
 /** At most once: the replica that creates the period's key runs the job. If it crashes first, that period has no report. */
 export async function corrected(client: Client, period: number, job: Job): Promise<void> {
-  const key = `report/${period}`;
-  const isNew = compare.version(key, "=", 0);
-  const { succeeded } = await client.txn().when(isNew).do(op.put(key, "claimed")).commit();
-  if (succeeded) await job(period);
+  await client.once(`report/${period}`, () => job(period));
 }
 
-/** Calls `tick` at the start of each period, by this replica's clock. An outage of the cluster skips the period. */
+/** Calls `tick` at the start of each period, by this replica's clock. A tick that fails in an outage is skipped. */
 async function schedule(tick: Job): Promise<never> {
   for (;;) {
     const period = Math.floor(Date.now() / PERIOD_MS) + 1;

@@ -4,41 +4,43 @@
 //   node settings.ts corrected   passes
 import assert from "node:assert/strict";
 import { isDeepStrictEqual } from "node:util";
-import { type Client, RpcError, type Watcher } from "keelson";
+import { type Client, type KeyValue, RpcError, type Watcher } from "keelson";
 import { type Simulation, simulate } from "keelson/testing";
 
 const PREFIX = "settings/";
 
-type Copy = Map<string, string>;
+type Copy = ReadonlyMap<string, string>;
 
-export async function mistaken(client: Client, copy: Copy): Promise<void> {
-  await load(client, copy);
-  await follow(client.watch(PREFIX, { prefix: true }), copy);
+export async function mistaken(client: Client): Promise<Copy> {
+  const copy = await load(client);
+  const watcher = client.watch(PREFIX, { prefix: true });
+  await watcher.ready();
+  void follow(watcher, copy);
+  return copy;
 }
 
-export async function corrected(client: Client, copy: Copy): Promise<void> {
-  const revision = await load(client, copy);
-  await follow(client.watch(PREFIX, { prefix: true, startRevision: revision + 1 }), copy);
+/** `live` watches from the revision after its read. */
+export function corrected(client: Client): Promise<Copy> {
+  return client.live(PREFIX);
 }
 
-/** Replaces the copy, and returns the revision that it now shows. */
-async function load(client: Client, copy: Copy): Promise<number> {
-  const { kvs, header } = await client.get(PREFIX, { prefix: true });
-  copy.clear();
-  for (const kv of kvs) copy.set(kv.keyText, kv.text);
-  return header.revision;
+const nameOf = (kv: KeyValue): string => kv.keyText.slice(PREFIX.length);
+
+async function load(client: Client): Promise<Map<string, string>> {
+  const { kvs } = await client.get(PREFIX, { prefix: true });
+  return new Map(kvs.map((kv) => [nameOf(kv), kv.text]));
 }
 
-async function follow(watcher: Watcher, copy: Copy): Promise<void> {
+async function follow(watcher: Watcher, copy: Map<string, string>): Promise<void> {
   for await (const { events } of watcher) {
     for (const { type, kv } of events) {
-      if (type === "put") copy.set(kv.keyText, kv.text);
-      else copy.delete(kv.keyText);
+      if (type === "put") copy.set(nameOf(kv), kv.text);
+      else copy.delete(nameOf(kv));
     }
   }
 }
 
-function ignoreOutage(error: unknown): void {
+function ignoreOutage(error: unknown): undefined {
   if (!(error instanceof RpcError)) throw error;
 }
 
@@ -46,9 +48,9 @@ export async function scenario(sim: Simulation, keepCopy: typeof corrected): Pro
   const copies = new Map<string, Copy>();
   for (const name of ["web1", "web2"]) {
     sim.app(name, async ({ client }) => {
-      const copy: Copy = new Map();
+      let copy: Copy | undefined;
+      while (copy === undefined) copy = await keepCopy(client).catch(ignoreOutage);
       copies.set(name, copy);
-      for (;;) await keepCopy(client, copy).catch(ignoreOutage);
     });
   }
 
@@ -63,9 +65,8 @@ export async function scenario(sim: Simulation, keepCopy: typeof corrected): Pro
   await chaos;
 
   await sim.sleep(15_000); // a client may need 8 s to leave a member that hung
-  const stored: Copy = new Map();
-  await load(admin, stored);
-  for (const copy of copies.values()) assert.ok(isDeepStrictEqual(copy, stored), "a copy has missed a change");
+  const stored = await load(admin);
+  for (const copy of copies.values()) assert.ok(isDeepStrictEqual(new Map(copy), stored), "a copy has missed a change");
 }
 
 if (import.meta.main) {
