@@ -52,7 +52,7 @@ const SYNONYMS = Object.entries({
   tls: /^(ssl|ca$|cert)/i,
   insecureSkipVerify: /^rejectUnauthorized$/,
   prefix: /^recursive$/,
-  startRevision: /rev(ision)?$/i,
+  startRevision: /^(from|start)?_?rev(ision)?$/i,
   do: /^(then|success)$/,
   otherwise: /^(else|failure)$/,
   when: /^(if|compare)$/,
@@ -140,12 +140,12 @@ function warnOfOption(method: string, name: string, known: readonly string[]): v
   );
 }
 
-/** The options that `name` misspells, stands for in other libraries, or overlaps with: "leaseId" contains "lease". */
+/** The options that `name` stands for in other libraries, misspells, or overlaps with: "leaseId" contains "lease". */
 function nearestOptions(name: string, known: readonly string[]): readonly string[] {
-  const similar = similarNames(name, known);
-  if (similar.length > 0) return similar;
   const [synonym] = SYNONYMS.find(([option, pattern]) => known.includes(option) && pattern.test(name)) ?? [];
   if (synonym !== undefined) return [synonym];
+  const similar = similarNames(name, known);
+  if (similar.length > 0) return similar;
   const contains = (whole: string, part: string) => part.length > 2 && whole.toLowerCase().includes(part.toLowerCase());
   return known.filter((option) => contains(option, name) || contains(name, option));
 }

@@ -53,12 +53,11 @@ export class AuthCalls {
   }
 
   /** Takes the password, or options with it. A user without a password signs in by certificate. */
-  async addUser(user: string, given: string | NewUserOptions = {}, more: Cancellable = {}): Promise<void> {
-    if (!isObject(given)) checkValue("auth.addUser", "password", given, is.text);
-    const options = typeof given === "string" ? { ...more, password: given } : given;
+  async addUser(user: string, given?: string | NewUserOptions, more: Cancellable = {}): Promise<void> {
+    const options = isObject(given) ? given : { ...more, password: given };
     checkOptions("auth.addUser", options, { password: is.text, signal: is.signal });
     const { password, signal } = options;
-    const request = { name: user, password: password ?? "", options: { noPassword: password === undefined } };
+    const request = { name: user, password: password ?? "", options: { noPassword: typeof password !== "string" } };
     await this.#connection.unary(Auth.method.userAdd, request, callOf("addUser", "write", { signal }, { user }));
   }
 

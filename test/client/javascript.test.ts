@@ -1,6 +1,7 @@
 // The client as a JavaScript program uses it: each call works as it was meant, fails with one clear line, or gets a warning.
 import assert from "node:assert/strict";
 import { after, afterEach, describe, mock, test } from "node:test";
+import { inspect } from "node:util";
 import { Client, compare, IndeterminateError, KV, op, RpcError } from "../../src/client/index.ts";
 import { eventually } from "../support/eventually.ts";
 import { serveMember } from "../support/memory-host.ts";
@@ -166,6 +167,11 @@ describe("what is plainly meant", () => {
     assert.deepEqual(await root.auth.users(), ["root"]);
   });
 
+  test("console.log shows keys and values as text, and null is an option that isn't given", async () => {
+    await js.client.put("shown", "hello", { lease: null, ttlSeconds: null, signal: null });
+    assert.match(inspect(await js.client.get("shown", { rangeEnd: null })), /keyText: 'shown',\s+text: 'hello'/);
+  });
+
   test("observe needs no options", async () => {
     await using _ = await client.campaign("boss", "me");
     const leaders = client.observe("boss");
@@ -251,6 +257,7 @@ describe("a mistake fails with one line, and sends nothing", () => {
     [() => js.cluster.remove("m1"), /the member must be a bigint/],
     [() => js.maintenance.snapshot("backup.db"), /the options must be an object/],
     [() => js.client.connection.unary("Range", {}), /such as KV.method.range/],
+    [() => js.client.connection.unary(KV.method.range, { key: "k" }), /key must be bytes; convert/],
   ];
   for (const [call, message] of mistakes) {
     test(String(call).replaceAll(/\s+/g, " "), async (t) => {
@@ -279,7 +286,8 @@ describe("an unknown option", () => {
     new JsClient({ endpoints: served.address, timeout: 1, connectTimeout: 1, color: 1, ...nested }).close();
     await js.client.get("k", { timeout: 1, limt: 1 });
     await js.client.put("k", "v", { leaseId: 1n, EX: 1 });
-    js.client.watch("k", { revision: 1 }).close();
+    js.client.watch("k", { revision: 1, prev: true }).close();
+    js.op.txn({ else: [] });
     assert.deepEqual(
       takeWarnings().map((warning) => warning.replace(/.*"(\w+)" is ignored;( did you mean)?/, "$1")),
       [
@@ -294,6 +302,8 @@ describe("an unknown option", () => {
         "leaseId lease?",
         "EX ttlSeconds?",
         "revision startRevision?",
+        "prev prevKv?",
+        "else otherwise?",
       ],
     );
   });

@@ -8,6 +8,7 @@ import {
   fromBinary,
   type MessageInitShape,
   type MessageShape,
+  ScalarType,
   toBinary,
 } from "@bufbuild/protobuf";
 import { RpcError } from "../../protocol/etcd/index.ts";
@@ -158,8 +159,7 @@ export class Connection {
     request: MessageInitShape<I>,
     options: CallOptions = { kind: "write" },
   ): Promise<MessageShape<O>> {
-    checkValue("connection.unary", "the method", method, UNARY_METHOD);
-    checkValue("connection.unary", "the request", request, is.object);
+    checkRequest(method, request);
     checkOptions("connection.unary", options, CALL_OPTIONS);
     const message = toBinary(method.input, create(method.input, request));
     const requireLeader = options.requireLeader ?? needsLeader(method, request);
@@ -299,6 +299,16 @@ function networkFor(endpoints: readonly Endpoint[], { dialer, tls }: ConnectionO
   }
   if (tls !== undefined) throw new TypeError("the options dialer and tls exclude each other: a dialer replaces TLS");
   return dialerNetwork(dialer);
+}
+
+/** Throws TypeError for a string in the place of bytes, which the encoder would report as an invalid number. */
+function checkRequest(method: DescMethodUnary, request: object): void {
+  checkValue("connection.unary", "the method", method, UNARY_METHOD);
+  checkValue("connection.unary", "the request", request, is.object);
+  for (const { scalar, localName } of method.input.fields) {
+    if (scalar !== ScalarType.BYTES || typeof Reflect.get(request, localName) !== "string") continue;
+    throw new TypeError(`connection.unary: ${localName} must be bytes; convert the string with Buffer.from()`);
+  }
 }
 
 /** gRPC's name of a method. */

@@ -2,6 +2,7 @@
 //
 // Revisions, versions and terms are numbers: they count changes, and 2^53 of them take 285 years at a million per second. Ids of leases,
 // members and clusters use all 64 bits, so they are bigints.
+import { inspect } from "node:util";
 import type { ResponseHeader } from "../../protocol/etcd/proto/index.ts";
 import { describeArgument, is, type OptionRules } from "../arguments.ts";
 
@@ -46,6 +47,12 @@ export class KeyValue {
   /** For JSON.stringify, which cannot write bigints or bytes: key and value as text, the lease's id in decimal. */
   toJSON(): object {
     return { ...this, key: this.keyText, value: this.text, lease: String(this.lease) };
+  }
+
+  /** For console.log, which would show bytes. */
+  [inspect.custom](): object {
+    const { keyText, text, createRevision, modRevision, version, lease } = this;
+    return { keyText, text, createRevision, modRevision, version, lease };
   }
 
   /** The key as text; bytes that are not UTF-8 become U+FFFD. */
@@ -138,10 +145,11 @@ export interface KeyRange {
 
 /** @internal The range that a key and a selection describe. Throws TypeError if the selection has more than one option. */
 export function keyRange(key: Bytes, { prefix, fromKey, rangeEnd }: KeySelection): KeyRange {
-  const ways = [prefix, fromKey, rangeEnd !== undefined].filter(Boolean).length;
+  const hasEnd = rangeEnd !== undefined && rangeEnd !== null;
+  const ways = [prefix, fromKey, hasEnd].filter(Boolean).length;
   if (ways > 1) throw new TypeError("prefix, fromKey and rangeEnd exclude each other");
   const begin = toBytes(key);
-  if (rangeEnd !== undefined) return { key: begin, rangeEnd: toBytes(rangeEnd) };
+  if (hasEnd) return { key: begin, rangeEnd: toBytes(rangeEnd) };
   if (!prefix && !fromKey) return { key: begin, rangeEnd: NO_BYTES };
   if (begin.length === 0) return { key: OPEN_END, rangeEnd: OPEN_END };
   return { key: begin, rangeEnd: prefix ? endOfPrefix(begin) : OPEN_END };
