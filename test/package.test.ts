@@ -4,6 +4,7 @@ import { copyFileSync, cpSync, readdirSync, readFileSync, writeFileSync } from "
 import path from "node:path";
 import { test } from "node:test";
 import { RELEASES, readFacts } from "./releases/releases.ts";
+import { freePortPairs } from "./support/cluster/ports.ts";
 import {
   entries,
   env,
@@ -154,6 +155,19 @@ test("the example of three nodes, as shipped, elects, replicates and reads", () 
   assert.match(printed, /may serve the first read: hello/);
   assert.match(printed, /may serve the second read: hello/);
   for (const id of ["a", "b", "c"]) assert.ok(printed.includes(`${id} has applied: hello`), printed);
+});
+
+test("the example service runs where it is installed", async () => {
+  const ports = await freePortPairs(3);
+  const words = ["node_modules/keelson/examples/service/start.js", `--ports=${ports}`];
+  const service = new RunningProgram("node", words, { cwd: project, env, inheritsEnv: false });
+  try {
+    await service.prints(/^[abc] \| leads$/m);
+    await service.prints("Ctrl-C stops everything");
+    assert.equal(await (await fetch(`http://127.0.0.1:${ports[1]}/`)).text(), "Hello from b\n");
+  } finally {
+    assert.equal(await service.stop("SIGINT"), 0, service.output);
+  }
 });
 
 test("the code on the page of the core type-checks", () => {
