@@ -28,7 +28,7 @@ export function electSimulations(): void {
           signal.throwIfAborted();
         };
         // A call that rejects fails the seed.
-        for (;;) await client.elect("name", reporting(duty), { ttlSeconds: 3, signal: new AbortController().signal });
+        for (;;) await client.elect("name", reporting(duty), { ttlSeconds: 3 });
       });
     }
     await sim.chaos(20_000);
