@@ -93,7 +93,7 @@ export const COMPARE_TARGETS: {
   }),
 };
 
-interface TxnShape {
+export interface TxnShape {
   /** The levels of nesting that are left. */
   readonly depth: number;
   readonly isReadOnly: boolean;
