@@ -35,6 +35,8 @@ export interface MemberConfig {
     /** For each of the pending proposals, the log, and the rows that aren't durable. */
     readonly writeBytes: number;
   };
+  /** See ReplicaOptions.isAlone. */
+  readonly isAlone?: boolean;
   /** Overrides the replica's limits. Small ones let a short test reach rare paths. */
   readonly replicaLimits?: Partial<ReplicaLimits>;
 }
@@ -63,6 +65,7 @@ export function replicaOptions(config: MemberConfig, memberId: MemberId, random:
       commandBytesMax,
     },
     incarnation: random.uint32(),
+    isAlone: config.isAlone,
     limits: {
       quotaBytes: Number.isFinite(quotaBytes) ? quotaBytes : 0,
       memoryBytesMax: storeBytes,

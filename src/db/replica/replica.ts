@@ -89,7 +89,8 @@ export class Replica {
     const { createNode = (...args) => new RaftNode(...args) } = options;
     const config = raftConfigOf(options);
     const limits = limitsOf(options);
-    const node = createNode({ ...config, seed: options.raft.seed }, opened.initial, now);
+    const lastLeaderContactAt = options.isAlone ? now - config.electionTimeoutTicks * config.tickMs : now;
+    const node = createNode({ ...config, seed: options.raft.seed }, opened.initial, lastLeaderContactAt);
     const self = { node: config.id, member: memberIdOf(config.id), incarnation: options.incarnation };
     const state = new AppliedState(opened, { ...storage, self, node, watchStreamBytesMax: limits.watchStreamBytesMax });
     const { watchable } = state;
