@@ -1,7 +1,7 @@
 // `open`, and the client that owns its member.
 import { connect } from "node:net";
-import { Client, type Credentials } from "../client/index.ts";
-import { requireNode } from "../client/internal/index.ts";
+import { type Cancellable, Client, type Credentials } from "../client/index.ts";
+import { checkOptions, is, requireNode } from "../client/internal/index.ts";
 import { MemberProcess } from "./member-process.ts";
 import { launchOf, type OpenOptions } from "./options.ts";
 
@@ -16,8 +16,8 @@ export async function open(options: OpenOptions = {}): Promise<Embedded> {
   requireNode(process.versions.node);
   const member = new MemberProcess(launchOf(options));
   try {
-    await (options.cluster === undefined ? member.ready() : member.listening());
-    return new Embedded(member, options.credentials);
+    await (options.cluster ? member.listening() : member.ready());
+    return new Embedded(member, options.credentials ?? undefined);
   } catch (error) {
     await member.stop();
     throw error;
@@ -45,8 +45,9 @@ export class Embedded extends Client {
   }
 
   /** Resolves when the member knows a leader. It has no timeout. Rejects if the member fails or is stopped, or with the signal's reason. */
-  ready(options: { readonly signal?: AbortSignal | undefined } = {}): Promise<void> {
-    return this.#member.ready(options.signal);
+  async ready(options: Cancellable = {}): Promise<void> {
+    checkOptions("db.ready", options, { signal: is.signal });
+    await this.#member.ready(options.signal ?? undefined);
   }
 
   /** Closes the client, and resolves when the member has transferred its leadership and exited. Never rejects: see `failed`. */

@@ -3,20 +3,24 @@ import { mkdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import path from "node:path";
 import { messageOf } from "../base/index.ts";
 import { packageVersion } from "../platform/package/index.ts";
-import { loadConfig, ownerGone, runServer, ServerConfigError, type ServerEvents } from "../server/index.ts";
+import { loadConfig, runServer, type ServerConfig, ServerConfigError, type ServerEvents } from "../server/index.ts";
 import { type PrivateDirectory, type Report, STOP_MS_MAX } from "./protocol.ts";
+import { compareCluster } from "./recorded-cluster.ts";
 
 // A service manager signals all processes of a service. The owner still needs its member then, to release locks.
 for (const signal of ["SIGINT", "SIGTERM"]) process.on(signal, () => undefined);
 
 try {
   const directory: PrivateDirectory = JSON.parse(readFileSync(0, "utf8"));
-  const { config, warnings } = loadConfig(process.argv.slice(2), {});
+  const { config: loaded, warnings } = loadConfig(process.argv.slice(2), {});
+  const config = { ...loaded, isAlone: loaded.listenPeerUrls.every(({ socketFile }) => socketFile !== undefined) };
   create(directory);
-  const stopRequested = ownerGone();
-  void stopRequested.then(() => setTimeout(() => abort(directory), STOP_MS_MAX));
-  const options = { warnings, version: packageVersion(), events: eventsOf(), ownerGone: stopRequested };
-  process.exit(await runServer(config, { ...options, isEmbedded: true }));
+  const ownerGone = new Promise<void>((resolve) =>
+    process.connected ? process.once("disconnect", resolve) : resolve(),
+  );
+  void ownerGone.then(() => setTimeout(() => abort(directory), STOP_MS_MAX));
+  const events = eventsOf(config);
+  process.exit(await runServer(config, { warnings, version: packageVersion(), events, ownerGone, isEmbedded: true }));
 } catch (error) {
   if (!(error instanceof ServerConfigError)) throw error;
   report({ type: "refused", reason: error.message }, () => process.exit(2));
@@ -44,10 +48,15 @@ function abort(directory: PrivateDirectory): void {
   process.kill(process.pid, "SIGKILL");
 }
 
-function eventsOf(): ServerEvents {
+function eventsOf(config: ServerConfig): ServerEvents {
   let wasReady = false;
   return {
     waiting: () => report({ type: "listening" }),
+    recovered(cluster) {
+      const { error, warning } = compareCluster(config, cluster);
+      if (warning !== undefined) console.error(warning);
+      if (error !== undefined) report({ type: "refused", reason: error });
+    },
     started: () => report({ type: "listening" }),
     leader: (member) => report({ type: "ready", isReady: wasReady && member !== "0" }),
     ready() {

@@ -11,7 +11,7 @@ import { type Report, STOP_MS_MAX } from "./protocol.ts";
 import { spawnMember } from "./spawn.ts";
 
 /** The lines that explain an exit: the member's own, V8's when the heap is full, and an uncaught error. */
-const FATAL_LINE = /\bFATAL\b|"level":"fatal"|^\w*Error\b|removed from the cluster; shutting down/;
+const FATAL_LINE = /^(\S+ )?FATAL |^\{"level":"fatal"|^\w*Error\b|removed from the cluster; shutting down/;
 
 export class MemberProcess {
   readonly socket: string;
@@ -24,7 +24,6 @@ export class MemberProcess {
   readonly #changes = new EventEmitter().setMaxListeners(0);
   #isListening = false;
   #isReady = false;
-  #refusal: string | undefined;
   #fatalLine: string | undefined;
 
   /** Starts the process. Throws if its program is missing. */
@@ -70,10 +69,20 @@ export class MemberProcess {
   }
 
   #receive(report: Report): void {
-    if (report.type === "refused") this.#refusal = inTermsOfOptions(report.reason);
+    if (this.#ended.signal.aborted) return;
+    if (report.type === "refused") this.#fail(`cannot start: ${inTermsOfOptions(report.reason)}`);
     if (report.type === "listening") this.#isListening = true;
     if (report.type === "ready") this.#isReady = report.isReady;
     this.#changes.emit("change");
+  }
+
+  /** Only the first problem counts: an exit follows a refusal. */
+  #fail(problem: string): void {
+    if (this.failed.aborted) return;
+    const error = new Error(`the embedded member ${problem}`);
+    if (this.#isListening) console.error(`keelson: ${error.message}`); // until then, `open` rejects with it
+    this.#end(error);
+    this.#failed.abort(error);
   }
 
   #end(reason: Error): void {
@@ -83,13 +92,9 @@ export class MemberProcess {
 
   async #supervise({ directory }: Launch): Promise<void> {
     const problem = await this.#exit().catch((error: unknown) => `cannot start: ${messageOf(error)}`);
-    // The member removes the directory itself, unless it was killed. Whatever can't be removed holds up nothing.
+    // The member removes the directory itself, unless it was killed. A failure to remove it must not hide `problem`.
     await rm(directory.path, { recursive: true, force: true }).catch(() => undefined);
-    if (problem === undefined) return;
-    const error = new Error(`the embedded member ${problem}`);
-    if (this.#isListening) process.stderr.write(`keelson: ${error.message}\n`); // until then, `open` rejects with it
-    this.#end(error);
-    this.#failed.abort(error);
+    if (problem !== undefined) this.#fail(problem);
   }
 
   /** Forwards the output until the process has exited. Resolves with the problem; with undefined after a clean stop. */
@@ -102,7 +107,6 @@ export class MemberProcess {
       this.#forwardOutput(),
     ]);
     if (status === 0 && this.#ended.signal.aborted) return undefined;
-    if (this.#refusal !== undefined) return `cannot start: ${this.#refusal}`;
     const how = signal === null ? `exited with status ${status}` : `was killed by ${signal}`;
     return this.#fatalLine === undefined ? how : `${how}: ${this.#fatalLine}`;
   }
@@ -112,9 +116,10 @@ export class MemberProcess {
     if (!stdout || !stderr) return; // the system has refused to start a process
     stdout.on("data", (bytes: Buffer) => process.stdout.write(bytes));
     for await (const text of createInterface({ input: stderr })) {
-      const line = inTermsOfOptions(text);
+      const isJson = text.startsWith("{");
+      const line = isJson ? text : inTermsOfOptions(text);
       if (FATAL_LINE.test(line)) this.#fatalLine = line;
-      process.stderr.write(line.startsWith("{") ? `${line}\n` : `keelson: ${line}\n`);
+      console.error(isJson ? line : `keelson: ${line}`);
     }
   }
 }

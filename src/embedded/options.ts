@@ -4,6 +4,7 @@ import { isIP } from "node:net";
 import { tmpdir } from "node:os";
 import path from "node:path";
 import { addressOf, type Credentials, type PemSource } from "../client/index.ts";
+import { checkOptions, checkValue, is, type OptionRules, rule } from "../client/internal/index.ts";
 import type { PrivateDirectory } from "./protocol.ts";
 
 export interface OpenOptions {
@@ -37,6 +38,20 @@ export interface Launch {
 
 type Flags = Record<string, string>;
 
+const WORD = rule("a string that is not empty", (value) => typeof value === "string" && value !== "");
+const RECORD = rule("a plain object", (value) => Object.prototype.toString.call(value) === "[object Object]");
+const FLAG_VALUE = rule("a string", (value) => ["string", "number", "bigint", "boolean"].includes(typeof value));
+const RULES: OptionRules<OpenOptions> = {
+  dir: WORD,
+  name: WORD,
+  cluster: RECORD,
+  secret: WORD,
+  tls: RECORD,
+  flags: RECORD,
+  heapMb: rule("a whole number of at least 64", (value) => is.integer.accepts(value) && Number(value) >= 64),
+  credentials: RECORD,
+};
+
 /** The flags that options stand for. */
 const OPTION_OF_FLAG: ReadonlyMap<string, string> = new Map([
   ["data-dir", "dir"],
@@ -56,8 +71,8 @@ const DEFAULT_FLAGS: Flags = { "auto-compaction-retention": "1h", "log-level": "
 const USABLE_TMPDIR = /^\/[\w./+@-]{0,64}$/;
 
 /** Throws TypeError or EndpointError for options that are invalid or contradict each other. */
-export function launchOf(options: OpenOptions): Launch {
-  requireValid(options);
+export function launchOf(unchecked: OpenOptions): Launch {
+  const options = checked(unchecked);
   const parent = USABLE_TMPDIR.test(tmpdir()) ? tmpdir() : "/tmp";
   const home = path.join(parent, `keelson-${randomBytes(8).toString("hex")}`);
   const socket = path.join(home, "client.sock");
@@ -81,7 +96,7 @@ export function launchOf(options: OpenOptions): Launch {
     flags: Object.entries(flags).map(([flag, value]) => `--${flag}=${value}`),
     directory: { path: home, files },
     socket,
-    heapMb: options.heapMb,
+    heapMb: options.heapMb && Number(options.heapMb),
   };
 }
 
@@ -92,34 +107,32 @@ export function inTermsOfOptions(message: string): string {
     .replaceAll(/--([a-z-]+)/g, (text, flag) => (OPTION_OF_FLAG.has(flag) ? `\`${OPTION_OF_FLAG.get(flag)}\`` : text));
 }
 
-function requireValid(options: OpenOptions): void {
-  if (!isRecord(options)) throw invalid('the options must be an object, such as { dir: "./data" }');
-  for (const option of ["dir", "name", "secret"] as const) {
-    const text: unknown = options[option];
-    if (text !== undefined && (typeof text !== "string" || text === ""))
-      throw invalid(`${option} must be a string that is not empty`);
-  }
-  for (const option of ["cluster", "tls", "flags", "credentials"] as const)
-    if (options[option] !== undefined && !isRecord(options[option])) throw invalid(`${option} must be a plain object`);
-  const { heapMb, cluster, secret, tls } = options;
-  if (heapMb !== undefined && !(Number.isInteger(heapMb) && heapMb >= 64))
-    throw invalid("heapMb must be an integer of at least 64");
+/** Checks the options, and drops those that are null. */
+function checked(given: OpenOptions): OpenOptions {
+  checkOptions("open", given, RULES);
+  const options: OpenOptions = withoutAbsent(given);
+  const { cluster, secret, tls } = options;
+  if (tls !== undefined) checkOptions("open: tls", tls, { ca: is.anything, cert: is.anything, key: is.anything });
   if (cluster === undefined && (secret ?? tls) !== undefined)
     throw invalid(
       `${secret === undefined ? "tls" : "secret"} protects the connections between members, so it needs cluster`,
     );
+  return options;
 }
 
 function givenFlags({ flags = {} }: OpenOptions): Flags {
-  const set = Object.entries(flags).filter(([, value]) => value !== undefined);
-  const given = Object.fromEntries(set.map(([flag, value]) => [flag.replace(/^--?/, ""), value]));
+  const given: Flags = {};
+  for (const [flag, value] of Object.entries(withoutAbsent(flags))) {
+    checkValue("open", `the flag ${flag}`, value, FLAG_VALUE);
+    given[flag.replace(/^--?/, "")] = String(value);
+  }
   if ("config-file" in given) throw invalid("the options would override config-file; put its settings into flags");
   return given;
 }
 
 function clusterFlags({ name, cluster, tls }: OpenOptions, given: Flags): Flags {
   if (cluster === undefined) return {};
-  const isSecure = tls !== undefined || "peer-cert-file" in given;
+  const isSecure = tls !== undefined || "peer-cert-file" in given || given["peer-auto-tls"] === "true";
   const urls = new Map(Object.entries(cluster).map(([member, address]) => [member, urlOf(member, address, isSecure)]));
   const own = name === undefined ? undefined : urls.get(name);
   if (own === undefined)
@@ -134,10 +147,10 @@ function clusterFlags({ name, cluster, tls }: OpenOptions, given: Flags): Flags 
   };
 }
 
-function urlOf(member: string, address: unknown, isSecure: boolean): string {
+function urlOf(member: string, address: string, isSecure: boolean): string {
   if (!/^[^\s,=]+$/.test(member))
     throw invalid(`the name ${JSON.stringify(member)} in cluster must be one word, without "," and "="`);
-  if (typeof address !== "string") throw invalid(`cluster.${member} must be a string: host:port`);
+  checkValue("open", `cluster.${member}`, address, WORD);
   if (isSecure && /^http:/i.test(address)) throw invalid(`cluster.${member} begins with http://, but tls is set`);
   return `${isSecure || /^https:/i.test(address) ? "https" : "http"}://${addressOf(address)}`;
 }
@@ -164,8 +177,10 @@ function securityOf({ secret, tls }: OpenOptions, home: string): { readonly flag
   return { flags, files };
 }
 
-function isRecord(value: unknown): boolean {
-  return Object.prototype.toString.call(value) === "[object Object]";
+function withoutAbsent<T extends object>(record: T): Partial<T> {
+  return Object.fromEntries(
+    Object.entries(record).filter(([, value]) => value !== undefined && value !== null),
+  ) as Partial<T>;
 }
 
 function invalid(problem: string): TypeError {

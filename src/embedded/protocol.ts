@@ -11,7 +11,7 @@ export interface PrivateDirectory {
 }
 
 export type Report =
-  /** The member has not started; `reason` is one line. */
+  /** The member can't start, or must not continue to; `reason` is one line. */
   | { readonly type: "refused"; readonly reason: string }
   /** The peer port is open. */
   | { readonly type: "listening" }

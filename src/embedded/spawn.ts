@@ -27,7 +27,7 @@ export function spawnMember({ flags, directory, heapMb }: Launch): ChildProcess 
 /** The program in a clone's sources, or in the package. In a bundle this file has another place, or none. */
 function programFile(): string {
   const here: string | undefined = import.meta.filename;
-  const program = here?.endsWith(".ts") ? "main.ts" : "../../programs/keelson-member.mjs";
+  const program = here?.endsWith("/embedded/spawn.ts") ? "main.ts" : "../../programs/keelson-member.mjs";
   const file = here && path.resolve(path.dirname(here), program);
   if (file && existsSync(file)) return file;
   throw new Error(
@@ -45,6 +45,5 @@ function environment(): NodeJS.ProcessEnv {
     MIMALLOC_ARENA_RESERVE: "0",
     ...(cache && { NODE_COMPILE_CACHE: `${cache}/keelson` }),
     ...Object.fromEntries(Object.entries(process.env).filter(([name]) => !OWNERS_VARIABLE.test(name))),
-    KEELSON_OWNED: "1", // see `ownerGone`
   };
 }

@@ -9,3 +9,4 @@ export type { ServerEvents } from "./member-server.ts";
 export { isLoopback, unreachableUrls } from "./ports/reachability.ts";
 export { eventsToParent, ownerGone } from "./process/parent.ts";
 export { runServer } from "./run-server.ts";
+export type { RecordedCluster } from "./start-warnings.ts";

@@ -23,13 +23,15 @@ import type { Logger } from "./log/log.ts";
 import { Peers } from "./peers/peers.ts";
 import { explainTooLarge, memoryBudget } from "./process/memory-limit.ts";
 import { notifyServiceManager } from "./process/service-manager.ts";
-import { firstStartWarnings, restartWarnings } from "./start-warnings.ts";
+import { firstStartWarnings, type RecordedCluster, recordedCluster, restartWarnings } from "./start-warnings.ts";
 import { type DataFiles, openDataFiles } from "./storage/data-files.ts";
 
 /** Events of a member, for the program that started it. Ids in hexadecimal. */
 export interface ServerEvents {
   /** The peer port is open, and the member waits for other members of a new cluster. */
   waiting?(): void;
+  /** Precedes `started` at a restart. */
+  recovered?(cluster: RecordedCluster): void;
   started(member: string, clientPorts: readonly number[]): void;
   /** "0": no leader. */
   leader(member: string, term: number): void;
@@ -75,7 +77,11 @@ export async function startServer(config: ServerConfig, options: StartOptions): 
       .then((opened) => resources.use(opened))
       .finally(reading.end);
     peers.identify(bootstrapped.identity);
-    const onAssembled = (replica: Replica): void => logStart(log, { ...bootstrapped, config, files, replica });
+    const onAssembled = (replica: Replica): void => {
+      logStart(log, { ...bootstrapped, config, files, replica });
+      if (bootstrapped.start === "restart")
+        events.recovered?.(recordedCluster(bootstrapped.identity, replica.members()));
+    };
     const running = startMember(
       { ...config, memory: memoryBudget() },
       processAsHost({ ...options, ...clientSide, files, peers, onAssembled }),

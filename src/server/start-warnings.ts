@@ -10,17 +10,35 @@ export function firstStartWarnings(config: ServerConfig): readonly string[] {
   return [...loopbackListeners(config, config.initialAdvertisePeerUrls), ...missingJoinFlags(config)];
 }
 
+type Identity = Pick<MemberIdentity, "memberId" | "firstMembers" | "foundMembers">;
+
+/** The cluster that a member's data records. */
+export interface RecordedCluster {
+  /** The peer URLs of this member, and of all others. */
+  readonly ownUrls: readonly string[];
+  readonly otherUrls: readonly string[];
+  /** The cluster began with this member, and has no other now. */
+  readonly beganAndIsAlone: boolean;
+}
+
+export function recordedCluster(identity: Identity, members: readonly ClusterMember[]): RecordedCluster {
+  // A restored member has no member list until it applies its first entries.
+  const known = members.length > 0 ? members : [...identity.firstMembers, ...identity.foundMembers];
+  return {
+    ownUrls: known.find(({ id }) => id === identity.memberId)?.peerUrls ?? [],
+    otherUrls: known.flatMap(({ id, peerUrls }) => (id === identity.memberId ? [] : peerUrls)),
+    beganAndIsAlone: identity.firstMembers.length === 1 && known.length === 1,
+  };
+}
+
 /** Warnings for a member that has data. Its peer URLs are those that the cluster has recorded; the flags no longer count. */
 export function restartWarnings(
   config: ServerConfig,
-  identity: Pick<MemberIdentity, "memberId" | "firstMembers" | "foundMembers">,
+  identity: Identity,
   members: readonly ClusterMember[],
 ): readonly string[] {
-  // A restored member has no member list until it applies its first entries.
-  const known = members.length > 0 ? members : [...identity.firstMembers, ...identity.foundMembers];
-  const peerUrls = known.find(({ id }) => id === identity.memberId)?.peerUrls ?? [];
-  const isAlone = identity.firstMembers.length === 1 && known.length === 1;
-  return [...loopbackListeners(config, peerUrls), ...(isAlone ? ignoredJoinFlags(config) : [])];
+  const { ownUrls, beganAndIsAlone } = recordedCluster(identity, members);
+  return [...loopbackListeners(config, ownUrls), ...(beganAndIsAlone ? ignoredJoinFlags(config) : [])];
 }
 
 function loopbackListeners(config: ServerConfig, peerUrls: readonly string[]): readonly string[] {

@@ -1,6 +1,6 @@
 // The parts of the client that other layers need, and that the package doesn't export.
 export { LinkedAbort } from "../abort.ts";
-export { checkOptions, checkValue, is, type OptionRules } from "../arguments.ts";
+export { checkOptions, checkValue, is, type OptionRules, rule } from "../arguments.ts";
 export { rpcErrorOf } from "../errors.ts";
 export { StreamError } from "../grpc/call-stream.ts";
 export { KeyValue } from "../kv/key-value.ts";

@@ -3,7 +3,7 @@ import path from "node:path";
 import test from "node:test";
 import { temporaryDirectory } from "../../../test/support/temporary-directory.ts";
 import { dataLayout } from "./bootstrap.ts";
-import { lockData } from "./data-lock.ts";
+import { awaitUnlocked, lockData } from "./data-lock.ts";
 
 test("two members with data directories of their own cannot share one log", async () => {
   const directory = temporaryDirectory();
@@ -18,4 +18,13 @@ test("two members with data directories of their own cannot share one log", asyn
   const guest = dataLayout({ dataDir: path.join(directory, "d"), walDir: path.join(directory, "c", "member", "wal") });
   await assert.rejects(lockData(guest), /is in use by process/);
   nested.release();
+});
+
+test("the wait for a directory ends when its holder releases it, or when the time is over", async () => {
+  const layout = dataLayout({ dataDir: temporaryDirectory(), walDir: undefined });
+  const holder = await lockData(layout);
+  await awaitUnlocked(layout, { waitMs: 1 });
+  const next = awaitUnlocked(layout, { waitMs: Number.POSITIVE_INFINITY }).then(() => lockData(layout));
+  setTimeout(() => holder.release(), 30);
+  (await next).release();
 });

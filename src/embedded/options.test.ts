@@ -1,0 +1,81 @@
+// The options of `open`: the flags that they become, and those that are refused.
+import assert from "node:assert/strict";
+import { once } from "node:events";
+import { test } from "node:test";
+import { loadConfig, type ServerConfig } from "../server/index.ts";
+import { inTermsOfOptions, launchOf, type OpenOptions } from "./options.ts";
+import { compareCluster } from "./recorded-cluster.ts";
+
+const cluster = { a: "10.0.0.1:2380", b: "b.internal:2381", c: "[fd00::3]:2380" };
+const tls = { ca: { file: "ca.crt" }, cert: "certificate", key: Buffer.from("key") };
+
+const configOf = (options: OpenOptions): ServerConfig => loadConfig(launchOf(options).flags, {}).config;
+const peerUrlsOf = (options: OpenOptions): string =>
+  configOf(options)
+    .listenPeerUrls.map(({ url }) => url)
+    .join();
+
+test("by default a member listens on Unix sockets only, and keeps an hour of history", () => {
+  const { listenClientUrls, listenPeerUrls, autoCompaction } = configOf({});
+  assert.deepEqual(
+    [...listenClientUrls, ...listenPeerUrls].map(({ url }) => url.slice(0, 5)),
+    ["unix:", "unix:"],
+  );
+  assert.deepEqual(autoCompaction, { mode: "periodic", periodMs: 3_600_000 });
+  assert.deepEqual(configOf({ flags: { "--auto-compaction-retention": "0" } }).autoCompaction, { mode: "off" });
+});
+
+test("a member listens on its address in the cluster, or on all addresses if that is a host name", () => {
+  assert.equal(peerUrlsOf({ name: "a", cluster }), "http://10.0.0.1:2380");
+  assert.equal(peerUrlsOf({ name: "b", cluster }), "http://0.0.0.0:2381");
+  assert.equal(peerUrlsOf({ name: "c", cluster, tls }), "https://[fd00::3]:2380");
+  assert.equal(peerUrlsOf({ name: "b", cluster, flags: { "listen-peer-urls": "http://[::]:1" } }), "http://[::]:1");
+});
+
+test("secrets become files of the private directory, and files stay where they are", () => {
+  const { flags, directory } = launchOf({ name: "a", cluster, tls, secret: "hush" });
+  assert.deepEqual(directory.files, { secret: "hush", "tls.cert": "certificate", "tls.key": "key" });
+  assert.ok(flags.includes(`--peer-secret-file=${directory.path}/secret`));
+  assert.ok(flags.includes("--peer-trusted-ca-file=ca.crt"));
+});
+
+test("invalid and contradictory options are refused", () => {
+  const cases: readonly [unknown, RegExp][] = [
+    ["./data", /the options must be an object/],
+    [{ dir: "" }, /dir must be a string that is not empty/],
+    [{ heapMb: 1.5 }, /heapMb must be a whole number/],
+    [{ cluster }, /name is undefined; allowed: a member of cluster \(a, b, c\)/],
+    [{ name: "toString", cluster }, /name is "toString"/],
+    [{ name: "a", cluster: ["10.0.0.1:2380"] }, /cluster must be a plain object/],
+    [{ name: "a", cluster: { a: undefined } }, /cluster\.a must be a string/],
+    [{ name: "a", cluster: { a: "10.0.0.1" } }, /"10\.0\.0\.1": allowed: host:port/],
+    [{ name: "a,b", cluster: { "a,b": "10.0.0.1:2380" } }, /must be one word/],
+    [{ name: "a", cluster: { a: "http://10.0.0.1:2380" }, tls }, /begins with http:\/\/, but tls is set/],
+    [{ name: "a", cluster, tls: { ...tls, key: undefined } }, /tls\.key must be text/],
+    [{ secret: "hush" }, /secret protects .* so it needs cluster/],
+    [{ tls }, /tls protects .* so it needs cluster/],
+    [{ flags: { "data-dir": "data" } }, /the flag data-dir conflicts with the option dir/],
+    [{ flags: { "initial-cluster": "a=http://10.0.0.1:2380" } }, /conflicts with the option cluster/],
+    [{ name: "a", cluster, secret: "hush", flags: { "peer-secret-file": "file" } }, /conflicts with the option secret/],
+    [{ flags: { "config-file": "member.yaml" } }, /would override config-file/],
+    [{ flags: { cors: {} } }, /the flag cors must be a string/],
+  ];
+  for (const [options, message] of cases) assert.throws(() => launchOf(options as OpenOptions), message);
+});
+
+test("an unknown option gives a warning that names the right one", async () => {
+  launchOf({ dataDir: "./data" } as OpenOptions);
+  const [{ message }] = await once(process, "warning");
+  assert.match(message, /open: the unknown option "dataDir" is ignored.*\bdir\b/);
+});
+
+test("a member's messages name the options, and other flags as they are", () => {
+  assert.equal(inTermsOfOptions("--initial-cluster, --initial-cluster-state"), "`cluster`, --initial-cluster-state");
+});
+
+test("a `cluster` that differs from the recorded one gives a warning", () => {
+  const recorded = { ownUrls: ["http://10.0.0.1:2380"], otherUrls: ["http://10.0.0.2:2380"], beganAndIsAlone: false };
+  const compare = (b: string) => compareCluster(configOf({ name: "a", cluster: { b, a: cluster.a } }), recorded);
+  assert.deepEqual(compare("10.0.0.2:2380"), {});
+  assert.match(compare("10.0.0.9:2380").warning ?? "", /counts only at the first start/);
+});
