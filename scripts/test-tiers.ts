@@ -11,7 +11,7 @@ const PATTERNS: Readonly<Record<Tier, readonly string[]>> = {
   quick: ["test/smoke/**"],
   // Real members, replicas, peers and browsers, and every test that needs one of SYSTEM_PROGRAMS.
   e2e: [
-    "test/{e2e,etcd,web,server,cli,releases,bench}/**",
+    "test/{e2e,etcd,web,server,cli,releases,bench,embedded}/**",
     "test/package.test.ts",
     "test/torture/{network/network,torture,soak/soak}.test.ts",
     "test/client/{processes/*,connection/{tls,hanging},event-loop/event-loop-stall}.test.ts",

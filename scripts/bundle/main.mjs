@@ -1,6 +1,7 @@
 // Bundles the programs and the library. Loading hundreds of small files would take most of a short command's time.
 //
 //   node scripts/bundle/main.mjs           for the package (`npm run build`): dist/library, dist/programs, and the licenses of what they hold
+//                      ... --into DIR      the same, in DIR/dist
 //   node scripts/bundle/main.mjs --clone   for this clone: the programs only. bin/run-with-node.sh runs them until a source changes
 //
 // Plain JavaScript for Node 18, because npm may run it under the user's Node.
@@ -137,8 +138,8 @@ function licensesOf(results) {
 const read = (...names) => readFileSync(path.join(root, ...names), "utf8");
 const headOf = (text) => /^(?:\/\/.*\n)*/.exec(text)[0];
 
-async function bundlePackage() {
-  const dist = path.join(root, "dist");
+async function bundlePackage(directory) {
+  const dist = path.resolve(directory, "dist");
   const results = [await bundleLibrary(path.join(dist, "library")), await bundlePrograms(path.join(dist, "programs"))];
   writeFileSync(path.join(dist, "LICENSES.txt"), licensesOf(results));
 }
@@ -157,4 +158,5 @@ async function bundleClone() {
   await buildAndStamp("bundle", path.join(directory, "keelson.mjs"), () => bundlePrograms(directory));
 }
 
-await (process.argv.includes("--clone") ? bundleClone() : bundlePackage());
+const [flag, directory = root] = process.argv.slice(2);
+await (flag === "--clone" ? bundleClone() : bundlePackage(directory));

@@ -1,0 +1,36 @@
+// The programs of docs/embedded.md run as they stand there. installed.ts runs its code for Next.js.
+import assert from "node:assert/strict";
+import { writeFileSync } from "node:fs";
+import path from "node:path";
+import { test } from "node:test";
+import { freePorts } from "../support/cluster/ports.ts";
+import { ROOT } from "../support/repository.ts";
+import { RunningProgram, runProgram } from "../support/run-program.ts";
+import { EXAMPLES } from "./page.ts";
+import { project } from "./project.ts";
+
+const env = { XDG_CACHE_HOME: project };
+
+test("the first example prints what the page says, also from the sources of a clone", async () => {
+  writeFileSync(path.join(project, "alone.mts"), EXAMPLES.alone);
+  for (const words of [[], ["--import", path.join(ROOT, "test", "testing", "package-sources.ts")]]) {
+    const outcome = await runProgram(process.execPath, [...words, "alone.mts"], { cwd: project, env });
+    assert.deepEqual(outcome, { status: 0, stdout: "hello\n", stderr: "" });
+  }
+});
+
+test("three copies that start together run the job once, and exit at SIGTERM", async () => {
+  const ports = await freePorts(6);
+  const onLoopback = EXAMPLES.copy
+    .replaceAll(/10\.0\.0\.(\d):2380/g, (_, host) => `127.0.0.1:${ports[host - 1]}`)
+    .replace("listen(process.env.PORT)", 'listen(process.env.PORT, "127.0.0.1")');
+  writeFileSync(path.join(project, "copy.mts"), `${onLoopback}console.log("done");`);
+  await using stack = new AsyncDisposableStack();
+  const copies = ["a", "b", "c"].map((NAME, at) => {
+    const own = { ...env, NAME, PORT: String(ports[3 + at]), CLUSTER_SECRET: "0123456789abcdef".repeat(4) };
+    return stack.use(new RunningProgram(process.execPath, ["copy.mts"], { cwd: project, env: own }));
+  });
+  await Promise.all(copies.map((copy) => copy.prints("done")));
+  assert.equal(copies.filter(({ stdout }) => stdout.includes("one of the three prints this")).length, 1);
+  assert.deepEqual(await Promise.all(copies.map((copy) => copy.stop("SIGTERM"))), [0, 0, 0]);
+});

@@ -1,0 +1,12 @@
+// The code on the page docs/embedded.md.
+import assert from "node:assert/strict";
+import { readFileSync } from "node:fs";
+import path from "node:path";
+import { ROOT } from "../support/repository.ts";
+
+const page = readFileSync(path.join(ROOT, "docs", "embedded.md"), "utf8");
+const blocks = [...page.matchAll(/^```[jt]s\n(.*?)^```/gms)].map(([, code = ""]) => code);
+assert.equal(blocks.length, 4, "every block has a test");
+
+const [alone = "", copy = "", nextConfig = "", nextDatabase = ""] = blocks;
+export const EXAMPLES = { alone, copy, nextConfig, nextDatabase };
