@@ -1,0 +1,56 @@
+// Measures how long `open` of keelson/embedded takes, from the package's bundle, and the CPU time that the program and its member need for it.
+// Each round is a new program, and the import counts. The first round, which fills Node's compile cache, has its own row. Needs Linux.
+// Usage: npm run build && node bench/embedded.ts [rounds, default 11]
+import { execFileSync } from "node:child_process";
+import os from "node:os";
+import path from "node:path";
+import Table from "cli-table3";
+import { ROOT } from "../test/support/repository.ts";
+import { temporaryDirectory } from "../test/support/temporary-directory.ts";
+
+const rounds = Number(process.argv[2] ?? 11);
+if (!Number.isInteger(rounds) || rounds < 1) {
+  process.stderr.write(`embedded: "${process.argv[2]}" is not a number of rounds\n`);
+  process.exit(2);
+}
+
+/** Prints the columns as JSON. In /proc/PID/stat, fields 14 and 15 are the CPU time in hundredths of a second. */
+const PROGRAM = `
+  const read = (file) => process.getBuiltinModule("fs").readFileSync(file, "utf8");
+  const [beganMs, beganCpu] = [performance.now(), process.cpuUsage()];
+  const { open } = await import("keelson/embedded");
+  const db = await open({ dir: process.argv[1] });
+  const [openedMs, { user, system }] = [performance.now(), process.cpuUsage(beganCpu)];
+  const member = read("/proc/self/task/" + process.pid + "/children").trim();
+  const ticks = read("/proc/" + member + "/stat").split(") ")[1].split(" ").slice(11, 13);
+  await db.put("key", "value");
+  const stoppingMs = performance.now();
+  await db.stop();
+  const memberMs = 10 * (Number(ticks[0]) + Number(ticks[1]));
+  console.log(JSON.stringify([openedMs - beganMs, (user + system) / 1000, memberMs, performance.now() - stoppingMs]));`;
+
+const folder = temporaryDirectory();
+const env = { ...process.env, NODE_COMPILE_CACHE: undefined, XDG_CACHE_HOME: path.join(folder, "cache") };
+
+function measure(dir: string): number[] {
+  const words = ["--input-type=module", "-e", PROGRAM, path.join(folder, dir)];
+  return JSON.parse(execFileSync(process.execPath, words, { cwd: ROOT, env, encoding: "utf8" }));
+}
+
+/** Each column's median and maximum. */
+function summary(samples: readonly number[][]): string[] {
+  return (samples[0] ?? []).map((_, column) => {
+    const sorted = samples.map((sample) => Math.round(sample[column] ?? 0)).sort((a, b) => a - b);
+    return `${sorted[sorted.length >> 1]} (${sorted.at(-1)})`;
+  });
+}
+
+const table = new Table({
+  head: ["ms: median (maximum)", "open", "program's CPU", "member's CPU", "stop"],
+  style: { head: [], border: [] },
+});
+const directories = Array.from({ length: rounds }, (_, round) => `data-${round}`);
+table.push(["without the compile cache", ...summary([measure("first")])]);
+table.push(["new directory", ...summary(directories.map(measure))]);
+table.push(["existing directory", ...summary(directories.map(measure))]);
+console.log(`${os.cpus()[0]?.model}, Node ${process.versions.node}, ${rounds} rounds\n${table}`);
