@@ -95,6 +95,7 @@ test("docs/dependencies.md gives a reason for exactly the packages of each packa
     ["## At run time", "package.json", "dependencies"],
     ["## For development", "package.json", "devDependencies"],
     ["## For the test of `keelson/testing`", "test/testing/runners/package.json", "devDependencies"],
+    ["## For the test of `keelson/embedded`", "test/embedded/consumers/package.json", "devDependencies"],
   ] as const) {
     const packages = JSON.parse(read(file)) as Readonly<Record<string, Readonly<Record<string, string>>>>;
     const [, , ...rows] = tableAfter(page, heading);

@@ -3,6 +3,7 @@ import assert from "node:assert/strict";
 import { copyFileSync, cpSync, readdirSync, readFileSync, writeFileSync } from "node:fs";
 import path from "node:path";
 import { test } from "node:test";
+import { testInstalledEmbedded } from "./embedded/installed.ts";
 import { RELEASES, readFacts } from "./releases/releases.ts";
 import { freePortPairs } from "./support/cluster/ports.ts";
 import {
@@ -70,7 +71,7 @@ test("what programs import needs no other package, and nothing of the server", (
   );
 });
 
-test("the main entry loads nothing of keelson/testing", () => {
+test("the main entry loads nothing of keelson/testing or keelson/embedded", () => {
   const script = `const { readFileSync } = require("node:fs");
     require("node:module").registerHooks({ load(url, context, next) {
       if (url.startsWith("file:")) console.log(readFileSync(new URL(url), "utf8").match(/^\\/\\/ src\\/.*/gm)?.join("\\n"));
@@ -79,7 +80,7 @@ test("the main entry loads nothing of keelson/testing", () => {
     import("keelson");`;
   const sources = run("node", ["-e", script], project);
   assert.match(sources, /src\/client\/client\.ts/);
-  assert.doesNotMatch(sources, /src\/(testing|db|server|lab\/simulator)\//);
+  assert.doesNotMatch(sources, /src\/(testing|embedded|db|server|lab\/simulator)\//);
 });
 
 /** Type-checks `text` as a file of a strict project in which only the package is installed; throws what tsc says against it. */
@@ -224,3 +225,5 @@ test("keelson/testing works under node:test, Vitest and Jest, and a seed has the
   assert.match(expected, /^[\da-f]{16}$/);
   assert.deepEqual(hashes, [expected, expected, expected]);
 });
+
+testInstalledEmbedded(tarball);

@@ -1,0 +1,171 @@
+// The tests of keelson/embedded in the installed package: package managers, module systems and bundlers. They are part of
+// test/package.test.ts, because only one file of a tier may pack the package.
+import assert from "node:assert/strict";
+import { cpSync, globSync, mkdirSync, writeFileSync } from "node:fs";
+import path from "node:path";
+import { test } from "node:test";
+import { buildSync } from "esbuild";
+import { freePorts } from "../support/cluster/ports.ts";
+import { eventually } from "../support/eventually.ts";
+import { env, project, run, workshop } from "../support/installed-package.ts";
+import { RunningProgram, runProgram } from "../support/run-program.ts";
+import { EXAMPLES } from "./page.ts";
+
+const BODY = `open().then(async (db) => {
+  await db.put("greeting", "hello");
+  console.log((await db.getKey("greeting")).text, db instanceof Client);
+  await db.stop();
+});`;
+const PROGRAMS = {
+  "program.mjs": `import { Client } from "keelson";\nimport { open } from "keelson/embedded";\n${BODY}`,
+  "program.cjs": `const { Client } = require("keelson");\nconst { open } = require("keelson/embedded");\n${BODY}`,
+};
+
+const ROUTE = `import { database } from "../db.js";
+export const dynamic = "force-dynamic";
+export async function GET() {
+  try {
+    const db = await database();
+    const visits = await db.update("visits", (kv) => String(Number(kv?.text ?? 0) + 1));
+    return new Response((globalThis.edition ?? "first") + " edition, visit " + visits.text);
+  } catch (error) {
+    return new Response(error.message);
+  }
+}`;
+
+/** A project with pnpm and Next.js. */
+const consumers = path.join(workshop, "consumers");
+const NEXT = path.join(consumers, "node_modules", "next", "dist", "bin", "next");
+const nextOptions = {
+  cwd: consumers,
+  env: { ...env, NEXT_TELEMETRY_DISABLED: "1", NEXT_IGNORE_INCORRECT_LOCKFILE: "1" },
+  inheritsEnv: false,
+};
+
+export function testInstalledEmbedded(tarball: string): void {
+  cpSync(path.join(import.meta.dirname, "consumers"), consumers, { recursive: true });
+  const words = ["ci", "--ignore-scripts", "--no-audit", "--no-fund", "--prefer-offline"];
+  const install = new RunningProgram("npm", words, { cwd: consumers, env, inheritsEnv: false }); // while other tests run
+  const installed = async (): Promise<void> => assert.equal(await install.ended(), 0, install.output);
+
+  test("keelson/embedded works from ESM and CommonJS, installed by npm", () => runPrograms(project));
+
+  test("bundled by esbuild, keelson/embedded names the setting that makes it work", () => {
+    for (const [format, outfile] of [
+      ["esm", "out/bundle.mjs"],
+      ["cjs", "out/bundle.cjs"],
+    ] as const) {
+      const stdin = { contents: PROGRAMS["program.mjs"], resolveDir: project };
+      const options = {
+        stdin,
+        format,
+        outfile,
+        absWorkingDir: project,
+        bundle: true,
+        platform: "node",
+        logLevel: "error",
+      } as const;
+      buildSync(options);
+      assert.throws(
+        () => run("node", [outfile], project),
+        /^Error: keelson\/embedded cannot find .*--external:keelson/m,
+      );
+      buildSync({ ...options, external: ["keelson"] });
+      assert.equal(run("node", [outfile], project), "hello true\n");
+    }
+  });
+
+  test("keelson/embedded works from ESM and CommonJS, installed by pnpm", async () => {
+    await installed();
+    const directory = path.join(workshop, "pnpm");
+    mkdirSync(directory);
+    writeFileSync(path.join(directory, "package.json"), "{}");
+    const [pnpm = ""] = globSync("node_modules/@pnpm/exe.*/pnpm", { cwd: consumers });
+    const settings = [
+      "--ignore-scripts",
+      `--store-dir=${path.join(workshop, "store")}`,
+      "--config.update-notifier=false",
+    ];
+    run(path.join(consumers, pnpm), ["add", ...settings, tarball], directory);
+    runPrograms(directory);
+  });
+
+  const skip =
+    process.env["KEELSON_REPEATED_TIER"] !== undefined && "its builds are slow, so it runs under one Node only";
+  test("keelson/embedded in Next.js", { skip }, async (t) => {
+    await installed();
+    cpSync(path.join(project, "node_modules"), path.join(consumers, "node_modules"), {
+      recursive: true,
+      force: false,
+      filter: (file) => path.basename(file) !== ".bin",
+    });
+    write("db.js", EXAMPLES.nextDatabase);
+    write("app/route.js", ROUTE);
+
+    await t.test("without serverExternalPackages, the error names that setting", async () => {
+      configureNext("export default {};");
+      await buildNext();
+      await using server = await startNext("start");
+      assert.match(await server.get(), /serverExternalPackages: \["keelson"\] in Next\.js/);
+    });
+
+    configureNext(EXAMPLES.nextConfig);
+    await t.test("the server opens the database", async () => {
+      await buildNext();
+      await using server = await startNext("start");
+      assert.equal(await server.get(), "first edition, visit 1");
+      assert.equal(await server.get(), "first edition, visit 2");
+    });
+
+    await t.test("the development server keeps its member when it loads the modules again", async () => {
+      await using server = await startNext("dev");
+      assert.equal(await server.get(), "first edition, visit 3");
+      write("db.js", `${EXAMPLES.nextDatabase}globalThis.edition = "second";`);
+      const answer = await eventually("the edit takes effect", async () => {
+        const text = await server.get();
+        return !text.startsWith("first edition") && text;
+      });
+      assert.match(answer, /^second edition, visit \d+$/);
+    });
+  });
+}
+
+function runPrograms(directory: string): void {
+  for (const [file, text] of Object.entries(PROGRAMS)) {
+    writeFileSync(path.join(directory, file), text);
+    assert.equal(run("node", [file], directory), "hello true\n", file);
+  }
+}
+
+function write(file: string, text: string): void {
+  mkdirSync(path.dirname(path.join(consumers, file)), { recursive: true });
+  writeFileSync(path.join(consumers, file), text);
+}
+
+/** Also turns off Next's check for updates. */
+function configureNext(config: string): void {
+  write("given.config.js", config);
+  write(
+    "next.config.js",
+    'import given from "./given.config.js";\nexport default { ...given, experimental: { agentUpgrade: false } };',
+  );
+}
+
+async function buildNext(): Promise<void> {
+  const { status, stdout, stderr } = await runProgram(process.execPath, [NEXT, "build"], nextOptions);
+  assert.equal(status, 0, stdout + stderr);
+}
+
+async function startNext(command: string): Promise<AsyncDisposable & { get(): Promise<string> }> {
+  const [port] = await freePorts(1);
+  const server = new RunningProgram(
+    process.execPath,
+    [NEXT, command, "--hostname=127.0.0.1", `--port=${port}`],
+    nextOptions,
+  );
+  await server.prints("Ready");
+  return {
+    get: async () => (await fetch(`http://127.0.0.1:${port}/`)).text(),
+    [Symbol.asyncDispose]: async () => void (await server.stop("SIGTERM")),
+  };
+}

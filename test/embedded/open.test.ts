@@ -1,0 +1,271 @@
+// keelson/embedded with real processes: the life of a member, its failures, and what it leaves behind.
+import assert from "node:assert/strict";
+import { once } from "node:events";
+import { existsSync, mkdirSync, readdirSync, readFileSync, readlinkSync, statSync } from "node:fs";
+import { createServer } from "node:net";
+import path from "node:path";
+import { type TestContext, test } from "node:test";
+import type * as embedded from "../../src/embedded/index.ts";
+import type * as keelson from "../../src/index.ts";
+import { createAuthority, issueCertificate } from "../../src/server/certificates/index.ts";
+import { freePorts, portOf } from "../support/cluster/ports.ts";
+import { eventually } from "../support/eventually.ts";
+import { RunningProgram } from "../support/run-program.ts";
+import { temporaryDirectory } from "../support/temporary-directory.ts";
+import { childrenOf, hasExited, library, project, withoutProc } from "./project.ts";
+
+const { open }: typeof embedded = await import(path.join(library, "embedded", "index.js"));
+const { Client, IndeterminateError }: typeof keelson = await import(path.join(library, "index.js"));
+
+const SECRET = "a secret of at least thirty-two characters";
+const linux = { skip: withoutProc };
+process.env["XDG_CACHE_HOME"] = temporaryDirectory();
+
+async function clusterOf(...names: readonly string[]): Promise<Record<string, string>> {
+  const ports = await freePorts(names.length);
+  return Object.fromEntries(names.map((name, at) => [name, `127.0.0.1:${ports[at]}`]));
+}
+
+/** Starts a program that has `open`, and a directory for temporary files of its own. */
+function start(code: string, env: NodeJS.ProcessEnv = {}): RunningProgram & { readonly temporary: string } {
+  const temporary = temporaryDirectory();
+  const words = ["--input-type=module", "-e", `import { open } from "keelson/embedded";\n${code}`];
+  const program = new RunningProgram(process.execPath, words, { cwd: project, env: { TMPDIR: temporary, ...env } });
+  return Object.assign(program, { temporary });
+}
+
+/** The only member of a program, by default of this one. */
+function memberOf(pid: number | undefined = process.pid): number {
+  const [member, ...others] = childrenOf(pid);
+  assert.ok(member !== undefined && others.length === 0);
+  return member;
+}
+
+/** Collects what members log, instead of printing it. */
+function logOf(t: TestContext): () => string {
+  const { mock } = t.mock.method(console, "error", () => undefined);
+  return () => mock.calls.map(({ arguments: [line] }) => line).join("\n");
+}
+
+function privateDirectoryOf(member: number): string {
+  return /unix:\/\/([^\0]*)\/client\.sock/.exec(readFileSync(`/proc/${member}/cmdline`, "utf8"))?.[1] ?? assert.fail();
+}
+
+test("a member that is alone opens no port, keeps its data, and admits one program at a time", linux, async () => {
+  const dir = temporaryDirectory();
+  {
+    await using db = await open({ dir });
+    assert.ok(db instanceof Client);
+    await db.put("greeting", "hello");
+    const member = memberOf();
+    const descriptors = readdirSync(`/proc/${member}/fd`).map((fd) => readlinkSync(`/proc/${member}/fd/${fd}`));
+    const tcp = ["tcp", "tcp6"].flatMap((file) =>
+      existsSync(`/proc/net/${file}`) ? readFileSync(`/proc/net/${file}`, "utf8").split("\n") : [],
+    );
+    assert.ok(!tcp.some((row) => descriptors.includes(`socket:[${row.trim().split(/\s+/)[9]}]`)));
+    const secondMs = performance.now();
+    await assert.rejects(open({ dir }), {
+      message: `the embedded member cannot start: \`dir\` ${dir}: the data directory ${dir}/member is in use by process ${member}`,
+    });
+    assert.ok(performance.now() - secondMs >= 2000, "it has waited for a predecessor that shuts down");
+    assert.equal(memberOf(), member);
+  }
+  assert.deepEqual(childrenOf(process.pid), []);
+
+  // With these settings, a member that waited for an earlier leader would need 40 s.
+  const slow = { "heartbeat-interval": "10000", "election-timeout": "50000" };
+  const beganMs = performance.now();
+  const db = await open({ dir, flags: slow });
+  assert.ok(performance.now() - beganMs < 40_000);
+  assert.equal((await db.getKey("greeting"))?.text, "hello");
+  await Promise.all([db.stop(), db.stop()]);
+  assert.equal(db.failed.aborted, false);
+  await assert.rejects(db.ready(), /was stopped/);
+  await assert.rejects(db.get("greeting"), { code: "cancelled" });
+});
+
+test("the death of the member aborts `failed`, and ends every call", linux, async (t) => {
+  const log = logOf(t);
+  await using db = await open();
+  const member = memberOf();
+  const directory = privateDirectoryOf(member);
+  const held = await db.lock("held");
+  const waiter = assert.rejects(db.lock("held"));
+  await eventually("the waiter is queued", async () => (await db.get("held", { prefix: true })).count === 2);
+  process.kill(member, "SIGSTOP");
+  const write = assert.rejects(db.put("a", "b"), IndeterminateError);
+  await new Promise(setImmediate);
+  process.kill(member, "SIGKILL");
+  await Promise.all([write, waiter, eventually("it fails", () => db.failed.aborted)]);
+
+  assert.equal(db.failed.reason.message, "the embedded member was killed by SIGKILL");
+  assert.match(log(), /^keelson: the embedded member was killed by SIGKILL$/m);
+  assert.equal(held.lost.aborted, true);
+  await assert.rejects(db.ready(), db.failed.reason);
+  await assert.rejects(db.get("a"), { code: "cancelled" });
+  assert.equal(existsSync(directory), false);
+});
+
+test("`stop` kills a member that hangs", linux, async (t) => {
+  logOf(t);
+  const db = await open();
+  process.kill(memberOf(), "SIGSTOP");
+  t.mock.timers.enable({ apis: ["setTimeout"] });
+  const stopped = db.stop();
+  t.mock.timers.tick(10_000);
+  await stopped;
+  assert.match(db.failed.reason.message, /was killed by SIGKILL/);
+  assert.deepEqual(childrenOf(process.pid), []);
+});
+
+test("a start that fails rejects with one line, and leaves no process", linux, async () => {
+  await using server = createServer().listen(0, "127.0.0.1");
+  await once(server, "listening");
+  const cluster = { a: `127.0.0.1:${portOf(server)}` };
+  const cases: readonly [embedded.OpenOptions, RegExp][] = [
+    [{ flags: { "snapshot-cuont": "5" } }, /there is no flag --snapshot-cuont.*--snapshot-count/],
+    [{ name: "a", cluster }, /the address is already in use$/],
+    [{ name: "a", cluster, secret: "short" }, /`secret`: .* at least 32 characters/],
+  ];
+  await Promise.all(
+    cases.map(([options, reason]) =>
+      assert.rejects(open(options), ({ message }: Error) => {
+        assert.match(message, /^the embedded member cannot start: .*$/);
+        assert.match(message, reason);
+        return true;
+      }),
+    ),
+  );
+  assert.deepEqual(childrenOf(process.pid), []);
+});
+
+test("members with certificates and a secret start one by one, and keep both private", linux, async (t) => {
+  logOf(t);
+  const cluster = await clusterOf("a", "b");
+  const authority = await createAuthority();
+  const tls = { ...(await issueCertificate(authority, { name: "member", hosts: ["127.0.0.1"] })), ca: authority.cert };
+  const options = { cluster, tls: { ca: tls.ca, cert: tls.cert, key: Buffer.from(tls.key) }, secret: SECRET };
+  const dir = temporaryDirectory();
+  await using a = await open({ ...options, name: "a", dir });
+  const member = memberOf();
+  const directory = privateDirectoryOf(member);
+  assert.equal(statSync(directory).mode & 0o777, 0o700);
+  for (const file of ["secret", "tls.key"]) assert.equal(statSync(path.join(directory, file)).mode & 0o777, 0o600);
+  for (const file of ["cmdline", "environ"])
+    assert.doesNotMatch(readFileSync(`/proc/${member}/${file}`, "utf8"), /thirty-two|PRIVATE KEY/);
+  await assert.rejects(a.ready({ signal: AbortSignal.timeout(1) }), { name: "TimeoutError" });
+
+  await using b = await open({ ...options, name: "b" });
+  await Promise.all([a.ready(), b.ready()]);
+  await eventually("a write succeeds", () => a.put("greeting", "hello"));
+  assert.equal((await b.getKey("greeting"))?.text, "hello");
+  const urls = (await b.cluster.members()).flatMap(({ peerUrls }) => peerUrls);
+  assert.deepEqual(urls.sort(), [`https://${cluster["a"]}`, `https://${cluster["b"]}`].sort());
+
+  await b.stop();
+  await eventually("`ready` waits for a leader again", () =>
+    a.ready({ signal: AbortSignal.timeout(10) }).then(
+      () => false,
+      () => true,
+    ),
+  );
+  // The data of b was temporary. It learns that only after `open` has resolved.
+  await using empty = await open({ ...options, name: "b" });
+  await assert.rejects(empty.ready(), /cannot start: member \w+ has already been bootstrapped/);
+  assert.equal(empty.failed.aborted, true);
+  await empty.stop();
+
+  const waiting = assert.rejects(a.ready(), /was stopped/);
+  await Promise.all([a.stop(), waiting]);
+  await assert.rejects(open({ dir }), /holds a member of the cluster https:.*; open it with its `name` and `cluster`$/);
+  await assert.rejects(open({ ...options, name: "b", dir }), /holds the member at https:.*, not "b"/);
+});
+
+test("a member that is removed from its cluster fails with its last line", async (t) => {
+  logOf(t);
+  const options = { cluster: await clusterOf("a", "b"), flags: { "strict-reconfig-check": "false" } };
+  await using a = await open({ ...options, name: "a" });
+  await using b = await open({ ...options, name: "b" });
+  await Promise.all([a.ready(), b.ready()]);
+  const { memberId } = (await b.maintenance.status()).header;
+  await eventually("b fails", async () => {
+    await a.cluster.remove(memberId).catch(() => undefined); // an election may interrupt it
+    return b.failed.aborted;
+  });
+  assert.match(b.failed.reason.message, /^the embedded member exited with status 0: .* removed from the cluster/);
+});
+
+test("the client signs in with `credentials`, and a directory that began alone doesn't pass for a cluster", async (t) => {
+  logOf(t);
+  const dir = temporaryDirectory();
+  const [port] = await freePorts(1);
+  const flags = { "bcrypt-cost": "4", "listen-client-urls": `http://127.0.0.1:${port}` };
+  {
+    await using db = await open({ dir, flags, credentials: { user: "root", password: "open sesame" } });
+    await db.auth.addUser("root", { password: "open sesame" });
+    await db.auth.grantRole("root", "root");
+    await db.auth.enable();
+    await db.put("greeting", "hello");
+    assert.deepEqual((await db.cluster.members())[0]?.clientUrls, [`http://127.0.0.1:${port}`]);
+    await using stranger = new Client({ endpoints: [`127.0.0.1:${port}`] });
+    await assert.rejects(stranger.get("greeting"), /user name is empty/);
+  }
+  await assert.rejects(open({ dir, name: "a", cluster: await clusterOf("a", "b") }), /holds a member that is alone/);
+});
+
+test("a program that forgets `stop` exits, and its member follows", linux, async () => {
+  await using program = start(`const db = await open();
+    await db.put("a", "b");
+    console.log("written");
+    await new Promise((resolve) => process.stdin.once("data", resolve));
+    process.stdin.destroy();`);
+  await program.prints("written");
+  const member = memberOf(program.pid);
+  program.write("\n");
+  assert.equal(await program.ended(), 0);
+  assert.equal(program.stderr, "");
+  await eventually("the member exits", () => hasExited(member));
+  assert.deepEqual(readdirSync(program.temporary), []);
+});
+
+const MOMENTS: Readonly<Record<string, (cluster: string) => string>> = {
+  "while its process starts": () => 'void open(); console.log("now");',
+  "while it waits for peers": (cluster) =>
+    `await open({ name: "a", cluster: ${cluster}, secret: "${SECRET}" }); console.log("now");`,
+  "while it serves": () => 'const db = await open(); await db.lock("held"); console.log("now");',
+};
+
+for (const [moment, codeFor] of Object.entries(MOMENTS)) {
+  test(`after kill -9 of the program ${moment}, neither the member nor a file remains`, linux, async () => {
+    await using program = start(`${codeFor(JSON.stringify(await clusterOf("a", "b")))} process.stdin.resume();`);
+    await program.prints("now");
+    const member = memberOf(program.pid);
+    await program.stop("SIGKILL");
+    await eventually("the member exits", () => hasExited(member));
+    assert.deepEqual(readdirSync(program.temporary), []);
+  });
+}
+
+test("the member ignores signals, and gets none of the program's settings", linux, async () => {
+  const temporary = path.join(temporaryDirectory(), `with a space and ${"x".repeat(100)}`);
+  mkdirSync(temporary);
+  const env = { TMPDIR: temporary, NODE_OPTIONS: "--no-deprecation", ETCD_NAME: "other", NOTIFY_SOCKET: "/none" };
+  await using program = start(
+    `await using db = await open({ heapMb: 200 });
+    console.log("open");
+    await new Promise((resolve) => process.stdin.once("data", resolve));
+    process.stdin.destroy();
+    await db.put("a", "b");
+    console.log((await db.cluster.members())[0].name);`,
+    env,
+  );
+  await program.prints("open");
+  const member = memberOf(program.pid);
+  assert.doesNotMatch(readFileSync(`/proc/${member}/environ`, "utf8"), /NODE_OPTIONS|ETCD_NAME|NOTIFY_SOCKET/);
+  assert.match(readFileSync(`/proc/${member}/cmdline`, "utf8"), /--max-old-space-size=200\0/);
+  for (const signal of ["SIGTERM", "SIGINT"]) process.kill(member, signal);
+  program.write("\n");
+  assert.equal(await program.ended(), 0, program.output);
+  assert.equal(program.stdout, "open\ndefault\n");
+  assert.ok(hasExited(member));
+});
