@@ -26,6 +26,8 @@ const simulate = await loadSystem();
 
 for (const seed of seeds) {
   const result = await run(seed);
+  const { detail = "" } = result.violation ?? {};
+  if (detail.includes("ReferenceError")) throw new Error(`a patch uses a name that doesn't exist: ${detail}`);
   parentPort?.postMessage(result);
   if (result.violation !== undefined) break;
 }

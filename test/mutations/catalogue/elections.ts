@@ -209,11 +209,6 @@ export const electionBugs: readonly PlantedBug[] = [
       { file: VOTES, find: "  if (isHeld) return;\n", replace: "" },
       {
         file: VOTES,
-        find: "import { protectsLeader, recordVote, startElection }",
-        replace: "import { recordVote, startElection }",
-      },
-      {
-        file: VOTES,
         find: "const bound = voting.votedFor !== message.from && !message.leadershipTransfer && protectsLeader(raft);",
         replace: "const bound = false;",
       },
