@@ -14,7 +14,8 @@ test("the table has every method that members serve", () => {
   assert.deepEqual(paths.sort(), METHODS.map(({ path }) => path).sort());
 });
 
-test("members answer every RPC to the caller that the table names", async () => {
+test("members answer every RPC to the caller that the table names, and no call gets a warning", async (t) => {
+  const warn = t.mock.method(process, "emitWarning");
   const missing = new Set(RPCS.map(({ method, caller }) => `${method.name} response to ${caller}`));
   const trace = (event: TraceEvent): void => {
     if (event.type !== "send") return;
@@ -32,4 +33,5 @@ test("members answer every RPC to the caller that the table names", async () => 
     );
   }
   assert.deepEqual([...missing], []);
+  assert.equal(warn.mock.callCount(), 0);
 });

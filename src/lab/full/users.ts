@@ -45,7 +45,7 @@ export function credentialsFor(user: RunUser): Credentials {
 /** Creates the users and their roles, and turns authentication on. */
 export async function enableUsers({ auth }: Client): Promise<void> {
   const create = async (user: RunUser): Promise<void> => {
-    await Promise.all([auth.addUser(user, credentialsFor(user)), auth.addRole(user)]);
+    await Promise.all([auth.addUser(user, credentialsFor(user).password), auth.addRole(user)]);
     const prefixes = user === "root" ? [] : [`${user}/`, LEASED_PREFIX, PRIVATE_PREFIX, FENCED_KEY];
     await Promise.all([
       auth.grantRole(user, user),

@@ -27,7 +27,8 @@ export async function recordedGet(
   options: Pick<GetOptions, "revision" | "serializable"> & Cancellable = {},
 ): Promise<GetResult> {
   const notBefore = options.serializable === true || options.revision !== undefined ? 0 : stage.evidence.known;
-  const result = await client.get(query.key, { ...query, ...options });
+  const { key, ...selection } = query;
+  const result = await client.get(key, { ...selection, ...options });
   noteRange(stage, { reader: name, query, revision: options.revision ?? result.header.revision, notBefore }, result);
   return result;
 }

@@ -85,7 +85,8 @@ function drawWatchOptions({ stage, random }: Actor): Pick<Watching, "startRevisi
 export async function follow(actor: Actor, { query, needsLoan = false, isDone, ...options }: Watching): Promise<void> {
   const { stage, app, client } = actor;
   const { startRevision, prevKv = false, signal } = options;
-  await using watcher = client.watch(query.key, { ...query, ...options });
+  const { key, ...selection } = query;
+  await using watcher = client.watch(key, { ...selection, ...options });
   const denials = needsLoan ? (["permission-denied"] as const) : [];
   const ready = watcher.ready().then(() => true);
   if (!(await stage.unlessFailed(ready, ...denials, ...(signal ? (["cancelled"] as const) : [])))) return;
@@ -123,7 +124,8 @@ async function readHistory(actor: Actor): Promise<void> {
   const watch: RecordedWatch = { app: app.name, query, startRevision: 1, readyAt: run.nowMs, batches: [] };
   evidence.watches.push(watch);
   try {
-    for await (const change of client.history(query.key, query)) noteChange(actor, watch, change, { prevKv: true });
+    for await (const change of client.history(query.key, { prefix: true }))
+      noteChange(actor, watch, change, { prevKv: true });
     watch.progress = known;
     counts["histories read"]++;
   } catch (error) {
