@@ -158,6 +158,14 @@ test("the example of three nodes, as shipped, elects, replicates and reads", () 
   for (const id of ["a", "b", "c"]) assert.ok(printed.includes(`${id} has applied: hello`), printed);
 });
 
+test("the README's program runs its job in the first run only", () => {
+  const readme = readFileSync(path.join(ROOT, "README.md"), "utf8");
+  const [, code = ""] = /^```ts\n(.*?)^```/ms.exec(readme) ?? [];
+  writeFileSync(path.join(project, "hello.ts"), code);
+  assert.equal(run("node", ["hello.ts"], project), "mail sent\n");
+  assert.equal(run("node", ["hello.ts"], project), "");
+});
+
 test("the example service runs where it is installed", async () => {
   const ports = await freePortPairs(3);
   const words = ["node_modules/keelson/examples/service/start.js", `--ports=${ports}`];
