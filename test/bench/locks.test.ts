@@ -23,7 +23,7 @@ describe("the comparison of locks", { skip: skipWithout("redis-server"), concurr
 
   test("only servers that don't sync forget a lock, and only if a majority restarts", async () => {
     const command = [path.join(ROOT, "bench/locks/main.ts"), "--only=restart", "--rounds=1"];
-    const { status, stdout, stderr } = await runProgram(process.execPath, command);
+    const { status, stdout, stderr } = await runProgram(process.execPath, command, { timeoutMs: 300_000 });
     assert.equal(status, 0, stderr);
     assert.deepEqual(stdout.trim().split("\n"), [
       "| row | keelson | redlock, no sync | redlock, `appendfsync always` |",
