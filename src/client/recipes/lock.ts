@@ -1,14 +1,14 @@
 // A distributed lock: the first client in a wait queue holds it.
 import { hostname } from "node:os";
 import { RpcError } from "../../protocol/etcd/index.ts";
+import { UNNEEDED } from "../abort.ts";
 import { checkOptions, checkValue, is, type OptionRules, signalOf } from "../arguments.ts";
 import type { Cancellable, Connection } from "../connection/connection.ts";
 import { type Bytes, type Header, toText } from "../kv/key-value.ts";
 import { type Comparison, compare } from "../kv/txn.ts";
 import type { KeptLease } from "../lease.ts";
-import { Watcher } from "../watch/watch.ts";
 import type { Turn } from "./duty.ts";
-import { type Acquisition, acquire, firstInQueue, tryAcquire } from "./wait-queue.ts";
+import { type Acquisition, acquire, awaitRemoval, firstInQueue, tryAcquire } from "./wait-queue.ts";
 
 export interface LockOptions {
   /** How long the lock outlives a holder that has crashed. Default: 60. */
@@ -49,15 +49,19 @@ export class Lock implements Turn, AsyncDisposable {
   readonly revision: number;
   readonly header: Header;
   readonly #lease: KeptLease;
-  readonly #watcher: Watcher;
+  readonly #released = new AbortController();
 
-  private constructor(connection: Connection, lease: KeptLease, { entry, header }: Acquisition) {
+  private constructor(connection: Connection, lease: KeptLease, acquisition: Acquisition) {
+    const { entry, header } = acquisition;
     this.#lease = lease;
     this.key = toText(entry.key);
     this.revision = entry.revision;
     this.header = header;
-    this.#watcher = new Watcher(connection, entry.key, { startRevision: header.revision + 1, without: "puts" });
-    this.#loseWithKey().catch(() => undefined); // if the watch fails, the lease's expiry still reports a loss
+    // Deleting the key ends the lock, even though the lease is still alive.
+    awaitRemoval(connection, acquisition, this.#released.signal).then(
+      () => lease.lose(new RpcError("not-found", "the lock's key was deleted")),
+      () => undefined, // if the watch fails, the lease's expiry still reports a loss
+    );
   }
 
   /** @internal Waits for the lock. The lock owns the session's lease, and revokes it on release. */
@@ -92,21 +96,12 @@ export class Lock implements Turn, AsyncDisposable {
 
   async release(options: Cancellable = {}): Promise<void> {
     const signal = signalOf("lock.release", options);
-    this.#watcher.close();
+    this.#released.abort(UNNEEDED);
     await this.#lease.revoke({ signal }); // deletes the key, too
   }
 
   async [Symbol.asyncDispose](): Promise<void> {
     await this.release();
-  }
-
-  /** Deleting the key ends the lock, even though the lease is still alive. */
-  async #loseWithKey(): Promise<void> {
-    for await (const { events } of this.#watcher) {
-      if (events.length === 0) continue;
-      this.#lease.lose(new RpcError("not-found", "the lock's key was deleted"));
-      return;
-    }
   }
 }
 

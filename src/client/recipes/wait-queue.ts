@@ -174,16 +174,33 @@ export async function firstInQueue(connection: Connection, name: Bytes, { signal
   return { kv: kvs[0], header };
 }
 
-/** Resolves when the key is deleted, or when a compaction hides whether it was. The caller then reads the queue again. */
+/** Resolves when the key of an entry is gone. Rejects if it can't be watched or read, or with the signal's reason. */
+export async function awaitRemoval(
+  connection: Connection,
+  acquisition: Acquisition,
+  signal: AbortSignal,
+): Promise<void> {
+  const { key, revision } = acquisition.entry;
+  let { header } = acquisition;
+  while (!(await awaitDeletion(connection, { key, startRevision: header.revision + 1, signal }))) {
+    const read = await range(connection, toRangeRequest(key, {}), { signal });
+    if (read.kvs[0]?.createRevision !== revision) break;
+    header = read.header;
+  }
+  signal.throwIfAborted();
+}
+
+/** Resolves with true when the key is deleted, and with false when a compaction hides whether it was. */
 async function awaitDeletion(
   connection: Connection,
   { key, startRevision, signal }: { readonly key: Bytes; readonly startRevision: number; readonly signal: AbortSignal },
-): Promise<void> {
+): Promise<boolean> {
   await using watcher = new Watcher(connection, key, { startRevision, without: "puts", signal });
   try {
-    for await (const { events } of watcher) if (events.length > 0) return;
+    for await (const { events } of watcher) if (events.length > 0) return true;
   } catch (error) {
     if (!(error instanceof CompactedError)) throw error;
   }
   signal.throwIfAborted();
+  return false;
 }

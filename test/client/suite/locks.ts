@@ -122,6 +122,20 @@ export function lockTests(transport: Transport): void {
     assert.equal(await write(), false);
   });
 
+  test("a holder notices the deletion of its key, even if a compaction has removed the event", async () => {
+    await using testbed = await Testbed.start(transport);
+    const one = testbed.client();
+    const route = await testbed.addRoute();
+    const lock = await testbed.client(route.options).lock("name", { ttlSeconds: 1000 });
+    route.hold();
+    route.cut();
+    await one.delete(lock.key);
+    await one.put("k", "1");
+    await one.compact((await one.put("k", "2")).header.revision);
+    route.release();
+    await eventually("the lock is lost", () => lock.lost.aborted);
+  });
+
   test("the option holderName replaces the host and the process id", async () => {
     await using testbed = await Testbed.start(transport);
     await testbed.client({ holderName: "worker-1" }).lock("name");
