@@ -32,7 +32,8 @@ function programFile(): string {
   if (file && existsSync(file)) return file;
   throw new Error(
     'keelson/embedded cannot find the program of its member, probably because a bundler has included the package. Keep "keelson" external: ' +
-      'serverExternalPackages: ["keelson"] in Next.js, --external:keelson in esbuild, externals in webpack, ssr.external in Vite',
+      'serverExternalPackages: ["keelson"] in Next.js, --external:keelson in esbuild, externals in webpack, ssr.external in Vite. ' +
+      'Deploy all of node_modules: output: "standalone" in Next.js leaves the program out',
   );
 }
 
