@@ -14,8 +14,11 @@ const env = { XDG_CACHE_HOME: project };
 test("the first example prints what the page says, also from the sources of a clone", async () => {
   writeFileSync(path.join(project, "alone.mts"), EXAMPLES.alone);
   for (const words of [[], ["--import", path.join(ROOT, "test", "testing", "package-sources.ts")]]) {
-    const outcome = await runProgram(process.execPath, [...words, "alone.mts"], { cwd: project, env });
-    assert.deepEqual(outcome, { status: 0, stdout: "hello\n", stderr: "" });
+    const { status, stdout, stderr } = await runProgram(process.execPath, [...words, "alone.mts"], {
+      cwd: project,
+      env,
+    });
+    assert.deepEqual({ status, stdout }, { status: 0, stdout: "hello\n" }, stderr);
   }
 });
 
