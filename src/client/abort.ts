@@ -8,9 +8,10 @@ export const UNNEEDED = new DOMException("This operation was aborted", "AbortErr
 
 /** The single listener of a signal, registered while it has waiters. */
 class Waiters extends Set<() => void> {
-  handleEvent(): void {
+  /** A function, because some polyfills of AbortSignal take no object with `handleEvent`. */
+  readonly notify = (): void => {
     for (const waiter of this) waiter();
-  }
+  };
 }
 
 const waitersBySignal = new WeakMap<AbortSignal, Waiters>();
@@ -23,11 +24,11 @@ export function onAbort(signal: AbortSignal, listener: () => void): () => void {
   const waiters = waitersBySignal.get(signal) ?? new Waiters();
   if (waiters.size === 0) {
     waitersBySignal.set(signal, waiters);
-    signal.addEventListener("abort", waiters);
+    signal.addEventListener("abort", waiters.notify);
   }
   waiters.add(listener);
   return () => {
-    if (waiters.delete(listener) && waiters.size === 0) signal.removeEventListener("abort", waiters);
+    if (waiters.delete(listener) && waiters.size === 0) signal.removeEventListener("abort", waiters.notify);
   };
 }
 

@@ -22,8 +22,13 @@ export type OptionRules<T> = { readonly [Name in keyof T]-?: ValueRule };
 export const is = {
   /** For a value that is checked where it is used. */
   anything: rule("anything", () => true),
-  flag: rule("true or false", (value) => !value || value === true || value === 1),
+  /** Read it with `isOn`. */
+  flag: rule("true or false", (value) => typeof value !== "function" && !(value instanceof Promise)),
+  /** A flag that does harm if it is on by mistake: `delete("", { prefix: "users/" })` must not delete all keys. */
+  plainFlag: rule("true or false", (value) => !isOn(value) || /^(1|true|yes|on)$/i.test(String(value))),
   text: rule("a string", (value) => typeof value === "string"),
+  /** A name or a password. YAML yields numbers, and `readFile` a Buffer; the encoder converts both to text. */
+  printable: rule("a string", (value) => typeof value === "string" || Number.isFinite(value) || Buffer.isBuffer(value)),
   bytes: rule("a string or a Uint8Array", (value) => typeof value === "string" || value instanceof Uint8Array),
   object: rule("an object", isObject),
   callback: rule("a function", (value) => typeof value === "function"),
@@ -81,6 +86,23 @@ export function checkOptions<T extends object>(method: string, options: T, rules
   }
 }
 
+/**
+ * Like `checkOptions`, but a primitive, an array or a signal in the place of the options is ignored, with a warning unless it is falsy.
+ * Working programs pass those: `keys.map(client.getKey, client)`, `client.get(key, isDeep && { prefix: true })`.
+ */
+export function checkLeniently<T extends object>(method: string, options: T, rules: NoInfer<OptionRules<T>>): void {
+  const isStray = isObject(options)
+    ? Array.isArray(options) || options instanceof AbortSignal
+    : options !== null && typeof options !== "function";
+  if (!isStray) checkOptions<T>(method, options, rules);
+  else if (options) {
+    warnOnce(
+      `${method}: the argument in the place of the options is ignored`,
+      () => `; pass an object { ${namesOf(rules).join(", ")} }`,
+    );
+  }
+}
+
 /** Throws TypeError unless the rule accepts the value. */
 export function checkValue(method: string, name: string, value: unknown, { accepts, expected }: ValueRule): void {
   if (!accepts(value))
@@ -92,7 +114,7 @@ export function signalOf(
   method: string,
   options: { readonly signal?: AbortSignal | undefined },
 ): AbortSignal | undefined {
-  checkOptions(method, options, CANCELLABLE);
+  checkLeniently(method, options, CANCELLABLE);
   return options.signal;
 }
 
@@ -123,6 +145,21 @@ export function describeArgument(value: unknown, name = ""): string {
 
 export function rule(expected: string, accepts: ValueRule["accepts"]): ValueRule {
   return { expected, accepts };
+}
+
+/** For an option that programs write as `limit: isPaged && 10`, or take from an empty variable. Its reader must take those for 0. */
+export function orNone({ expected, accepts }: ValueRule): ValueRule {
+  return rule(expected, (value) => value === false || value === "" || accepts(value));
+}
+
+/** The value of a flag: its truthiness, except for the words with which environment variables say no. */
+export function isOn(flag: unknown): boolean {
+  return typeof flag === "string" ? !/^(|0|false|no|off)$/i.test(flag) : Boolean(flag);
+}
+
+/** The items of an array or another iterable, or the single item that was passed in its place. */
+export function itemsOf<T>(items: T | Iterable<T>): T[] {
+  return isObject(items) && Symbol.iterator in items ? [...items] : [items as T];
 }
 
 export function isObject(value: unknown): value is object {

@@ -1,6 +1,6 @@
 // Users, roles and permissions.
 import { Auth, type Permission_Type, Tokens } from "../protocol/etcd/proto/index.ts";
-import { CANCELLABLE, checkOptions, checkValue, is, isObject, signalOf } from "./arguments.ts";
+import { CANCELLABLE, checkLeniently, checkValue, is, isObject, signalOf } from "./arguments.ts";
 import type { CallOptions, Cancellable, Connection } from "./connection/connection.ts";
 import { type Bytes, KEY_SELECTION, type KeySelection, keyRange } from "./kv/key-value.ts";
 
@@ -54,10 +54,15 @@ export class AuthCalls {
 
   /** Takes the password, or options with it. A user without a password signs in by certificate. */
   async addUser(user: string, given?: string | NewUserOptions, more: Cancellable = {}): Promise<void> {
-    const options = isObject(given) ? given : { ...more, password: given };
-    checkOptions("auth.addUser", options, { password: is.text, signal: is.signal });
+    const isIndex = Array.isArray(more); // of `users.map(auth.addUser, auth)`
+    const options: NewUserOptions = isIndex ? {} : userOptionsOf(given, more);
+    checkLeniently("auth.addUser", options, { password: is.printable, signal: is.signal });
     const { password, signal } = options;
-    const request = { name: user, password: password ?? "", options: { noPassword: typeof password !== "string" } };
+    const request = {
+      name: user,
+      password: password ?? "",
+      options: { noPassword: (password ?? undefined) === undefined },
+    };
     await this.#connection.unary(Auth.method.userAdd, request, callOf("addUser", "write", { signal }, { user }));
   }
 
@@ -117,7 +122,7 @@ export class AuthCalls {
   /** `client.auth.grant("app", "readwrite", "app/", { prefix: true })`. Replaces the role's permission for exactly this range. */
   async grant(role: string, type: PermissionType, key: Bytes, options: KeySelection & Cancellable = {}): Promise<void> {
     checkValue("auth.grant", "type", type, is.oneOf(...TYPES));
-    checkOptions("auth.grant", options, RANGE_OPTIONS);
+    checkLeniently("auth.grant", options, RANGE_OPTIONS);
     const call = callOf("grant", "write", { signal: options.signal }, { role });
     const perm = { permType: TYPES.indexOf(type) as Permission_Type, ...keyRange(key, options) };
     await this.#connection.unary(Auth.method.roleGrantPermission, { name: role, perm }, call);
@@ -125,11 +130,17 @@ export class AuthCalls {
 
   /** The range must be exactly that of a `grant`. */
   async revoke(role: string, key: Bytes, options: KeySelection & Cancellable = {}): Promise<void> {
-    checkOptions("auth.revoke", options, RANGE_OPTIONS);
+    checkLeniently("auth.revoke", options, RANGE_OPTIONS);
     const call = callOf("revoke", "write", { signal: options.signal }, { role });
     const request = { role, ...keyRange(key, options) };
     await this.#connection.unary(Auth.method.roleRevokePermission, request, call);
   }
+}
+
+/** An empty password argument is none: it is what `password && { password }` yields. */
+function userOptionsOf(given: string | NewUserOptions | undefined, more: Cancellable): NewUserOptions {
+  if (isObject(given) && !Buffer.isBuffer(given)) return given;
+  return { ...more, password: (given as string | undefined) || undefined };
 }
 
 /** Checks a method's options and its strings, and returns the options of its call. */
@@ -139,6 +150,6 @@ function callOf(
   options: Cancellable,
   strings: Readonly<Record<string, string>> = {},
 ): CallOptions {
-  for (const [name, value] of Object.entries(strings)) checkValue(`auth.${method}`, name, value, is.text);
+  for (const [name, value] of Object.entries(strings)) checkValue(`auth.${method}`, name, value, is.printable);
   return { kind, signal: signalOf(`auth.${method}`, options) };
 }

@@ -1,11 +1,21 @@
 // The Client class: the methods that programs call.
 import { KV, Lease } from "../protocol/etcd/proto/index.ts";
-import { CANCELLABLE, checkOptions, checkValue, type Identified, idOf, is, signalOf } from "./arguments.ts";
+import {
+  CANCELLABLE,
+  checkLeniently,
+  checkOptions,
+  checkValue,
+  type Identified,
+  idOf,
+  is,
+  isOn,
+  signalOf,
+} from "./arguments.ts";
 import { AuthCalls } from "./auth.ts";
 import { ClusterCalls } from "./cluster.ts";
 import { type Cancellable, Connection } from "./connection/connection.ts";
 import type { ClientOptions } from "./connection/connection-options.ts";
-import { CLIENT_PUT_RULES, type ClientPutOptions, putExpiring } from "./expiring-put.ts";
+import { CLIENT_PUT_RULES, type ClientPutOptions, putExpiring, ttlOf } from "./expiring-put.ts";
 import { deleteRange, put, range } from "./kv/index.ts";
 import { type Bytes, type Header, KEY_SELECTION, type KeyValue, toHeader } from "./kv/key-value.ts";
 import {
@@ -46,6 +56,7 @@ import {
   whileHeld,
 } from "./recipes/lock.ts";
 import { type OnceOptions, type OnceResult, once } from "./recipes/once.ts";
+import type { KvClient } from "./recipes/recipe-client.ts";
 import { type ClientTransaction, transaction } from "./recipes/transaction.ts";
 import { type Change, update } from "./recipes/update.ts";
 import { firstInQueue } from "./recipes/wait-queue.ts";
@@ -89,26 +100,25 @@ export class Client implements AsyncDisposable {
   }
 
   async put(key: Bytes, value: Bytes, options: ClientPutOptions = {}): Promise<PutResult> {
-    checkOptions("client.put", options, CLIENT_PUT_RULES);
-    const ttlSeconds = options.ttlSeconds ?? undefined;
+    checkLeniently("client.put", options, CLIENT_PUT_RULES);
+    const ttlSeconds = ttlOf(options);
     if (ttlSeconds !== undefined) return await putExpiring(this.connection, { key, value, ttlSeconds }, options);
     return await put(this.connection, toPutRequest(key, value, options), { signal: options.signal });
   }
 
   /** Reads the key, or the keys that the options select. */
   async get(key: Bytes, options: GetOptions & Cancellable = {}): Promise<GetResult> {
-    checkOptions("client.get", options, CLIENT_GET_RULES);
+    checkLeniently("client.get", options, CLIENT_GET_RULES);
     return await range(this.connection, toRangeRequest(key, options), { signal: options.signal });
   }
 
   /** Reads one key. Undefined if it doesn't exist. */
   async getKey(key: Bytes, options: GetOptions & Cancellable = {}): Promise<KeyValue | undefined> {
-    checkOptions("client.getKey", options, CLIENT_GET_RULES);
-    return (await range(this.connection, toRangeRequest(key, options), { signal: options.signal })).kvs[0];
+    return (await this.get(key, options)).kvs[0];
   }
 
   async delete(key: Bytes, options: DeleteOptions & Cancellable = {}): Promise<DeleteResult> {
-    checkOptions("client.delete", options, CLIENT_DELETE_RULES);
+    checkLeniently("client.delete", options, CLIENT_DELETE_RULES);
     return await deleteRange(this.connection, toDeleteRequest(key, options), { signal: options.signal });
   }
 
@@ -120,7 +130,7 @@ export class Client implements AsyncDisposable {
   async update(key: Bytes, change: Change, options: Cancellable = {}): Promise<KeyValue | undefined> {
     checkValue("client.update", "the change", change, is.callback);
     const signal = signalOf("client.update", options);
-    return await update(this, { key, change, mutex: this.#updates, signal });
+    return await update(this.#withoutOverrides(), { key, change, mutex: this.#updates, signal });
   }
 
   /**
@@ -129,7 +139,7 @@ export class Client implements AsyncDisposable {
    */
   async transaction<T>(action: (tx: ClientTransaction) => Promise<T> | T, options: Cancellable = {}): Promise<T> {
     checkValue("client.transaction", "the action", action, is.callback);
-    return await transaction(this, action, { signal: signalOf("client.transaction", options) });
+    return await transaction(this.#withoutOverrides(), action, { signal: signalOf("client.transaction", options) });
   }
 
   /** Builds a transaction, beginning with `parts`. Nothing is sent before `commit()`. */
@@ -144,15 +154,15 @@ export class Client implements AsyncDisposable {
     options: { readonly physical?: boolean | undefined } & Cancellable = {},
   ): Promise<Header> {
     checkValue("client.compact", "the revision", revision, is.integer);
-    checkOptions("client.compact", options, { physical: is.flag, signal: is.signal });
+    checkLeniently("client.compact", options, { physical: is.flag, signal: is.signal });
     const { physical, signal } = options;
-    const request = { revision: BigInt(revision), physical: Boolean(physical) };
+    const request = { revision: BigInt(revision), physical: isOn(physical) };
     return toHeader((await this.connection.unary(KV.method.compact, request, { kind: "write", signal })).header);
   }
 
   /** The changes of a key or a range, oldest first, from the last compaction until now. */
   history(key: Bytes, options: HistoryOptions = {}): AsyncGenerator<WatchedChange, void, undefined> {
-    checkOptions("client.history", options, { ...KEY_SELECTION, ...CANCELLABLE });
+    checkLeniently("client.history", options, { ...KEY_SELECTION, ...CANCELLABLE });
     return history(this.connection, key, options);
   }
 
@@ -161,7 +171,7 @@ export class Client implements AsyncDisposable {
     if ([options, ...surplus].some(is.callback.accepts)) {
       throw new TypeError("client.watch takes no callback; write: for await (const { events } of client.watch(key))");
     }
-    checkOptions("client.watch", options, WATCH_RULES);
+    checkLeniently("client.watch", options, WATCH_RULES);
     return new Watcher(this.connection, key, options);
   }
 
@@ -193,8 +203,8 @@ export class Client implements AsyncDisposable {
     lease: Identified,
     options: { readonly keys?: boolean | undefined } & Cancellable = {},
   ): Promise<LeaseTime> {
-    checkOptions("client.leaseTime", options, { keys: is.flag, signal: is.signal });
-    const request = { ID: idOf("client.leaseTime", "the lease", lease), keys: Boolean(options.keys) };
+    checkLeniently("client.leaseTime", options, { keys: is.flag, signal: is.signal });
+    const request = { ID: idOf("client.leaseTime", "the lease", lease), keys: isOn(options.keys) };
     const call = { kind: "read", signal: options.signal } as const;
     const time = await this.connection.unary(Lease.method.leaseTimeToLive, request, call);
     return { ttlSeconds: Number(time.TTL), grantedTtlSeconds: Number(time.grantedTTL), keys: time.keys };
@@ -239,7 +249,7 @@ export class Client implements AsyncDisposable {
   async campaign(name: Bytes, value: Bytes, options: LockOptions = {}): Promise<Leadership> {
     checkValue("client.campaign", "the name", name, is.bytes);
     checkValue("client.campaign", "the value", value, is.bytes);
-    checkOptions("client.campaign", options, LOCK_OPTIONS);
+    checkLeniently("client.campaign", options, LOCK_OPTIONS);
     const lease = await this.#session(options);
     return Leadership.campaign(this.connection, { name, value, lease, signal: options.signal });
   }
@@ -274,6 +284,12 @@ export class Client implements AsyncDisposable {
   /** Reads the keys under `prefix` into a map, and keeps it up to date: `await using flags = await client.live("flags/")`. */
   async live<T = string>(prefix: string, options: LiveOptions<T> = {}): Promise<Live<T>> {
     return await LiveMap.open(this, prefix, options);
+  }
+
+  /** For `update` and `transaction`. With a subclass's `get` that caches, or prefixes keys, their comparisons would never hold. */
+  #withoutOverrides(): KvClient {
+    const { get, txn } = Client.prototype;
+    return { connection: this.connection, get: get.bind(this), txn: txn.bind(this) };
   }
 
   /** Grants the lease of a lock or a leadership. If the signal is aborted, rejects with its reason, as the wait that follows does. */

@@ -1,6 +1,6 @@
 // Cluster membership: listing, adding, removing, updating and promoting members.
 import { Cluster, type Member } from "../protocol/etcd/proto/index.ts";
-import { checkOptions, checkValue, type Identified, idOf, is, signalOf } from "./arguments.ts";
+import { checkLeniently, checkValue, type Identified, idOf, is, isOn, itemsOf, signalOf } from "./arguments.ts";
 import type { Cancellable, Connection } from "./connection/connection.ts";
 
 /** A member that was added but never started has an empty name and no client URLs. */
@@ -32,9 +32,9 @@ export class ClusterCalls {
     peerUrls: string | readonly string[],
     options: { readonly isLearner?: boolean | undefined } & Cancellable = {},
   ): Promise<{ readonly member: ClusterMember; readonly members: readonly ClusterMember[] }> {
-    checkOptions("cluster.add", options, { isLearner: is.flag, signal: is.signal });
+    checkLeniently("cluster.add", options, { isLearner: is.flag, signal: is.signal });
     const { isLearner, signal } = options;
-    const request = { peerURLs: urlsOf("cluster.add", peerUrls), isLearner: Boolean(isLearner) };
+    const request = { peerURLs: urlsOf("cluster.add", peerUrls), isLearner: isOn(isLearner) };
     const { member, members } = await this.#connection.unary(Cluster.method.memberAdd, request, {
       kind: "write",
       signal,
@@ -68,7 +68,7 @@ export class ClusterCalls {
 }
 
 function urlsOf(method: string, peerUrls: string | readonly string[]): string[] {
-  const urls = [peerUrls].flat();
+  const urls = itemsOf<string>(peerUrls);
   for (const url of urls) checkValue(method, "a peer URL", url, is.text);
   return urls;
 }

@@ -7,7 +7,7 @@ import {
   Lease as LeaseService,
 } from "../protocol/etcd/proto/index.ts";
 import { UNNEEDED } from "./abort.ts";
-import { checkOptions, checkValue, type Identified, idOf, is, signalOf, warnOnce } from "./arguments.ts";
+import { checkLeniently, checkValue, type Identified, idOf, is, signalOf, warnOnce } from "./arguments.ts";
 import type { CallOptions, Cancellable, Connection } from "./connection/connection.ts";
 import { IndeterminateError, rpcErrorOf } from "./errors.ts";
 import { StreamError } from "./grpc/call-stream.ts";
@@ -161,7 +161,7 @@ export interface LeaseOptions extends Cancellable {
 /** The checked arguments of a method that grants a lease. TTLs are whole seconds; rounding up never ends a lease early. */
 export function grantOptionsOf(method: string, ttlSeconds: number, options: LeaseOptions): GrantOptions {
   checkValue(method, "ttlSeconds", ttlSeconds, is.seconds);
-  checkOptions(method, options, { id: is.id, signal: is.signal });
+  checkLeniently(method, options, { id: is.id, signal: is.signal });
   return {
     ttlSeconds: Math.ceil(Number(ttlSeconds)),
     id: idOf(method, "id", options.id ?? 0n),

@@ -1,5 +1,6 @@
 // The client as a JavaScript program uses it: each call works as it was meant, fails with one clear line, or gets a warning.
 import assert from "node:assert/strict";
+import { EventEmitter } from "node:events";
 import { after, afterEach, describe, mock, test } from "node:test";
 import { inspect } from "node:util";
 import { Client, compare, IndeterminateError, KV, op, RpcError } from "../../src/client/index.ts";
@@ -77,6 +78,11 @@ describe("a key with a time to live", () => {
     using _ = loseAnswer(2);
     await assert.rejects(client.put("unsure", "v", { ttlSeconds: 100 }), IndeterminateError);
     assert.equal(await grantedTtlOf("unsure"), 100);
+  });
+
+  test("isn't what a lease in the place of the options asks for", async () => {
+    await assert.rejects(client.put("k", "v", await client.grantLease(100)), /a lease is an option/);
+    assert.match(takeWarnings().join(), /"id" is ignored/);
   });
 
   test("isn't indeterminate if only the grant is", async (t) => {
@@ -205,6 +211,111 @@ describe("what is plainly meant", () => {
   });
 });
 
+describe("what worked in earlier releases still works", () => {
+  test("a lease takes precedence over ttlSeconds", async () => {
+    await using lease = await client.lease(100);
+    const options = { lease: lease.id, ttlSeconds: 5 };
+    await client.put("both/1", "", options);
+    await js.client.put("both/1", "", { ignoreLease: true, ttlSeconds: "5s" });
+    await client
+      .txn()
+      .do(op.put("both/2", "", options))
+      .commit();
+    await client.transaction((tx) => tx.put("both/3", "", options));
+    assert.equal((await client.leaseTime(lease, { keys: true })).keys.length, 3);
+    assert.deepEqual(
+      takeWarnings().map((warning) => warning.split(";")[0]),
+      [
+        "client.put: ttlSeconds is ignored beside lease or ignoreLease",
+        'op.put: the unknown option "ttlSeconds" is ignored',
+        'tx.put: the unknown option "ttlSeconds" is ignored',
+      ],
+    );
+  });
+
+  test("a TTL of 0 or Infinity makes a permanent key", async () => {
+    for (const ttlSeconds of [0, Number.POSITIVE_INFINITY]) {
+      await client.put("permanent", "", { ttlSeconds });
+      assert.equal((await client.getKey("permanent"))?.lease, 0n);
+    }
+    assert.deepEqual(takeWarnings(), ["client.put: ttlSeconds is ignored if it is 0; the key never expires"]);
+  });
+
+  test("methods are callbacks of map and of events", async () => {
+    const keys = ["mapped/1", "mapped/2", "mapped/3"];
+    for (const key of keys) await js.client.put(key, key, false);
+    const kvs: Untyped[] = await Promise.all(keys.map(js.client.getKey, client));
+    assert.deepEqual(
+      kvs.map((kv) => kv.text),
+      keys,
+    );
+    for (const lock of await Promise.all<Untyped>(keys.map(js.client.lock, client))) await lock.release("SIGTERM");
+    await Promise.all(keys.map(js.auth.addUser, client.auth));
+    assert.deepEqual(await client.auth.users(), keys);
+    assert.deepEqual(
+      takeWarnings().map((warning) => warning.split(":")[0]),
+      ["client.get", "client.lock", "lock.release"],
+    );
+  });
+
+  test("flags are truthy values or words, and false is an option that isn't given", async () => {
+    await js.client.put("flag/1", "old", { lease: false });
+    assert.equal((await js.client.put("flag/1", "new", { prevKv: "yes" })).prevKv?.text, "old");
+    const none = { limit: false, revision: "", order: false, sortBy: false };
+    assert.equal((await js.client.getKey("flag/", { prefix: "true", keysOnly: "false", ...none })).text, "new");
+    assert.equal((await js.client.delete("flag/", { prefix: "false" })).deleted, 0);
+    assert.equal((await js.client.delete("flag/1", Object.create({ prevKv: 2 }))).prevKvs.length, 1);
+  });
+
+  test("lists are any iterables", async () => {
+    const nested = js.op.txn({ do: new Set([op.get("a"), op.get("b")]) });
+    assert.equal((await js.client.txn().do(nested).commit()).responses[0].responses.length, 2);
+  });
+
+  test("a password is a number or a Buffer", async () => {
+    await using own = await serveMember({ limits: { bcryptCost: 4 } });
+    await using root = new JsClient({
+      endpoints: own.address,
+      credentials: { user: "root", password: Buffer.from("1234") },
+    });
+    await root.auth.addUser("root", { password: 1234 });
+    await root.auth.grantRole("root", "root");
+    await root.auth.enable();
+    assert.deepEqual(await root.auth.users(), ["root"]);
+  });
+
+  test("a subclass's get serves getKey, but not update and transaction", async () => {
+    class Scoped extends Client {
+      override get(...[key, options]: Parameters<Client["get"]>) {
+        return super.get(`scope/${key}`, options);
+      }
+    }
+    await using scoped = new Scoped(served.address);
+    await client.put("scope/scoped", "inner");
+    assert.equal((await scoped.getKey("scoped"))?.text, "inner");
+    assert.equal(await scoped.update("scoped", () => undefined), undefined);
+    assert.equal(await scoped.transaction((tx) => tx.getText("scoped")), undefined);
+  });
+
+  test("a program sets `signal` on a lock", async () => {
+    await using lock = await client.lock("decorated");
+    assert.equal(Object.assign(lock, { signal: "own" }).signal, "own");
+  });
+
+  test("a signal is a polyfill over EventEmitter", async () => {
+    const events = new EventEmitter();
+    const signal = {
+      aborted: false,
+      addEventListener: events.on.bind(events),
+      removeEventListener: events.off.bind(events),
+    };
+    const watcher = js.client.watch("polyfilled", { signal });
+    await watcher.ready();
+    events.emit("abort");
+    assert.equal((await watcher[Symbol.asyncIterator]().next()).done, true);
+  });
+});
+
 test("a refusal after an attempt of unknown outcome is indeterminate", async (t) => {
   const errors = [new RpcError("unavailable", "etcdserver: leader changed"), new RpcError("permission-denied", "no")];
   t.mock.method(served.member, "execute", () => Promise.reject(errors.shift()), { times: 2 });
@@ -219,16 +330,14 @@ describe("a mistake fails with one line, and sends nothing", () => {
     [() => new JsClient({ endpoints: [undefined] }), /endpoints must be "host:port" or a list/],
     [() => new JsClient({ endpoints, requestTimeoutMs: "5s" }), /a number of milliseconds, not "5s"/],
     [() => new JsClient({ endpoints, credentials: "root:secret" }), /{ user, password }, not a string$/],
-    [() => new JsClient({ endpoints, tls: { insecureSkipVerify: "false" } }), /true or false, not "false"/],
+    [() => new JsClient({ endpoints, tls: { insecureSkipVerify: "never" } }), /true or false, not "never"/],
     [() => new JsClient({ endpoints, tls: { ca: { path: "ca.crt" } } }), /ca must be PEM text or { file }/],
     [() => js.client.put("k", 5), /the value is 5; convert it with JSON.stringify/],
     [() => js.client.put("k", { a: 1 }), /the value is an Object; convert/],
     [() => js.client.put("k", Promise.resolve("v")), /a Promise \(is an await missing\?\)$/],
     [() => js.client.get(undefined), /the key is undefined$/],
-    [() => js.client.put("k", "v", 5), /the options must be an object {.*ttlSeconds.*}, not 5/],
     [() => js.client.put("k", "v", { ttlSeconds: "5s" }), /ttlSeconds must be a number of seconds, not "5s"/],
-    [() => client.put("k", "v", { ttlSeconds: 0 }), /ttlSeconds must be above 0/],
-    [() => client.put("k", "v", { ttlSeconds: 5, lease: 1n }), /excludes lease/],
+    [() => client.put("k", "v", { ttlSeconds: -1 }), /ttlSeconds must be above 0/],
     [() => js.client.put("k", "v", { lease: 2 ** 60 }), /lease must be a bigint, or an object with the id/],
     [() => js.op.put("k", "v", { ttlSeconds: 5 }), /^op.put: a transaction can't grant the lease/],
     [() => js.client.transaction((tx: Untyped) => tx.put("k", "v", { ttlSeconds: 5 })), /^tx.put: a transaction can't/],
@@ -236,7 +345,6 @@ describe("a mistake fails with one line, and sends nothing", () => {
     [() => js.client.delete("", { prefix: "users/" }), /prefix must be true or false, not "users\/"/],
     [() => js.client.get("k", { sortBy: "modRevision" }), /sortBy must be one of "key", /],
     [() => js.client.get("k", { signal: new AbortController() }), /an AbortSignal, not an AbortController/],
-    [() => js.client.get("k", AbortSignal.abort()), /the options must be an object/],
     [() => js.client.update("k", "v"), /the change must be a function/],
     [() => js.client.watch("k", nothing), /no callback; write: for await/],
     [() => js.client.watch("k", {}, nothing), /no callback; write: for await/],
@@ -246,16 +354,16 @@ describe("a mistake fails with one line, and sends nothing", () => {
     [() => js.client.lock("k", Promise.resolve()), /not a Promise/],
     [() => js.client.lock("k", {}, Promise.resolve()), /the last argument must be a function/],
     [() => js.client.campaign("k"), /the value must be a string/],
+    [() => js.client.once("k", nothing, "rerun"), /the options must be an object/],
     [() => js.client.compact(), /the revision must be a whole number/],
     [() => js.compare.version("k", ">=", 1), /the relation must be "=", "!=", "<" or ">", not ">="/],
     [() => js.compare.modRevision("k", "=", undefined), /the operand must be a whole number/],
     [() => js.client.txn().when(true).commit(), /a condition must be made by compare/],
     [() => js.client.txn().do(Promise.resolve()).commit(), /an operation must be made by op/],
-    [() => js.auth.addUser("u", 1234), /password must be a string, not a number$/],
+    [() => js.auth.addUser("u", true), /password must be a string, not a boolean$/],
     [() => js.auth.changePassword("u"), /password must be a string, not undefined/],
     [() => js.auth.grant("r", "rw", "k"), /type must be one of "read", /],
     [() => js.cluster.remove("m1"), /the member must be a bigint/],
-    [() => js.maintenance.snapshot("backup.db"), /the options must be an object/],
     [() => js.client.connection.unary("Range", {}), /such as KV.method.range/],
     [() => js.client.connection.unary(KV.method.range, { key: "k" }), /key must be bytes; convert/],
   ];
@@ -328,7 +436,7 @@ describe("an unknown option", () => {
       [/\.grant$/, ["1", "read", "1"]],
       [/^compare/, ["1", "=", "1"]],
     ];
-    for (const method of PUBLIC_METHODS.filter((name) => name !== "client.close")) {
+    for (const method of PUBLIC_METHODS.filter((name) => !/client.(close|getKey)/.test(name))) {
       const [owner = "", name = ""] = method.split(".");
       const [, args = ["1"]] = leading.find(([pattern]) => pattern.test(method)) ?? [];
       await Promise.allSettled([owners[owner][name](...args, { surplus: 1 })]);

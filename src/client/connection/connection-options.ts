@@ -56,28 +56,29 @@ const TLS_OPTIONS: OptionRules<TlsOptions> = {
   cert: PEM,
   key: PEM,
   serverName: is.text,
-  insecureSkipVerify: is.flag,
+  insecureSkipVerify: is.plainFlag,
 };
 
 /** Checks the options, and converts the other forms that JavaScript programs pass. Throws TypeError or EndpointError. */
 export function connectionOptionsOf(given: ClientOptions | ClientOptions["endpoints"] = []): ConnectionOptions {
-  const options = typeof given === "string" || Array.isArray(given) ? { endpoints: given } : (given as ClientOptions);
+  const options: ClientOptions =
+    typeof given === "string" || Array.isArray(given) ? { endpoints: given } : (given as ClientOptions);
   checkOptions<ClientOptions>(METHOD, options, CLIENT_OPTIONS);
-  const { endpoints, tls, credentials, dialer, holderName, ...times }: ClientOptions = options;
+  const { endpoints, tls, credentials, dialer, holderName } = options;
   if (!endpoints?.length) {
     throw new EndpointError(`no endpoint is given; for example: ${METHOD}({ endpoints: ["127.0.0.1:2379"] })`);
   }
-  if (credentials) checkOptions(`${METHOD}: credentials`, credentials, { user: is.text, password: is.text });
+  if (credentials) checkOptions(`${METHOD}: credentials`, credentials, { user: is.printable, password: is.printable });
   return {
     endpoints: typeof endpoints === "string" ? endpoints.split(",") : endpoints,
     tls: tls ? tlsOptionsOf(tls) : undefined,
     credentials,
     dialer,
     holderName,
-    dialTimeoutMs: msOf(times.dialTimeoutMs),
-    requestTimeoutMs: msOf(times.requestTimeoutMs),
-    dialKeepAliveTimeMs: msOf(times.dialKeepAliveTimeMs),
-    dialKeepAliveTimeoutMs: msOf(times.dialKeepAliveTimeoutMs),
+    dialTimeoutMs: msOf(options.dialTimeoutMs),
+    requestTimeoutMs: msOf(options.requestTimeoutMs),
+    dialKeepAliveTimeMs: msOf(options.dialKeepAliveTimeMs),
+    dialKeepAliveTimeoutMs: msOf(options.dialKeepAliveTimeoutMs),
   };
 }
 

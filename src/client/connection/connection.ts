@@ -14,7 +14,7 @@ import {
 import { RpcError } from "../../protocol/etcd/index.ts";
 import { Auth, Maintenance } from "../../protocol/etcd/proto/index.ts";
 import type { ResponseListener } from "../../protocol/http2/index.ts";
-import { checkOptions, checkValue, is, isObject, type OptionRules, rule } from "../arguments.ts";
+import { checkLeniently, checkValue, is, isObject, isOn, type OptionRules, rule } from "../arguments.ts";
 import { CONCURRENCY_LIMITS, ConcurrencyLimiter } from "../concurrency-limiter.ts";
 import { type Endpoint, endpointOf } from "../endpoint.ts";
 import { type IndeterminateError, rpcErrorOf } from "../errors.ts";
@@ -160,9 +160,9 @@ export class Connection {
     options: CallOptions = { kind: "write" },
   ): Promise<MessageShape<O>> {
     checkRequest(method, request);
-    checkOptions("connection.unary", options, CALL_OPTIONS);
+    checkLeniently("connection.unary", options, CALL_OPTIONS);
     const message = toBinary(method.input, create(method.input, request));
-    const requireLeader = options.requireLeader ?? needsLeader(method, request);
+    const requireLeader = isOn(options.requireLeader ?? needsLeader(method, request));
     const key = "key" in request && request.key instanceof Uint8Array ? request.key : undefined;
     // Without a kind, the call must not be repeated.
     const call = { ...options, kind: options.kind ?? "write", timeoutMs: msOf(options.timeoutMs), requireLeader, key };

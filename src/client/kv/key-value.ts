@@ -4,7 +4,7 @@
 // members and clusters use all 64 bits, so they are bigints.
 import { inspect } from "node:util";
 import type { ResponseHeader } from "../../protocol/etcd/proto/index.ts";
-import { describeArgument, is, type OptionRules } from "../arguments.ts";
+import { describeArgument, is, isOn, type OptionRules } from "../arguments.ts";
 
 /** A key or a value. Strings are encoded as UTF-8. */
 export type Bytes = string | Uint8Array;
@@ -135,7 +135,11 @@ export interface KeySelection {
   readonly rangeEnd?: Bytes | undefined;
 }
 
-export const KEY_SELECTION: OptionRules<KeySelection> = { prefix: is.flag, fromKey: is.flag, rangeEnd: is.bytes };
+export const KEY_SELECTION: OptionRules<KeySelection> = {
+  prefix: is.plainFlag,
+  fromKey: is.plainFlag,
+  rangeEnd: is.bytes,
+};
 
 /** @internal A range as the API encodes it. An empty end means the key alone. */
 export interface KeyRange {
@@ -144,7 +148,9 @@ export interface KeyRange {
 }
 
 /** @internal The range that a key and a selection describe. Throws TypeError if the selection has more than one option. */
-export function keyRange(key: Bytes, { prefix, fromKey, rangeEnd }: KeySelection): KeyRange {
+export function keyRange(key: Bytes, selection: KeySelection): KeyRange {
+  const [prefix, fromKey] = [isOn(selection.prefix), isOn(selection.fromKey)];
+  const { rangeEnd } = selection;
   const hasEnd = rangeEnd !== undefined && rangeEnd !== null;
   const ways = [prefix, fromKey, hasEnd].filter(Boolean).length;
   if (ways > 1) throw new TypeError("prefix, fromKey and rangeEnd exclude each other");

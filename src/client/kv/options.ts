@@ -7,7 +7,17 @@ import {
   RangeRequest_SortTarget,
   type RangeRequestSchema,
 } from "../../protocol/etcd/proto/index.ts";
-import { checkOptions, type Identified, idOf, is, isObject, type OptionRules, rule } from "../arguments.ts";
+import {
+  checkLeniently,
+  type Identified,
+  idOf,
+  is,
+  isObject,
+  isOn,
+  type OptionRules,
+  orNone,
+  rule,
+} from "../arguments.ts";
 import { type Bytes, KEY_SELECTION, type KeySelection, keyRange, toBytes } from "./key-value.ts";
 
 export interface PutOptions {
@@ -52,7 +62,7 @@ export interface DeleteOptions extends KeySelection {
 }
 
 export const PUT_RULES: OptionRules<PutOperationOptions> = {
-  lease: is.id,
+  lease: orNone(is.id),
   prevKv: is.flag,
   ignoreValue: is.flag,
   ignoreLease: is.flag,
@@ -60,17 +70,17 @@ export const PUT_RULES: OptionRules<PutOperationOptions> = {
 
 export const GET_RULES: OptionRules<GetOptions> = {
   ...KEY_SELECTION,
-  limit: is.integer,
-  revision: is.integer,
-  sortBy: is.oneOf("key", "version", "create", "mod", "value"),
-  order: rule('"ascend" or "descend"', (value) => /^(asc|desc)(end|ending)?$/i.test(String(value))),
+  limit: orNone(is.integer),
+  revision: orNone(is.integer),
+  sortBy: orNone(is.oneOf("key", "version", "create", "mod", "value")),
+  order: orNone(rule('"ascend" or "descend"', (value) => /^(asc|desc)(end|ending)?$/i.test(String(value)))),
   serializable: is.flag,
   keysOnly: is.flag,
   countOnly: is.flag,
-  minModRevision: is.integer,
-  maxModRevision: is.integer,
-  minCreateRevision: is.integer,
-  maxCreateRevision: is.integer,
+  minModRevision: orNone(is.integer),
+  maxModRevision: orNone(is.integer),
+  minCreateRevision: orNone(is.integer),
+  maxCreateRevision: orNone(is.integer),
 };
 
 export const DELETE_RULES: OptionRules<DeleteOptions> = { ...KEY_SELECTION, prevKv: is.flag };
@@ -92,9 +102,9 @@ export function toPutRequest(
     key: toBytes(key),
     value: toBytes(value, "value"),
     lease: options.lease ? idOf("put", "lease", options.lease) : 0n,
-    prevKv: options.prevKv ?? false,
-    ignoreValue: options.ignoreValue ?? false,
-    ignoreLease: options.ignoreLease ?? false,
+    prevKv: isOn(options.prevKv),
+    ignoreValue: isOn(options.ignoreValue),
+    ignoreLease: isOn(options.ignoreLease),
   };
 }
 
@@ -104,10 +114,10 @@ export function toRangeRequest(key: Bytes, options: GetOptions): MessageInitShap
     limit: BigInt(options.limit ?? 0),
     revision: BigInt(options.revision ?? 0),
     sortOrder: sortOrder(options),
-    sortTarget: SORT_TARGETS[options.sortBy ?? "key"],
-    serializable: options.serializable ?? false,
-    keysOnly: options.keysOnly ?? false,
-    countOnly: options.countOnly ?? false,
+    sortTarget: SORT_TARGETS[options.sortBy || "key"],
+    serializable: isOn(options.serializable),
+    keysOnly: isOn(options.keysOnly),
+    countOnly: isOn(options.countOnly),
     minModRevision: BigInt(options.minModRevision ?? 0),
     maxModRevision: BigInt(options.maxModRevision ?? 0),
     minCreateRevision: BigInt(options.minCreateRevision ?? 0),
@@ -118,21 +128,23 @@ export function toRangeRequest(key: Bytes, options: GetOptions): MessageInitShap
 /** `sortBy` implies ascending order. Without an order, etcd would apply the limit before it sorts. */
 function sortOrder({ order, sortBy }: GetOptions): RangeRequest_SortOrder {
   if (order) return /^desc/i.test(order) ? RangeRequest_SortOrder.DESCEND : RangeRequest_SortOrder.ASCEND;
-  return (sortBy ?? "key") === "key" ? RangeRequest_SortOrder.NONE : RangeRequest_SortOrder.ASCEND;
+  return (sortBy || "key") === "key" ? RangeRequest_SortOrder.NONE : RangeRequest_SortOrder.ASCEND;
 }
 
 export function toDeleteRequest(key: Bytes, options: DeleteOptions): MessageInitShape<typeof DeleteRangeRequestSchema> {
-  return { ...keyRange(key, options), prevKv: options.prevKv ?? false };
+  return { ...keyRange(key, options), prevKv: isOn(options.prevKv) };
 }
 
-/** `checkOptions` for a function of one key. `keys.map(op.get)` passes an index in the place of the options. */
+/** `checkLeniently`, without a warning for the index that `keys.map(op.get)` passes. */
 export function checkKeyOptions<T extends object>(method: string, options: T, rules: NoInfer<OptionRules<T>>): void {
-  if (typeof options !== "number") checkOptions<T>(method, options, rules);
+  if (typeof options !== "number") checkLeniently<T>(method, options, rules);
 }
 
-/** Throws TypeError if a put inside a transaction has a TTL. That needs a lease, which a transaction can't grant. */
-export function refuseTtl(method: string, options: object): void {
-  if (!isObject(options) || (Reflect.get(options, "ttlSeconds") ?? undefined) === undefined) return;
+/** Throws TypeError if a put inside a transaction has a TTL, but no lease: a transaction can't grant one. */
+export function refuseTtl(method: string, options: PutOperationOptions): void {
+  if (!isObject(options) || options.lease || isOn(options.ignoreLease)) return;
+  const ttlSeconds: unknown = Reflect.get(options, "ttlSeconds");
+  if (!ttlSeconds || ttlSeconds === Number.POSITIVE_INFINITY) return;
   throw new TypeError(
     `${method}: a transaction can't grant the lease for ttlSeconds; pass { lease: await client.grantLease(ttlSeconds) }`,
   );

@@ -8,12 +8,14 @@ import {
   type TxnRequestSchema,
 } from "../../protocol/etcd/proto/index.ts";
 import {
+  checkLeniently,
   checkOptions,
   checkValue,
   type Identified,
   idOf,
   is,
   isObject,
+  itemsOf,
   type OptionRules,
   rule,
   signalOf,
@@ -95,7 +97,7 @@ export const compare = {
 export const op = {
   put: (key: Bytes, value: Bytes, options: PutOperationOptions = {}): Operation => {
     refuseTtl("op.put", options);
-    checkOptions("op.put", options, PUT_RULES);
+    checkLeniently("op.put", options, PUT_RULES);
     return { request: { case: "requestPut", value: toPutRequest(key, value, options) } };
   },
   get: (key: Bytes, options: GetOptions = {}): Operation => {
@@ -135,9 +137,9 @@ export class Txn {
   /** @internal */
   constructor(connection: Connection, parts: TxnParts = {}) {
     this.#connection = connection;
-    this.#when = [parts.when ?? []].flat();
-    this.#do = [parts.do ?? []].flat();
-    this.#otherwise = [parts.otherwise ?? []].flat();
+    this.#when = itemsOf<Comparison>(parts.when ?? []);
+    this.#do = itemsOf<Operation>(parts.do ?? []);
+    this.#otherwise = itemsOf<Operation>(parts.otherwise ?? []);
   }
 
   when(...comparisons: readonly Comparison[]): this {
@@ -183,7 +185,7 @@ export function toTxnRequest({ when, do: then, otherwise }: TxnParts): MessageIn
 
 /** A checked copy. JavaScript programs also pass one item for a list, and a list for an item. */
 function listOf<T>(name: string, items: readonly T[] | undefined, itemRule: ValueRule): T[] {
-  const list = ([] as T[]).concat(items ?? []).flat() as T[];
+  const list = itemsOf<T>(items ?? []).flat() as T[];
   for (const item of list) checkValue("txn", name, item, itemRule);
   return list;
 }
@@ -202,6 +204,6 @@ function comparison(
 ): Comparison {
   const method = `compare.${targetUnion.case}`;
   checkValue(method, "the relation", relation, RELATION);
-  checkOptions(method, keys, KEY_SELECTION);
+  checkLeniently(method, keys, KEY_SELECTION);
   return { ...keyRange(key, keys), result: RESULTS[relation], target, targetUnion };
 }

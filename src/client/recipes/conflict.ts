@@ -4,7 +4,7 @@
 import { RpcError } from "../../protocol/etcd/index.ts";
 import { performance } from "../real-time.ts";
 import { within } from "../within.ts";
-import type { RecipeClient } from "./recipe-client.ts";
+import type { KvClient } from "./recipe-client.ts";
 
 const PAUSE_MS_MAX = 2000;
 
@@ -13,7 +13,7 @@ const PAUSE_MS_MAX = 2000;
  * closing the client only ends the pause.
  */
 export async function backOff(
-  client: RecipeClient,
+  client: KvClient,
   { conflicts, beganMs, signal }: { conflicts: number; beganMs: number; signal: AbortSignal | undefined },
 ): Promise<void> {
   const nowMs = performance.now();

@@ -2,7 +2,7 @@
 import { hostname } from "node:os";
 import { RpcError } from "../../protocol/etcd/index.ts";
 import { UNNEEDED } from "../abort.ts";
-import { checkOptions, checkValue, is, type OptionRules, signalOf } from "../arguments.ts";
+import { checkLeniently, checkOptions, checkValue, is, type OptionRules, signalOf } from "../arguments.ts";
 import type { Cancellable, Connection } from "../connection/connection.ts";
 import { type Bytes, type Header, toText } from "../kv/key-value.ts";
 import { type Comparison, compare } from "../kv/txn.ts";
@@ -48,6 +48,8 @@ export class Lock implements Turn, AsyncDisposable {
   /** A fencing token: greater for each holder than for all earlier ones. Send it with writes to other systems, so that they can reject stale ones. */
   readonly revision: number;
   readonly header: Header;
+  /** The same as `lost`, under the name that `once`, `elect` and `fetch` use. */
+  readonly signal: AbortSignal;
   readonly #lease: KeptLease;
   readonly #released = new AbortController();
 
@@ -57,6 +59,7 @@ export class Lock implements Turn, AsyncDisposable {
     this.key = toText(entry.key);
     this.revision = entry.revision;
     this.header = header;
+    this.signal = lease.lost;
     // Deleting the key ends the lock, even though the lease is still alive.
     awaitRemoval(connection, acquisition, this.#released.signal).then(
       () => lease.lose(new RpcError("not-found", "the lock's key was deleted")),
@@ -84,11 +87,6 @@ export class Lock implements Turn, AsyncDisposable {
     return this.#lease.lost;
   }
 
-  /** The same as `lost`, under the name that `once`, `elect` and `fetch` use. */
-  get signal(): AbortSignal {
-    return this.lost;
-  }
-
   /** A condition that is true while the lock is held: `client.txn().when(lock.held).do(...)` writes nothing after a loss. */
   get held(): Comparison {
     return compare.createRevision(this.key, "=", this.revision);
@@ -111,10 +109,14 @@ export function lockArguments(
   name: Bytes,
   [first, second]: readonly LockArgument[],
 ): { readonly options: LockOptions; readonly action: LockedAction<unknown> | undefined } {
-  const [options = {}, action] = typeof first === "function" ? [second, first] : [first, second];
+  const last = Array.isArray(second) ? undefined : second; // `names.map(client.lock, client)` passes the array
+  const [options = {}, action] = typeof first === "function" ? [last, first] : [first, last];
   checkValue(method, "the name", name, is.bytes);
-  checkOptions(method, options as LockOptions, LOCK_OPTIONS);
-  if (action !== undefined) checkValue(method, "the last argument", action, is.callback);
+  if (action === undefined) checkLeniently(method, options as LockOptions, LOCK_OPTIONS);
+  else {
+    checkOptions(method, options as LockOptions, LOCK_OPTIONS);
+    checkValue(method, "the last argument", action, is.callback);
+  }
   return { options: options as LockOptions, action: action as LockedAction<unknown> | undefined };
 }
 

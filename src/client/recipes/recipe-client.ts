@@ -17,3 +17,6 @@ export interface RecipeClient {
   revokeLease(id: bigint): Promise<unknown>;
   lock(name: Bytes, options: LockOptions): Promise<Lock>;
 }
+
+/** The part that `update` and `transaction` use. */
+export type KvClient = Pick<RecipeClient, "connection" | "get" | "txn">;

@@ -3,14 +3,14 @@
 // All reads of an attempt use one revision, and writes are buffered. The commit is one Txn, on the condition that no key that was read has
 // changed. If one has, the function runs again.
 import { RpcError } from "../../protocol/etcd/index.ts";
-import { checkOptions, type Identified, is } from "../arguments.ts";
+import { checkLeniently, type Identified } from "../arguments.ts";
 import type { Cancellable } from "../connection/connection.ts";
 import { type Bytes, type KeyValue, toBytes, toMapKey, toText } from "../kv/key-value.ts";
-import { checkKeyOptions, refuseTtl } from "../kv/options.ts";
+import { checkKeyOptions, PUT_RULES, refuseTtl } from "../kv/options.ts";
 import { compare, type Operation, op } from "../kv/txn.ts";
 import { performance } from "../real-time.ts";
 import { backOff } from "./conflict.ts";
-import type { RecipeClient } from "./recipe-client.ts";
+import type { KvClient } from "./recipe-client.ts";
 
 /** The argument of the function that `client.transaction` runs. */
 export interface Transaction {
@@ -33,7 +33,7 @@ export interface ClientTransaction extends Transaction {
  * of the commit is unknown, rejects with IndeterminateError and doesn't retry.
  */
 export async function transaction<T>(
-  client: RecipeClient,
+  client: KvClient,
   action: (tx: ClientTransaction) => Promise<T> | T,
   { signal }: Cancellable,
 ): Promise<T> {
@@ -52,7 +52,7 @@ export async function transaction<T>(
 
 /** One run of the function. */
 class Attempt implements ClientTransaction {
-  readonly #client: RecipeClient;
+  readonly #client: KvClient;
   readonly #signal: AbortSignal | undefined;
   /** Both by `toMapKey`. */
   readonly #reads = new Map<string, { readonly key: Uint8Array; readonly kv: KeyValue | undefined }>();
@@ -60,7 +60,7 @@ class Attempt implements ClientTransaction {
   /** The revision of the first read, at which all others are made. */
   #revision = 0;
 
-  constructor(client: RecipeClient, signal: AbortSignal | undefined) {
+  constructor(client: KvClient, signal: AbortSignal | undefined) {
     this.#client = client;
     this.#signal = signal;
   }
@@ -82,7 +82,7 @@ class Attempt implements ClientTransaction {
 
   put(key: Bytes, value: Bytes, options: { readonly lease?: Identified | undefined } = {}): void {
     refuseTtl("tx.put", options);
-    checkOptions("tx.put", options, { lease: is.id });
+    checkLeniently("tx.put", options, { lease: PUT_RULES.lease });
     const { lease } = options;
     this.#writes.set(toMapKey(key), { value: toBytes(value, "value"), operation: op.put(key, value, { lease }) });
   }

@@ -4,7 +4,7 @@ import { type Bytes, KeyValue, toBytes, toMapKey } from "../kv/key-value.ts";
 import { compare, op } from "../kv/txn.ts";
 import { performance } from "../real-time.ts";
 import { backOff, type KeyedMutex } from "./conflict.ts";
-import type { RecipeClient } from "./recipe-client.ts";
+import type { KvClient } from "./recipe-client.ts";
 
 /** Computes the new value from the key's current state. Undefined leaves the key unchanged. */
 export type Change = (kv: KeyValue | undefined) => Bytes | undefined | Promise<Bytes | undefined>;
@@ -14,7 +14,7 @@ export type Change = (kv: KeyValue | undefined) => Bytes | undefined | Promise<B
  * keeps its lease. If the outcome of the write is unknown, rejects with IndeterminateError and doesn't retry.
  */
 export function update(
-  client: RecipeClient,
+  client: KvClient,
   { key, change, mutex, signal }: { key: Bytes; change: Change; mutex: KeyedMutex; signal: AbortSignal | undefined },
 ): Promise<KeyValue | undefined> {
   const attempts = async (): Promise<KeyValue | undefined> => {

@@ -1,6 +1,8 @@
 // TLS connections to members.
+
 import { isIP } from "node:net";
 import type { TLSSocket } from "node:tls";
+import { isOn } from "../arguments.ts";
 import { serverProblem } from "./server-certificate.ts";
 import { materialOf, type TlsMaterial, type TlsOptions } from "./tls-options.ts";
 
@@ -44,7 +46,7 @@ export class TlsConnector {
 
   /** Starts connecting. If the member's certificate is rejected, the socket emits an error before anything is sent. */
   connect({ address, port, host }: TlsTarget): TLSSocket {
-    const { serverName = host, insecureSkipVerify = false } = this.#options;
+    const { serverName = host, insecureSkipVerify } = this.#options;
     const { secureContext, trusted } = this.#material;
     const socket = process.getBuiltinModule("node:tls").connect({
       host: address,
@@ -57,7 +59,7 @@ export class TlsConnector {
       rejectUnauthorized: false,
     });
     socket.once("secureConnect", () => {
-      const problem = insecureSkipVerify ? undefined : serverProblem(socket, { serverName, trusted });
+      const problem = isOn(insecureSkipVerify) ? undefined : serverProblem(socket, { serverName, trusted });
       if (problem !== undefined) socket.destroy(new Error(`the server's certificate ${problem}`));
     });
     return socket.setNoDelay(true).setKeepAlive(true);

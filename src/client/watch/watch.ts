@@ -9,7 +9,7 @@ import {
   type WatchResponse,
 } from "../../protocol/etcd/proto/index.ts";
 import { LinkedAbort, UNNEEDED } from "../abort.ts";
-import { is, type OptionRules, rule } from "../arguments.ts";
+import { is, isOn, type OptionRules, orNone, rule } from "../arguments.ts";
 import type { Connection } from "../connection/connection.ts";
 import {
   type Bytes,
@@ -39,7 +39,7 @@ export interface WatchOptions extends KeySelection {
 
 export const WATCH_RULES: OptionRules<WatchOptions> = {
   ...KEY_SELECTION,
-  startRevision: is.integer,
+  startRevision: orNone(is.integer),
   prevKv: is.flag,
   without: rule('"puts" or "deletes"', (value) => /^(put|delete)s?$/.test(String(value))),
   progressNotify: is.flag,
@@ -73,7 +73,7 @@ export class Watcher implements AsyncIterable<WatchedChange>, AsyncDisposable {
   constructor(connection: Connection, key: Bytes, options: WatchOptions) {
     this.#end = new LinkedAbort([options.signal, connection.ended]);
     const { signal } = this.#end;
-    const requireLeader = options.requireLeader ?? true;
+    const requireLeader = isOn(options.requireLeader ?? true);
     this.#messages = watchMessages(connection, createRequest(key, options), {
       signal,
       requireLeader,
@@ -127,9 +127,9 @@ function createRequest(key: Bytes, options: WatchOptions): MessageInitShape<type
   return {
     ...keyRange(key, options),
     startRevision: BigInt(options.startRevision ?? 0),
-    progressNotify: options.progressNotify ?? false,
+    progressNotify: isOn(options.progressNotify),
     filters: filtersOf(options.without),
-    prevKv: options.prevKv ?? false,
+    prevKv: isOn(options.prevKv),
     fragment: true,
   };
 }

@@ -65,6 +65,7 @@ test("a server's certificate must come from a known authority and hold for its n
   assert.match(await put(endpoint), unknown);
   assert.match(await put(endpoint, { ca: stranger.cert }), /comes from another authority than the given one \(tls.ca/);
   assert.equal(await put(endpoint, { insecureSkipVerify: true }), "OK");
+  assert.match(await put(endpoint, JSON.parse('{ "insecureSkipVerify": "false" }')), unknown);
   assert.equal(await put(endpoint, { ca, serverName: "localhost" }), "OK");
   assert.equal(
     await put(endpoint, { ca, serverName: "db.example.com" }),
