@@ -97,10 +97,7 @@ export interface ReplicaOptions {
   /** 32 random bits, drawn at each start: distinguishes this run of the member from earlier ones. */
   readonly incarnation: number;
   readonly limits?: Partial<ReplicaLimits>;
-  /**
-   * No other member can have led. A restarted node otherwise protects its previous leader for most of an election timeout, even from its own
-   * vote. The replica uses no leader leases, so a wrong claim can only cause a needless election.
-   */
+  /** After a restart, the member may lead at once if its log names no other member. See recovery/leader-contact.ts. */
   readonly isAlone?: boolean | undefined;
   /** Creates the Raft node, for callers that observe it. Default: new RaftNode. */
   readonly createNode?: (...args: ConstructorParameters<typeof RaftNode>) => RaftNode;

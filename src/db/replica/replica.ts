@@ -36,6 +36,7 @@ import type { EnqueueResult, RequestId } from "./outcome.ts";
 import type { PeerMessage } from "./peer-message.ts";
 import { Reads } from "./reads.ts";
 import { ReadyPipeline, type StateMachine } from "./ready-pipeline.ts";
+import { leaderContactAt } from "./recovery/leader-contact.ts";
 import { recoveringStore } from "./recovery/recover-store.ts";
 import type { OwnStore } from "./snapshots/snapshot-receiver.ts";
 import { decodeSnapshotRef } from "./snapshots/snapshot-ref.ts";
@@ -89,7 +90,7 @@ export class Replica {
     const { createNode = (...args) => new RaftNode(...args) } = options;
     const config = raftConfigOf(options);
     const limits = limitsOf(options);
-    const lastLeaderContactAt = options.isAlone ? now - config.electionTimeoutTicks * config.tickMs : now;
+    const lastLeaderContactAt = leaderContactAt(options, opened.initial, now);
     const node = createNode({ ...config, seed: options.raft.seed }, opened.initial, lastLeaderContactAt);
     const self = { node: config.id, member: memberIdOf(config.id), incarnation: options.incarnation };
     const state = new AppliedState(opened, { ...storage, self, node, watchStreamBytesMax: limits.watchStreamBytesMax });

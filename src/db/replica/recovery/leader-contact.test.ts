@@ -1,0 +1,28 @@
+import assert from "node:assert/strict";
+import test from "node:test";
+import { type Entry, type InitialState, membershipOf } from "../../../raft/index.ts";
+import { leaderContactAt } from "./leader-contact.ts";
+
+const NOW = 5000;
+const [ONE, TWO] = [membershipOf(["1"]), membershipOf(["1", "2"])];
+
+function contactAt(initial: InitialState, { isAlone } = { isAlone: true }): number {
+  const raft = { id: "1", seed: 1, tickMs: 100, electionTimeoutTicks: 10 };
+  return leaderContactAt({ raft, incarnation: 1, isAlone }, initial, NOW);
+}
+
+function changeTo(membership: InitialState["membership"]): Entry[] {
+  return [{ type: "membership", index: 1, term: 1, membership }];
+}
+
+test("a member that is alone protects no leader after a restart", () => {
+  assert.equal(contactAt({ membership: ONE }), NOW - 1000);
+  assert.equal(contactAt({ membership: ONE }, { isAlone: false }), NOW);
+});
+
+test("the claim to be alone doesn't count if the log names another member", () => {
+  assert.equal(contactAt({ membership: TWO }), NOW);
+  assert.equal(contactAt({ membership: ONE, entries: changeTo(TWO) }), NOW, "it was added, and may lead");
+  assert.equal(contactAt({ membership: TWO, entries: changeTo(ONE) }), NOW, "it may lead until its removal commits");
+  assert.equal(contactAt({ membership: { ...ONE, learners: ["2"] } }), NOW, "it may know of its promotion");
+});
