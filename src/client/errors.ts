@@ -44,6 +44,11 @@ export class UnreachableError extends RpcError {
   }
 }
 
+/** The error of a call on a closed client. `ended`: see `Connection.ended`. */
+export function closedError(ended: AbortSignal): RpcError {
+  return new RpcError("cancelled", ended.reason instanceof RpcError ? ended.reason.message : "the client is closed");
+}
+
 /** The classes of failed calls: whether the member certainly did nothing, and whether a retry could succeed. */
 export type FailureMeaning =
   /** The server didn't process the request. */

@@ -9,7 +9,7 @@ import {
 import { UNNEEDED } from "./abort.ts";
 import { checkLeniently, checkValue, type Identified, idOf, is, signalOf, warnOnce } from "./arguments.ts";
 import type { CallOptions, Cancellable, Connection } from "./connection/connection.ts";
-import { IndeterminateError, rpcErrorOf } from "./errors.ts";
+import { closedError, IndeterminateError, rpcErrorOf } from "./errors.ts";
 import { StreamError } from "./grpc/call-stream.ts";
 import { LeaseExpiry } from "./lease-expiry.ts";
 import { performance } from "./real-time.ts";
@@ -271,7 +271,7 @@ export class KeptLease implements AsyncDisposable {
       if (this.lost.aborted || this.#end.signal.aborted) return;
       this.#expiry.extend(askedMs, Number(response.TTL) * 1000);
     }
-    if (!this.#end.signal.aborted) throw new RpcError("cancelled", "the client is closed");
+    if (!this.#end.signal.aborted) throw closedError(this.#connection.ended);
   }
 }
 

@@ -41,7 +41,7 @@ export class Embedded extends Client {
     });
     this.#member = member;
     this.failed = member.failed;
-    this.failed.addEventListener("abort", () => this.close());
+    this.failed.addEventListener("abort", () => this.connection.fail(this.failed.reason));
   }
 
   /** Resolves when the member knows a leader. It has no timeout. Rejects if the member fails or is stopped, or with the signal's reason. */

@@ -128,7 +128,7 @@ export class Connection {
     return this.#signIn?.refuses(error) === true;
   }
 
-  /** Aborted by `close()`. */
+  /** Aborted by `close()`. After a failure, the reason is an RpcError. */
   get ended(): AbortSignal {
     return this.#end.signal;
   }
@@ -138,6 +138,12 @@ export class Connection {
     this.#end.abort();
     this.#members.close([...this.#cleanups]);
     this.#bypass.close([]);
+  }
+
+  /** @internal Closes the connection because its only member has failed. Calls then name `cause`, and watches throw. */
+  fail(cause: Error): void {
+    this.#end.abort(new RpcError("cancelled", `the client is closed: ${cause.message}`));
+    this.close();
   }
 
   /**

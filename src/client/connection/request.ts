@@ -11,7 +11,14 @@
 // later attempt wasn't applied.
 import { RpcError } from "../../protocol/etcd/index.ts";
 import { onAbort } from "../abort.ts";
-import { IndeterminateError, leavesMember, meaningOf, rpcErrorOf, type UnreachableError } from "../errors.ts";
+import {
+  closedError,
+  IndeterminateError,
+  leavesMember,
+  meaningOf,
+  rpcErrorOf,
+  type UnreachableError,
+} from "../errors.ts";
 import type { CallFailure } from "../grpc/outcome.ts";
 import { UNANSWERED_MS_MAX } from "../grpc/unanswered-calls.ts";
 import type { CallOutcome } from "../grpc/unary-call.ts";
@@ -210,7 +217,7 @@ function throwIfCancelled(request: Request, indeterminate: IndeterminateError | 
 }
 
 function cancellation({ closed, signal }: Request): RpcError | undefined {
-  if (closed.aborted) return new RpcError("cancelled", "the client is closed");
+  if (closed.aborted) return closedError(closed);
   return signal?.aborted === true ? new RpcError("cancelled", "the program gave up waiting for the answer") : undefined;
 }
 

@@ -1,6 +1,6 @@
 // Retries without a deadline, for recipes that wait through outages.
 import { RpcError } from "../../protocol/etcd/index.ts";
-import { IndeterminateError, isOutage } from "../errors.ts";
+import { closedError, IndeterminateError, isOutage } from "../errors.ts";
 import { performance } from "../real-time.ts";
 import { within } from "../within.ts";
 import type { RecipeClient } from "./recipe-client.ts";
@@ -32,5 +32,5 @@ export async function retryThroughOutages<T>(
 /** Throws the signal's reason if it is aborted, and RpcError "cancelled" if the client is closed. */
 export function throwIfEnded(client: RecipeClient, signal: AbortSignal | undefined): void {
   signal?.throwIfAborted();
-  if (client.connection.ended.aborted) throw new RpcError("cancelled", "the client is closed");
+  if (client.connection.ended.aborted) throw closedError(client.connection.ended);
 }

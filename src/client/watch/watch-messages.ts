@@ -14,7 +14,7 @@ import {
 import { LinkedAbort, onAbort } from "../abort.ts";
 import type { Connection } from "../connection/connection.ts";
 import { timeFor } from "../connection/request.ts";
-import { CompactedError, leavesMember, rpcErrorOf, UnreachableError } from "../errors.ts";
+import { CompactedError, closedError, leavesMember, rpcErrorOf, UnreachableError } from "../errors.ts";
 import { etcdCodeOf } from "../etcd-codes.ts";
 import { StreamError } from "../grpc/call-stream.ts";
 import { performance } from "../real-time.ts";
@@ -82,7 +82,7 @@ export async function* watchMessages(
       // A new watcher that gets no slot in its time tries without one, and so learns why the others fail.
       const deadlineMs = position.isCreated ? Number.POSITIVE_INFINITY : createDeadlineMs;
       using slot = await connection.limiters.watches.acquire({ deadlineMs, signals: [signal] });
-      if (signal.aborted) return;
+      if (signal.aborted) break;
       for await (const response of oneStream(connection, position.continued(request), { ...options, signal })) {
         slot?.[Symbol.dispose]();
         const isFirst = !position.isCreated;
@@ -98,7 +98,7 @@ export async function* watchMessages(
         if (message.created || message.events.length > 0 || request.progressNotify === true) yield message;
       }
     } catch (error) {
-      if (signal.aborted) return;
+      if (signal.aborted) break;
       if (!(error instanceof RpcError)) throw error;
       if (FINAL_CODES.includes(error.code) && !connection.refusesToken(error)) throw error;
       const mayRetry = performance.now() < createDeadlineMs && !(error instanceof UnreachableError);
@@ -112,6 +112,9 @@ export async function* watchMessages(
     const pauseMs = Math.min(PAUSE_MS.last, PAUSE_MS.first * 2 ** losses);
     await within(undefined, { timeMs: performance.now() + pauseMs, signals: [signal] });
   }
+  // Only the program may end a watch without an error.
+  const { ended } = connection;
+  if (signal.reason === ended.reason && ended.reason instanceof RpcError) throw closedError(ended);
 }
 
 /** The messages of one stream, until it ends or breaks. */
