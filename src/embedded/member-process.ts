@@ -13,6 +13,10 @@ import { spawnMember } from "./spawn.ts";
 /** The lines that explain an exit: the member's own, V8's when the heap is full, and an uncaught error. */
 const FATAL_LINE = /^(\S+ )?FATAL |^\{"level":"fatal"|^\w*Error\b|removed from the cluster; shutting down/;
 
+/** The warnings that other members cause by stopping. They don't concern a member that stops, too. */
+const PEER_GONE_LINE =
+  /^\S+ WARN +(lost the connection to peer|cannot connect to peer|cannot transfer leadership|no leader)/;
+
 export class MemberProcess {
   readonly socket: string;
   readonly #child: ChildProcess;
@@ -116,6 +120,7 @@ export class MemberProcess {
     if (!stdout || !stderr) return; // the system has refused to start a process
     stdout.on("data", (bytes: Buffer) => process.stdout.write(bytes));
     for await (const text of createInterface({ input: stderr })) {
+      if (this.#ended.signal.aborted && PEER_GONE_LINE.test(text)) continue;
       const isJson = text.startsWith("{");
       const line = isJson ? text : inTermsOfOptions(text);
       if (FATAL_LINE.test(line)) this.#fatalLine = line;

@@ -104,6 +104,7 @@ export function launchOf(unchecked: OpenOptions): Launch {
 export function inTermsOfOptions(message: string): string {
   return message
     .replace("NODE_OPTIONS=--max-old-space-size", "`heapMb`")
+    .replace("--listen-peer-urls: cannot listen", "cannot listen")
     .replaceAll(/--([a-z-]+)/g, (text, flag) => (OPTION_OF_FLAG.has(flag) ? `\`${OPTION_OF_FLAG.get(flag)}\`` : text));
 }
 

@@ -97,17 +97,23 @@ test("the death of the member aborts `failed`, and ends every call", linux, asyn
   const held = await db.lock("held");
   const waiter = assert.rejects(db.lock("held"));
   await eventually("the waiter is queued", async () => (await db.get("held", { prefix: true })).count === 2);
+  const closed = { code: "cancelled", message: "the client is closed: the embedded member was killed by SIGKILL" };
+  const watcher = db.watch("a");
+  await watcher.ready();
+  const watching = assert.rejects(watcher[Symbol.asyncIterator]().next(), closed);
   process.kill(member, "SIGSTOP");
   const write = assert.rejects(db.put("a", "b"), IndeterminateError);
   await new Promise(setImmediate);
   process.kill(member, "SIGKILL");
-  await Promise.all([write, waiter, eventually("it fails", () => db.failed.aborted)]);
+  await Promise.all([write, waiter, watching, eventually("it fails", () => db.failed.aborted)]);
 
   assert.equal(db.failed.reason.message, "the embedded member was killed by SIGKILL");
   assert.match(log(), /^keelson: the embedded member was killed by SIGKILL$/m);
   assert.equal(held.lost.aborted, true);
   await assert.rejects(db.ready(), db.failed.reason);
-  await assert.rejects(db.get("a"), { code: "cancelled" });
+  await assert.rejects(db.get("a"), closed);
+  await assert.rejects(db.lock("other"), closed);
+  await assert.rejects(db.once("job", assert.fail.bind(undefined, "it has run")), closed);
   assert.equal(existsSync(directory), false);
 });
 
@@ -129,7 +135,7 @@ test("a start that fails rejects with one line, and leaves no process", linux, a
   const cluster = { a: `127.0.0.1:${portOf(server)}` };
   const cases: readonly [embedded.OpenOptions, RegExp][] = [
     [{ flags: { "snapshot-cuont": "5" } }, /there is no flag --snapshot-cuont.*--snapshot-count/],
-    [{ name: "a", cluster }, /the address is already in use$/],
+    [{ name: "a", cluster }, /start: cannot listen on .* the address is already in use$/],
     [{ name: "a", cluster, secret: "short" }, /`secret`: .* at least 32 characters/],
   ];
   await Promise.all(
@@ -145,7 +151,7 @@ test("a start that fails rejects with one line, and leaves no process", linux, a
 });
 
 test("members with certificates and a secret start one by one, and keep both private", linux, async (t) => {
-  logOf(t);
+  const log = logOf(t);
   const cluster = await clusterOf("a", "b");
   const authority = await createAuthority();
   const tls = { ...(await issueCertificate(authority, { name: "member", hosts: ["127.0.0.1"] })), ca: authority.cert };
@@ -168,7 +174,9 @@ test("members with certificates and a secret start one by one, and keep both pri
   const urls = (await b.cluster.members()).flatMap(({ peerUrls }) => peerUrls);
   assert.deepEqual(urls.sort(), [`https://${cluster["a"]}`, `https://${cluster["b"]}`].sort());
 
+  await eventually("a knows b", async () => (await a.cluster.members()).every(({ name }) => name !== ""));
   await b.stop();
+  await eventually("a warning names b", () => /to peer "b" \([0-9a-f]+\): /.test(log()));
   await eventually("`ready` waits for a leader again", () =>
     a.ready({ signal: AbortSignal.timeout(10) }).then(
       () => false,
@@ -186,6 +194,23 @@ test("members with certificates and a secret start one by one, and keep both pri
   await Promise.all([a.stop(), waiting]);
   await assert.rejects(open({ dir }), /holds a member of the cluster https:.*; open it with its `name` and `cluster`$/);
   await assert.rejects(open({ ...options, name: "b", dir }), /holds the member at https:.*, not "b"/);
+});
+
+test("a member that is stopping doesn't warn that its peers are gone", linux, async (t) => {
+  const log = logOf(t);
+  const cluster = await clusterOf("a", "b");
+  await using a = await open({ cluster, name: "a", flags: { "log-level": "info" } });
+  const member = memberOf();
+  await using b = await open({ cluster, name: "b" });
+  await Promise.all([a.ready(), b.ready()]);
+  await eventually("a is connected", () => log().includes("connected to peer"));
+  const before = log().length;
+  process.kill(member, "SIGSTOP"); // it finds b gone before it learns that it must stop
+  await b.stop();
+  const stopped = a.stop();
+  process.kill(member, "SIGCONT");
+  await stopped;
+  assert.doesNotMatch(log().slice(before), /WARN +lost the connection/);
 });
 
 test("a member that is removed from its cluster fails with its last line", async (t) => {

@@ -104,7 +104,7 @@ export class Peers implements MemberPeers {
           answerGet: (url) => self.listener && answerPage(url),
           answerPost: (url) => answerToPost(url, (target) => self.listener?.transferLeadership(target)),
         }),
-        log: (level, text) => log[level](text),
+        log: (level, text) => log[level](level === "warn" ? withPeerName(text, self) : text),
       });
       peers = new Peers(transport, { self, known, access });
       return peers;
@@ -180,6 +180,14 @@ function membersOf({ identity, listener }: Self): readonly Pick<ClusterMember, "
   const located = members.filter(({ peerUrls }) => peerUrls.length > 0);
   const isUpToDate = located.some(({ id }) => id === identity.memberId);
   return isUpToDate ? members : [...members, ...identity.foundMembers, ...located];
+}
+
+/** Adds the member's name to "peer ID" in a line of the transport, which knows only ids. */
+function withPeerName(text: string, { listener }: Self): string {
+  return text.replace(/\bpeer ([0-9a-f]+)\b/, (words, node) => {
+    const name = listener?.replica.members().find(({ id }) => nodeIdOf(id) === node)?.name;
+    return name ? `peer ${JSON.stringify(name)} (${node})` : words;
+  });
 }
 
 /** The member's report about itself; undefined: it is still starting. */
