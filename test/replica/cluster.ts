@@ -26,7 +26,7 @@ import {
 const NODES = ["1", "2", "3", "4", "5", "6", "7", "8", "9"];
 const NEVER = 1e15;
 const SOON_MS = 60_000;
-const WATCHING = ["recovered", "started", "handled", "handedOut", "persisted", "sent", "compacted"];
+const WATCHING = ["recovered", "started", "handled", "handedOut", "persisted", "sent", "compacted", "storeReached"];
 
 interface ClusterOptions {
   readonly seed: number;

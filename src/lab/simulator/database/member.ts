@@ -20,7 +20,6 @@ import type { ClientRequest } from "../clients/client-messages.ts";
 import type { Death } from "../faults/choices.ts";
 import type { TimedStep } from "../faults/decisions.ts";
 import { LogImage } from "../invariants/log-image.ts";
-import { appliedIsDurable } from "../invariants/log-rules.ts";
 import { WatchedNode } from "../invariants/watched-node.ts";
 import { observeNode } from "../invariants/watched-replica.ts";
 import {
@@ -325,7 +324,7 @@ export class SimulatedMember extends SimulatedMachine<MemberIncarnation> {
     this.#observer?.turned(this, effects);
     const { appliedIndex } = running.replica;
     if (effects.storeReplaced) running.storeFrom = appliedIndex;
-    if (appliedIndex > running.storeFrom) appliedIsDurable(this.world.invariants.truth, this, appliedIndex);
+    if (appliedIndex > running.storeFrom) this.world.invariants.storeReached(this, appliedIndex);
     const { proposals, reads, leases } = running.waiting;
     for (const outcome of effects.outcomes) take(proposals, outcome.id)?.(outcome);
     for (const { id, readIndex } of effects.reads) for (const answer of take(reads, id) ?? []) answer(readIndex);

@@ -90,6 +90,11 @@ export class RaftInvariants {
     logs.recoversWhatWasSynced(id, { found, synced: log, written });
   }
 
+  /** The store of a whole member has applied the entries up to `index`. */
+  storeReached(replica: WatchedReplica, index: number): void {
+    logs.appliedIsDurable(this.truth, replica, index);
+  }
+
   /** The node of a new process exists. */
   started(replica: WatchedReplica, running: ObservedNode, { hardState, snapshot, tornBytes }: Recovered): void {
     if (hardState !== undefined) this.#coverage.note("restarts");
