@@ -81,6 +81,15 @@ export class LeaseDeadlines {
     this.#renewals.set(lease, this.#leader.node.commitIndex);
   }
 
+  /** Checks the answer to a renewal, before `turned`. A successor would start from a checkpoint, and break the answer's promise. */
+  renewalAnswered(id: LeaseId): void {
+    if (this.#hasCheckpoint(id, this.#appliedIndex) && this.#hasCheckpoint(id, this.#leader.replica.appliedIndex))
+      violated(
+        "no lease ends early",
+        `the leader of term ${this.term} renews lease ${id} while its checkpoint is in force`,
+      );
+  }
+
   proposed(bytes: Uint8Array, index: LogIndex | undefined): void {
     this.#proposals.push({ bytes, index });
   }
@@ -120,10 +129,14 @@ export class LeaseDeadlines {
    * of the lease is in force or in flight, and when a quorum has confirmed it recently.
    */
   #canAnswer(id: LeaseId, { appliedIndex, now }: { readonly appliedIndex: LogIndex; readonly now: number }): boolean {
-    const { term, state } = this.#log.at(appliedIndex);
+    const { term } = this.#log.at(appliedIndex);
     const awaited = Math.max(this.#renewals.get(id) ?? 0, this.#leases.get(id)?.checkpointIndex ?? 0);
-    const hasCheckpoint = state.leases.some((lease) => lease.id === id && lease.remainingSeconds > 0);
+    const hasCheckpoint = this.#hasCheckpoint(id, appliedIndex);
     return term === this.term && appliedIndex >= awaited && !hasCheckpoint && this.#leader.node.leadsByClock(now);
+  }
+
+  #hasCheckpoint(id: LeaseId, index: LogIndex): boolean {
+    return this.#log.at(index).state.leases.some((lease) => lease.id === id && lease.remainingSeconds > 0);
   }
 
   /** Accounts for everything since the last tick or turn. */

@@ -40,6 +40,8 @@ export class ModelOracle implements DatabaseObserver {
   #calls: CallRunner | undefined;
   readonly #electionMs: number;
   readonly #notes = new WeakMap<MemberIncarnation, Notes>();
+  /** By follower, incarnation and request. */
+  readonly #forwardedRenewals = new Set<string>();
   /** The first revision of the ledger that is not compared yet. */
   #nextRevision = 2;
 
@@ -70,8 +72,10 @@ export class ModelOracle implements DatabaseObserver {
 
   received(member: SimulatedMember, message: PeerMessage): void {
     if (message.type !== "LeasesAsked") return;
-    for (const { action, lease } of message.requests) {
-      if (action === "keep-alive") this.#deadlinesOf(member)?.renewalArrived(lease);
+    for (const { id, action, lease } of message.requests) {
+      if (action !== "keep-alive") continue;
+      this.#forwardedRenewals.add(`${message.from} ${message.incarnation} ${id}`);
+      this.#deadlinesOf(member)?.renewalArrived(lease);
     }
   }
 
@@ -95,6 +99,8 @@ export class ModelOracle implements DatabaseObserver {
     // A member repeats a renewal until it is answered, also to itself.
     for (const lease of renewals.values()) deadlines?.renewalArrived(lease);
     for (const answer of effects.leases) renewals.delete(answer.id);
+    for (const lease of effects.messages.flatMap((message) => this.#renewedBy(message)))
+      deadlines?.renewalAnswered(lease);
     deadlines?.turned(member.clock);
   }
 
@@ -116,6 +122,15 @@ export class ModelOracle implements DatabaseObserver {
       const keys = watchable.store.range(ALL_KEYS);
       requireStore(`${id} at index ${appliedIndex}`, keys, this.#log.range(ALL_KEYS, appliedIndex));
     }
+  }
+
+  /** The leases whose renewal a message confirms. */
+  #renewedBy(message: PeerMessage): readonly bigint[] {
+    if (message.type !== "LeasesAnswered") return [];
+    const { to, incarnation, answers } = message;
+    return answers.flatMap(({ id, time }) =>
+      time && this.#forwardedRenewals.has(`${to} ${incarnation} ${id}`) ? [time.id] : [],
+    );
   }
 
   /** Revisions and leases are few, so they are compared whenever the applied index has changed. The keys wait for a sweep. */
