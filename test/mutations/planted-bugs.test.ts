@@ -11,6 +11,7 @@ import type { Control } from "./planted-bug.ts";
 import { runSeeds } from "./seed-block.ts";
 
 const JOBS = 2;
+const GROUP_SIZE = 20;
 /** So many seeds are tried after the known one. */
 const FIRST_SEEDS = 200;
 const MEMBER_SEEDS = 4;
@@ -21,16 +22,21 @@ const firstSeeds = Array.from({ length: FIRST_SEEDS }, (_, at) => `${at + 1}`);
 const knownBugs = plantedBugs.filter(({ name, system = "core" }) => system === "core" || seedOf[name] !== undefined);
 const seeds = knownBugs.map(({ name }) => process.env["KEELSON_SEED"] ?? seedOf[name] ?? "1");
 
-test("every planted bug is found with its known seed", async () => {
-  const missed: string[] = [];
-  const tasks = knownBugs.map((bug, at) => ({ bug, seed: seeds[at] ?? "1" }));
-  await inParallel(JOBS, tasks, async ({ bug, seed }) => {
-    const { found } = await runSeeds(bug, seed === process.env["KEELSON_SEED"] ? [seed] : [seed, ...firstSeeds]);
-    if (found === undefined) missed.push(`${bug.name} survived; replay: npm run mutate -- ${bug.name} --from ${seed}`);
-    else if (found.seed !== seed) console.log(`${bug.name} is found by seed ${found.seed}, no longer by ${seed}`);
+// In groups, because a test's time is limited, also on a busy machine.
+const tasks = knownBugs.map((bug, at) => ({ bug, seed: seeds[at] ?? "1" }));
+for (let from = 0; from < tasks.length; from += GROUP_SIZE) {
+  const group = tasks.slice(from, from + GROUP_SIZE);
+  test(`the planted bugs ${group[0]?.bug.name} to ${group.at(-1)?.bug.name} are found with their known seeds`, async () => {
+    const missed: string[] = [];
+    await inParallel(JOBS, group, async ({ bug, seed }) => {
+      const { found } = await runSeeds(bug, seed === process.env["KEELSON_SEED"] ? [seed] : [seed, ...firstSeeds]);
+      if (found === undefined)
+        missed.push(`${bug.name} survived; replay: npm run mutate -- ${bug.name} --from ${seed}`);
+      else if (found.seed !== seed) console.log(`${bug.name} is found by seed ${found.seed}, no longer by ${seed}`);
+    });
+    assert.deepEqual(missed, [], "if the draws of the simulator have changed: npm run mutate -- --all --known");
   });
-  assert.deepEqual(missed, [], "if the draws of the simulator have changed: npm run mutate -- --all --known");
-});
+}
 
 test("the source as it is, and changes that are no bugs, raise nothing over the same seeds", async () => {
   const alarms: string[] = [];
