@@ -26,7 +26,12 @@ interface Watching extends Pick<WatchOptions, "startRevision" | "prevKv" | "prog
 /** Never resolves. The operator compacts only what the witness has received, so any error of its watch is a bug. */
 export async function witness(stage: RunStage): Promise<void> {
   const { log, seenAt } = stage.evidence;
-  for await (const { events } of stage.connect("root").watch("", { prefix: true, startRevision: 1 })) {
+  const client = stage.connect("root");
+  const watchAll = () => client.watch("", { prefix: true, startRevision: 1 });
+  let watcher = watchAll();
+  // Only a watcher that exists survives an outage, and the faults have begun.
+  while (!(await stage.unlessFailed(watcher.ready().then(() => true)))) watcher = watchAll();
+  for await (const { events } of watcher) {
     for (const event of events) {
       log.push({ ...seenEventOf(event), lease: event.kv.lease });
       seenAt.set(event.kv.modRevision, stage.run.nowMs);
