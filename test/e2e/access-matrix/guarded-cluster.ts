@@ -133,7 +133,10 @@ export class GuardedCluster {
   /** Adds the next member to the cluster, without starting it. */
   async add(member: MemberProcess, { isLearner }: { readonly isLearner: boolean }): Promise<void> {
     const peerURLs = [member.peerUrl];
-    await this.admin.call(ClusterService.method.memberAdd, { peerURLs, isLearner });
+    // A leader refuses until it has applied the previous change, which for a new cluster is its first membership.
+    await eventually(`${member.name} is added`, () =>
+      this.admin.call(ClusterService.method.memberAdd, { peerURLs, isLearner }),
+    );
     member.addFlags(this.#initialCluster(this.members.indexOf(member) + 1), "--initial-cluster-state=existing");
   }
 
