@@ -6,7 +6,7 @@ import path from "node:path";
 import { test } from "node:test";
 import { Client } from "../../../src/client/index.ts";
 import { DevProcess, processesExit } from "../../support/cluster/dev-process.ts";
-import { freePorts } from "../../support/cluster/ports.ts";
+import { freeBasePort } from "../../support/cluster/ports.ts";
 import { eventually } from "../../support/eventually.ts";
 import { KEELSON } from "../../support/repository.ts";
 import { temporaryDirectory } from "../../support/temporary-directory.ts";
@@ -68,7 +68,7 @@ test("members do not outlive a command that is killed before they have begun", a
 
 test("a mistake ends it with one line", async () => {
   const directory = temporaryDirectory();
-  const [port = 0] = await freePorts(1);
+  const port = await freeBasePort();
   const cases: readonly (readonly [readonly string[], RegExp])[] = [
     [[`--ports=${port},${port + 1},${port + 5}`], /^keelson: two members would use port \d+: .*\n$/],
     [[`--base-port=${port}`, `--data-dir=${directory}/file/x`], /^keelson: cannot write to --data-dir \S+: .*\n$/],

@@ -18,6 +18,12 @@ export function freePortPairs(count: number): Promise<readonly number[]> {
   return choose(count, 2);
 }
 
+/** A value for `keelson dev --base-port`, which uses that port and some of the 21 above it. */
+export async function freeBasePort(): Promise<number> {
+  const [base = 0] = await choose(1, 22);
+  return base;
+}
+
 async function choose(count: number, width: number): Promise<readonly number[]> {
   const chosen: number[] = [];
   while (chosen.length < count) {
