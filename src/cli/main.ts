@@ -15,12 +15,14 @@ import { isSystemError, printable, printableLines, stackOf } from "../base/index
 import { InputError } from "../platform/input/index.ts";
 import { withBooleanValues, withFlagsBehind } from "./db/leading-flags.ts";
 import { ConfigError } from "./flags.ts";
+import { exitOnUnhandledSignals } from "./init-signals.ts";
 import { programFor } from "./program.ts";
 
 await main(process.argv.slice(2));
 
 /** Runs the command that `args` name; sets the exit status, never throws. */
 async function main(args: readonly string[]): Promise<void> {
+  exitOnUnhandledSignals();
   endQuietlyWhenOutputIsClosed();
   try {
     const words = args[0] === "help" ? [...args.slice(1), "--help"] : [...withFlagsBehind(withBooleanValues(args))];
