@@ -116,9 +116,12 @@ function firstLinesOfSources(payload) {
   return sources.flatMap((source, line) => (source === sources[line - 1] ? [] : [[line + 1, path.basename(source)]]));
 }
 
-/** The licenses of the packages that were bundled, as most of them demand. */
+/** The work of others in the pages, which scripts/build-site.ts bundles. */
+const SITE = { files: ["node_modules/preact/package.json"], fonts: "web/shared/fonts" };
+
+/** The licenses of the packages and fonts that were bundled, as most of them demand. */
 function licensesOf(results) {
-  const files = results.flatMap(({ metafile }) => Object.keys(metafile.inputs));
+  const files = [...results.flatMap(({ metafile }) => Object.keys(metafile.inputs)), ...SITE.files];
   const byFolder = new Map();
   for (const file of new Set(files)) {
     const folder = /^.*node_modules\/(?:@[^/]+\/)?[^/]+/.exec(file)?.[0];
@@ -132,7 +135,9 @@ function licensesOf(results) {
       files.length > 0 ? files.map((file) => read(folder, file)) : bundled.map((file) => headOf(read(file)));
     return [`${name} ${version} (${license})`, ...new Set(notices.map((notice) => notice.trim()))].join("\n\n");
   });
-  return `The files in library/ and programs/ hold parts of these packages.\n\n${texts.join(`\n\n${"-".repeat(80)}\n\n`)}\n`;
+  const ofFonts = readdirSync(path.join(root, SITE.fonts)).filter((file) => file.startsWith("LICENSE"));
+  texts.push(...ofFonts.map((file) => read(SITE.fonts, file).trim()));
+  return `The files in library/, programs/ and site/ hold parts of these packages and fonts.\n\n${texts.join(`\n\n${"-".repeat(80)}\n\n`)}\n`;
 }
 
 const read = (...names) => readFileSync(path.join(root, ...names), "utf8");
