@@ -1,0 +1,93 @@
+// Collects the files of the container image. deploy/Containerfile runs it in the base image, after the bundler.
+//
+//   node scripts/image-files.ts DIRECTORY     writes DIRECTORY/root, the root file system, and DIRECTORY/state, the user's part of /var/lib
+import { chmodSync, cpSync, globSync, mkdirSync, readFileSync, realpathSync, writeFileSync } from "node:fs";
+import path from "node:path";
+
+const SOURCE = path.dirname(import.meta.dirname);
+const NODE = "/usr/local/bin/node";
+const PACKAGE = "/opt/keelson";
+
+const PACKAGE_FILES = ["package.json", "LICENSE", "configs", "docs", "dist/programs", "dist/site", "dist/LICENSES.txt"];
+const NATIVE_PACKAGES = ["lmdb", "@node-rs/bcrypt", "node-unix-socket"];
+/** The files of a dependency that run, and its license. Its C sources, types and binaries for other platforms are left out. */
+const DEPENDENCY_FILE = /\.(js|cjs|mjs|json)$|^(licen[cs]e|notice|copying|copyright)/i;
+/** The Debian packages of the shared libraries. */
+const SYSTEM_PACKAGES = ["libc6", "libgcc-s1", "libstdc++6"];
+
+const [directory] = process.argv.slice(2);
+if (directory === undefined) throw new Error("usage: image-files.ts DIRECTORY");
+const root = path.resolve(directory, "root");
+
+addNode();
+addPackage();
+await addNativeCode();
+addSystemPackageRecords();
+addSystemFiles();
+mkdirSync(path.join(directory, "state", "keelson"), { recursive: true });
+
+function addNode(): void {
+  copy(process.execPath, NODE);
+  copy(path.join(process.execPath, "../../LICENSE"), "/usr/share/doc/node/LICENSE");
+}
+
+function addPackage(): void {
+  for (const file of [...PACKAGE_FILES, ...dependencyFiles()]) copy(path.join(SOURCE, file), path.join(PACKAGE, file));
+  // The package's own launchers are shell scripts.
+  const launcherOf = (program: string): string => `#!${NODE}\nimport "${PACKAGE}/dist/programs/${program}.mjs";\n`;
+  write("/usr/local/bin/keelson", launcherOf("keelson"), 0o755);
+  write(`${PACKAGE}/3700kvstore`, launcherOf("3700kvstore"), 0o755);
+}
+
+function dependencyFiles(): readonly string[] {
+  const lock = readFileSync(path.join(SOURCE, "package-lock.json"), "utf8");
+  const { packages } = JSON.parse(lock) as { packages: Record<string, { dev?: boolean }> };
+  const patterns = Object.entries(packages).flatMap(([folder, { dev }]) =>
+    folder === "" || dev ? [] : `${folder}/**`,
+  );
+  return globSync(patterns, { cwd: SOURCE }).filter((file) => DEPENDENCY_FILE.test(path.basename(file)));
+}
+
+/** Loads the addons, and copies what the dynamic linker has mapped then: exactly the binaries of this platform, and their libraries. */
+async function addNativeCode(): Promise<void> {
+  for (const name of NATIVE_PACKAGES) await import(name);
+  const { sharedObjects } = process.report.getReport() as { sharedObjects: readonly string[] };
+  // The kernel's vDSO has a name, but no file.
+  for (const file of sharedObjects.filter((name) => path.isAbsolute(name)))
+    copy(file, file.startsWith(`${SOURCE}/`) ? path.join(PACKAGE, path.relative(SOURCE, file)) : file);
+}
+
+/** The licenses of the libraries, and their versions: these identify the sources, and vulnerability scanners read them. */
+function addSystemPackageRecords(): void {
+  const records = readFileSync("/var/lib/dpkg/status", "utf8").split("\n\n");
+  for (const name of SYSTEM_PACKAGES) {
+    const record = records.find((text) => text.startsWith(`Package: ${name}\n`));
+    if (record === undefined) throw new Error(`the base image has no Debian package ${name}`);
+    write(`/var/lib/dpkg/status.d/${name}`, `${record}\n`);
+    copy(`/usr/share/doc/${name}/copyright`);
+  }
+  for (const file of [...globSync("/usr/share/common-licenses/*"), "/etc/os-release", "/etc/debian_version"])
+    copy(file);
+}
+
+function addSystemFiles(): void {
+  write("/etc/passwd", "root:x:0:0::/:/sbin/nologin\nkeelson:x:65532:65532::/var/lib/keelson:/sbin/nologin\n");
+  write("/etc/group", "root:x:0:\nkeelson:x:65532:\n");
+  write("/etc/nsswitch.conf", "hosts: files dns\n");
+  mkdirSync(path.join(root, "tmp"));
+  chmodSync(path.join(root, "tmp"), 0o1777);
+  // A clone that was made under a strict umask has files that the image's user couldn't read.
+  for (const entry of globSync(`${root}${PACKAGE}/**`, { withFileTypes: true })) {
+    const isExecutable = entry.isDirectory() || entry.name === "3700kvstore";
+    chmodSync(path.join(entry.parentPath, entry.name), isExecutable ? 0o755 : 0o644);
+  }
+}
+
+function copy(from: string, to = from): void {
+  cpSync(realpathSync(from), path.join(root, to), { recursive: true });
+}
+
+function write(file: string, text: string, mode = 0o644): void {
+  mkdirSync(path.dirname(path.join(root, file)), { recursive: true });
+  writeFileSync(path.join(root, file), text, { mode });
+}
