@@ -49,7 +49,8 @@ const MAY_IMPORT: Readonly<Record<string, readonly string[]>> = {
   "lab/analysis": ["base", "lab/trace", "lab/explain"],
   "lab/simulator": ["base", "raft", ...STORAGE, "db/replica", ...TRACES],
   "lab/full": ["base", "protocol/etcd", "db/api", "client", "testing", ...TRACES],
-  "lab/campaign": ["base", "platform/input", "lab/trace", "lab/simulator", "lab/full", "course"],
+  "lab/shards": ["base", "platform/input"],
+  "lab/campaign": ["base", "lab/shards", "lab/trace", "lab/simulator", "lab/full", "course"],
 
   testing: [
     "base",
@@ -63,7 +64,16 @@ const MAY_IMPORT: Readonly<Record<string, readonly string[]>> = {
     "lab/simulator",
   ],
 
-  course: ["base", "platform/input", "platform/terminal", "raft", ...TRACES, "lab/explain", "lab/analysis"],
+  course: [
+    "base",
+    "platform/input",
+    "platform/terminal",
+    "raft",
+    ...TRACES,
+    "lab/explain",
+    "lab/analysis",
+    "lab/shards",
+  ],
 
   cli: [
     "base",
@@ -76,6 +86,7 @@ const MAY_IMPORT: Readonly<Record<string, readonly string[]>> = {
     "lab/explain",
     "lab/analysis",
     "lab/simulator",
+    "lab/shards",
     "lab/campaign",
     "course",
   ],
@@ -94,6 +105,7 @@ const MAY_USE_NODE = [
   "server",
   "embedded",
   "lab/full",
+  "lab/shards",
   "lab/campaign",
   "testing",
   "course",

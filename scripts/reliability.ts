@@ -4,7 +4,7 @@
 import { globSync, readFileSync, writeFileSync } from "node:fs";
 import path from "node:path";
 import { parseReport } from "../src/lab/campaign/report.ts";
-import { campaignTable, mergeReports } from "./reliability-table.ts";
+import { campaignsOf, campaignTable } from "./reliability-table.ts";
 
 const ROOT = path.dirname(import.meta.dirname);
 const PAGE = path.join(ROOT, "docs", "reliability.md");
@@ -12,12 +12,12 @@ const BEGIN = "<!-- begin: written by scripts/reliability.ts -->";
 const END = "<!-- end -->";
 
 const files = globSync("docs/reliability/*.json", { cwd: ROOT }).sort();
-const reports = files.map((file) => parseReport(path.join(ROOT, file)));
+const reports = files.map((file) => ({ file, report: parseReport(path.join(ROOT, file)) }));
 const page = readFileSync(PAGE, "utf8");
 const [before, rest] = page.split(BEGIN);
 const after = rest?.split(END)[1];
 if (before === undefined || after === undefined) throw new Error(`${PAGE} has no marked part`);
-const rows = campaignTable(mergeReports(reports));
+const rows = campaignTable(campaignsOf(reports));
 const written = `${before}${BEGIN}\n\n${rows}\n\n${END}${after}`;
 if (!process.argv.includes("--check")) writeFileSync(PAGE, written);
 else if (written !== page) {

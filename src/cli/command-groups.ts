@@ -27,6 +27,11 @@ const LABORATORY_COMMANDS: readonly CommandEntry[] = [
     load: async () => (await import("./lab/commands/simulate.ts")).simulateCommand(),
   },
   {
+    name: "merge",
+    summary: "merge the reports of shards of simulate or course",
+    load: async () => (await import("./lab/commands/merge.ts")).mergeCommand(),
+  },
+  {
     name: "shrink",
     summary: "minimize a failing seed to a scenario file",
     load: async () => (await import("./lab/commands/shrink.ts")).shrinkCommand(),

@@ -5,9 +5,9 @@ import { fileURLToPath } from "node:url";
 import { formatCampaign } from "../../src/cli/lab/simulate/summary.ts";
 import { Campaign, type CampaignOptions, type CampaignState } from "../../src/lab/campaign/campaign.ts";
 import type { ClusterJob } from "../../src/lab/campaign/job.ts";
-import { provenanceOf } from "../../src/lab/campaign/provenance.ts";
 import { reportOf } from "../../src/lab/campaign/report.ts";
 import type { FailedSeed } from "../../src/lab/campaign/tally.ts";
+import { provenanceOf } from "../../src/lab/shards/index.ts";
 import type { Oddity } from "./odd-worker.ts";
 
 const JOB: ClusterJob = { kind: "cluster", twice: false };
@@ -41,7 +41,7 @@ function textOf(state: CampaignState): string {
     startedAt: "",
     job: { kind: "cluster", twice: false } as const,
   };
-  return formatCampaign(reportOf(state, origin), { colors: false, program: "keelson", job: JOB });
+  return formatCampaign(reportOf(state, origin), { colors: false, program: "keelson" });
 }
 
 const expected: Readonly<Record<string, { readonly oddity: Oddity; readonly oracle: string }>> = {

@@ -3,7 +3,7 @@ import assert from "node:assert/strict";
 import { spawnSync } from "node:child_process";
 import { test } from "node:test";
 import { fileURLToPath } from "node:url";
-import { campaignTable, mergeReports } from "../../scripts/reliability-table.ts";
+import { campaignsOf, campaignTable } from "../../scripts/reliability-table.ts";
 import type { CampaignReport } from "../../src/lab/campaign/report.ts";
 import { NO_TOTALS, Tally } from "../../src/lab/campaign/tally.ts";
 
@@ -26,7 +26,7 @@ function report({ from, to, commit = "0123456789ab" }: { from: number; to: numbe
   return {
     format: "keelson-simulation-report",
     version: 1,
-    passed: tally.failing === 0,
+    passed: tally.totals.failing === 0,
     interrupted: false,
     command: `keelson simulate --seeds ${from}..${to}`,
     provenance: { version: "1.2.3", commit, node: "v24.0.0", platform: "linux x64", cores: 2 },
@@ -39,27 +39,31 @@ function report({ from, to, commit = "0123456789ab" }: { from: number; to: numbe
   };
 }
 
+function campaigns(reports: readonly CampaignReport[]): readonly CampaignReport[] {
+  return campaignsOf(reports.map((one, at) => ({ file: `${at}.json`, report: one })));
+}
+
 test("the parts of a campaign add up to what it would have been in one", () => {
-  const [parts, none] = mergeReports([report({ from: 5, to: 20 }), report({ from: 1, to: 4 })]);
-  const [whole] = mergeReports([report({ from: 1, to: 20 })]);
+  const [parts, none] = campaigns([report({ from: 5, to: 20 }), report({ from: 1, to: 4 })]);
+  const [whole] = campaigns([report({ from: 1, to: 20 })]);
   assert.equal(none, undefined);
   assert.deepEqual(parts?.totals, whole?.totals);
-  assert.deepEqual(parts?.seeds.ranges, [{ from: 1, to: 20 }]);
+  assert.deepEqual(parts?.seeds, [{ from: 1, to: 20 }]);
   assert.equal(parts?.wallMs, whole?.wallMs);
   assert.notDeepEqual(whole?.totals, NO_TOTALS);
 });
 
 test("a seed is never counted twice, and different code is never added up", () => {
   assert.throws(
-    () => mergeReports([report({ from: 1, to: 9 }), report({ from: 9, to: 10 })]),
-    /two reports hold seeds of 9\.\.10/,
+    () => campaigns([report({ from: 1, to: 9 }), report({ from: 9, to: 10 })]),
+    /0\.json and 1\.json both have seeds 9;/,
   );
-  assert.equal(mergeReports([report({ from: 1, to: 9 }), report({ from: 1, to: 9, commit: "other" })]).length, 2);
+  assert.equal(campaigns([report({ from: 1, to: 9 }), report({ from: 1, to: 9, commit: "other" })]).length, 2);
 });
 
 test("the table has each campaign's seeds and violations, and the situations that it never reached", () => {
   const [, , sound, failed] = campaignTable(
-    mergeReports([report({ from: 1, to: 12 }), report({ from: 13, to: 14, commit: "abcdef012345+" })]),
+    campaigns([report({ from: 1, to: 12 }), report({ from: 13, to: 14, commit: "abcdef012345+" })]),
   ).split("\n");
   assert.equal(sound, "| `--seeds 1..12` | 0 | 0 | 2,478 | never reached: torn tails cut off | 0123456 |");
   assert.equal(failed, "| `--seeds 13..14` | 1 | 0 | 427 | never reached: torn tails cut off | abcdef0+ |");

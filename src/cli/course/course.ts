@@ -1,17 +1,17 @@
 // `keelson course`: runs configs of the course with replicas in any language, and judges them.
 import { randomInt } from "node:crypto";
-import { accessSync, constants, existsSync, mkdirSync, realpathSync, statSync, writeFileSync } from "node:fs";
+import { existsSync, realpathSync, writeFileSync } from "node:fs";
 import path from "node:path";
-import { Command, InvalidArgumentError, Option } from "commander";
-import { messageOf } from "../../base/index.ts";
-import { formatRun, formatSummary, REPORT_FORMATS, type ReportFormat } from "../../course/report/index.ts";
+import { Command, Option } from "commander";
+import { formatRun, formatSummary, REPORT_FORMATS } from "../../course/report/index.ts";
 import {
   buildReplica,
-  type CourseDisplay,
+  type CourseCampaignOptions,
   killAllReplicas,
   type LoadedCourseConfig,
   ProgressDisplay,
   type ReplicaCommand,
+  type ReportedRun,
   RunDirectoryError,
   type RunResult,
   resolveReplica,
@@ -21,31 +21,23 @@ import {
 import { wantsColors } from "../../platform/terminal/index.ts";
 import { ConfigError, integer } from "../flags.ts";
 import { manualPage, PACKAGE_ROOT, packageVersion, programName } from "../package.ts";
+import { shardBaseOption, shardOption } from "../shard-flags.ts";
 import { shellWords } from "../shell-words.ts";
 import { showSite, tracesIn } from "../site/index.ts";
 import { loadConfigs } from "./course-configs.ts";
+import { type CourseShardFlags, keepResult, openShard, requireShardable } from "./course-shard.ts";
+import { addReport, requireDirectory, requireWritable } from "./report-flag.ts";
 
-interface ReportRequest {
-  readonly format: ReportFormat;
-  readonly file: string;
-}
-
-interface CourseOptions {
+interface CourseOptions extends CourseShardFlags {
   readonly replica?: string;
-  readonly seed?: number;
   readonly jobs: number;
-  readonly repeat: number;
-  readonly report?: readonly ReportRequest[];
   readonly trace?: string;
   readonly out: string;
-  readonly lenient?: boolean;
-  readonly view?: boolean;
 }
 
 /** The options of `makeRuns`. */
-interface RunOptions extends Partial<CourseOptions> {
+interface RunOptions extends Partial<CourseOptions>, Pick<CourseCampaignOptions, "display" | "isDue" | "onResult"> {
   readonly out: string;
-  readonly display: CourseDisplay;
 }
 
 /** The command `keelson course`. */
@@ -61,6 +53,9 @@ export function courseCommand(): Command {
     .option("--repeat <count>", "runs per config, with consecutive seeds", integer({ from: 1, to: 10_000 }), 1)
     .option("--jobs <count>", "parallel runs; use 1 to measure latency", integer({ from: 1, to: 64 }), 1)
     .option("--report <format=file>", "write json=FILE, junit=FILE or gradescope=FILE; repeatable", addReport)
+    .option("--resume", "with --report json=FILE: continue that report and skip its finished runs")
+    .addOption(shardOption("runs"))
+    .addOption(shardBaseOption())
     .option("--trace <file>", "write a trace of every message and event; one file per run")
     .option("--out <directory>", "directory for logs and results", "runs")
     .option("--view", "show the runs in the browser when they have ended")
@@ -84,27 +79,46 @@ Configs, extra faults and verdicts: ${manualPage("course-runner")}`;
 async function runCourse(names: readonly string[], options: CourseOptions): Promise<void> {
   const { report: reports = [] } = options;
   const configs = loadConfigs(names);
+  requireShardable(options, configs);
   const command = findReplica(options.replica);
   requireDirectory("--out", options.out);
   for (const { file } of reports) requireWritable("--report", file);
   if (options.trace !== undefined) requireWritable("--trace", options.trace);
+  const shard = openShard(options, { configs, replica: command.text });
   endReplicasOnSignals();
-  const display = new ProgressDisplay(process.stderr, { total: configs.length * options.repeat });
-  const results = await makeRuns(configs, command, { ...options, display }).finally(() => display.close());
-  const colors = wantsColors(process.stdout, process.env);
-  const [only] = results;
-  const text =
-    results.length === 1 && only !== undefined ? formatRun(only, { colors }) : formatSummary(results, { colors });
-  process.stdout.write(`${text}\n`);
-  for (const { format, file } of reports) writeFileSync(file, REPORT_FORMATS[format](results));
+  const total = shard === undefined ? configs.length * options.repeat : shard.size - shard.results.length;
+  const display = new ProgressDisplay(process.stderr, { total });
+  const made = await makeRuns(configs, command, {
+    ...options,
+    display,
+    isDue: shard && ((run) => shard.isDue(run)),
+    onResult: shard && ((result) => keepResult(shard, result, options)),
+  }).finally(() => display.close());
+  const results = shard?.results ?? made;
+  printResults(results);
+  for (const { format, file } of reports) {
+    // A shard has written its own JSON report.
+    if (shard === undefined || format !== "json") writeFileSync(file, REPORT_FORMATS[format](results));
+  }
   await conclude(results, options);
 }
 
+/** Prints one run in full, or a summary of several. */
+export function printResults(results: readonly ReportedRun[]): void {
+  const colors = wantsColors(process.stdout, process.env);
+  const [only] = results;
+  if (only === undefined) process.stdout.write("This shard has no runs: there are more shards than runs.\n");
+  else
+    process.stdout.write(
+      `${results.length === 1 ? formatRun(only, { colors }) : formatSummary(results, { colors })}\n`,
+    );
+}
+
 /** Sets the exit status. Shows the runs in the browser, or after a failure offers to. */
-export async function conclude(results: readonly RunResult[], { view }: Pick<CourseOptions, "view">): Promise<void> {
+export async function conclude(results: readonly ReportedRun[], { view }: Pick<CourseOptions, "view">): Promise<void> {
   const failed = results.filter(({ passed }) => !passed);
   if (failed.length > 0) process.exitCode = 1;
-  const traces = (runs: readonly RunResult[]) => tracesIn(runs.map(({ directory }) => directory));
+  const traces = (runs: readonly ReportedRun[]) => tracesIn(runs.map(({ directory }) => directory));
   const failedFirst = [...failed, ...results.filter(({ passed }) => passed)];
   if (view === true) return showSite({ page: "trace.html", files: traces(failedFirst), open: true });
   const [first] = traces(failed);
@@ -117,7 +131,7 @@ export async function conclude(results: readonly RunResult[], { view }: Pick<Cou
 export async function makeRuns(
   configs: readonly LoadedCourseConfig[],
   command: ReplicaCommand,
-  { seed, repeat = 1, jobs = 1, out, trace, lenient = false, display }: RunOptions,
+  { seed, repeat = 1, jobs = 1, out, trace, lenient = false, display, isDue, onResult }: RunOptions,
 ): Promise<readonly RunResult[]> {
   const fallback = randomInt(1_000_000_000);
   try {
@@ -134,6 +148,8 @@ export async function makeRuns(
       program: programName(),
       producer: `keelson ${packageVersion()}`,
       display,
+      isDue,
+      onResult,
     });
   } catch (error) {
     throw error instanceof RunDirectoryError ? new ConfigError(error.message) : error;
@@ -149,36 +165,6 @@ export function findReplica(given: string | undefined): ReplicaCommand {
   // Our own is a shell script that finds its files by itself.
   const isOwn = realpathSync(result.command.program) === realpathSync(own);
   return isOwn ? { ...result.command, project: undefined } : result.command;
-}
-
-function addReport(text: string, earlier: readonly ReportRequest[] = []): readonly ReportRequest[] {
-  const [format = "", ...rest] = text.split("=");
-  const file = rest.join("=");
-  if (!isReportFormat(format) || file === "") {
-    throw new InvalidArgumentError(`Allowed: ${Object.keys(REPORT_FORMATS).join("=FILE, ")}=FILE.`);
-  }
-  return [...earlier, { format, file }];
-}
-
-function isReportFormat(text: string): text is ReportFormat {
-  return Object.hasOwn(REPORT_FORMATS, text);
-}
-
-/** Reports a bad path before the runs instead of after them. Creates missing directories. */
-function requireWritable(flag: string, file: string): void {
-  if (file === "") throw new ConfigError(`${flag}: the file has no name`);
-  requireDirectory(`${flag} ${file}: directory`, path.dirname(path.resolve(file)));
-  if (existsSync(file) && statSync(file).isDirectory()) throw new ConfigError(`${flag} ${file}: this is a directory`);
-}
-
-function requireDirectory(flag: string, directory: string): void {
-  if (directory === "") throw new ConfigError(`${flag}: the directory has no name`);
-  try {
-    mkdirSync(directory, { recursive: true });
-    accessSync(directory, constants.W_OK);
-  } catch (error) {
-    throw new ConfigError(`${flag} ${directory}: ${messageOf(error)}`);
-  }
 }
 
 /** Kills all replicas when this process exits or is interrupted. */

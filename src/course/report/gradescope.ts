@@ -1,6 +1,6 @@
 // The report for Gradescope's autograder: results.json.
 
-import type { Metric, RunResult, Tier } from "../runner/result/result.ts";
+import type { Metric, ReportedRun, Tier } from "../runner/result/result.ts";
 import { labelledLines } from "./diagnosis-lines.ts";
 import { formatMetric, METRIC_NAMES } from "./number-format.ts";
 import { failureReason } from "./summary.ts";
@@ -24,7 +24,7 @@ interface GradescopeTest {
  * The results.json as text: for each config one test for correctness and one for each metric. Of several runs the points are the
  * mean; a run that fails correctness earns nothing for its metrics, as in the course.
  */
-export function formatGradescope(results: readonly RunResult[]): string {
+export function formatGradescope(results: readonly ReportedRun[]): string {
   const configs = [...new Set(results.map(({ config }) => config))];
   const passes = results.filter(({ passed }) => passed).length;
   const report = {
@@ -37,12 +37,12 @@ export function formatGradescope(results: readonly RunResult[]): string {
   return `${JSON.stringify(report, null, 2)}\n`;
 }
 
-function configTests(runs: readonly RunResult[]): readonly GradescopeTest[] {
+function configTests(runs: readonly ReportedRun[]): readonly GradescopeTest[] {
   const metrics = new Set(runs.flatMap(({ scores }) => scores.map(({ metric }) => metric)));
   return [correctnessTest(runs), ...[...metrics].map((metric) => metricTest(metric, runs))];
 }
 
-function correctnessTest(runs: readonly RunResult[]): GradescopeTest {
+function correctnessTest(runs: readonly ReportedRun[]): GradescopeTest {
   return test({
     name: `${nameOf(runs)}: correctness`,
     points: runs.map(({ passed }) => (passed ? CORRECTNESS_POINTS : 0)),
@@ -54,7 +54,7 @@ function correctnessTest(runs: readonly RunResult[]): GradescopeTest {
   });
 }
 
-function metricTest(metric: Metric, runs: readonly RunResult[]): GradescopeTest {
+function metricTest(metric: Metric, runs: readonly ReportedRun[]): GradescopeTest {
   const scored = runs.map((run) => ({ run, score: run.scores.find((score) => score.metric === metric) }));
   return test({
     name: `${nameOf(runs)}: ${METRIC_NAMES[metric]}`,
@@ -85,6 +85,6 @@ function test(of: {
   };
 }
 
-function nameOf(runs: readonly RunResult[]): string {
+function nameOf(runs: readonly ReportedRun[]): string {
   return runs[0]?.config ?? "";
 }

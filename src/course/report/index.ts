@@ -1,13 +1,14 @@
 // Reports on course runs: tables for people, and JSON, JUnit XML and Gradescope's results.json for programs.
 
-import type { RunResult } from "../runner/result/result.ts";
+import type { ReportedRun } from "../runner/result/result.ts";
 import { formatGradescope } from "./gradescope.ts";
 import { formatJson } from "./json.ts";
 import { formatJUnit } from "./junit.ts";
 
 export { diagnosisLines } from "./diagnosis-lines.ts";
-export type { JsonReport } from "./json.ts";
+export { JSON_FORMAT, type JsonReport } from "./json.ts";
 export { formatOriginalHeading, formatOriginalLine, formatOriginalRow, formatOriginalRun } from "./original.ts";
+export { asCourseReport, mergeRuns, ShardRuns } from "./shard-report.ts";
 export {
   type ConfigSummary,
   type FailedRun,
@@ -23,7 +24,7 @@ export const REPORT_FORMATS = {
   json: formatJson,
   junit: formatJUnit,
   gradescope: formatGradescope,
-} as const satisfies Readonly<Record<string, (results: readonly RunResult[]) => string>>;
+} as const satisfies Readonly<Record<string, (results: readonly ReportedRun[]) => string>>;
 
 /** The name of a report format. */
 export type ReportFormat = keyof typeof REPORT_FORMATS;

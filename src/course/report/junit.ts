@@ -1,6 +1,6 @@
 // The report for continuous integration: JUnit XML, a test suite for each config, a test case for each check and each metric.
 
-import type { Check, RunResult, Score } from "../runner/result/result.ts";
+import type { Check, ReportedRun, Score } from "../runner/result/result.ts";
 import { labelledLines } from "./diagnosis-lines.ts";
 import { formatMetric, formatThreshold, METRIC_NAMES } from "./number-format.ts";
 
@@ -8,7 +8,7 @@ import { formatMetric, formatThreshold, METRIC_NAMES } from "./number-format.ts"
  * The JUnit report as text. A failed check is a failure. A metric that reached no tier is marked as skipped, with the reason: it costs
  * points, but does not fail the run.
  */
-export function formatJUnit(results: readonly RunResult[]): string {
+export function formatJUnit(results: readonly ReportedRun[]): string {
   const configs = [...new Set(results.map(({ config }) => config))];
   const suites = configs.map((config) =>
     suite(
@@ -20,16 +20,16 @@ export function formatJUnit(results: readonly RunResult[]): string {
   return ['<?xml version="1.0" encoding="UTF-8"?>', `<testsuites${totals}>`, ...suites, "</testsuites>", ""].join("\n");
 }
 
-function suite(config: string, runs: readonly RunResult[]): string {
+function suite(config: string, runs: readonly ReportedRun[]): string {
   const head = attributes({ name: config, ...counts(runs), time: seconds(runs) });
   return [`  <testsuite${head}>`, ...runs.flatMap(testCases), "  </testsuite>"].join("\n");
 }
 
-function testCases(run: RunResult): readonly string[] {
+function testCases(run: ReportedRun): readonly string[] {
   return [...run.checks.map((check) => checkCase(run, check)), ...run.scores.map((score) => scoreCase(run, score))];
 }
 
-function checkCase(run: RunResult, { name, passed, detail }: Check): string {
+function checkCase(run: ReportedRun, { name, passed, detail }: Check): string {
   const head = caseAttributes(run, name);
   if (passed) return `    <testcase${head}>${output(detail)}</testcase>`;
   const text = [detail, ...labelledLines(run), ...(run.replay === undefined ? [] : [`again: ${run.replay}`])].join(
@@ -39,14 +39,14 @@ function checkCase(run: RunResult, { name, passed, detail }: Check): string {
   return `    <testcase${head}><failure${failure}>${escapeXml(text)}</failure></testcase>`;
 }
 
-function scoreCase(run: RunResult, { metric, value, tier, thresholds }: Score): string {
+function scoreCase(run: ReportedRun, { metric, value, tier, thresholds }: Score): string {
   const bounds = [thresholds.bonus, thresholds.full, thresholds.partial].map((bound) => formatThreshold(metric, bound));
   const text = `${METRIC_NAMES[metric]} ${formatMetric(metric, value)}: ${tier} (bonus/full/partial below ${bounds.join("/")})`;
   const skipped = tier === "none" ? `<skipped${attributes({ message: text })}/>` : "";
   return `    <testcase${caseAttributes(run, metric)}>${skipped}${output(text)}</testcase>`;
 }
 
-function caseAttributes(run: RunResult, name: string): string {
+function caseAttributes(run: ReportedRun, name: string): string {
   return attributes({ classname: `keelson.course.${run.config}`, name: `${name} (seed ${run.seed})`, time: "0" });
 }
 
@@ -54,7 +54,7 @@ function output(text: string): string {
   return `<system-out>${escapeXml(text)}</system-out>`;
 }
 
-function counts(runs: readonly RunResult[]): Readonly<Record<"tests" | "failures" | "errors" | "skipped", string>> {
+function counts(runs: readonly ReportedRun[]): Readonly<Record<"tests" | "failures" | "errors" | "skipped", string>> {
   const checks = runs.flatMap((run) => run.checks);
   const scores = runs.flatMap((run) => run.scores);
   return {
@@ -65,7 +65,7 @@ function counts(runs: readonly RunResult[]): Readonly<Record<"tests" | "failures
   };
 }
 
-function seconds(runs: readonly RunResult[]): string {
+function seconds(runs: readonly ReportedRun[]): string {
   return (runs.reduce((sum, { durationMs }) => sum + durationMs, 0) / 1000).toFixed(3);
 }
 

@@ -1,7 +1,7 @@
 // The summary of repeated runs, per config.
 
 import { median } from "../../base/index.ts";
-import type { Metric, RunResult, Tier } from "../runner/result/result.ts";
+import type { Metric, ReportedRun, Tier } from "../runner/result/result.ts";
 
 /** A share in 0 .. 1 with the bounds that hold it with 95 % confidence. */
 export interface Interval {
@@ -56,12 +56,12 @@ export interface ConfigSummary {
 }
 
 /** Sums up runs by config, in order of first appearance. */
-export function summarize(results: readonly RunResult[]): readonly ConfigSummary[] {
+export function summarize(results: readonly ReportedRun[]): readonly ConfigSummary[] {
   const configs = Map.groupBy(results, ({ config }) => config);
   return [...configs].map(([config, runs]) => summarizeConfig(config, runs));
 }
 
-function summarizeConfig(config: string, runs: readonly RunResult[]): ConfigSummary {
+function summarizeConfig(config: string, runs: readonly ReportedRun[]): ConfigSummary {
   const passes = runs.filter(({ passed }) => passed).length;
   const metrics = new Set(runs.flatMap(({ scores }) => scores.map(({ metric }) => metric)));
   return {
@@ -76,7 +76,7 @@ function summarizeConfig(config: string, runs: readonly RunResult[]): ConfigSumm
   };
 }
 
-function summarizeMetric(metric: Metric, runs: readonly RunResult[]): MetricSummary {
+function summarizeMetric(metric: Metric, runs: readonly ReportedRun[]): MetricSummary {
   const scores = runs.flatMap((run) => run.scores.filter((score) => score.metric === metric));
   const values = scores.flatMap(({ value }) => value ?? []);
   return {
@@ -87,7 +87,7 @@ function summarizeMetric(metric: Metric, runs: readonly RunResult[]): MetricSumm
 }
 
 /** Each kind once, however many replicas and runs it is about. */
-function summarizeWarnings(runs: readonly RunResult[]): WarningSummary[] {
+function summarizeWarnings(runs: readonly ReportedRun[]): WarningSummary[] {
   const kinds = new Map<string, WarningSummary>();
   for (const { seed, verdicts } of runs) {
     const warnings = verdicts.filter(({ severity }) => severity === "warning");
@@ -100,13 +100,13 @@ function summarizeWarnings(runs: readonly RunResult[]): WarningSummary[] {
   return [...kinds.values()];
 }
 
-function failedRun(run: RunResult): FailedRun {
+function failedRun(run: ReportedRun): FailedRun {
   const { seed, failures = [], causes, replay } = run;
   return { seed, reason: failureReason(run), failures, cause: causes?.[0]?.text, replay };
 }
 
 /** Why a run failed, in one line: its first failed check, and how many more there are. */
-export function failureReason({ checks }: RunResult): string {
+export function failureReason({ checks }: ReportedRun): string {
   const failed = checks.filter(({ passed }) => !passed);
   const first = failed[0];
   if (first === undefined) return "failed without a failed check";

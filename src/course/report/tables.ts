@@ -2,7 +2,7 @@
 
 import Table from "cli-table3";
 import { type Paint, paintFor } from "../../platform/terminal/index.ts";
-import { METRICS, type Metric, type RunResult, type Score, type Statistics } from "../runner/result/result.ts";
+import { METRICS, type Metric, type ReportedRun, type Score, type Statistics } from "../runner/result/result.ts";
 import { diagnosisLines, hanging } from "./diagnosis-lines.ts";
 import {
   formatCount,
@@ -28,7 +28,7 @@ export interface TableOptions {
 }
 
 /** Everything about one run: statistics, scores, checks and verdicts. Several lines, ends without an end of line. */
-export function formatRun(run: RunResult, { colors }: TableOptions): string {
+export function formatRun(run: ReportedRun, { colors }: TableOptions): string {
   const paint = paintFor({ colors });
   const outcome = run.passed ? paint("good", "passed") : paint("bad", "FAILED");
   const seconds = (run.durationMs / 1000).toFixed(1);
@@ -45,7 +45,7 @@ export function formatRun(run: RunResult, { colors }: TableOptions): string {
 }
 
 /** One row for each config, then the seeds that failed. Several lines, ends without an end of line. */
-export function formatSummary(results: readonly RunResult[], { colors }: TableOptions): string {
+export function formatSummary(results: readonly ReportedRun[], { colors }: TableOptions): string {
   const paint = paintFor({ colors });
   const summaries = summarize(results);
   const metrics = METRICS.filter((metric) => summaries.some((one) => one.metrics.some((of) => of.metric === metric)));
@@ -149,7 +149,7 @@ function scoresTable(scores: readonly Score[], paint: Paint): string {
   return table.toString();
 }
 
-function checksTable({ checks }: RunResult, paint: Paint): string {
+function checksTable({ checks }: ReportedRun, paint: Paint): string {
   const table = plainTable(["check", "", "detail"]);
   for (const { name, passed, detail } of checks) {
     table.push([name, passed ? paint("good", "ok") : paint("bad", "FAILED"), wrap(detail, DETAIL_WIDTH)]);
@@ -157,7 +157,7 @@ function checksTable({ checks }: RunResult, paint: Paint): string {
   return table.toString();
 }
 
-function verdictLines({ verdicts }: RunResult, paint: Paint): readonly string[] {
+function verdictLines({ verdicts }: ReportedRun, paint: Paint): readonly string[] {
   return verdicts.map(({ severity, replica, at, text, times }) => {
     const where = replica === undefined ? "" : ` ${replica}`;
     const often = times > 1 ? ` (${times} times)` : "";

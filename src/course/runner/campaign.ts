@@ -39,6 +39,10 @@ export interface CourseCampaignOptions {
   /** The program and its version, for traces. */
   readonly producer: string;
   readonly display: CourseDisplay;
+  /** Selects the runs to make, by the config's name and the seed. Their files are named as in the whole plan. Default: all. */
+  readonly isDue?: ((run: Pick<RunResult, "config" | "seed">) => boolean) | undefined;
+  /** Called as soon as a run has finished. */
+  readonly onResult?: ((result: RunResult) => void) | undefined;
 }
 
 /** Displays a campaign's progress. */
@@ -63,11 +67,13 @@ export interface PlannedRun {
 }
 
 /**
- * Executes all runs. Results are in the order of the plan: configs first, then seeds. Throws RunDirectoryError if a run's directory is
+ * Executes the runs that are due. Results are in the order of the plan: configs first, then seeds. Throws RunDirectoryError if a run's directory is
  * unavailable, and starts no further run then.
  */
 export async function runCampaign(options: CourseCampaignOptions): Promise<readonly RunResult[]> {
-  const planned = planRuns(options);
+  const planned = planRuns(options).filter(
+    ({ config, seed }) => options.isDue?.({ config: config.name, seed }) ?? true,
+  );
   const results = new Map<PlannedRun, RunResult>();
   const waiting = [...planned];
   const worker = async (_: unknown, number: number) => {
@@ -92,13 +98,14 @@ export function seedsFrom(first: number, repeat: number): string[] {
 
 async function makeRun(
   run: PlannedRun,
-  { command, strict, producer, display }: CourseCampaignOptions,
+  { command, strict, producer, display, onResult }: CourseCampaignOptions,
 ): Promise<RunResult> {
   const observe = (event: TraceEvent): void => display.observe?.(event);
   const live = new ProcessRun({ ...run, command, strict, producer, observe });
   display.started(run, live);
   const result = await live.run();
   writeFileSync(path.join(run.directory, RESULT_FILE), `${JSON.stringify(result, null, 2)}\n`);
+  onResult?.(result);
   display.finished(run, result);
   return result;
 }

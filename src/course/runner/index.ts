@@ -9,10 +9,10 @@ export {
 export { type ConfigResult, type CourseConfig, parseConfig } from "./config/config.ts";
 export { killAllReplicas } from "./processes/process-groups.ts";
 export { buildReplica } from "./processes/replica-build.ts";
-export { type ReplicaCommand, resolveReplica } from "./processes/replica-command.ts";
+export { filesOfReplica, type ReplicaCommand, resolveReplica } from "./processes/replica-command.ts";
 export { RunDirectoryError } from "./processes/run-directory.ts";
 export { ProgressDisplay } from "./progress-display.ts";
-export type { RunResult } from "./result/result.ts";
+export type { ReportedRun, RunResult } from "./result/result.ts";
 export { runEventOf } from "./run-event.ts";
 export {
   runVirtually,

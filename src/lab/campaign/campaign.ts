@@ -33,6 +33,8 @@ export interface CampaignState {
   readonly totals: Totals;
   /** Seeds that ran; of a course job, those that ran with every config. */
   readonly done: SeedSet;
+  /** The finished runs of the other seeds of a course job. */
+  readonly partlyDone: readonly Task[];
   readonly wallMs: number;
   /** Whether requested seeds were left out, for a reason other than the time limit. */
   readonly isInterrupted: boolean;
@@ -68,8 +70,8 @@ export class Campaign {
   readonly #pool: WorkerPool;
   readonly #tally: Tally;
   readonly #done: SeedSet;
-  /** The number of configs left for each partly finished seed. */
-  readonly #partlyDone = new Map<string, number>();
+  /** The finished configs of each partly finished seed. */
+  readonly #partlyDone = new Map<string, readonly number[]>();
   /** The number of runs to do; undefined if the time limit is likely to end the campaign. */
   readonly #total: number | undefined;
   readonly #earlierRuns: number;
@@ -88,9 +90,11 @@ export class Campaign {
     this.#earlierVirtualMs = virtualMs;
     this.#earlierMs = earlier?.wallMs ?? 0;
     this.#done = new SeedSet(earlier?.done.ranges);
+    for (const task of earlier?.partlyDone ?? []) this.#noteDone(task);
     this.#total = this.#runsToCome();
     const counters = COUNTERS[job.kind];
     this.#tally = new Tally({ counters, ...(earlier && { earlier: earlier.totals }) });
+    for (const sample of earlier?.samples ?? []) this.#tally.samples.push(sample);
     this.#pool = new WorkerPool({
       job,
       jobs,
@@ -128,10 +132,10 @@ export class Campaign {
 
   /** A huge range means "until the time is up". */
   #runsToCome(): number | undefined {
-    const { seeds } = this.#options;
+    const { seeds, earlier } = this.#options;
     const asked = seeds.to - seeds.from + 1;
     if (asked > 100_000_000) return undefined;
-    return (asked - this.#done.countIn(seeds)) * this.#configs;
+    return (asked - this.#done.countIn(seeds)) * this.#configs - (earlier?.partlyDone.length ?? 0);
   }
 
   get #configs(): number {
@@ -143,9 +147,10 @@ export class Campaign {
     const { seeds, limitMs = Infinity } = this.#options;
     for (let seed = seeds.from; seed <= seeds.to; seed++) {
       if (this.#done.has(seed)) continue;
+      const finished = this.#partlyDone.get(String(seed)) ?? [];
       for (let config = 0; config < this.#configs; config++) {
         if (this.#elapsedMs() >= limitMs) return;
-        yield { seed: String(seed), config };
+        if (!finished.includes(config)) yield { seed: String(seed), config };
       }
     }
   }
@@ -164,10 +169,10 @@ export class Campaign {
     checkpoint?.({ ...this.#state(), isInterrupted: true });
   }
 
-  #noteDone({ seed }: Task): void {
-    const left = (this.#partlyDone.get(seed) ?? this.#configs) - 1;
-    if (left > 0) {
-      this.#partlyDone.set(seed, left);
+  #noteDone({ seed, config }: Task): void {
+    const finished = [...(this.#partlyDone.get(seed) ?? []), config];
+    if (finished.length < this.#configs) {
+      this.#partlyDone.set(seed, finished);
     } else {
       this.#partlyDone.delete(seed);
       this.#done.add(Number(seed));
@@ -178,18 +183,11 @@ export class Campaign {
     return {
       totals: this.#tally.totals,
       done: this.#done,
+      partlyDone: [...this.#partlyDone].flatMap(([seed, configs]) => configs.map((config) => ({ seed, config }))),
       wallMs: this.#earlierMs + this.#elapsedMs(),
       isInterrupted: this.#isInterrupted,
-      samples: this.#samplesByConfig(),
+      samples: this.#tally.samples,
     };
-  }
-
-  /** Runs finish in any order; the report lists configs in the requested order. */
-  #samplesByConfig(): readonly RunSample[] {
-    const { job } = this.#options;
-    if (job.kind !== "course") return [];
-    const names = job.configs.map(({ config }) => config.name);
-    return this.#tally.samples.toSorted((one, other) => names.indexOf(one.config) - names.indexOf(other.config));
   }
 
   #elapsedMs(): number {

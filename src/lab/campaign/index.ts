@@ -2,17 +2,18 @@
 export { Campaign, type CampaignProgress, type CampaignState } from "./campaign.ts";
 export { type Histogram, timeAtShare } from "./histogram.ts";
 export type { ClusterJob, FullJob, Job, TaskReport } from "./job.ts";
-export { provenanceOf } from "./provenance.ts";
+export { addReports, mergeReports } from "./merge.ts";
 export {
+  asCampaignReport,
+  CAMPAIGN_FORMAT,
   type CampaignReport,
-  ReportError,
+  type ReportedJob,
   ratesOf,
   readEarlier,
   reportedJob,
   reportOf,
   stateOf,
-  writeReport,
 } from "./report.ts";
 export { runClusterTask, runFullTask } from "./run-task.ts";
-export { formatSeedRange, SEED_MAX, type SeedRange, SeedSet } from "./seed-ranges.ts";
-export { addTotals, type FailedSeed } from "./tally.ts";
+export { formatSeedRange, SEED_MAX, type SeedRange, seedsOfShard } from "./seed-ranges.ts";
+export type { FailedSeed } from "./tally.ts";

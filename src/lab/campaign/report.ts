@@ -1,13 +1,24 @@
-// The campaign report: one JSON file, written periodically and at the end, and read back to resume. The types here define its format.
-import { existsSync, renameSync, statSync, writeFileSync } from "node:fs";
-import { messageOf } from "../../base/index.ts";
-import { type ConfigDistribution, distributionsOf } from "../../course/distribution/index.ts";
-import { readTextFile } from "../../platform/input/index.ts";
+// The campaign report: one JSON file, written periodically and at the end, and read back to resume or merge. The types here define its format.
+import { type ConfigDistribution, distributionsOf, type RunSample } from "../../course/distribution/index.ts";
+import {
+  checkedReport,
+  digestOf,
+  hasContent,
+  type Origin,
+  type Provenance,
+  ReportError,
+  type ReportFile,
+  readReportFile,
+  requireResumable,
+  type Shard,
+} from "../shards/index.ts";
 import type { CampaignState } from "./campaign.ts";
-import type { Job } from "./job.ts";
-import type { Provenance } from "./provenance.ts";
-import { type SeedRange, SeedSet } from "./seed-ranges.ts";
+import type { Job, Task } from "./job.ts";
+import { REPORT_FIELDS } from "./report-schema.ts";
+import { formatSeedRange, type SeedRange, SeedSet } from "./seed-ranges.ts";
 import type { Totals } from "./tally.ts";
+
+export const CAMPAIGN_FORMAT = { format: "keelson-simulation-report", version: 1 } as const;
 
 /** The whole report. `version` grows when a field changes its meaning or goes; new fields alone do not change it. */
 export interface CampaignReport {
@@ -17,12 +28,12 @@ export interface CampaignReport {
   readonly passed: boolean;
   /** Whether it ended before all seeds had run, other than because its time was up. */
   readonly interrupted: boolean;
-  /** The command line of the latest part. */
+  /** The command line that wrote it: of the latest part, or of the merge. */
   readonly command: string;
   readonly provenance: Provenance;
   /** When the campaign began, in ISO 8601; a resumed one keeps it. */
   readonly startedAt: string;
-  /** Wall time, summed over all parts of a resumed campaign. */
+  /** Wall time, summed over all parts of a resumed or merged campaign. */
   readonly wallMs: number;
   /** What was run with every seed. */
   readonly job: ReportedJob;
@@ -33,6 +44,19 @@ export interface CampaignReport {
   readonly figures: CampaignRates;
   /** One per config of a course job. */
   readonly distributions?: readonly ConfigDistribution[];
+  /** Present if the report covers one shard. */
+  readonly shard?: ReportedShard;
+}
+
+/** A shard, the campaign that it is a part of, and what resuming and merging need beyond the totals. */
+export interface ReportedShard extends Shard {
+  /** The seeds of all shards. */
+  readonly seeds: SeedRange;
+  /** The time after which a run fails as hung. */
+  readonly limitSeconds: number;
+  /** Of a course job, as in CampaignState. */
+  readonly samples?: readonly RunSample[];
+  readonly partlyDone?: readonly Task[];
 }
 
 /** A job without the contents of its configs. */
@@ -40,7 +64,10 @@ export interface ReportedJob {
   readonly kind: Job["kind"];
   readonly replicas?: number;
   readonly twice: boolean;
+  /** The paths of a course job's configs. */
   readonly configs?: readonly string[];
+  /** The name of each, and a digest of its settings. Absent in release 0.1. */
+  readonly configContents?: readonly { readonly name: string; readonly digest: string }[];
 }
 
 /** Rates that follow from the totals. */
@@ -53,20 +80,17 @@ export interface CampaignRates {
   readonly runsPerSecond: number;
 }
 
-/** A report file that is unreadable, or belongs to another campaign. */
-export class ReportError extends Error {
-  override readonly name = "ReportError";
-}
-
 /** Makes the report of a campaign. */
 export function reportOf(
   state: CampaignState,
-  origin: Pick<CampaignReport, "command" | "provenance" | "startedAt" | "job">,
+  { shard, ...origin }: Pick<CampaignReport, "command" | "provenance" | "startedAt" | "job" | "shard">,
 ): CampaignReport {
-  const { totals, wallMs, done, isInterrupted, samples } = state;
+  const { totals, wallMs, done, partlyDone, isInterrupted } = state;
+  // Runs finish in any order; the report lists configs in the requested order.
+  const names = origin.job.configContents?.map(({ name }) => name) ?? [];
+  const samples = state.samples.toSorted((one, other) => names.indexOf(one.config) - names.indexOf(other.config));
   return {
-    format: "keelson-simulation-report",
-    version: 1,
+    ...CAMPAIGN_FORMAT,
     passed: totals.failing === 0,
     interrupted: isInterrupted,
     ...origin,
@@ -75,6 +99,7 @@ export function reportOf(
     totals,
     figures: ratesOf(totals, wallMs),
     ...(samples.length > 0 && { distributions: distributionsOf(samples) }),
+    ...(shard && { shard: origin.job.kind === "course" ? { ...shard, samples, partlyDone } : shard }),
   };
 }
 
@@ -93,64 +118,60 @@ export function ratesOf({ virtualMs, busyMs, events, runs }: Totals, wallMs: num
 /** A job as reports show it. */
 export function reportedJob(job: Job): ReportedJob {
   const { kind, twice } = job;
-  if (kind === "course") return { kind, twice, configs: job.configs.map(({ path }) => path) };
-  return { kind, twice, ...(job.replicas !== undefined && { replicas: job.replicas }) };
+  if (kind !== "course") return { kind, twice, ...(job.replicas !== undefined && { replicas: job.replicas }) };
+  const configContents = job.configs.map(({ config }) => ({
+    name: config.name,
+    digest: digestOf([JSON.stringify(config)]),
+  }));
+  return { kind, twice, configs: job.configs.map(({ path }) => path), configContents };
 }
 
-/** Writes a report atomically: a reader finds either the old or the new one, complete. */
-export function writeReport(file: string, report: CampaignReport): void {
-  const unfinished = `${file}.part`;
-  writeFileSync(unfinished, `${JSON.stringify(report, null, 2)}\n`);
-  renameSync(unfinished, file);
+/** The code and settings that determine a report's results. */
+export function originOf({ provenance, job, shard }: Pick<CampaignReport, "provenance" | "job" | "shard">): Origin {
+  const { kind, twice, replicas, configs, configContents = [] } = job;
+  const settings = {
+    ...(configs && { "--config": configs.join(" ") }),
+    "--system": kind === "cluster" ? "core" : kind,
+    "--twice": twice ? "on" : "off",
+    ...(replicas !== undefined && { "--replicas": String(replicas) }),
+    ...Object.fromEntries(configContents.map(({ name, digest }) => [`the digest of config ${name}`, digest])),
+    ...(shard && { "--seeds": formatSeedRange(shard.seeds), "--limit": String(shard.limitSeconds) }),
+  };
+  return { provenance, settings, shard };
 }
 
-/** Reads the report to resume from; undefined if there is none yet. Throws ReportError if its job, commit or Node version differs. */
+/** Reads the report to resume from; undefined if there is none yet. Throws ReportError if its code, settings or shard differ. */
 export function readEarlier(
   file: string,
-  wanted: Pick<CampaignReport, "job" | "provenance">,
+  wanted: Pick<CampaignReport, "job" | "provenance" | "shard">,
 ): CampaignReport | undefined {
-  if (!existsSync(file) || statSync(file).size === 0) return undefined;
+  if (!hasContent(file)) return undefined;
   const report = parseReport(file);
-  const { job, provenance } = report;
-  if (JSON.stringify(job) !== JSON.stringify(wanted.job)) {
-    throw new ReportError(`--resume: ${file} is of another campaign (${JSON.stringify(job)}); give another --report`);
-  }
-  if (job.kind === "course")
-    throw new ReportError("--resume: a campaign of configs is short and starts anew; leave it out");
-  const [then, now] = [codeOf(provenance), codeOf(wanted.provenance)];
-  if (then !== now) throw new ReportError(`--resume: ${file} is of ${then}, this is ${now}; give another --report`);
+  requireResumable({ file, ...originOf(report) }, originOf(wanted));
+  if (report.job.kind === "course" && report.shard === undefined)
+    throw new ReportError("--resume: only a shard keeps the runs of its configs; start again with --shard 1/1");
   return report;
 }
 
 /** The state to resume an earlier report from. */
-export function stateOf({ totals, seeds, wallMs }: CampaignReport): CampaignState {
-  return { totals, done: new SeedSet(seeds), wallMs, isInterrupted: true, samples: [] };
-}
-
-function codeOf({ version, commit, node }: Provenance): string {
-  return `keelson ${version}${commit === undefined ? "" : ` at commit ${commit}`} on Node ${node}`;
+export function stateOf({ totals, seeds, wallMs, shard }: CampaignReport): CampaignState {
+  const { samples = [], partlyDone = [] } = shard ?? {};
+  return { totals, done: new SeedSet(seeds), partlyDone, wallMs, isInterrupted: true, samples };
 }
 
 /** Reads a report; throws ReportError when the file holds none. */
 export function parseReport(file: string): CampaignReport {
-  let parsed: unknown;
-  try {
-    parsed = JSON.parse(readTextFile(file));
-  } catch (error) {
-    throw new ReportError(`cannot read ${file}: ${messageOf(error)}`);
-  }
-  if (isReport(parsed)) return withAnswered(parsed);
-  throw new ReportError(`${file} is no report of a campaign, version 1`);
+  return asCampaignReport(readReportFile(file)).report;
+}
+
+/** Checks that a file holds a campaign report. Throws ReportError. */
+export function asCampaignReport(read: ReportFile): ReportFile<CampaignReport> {
+  const { file, report } = checkedReport<CampaignReport>(read, { ...CAMPAIGN_FORMAT, fields: REPORT_FIELDS });
+  return { file, report: report.provenance.build === undefined ? withAnswered(report) : report };
 }
 
 /** Earlier reports count the answers only in their coverage. */
 function withAnswered(report: CampaignReport): CampaignReport {
   const answered = report.totals.answered ?? report.totals.coverage["operations answered"];
   return answered === undefined ? report : { ...report, totals: { ...report.totals, answered } };
-}
-
-/** The file is this program's own; its format and version vouch for the rest. */
-function isReport(value: unknown): value is CampaignReport {
-  if (typeof value !== "object" || value === null || !("format" in value) || !("version" in value)) return false;
-  return value.format === "keelson-simulation-report" && value.version === 1;
 }

@@ -1,4 +1,5 @@
 // Sets of seeds, stored as ranges.
+import { type Shard, shareOf } from "../shards/index.ts";
 
 /** Seeds `from` .. `to`, both included. */
 export interface SeedRange {
@@ -12,6 +13,12 @@ export const SEED_MAX = 999_999_999_999;
 /** A range as it is written. */
 export function formatSeedRange({ from, to }: SeedRange): string {
   return from === to ? `${from}` : `${from}..${to}`;
+}
+
+/** A shard's part of the seeds. If it has none, the range ends just before it begins. */
+export function seedsOfShard({ from, to }: SeedRange, shard: Shard): SeedRange {
+  const { start, end } = shareOf(shard, to - from + 1);
+  return { from: from + start, to: from + end - 1 };
 }
 
 /** A growing set of seeds, kept as ranges: a million seeds in any order of completion cost a few numbers. */

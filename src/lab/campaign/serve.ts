@@ -31,8 +31,8 @@ export function serve(prepare: (job: Job) => RunTask): void {
       });
     }
   });
-  // Ctrl-C reaches every process of the terminal; the one that started the workers decides when they end.
-  process.on("SIGINT", () => {});
+  // A terminal or a scheduler signals all processes of a job. A worker that died of it would fail its seed, so the parent ends the workers.
+  for (const signal of ["SIGINT", "SIGTERM", "SIGHUP"]) process.on(signal, () => {});
   process.on("disconnect", () => process.exit());
 }
 

@@ -1,4 +1,7 @@
 // The running totals of a campaign. Apart from failures and samples, their size doesn't grow with the number of seeds.
+//
+// Runs finish in any order, and shards group them in any way. So one function adds up both, and it is associative and commutative:
+// counts are integers, the digest is a sum, and the failures that are kept are those of the lowest seeds. Only `busyMs` is inexact.
 import { createHash } from "node:crypto";
 import type { RunSample } from "../../course/distribution/index.ts";
 import { addHistograms, addTime, type Histogram } from "./histogram.ts";
@@ -15,7 +18,7 @@ export interface FailedSeed extends SeedFailure {
 export interface Totals {
   readonly runs: number;
   readonly failing: number;
-  /** The first 1,000 failures. */
+  /** The failures of the lowest seeds, at most 1,000, by seed and config. */
   readonly failures: readonly FailedSeed[];
   /** How often each situation was reached, including zeros. */
   readonly coverage: Readonly<Record<string, number>>;
@@ -57,27 +60,16 @@ export const NO_TOTALS: Totals = {
 /** Adds up the reports of a campaign. */
 export class Tally {
   readonly samples: RunSample[] = [];
-  readonly #coverage: Map<string, number>;
-  readonly #failures: FailedSeed[];
   #totals: Totals;
-  #digest: bigint;
 
   /** `counters` are known names, which stand at 0 until something happens; `earlier` is what a resumed campaign has. */
   constructor({ counters = [], earlier = NO_TOTALS }: { counters?: readonly string[]; earlier?: Totals }) {
-    this.#totals = earlier;
-    this.#coverage = new Map([...counters.map((name) => [name, 0] as const), ...Object.entries(earlier.coverage)]);
-    this.#failures = [...earlier.failures];
-    this.#digest = BigInt(`0x${earlier.traceDigest}`);
+    const coverage = Object.fromEntries(counters.map((name) => [name, 0]));
+    this.#totals = addTotals({ ...NO_TOTALS, coverage }, earlier);
   }
 
   get totals(): Totals {
-    const traceDigest = hex(this.#digest);
-    return { ...this.#totals, failures: this.#failures, coverage: Object.fromEntries(this.#coverage), traceDigest };
-  }
-
-  /** How many failed so far. */
-  get failing(): number {
-    return this.#totals.failing;
+    return this.#totals;
   }
 
   /** Adds one run; `config` is the path of its config, if it had one. Returns the failure, if it is one. */
@@ -85,48 +77,27 @@ export class Tally {
     { seed }: Task,
     { report, busyMs, config }: { readonly report: TaskReport; readonly busyMs: number; readonly config?: string },
   ): FailedSeed | undefined {
-    const { runs, failing, virtualMs, events, operations, busyMs: busyBefore } = this.#totals;
-    this.#totals = {
-      ...this.#totals,
-      runs: runs + 1,
-      failing: failing + (report.failure === undefined ? 0 : 1),
-      // Whole ms: the sum must not depend on the order in which seeds come in.
-      virtualMs: virtualMs + Math.round(report.virtualMs),
-      events: events + report.events,
-      operations: operations + report.operations,
-      ...sumOfAnswers(this.#totals, report),
-      busyMs: busyBefore + busyMs,
-    };
-    if (report.recovery !== undefined) this.#addRecovery(report.recovery);
-    if (report.failure === undefined) this.#noteLeast(report);
-    for (const [name, times] of Object.entries(report.coverage)) {
-      this.#coverage.set(name, (this.#coverage.get(name) ?? 0) + times);
-    }
-    if (report.sample !== undefined) this.samples.push(report.sample);
-    this.#digest = BigInt.asUintN(64, this.#digest + digestOf(`${config ?? ""} ${seed} ${report.traceHash}`));
-    if (report.failure === undefined) return undefined;
-    const failed = { seed, ...(config !== undefined && { config }), ...report.failure };
-    if (this.#failures.length < FAILURES_KEPT) this.#failures.push(failed);
+    const { failure, coverage, safetyMs, events, operations, answered, recovery, sample } = report;
+    const failed = failure && { seed, ...(config !== undefined && { config }), ...failure };
+    this.#totals = addTotals(this.#totals, {
+      runs: 1,
+      failing: failed === undefined ? 0 : 1,
+      failures: failed === undefined ? [] : [failed],
+      coverage,
+      // Whole ms: a sum of fractions would depend on the order.
+      virtualMs: Math.round(report.virtualMs),
+      ...(failed === undefined && { leastSafetyMs: safetyMs, leastOperations: operations }),
+      ...(failed === undefined && answered !== undefined && { leastAnswered: answered }),
+      events,
+      operations,
+      ...(answered !== undefined && { answered }),
+      busyMs,
+      firstWrite: recovery === undefined ? {} : addTime({}, recovery.probeAfterMs),
+      converged: recovery === undefined ? {} : addTime({}, recovery.convergedAfterMs),
+      traceDigest: hex(hashOf(`${config ?? ""} ${seed} ${report.traceHash}`)),
+    });
+    if (sample !== undefined) this.samples.push(sample);
     return failed;
-  }
-
-  #noteLeast({ safetyMs, operations, answered }: TaskReport): void {
-    const { leastSafetyMs = safetyMs, leastOperations = operations } = this.#totals;
-    this.#totals = {
-      ...this.#totals,
-      leastSafetyMs: Math.min(leastSafetyMs, safetyMs),
-      leastOperations: Math.min(leastOperations, operations),
-      ...(answered !== undefined && { leastAnswered: Math.min(this.#totals.leastAnswered ?? answered, answered) }),
-    };
-  }
-
-  #addRecovery({ probeAfterMs, convergedAfterMs }: NonNullable<TaskReport["recovery"]>): void {
-    const { firstWrite, converged } = this.#totals;
-    this.#totals = {
-      ...this.#totals,
-      firstWrite: addTime(firstWrite, probeAfterMs),
-      converged: addTime(converged, convergedAfterMs),
-    };
   }
 }
 
@@ -137,7 +108,7 @@ export function addTotals(one: Totals, other: Totals): Totals {
   return {
     runs: one.runs + other.runs,
     failing: one.failing + other.failing,
-    failures: [...one.failures, ...other.failures].slice(0, FAILURES_KEPT),
+    failures: [...one.failures, ...other.failures].sort(bySeedAndConfig).slice(0, FAILURES_KEPT),
     coverage: Object.fromEntries(names.map((name) => [name, (one.coverage[name] ?? 0) + (other.coverage[name] ?? 0)])),
     virtualMs: one.virtualMs + other.virtualMs,
     ...least("leastSafetyMs", one, other),
@@ -151,6 +122,11 @@ export function addTotals(one: Totals, other: Totals): Totals {
     converged: addHistograms(one.converged, other.converged),
     traceDigest: hex(BigInt.asUintN(64, digest)),
   };
+}
+
+function bySeedAndConfig(one: FailedSeed, other: FailedSeed): number {
+  const [config, otherConfig] = [one.config ?? "", other.config ?? ""];
+  return Number(one.seed) - Number(other.seed) || Number(config > otherConfig) - Number(config < otherConfig);
 }
 
 function sumOfAnswers(...parts: readonly Pick<Totals, "answered">[]): Partial<Totals> {
@@ -171,6 +147,6 @@ function hex(digest: bigint): string {
   return digest.toString(16).padStart(16, "0");
 }
 
-function digestOf(text: string): bigint {
+function hashOf(text: string): bigint {
   return createHash("sha256").update(text).digest().readBigUInt64BE();
 }

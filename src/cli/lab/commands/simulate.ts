@@ -7,24 +7,23 @@ import { Command, InvalidArgumentError } from "commander";
 import { messageOf } from "../../../base/index.ts";
 import {
   Campaign,
-  type CampaignReport,
   type CampaignState,
   type Job,
-  provenanceOf,
-  ReportError,
   readEarlier,
   reportedJob,
   reportOf,
   SEED_MAX,
   type SeedRange,
+  seedsOfShard,
   stateOf,
-  writeReport,
 } from "../../../lab/campaign/index.ts";
+import { provenanceOf, writeReportFile } from "../../../lab/shards/index.ts";
 import type { SearchBounds } from "../../../lab/simulator/index.ts";
 import { StatusLines, wantsColors } from "../../../platform/terminal/index.ts";
 import { loadConfigs } from "../../course/course-configs.ts";
 import { ConfigError, integer, type ValueParser } from "../../flags.ts";
 import { manualPage, PACKAGE_ROOT, packageVersion, programName } from "../../package.ts";
+import { type ShardFlags, shardBaseOption, shardOf, shardOption, withReports } from "../../shard-flags.ts";
 import { shellWords } from "../../shell-words.ts";
 import { viewRun } from "../../site/index.ts";
 import { bounds, DEFAULT_BOUNDS, formatExhaustive, runExhaustive } from "../simulate/exhaustive.ts";
@@ -40,7 +39,7 @@ import { parseSeedRange, type SystemFlag, systemOption } from "../simulate/optio
 import { formatProgress } from "../simulate/progress.ts";
 import { formatCampaign, formatFailure } from "../simulate/summary.ts";
 
-interface SimulateFlags {
+interface SimulateFlags extends ShardFlags {
   readonly system: SystemFlag;
   readonly exhaustive?: SearchBounds | true;
   readonly config?: readonly string[];
@@ -91,9 +90,12 @@ export function simulateCommand(): Command {
     .option("--limit <seconds>", "fail a run that takes longer", integer({ from: 1, to: 86_400 }), 300)
     .option("--report <file>", "write the result as JSON, periodically and at the end")
     .option("--resume", "with --report: continue that campaign and skip its finished seeds")
+    .addOption(shardOption("seeds"))
+    .addOption(shardBaseOption())
     .option("--json", "print the result as JSON")
     .addHelpText("after", HELP)
     .action(async (flags: SimulateFlags) => {
+      requireShardable(flags);
       requireSense(flags);
       if (flags.exhaustive !== undefined) return searchAll(flags.exhaustive, flags);
       const job = jobOf(flags);
@@ -115,6 +117,7 @@ Examples:
   keelson simulate --exhaustive timeouts=2,proposals=1,crashes=0
   keelson simulate --config configs/advanced-4.json --seeds 1..1000
   keelson simulate --seeds 1..100000 --report r.json --resume
+  keelson simulate --seeds 1..100000 --shard 2/4 --report 2.json --resume
 
 A campaign continues after a failing seed. Ctrl-C stops it and prints results.
 
@@ -140,6 +143,15 @@ function requireSense(flags: SimulateFlags): void {
     throw new ConfigError("--replicas is for clusters; a config says its own number of replicas");
   }
   if (resume === true && report === undefined) throw new ConfigError("--resume needs --report: the file to go on from");
+}
+
+function requireShardable(flags: SimulateFlags): void {
+  if (shardOf(flags) === undefined) return;
+  const refusal = (flag: string, why: string) => new ConfigError(`--shard and ${flag} exclude each other: ${why}`);
+  if (flags.seed !== undefined) throw refusal("--seed", "shards divide a range; give --seeds");
+  if (flags.exhaustive !== undefined) throw refusal("--exhaustive", "the search has no seeds to divide");
+  if (flags.minutes !== undefined) throw refusal("--minutes", "a shard must run all its seeds to be merged");
+  if (flags.stopOnFailure === true) throw refusal("--stop-on-failure", "a shard must run all its seeds to be merged");
 }
 
 function jobOf({ system, config, replicas, twice = false }: SimulateFlags): Job {
@@ -191,49 +203,49 @@ async function searchAll(asked: SearchBounds | true, { minutes: limit, json }: S
 async function runCampaign(job: Job, flags: SimulateFlags): Promise<void> {
   const { report: file, json } = flags;
   if (file !== undefined) requireWritable(file);
+  const [seeds, shard] = [seedsOf(flags), shardOf(flags)];
   const origin = {
     command: `keelson ${shellWords(process.argv.slice(2))}`,
     provenance: provenanceOf({ root: PACKAGE_ROOT, version: packageVersion() }),
     job: reportedJob(job),
+    ...(shard && { shard: { ...shard, seeds, limitSeconds: flags.limit } }),
   };
-  const earlier = flags.resume && file !== undefined ? reportToResume(file, origin) : undefined;
+  const earlier = flags.resume && file !== undefined ? withReports(() => readEarlier(file, origin)) : undefined;
   const whole = { ...origin, startedAt: earlier?.startedAt ?? new Date().toISOString() };
-  const write = (state: CampaignState) => {
+  const checkpoint = (state: CampaignState) => {
     if (file === undefined) return;
     try {
-      writeReport(file, reportOf(state, whole));
+      writeReportFile(file, reportOf(state, whole));
     } catch (error) {
       process.stderr.write(`keelson: warning: cannot write --report ${file}: ${messageOf(error)}\n`);
     }
   };
-  const look = { job, program: programName() };
+  const look = { program: programName() };
   const status = new StatusLines(process.stderr);
   const campaign = new Campaign({
     job,
-    seeds: seedsOf(flags),
+    seeds: shard === undefined ? seeds : seedsOfShard(seeds, shard),
     jobs: flags.jobs,
     ...(flags.minutes !== undefined && { limitMs: flags.minutes * 60_000 }),
     taskLimitMs: flags.limit * 1000,
     stopOnFailure: flags.stopOnFailure ?? false,
     ...(earlier && { earlier: stateOf(earlier) }),
     onFailure: (failed) =>
-      status.print(formatFailure(failed, { ...look, colors: wantsColors(process.stderr, process.env) })),
-    checkpoint: write,
+      status.print(formatFailure(failed, { ...look, job, colors: wantsColors(process.stderr, process.env) })),
+    checkpoint,
   });
   const signal = interruptOnSignals(campaign);
   status.showPeriodically(() => [formatProgress(campaign.progress, status.width)]);
   const state = await campaign.run().finally(() => status.close());
-  write(state);
   const report = reportOf(state, whole);
-  const colors = wantsColors(process.stdout, process.env);
-  finish(json ? toJson(report) : formatCampaign(report, { ...look, colors }), !report.passed, signal.status);
-}
-
-function reportToResume(file: string, wanted: Pick<CampaignReport, "job" | "provenance">): CampaignReport | undefined {
   try {
-    return readEarlier(file, wanted);
-  } catch (error) {
-    throw error instanceof ReportError ? new ConfigError(error.message) : error;
+    // First, because a closed pipe ends the process. Unlike a checkpoint, this write must not fail unnoticed.
+    if (file !== undefined) writeReportFile(file, report);
+  } finally {
+    const colors = wantsColors(process.stdout, process.env);
+    // A scheduler must restart an interrupted shard, even if one of its seeds has failed.
+    const isFailed = !report.passed && (shard === undefined || signal.status === 0);
+    finish(json ? toJson(report) : formatCampaign(report, { ...look, colors }), isFailed, signal.status);
   }
 }
 

@@ -14,7 +14,7 @@ import { paintFor } from "../../../platform/terminal/index.ts";
 import { packageVersion } from "../../package.ts";
 import { traced } from "../../traced-run.ts";
 import { storyOfRun } from "../trace/explained.ts";
-import { formatFailure, type SummaryOptions } from "./summary.ts";
+import { type FailureOptions, formatFailure } from "./summary.ts";
 
 /** Runs one seed of the cluster simulator. */
 export function runClusterSeed(job: ClusterJob, seed: string, traceFile: string | undefined): TaskReport {
@@ -52,7 +52,7 @@ export function runConfigSeed(
 /** A run of the cluster simulator for people. Several lines, ends without an end of line. */
 export function formatClusterSeed(
   report: TaskReport,
-  { seed, ...options }: SummaryOptions & { readonly seed: string },
+  { seed, ...options }: FailureOptions & { readonly seed: string },
 ): string {
   const { failure, virtualMs, events, operations, answered, coverage, traceHash } = report;
   const load =

@@ -6,9 +6,10 @@ import {
   type FailedSeed,
   formatSeedRange,
   type Histogram,
-  type Job,
+  type ReportedJob,
   timeAtShare,
 } from "../../../lab/campaign/index.ts";
+import { formatShard } from "../../../lab/shards/index.ts";
 import { unwanted } from "../../../lab/simulator/index.ts";
 import { type Paint, paintFor } from "../../../platform/terminal/index.ts";
 import { shellWords } from "../../shell-words.ts";
@@ -21,13 +22,18 @@ const FAILURES_SHOWN = 20;
 export interface SummaryOptions {
   readonly colors: boolean;
   readonly program: string;
-  readonly job: Job;
+}
+
+/** The same, with what a replay command needs of the job. */
+export interface FailureOptions extends SummaryOptions {
+  readonly job: Pick<ReportedJob, "kind" | "replicas" | "twice">;
 }
 
 /** Everything that a campaign found. Several lines, ends without an end of line. */
-export function formatCampaign(report: CampaignReport, options: SummaryOptions): string {
-  const paint = paintFor(options);
-  const { distributions } = report;
+export function formatCampaign(report: CampaignReport, look: SummaryOptions): string {
+  const paint = paintFor(look);
+  const { distributions, job } = report;
+  const options = { ...look, job };
   if (distributions === undefined) {
     return [
       headline(report, paint),
@@ -37,8 +43,7 @@ export function formatCampaign(report: CampaignReport, options: SummaryOptions):
     ].join("\n");
   }
   const replay = (config: string, seed: string) => {
-    const path =
-      options.job.kind === "course" ? options.job.configs.find((one) => one.config.name === config)?.path : config;
+    const path = job.configs?.[job.configContents?.findIndex(({ name }) => name === config) ?? -1];
     return replayCommand(options, { seed, config: path ?? config });
   };
   const lost = report.totals.failures.filter(({ oracle }) => oracle !== "checks");
@@ -53,7 +58,7 @@ export function formatCampaign(report: CampaignReport, options: SummaryOptions):
 
 /** The command that runs one seed of a job again. */
 function replayCommand(
-  { program, job }: Pick<SummaryOptions, "program" | "job">,
+  { program, job }: Pick<FailureOptions, "program" | "job">,
   { seed, config }: { readonly seed: string; readonly config?: string | undefined },
 ): string {
   const replicas = job.kind !== "course" && job.replicas !== undefined ? ["--replicas", String(job.replicas)] : [];
@@ -70,7 +75,7 @@ function replayCommand(
 }
 
 /** One failing seed: which rule, what happened, and how to see it again. */
-export function formatFailure(failed: FailedSeed, { colors, program, job }: SummaryOptions): string {
+export function formatFailure(failed: FailedSeed, { colors, program, job }: FailureOptions): string {
   const { seed, config, oracle, rule, detail, at } = failed;
   const paint = paintFor({ colors });
   const when = at === undefined ? "" : ` at ${(at / 1000).toFixed(3)} s of virtual time`;
@@ -83,14 +88,18 @@ export function formatFailure(failed: FailedSeed, { colors, program, job }: Summ
   ].join("\n");
 }
 
-function headline({ totals, seeds, wallMs, provenance, interrupted, job }: CampaignReport, paint: Paint): string {
+function headline(
+  { totals, seeds, wallMs, provenance, interrupted, job, shard }: CampaignReport,
+  paint: Paint,
+): string {
   const { runs, failing } = totals;
   const which = seeds.length === 0 ? "no seeds" : `seeds ${seeds.slice(0, 5).map(formatSeedRange).join(", ")}`;
   const outcome = failing === 0 ? paint("good", "none failed") : paint("bad", `${failing} FAILED`);
   const early = interrupted ? `${paint("fair", "interrupted")}, ` : "";
   const twice = job.twice ? ", each executed twice" : "";
   const code = provenance.commit ?? `keelson ${provenance.version}`;
-  return `${which}: ${early}${count(runs)} runs${twice}, ${outcome}, in ${formatElapsed(wallMs)} (${code}, Node ${provenance.node})`;
+  const part = shard === undefined ? "" : `shard ${formatShard(shard)}, `;
+  return `${part}${which}: ${early}${count(runs)} runs${twice}, ${outcome}, in ${formatElapsed(wallMs)} (${code}, Node ${provenance.node})`;
 }
 
 function figureLines({ totals, figures, wallMs, job }: CampaignReport): readonly string[] {
@@ -144,7 +153,7 @@ function coverageLines({ totals }: CampaignReport, paint: Paint): readonly strin
   ];
 }
 
-function failureLines({ totals }: CampaignReport, options: SummaryOptions): readonly string[] {
+function failureLines({ totals }: CampaignReport, options: FailureOptions): readonly string[] {
   const shown = totals.failures.slice(0, FAILURES_SHOWN);
   const more = totals.failing - shown.length;
   return [

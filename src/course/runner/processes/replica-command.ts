@@ -31,7 +31,7 @@ const PATH_LIST_OPTION = /^(?:-cp|-classpath|--class-path|--module-path)$/;
 
 /** Reads a replica's command: the path of an executable, or a program with arguments, quoted as in a shell ("python3 kv.py"). */
 export function resolveReplica(text: string): ReplicaCommandResult {
-  const [name = "", ...args] = existsSync(text) ? [text.includes("/") ? text : `./${text}`] : wordsOf(text);
+  const [name = "", ...args] = commandWords(text);
   if (name === "") return problem("the replica's command is empty");
   const program = name.includes("/") ? name : onPath(name);
   if (program === undefined) return problem(`"${name}" is neither a file here nor a program on the PATH`);
@@ -50,6 +50,16 @@ export function resolveReplica(text: string): ReplicaCommandResult {
     return project !== undefined && isFolderOfProject(arg) ? arg : path.resolve(arg);
   });
   return { ok: true, command: { program: path.resolve(program), args: absolute, text, project } };
+}
+
+/** The files that a command names: its program, unless that comes from the PATH, and its arguments that are files. */
+export function filesOfReplica(text: string): readonly string[] {
+  const [name = "", ...args] = commandWords(text);
+  return [...(name.includes("/") ? [name] : []), ...args].filter((word) => existsSync(word) && statSync(word).isFile());
+}
+
+function commandWords(text: string): readonly string[] {
+  return existsSync(text) ? [text.includes("/") ? text : `./${text}`] : wordsOf(text);
 }
 
 /** Splits at spaces outside quotes. `--class-path=out` becomes two words, and leading assignments become a call of env. */

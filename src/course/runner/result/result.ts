@@ -32,6 +32,9 @@ export interface RunResult {
   readonly replay?: string;
 }
 
+/** A result as reports hold it. Its operations are in the trace. */
+export type ReportedRun = Omit<RunResult, "operations">;
+
 /** Something that went wrong and what it led to, in words for people. */
 export interface ReportedCause {
   /** Stable names for programs; absent in results of release 0.1. */

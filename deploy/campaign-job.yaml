@@ -1,0 +1,78 @@
+# A campaign of `keelson simulate` in four shards, as an Indexed Job. Needs Kubernetes 1.33. See docs/shards.md.
+# Set the image and the seeds. To change the number of shards, change `completions`, `parallelism` and the N of --shard.
+apiVersion: v1
+kind: PersistentVolumeClaim
+metadata:
+  name: keelson-campaign
+spec:
+  # Shards on different nodes write to it at once.
+  accessModes: [ReadWriteMany]
+  resources:
+    requests:
+      storage: 1Gi
+---
+apiVersion: batch/v1
+kind: Job
+metadata:
+  name: keelson-campaign
+spec:
+  completionMode: Indexed
+  completions: 4
+  parallelism: 4
+  # A killed pod is replaced, and the new one resumes its report. It starts only when the old one is gone, so a report has one writer.
+  backoffLimitPerIndex: 6
+  podReplacementPolicy: Failed
+  podFailurePolicy:
+    rules:
+      # Evictions and preemptions don't count against the limit.
+      - action: Ignore
+        onPodConditions:
+          - type: DisruptionTarget
+            status: "True"
+      # A seed failed (1), or the flags or the report were refused (2). A retry would end the same way. The other shards continue.
+      - action: FailIndex
+        onExitCodes:
+          containerName: shard
+          operator: In
+          values: [1, 2]
+  template:
+    spec:
+      restartPolicy: Never
+      automountServiceAccountToken: false
+      securityContext:
+        runAsNonRoot: true
+        runAsUser: 65532
+        runAsGroup: 65532
+        fsGroup: 65532
+        seccompProfile:
+          type: RuntimeDefault
+      containers:
+        - name: shard
+          image: keelson:0.2.0
+          # Kubernetes itself expands $(JOB_COMPLETION_INDEX), which counts from 0.
+          args:
+            - simulate
+            - --seeds=1..100000
+            - --shard=$(JOB_COMPLETION_INDEX)/4
+            - --shard-base=0
+            - --report=/reports/shards/$(JOB_COMPLETION_INDEX).json
+            - --resume
+            - --jobs=2
+          resources:
+            requests:
+              cpu: "2"
+              memory: 2Gi
+            limits:
+              memory: 2Gi
+          securityContext:
+            allowPrivilegeEscalation: false
+            readOnlyRootFilesystem: true
+            capabilities:
+              drop: [ALL]
+          volumeMounts:
+            - name: reports
+              mountPath: /reports
+      volumes:
+        - name: reports
+          persistentVolumeClaim:
+            claimName: keelson-campaign

@@ -1,0 +1,34 @@
+# The merge of the reports that campaign-job.yaml leaves on its claim. Apply it when that Job has ended. See docs/shards.md.
+apiVersion: batch/v1
+kind: Job
+metadata:
+  name: keelson-campaign-merge
+spec:
+  backoffLimit: 0
+  template:
+    spec:
+      restartPolicy: Never
+      automountServiceAccountToken: false
+      securityContext:
+        runAsNonRoot: true
+        runAsUser: 65532
+        runAsGroup: 65532
+        fsGroup: 65532
+        seccompProfile:
+          type: RuntimeDefault
+      containers:
+        - name: merge
+          image: keelson:0.2.0
+          args: [merge, /reports/shards, --report=/reports/campaign.json]
+          securityContext:
+            allowPrivilegeEscalation: false
+            readOnlyRootFilesystem: true
+            capabilities:
+              drop: [ALL]
+          volumeMounts:
+            - name: reports
+              mountPath: /reports
+      volumes:
+        - name: reports
+          persistentVolumeClaim:
+            claimName: keelson-campaign

@@ -1,0 +1,80 @@
+// One shard of `keelson course`, or a whole command that can resume: its runs, and the report that it rewrites after each.
+import { readFileSync } from "node:fs";
+import { ShardRuns } from "../../course/report/index.ts";
+import { filesOfReplica, type LoadedCourseConfig, type RunResult } from "../../course/runner/index.ts";
+import { digestOf, provenanceOf, writeReportFile } from "../../lab/shards/index.ts";
+import { ConfigError } from "../flags.ts";
+import { PACKAGE_ROOT, packageVersion } from "../package.ts";
+import { type ShardFlags, shardOf, withReports } from "../shard-flags.ts";
+import type { ReportRequest } from "./report-flag.ts";
+
+/** The flags of `keelson course` that bear on a shard. */
+export interface CourseShardFlags extends ShardFlags {
+  readonly resume?: boolean;
+  readonly seed?: number;
+  readonly repeat: number;
+  readonly report?: readonly ReportRequest[];
+  readonly lenient?: boolean;
+  readonly view?: boolean;
+}
+
+/** Refuses flags that contradict --shard or --resume. */
+export function requireShardable(flags: CourseShardFlags, configs: readonly LoadedCourseConfig[]): void {
+  const { resume = false, report = [], view = false } = flags;
+  const isShard = shardOf(flags) !== undefined;
+  if (isShard && view)
+    throw new ConfigError("--shard and --view exclude each other; use keelson trace view afterwards");
+  if (isShard && report.some(({ format }) => format === "gradescope")) {
+    const advice = "write json=FILE here, and give gradescope=FILE to keelson merge";
+    throw new ConfigError(`--shard and --report gradescope exclude each other: a grade needs all runs; ${advice}`);
+  }
+  if (resume && jsonFilesOf(flags).length !== 1)
+    throw new ConfigError("--resume needs one --report json=FILE: the file to go on from");
+  if (isShard || resume) for (const loaded of configs) firstSeedOf(loaded, flags);
+}
+
+/** The runs of the shard, with the results that --resume finds. Undefined without --shard and --resume. */
+export function openShard(
+  flags: CourseShardFlags,
+  { configs, replica }: { readonly configs: readonly LoadedCourseConfig[]; readonly replica: string },
+): ShardRuns | undefined {
+  const { resume = false, lenient = false, repeat } = flags;
+  const shard = shardOf(flags) ?? (resume ? { index: 1, count: 1 } : undefined);
+  if (shard === undefined) return undefined;
+  const runs = new ShardRuns({
+    ...shard,
+    provenance: provenanceOf({ root: PACKAGE_ROOT, version: packageVersion() }),
+    replica: { command: replica, digest: digestOf(filesOfReplica(replica).map((file) => readFileSync(file))) },
+    lenient,
+    configs: configs.map((loaded) => ({
+      name: loaded.config.name,
+      digest: digestOf([JSON.stringify(loaded.config)]),
+      seed: firstSeedOf(loaded, flags),
+    })),
+    repeat,
+  });
+  if (resume) for (const file of jsonFilesOf(flags)) withReports(() => runs.resume(file));
+  save(runs, flags);
+  return runs;
+}
+
+/** Adds a result to the shard and its report. */
+export function keepResult(runs: ShardRuns, result: RunResult, flags: CourseShardFlags): void {
+  runs.add(result);
+  save(runs, flags);
+}
+
+function save(runs: ShardRuns, flags: CourseShardFlags): void {
+  for (const file of jsonFilesOf(flags)) writeReportFile(file, runs.report);
+}
+
+/** A random seed would differ between shards, and after a restart. */
+function firstSeedOf({ config }: LoadedCourseConfig, { seed = config.seed, shard }: CourseShardFlags): number {
+  if (seed !== undefined) return seed;
+  const flag = shard === undefined ? "--resume" : "--shard";
+  throw new ConfigError(`${flag} needs --seed: ${config.name} has none, and each start would draw another`);
+}
+
+function jsonFilesOf({ report = [] }: CourseShardFlags): readonly string[] {
+  return report.filter(({ format }) => format === "json").map(({ file }) => file);
+}

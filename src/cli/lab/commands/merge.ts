@@ -1,0 +1,105 @@
+// `keelson merge`: joins the reports of shards, and ends as the single run would have.
+import { readdirSync, statSync, writeFileSync } from "node:fs";
+import path from "node:path";
+import { Command } from "commander";
+import { asCourseReport, JSON_FORMAT, mergeRuns, REPORT_FORMATS } from "../../../course/report/index.ts";
+import { asCampaignReport, CAMPAIGN_FORMAT, mergeReports } from "../../../lab/campaign/index.ts";
+import { type ReportFile, readReportFile, unmergeable, writeReportFile } from "../../../lab/shards/index.ts";
+import { wantsColors } from "../../../platform/terminal/index.ts";
+import { conclude, printResults } from "../../course/course.ts";
+import { addReport, type ReportRequest, requireWritable } from "../../course/report-flag.ts";
+import { ConfigError } from "../../flags.ts";
+import { manualPage, programName } from "../../package.ts";
+import { withReports } from "../../shard-flags.ts";
+import { shellWords } from "../../shell-words.ts";
+import { formatCampaign } from "../simulate/summary.ts";
+
+interface MergeFlags {
+  readonly report?: readonly ReportRequest[];
+  readonly json?: boolean;
+}
+
+/** The command `keelson merge`. */
+export function mergeCommand(): Command {
+  return new Command("merge")
+    .description(
+      "Merges the reports of keelson simulate --shard, or of keelson course --shard,\n" +
+        "into the report and summary of a single run. Refuses missing, repeated and\n" +
+        "unfinished shards, and shards of different builds or settings.",
+    )
+    .argument("<reports...>", "JSON reports, or directories whose *.json files are reports")
+    .option(
+      "--report <file>",
+      "write the result as JSON; for a course also junit=FILE or gradescope=FILE; repeatable",
+      (text, earlier?: readonly ReportRequest[]) => addReport(/^\w+=/.test(text) ? text : `json=${text}`, earlier),
+    )
+    .option("--json", "print the result as JSON")
+    .addHelpText("after", HELP)
+    .action(async (names: readonly string[], flags: MergeFlags) => merge(names, flags));
+}
+
+const HELP = `
+Examples:
+  keelson merge shards --report campaign.json
+  keelson merge 1.json 2.json --report gradescope=results.json
+
+Exit status: 0 no failures, 1 a seed or run failed, 2 invalid flags or reports
+Shards on Kubernetes, Slurm and CI: ${manualPage("shards")}`;
+
+async function merge(names: readonly string[], flags: MergeFlags): Promise<void> {
+  const files = names.flatMap(filesAt);
+  for (const { file } of flags.report ?? []) {
+    if (files.some((input) => path.resolve(input) === path.resolve(file)))
+      throw new ConfigError(`--report ${file} is one of the reports to merge; write the result elsewhere`);
+  }
+  const parts = withReports(() => files.map(readReportFile));
+  if (withReports(() => commandOf(parts)) === "course") await mergeCourse(parts, flags);
+  else mergeCampaign(parts, flags);
+}
+
+/** Directories serve containers, which have no shell to expand `*.json`. */
+function filesAt(name: string): readonly string[] {
+  if (statSync(name, { throwIfNoEntry: false })?.isDirectory() !== true) return [name];
+  const files = readdirSync(name).filter((file) => file.endsWith(".json") && !file.startsWith("."));
+  if (files.length === 0) throw new ConfigError(`cannot merge: the directory ${name} has no *.json file`);
+  return files.sort().map((file) => path.join(name, file));
+}
+
+/** The command that wrote all the reports. */
+function commandOf(parts: readonly ReportFile[]): "simulate" | "course" {
+  const ofFormat = (format: string) => parts.filter(({ report }) => Object(report).format === format);
+  const [campaigns, courses] = [ofFormat(CAMPAIGN_FORMAT.format), ofFormat(JSON_FORMAT.format)];
+  const foreign = parts.find((part) => !campaigns.includes(part) && !courses.includes(part));
+  if (foreign !== undefined)
+    throw unmergeable(`${foreign.file} is not a JSON report of keelson simulate or keelson course`);
+  const [[campaign], [course]] = [campaigns, courses];
+  if (campaign !== undefined && course !== undefined)
+    throw unmergeable(`mixed commands: ${campaign.file} is of keelson simulate, but ${course.file} of keelson course`);
+  return course === undefined ? "simulate" : "course";
+}
+
+function mergeCampaign(parts: readonly ReportFile[], { report: requests = [], json }: MergeFlags): void {
+  const other = requests.find(({ format }) => format !== "json");
+  if (other !== undefined)
+    throw new ConfigError(`--report ${other.format} is for keelson course; these reports are of keelson simulate`);
+  const merged = withReports(() => mergeReports(parts.map(asCampaignReport)));
+  const report = { ...merged, command: `keelson ${shellWords(process.argv.slice(2))}` };
+  for (const { file } of requests) requireWritable("--report", file);
+  for (const { file } of requests) writeReportFile(file, report);
+  const look = { program: programName(), colors: wantsColors(process.stdout, process.env) };
+  process.stdout.write(`${json ? JSON.stringify(report, null, 2) : formatCampaign(report, look)}\n`);
+  if (!report.passed) process.exitCode = 1;
+}
+
+async function mergeCourse(parts: readonly ReportFile[], { report: requests = [], json }: MergeFlags): Promise<void> {
+  const results = withReports(() => mergeRuns(parts.map(asCourseReport)));
+  for (const { file } of requests) requireWritable("--report", file);
+  for (const { format, file } of requests) writeFileSync(file, REPORT_FORMATS[format](results));
+  if (json) {
+    process.stdout.write(REPORT_FORMATS.json(results));
+    if (results.some(({ passed }) => !passed)) process.exitCode = 1;
+  } else {
+    printResults(results);
+    await conclude(results, {});
+  }
+}

@@ -1,0 +1,50 @@
+// The flags that make `keelson simulate` or `keelson course` run one shard, and their refusals of reports.
+import { InvalidArgumentError, Option } from "commander";
+import { formatShard, ReportError, SHARDS_MAX, type Shard } from "../lab/shards/index.ts";
+import { ConfigError } from "./flags.ts";
+
+/** As typed: the index may count from 0. */
+export interface ShardFlags {
+  readonly shard?: Shard;
+  readonly shardBase?: "0" | "1";
+}
+
+/** --shard; `work` names what is divided. */
+export function shardOption(work: string): Option {
+  const description = `run the I-th of N parts of the ${work}; keelson merge joins their reports`;
+  return new Option("--shard <I/N>", description).argParser(parseShard);
+}
+
+/** --shard-base. A container without a shell can't add 1 to its index. */
+export function shardBaseOption(): Option {
+  return new Option("--shard-base <I>", "the I of the first shard: 1, or 0 as in Kubernetes").choices(["0", "1"]);
+}
+
+/** The shard that the flags select, counted from 1. */
+export function shardOf({ shard, shardBase }: ShardFlags): Shard | undefined {
+  if (shard === undefined) {
+    if (shardBase !== undefined) throw new ConfigError("--shard-base needs --shard");
+    return undefined;
+  }
+  const base = Number(shardBase ?? 1);
+  const index = shard.index - base + 1;
+  if (index >= 1 && index <= shard.count) return { index, count: shard.count };
+  const advice = shard.index === 0 ? "; to count from 0, add --shard-base 0" : "";
+  throw new ConfigError(`--shard ${formatShard(shard)}: I must be from ${base} to ${shard.count - 1 + base}${advice}`);
+}
+
+/** Runs `action`, and rethrows its refusal of a report as a mistake of the user. */
+export function withReports<T>(action: () => T): T {
+  try {
+    return action();
+  } catch (error) {
+    throw error instanceof ReportError ? new ConfigError(error.message) : error;
+  }
+}
+
+function parseShard(text: string): Shard {
+  const [, index, count] = /^(\d{1,9})\/(\d{1,9})$/.exec(text)?.map(Number) ?? [];
+  if (index === undefined || count === undefined || count < 1 || count > SHARDS_MAX)
+    throw new InvalidArgumentError(`Allowed: I/N as 2/4, with N from 1 to ${SHARDS_MAX}.`);
+  return { index, count };
+}

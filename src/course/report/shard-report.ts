@@ -1,0 +1,138 @@
+// The JSON report of a shard of course runs: what it must contain, how it resumes, and how shards merge.
+//
+// Real processes never repeat their timing, so no two runs have equal results. What merging guarantees is the plan: the shards together
+// hold the runs of a single command, each once and in its order. Every report and summary is a function of that list.
+import {
+  checkedReport,
+  hasContent,
+  type Origin,
+  type Provenance,
+  ReportError,
+  type ReportFile,
+  readReportFile,
+  requireAlike,
+  requireEveryShard,
+  requireResumable,
+  type Shard,
+  shareOf,
+  unmergeable,
+} from "../../lab/shards/index.ts";
+import type { ReportedRun } from "../runner/result/result.ts";
+import { JSON_FORMAT, type JsonReport, jsonReportOf } from "./json.ts";
+import { JSON_FIELDS } from "./json-schema.ts";
+
+/** A shard, and the command that it is a part of. With --resume alone, the command is its own only shard. */
+export interface CourseShard extends Shard {
+  readonly provenance: Provenance;
+  /** The command as the user gave it, and a digest of the files that it names. */
+  readonly replica: { readonly command: string; readonly digest: string };
+  readonly lenient: boolean;
+  /** The configs of all shards. Each runs with `repeat` seeds from `seed` on. */
+  readonly configs: readonly { readonly name: string; readonly digest: string; readonly seed: number }[];
+  readonly repeat: number;
+}
+
+/** The report of a shard. It has `passed` only once it has all its runs. */
+export interface ShardReport extends JsonReport {
+  readonly shard?: CourseShard;
+}
+
+type RunName = Pick<ReportedRun, "config" | "seed">;
+
+/** The runs of one shard: those that are due, and the results so far. */
+export class ShardRuns {
+  readonly #shard: CourseShard;
+  /** In the order of the plan; undefined until the run has finished. */
+  readonly #results: Map<string, ReportedRun | undefined>;
+
+  constructor(shard: CourseShard) {
+    this.#shard = shard;
+    const { configs, repeat } = shard;
+    const { start, end } = shareOf(shard, configs.length * repeat);
+    const all = configs.flatMap(({ name, seed }) =>
+      Array.from({ length: repeat }, (_, at) => keyOf({ config: name, seed: String(seed + at) })),
+    );
+    this.#results = new Map(all.slice(start, end).map((key) => [key, undefined]));
+  }
+
+  /** The number of runs, finished or not. */
+  get size(): number {
+    return this.#results.size;
+  }
+
+  get results(): readonly ReportedRun[] {
+    return [...this.#results.values()].filter((result) => result !== undefined);
+  }
+
+  get report(): ShardReport {
+    const report = jsonReportOf(this.results);
+    return { ...report, passed: report.passed && report.runs.length === this.size, shard: this.#shard };
+  }
+
+  /** Whether the run is of this shard, and has no result yet. */
+  isDue(run: RunName): boolean {
+    return this.#results.has(keyOf(run)) && this.#results.get(keyOf(run)) === undefined;
+  }
+
+  add(result: ReportedRun): void {
+    this.#results.set(keyOf(result), result);
+  }
+
+  /** Adds the results in `file`, if it has any. Throws ReportError if they are of other code, settings or runs. */
+  resume(file: string): void {
+    if (!hasContent(file)) return;
+    const { report } = asCourseReport(readReportFile(file));
+    if (report.shard === undefined)
+      throw new ReportError(`--resume: ${file} was written without --shard or --resume; give another --report`);
+    requireResumable({ file, ...originOf(report.shard) }, originOf(this.#shard));
+    this.addReport({ file, report });
+  }
+
+  /** Throws ReportError if the report has a run that isn't due. */
+  addReport({ file, report }: ReportFile<JsonReport>): void {
+    for (const run of report.runs) {
+      if (!this.isDue(run))
+        throw new ReportError(`${file} is damaged: ${keyOf(run)} is repeated, or is a run of another shard`);
+      this.add(run);
+    }
+  }
+}
+
+/** Checks that a file holds a JSON report of `keelson course`. Throws ReportError. */
+export function asCourseReport(read: ReportFile): ReportFile<ShardReport> {
+  return checkedReport<ShardReport>(read, { ...JSON_FORMAT, fields: JSON_FIELDS });
+}
+
+/** The runs of the whole command, in its order. Throws ReportError unless the parts are alike, finished, and hold every shard once. */
+export function mergeRuns(parts: readonly ReportFile<ShardReport>[]): readonly ReportedRun[] {
+  const [first] = parts;
+  if (parts.length === 1 && first !== undefined && first.report.shard === undefined) return first.report.runs;
+  const shards = parts.map(({ file, report }) => {
+    const { shard } = report;
+    if (shard === undefined) throw unmergeable(`${file} was written without --shard; give only the shards' reports`);
+    const runs = new ShardRuns(shard);
+    runs.addReport({ file, report });
+    return { file, ...originOf(shard), shard, results: runs.results, runs: report.runs.length, runsDue: runs.size };
+  });
+  requireAlike(shards);
+  requireEveryShard(shards);
+  return shards.toSorted((one, other) => one.shard.index - other.shard.index).flatMap(({ results }) => results);
+}
+
+function originOf(shard: CourseShard): Origin {
+  const { provenance, replica, lenient, configs, repeat } = shard;
+  const settings = {
+    "--replica": JSON.stringify(replica.command),
+    "the digest of the replica's files": replica.digest,
+    "--lenient": lenient ? "on" : "off",
+    "--repeat": String(repeat),
+    "the list of configs": configs.map(({ name }) => name).join(" "),
+    ...Object.fromEntries(configs.map(({ name, seed }) => [`the --seed of ${name}`, String(seed)])),
+    ...Object.fromEntries(configs.map(({ name, digest }) => [`the digest of config ${name}`, digest])),
+  };
+  return { provenance, settings, shard };
+}
+
+function keyOf({ config, seed }: RunName): string {
+  return `${config} seed ${seed}`;
+}

@@ -1,0 +1,82 @@
+// The merging of campaign reports: shards, or campaigns over adjacent seeds, into the report of a single run.
+import { assert } from "../../base/index.ts";
+import { type Provenance, type ReportFile, requireAlike, requireEveryShard, unmergeable } from "../shards/index.ts";
+import { type CampaignReport, originOf, reportOf } from "./report.ts";
+import { formatSeedRange, SeedSet, seedsOfShard } from "./seed-ranges.ts";
+import { addTotals } from "./tally.ts";
+
+type Reports = readonly ReportFile<CampaignReport>[];
+
+/** The report of the whole campaign. Throws ReportError unless the parts are alike, finished, and hold every seed once. */
+export function mergeReports(parts: Reports): CampaignReport {
+  requireAlike(parts.map(({ file, report }) => ({ file, ...originOf(report) })));
+  requireEveryShard(parts.flatMap(progressOfShard));
+  const cut = parts.find(({ report }) => report.interrupted);
+  if (cut !== undefined) throw unmergeable(`unfinished: ${cut.file} was interrupted; run it again with --resume`);
+  const whole = addReports(parts);
+  const [before, after] = whole.seeds;
+  if (before === undefined || after === undefined) return whole;
+  const missing = formatSeedRange({ from: before.to + 1, to: after.from - 1 });
+  throw unmergeable(`gap: seeds ${missing} are missing; give their report, too`);
+}
+
+/**
+ * The sum of reports of the same job and code, in any order; their seeds may have gaps. Throws ReportError if two share a seed.
+ * Wall times add up, as they do in a resumed campaign, so the rates are those of an average machine.
+ */
+export function addReports(parts: Reports): CampaignReport {
+  const reports = parts.map(({ report }) => report);
+  const [first] = reports;
+  assert(first !== undefined, "there is a report");
+  if (reports.length === 1 && first.shard === undefined) return first;
+  const sum = {
+    totals: reports.map(({ totals }) => totals).reduce(addTotals),
+    done: seedsOf(parts),
+    partlyDone: [],
+    wallMs: reports.reduce((total, { wallMs }) => total + wallMs, 0),
+    isInterrupted: false,
+    samples: parts.flatMap(samplesOf),
+  };
+  return reportOf(sum, {
+    command: first.command,
+    provenance: reports.map(({ provenance }) => provenance).reduce(addMachines),
+    job: first.job,
+    startedAt: reports.map(({ startedAt }) => startedAt).sort()[0] ?? first.startedAt,
+  });
+}
+
+function progressOfShard({ file, report: { shard, seeds, job, totals } }: Reports[number]) {
+  if (shard === undefined) return [];
+  const share = seedsOfShard(shard.seeds, shard);
+  const runsPerSeed = job.configs?.length ?? 1;
+  const done = new SeedSet(seeds);
+  if (done.countIn(share) !== done.size)
+    throw unmergeable(`overlap: ${file} has seeds of another shard: ${done}; run it again, without --resume`);
+  if (totals.runs !== done.size * runsPerSeed + (shard.partlyDone?.length ?? 0))
+    throw unmergeable(`${file} is damaged: its ${totals.runs} runs don't match its seeds`);
+  return { file, shard, runs: totals.runs, runsDue: (share.to - share.from + 1) * runsPerSeed };
+}
+
+function seedsOf(parts: Reports): SeedSet {
+  const ranges = parts.flatMap(({ file, report }) => report.seeds.map((range) => ({ ...range, file })));
+  ranges.sort((one, other) => one.from - other.from);
+  for (const [at, { from, to, file }] of ranges.entries()) {
+    const before = ranges[at - 1];
+    if (before === undefined || before.to < from) continue;
+    const shared = formatSeedRange({ from, to: Math.min(to, before.to) });
+    throw unmergeable(`overlap: ${before.file} and ${file} both have seeds ${shared}; give each seed once`);
+  }
+  return new SeedSet(ranges);
+}
+
+/** Quantiles can't be added up, so they are computed again from the runs, which only a shard keeps. */
+function samplesOf({ file, report: { job, shard } }: Reports[number]) {
+  if (job.kind !== "course") return [];
+  if (shard?.samples !== undefined) return shard.samples;
+  throw unmergeable(`${file} has the quantiles of its configs, but not their runs; run the campaign with --shard`);
+}
+
+function addMachines(one: Provenance, other: Provenance): Provenance {
+  const platforms = new Set([one, other].flatMap(({ platform }) => platform.split(", ")));
+  return { ...one, platform: [...platforms].sort().join(", "), cores: Math.max(one.cores, other.cores) };
+}

@@ -1,0 +1,96 @@
+// The rules by which reports are parts of one campaign. Each throws a ReportError that names the files and the difference.
+import { printable } from "../../base/index.ts";
+import { describeCode, type Provenance } from "./provenance.ts";
+import { ReportError } from "./report-file.ts";
+import { formatShard, type Shard } from "./shard.ts";
+
+/** Everything that determines a report's results. */
+export interface Origin {
+  readonly provenance: Provenance;
+  /** By the names that the user knows, such as "--seeds". */
+  readonly settings: Readonly<Record<string, string>>;
+  readonly shard: Shard | undefined;
+}
+
+/** A report file's origin. */
+interface ReportOrigin extends Origin {
+  readonly file: string;
+}
+
+/** More missing shards than this are only counted. */
+const MISSING_SHOWN = 8;
+
+/** The error for reports that don't make one campaign. */
+export function unmergeable(problem: string): ReportError {
+  return new ReportError(`cannot merge: ${printable(problem)}`);
+}
+
+/** Requires that a command may continue an earlier report: the same code, settings and shard. */
+export function requireResumable(earlier: ReportOrigin, wanted: Origin): void {
+  const refusal = (problem: string) =>
+    new ReportError(`--resume: ${earlier.file} is of ${printable(problem)}; give another --report`);
+  const settingsOf = ({ shard, settings }: Origin) => ({
+    ...(shard && { "--shard": formatShard(shard) }),
+    ...settings,
+  });
+  const setting = differenceOf(settingsOf(earlier), settingsOf(wanted));
+  if (setting !== undefined)
+    throw refusal(`another campaign (${setting.name} is ${setting.one} there, but ${setting.other} here)`);
+  const [then, now] = [describeCode(earlier.provenance), describeCode(wanted.provenance)];
+  if (then !== now) throw refusal(`${then}, but this is ${now}`);
+}
+
+/** Requires the same code, settings and number of shards in all parts. */
+export function requireAlike([first, ...others]: readonly ReportOrigin[]): void {
+  if (first === undefined) return;
+  const settingsOf = ({ shard, settings }: Origin) => ({
+    ...(shard && { "the number of shards": String(shard.count) }),
+    ...settings,
+  });
+  for (const part of others) {
+    const [one, other] = [describeCode(first.provenance), describeCode(part.provenance)];
+    if (one !== other) {
+      const which = `${first.file} is of ${one}, but ${part.file} is of ${other}`;
+      throw unmergeable(`mixed versions: ${which}; run all shards with one build`);
+    }
+    const setting = differenceOf(settingsOf(first), settingsOf(part));
+    if (setting !== undefined) {
+      const which = `${setting.name} is ${setting.one} in ${first.file}, but ${setting.other} in ${part.file}`;
+      throw unmergeable(`mixed settings: ${which}; give only the shards of one campaign`);
+    }
+  }
+}
+
+/** Requires each shard exactly once, and finished. The parts are alike. */
+export function requireEveryShard(
+  parts: readonly { readonly file: string; readonly shard: Shard; readonly runs: number; readonly runsDue: number }[],
+): void {
+  const files = new Map<number, string>();
+  for (const { file, shard } of parts) {
+    const twin = files.get(shard.index);
+    if (twin !== undefined)
+      throw unmergeable(`overlap: ${twin} and ${file} are both shard ${formatShard(shard)}; give each shard once`);
+    files.set(shard.index, file);
+  }
+  const count = parts[0]?.shard.count ?? 0;
+  const missing = Array.from({ length: count }, (_, at) => at + 1).filter((index) => !files.has(index));
+  if (missing.length > 0) {
+    const shown = missing.slice(0, MISSING_SHOWN).map((index) => formatShard({ index, count }));
+    const more = missing.length > shown.length ? ` and ${missing.length - shown.length} more` : "";
+    const which = missing.length === 1 ? `shard ${shown} is` : `shards ${shown.join(", ")}${more} are`;
+    throw unmergeable(`gap: ${which} missing; give the reports of all ${count} shards`);
+  }
+  for (const { file, shard, runs, runsDue } of parts) {
+    if (runs >= runsDue) continue;
+    const which = `${file} has ${runs} of the ${runsDue} runs of shard ${formatShard(shard)}`;
+    throw unmergeable(`unfinished: ${which}; wait for it, or run it again with --resume`);
+  }
+}
+
+function differenceOf(
+  ones: Origin["settings"],
+  others: Origin["settings"],
+): Record<"name" | "one" | "other", string> | undefined {
+  const name = Object.keys({ ...ones, ...others }).find((key) => ones[key] !== others[key]);
+  return name === undefined ? undefined : { name, one: ones[name] ?? "not set", other: others[name] ?? "not set" };
+}

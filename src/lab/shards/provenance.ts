@@ -1,0 +1,70 @@
+// The provenance of a result: version, commit, build, Node version and machine.
+import { spawnSync } from "node:child_process";
+import { existsSync, globSync, readFileSync } from "node:fs";
+import os from "node:os";
+import path from "node:path";
+import * as z from "zod";
+import { digestOf } from "./digest.ts";
+
+/** Where a result comes from. */
+export interface Provenance {
+  readonly version: string;
+  /** Absent in an installed package. A "+" at its end: the sources had changes that were not committed. */
+  readonly commit?: string;
+  /** A digest of the code. It distinguishes builds that have one version and no commit, or uncommitted changes. Absent in release 0.1. */
+  readonly build?: string;
+  readonly node: string;
+  readonly platform: string;
+  readonly cores: number;
+}
+
+/** A provenance in a report. */
+export const PROVENANCE = z.object({
+  version: z.string(),
+  commit: z.string().optional(),
+  build: z.string().optional(),
+  node: z.string(),
+  platform: z.string(),
+  cores: z.int(),
+});
+
+/** The provenance of what this process computes. */
+export function provenanceOf({ root, version }: { readonly root: string; readonly version: string }): Provenance {
+  const commit = commitOfSources(root);
+  return {
+    version,
+    ...(commit !== undefined && { commit }),
+    build: buildOf(root),
+    node: process.version,
+    platform: `${process.platform} ${process.arch}`,
+    cores: os.availableParallelism(),
+  };
+}
+
+/** The code of a result in words, without its machine. Results can be added up only if these are equal. */
+export function describeCode({ version, commit, build, node }: Provenance): string {
+  const ids = [
+    ...(commit === undefined ? [] : [`commit ${commit}`]),
+    ...(build === undefined ? [] : [`build ${build}`]),
+  ];
+  return `keelson ${version}${ids.length === 0 ? "" : ` (${ids.join(", ")})`} on Node ${node}`;
+}
+
+/** A clone runs its sources, or a bundle of exactly these. A package or an image has only the bundle. */
+function buildOf(root: string): string {
+  const pattern = existsSync(path.join(root, "src")) ? "src/**/*.ts" : "dist/programs/*.mjs";
+  const files = globSync(pattern, { cwd: root }).filter((file) => !file.endsWith(".test.ts"));
+  return digestOf(files.sort().flatMap((file) => [file, readFileSync(path.join(root, file))]));
+}
+
+/** Only a clone has a commit. For an installed package, git would report that of the enclosing project. */
+function commitOfSources(root: string): string | undefined {
+  if (!existsSync(path.join(root, ".git"))) return undefined;
+  const commit = git(root, "rev-parse", "--short=12", "HEAD");
+  return commit && `${commit}${git(root, "status", "--porcelain", "--", "src") === "" ? "" : "+"}`;
+}
+
+function git(root: string, ...words: readonly string[]): string | undefined {
+  const { status, stdout } = spawnSync("git", words, { cwd: root, encoding: "utf8" });
+  return status === 0 ? stdout.trim() : undefined;
+}

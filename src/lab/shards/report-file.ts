@@ -1,0 +1,58 @@
+// Report files: JSON that is replaced atomically, and checked when it is read back.
+import { renameSync, statSync, writeFileSync } from "node:fs";
+import type * as z from "zod";
+import { messageOf, printable } from "../../base/index.ts";
+import { readTextFile } from "../../platform/input/index.ts";
+
+/** A report that is unreadable, or doesn't belong with the others. The message is one line for the user. */
+export class ReportError extends Error {
+  override readonly name = "ReportError";
+}
+
+/** A report, and the file that it came from. */
+export interface ReportFile<Report = unknown> {
+  readonly file: string;
+  readonly report: Report;
+}
+
+/** Writes a report atomically: a reader finds the old one or the new one, complete, even after a crash of the machine. */
+export function writeReportFile(file: string, report: object): void {
+  const draft = `${file}.part`;
+  writeFileSync(draft, `${JSON.stringify(report, null, 2)}\n`, { flush: true });
+  renameSync(draft, file);
+}
+
+/** Whether there is something to resume from. A campaign that was killed before its first result leaves an empty file. */
+export function hasContent(file: string): boolean {
+  return (statSync(file, { throwIfNoEntry: false })?.size ?? 0) > 0;
+}
+
+/** Reads a file of JSON. Throws ReportError. */
+export function readReportFile(file: string): ReportFile {
+  try {
+    const text = readTextFile(file);
+    if (text !== "") return { file, report: JSON.parse(text) };
+  } catch (error) {
+    const kind = error instanceof SyntaxError ? "not JSON, or cut off: " : "";
+    throw new ReportError(`cannot read ${file}: ${kind}${printable(messageOf(error))}`);
+  }
+  throw new ReportError(`${file} is empty: its shard is unfinished, and has no result yet; run it with --resume`);
+}
+
+/** Checks a report's format and version, and the `fields` that its readers use. Throws ReportError. */
+export function checkedReport<Report extends { readonly format: string; readonly version: number }>(
+  { file, report }: ReportFile,
+  { format, version, fields }: Pick<Report, "format" | "version"> & { readonly fields: z.ZodType },
+): ReportFile<Report> {
+  const found: Partial<Record<"format" | "version", unknown>> = Object(report);
+  if (found.format !== format) throw new ReportError(`${file} is not a ${format}`);
+  if (found.version !== version) {
+    const other = JSON.stringify(found.version);
+    throw new ReportError(`${file} has format version ${other}, not ${version}; use the Keelson that wrote it`);
+  }
+  const [issue] = fields.safeParse(report).error?.issues ?? [];
+  if (issue !== undefined)
+    throw new ReportError(`${file} is damaged: ${printable(issue.path.join("."))}: ${issue.message}`);
+  // Not the schema's output, which would reorder the fields and drop those that it doesn't know.
+  return { file, report: report as Report };
+}
