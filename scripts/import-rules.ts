@@ -25,9 +25,10 @@ const MAY_IMPORT: Readonly<Record<string, readonly string[]>> = {
   "db/wal": ["base", "raft"],
   "db/auth": ["base", "db/mvcc"],
   "db/replica": ["base", "raft", ...STORAGE],
+  "db/join": ["base", "db/replica"],
   "db/adapters": ["base", "platform/dns", "raft", "db/mvcc", "db/wal", "db/replica"],
   "db/api": ["base", "protocol/etcd", "protocol/http2", "db/mvcc", "db/auth"],
-  "db/member": ["base", "protocol/etcd", ...STORAGE, "db/replica", "db/api"],
+  "db/member": ["base", "protocol/etcd", ...STORAGE, "db/replica", "db/join", "db/api"],
 
   server: [
     "base",
@@ -36,6 +37,7 @@ const MAY_IMPORT: Readonly<Record<string, readonly string[]>> = {
     "protocol/etcd",
     ...STORAGE,
     "db/replica",
+    "db/join",
     "db/adapters",
     "db/api",
     "db/member",

@@ -16,6 +16,6 @@ export function asError(thrown: unknown): Error {
 }
 
 /** Whether a system call failed (disk full, permission denied, no such file): a fault of the environment, not of the program. */
-export function isSystemError(error: unknown): error is Error {
+export function isSystemError(error: unknown): error is Error & { readonly code?: string } {
   return error instanceof Error && "syscall" in error;
 }

@@ -91,7 +91,8 @@ export function launchOf(unchecked: OpenOptions): Launch {
   // If the program opens client ports, the member advertises only those.
   const socketFlag = "listen-client-urls" in given ? "listen-client-http-urls" : "listen-client-urls";
   const sockets = { [socketFlag]: `unix://${socket},${given[socketFlag] ?? ""}` };
-  const flags = { ...DEFAULT_FLAGS, "listen-peer-urls": peerUrl, ...given, ...own, ...cluster, ...sockets };
+  const start = { "initial-cluster-state": (options.secret ?? options.tls) === undefined ? "new" : "auto" };
+  const flags = { ...DEFAULT_FLAGS, ...start, "listen-peer-urls": peerUrl, ...given, ...own, ...cluster, ...sockets };
   return {
     flags: Object.entries(flags).map(([flag, value]) => `--${flag}=${value}`),
     directory: { path: home, files },

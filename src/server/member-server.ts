@@ -7,6 +7,7 @@ import { type ExitReason, idText, type MemberHost, type RunningMember, startMemb
 import { type Replica, StoreTooLargeError } from "../db/replica/index.ts";
 import { importEtcdData } from "./backup/restore-etcd.ts";
 import {
+  AutoStart,
   askBy,
   askMemberBy,
   awaitFirstStart,
@@ -28,7 +29,7 @@ import { type DataFiles, openDataFiles } from "./storage/data-files.ts";
 
 /** Events of a member, for the program that started it. Ids in hexadecimal. */
 export interface ServerEvents {
-  /** The peer port is open, and the member waits for other members of a new cluster. */
+  /** The peer port is open, and the member waits for its peers before it has an identity. */
   waiting?(): void;
   /** Precedes `started` at a restart. */
   recovered?(cluster: RecordedCluster): void;
@@ -112,26 +113,24 @@ async function findIdentity(
   const ask = askBy(security.peers);
   const onCopying = (): void => api.reportStep("opening the data of an etcd member", { isLong: true });
   await importEtcdData(config, { layout, ask, log, onWaiting: onCopying });
-  const { identity: expected, start } = await bootstrap(config, { ask });
+  const newcomer = config.initialClusterState === "auto" ? await AutoStart.open(config) : undefined;
+  const { identity: expected, start } =
+    newcomer === undefined ? await bootstrap(config, { ask }) : { identity: newcomer.identity, start: "join" as const };
   if (start !== "restart") for (const warning of firstStartWarnings(config)) log.warn(warning);
   const peers = await Peers.listen(config, {
     identity: expected,
     isFirstStart: start === "first",
+    newcomer,
     access: security.peers,
     log,
     onRoundTrip: (peer, seconds) => monitoring.metrics.roundTrip.observe({ To: peer }, seconds),
     answerPage: (url) => monitoring.view?.answer(url),
   });
   resources.defer(() => peers.close());
-  if (start === "first" && config.initialCluster.length > 1) events.waiting?.();
-  const identity =
-    start === "first"
-      ? await awaitFirstStart(
-          config,
-          { log, onWaiting: (...step) => api.reportStep(...step) },
-          { ask: askMemberBy(ask) },
-        )
-      : expected;
+  const waiting = { log, onWaiting: api.reportStep.bind(api) };
+  if (newcomer !== undefined || (start === "first" && config.initialCluster.length > 1)) events.waiting?.();
+  if (newcomer !== undefined) return { ...(await newcomer.run(security.peers, waiting)), peers };
+  const identity = start === "first" ? await awaitFirstStart(config, waiting, { ask: askMemberBy(ask) }) : expected;
   if (start !== "restart") writeIdentity(layout.identity, identity);
   return { identity, start, peers };
 }

@@ -1,7 +1,8 @@
 // The life of a server process: it runs a member until a signal or a fatal error, and returns the exit status.
 import { flushCompileCache } from "node:module";
 import { stackOf } from "../base/index.ts";
-import { awaitUnlocked, dataLayout } from "./bootstrap/index.ts";
+import type { ExitReason } from "../db/member/index.ts";
+import { awaitUnlocked, dataLayout, markRemoved } from "./bootstrap/index.ts";
 import type { ServerConfig } from "./config/server-config.ts";
 import { type Logger, openLog, writeLastLinesAtExit } from "./log/log.ts";
 import { type MemberServer, type ServerEvents, type StartOptions, startServer } from "./member-server.ts";
@@ -44,16 +45,15 @@ export async function runServer(
   const stopRequested = Promise.race(isEmbedded ? [ownerGone] : [firstSignal(log), ownerGone]);
   collectBuffers(memoryBudget().bufferBytes);
   const options = { log, droppedLogLines: memberLog.droppedLines, accessed: memberLog.accessed, version, events };
-  const starting = (isEmbedded ? startEmbeddedServer : startOwnServer)(config, options).catch((error: unknown) => {
-    throw startError(error, config);
-  });
-  const status = await run(
-    starting,
-    stopRequested.then(() => "stop"),
-    log,
-  );
+  const life = { start: isEmbedded ? startEmbeddedServer : startOwnServer, stopRequested };
+  let ending = await run(config, options, life);
+  while (ending === "disowned") {
+    markRemoved(dataLayout(config).identity);
+    log.info("the member was removed while it was away; joining again");
+    ending = await run(config, options, life);
+  }
   await memberLog.written();
-  return status;
+  return ending === "failed" ? 1 : 0;
 }
 
 async function startOwnServer(config: ServerConfig, options: StartOptions): Promise<MemberServer> {
@@ -74,20 +74,46 @@ async function startEmbeddedServer(config: ServerConfig, options: StartOptions):
   return await startServer(config, options);
 }
 
-async function run(starting: Promise<MemberServer>, stopRequested: Promise<"stop">, log: Logger): Promise<number> {
+interface Life {
+  readonly start: (config: ServerConfig, options: StartOptions) => Promise<MemberServer>;
+  readonly stopRequested: Promise<void>;
+}
+
+/**
+ * Runs one member. "disowned": it runs with `auto`, and learned of its removal before it had seen a leader. The removal then was meant for an
+ * earlier process, and this one was started to join.
+ */
+async function run(
+  config: ServerConfig,
+  options: StartOptions,
+  { start, stopRequested }: Life,
+): Promise<ExitReason | "stopped" | "disowned"> {
+  const { log } = options;
+  let hadLeader = false;
+  const events: ServerEvents = {
+    ...options.events,
+    leader(member, term) {
+      hadLeader ||= member !== "0";
+      options.events.leader(member, term);
+    },
+  };
+  const starting = start(config, { ...options, events }).catch((error: unknown) => {
+    throw startError(error, config);
+  });
   const server = await Promise.race([starting, stopRequested]);
-  if (server === "stop") {
+  if (server === undefined) {
     log.info("stopped during startup"); // as safe as a crash at this point: the next start repairs or repeats what was begun
-    return 0;
+    return "stopped";
   }
   // Node would save compiled code only at a clean exit, and under V8's flags of that time. The next start needs it, also after a crash.
   flushCompileCache();
   configureV8();
   const reason = await Promise.race([stopRequested, server.exited]);
-  if (reason !== "stop") return reason === "removed" ? 0 : 1;
+  if (reason === "removed" && !hadLeader && config.initialClusterState === "auto") return "disowned";
+  if (reason !== undefined) return reason;
   await server.stop();
   log.info("stopped");
-  return 0;
+  return "stopped";
 }
 
 function firstSignal(log: Logger): Promise<void> {

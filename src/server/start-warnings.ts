@@ -55,7 +55,7 @@ function loopbackListeners(config: ServerConfig, peerUrls: readonly string[]): r
 
 /** The member expects peers on other machines but knows of none, as when the variables that `member add` prints were not exported. */
 function missingJoinFlags(config: ServerConfig): readonly string[] {
-  const isAlone = config.initialClusterState === "new" && config.initialCluster.length === 1;
+  const isAlone = config.initialClusterState !== "existing" && config.initialCluster.length === 1;
   const expectsPeers = config.listenPeerUrls.some(({ url }) => !isLocalhost(url));
   if (!isAlone || !expectsPeers || !config.initialAdvertisePeerUrls.every(isLocalhost)) return [];
   return [
@@ -65,7 +65,8 @@ function missingJoinFlags(config: ServerConfig): readonly string[] {
 
 /** The second attempt after such a start: the flags are right, but the directory holds the cluster of the first attempt. */
 function ignoredJoinFlags(config: ServerConfig): readonly string[] {
-  if (config.initialCluster.length === 1) return [];
+  // With `auto`, the other members join this one.
+  if (config.initialCluster.length === 1 || config.initialClusterState === "auto") return [];
   return [
     `--initial-cluster is ignored: the data directory holds a cluster with this member alone. ${howToJoin(config)}`,
   ];

@@ -2,6 +2,7 @@
 //
 // src/server implements them with Node's timers, files and TCP; test/support/memory-host.ts does so in memory.
 import type { MemberId } from "../../base/index.ts";
+import type { JoinOutcome, JoinRequest } from "../join/index.ts";
 import type { Engines, PeerMessage, RecoveredStore, Replica, ReplicaStorage, StateHash } from "../replica/index.ts";
 import type { StorageError, Work } from "../wal/index.ts";
 
@@ -86,7 +87,7 @@ export interface MemberPeers extends PeerLinks {
 
 /** A member as its peers see it. */
 export interface PeerListener {
-  readonly replica: Pick<Replica, "members" | "clusterVersion" | "wasRemoved" | "stateHashes" | "term">;
+  readonly replica: Pick<Replica, "members" | "clusterVersion" | "wasRemoved" | "stateHashes" | "term" | "role">;
   /** See Replica.receive. */
   received(message: PeerMessage): string | undefined;
   /** See Replica.peerConnected. */
@@ -95,6 +96,8 @@ export interface PeerListener {
   died(peer: MemberId): void;
   /** A peer reports that this member was removed. */
   removed(): void;
+  /** A newcomer asks to join, and has proved that it may. Never rejects. */
+  admit(request: JoinRequest): Promise<JoinOutcome>;
   /** See Replica.transferLeadership; undefined: this member has stopped. */
   transferLeadership(target: MemberId): TransferOutcome | undefined;
 }

@@ -8,6 +8,7 @@
 // Time, randomness, storage and peers come from the host: src/server gives it real ones, src/testing simulated ones.
 import { type Clock, messageOf, type Prng } from "../../base/index.ts";
 import { type Effects, Replica } from "../replica/index.ts";
+import { admitNewcomer } from "./admit-newcomer.ts";
 import { electionTicksOf, type MemberConfig, replicaOptions } from "./config.ts";
 import { alarmLog } from "./duties/alarm-log.ts";
 import { startDuties } from "./duties/duties.ts";
@@ -75,7 +76,7 @@ export function startMember(config: MemberConfig, host: MemberHost): RunningMemb
     config,
   );
   api.serve(member);
-  peers.connect(peerListener(parts, loop));
+  peers.connect(peerListener(parts, loop, member));
   const stopDuties = startDuties(member, { ...parts, firstCatchUp });
   hastenFirstElection(replica, loop, { electionTicks: electionTicksOf(config), isFirstStart: storage.isFirstStart });
   return {
@@ -147,7 +148,9 @@ function loopPorts(parts: Parts, answer: (effects: Effects) => void): LoopPorts 
 }
 
 /** Turns the events of the network into events of the replica. */
-function peerListener({ replica, termination, observer }: Parts, loop: ReplicaLoop): PeerListener {
+function peerListener(parts: Parts, loop: ReplicaLoop, member: ReplicatedMember): PeerListener {
+  const { replica, termination, observer, random } = parts;
+  const drawId = (): bigint => (BigInt(random.uint32()) << 32n) | BigInt(random.uint32());
   return {
     replica,
     received(message) {
@@ -160,6 +163,7 @@ function peerListener({ replica, termination, observer }: Parts, loop: ReplicaLo
     removed() {
       if (replica.leader === undefined || termination.awaitsRemoval) termination.removed();
     },
+    admit: (request) => admitNewcomer(member, request, { ...parts, drawId }),
     transferLeadership: (target) => loop.handle((now) => replica.transferLeadership(target, now)),
   };
 }

@@ -2,23 +2,15 @@
 import { setTimeout as delay } from "node:timers/promises";
 import { idText } from "../../db/member/index.ts";
 import type { ServerConfig } from "../config/server-config.ts";
-import type { Logger } from "../log/log.ts";
 import { firstIdentity, firstMembersOf } from "./bootstrap.ts";
 import { dataLossError } from "./data-loss.ts";
 import { type FirstMember, type FirstStartVerdict, verdictOn } from "./first-start.ts";
 import { type MemberIdentity, unstarted } from "./identity-file.ts";
 import type { AskPeers, RemoteMember } from "./remote-cluster.ts";
+import { type Wait, type WaitOptions, WaitReporter } from "./wait-reporter.ts";
 
 const POLL_MS = 100;
-/** Members that start together find each other sooner; no log line is needed. */
 const QUIET_MS = 2000;
-const LOG_INTERVAL_MS = 60_000;
-
-interface FirstStartOptions {
-  readonly log: Logger;
-  /** Receives the step of the start that is waiting. `isLong`: it has waited longer than members that start together. */
-  readonly onWaiting: (step: string, wait: { readonly isLong: boolean }) => void;
-}
 
 /**
  * Resolves with the member's identity when it may start: immediately if it is alone. If the others were restored from a backup, it joins their
@@ -26,7 +18,7 @@ interface FirstStartOptions {
  */
 export async function awaitFirstStart(
   config: ServerConfig,
-  options: FirstStartOptions,
+  options: WaitOptions,
   { ask }: { readonly ask: (member: FirstMember) => Promise<RemoteMember | undefined> },
 ): Promise<MemberIdentity> {
   const identity = firstIdentity(config);
@@ -37,7 +29,7 @@ export async function awaitFirstStart(
   const foreign = new Map<bigint, bigint>();
   const decided = Promise.withResolvers<Exclude<FirstStartVerdict, object>>();
   let isDecided = false;
-  const reporter = new WaitReporter(options);
+  const reporter = new WaitReporter(options, { quietMs: QUIET_MS });
   options.onWaiting(stepOf(others, foreign), { isLong: false });
   const poll = async (other: FirstMember): Promise<void> => {
     while (!isDecided) {
@@ -53,7 +45,7 @@ export async function awaitFirstStart(
           : undefined;
       isDecided ||= typeof verdict === "string";
       if (typeof verdict === "string") decided.resolve(verdict);
-      else if (verdict !== undefined) reporter.waits(verdict.waitsFor, foreign);
+      else if (verdict !== undefined) reporter.waits(waitFor(verdict.waitsFor, foreign));
       await delay(POLL_MS);
     }
   };
@@ -71,47 +63,32 @@ export async function awaitFirstStart(
 }
 
 /** Returns the first answer from any of a member's URLs. */
-export function askMemberBy(ask: AskPeers): (member: FirstMember) => Promise<RemoteMember | undefined> {
+export function askMemberBy(
+  ask: AskPeers,
+): (member: Pick<FirstMember, "peerUrls">) => Promise<RemoteMember | undefined> {
   return async ({ peerUrls }) => {
     const answers = peerUrls.map(async (url) => (await ask([url]))[0] ?? Promise.reject(new Error("no answer")));
     return await Promise.any(answers).catch(() => undefined);
   };
 }
 
-/** For probes and clients, which have not signed in: names, but no addresses. */
 function stepOf(awaited: readonly FirstMember[], foreign: ReadonlyMap<bigint, bigint>): string {
   const names = awaited.map(({ id, name }) => (foreign.has(id) ? `${name} (of another cluster)` : name));
   return `its data directory is empty, and it waits for ${names.join(", ")} of --initial-cluster`;
 }
 
-/** Logs which members are awaited, whenever that changes, and every minute. */
-class WaitReporter {
-  readonly #options: FirstStartOptions;
-  readonly #sinceMs = performance.now();
-  #logged: { readonly names: string; readonly atMs: number } | undefined;
-
-  constructor(options: FirstStartOptions) {
-    this.#options = options;
-  }
-
-  /** `foreign`: the cluster of each member that belongs to another one. */
-  waits(members: readonly FirstMember[], foreign: ReadonlyMap<bigint, bigint>): void {
-    const nowMs = performance.now();
-    const isLong = nowMs - this.#sinceMs >= QUIET_MS;
-    this.#options.onWaiting(stepOf(members, foreign), { isLong });
-    if (!isLong) return;
-    const describe = ({ id, name, peerUrls }: FirstMember): string => {
-      const clusterId = foreign.get(id);
-      return `${name}=${peerUrls.join()}${clusterId === undefined ? "" : ` (of cluster ${idText(clusterId)})`}`;
-    };
-    const names = members.map(describe).join(",");
-    if (this.#logged?.names === names && nowMs - this.#logged.atMs < LOG_INTERVAL_MS) return;
-    this.#logged = { names, atMs: nowMs };
-    this.#options.log.warn(
-      { waitsFor: names },
+/** `foreign`: the cluster of each member that belongs to another one. */
+function waitFor(members: readonly FirstMember[], foreign: ReadonlyMap<bigint, bigint>): Wait {
+  const describe = ({ id, name, peerUrls }: FirstMember): string => {
+    const clusterId = foreign.get(id);
+    return `${name}=${peerUrls.join()}${clusterId === undefined ? "" : ` (of cluster ${idText(clusterId)})`}`;
+  };
+  return {
+    step: stepOf(members, foreign),
+    peers: members.map(describe).join(","),
+    message:
       foreign.size === 0
         ? "the data directory is empty: waiting for other members of --initial-cluster to say whether the cluster is new"
         : "members of --initial-cluster belong to another cluster. To join it, run keelson member add, then start with --initial-cluster-state=existing. To begin a new cluster, restart them with empty data directories and the same --initial-cluster and token, or stop them and restart this member",
-    );
-  }
+  };
 }

@@ -2,6 +2,7 @@
 import { closeSync, existsSync, fsyncSync, mkdirSync, openSync, readFileSync, renameSync, writeSync } from "node:fs";
 import path from "node:path";
 import * as z from "zod";
+import { syncNow } from "../../db/adapters/index.ts";
 import type { MemberAttributes } from "../../db/replica/index.ts";
 import { ServerConfigError } from "../config/config-error.ts";
 
@@ -88,19 +89,24 @@ export function writeIdentity(file: string, identity: MemberIdentity): void {
     forced,
     backup,
   };
+  writeDurably(file, `${JSON.stringify(content, null, 2)}\n`);
+}
+
+/** Replaces a small file atomically. Only its owner can read it. */
+export function writeDurably(file: string, text: string): void {
   const directory = path.dirname(file);
   mkdirSync(directory, { recursive: true, mode: OWNER_ONLY.directory });
   const temporary = `${file}.new`;
   const descriptor = openSync(temporary, "w", OWNER_ONLY.file);
   try {
-    writeSync(descriptor, `${JSON.stringify(content, null, 2)}\n`);
+    writeSync(descriptor, text);
     fsyncSync(descriptor);
   } finally {
     closeSync(descriptor);
   }
   renameSync(temporary, file);
-  syncDirectory(directory);
-  syncDirectory(path.dirname(directory));
+  syncNow(directory);
+  syncNow(path.dirname(directory));
 }
 
 /** Records that the log exists, and whether --force-new-cluster was given. */
@@ -130,15 +136,6 @@ export function unstarted({ id, peerUrls }: Pick<MemberAttributes, "id" | "peerU
 
 function written({ id, peerUrls }: MemberAttributes): { readonly id: string; readonly peerUrls: readonly string[] } {
   return { id: id.toString(16), peerUrls };
-}
-
-function syncDirectory(directory: string): void {
-  const descriptor = openSync(directory, "r");
-  try {
-    fsyncSync(descriptor);
-  } finally {
-    closeSync(descriptor);
-  }
 }
 
 function jsonOf(text: string): unknown {

@@ -1,4 +1,5 @@
 // The bootstrap: it decides which member is starting, from the data directory, the flags and the other members.
+export { AutoStart } from "./auto-start.ts";
 export { askMemberBy, awaitFirstStart } from "./await-first-start.ts";
 export {
   askOthers,
@@ -22,6 +23,7 @@ export {
   unstarted,
   writeIdentity,
 } from "./identity-file.ts";
-export { ask, credentials, credentialsIn, type PeerAccess } from "./peer-request.ts";
+export { ANNOUNCE_PATH, announce, announcerIn, JOIN_PATH, joinRequestIn } from "./join-requests.ts";
+export { ask, coveredParts, credentials, credentialsIn, type PeerAccess } from "./peer-request.ts";
 export { beginReading } from "./reading-mark.ts";
-export { type AskPeers, askBy, MEMBERS_PATH, type RemoteMember, remoteMemberText } from "./remote-cluster.ts";
+export { type AskPeers, askBy, MEMBERS_PATH, type RemoteMember, withDecimalIds } from "./remote-cluster.ts";

@@ -5,6 +5,8 @@
 //   401            www-authenticate: Keelson RANDOM_B
 //   GET /members   authorization: Keelson RANDOM_A PROOF       on the same connection
 //   200            authentication-info: Keelson PROOF          which covers the answer
+//
+// The proof of a request with a body also covers its path and body. A man in the middle could otherwise turn a question into a request to join.
 import http from "node:http";
 import type { Socket } from "node:net";
 import type { Duplex } from "node:stream";
@@ -26,6 +28,12 @@ export interface PeerAccess {
   readonly refused?: (host: string, reason: string) => void;
 }
 
+interface RequestOptions extends PeerAccess {
+  readonly method?: "GET" | "POST";
+  readonly body?: string;
+  readonly timeoutMs?: number;
+}
+
 interface Answer {
   readonly status: number | undefined;
   readonly headers: http.IncomingHttpHeaders;
@@ -36,17 +44,17 @@ interface Answer {
 export async function ask(
   address: Address,
   path: string,
-  { sockets, secret, refused, method = "GET" }: PeerAccess & { readonly method?: "GET" | "POST" },
+  { sockets, secret, refused, method = "GET", body = "", timeoutMs = TIMEOUT_MS }: RequestOptions,
 ): Promise<string | undefined> {
   const known = secret();
   const agent = new OneConnection(address, sockets);
-  const signal = AbortSignal.timeout(TIMEOUT_MS);
+  const signal = AbortSignal.timeout(timeoutMs);
   const get = (authorization?: string): Promise<Answer> =>
-    send({ agent, method, path, signal, headers: authorization === undefined ? {} : { authorization } });
-  const textOf = ({ status, body }: Answer): string | undefined => {
-    if (status === 200) return body.toString();
+    send({ agent, method, path, signal, headers: authorization === undefined ? {} : { authorization } }, body);
+  const textOf = ({ status, body: text }: Answer): string | undefined => {
+    if (status === 200) return text.toString();
     if (status === 401 || status === 403)
-      refused?.(address.host, `it refuses: ${printable(body.toString("utf8", 0, REASON_CHARS_MAX).trim())}`);
+      refused?.(address.host, `it refuses: ${printable(text.toString("utf8", 0, REASON_CHARS_MAX).trim())}`);
     return undefined;
   };
   try {
@@ -55,9 +63,10 @@ export async function ask(
     const first = await get(credentials(random));
     const [theirs] = credentialsIn(first.headers["www-authenticate"]);
     if (first.status !== 401 || theirs === undefined) return known.isRequired ? undefined : textOf(first);
-    const second = await get(credentials(random, known.prove({ role: "asking", parts: [random, theirs] })));
+    const parts = [random, theirs, ...coveredParts(path, body)];
+    const second = await get(credentials(random, known.prove({ role: "asking", parts })));
     const [proof = new Uint8Array(0)] = credentialsIn(String(second.headers["authentication-info"]));
-    const isProven = known.isProven(proof, { role: "answering", parts: [random, theirs, second.body] });
+    const isProven = known.isProven(proof, { role: "answering", parts: [...parts, second.body] });
     return isProven || !known.isRequired ? textOf(second) : undefined;
   } catch (error) {
     if (error instanceof Error && isAboutTls(error)) refused?.(address.host, error.message);
@@ -93,7 +102,7 @@ class OneConnection extends http.Agent {
   }
 }
 
-function send(options: http.RequestOptions): Promise<Answer> {
+function send(options: http.RequestOptions, body: string): Promise<Answer> {
   return new Promise((resolve, reject) => {
     const request = http.request(options, (response) => {
       const chunks: Buffer[] = [];
@@ -109,7 +118,7 @@ function send(options: http.RequestOptions): Promise<Answer> {
       response.on("close", () => reject(new Error("the response is incomplete")));
     });
     request.on("error", reject);
-    request.end();
+    request.end(body);
   });
 }
 
@@ -118,6 +127,11 @@ function isAboutTls(error: Error): boolean {
   if (error instanceof AggregateError) return false; // no address of a name could be reached
   const { code } = error as NodeJS.ErrnoException;
   return !("syscall" in error) && code !== "ECONNRESET" && code !== "ABORT_ERR";
+}
+
+/** The parts of a request that its proof covers, after the random bytes. */
+export function coveredParts(path: string, body: string): readonly Buffer[] {
+  return body === "" ? [] : [Buffer.from(path), Buffer.from(body)];
 }
 
 /** The value of a header with these bytes. */

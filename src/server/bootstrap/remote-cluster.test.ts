@@ -3,7 +3,7 @@ import { once } from "node:events";
 import http from "node:http";
 import { test } from "node:test";
 import { TCP_SOCKETS } from "../../db/adapters/index.ts";
-import { askBy, MEMBERS_PATH, remoteMemberText } from "./remote-cluster.ts";
+import { askBy, MEMBERS_PATH, withDecimalIds } from "./remote-cluster.ts";
 
 /** Some of those that `fetch` refuses, as browsers do. */
 const REFUSED_PORTS = [10_080, 6000, 6566, 6667];
@@ -11,7 +11,7 @@ const REFUSED_PORTS = [10_080, 6000, 6566, 6667];
 test("a member is asked whatever its port is", async (t) => {
   const self = { clusterId: 1n, memberId: 2n, isBlank: false, members: [] };
   const server = http.createServer((request, response) => {
-    response.end(request.url === MEMBERS_PATH ? remoteMemberText(self) : "");
+    response.end(request.url === MEMBERS_PATH ? withDecimalIds(self) : "");
   });
   t.after(() => server.close());
   const port = await firstFree(server, REFUSED_PORTS);

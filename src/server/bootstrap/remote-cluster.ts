@@ -20,34 +20,50 @@ export interface RemoteMember {
   readonly isBlank?: boolean | undefined;
   /** Hashes of its data, to compare with those of other members. */
   readonly hashes?: readonly StateHash[] | undefined;
+  /** These two are absent before cluster version 4. See IdentifiedReport. */
+  readonly isLeader?: boolean | undefined;
+  readonly servesJoin?: boolean | undefined;
+  /** Present if the process runs with `auto`, and has no identity yet. See EmptyReport. */
+  readonly seen?: readonly bigint[] | undefined;
 }
 
-const decimalId = z
+export const decimalId = z
   .string()
   .regex(/^\d{1,20}$/)
   .transform(BigInt);
+export const memberList = z.array(
+  z.object({
+    id: decimalId,
+    name: z.string(),
+    peerUrls: z.array(z.string()),
+    clientUrls: z.array(z.string()),
+    isLearner: z.boolean(),
+  }),
+);
 const schema = z.object({
   clusterId: decimalId,
   backup: backupHash.optional(),
   memberId: decimalId.optional(),
   isBlank: z.boolean().optional(),
   hashes: z.array(z.object({ index: z.int(), hash: z.int() })).optional(),
-  members: z.array(
-    z.object({
-      id: decimalId,
-      name: z.string(),
-      peerUrls: z.array(z.string()),
-      clientUrls: z.array(z.string()),
-      isLearner: z.boolean(),
-    }),
-  ),
+  isLeader: z.boolean().optional(),
+  servesJoin: z.boolean().optional(),
+  seen: z.array(decimalId).optional(),
+  members: memberList,
 });
 
-/** The response to MEMBERS_PATH. */
-export function remoteMemberText({ clusterId, backup, memberId, isBlank, members, hashes }: RemoteMember): string {
-  return JSON.stringify({ clusterId, backup, memberId, isBlank, members, hashes }, (_, value: unknown) =>
-    typeof value === "bigint" ? `${value}` : value,
-  );
+/** JSON for the peer port. */
+export function withDecimalIds(message: object): string {
+  return JSON.stringify(message, (_, value: unknown) => (typeof value === "bigint" ? `${value}` : value));
+}
+
+/** Undefined if the text isn't JSON of that shape. */
+export function parseJson<Message>(text: string, shape: z.ZodType<Message>): Message | undefined {
+  try {
+    return shape.safeParse(JSON.parse(text)).data;
+  } catch {
+    return undefined;
+  }
 }
 
 /** Returns the responses of the members at these peer URLs that arrive in time, in the order of the URLs. */
@@ -64,10 +80,5 @@ export function askBy(access: PeerAccess): AskPeers {
 async function askPeer(peerUrl: string, access: PeerAccess): Promise<RemoteMember | undefined> {
   const address = peerAddressOf(peerUrl);
   const text = address && (await ask(address, MEMBERS_PATH, access));
-  if (text === undefined) return undefined;
-  try {
-    return schema.safeParse(JSON.parse(text)).data;
-  } catch {
-    return undefined;
-  }
+  return text === undefined ? undefined : parseJson(text, schema);
 }

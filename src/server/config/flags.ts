@@ -101,9 +101,9 @@ export const FLAGS = {
   ),
   "initial-cluster-state": flag(
     "cluster",
-    choiceValue(["new", "existing"]),
+    choiceValue(["new", "existing", "auto"]),
     "new",
-    "new, or existing to join a running cluster",
+    "new; existing, to join after member add; or auto, to begin, join or replace a lost member by itself",
   ),
   "initial-cluster-token": flag("cluster", textValue(), "etcd-cluster", "distinguishes clusters with the same URLs"),
   "force-new-cluster": booleanFlag(

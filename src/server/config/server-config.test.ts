@@ -125,7 +125,7 @@ test("a wrong value is told in one line: flag, value, what is allowed", () => {
     ["--listen-client-urls=http://127.0.0.1:65536", /http:\/\/host:port/],
     ["--listen-peer-urls=", /http:\/\/host:port/],
     ["--initial-cluster=a", /name=URL pairs/],
-    ["--initial-cluster-state=joining", /allowed: new, existing$/],
+    ["--initial-cluster-state=joining", /allowed: new, existing, auto$/],
     ["--name=", /not empty/],
     ["--auto-compaction-retention=soon", /a number of hours, or a duration/],
     ["--warning-apply-duration=5", /a duration such as/],
@@ -230,4 +230,14 @@ test("simple tokens expire only with --auth-token-ttl, where 0 is etcd's default
     assert.match(loadConfig([jwt, "--auth-token-ttl=5"], {}).warnings.join(), /ignored.*use ttl= in --auth-token=jwt/);
     assert.match(refusal([`${jwt},ttl=0`]), /^--auth-token: allowed: /);
   });
+});
+
+test("auto needs a secret, or certificates of a CA on all peer URLs", () => {
+  const auto = "--initial-cluster-state=auto";
+  const https = "--initial-advertise-peer-urls=https://a:2380";
+  const certificates = ["--peer-cert-file=c", "--peer-key-file=k", "--peer-trusted-ca-file=ca"];
+  for (const words of [[], ["--peer-allow-insecure"], [https, "--peer-auto-tls"], certificates])
+    assert.match(refusal([auto, ...words]), /^--initial-cluster-state=auto lets peers join, so they must prove/);
+  for (const words of [["--peer-secret-file=s"], [https, ...certificates]])
+    assert.equal(config(auto, ...words).initialClusterState, "auto");
 });

@@ -10,7 +10,7 @@ import { type GatheredSettings, quoted, type Setting } from "./setting.ts";
 import { gatherSettings } from "./sources.ts";
 import { suspiciousValues } from "./suspicious-values.ts";
 import { type SecuritySettings, securityOf } from "./tls-flags.ts";
-import { advertisedUrls, type InitialMember, type ParsedUrl } from "./values.ts";
+import { advertisedUrls, type InitialMember, isSecure, type ParsedUrl } from "./values.ts";
 
 /** Times in ms, sizes in bytes. */
 export interface ServerConfig extends Omit<MemberConfig, "memory" | "replicaLimits"> {
@@ -22,7 +22,7 @@ export interface ServerConfig extends Omit<MemberConfig, "memory" | "replicaLimi
   readonly listenMetricsUrls: readonly ParsedUrl[];
   readonly initialAdvertisePeerUrls: readonly string[];
   readonly initialCluster: readonly InitialMember[];
-  readonly initialClusterState: "new" | "existing";
+  readonly initialClusterState: "new" | "existing" | "auto";
   readonly forceNewCluster: boolean;
   readonly txnOperationsMax: number;
   /** Per connection. */
@@ -102,6 +102,16 @@ function requireAgreement(values: FlagValues): void {
     throw new ServerConfigError(
       `--election-timeout is ${election} ms; allowed: at least 5 times --heartbeat-interval (${heartbeat} ms)`,
     );
+  if (values["initial-cluster-state"] === "auto" && !canAuthenticatePeers(values))
+    throw new ServerConfigError(
+      "--initial-cluster-state=auto lets peers join, so they must prove who they are: set --peer-secret-file, or use https:// peer URLs with --peer-cert-file and --peer-trusted-ca-file",
+    );
+}
+
+/** A self-signed certificate proves nothing. */
+function canAuthenticatePeers(values: FlagValues): boolean {
+  const hasCertificate = values["peer-cert-file"] !== "" && values["peer-trusted-ca-file"] !== "";
+  return values["peer-secret-file"] !== "" || (hasCertificate && values["initial-advertise-peer-urls"].every(isSecure));
 }
 
 function configOf(values: FlagValues, gathered: GatheredSettings): ServerConfig {
@@ -183,7 +193,7 @@ function initialClusterOf(
 ): readonly InitialMember[] {
   const given = values["initial-cluster"];
   // Only members that were added to a running cluster may lack a name.
-  if (values["initial-cluster-state"] === "new" && given.some(({ name }) => name === ""))
+  if (values["initial-cluster-state"] !== "existing" && given.some(({ name }) => name === ""))
     throw wrongValue("initial-cluster", settings.get("initial-cluster"), "a name for each URL of a new cluster");
   return given.length === 0 ? [{ name: values.name, peerUrls }] : given;
 }

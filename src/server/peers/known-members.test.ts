@@ -11,7 +11,7 @@ test("unknown ids are refused, new leaders are not, and removed members get the 
   let questions = 0;
   const known = new KnownMembers({
     clusterId: () => 7n,
-    memberId: 1n,
+    memberId: () => 1n,
     members: () => [member(1n), member(2n)],
     wasRemoved: (id) => id === 3n,
     ask: (peerUrls) => {
@@ -40,7 +40,7 @@ test("a member that was away while all others were replaced accepts any caller o
     const own = { clusterId: 7n, memberId: 3n, members };
     const known = new KnownMembers({
       clusterId: () => 7n,
-      memberId: 3n,
+      memberId: () => 3n,
       members: () => members,
       wasRemoved: () => false,
       ask: () => Promise.resolve([own]),

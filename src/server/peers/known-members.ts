@@ -14,7 +14,7 @@ const LOOKUP_INTERVAL_MS = 1000;
 export interface KnownMembersOptions {
   readonly clusterId: () => bigint;
   /** This member. */
-  readonly memberId: bigint;
+  readonly memberId: () => bigint;
   /** The members that this one knows, with their addresses. */
   readonly members: () => readonly Pick<ClusterMember, "id" | "peerUrls">[];
   readonly wasRemoved: (id: bigint) => boolean;
@@ -61,8 +61,8 @@ export class KnownMembers {
     this.#isAsking = false;
     this.#askedMs = performance.now();
     const ofCluster = answers.filter(({ clusterId }) => clusterId === this.#options.clusterId());
-    const isAnswered = ofCluster.some(({ memberId }) => memberId !== this.#options.memberId);
-    const isAlone = this.#options.members().every(({ id }) => id === this.#options.memberId);
+    const isAnswered = ofCluster.some(({ memberId }) => memberId !== this.#options.memberId());
+    const isAlone = this.#options.members().every(({ id }) => id === this.#options.memberId());
     const callers = isAnswered || isAlone ? [] : [...this.#introduced, unlocated(memberIdOf(from))];
     this.#introduced = [
       ...new Map([...callers, ...ofCluster.flatMap(({ members }) => members)].map((each) => [each.id, each])).values(),

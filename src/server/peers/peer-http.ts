@@ -1,22 +1,39 @@
 // HTTP on the peer port: for members that want to join, and for the cluster page of another member.
 import type { IncomingMessage, OutgoingHttpHeaders, ServerResponse } from "node:http";
 import type { Socket } from "node:net";
+import { TLSSocket } from "node:tls";
 import { freshBytes } from "../../db/adapters/index.ts";
 import { CLUSTER_VERSION, createHttpServer, ETCD_VERSION } from "../../db/api/index.ts";
+import type { JoinOutcome, JoinRequest, Peer } from "../../db/join/index.ts";
 import {
+  ANNOUNCE_PATH,
+  announcerIn,
+  coveredParts,
   credentials,
   credentialsIn,
+  JOIN_PATH,
+  joinRequestIn,
   MEMBERS_PATH,
   type PeerAccess,
   type RemoteMember,
-  remoteMemberText,
+  withDecimalIds,
 } from "../bootstrap/index.ts";
 
+const BODY_BYTES_MAX = 16_384;
+const NOT_AUTHORIZED = "joining needs the secret of --peer-secret-file, or a certificate from --peer-trusted-ca-file";
 const NO_SECRET = "it doesn't know the secret of the members: set --peer-secret-file there";
 const OTHER_SECRET = "its --peer-secret-file has another secret";
 
-/** Returns headers by which the caller recognizes this member. */
-type Proof = (body: string) => OutgoingHttpHeaders;
+/** An admitted request. */
+interface Admitted {
+  /** The caller has proved the secret, or shown a certificate of the CA. Others are admitted only to a port that doesn't require either. */
+  readonly isAuthenticated: boolean;
+  /** Returns headers by which the caller recognizes this member. */
+  readonly proof: (body: string) => OutgoingHttpHeaders;
+}
+
+/** JSON with status 200, or a line of text with another status. */
+type Reply = string | { readonly status: number; readonly text: string };
 
 /**
  * Serves HTTP connections to the peer port. `self` is what the member reports about itself; undefined: it is still starting. If the members share a
@@ -24,11 +41,18 @@ type Proof = (body: string) => OutgoingHttpHeaders;
  */
 export function servePeerHttp(self: () => RemoteMember | undefined, options: GuardOptions): (socket: Socket) => void {
   const guard = new Guard(options);
-  const server = createHttpServer((request, response) => {
-    const admitted = guard.admit(request);
-    if (typeof admitted === "function") answer({ self, ...options }, request, { response, proof: admitted });
-    else response.writeHead(401, admitted).end("the members share a secret: set --peer-secret-file\n");
-  });
+  const serve = async (request: IncomingMessage, response: ServerResponse): Promise<unknown> => {
+    const body = await bodyOf(request);
+    if (body === undefined) return request.socket.destroy();
+    const admitted = guard.admit(request, body);
+    if ("challenge" in admitted)
+      return response.writeHead(401, admitted.challenge).end("the members share a secret: set --peer-secret-file\n");
+    const reply = await replyTo(request, { ...options, ...admitted, self, body });
+    if (typeof reply !== "string") return response.writeHead(reply.status).end(`${reply.text}\n`);
+    const headers = { "content-type": "application/json", connection: "close", ...admitted.proof(reply) };
+    return response.writeHead(200, headers).end(reply);
+  };
+  const server = createHttpServer((request, response) => void serve(request, response));
   return (socket) => server.emit("connection", socket);
 }
 
@@ -39,9 +63,16 @@ export interface GuardOptions {
   readonly answerGet: (url: URL) => Promise<string> | string | undefined;
   /** Executes another member's POST, and returns the answer as JSON; undefined as above. */
   readonly answerPost: (url: URL) => string | undefined;
+  /** The handlers of a member with --initial-cluster-state=auto. */
+  readonly auto?: AutoHandlers | undefined;
 }
 
-/** The server side of bootstrap/peer-question.ts. */
+interface AutoHandlers {
+  admit(request: JoinRequest): Promise<JoinOutcome>;
+  announced(peer: Peer): void;
+}
+
+/** The server side of bootstrap/peer-request.ts. */
 class Guard {
   readonly #options: GuardOptions;
   /** Random bytes that the next proof on a connection must cover. */
@@ -52,52 +83,80 @@ class Guard {
   }
 
   /** Admits the caller, or returns headers that ask for a proof. */
-  admit({ headers, socket }: IncomingMessage): Proof | OutgoingHttpHeaders {
+  admit(
+    { url = "", headers, socket }: IncomingMessage,
+    body: string,
+  ): Admitted | { readonly challenge: OutgoingHttpHeaders } {
     const secret = this.#options.secret();
-    if (secret === undefined) return () => ({});
+    const withoutSecret = { isAuthenticated: socket instanceof TLSSocket && socket.authorized, proof: () => ({}) };
+    if (secret === undefined) return withoutSecret;
     const [theirs, proof] = credentialsIn(headers.authorization);
     const own = this.#random.get(socket);
     this.#random.delete(socket);
     if (theirs !== undefined && proof !== undefined && own !== undefined) {
-      const parts = [theirs, own];
-      if (secret.isProven(proof, { role: "asking", parts }))
-        return (body) => {
-          const answering = secret.prove({ role: "answering", parts: [...parts, Buffer.from(body)] });
-          return { "authentication-info": credentials(answering) };
-        };
+      const parts = [theirs, own, ...coveredParts(url, body)];
+      const prove = (reply: string): OutgoingHttpHeaders => ({
+        "authentication-info": credentials(secret.prove({ role: "answering", parts: [...parts, Buffer.from(reply)] })),
+      });
+      if (secret.isProven(proof, { role: "asking", parts })) return { isAuthenticated: true, proof: prove };
     }
     const wantsToProve = theirs !== undefined && proof === undefined;
-    if (!secret.isRequired && !wantsToProve) return () => ({});
+    if (!secret.isRequired && !wantsToProve) return withoutSecret;
     if (!wantsToProve)
       this.#options.refused(socket.remoteAddress ?? "", theirs === undefined ? NO_SECRET : OTHER_SECRET);
     const random = freshBytes();
     this.#random.set(socket, random);
-    return { "www-authenticate": credentials(random) };
+    return { challenge: { "www-authenticate": credentials(random) } };
   }
 }
 
-function answer(
-  {
-    self,
-    answerGet,
-    answerPost,
-  }: { readonly self: () => RemoteMember | undefined } & Pick<GuardOptions, "answerGet" | "answerPost">,
-  { method, url, headers }: IncomingMessage,
-  { response, proof }: { readonly response: ServerResponse; readonly proof: Proof },
-): void {
-  if (headers.origin !== undefined) {
-    response.writeHead(403).end("not for web pages\n");
-    return;
+interface Exchange extends GuardOptions, Admitted {
+  readonly self: () => RemoteMember | undefined;
+  readonly body: string;
+}
+
+async function replyTo({ method, url, headers, socket }: IncomingMessage, exchange: Exchange): Promise<Reply> {
+  const { self, auto, body, answerGet, answerPost } = exchange;
+  if (headers.origin !== undefined) return { status: 403, text: "not for web pages" };
+  if (auto !== undefined && method === "POST" && (url === JOIN_PATH || url === ANNOUNCE_PATH)) {
+    if (exchange.isAuthenticated) return await (url === JOIN_PATH ? replyToJoin : replyToAnnouncement)(body, auto);
+    exchange.refused(socket.remoteAddress ?? "", NOT_AUTHORIZED);
+    return { status: 403, text: NOT_AUTHORIZED };
   }
-  const known = self();
+  if (url === MEMBERS_PATH) {
+    const known = self();
+    return known === undefined ? { status: 503, text: "this member is starting; retry" } : withDecimalIds(known);
+  }
+  if (url === "/version") return JSON.stringify({ etcdserver: ETCD_VERSION, etcdcluster: CLUSTER_VERSION });
   const asked = URL.parse(url ?? "", "http://member");
-  const forMembers = asked && (method === "POST" ? answerPost(asked) : answerGet(asked));
-  const json = (body: string): unknown =>
-    response.writeHead(200, { "content-type": "application/json", connection: "close", ...proof(body) }).end(body);
-  if (url === MEMBERS_PATH && known === undefined) response.writeHead(503).end("this member is starting; retry\n");
-  else if (url === MEMBERS_PATH && known !== undefined) json(remoteMemberText(known));
-  else if (forMembers instanceof Promise) void forMembers.then(json);
-  else if (forMembers) json(forMembers);
-  else if (url === "/version") json(JSON.stringify({ etcdserver: ETCD_VERSION, etcdcluster: CLUSTER_VERSION }));
-  else response.writeHead(404).end("404 page not found\n");
+  const reply = asked && (method === "POST" ? answerPost(asked) : await answerGet(asked));
+  return reply || { status: 404, text: "404 page not found" };
+}
+
+async function replyToJoin(body: string, auto: AutoHandlers): Promise<Reply> {
+  const request = joinRequestIn(body);
+  if (request === undefined)
+    return { status: 400, text: "expected JSON with peerUrls, and optionally name, replaces, isLearner" };
+  return withDecimalIds(await auto.admit(request));
+}
+
+function replyToAnnouncement(body: string, auto: AutoHandlers): Reply {
+  const peer = announcerIn(body);
+  if (peer === undefined) return { status: 400, text: "expected JSON with peerUrls, and optionally name" };
+  auto.announced(peer);
+  return "{}";
+}
+
+/** Undefined if the body is too long, or the caller disconnects. */
+async function bodyOf(request: IncomingMessage): Promise<string | undefined> {
+  let body = Buffer.alloc(0);
+  try {
+    for await (const chunk of request) {
+      body = Buffer.concat([body, chunk]);
+      if (body.length > BODY_BYTES_MAX) return undefined;
+    }
+  } catch {
+    return undefined;
+  }
+  return body.toString();
 }

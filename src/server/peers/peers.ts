@@ -9,20 +9,25 @@ import {
   RESTORED,
   type StateHash,
 } from "../../db/replica/index.ts";
-import { askBy, type MemberIdentity, type PeerAccess, type RemoteMember } from "../bootstrap/index.ts";
+import { type AutoStart, askBy, type MemberIdentity, type PeerAccess, type RemoteMember } from "../bootstrap/index.ts";
 import { ServerConfigError } from "../config/config-error.ts";
 import type { ServerConfig } from "../config/server-config.ts";
 import { isSecure } from "../config/values.ts";
 import type { Logger } from "../log/log.ts";
 import { removeStaleSocket } from "../ports/stale-socket.ts";
 import { RefusalLog } from "../tls/index.ts";
+import { startAnnouncing } from "./announcer.ts";
 import { KnownMembers } from "./known-members.ts";
 import { answerToPost, requestTransfer } from "./leader-transfer.ts";
-import { servePeerHttp } from "./peer-http.ts";
+import { type GuardOptions, servePeerHttp } from "./peer-http.ts";
 
 /** The state that changes while the member starts. */
 interface Self {
   identity: MemberIdentity;
+  /** Until the identity is final. */
+  newcomer: PeersOptions["newcomer"];
+  /** The member runs with --initial-cluster-state=auto. */
+  readonly isAuto: boolean;
   listener: PeerListener | undefined;
   /** The versions of peers that have connected; some do before `connect` is called. */
   readonly versions: Map<string, number>;
@@ -32,6 +37,8 @@ interface PeersOptions {
   readonly identity: MemberIdentity;
   /** The data directory was empty, and the flags describe a new cluster. */
   readonly isFirstStart: boolean;
+  /** The member has no identity yet, and runs with `auto`. */
+  readonly newcomer: Pick<AutoStart, "report" | "heardOf"> | undefined;
   readonly access: PeerAccess;
   readonly log: Logger;
   readonly onRoundTrip: (peer: string, seconds: number) => void;
@@ -44,6 +51,7 @@ export class Peers implements MemberPeers {
   readonly #self: Self;
   readonly #known: KnownMembers;
   readonly #access: PeerAccess;
+  #stopAnnouncing: (() => void) | undefined;
 
   private constructor(
     transport: TcpTransport,
@@ -58,12 +66,13 @@ export class Peers implements MemberPeers {
   /** Opens the peer ports. Throws ServerConfigError if one can't be opened. Other members must wait until `connect` is called. */
   static async listen(
     config: ServerConfig,
-    { identity, isFirstStart, access, log, onRoundTrip, answerPage }: PeersOptions,
+    { identity, isFirstStart, newcomer, access, log, onRoundTrip, answerPage }: PeersOptions,
   ): Promise<Peers> {
-    const self: Self = { identity, listener: undefined, versions: new Map() };
+    const isAuto = config.initialClusterState === "auto";
+    const self: Self = { identity, newcomer, isAuto, listener: undefined, versions: new Map() };
     const known = new KnownMembers({
       clusterId: () => self.identity.clusterId,
-      memberId: identity.memberId,
+      memberId: () => self.identity.memberId,
       members: () => membersOf(self),
       wasRemoved: (id) => self.listener?.replica.wasRemoved(id) === true,
       ask: askBy(access),
@@ -80,7 +89,9 @@ export class Peers implements MemberPeers {
         get clusterId() {
           return self.identity.clusterId;
         },
-        memberId: nodeIdOf(identity.memberId),
+        get memberId() {
+          return nodeIdOf(self.identity.memberId);
+        },
         listen: config.listenPeerUrls.map((endpoint) => ({
           host: endpoint.host === "localhost" ? "127.0.0.1" : endpoint.host,
           port: endpoint.port,
@@ -103,6 +114,7 @@ export class Peers implements MemberPeers {
           refused: (address, reason) => refusals.refused(address, reason),
           answerGet: (url) => self.listener && answerPage(url),
           answerPost: (url) => answerToPost(url, (target) => self.listener?.transferLeadership(target)),
+          auto: isAuto ? autoHandlers(self) : undefined,
         }),
         log: (level, text) => log[level](level === "warn" ? withPeerName(text, self) : text),
       });
@@ -114,8 +126,9 @@ export class Peers implements MemberPeers {
     }
   }
 
-  /** Sets the final identity, before `connect`: awaitFirstStart may have changed it. */
+  /** Sets the final identity, before `connect`: the answers of the peers may have changed it. */
   identify(identity: MemberIdentity): void {
+    this.#self.newcomer = undefined;
     this.#self.identity = identity;
   }
 
@@ -123,6 +136,12 @@ export class Peers implements MemberPeers {
     this.#self.listener = listener;
     for (const [peer, version] of this.#self.versions) listener.connected(memberIdOf(peer), version);
     this.membersChanged();
+    if (!this.#self.isAuto) return;
+    this.#stopAnnouncing = startAnnouncing(listener.replica, {
+      memberId: this.#self.identity.memberId,
+      access: this.#access,
+      isConnected: (id) => this.activeForMs(id) !== undefined,
+    });
   }
 
   membersChanged(): void {
@@ -166,6 +185,7 @@ export class Peers implements MemberPeers {
   }
 
   close(): void {
+    this.#stopAnnouncing?.();
     this.#self.listener = undefined;
     this.#transport.close();
   }
@@ -190,14 +210,24 @@ function withPeerName(text: string, { listener }: Self): string {
   });
 }
 
+function autoHandlers(self: Self): GuardOptions["auto"] {
+  return {
+    admit: async (request) => (await self.listener?.admit(request)) ?? { type: "refused", reason: "it is starting" },
+    announced: (peer) => self.newcomer?.heardOf(peer),
+  };
+}
+
 /** The member's report about itself; undefined: it is still starting. */
-function reportOf({ identity, listener }: Self, isFirstStart: boolean): RemoteMember | undefined {
+function reportOf({ identity, listener, newcomer, isAuto }: Self, isFirstStart: boolean): RemoteMember | undefined {
   const { clusterId, memberId, backup } = identity;
   if (listener !== undefined) {
     const { replica } = listener;
     const isBlank = replica.term <= (backup === undefined ? 0 : RESTORED.term);
-    return { clusterId, memberId, backup, isBlank, members: replica.members(), hashes: replica.stateHashes() };
+    const state = { members: replica.members(), hashes: replica.stateHashes(), isLeader: replica.role === "leader" };
+    return { clusterId, memberId, backup, isBlank, ...state, servesJoin: isAuto };
   }
+  const empty = newcomer?.report;
+  if (empty !== undefined) return { clusterId, memberId: empty.id, isBlank: true, members: [], seen: empty.seen };
   const members = identity.firstMembers.map((member) => ({ ...member, isLearner: false }));
   return isFirstStart ? { clusterId, memberId, backup, isBlank: true, members } : undefined;
 }

@@ -174,7 +174,11 @@ export function answerHello(
     return refused(
       `this is a member of cluster ${own.clusterId.toString(16)}, not of ${hello.clusterId.toString(16)}; all first members need the same --initial-cluster and --initial-cluster-token, and after a restore the same backup`,
     );
-  if (hello.to !== own.memberId) return refused(`this is member ${own.memberId}, not ${hello.to}`);
+  if (hello.to !== own.memberId) {
+    // A removed member may know only peers that have been replaced since. It must still learn of its removal.
+    const refusal = own.refuses(hello.from, version);
+    return refusal?.reason === "removed" ? refusal : refused(`this is member ${own.memberId}, not ${hello.to}`);
+  }
   if (hello.from === own.memberId) return refused(`a member ${hello.from} is here already`);
   if (version < hello.versionMin || version < min)
     return refused(`no common version: ${hello.versionMin} to ${hello.versionMax} there, ${min} to ${max} here`);

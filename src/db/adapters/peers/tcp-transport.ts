@@ -23,7 +23,7 @@ const URGENT_QUEUE_BYTES_MAX = 8 * 1024 * 1024;
 const WAITED_FOR: ReadonlySet<PeerMessage["type"]> = new Set(["ProposalsForwarded", "ReadIndexRequest"]);
 
 export interface TransportOptions {
-  /** May change while `isStarting`. */
+  /** Both may change while `isStarting`. */
   readonly clusterId: bigint;
   readonly memberId: NodeId;
   /** Addresses to listen on. Port 0 chooses a free one, see `addresses`. */
@@ -257,7 +257,6 @@ export class TcpTransport {
 
   private createIncoming(): IncomingConnections {
     const {
-      memberId,
       log,
       onHttp,
       isStarting = () => false,
@@ -270,7 +269,9 @@ export class TcpTransport {
       get clusterId() {
         return options.clusterId;
       },
-      memberId,
+      get memberId() {
+        return options.memberId;
+      },
       secret,
       isStarting,
       log,

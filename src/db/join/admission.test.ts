@@ -1,0 +1,36 @@
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import type { ClusterMember } from "../../base/index.ts";
+import { nextJoinStep } from "./admission.ts";
+
+const peerUrls = ["http://c:2380"];
+const former: ClusterMember = { id: 3n, name: "c", peerUrls, clientUrls: [], isLearner: false };
+
+function stepFor(
+  members: readonly ClusterMember[],
+  { replaces = 3n, voters = [3n], isConnected = false, clusterVersion = 4 } = {},
+) {
+  const replica = { role: "leader", members: () => members, voters: () => voters, clusterVersion } as const;
+  const request = { name: "c", peerUrls, replaces, isLearner: false };
+  const step = nextJoinStep(request, { replica, isConnected: () => isConnected, newId: 9n });
+  return step.type === "refused" ? step.reason : `${step.command.type}, admits ${step.admits}`;
+}
+
+test("an id is handed out only if it has neither a name nor a vote", () => {
+  assert.equal(stepFor([]), "member-add, admits undefined");
+  assert.equal(stepFor([{ ...former, name: "" }], { voters: [] }), "member-publish, admits 3");
+  assert.equal(stepFor([{ ...former, name: "" }]), "member-remove, admits undefined");
+  assert.equal(stepFor([former], { voters: [] }), "member-remove, admits undefined");
+});
+
+test("the leader removes no member that runs, or that the request doesn't name", () => {
+  assert.equal(stepFor([former], { isConnected: true }), "member 3 has these peer URLs, and is running");
+  assert.equal(stepFor([former], { replaces: 2n }), "member 3 has these peer URLs");
+  assert.match(stepFor([{ ...former, peerUrls: ["http://d:2380"] }]), /^member 3 has the name "c" and other peer URLs/);
+  assert.match(stepFor([former, { ...former, id: 4n }]), /^members 3 and 4 each have one/);
+});
+
+test("adding waits for the cluster version; removing doesn't, because a lost member may be what holds it back", () => {
+  assert.match(stepFor([], { clusterVersion: 3 }), /^the cluster has version 3, and joining needs 4/);
+  assert.equal(stepFor([former], { clusterVersion: 1 }), "member-remove, admits undefined");
+});

@@ -1,0 +1,78 @@
+// The leader's answer to a request to join, as a function of its members. It uses the commands of `member remove` and `member add`.
+//
+// Problem: an id must be handed out once. Member 4 is added, gets its id, acknowledges entries and loses its disk, all before it has published
+// itself. To the leader, its next request looks like a retry of the first.
+//
+// Idea: the leader commits the member's name under the id before it answers. An id with a name is never handed out again, only replaced. A
+// newcomer that crashes at any point asks again, and the steps continue from the state of the log:
+//
+//   its URL has an id with a name, or one that votes   remove that id
+//   its URL isn't listed                               add a new id, which gets its vote when it has caught up
+//   its URL has an id without a name                   write the name, and then hand out the id
+import type { ClusterMember, MemberId } from "../../base/index.ts";
+import type { MemberCommand, Replica } from "../replica/index.ts";
+import { type Peer, sharesUrl } from "./peer.ts";
+
+/** All members of this cluster version understand the requests of `auto`. */
+export const JOIN_VERSION = 4;
+
+export interface JoinRequest extends Peer {
+  /** The id under which the newcomer found its URL. No other is removed, so a late duplicate of the request can't remove its successor. */
+  readonly replaces: MemberId | undefined;
+  /** It is to remain without a vote. */
+  readonly isLearner: boolean;
+}
+
+export type JoinOutcome =
+  | { readonly type: "admitted"; readonly id: MemberId; readonly members: readonly ClusterMember[] }
+  /** `reason`: one line. The newcomer asks again. */
+  | { readonly type: "refused"; readonly reason: string };
+
+export type JoinStep =
+  /** Commit the command. Then hand out the id `admits`, or take the next step if there is none. */
+  | { readonly type: "commit"; readonly command: MemberCommand; readonly admits?: MemberId }
+  | Extract<JoinOutcome, { type: "refused" }>;
+
+interface LeaderView {
+  /** It has applied everything that was committed when the request arrived. */
+  readonly replica: Pick<Replica, "role" | "members" | "voters" | "clusterVersion">;
+  /** True for the leader itself. */
+  readonly isConnected: (id: MemberId) => boolean;
+  /** A random id. */
+  readonly newId: MemberId;
+}
+
+export function nextJoinStep(request: JoinRequest, { replica, isConnected, newId }: LeaderView): JoinStep {
+  if (replica.role !== "leader") return refuse("it is no longer the leader");
+  const { name, peerUrls, isLearner } = request;
+  const members = replica.members();
+  const [former, second] = members.filter((member) => sharesUrl(member, request));
+  if (former !== undefined && second !== undefined)
+    return refuse(`members ${hex(former.id)} and ${hex(second.id)} each have one of these peer URLs`);
+  // Its address has changed, or is spelled differently. Beside its former self it would raise the quorum without adding a voter.
+  const namesake = members.find((member) => member !== former && member.name === name);
+  if (namesake !== undefined)
+    return refuse(
+      `member ${hex(namesake.id)} has the name ${JSON.stringify(name)} and other peer URLs; choose another --name, or remove it with keelson member remove`,
+    );
+  if (former === undefined)
+    return replica.clusterVersion >= JOIN_VERSION
+      ? { type: "commit", command: { type: "member-add", id: newId, peerUrls, isLearner, by: "cluster" } }
+      : refuse(
+          `the cluster has version ${replica.clusterVersion}, and joining needs ${JOIN_VERSION}; start and upgrade all its members, or use keelson member add`,
+        );
+  const { id } = former;
+  if (isConnected(id)) return refuse(`member ${hex(id)} has these peer URLs, and is running`);
+  const isUnused = former.name === "" && former.clientUrls.length === 0 && !replica.voters().includes(id);
+  if (isUnused) return { type: "commit", command: { type: "member-publish", id, name, clientUrls: [] }, admits: id };
+  if (id !== request.replaces) return refuse(`member ${hex(id)} has these peer URLs`);
+  return { type: "commit", command: { type: "member-remove", id, by: "cluster" } };
+}
+
+function refuse(reason: string): JoinStep {
+  return { type: "refused", reason };
+}
+
+function hex(id: MemberId): string {
+  return id.toString(16);
+}

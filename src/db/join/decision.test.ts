@@ -1,0 +1,63 @@
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { decideStart, type IdentifiedReport, type PeerReport } from "./decision.ts";
+
+const peer = (name: string) => ({ name, peerUrls: [`http://${name}:2380`] });
+const member = (id: bigint, name: string) => ({ id, ...peer(name), clientUrls: [], isLearner: false });
+const empty = (id: bigint, seen: readonly bigint[] = [1n, 2n, 4n]): PeerReport => ({ type: "empty", id, seen });
+const cluster = (members: IdentifiedReport["members"], more: Partial<IdentifiedReport> = {}): PeerReport => ({
+  ...{ type: "member", clusterId: 1n ^ 2n ^ 4n, members, isLeader: true, servesJoin: true },
+  ...more,
+});
+const [a, b, c] = [member(1n, "a"), member(2n, "b"), member(4n, "c")];
+
+/** The decision of the seed a, with the id 1. Reports after the second are from peers that are no seeds. */
+function decide(reports: readonly (PeerReport | undefined)[], self: Partial<Parameters<typeof decideStart>[0]> = {}) {
+  const answers = reports.map((report, at) => ({ peer: peer("bcd"[at] ?? ""), isSeed: at < 2, report }));
+  return decideStart({ ...peer("a"), id: 1n, isSeed: true, isLearner: false, hasListened: true, ...self }, answers)
+    .decision;
+}
+
+function causeOf(...input: Parameters<typeof decide>): string {
+  const decision = decide(...input);
+  return decision.type === "wait" ? decision.cause : decision.type;
+}
+
+test("a cluster begins only when every seed is empty, and has seen the same ids", () => {
+  const firstMembers = [a, b, c].map(({ id, peerUrls }) => ({ id, peerUrls }));
+  assert.deepEqual(decide([empty(2n), empty(4n)]), { type: "begin", clusterId: 7n, firstMembers, isLate: false });
+  assert.equal(causeOf([empty(2n), undefined]), "silent");
+  assert.equal(causeOf([empty(2n), empty(4n), undefined]), "silent");
+  assert.equal(causeOf([empty(2n), empty(4n, [1n, 4n, 8n])]), "unconfirmed");
+  assert.equal(causeOf([empty(2n, [1n, 2n]), empty(2n, [1n, 2n])]), "unconfirmed");
+  assert.equal(causeOf([empty(2n), empty(4n)], { hasListened: false }), "unconfirmed");
+  assert.equal(causeOf([empty(2n), empty(4n)], { isSeed: false }), "no-cluster");
+  assert.equal(causeOf([empty(2n), empty(4n)], { id: undefined }), "no-cluster");
+});
+
+test("a seed takes its place in a cluster that lists the id of its directory", () => {
+  assert.deepEqual(decide([cluster([a, b, c], { isLeader: false }), undefined]), {
+    type: "begin",
+    clusterId: 7n,
+    firstMembers: [a, b, c],
+    isLate: true,
+  });
+  assert.deepEqual(decide([cluster([a, b]), undefined]), { type: "catch-up", clusterId: 7n, members: [a, b] });
+});
+
+test("any other member asks the leader, and names the id that has its URL there", () => {
+  const request = { ...peer("a"), isLearner: false, replaces: undefined };
+  assert.deepEqual(decide([cluster([b, c]), empty(4n)]), { type: "join", leader: peer("b"), request });
+  const lagging = cluster([member(8n, "a"), b, c], { isLeader: false });
+  assert.deepEqual(decide([lagging, cluster([member(9n, "a"), b, c])]), {
+    type: "join",
+    leader: peer("c"),
+    request: { ...request, replaces: 9n },
+  });
+});
+
+test("a member of any cluster forbids a new one", () => {
+  assert.equal(causeOf([empty(2n), empty(4n), cluster([b], { isLeader: false })]), "no-leader");
+  assert.equal(causeOf([cluster([b]), cluster([c], { clusterId: 4n })]), "two-clusters");
+  assert.equal(causeOf([cluster([b], { servesJoin: false }), empty(4n)]), "leader-without-auto");
+});

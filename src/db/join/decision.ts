@@ -1,0 +1,140 @@
+// The decision of a member without an identity, as a function of one round of answers from its peers. Silence decides nothing.
+//
+// An id belongs to one data directory. Otherwise a member could vote, lose its disk, and vote again in the same term. So the ids of a new cluster
+// aren't derived from the flags: each seed draws one, and stores it before it answers a peer. A directory that was wiped has drawn another.
+//
+// Problem: seeds 1, 2, 3 have drawn a, b, c. Seed 1 finds all empty, and begins the cluster {a, b, c}. Seed 3 has an older answer of 1. Meanwhile
+// 2 is wiped and draws d, so 3 begins {a, d, c}. There are two clusters, and neither may ever get a majority.
+//
+// Idea: each seed also reports the ids that it saw in its last round. It begins only if all seeds report the ids that it sees now. Seed 1 never
+// reports {a, d, c}, so 3 waits, finds the cluster of 1, and takes its place there. Seed 2 finds it too, and replaces b.
+import type { ClusterMember, MemberAttributes, MemberId } from "../../base/index.ts";
+import type { JoinRequest } from "./admission.ts";
+import { type Peer, sharesUrl } from "./peer.ts";
+
+/** The answer of a process that has no identity either. */
+export interface EmptyReport {
+  readonly type: "empty";
+  /** The id that it has drawn. */
+  readonly id: MemberId;
+  /** The sorted ids of all seeds, if its last round found no trace of a cluster. Otherwise empty. */
+  readonly seen: readonly MemberId[];
+}
+
+/** The answer of a member of a cluster. */
+export interface IdentifiedReport {
+  readonly type: "member";
+  readonly clusterId: bigint;
+  /** As far as it has applied its log. */
+  readonly members: readonly ClusterMember[];
+  readonly isLeader: boolean;
+  /** It runs with `auto`. */
+  readonly servesJoin: boolean;
+}
+
+export type PeerReport = EmptyReport | IdentifiedReport;
+
+/** The member that decides. */
+interface Self extends Peer {
+  /** The id that it has drawn. Undefined: its directory holds the data of a removed member, so it can only join. */
+  readonly id: MemberId | undefined;
+  readonly isSeed: boolean;
+  /** Its cluster has listed it as a learner. */
+  readonly isLearner: boolean;
+  /** It has run long enough for every running member of a cluster to have announced itself. */
+  readonly hasListened: boolean;
+}
+
+/** One peer in one round. `report` is undefined if it didn't answer. */
+export interface PeerAnswer {
+  readonly peer: Peer;
+  readonly isSeed: boolean;
+  readonly report: PeerReport | undefined;
+}
+
+export type WaitCause =
+  /** These peers didn't answer, and may have data. */
+  | "silent"
+  /** These peers belong to different clusters. */
+  | "two-clusters"
+  /** These peers have a cluster, but none of them leads it. */
+  | "no-leader"
+  /** The leader doesn't run with `auto`. */
+  | "leader-without-auto"
+  /** All peers are empty, and this member can't begin a cluster: it is no seed, or has the data of an earlier cluster. */
+  | "no-cluster"
+  /** These seeds haven't confirmed the ids that this one sees. That takes a round, unless their lists of seeds differ. */
+  | "unconfirmed";
+
+export type StartDecision =
+  /** Take the drawn id, as one of `firstMembers`. `isLate`: another seed has begun, and the cluster may have data. */
+  | {
+      readonly type: "begin";
+      readonly clusterId: bigint;
+      readonly firstMembers: readonly Pick<MemberAttributes, "id" | "peerUrls">[];
+      readonly isLate: boolean;
+    }
+  /** Take the drawn id. The cluster began with it, and has changed since, so its first members must be learned from the log. */
+  | { readonly type: "catch-up"; readonly clusterId: bigint; readonly members: readonly ClusterMember[] }
+  | { readonly type: "join"; readonly leader: Peer; readonly request: JoinRequest }
+  | { readonly type: "wait"; readonly cause: WaitCause; readonly peers: readonly Peer[] };
+
+/** `answers` has every known peer but this member. `seen` is for its next EmptyReport. */
+export function decideStart(
+  self: Self,
+  answers: readonly PeerAnswer[],
+): { readonly decision: StartDecision; readonly seen: readonly MemberId[] } {
+  const members = answers.flatMap(({ peer, report }) => (report?.type === "member" ? [{ peer, report }] : []));
+  if (members.length > 0) return { decision: decideInCluster(self, members), seen: [] };
+  const silent = answers.filter(({ report }) => report === undefined);
+  if (silent.length > 0) return { decision: wait("silent", silent), seen: [] };
+  const { id, peerUrls } = self;
+  if (id === undefined || !self.isSeed) return { decision: wait("no-cluster", answers), seen: [] };
+
+  const seeds = answers.flatMap(({ peer, isSeed, report }) =>
+    isSeed && report?.type === "empty" ? [{ peer, report }] : [],
+  );
+  if (!self.hasListened) return { decision: wait("unconfirmed", seeds), seen: [] };
+  const firstMembers = [
+    { id, peerUrls },
+    ...seeds.map(({ peer, report }) => ({ id: report.id, peerUrls: peer.peerUrls })),
+  ];
+  // Two URLs that lead to one process would give it two votes.
+  const seen = [...new Set(firstMembers.map((member) => member.id))].sort((a, b) => (a < b ? -1 : 1));
+  if (seen.length < firstMembers.length) return { decision: wait("unconfirmed", seeds), seen: [] };
+  const unconfirmed = seeds.filter(({ report }) => report.seen.join() !== seen.join());
+  if (unconfirmed.length > 0) return { decision: wait("unconfirmed", unconfirmed), seen };
+  return { decision: { type: "begin", clusterId: clusterIdOf(firstMembers), firstMembers, isLate: false }, seen };
+}
+
+interface MemberAnswer {
+  readonly peer: Peer;
+  readonly report: IdentifiedReport;
+}
+
+/** Any member forbids a new cluster, whatever its cluster's id. */
+function decideInCluster(self: Self, answers: readonly MemberAnswer[]): StartDecision {
+  if (new Set(answers.map(({ report }) => report.clusterId)).size > 1) return wait("two-clusters", answers);
+  const listing = answers.find(({ report }) => report.members.some(({ id }) => id === self.id))?.report;
+  if (listing !== undefined) {
+    const { clusterId, members } = listing;
+    return clusterIdOf(members) === clusterId
+      ? { type: "begin", clusterId, firstMembers: members, isLate: true }
+      : { type: "catch-up", clusterId, members };
+  }
+  const leader = answers.find(({ report }) => report.isLeader);
+  if (leader === undefined) return wait("no-leader", answers);
+  if (!leader.report.servesJoin) return wait("leader-without-auto", [leader]);
+  const { name, peerUrls, isLearner } = self;
+  const replaces = leader.report.members.find((member) => sharesUrl(member, self))?.id;
+  return { type: "join", leader: leader.peer, request: { name, peerUrls, isLearner, replaces } };
+}
+
+/** The ids are random, so a cluster that begins again at the same URLs gets another id, and the members of the two refuse each other. */
+function clusterIdOf(firstMembers: readonly Pick<MemberAttributes, "id">[]): bigint {
+  return firstMembers.reduce((sum, { id }) => sum ^ id, 0n);
+}
+
+function wait(cause: WaitCause, answers: readonly { readonly peer: Peer }[]): StartDecision {
+  return { type: "wait", cause, peers: answers.map(({ peer }) => peer) };
+}

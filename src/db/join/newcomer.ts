@@ -1,0 +1,81 @@
+// A member without an identity, from one round of questions to the next.
+//
+// Problem: members 1 to 5, of which 1, 2 and 3 are the seeds. These three lose their disks, and find each other empty. They would begin a second
+// cluster beside 4 and 5, which aren't in their flags.
+//
+// Idea: a member announces itself to each member of its cluster that it has no connection to. A seed listens for a while before it may begin. A
+// peer that it has heard of is asked in every later round, and from then on that peer's silence forbids a new cluster.
+import type { MemberId } from "../../base/index.ts";
+import { decideStart, type EmptyReport, type PeerReport, type StartDecision } from "./decision.ts";
+import { type Peer, sharesUrl } from "./peer.ts";
+
+/** The pause between two rounds. */
+export const ROUND_INTERVAL_MS = 100;
+/** The pause between two announcements to one peer. */
+export const ANNOUNCE_INTERVAL_MS = 400;
+const LISTEN_MS = 5 * ANNOUNCE_INTERVAL_MS;
+/** Far more than a cluster has members. */
+const PEERS_MAX = 64;
+
+interface NewcomerOptions extends Peer {
+  /** Random, and already on disk. Undefined: the directory holds the data of a removed member. */
+  readonly id: MemberId | undefined;
+  /** All of --initial-cluster, with or without this member. */
+  readonly seeds: readonly Peer[];
+}
+
+/** Rounds must not overlap: ask all `peers`, wait for every answer or its timeout, and then call `decide`. */
+export class Newcomer {
+  private readonly self: NewcomerOptions;
+  private readonly startedMs: number;
+  private readonly known: Peer[];
+  private seen: readonly MemberId[] = [];
+  private isLearner = false;
+  private hasIdentity = false;
+
+  /** `now`: when its peer port opened. */
+  constructor(self: NewcomerOptions, now: number) {
+    this.self = self;
+    this.startedMs = now;
+    this.known = self.seeds.filter(({ name }) => name !== self.name);
+  }
+
+  /** The peers to ask in the next round. */
+  get peers(): readonly Peer[] {
+    return [...this.known];
+  }
+
+  /** Its answer to a peer. Undefined: it must not answer, because it isn't empty. */
+  get report(): EmptyReport | undefined {
+    const { id } = this.self;
+    return id === undefined || this.hasIdentity ? undefined : { type: "empty", id, seen: this.seen };
+  }
+
+  /** A member of a cluster has announced itself, or is in another member's list. */
+  heardOf({ name, peerUrls }: Peer): void {
+    const peer = { name, peerUrls };
+    const isNew = peerUrls.length > 0 && ![this.self, ...this.known].some((other) => sharesUrl(other, peer));
+    if (isNew && this.known.length < PEERS_MAX) this.known.push(peer);
+  }
+
+  /** Ends a round. `reports` has the answers of those `peers` that responded. */
+  decide(reports: ReadonlyMap<Peer, PeerReport | undefined>, now: number): StartDecision {
+    const { self } = this;
+    const members = [...reports.values()].flatMap((report) => (report?.type === "member" ? report.members : []));
+    for (const member of members) this.heardOf(member);
+    // Remembered, because the leader forgets the role when it removes the former id.
+    this.isLearner ||= members.some((member) => member.isLearner && sharesUrl(member, self));
+    const { decision, seen } = decideStart(
+      {
+        ...self,
+        isSeed: self.seeds.some(({ name }) => name === self.name),
+        isLearner: this.isLearner,
+        hasListened: now - this.startedMs >= LISTEN_MS,
+      },
+      this.known.map((peer) => ({ peer, isSeed: self.seeds.includes(peer), report: reports.get(peer) })),
+    );
+    this.seen = seen;
+    this.hasIdentity = decision.type === "begin" || decision.type === "catch-up";
+    return decision;
+  }
+}

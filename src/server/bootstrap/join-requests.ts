@@ -1,0 +1,60 @@
+// The two requests of --initial-cluster-state=auto on the peer port. docs/peer-protocol.md describes them.
+import * as z from "zod";
+import { printable } from "../../base/index.ts";
+import { peerAddressOf } from "../../db/adapters/index.ts";
+import type { JoinOutcome, JoinRequest, Peer } from "../../db/join/index.ts";
+import { ask, type PeerAccess } from "./peer-request.ts";
+import { decimalId, memberList, parseJson, withDecimalIds } from "./remote-cluster.ts";
+
+export const JOIN_PATH = "/join";
+export const ANNOUNCE_PATH = "/announce";
+
+/** The leader commits up to three entries. A newcomer that gave up sooner would replace each id that it was about to get. */
+const JOIN_TIMEOUT_MS = 30_000;
+
+const peerSchema = z.object({
+  name: z.string().max(1024).default(""),
+  peerUrls: z.array(z.string().refine((url) => peerAddressOf(url) !== undefined)).min(1),
+});
+const requestSchema = peerSchema.extend({ replaces: decimalId.optional(), isLearner: z.boolean().default(false) });
+const outcomeSchema = z.discriminatedUnion("type", [
+  z.object({ type: z.literal("admitted"), id: decimalId, members: memberList }),
+  z.object({ type: z.literal("refused"), reason: z.string().transform(printable) }),
+]);
+
+/** Undefined: the leader didn't answer. It may have carried out the request. */
+export async function requestJoin(
+  leader: Peer,
+  request: JoinRequest,
+  access: PeerAccess,
+): Promise<JoinOutcome | undefined> {
+  const text = await post(leader, JOIN_PATH, { ...access, body: withDecimalIds(request), timeoutMs: JOIN_TIMEOUT_MS });
+  return text === undefined ? undefined : parseJson(text, outcomeSchema);
+}
+
+/** Notifies `peer` that `self` is a member of a cluster. */
+export async function announce(peer: Peer, { name, peerUrls }: Peer, access: PeerAccess): Promise<void> {
+  await post(peer, ANNOUNCE_PATH, { ...access, body: JSON.stringify({ name, peerUrls }) });
+}
+
+/** Undefined if the body is invalid. */
+export function joinRequestIn(body: string): JoinRequest | undefined {
+  const request = parseJson(body, requestSchema);
+  // The leader marks an id as used by its name, so that must not be empty.
+  return request && { ...request, name: request.name || request.peerUrls.join(), replaces: request.replaces };
+}
+
+/** Undefined if the body is invalid. */
+export function announcerIn(body: string): Peer | undefined {
+  return parseJson(body, peerSchema);
+}
+
+/** Tries the URLs in turn, until one answers. */
+async function post({ peerUrls }: Peer, path: string, options: Parameters<typeof ask>[2]): Promise<string | undefined> {
+  for (const url of peerUrls) {
+    const address = peerAddressOf(url);
+    const text = address && (await ask(address, path, { ...options, method: "POST" }));
+    if (text !== undefined) return text;
+  }
+  return undefined;
+}
