@@ -154,9 +154,10 @@ function oldSpaceBytes(): number {
   );
 }
 
-/** --max-old-space-size or --max-semi-space-size, if Node was started with it. */
+/** --max-old-space-size or --max-semi-space-size, if Node was started with it and applies it. */
 function givenBytes(space: "old" | "semi"): number | undefined {
   const options = [process.env["NODE_OPTIONS"] ?? "", ...process.execArgv].join(" ");
+  if (space === "old" && /--max[-_]old[-_]space[-_]size[-_]percentage/.test(options)) return undefined;
   const given = [...options.matchAll(new RegExp(`--max[-_]${space}[-_]space[-_]size[= ](\\d+)`, "g"))].at(-1)?.[1];
   return given === undefined ? undefined : Number(given) * MIB;
 }
