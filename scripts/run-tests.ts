@@ -1,5 +1,5 @@
 // Runs tiers of tests with Node's runner on all cores, and prints the slowest files of each.
-// Usage: run-tests.ts [--tier quick|e2e|sim]... [WORD...]
+// Usage: run-tests.ts [--tier quick|e2e|sim|deploy]... [WORD...]
 // Words select the files whose path contains one of them. Without --tier, words select from every tier, and no words mean the quick tier.
 import { mkdirSync, writeFileSync } from "node:fs";
 import { availableParallelism } from "node:os";

@@ -2,7 +2,7 @@
 import { globSync } from "node:fs";
 import path from "node:path";
 
-export const TIERS = ["quick", "e2e", "sim"] as const;
+export const TIERS = ["quick", "e2e", "sim", "deploy"] as const;
 
 export type Tier = (typeof TIERS)[number];
 
@@ -32,20 +32,26 @@ const PATTERNS: Readonly<Record<Tier, readonly string[]>> = {
     "test/{api/fuzz,wal/crash,adapters/damaged-log}.test.ts",
     "src/testing/{simulate,engine/run-seed}.test.ts",
   ],
+  // The files of deploy/, under the programs that read them.
+  deploy: ["test/deploy/**"],
 };
 
 /** Programs from the system's packages. The quick tier runs without them. */
 export const SYSTEM_PROGRAMS = [
+  "buildah",
   "chromium",
   "curl",
+  "docker-compose",
   "etcd",
   "etcdctl",
   "haproxy",
+  "helm",
   "kube-apiserver",
   "nft",
   "nginx",
   "openssl",
   "patroni",
+  "promtool",
   "python3",
   "redis-server",
 ];
@@ -60,6 +66,6 @@ export function testFilesByTier(root: string): Record<Tier, string[]> {
       if (matches.length === 0) throw new Error(`no test file matches ${pattern} of the tier ${tier}`);
       return matches.filter((file) => remaining.delete(file));
     });
-  const [e2e, sim, smoke] = [take("e2e"), take("sim"), take("quick")];
-  return { quick: [...smoke, ...remaining], e2e, sim };
+  const [e2e, sim, deploy, smoke] = [take("e2e"), take("sim"), take("deploy"), take("quick")];
+  return { quick: [...smoke, ...remaining], e2e, sim, deploy };
 }

@@ -1,9 +1,25 @@
-// The system's programs that e2e tests need: their paths, and the reason to skip a test if one is missing.
+// The system's programs that tests need: their paths, and the reason to skip a test if one is missing.
 import { spawnSync } from "node:child_process";
 import { existsSync, globSync } from "node:fs";
 import path from "node:path";
 
+const INSTALL_KUBERNETES = "micromamba create -p /opt/k8s -c conda-forge kubernetes-server=1.34.3";
+const INSTALL_DEPLOY_TOOLS = "micromamba create -p /opt/deploy-tools -c conda-forge kubernetes-helm docker-compose";
+
+/** Where .ci/run puts the programs that Debian lacks. */
+const CONDA_FOLDERS = ["/opt/k8s/bin", "/opt/deploy-tools/bin"];
+
 const INSTALL_COMMANDS: Readonly<Record<string, string>> = {
+  buildah: "apt-get install buildah netavark",
+  "docker-compose": INSTALL_DEPLOY_TOOLS,
+  helm: INSTALL_DEPLOY_TOOLS,
+  "kube-apiserver": INSTALL_KUBERNETES,
+  "kube-controller-manager": INSTALL_KUBERNETES,
+  "kube-scheduler": INSTALL_KUBERNETES,
+  kubectl: INSTALL_KUBERNETES,
+  promtool: "apt-get install prometheus",
+  strace: "apt-get install strace",
+  "systemd-analyze": "apt-get install systemd",
   etcd: "apt-get install etcd-server",
   etcdctl: "apt-get install etcd-client",
   curl: "apt-get install curl",
@@ -43,12 +59,9 @@ export function skipWithout(...programs: readonly string[]): string | false {
   return `${missing.join(", ")} not found; on Debian: ${how.join(" && ")}`;
 }
 
-export const WITHOUT_KUBERNETES =
-  "kube-apiserver not found; micromamba create -p /opt/k8s -c conda-forge kubernetes-server=1.34.3";
-
-/** The Kubernetes API server, on the PATH or where .ci/run puts it; undefined when it is not installed. */
-export function kubeApiServer(): string | undefined {
-  return findProgram("kube-apiserver") ?? globSync("/opt/k8s/bin/kube-apiserver")[0];
+/** The path of a program that may be in one of CONDA_FOLDERS; its bare name if it is not installed. */
+export function condaProgram(program: string): string {
+  return findProgram(program) ?? program;
 }
 
 /** As skipWithout, for a package of the system's Python. */
@@ -57,8 +70,8 @@ export function skipWithoutPython(module: string): string | false {
   return status === 0 ? false : `Python's ${module} not found; on Debian: ${INSTALL_COMMANDS["python3"]}`;
 }
 
-/** The path of a program on the PATH; undefined if there is none. */
+/** The path of a program on the PATH or in CONDA_FOLDERS; undefined if there is none. */
 export function findProgram(program: string): string | undefined {
-  const folders = (process.env["PATH"] ?? "").split(path.delimiter);
+  const folders = [...(process.env["PATH"] ?? "").split(path.delimiter), ...CONDA_FOLDERS];
   return folders.map((folder) => path.join(folder, program)).find(existsSync);
 }

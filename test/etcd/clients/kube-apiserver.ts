@@ -12,7 +12,7 @@ import type { Cluster } from "../../support/cluster/cluster.ts";
 import { freePorts } from "../../support/cluster/ports.ts";
 import { eventually } from "../../support/eventually.ts";
 import { RunningProgram } from "../../support/run-program.ts";
-import { kubeApiServer } from "../../support/system-programs.ts";
+import { condaProgram } from "../../support/system-programs.ts";
 
 const NAMESPACE = "/api/v1/namespaces/default";
 const CONFIG_MAPS = `${NAMESPACE}/configmaps`;
@@ -34,7 +34,7 @@ export class KubeApiServer implements AsyncDisposable {
     const { privateKey } = generateKeyPairSync("ec", { namedCurve: "P-256" });
     writeFileSync(key, privateKey.export({ type: "sec1", format: "pem" }));
     writeFileSync(tokens, `${this.#token},admin,admin,system:masters\n`);
-    this.#program = new RunningProgram(kubeApiServer() ?? "kube-apiserver", [
+    this.#program = new RunningProgram(condaProgram("kube-apiserver"), [
       `--etcd-servers=${endpoints}`,
       ...["--bind-address=127.0.0.1", `--secure-port=${port}`, `--cert-dir=${directory}`],
       ...["--advertise-address=127.0.0.1", "--endpoint-reconciler-type=none"], // the others refuse a loopback address

@@ -3,12 +3,12 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { Cluster } from "../../support/cluster/cluster.ts";
-import { kubeApiServer, WITHOUT_KUBERNETES } from "../../support/system-programs.ts";
+import { skipWithout } from "../../support/system-programs.ts";
 import { KubeApiServer } from "./kube-apiserver.ts";
 import { productUnderTest } from "./product.ts";
 
 const product = productUnderTest();
-const skip = kubeApiServer() === undefined && WITHOUT_KUBERNETES;
+const skip = skipWithout("kube-apiserver");
 /** Streams wait for three of these. On a busy machine an election must not take longer. */
 const ELECTION_TIMEOUT = "--election-timeout=2000";
 
