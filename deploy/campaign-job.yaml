@@ -1,4 +1,4 @@
-# A campaign of `keelson simulate` in four shards, as an Indexed Job. Needs Kubernetes 1.33. See docs/shards.md.
+# A campaign of `keelson simulate` in four shards, as an Indexed Job. Needs Kubernetes 1.29. See docs/shards.md.
 # Set the image and the seeds. To change the number of shards, change `completions`, `parallelism` and the N of --shard.
 apiVersion: v1
 kind: PersistentVolumeClaim
@@ -29,7 +29,8 @@ spec:
         onPodConditions:
           - type: DisruptionTarget
             status: "True"
-      # A seed failed (1), or the flags or the report were refused (2). A retry would end the same way. The other shards continue.
+      # A seed failed or the volume is full (1), or the flags or the report were refused (2).
+      # A retry would end the same way. The other shards continue.
       - action: FailIndex
         onExitCodes:
           containerName: shard

@@ -16,7 +16,7 @@ const PATTERNS: Readonly<Record<Tier, readonly string[]>> = {
     "test/torture/{network/network,torture,soak/soak}.test.ts",
     "test/client/{processes/*,connection/{tls,hanging},event-loop/event-loop-stall}.test.ts",
     "src/course/replica/main.test.ts",
-    "test/course/{command,replicas,planted/diagnosis,projects,explain/planted-mistakes}.test.ts",
+    "test/course/{command,shards,replicas,planted/diagnosis,projects,explain/planted-mistakes}.test.ts",
     "test/trace/course-trace.test.ts",
     "src/server/tls/{peer-sockets,secure-sockets,security}.test.ts",
     "src/platform/pki/revocation-list.test.ts",

@@ -91,7 +91,7 @@ for (const { name } of COMMAND_GROUPS.flatMap(({ entries }) => entries)) {
   });
 }
 
-for (const page of ["command-line", "scenarios", "simulator"]) {
+for (const page of ["command-line", "scenarios", "shards", "simulator"]) {
   test(`the examples of ${page}.md are valid`, async () => {
     const examples = examplesIn(readFileSync(path.join(PACKAGE_ROOT, "docs", `${page}.md`), "utf8"));
     assert.ok(examples.length > 0);

@@ -19,7 +19,11 @@ const SOUND: TaskReport = {
   traceHash: "0123456789abcdef",
 };
 
+/** A sound seed, whose worker gets the signal that a scheduler sends to all processes of a job. */
+const SIGNALLED = "17";
+
 const run: RunTask = ({ seed }) => {
+  if (seed === SIGNALLED) process.kill(process.pid, "SIGTERM");
   switch (ODDITIES[seed]) {
     case "violation":
       return { ...SOUND, failure: { oracle: "ghost", rule: "R0 nothing is made up", detail: "it was", at: 1234 } };

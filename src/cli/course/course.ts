@@ -107,11 +107,9 @@ async function runCourse(names: readonly string[], options: CourseOptions): Prom
 export function printResults(results: readonly ReportedRun[]): void {
   const colors = wantsColors(process.stdout, process.env);
   const [only] = results;
-  if (only === undefined) process.stdout.write("This shard has no runs: there are more shards than runs.\n");
-  else
-    process.stdout.write(
-      `${results.length === 1 ? formatRun(only, { colors }) : formatSummary(results, { colors })}\n`,
-    );
+  const none = "This shard has no runs: there are more shards than runs.";
+  const text = results.length > 1 ? formatSummary(results, { colors }) : only && formatRun(only, { colors });
+  process.stdout.write(`${text ?? none}\n`);
 }
 
 /** Sets the exit status. Shows the runs in the browser, or after a failure offers to. */

@@ -3,6 +3,12 @@ import * as z from "zod";
 import { PROVENANCE, SHARD } from "../../lab/shards/index.ts";
 import { METRICS } from "../runner/result/result.ts";
 
+const COUNTERS = [
+  ...["died", "killed", "restarted", "totalMessages", "droppedMessages", "blockedMessages", "bytesBetweenReplicas"],
+  ...["messagesDuplicated", "messagesReordered", "gets", "puts", "getsNotGenerated", "incorrect", "duplicates"],
+  ...["redirects", "getFailures", "putFailures", "unansweredGets", "unansweredPuts"],
+];
+
 const count = z.int().min(0);
 const measured = z.number().optional();
 const latency = z.object({ count, mean: measured, median: measured, p99: measured, max: measured });
@@ -31,6 +37,7 @@ const run = z.object({
   scores: z.array(score),
   verdicts: z.array(verdict),
   statistics: z.object({
+    ...Object.fromEntries(COUNTERS.map((name) => [name, count])),
     leaders: z.array(z.string()),
     hopLatency: latency,
     endToEndLatency: latency,

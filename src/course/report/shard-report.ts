@@ -32,7 +32,7 @@ export interface CourseShard extends Shard {
   readonly repeat: number;
 }
 
-/** The report of a shard. It has `passed` only once it has all its runs. */
+/** The report of a shard. `passed` is false until it has all its runs. */
 export interface ShardReport extends JsonReport {
   readonly shard?: CourseShard;
 }

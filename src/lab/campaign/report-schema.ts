@@ -43,6 +43,17 @@ const sample = z.object({
   tiers: z.record(z.string(), z.string()),
 });
 
+const distribution = z.object({
+  config: z.string(),
+  runs: count,
+  passes: count,
+  passRate: z.object({ low: amount, high: amount }),
+  measures: z.array(
+    z.object({ measure: z.string(), min: amount, p10: amount, median: amount, p90: amount, max: amount }),
+  ),
+  failed: z.array(z.object({ seed, reason: z.string() })),
+});
+
 const shard = SHARD.safeExtend({
   seeds: range,
   limitSeconds: amount,
@@ -65,6 +76,7 @@ export const REPORT_FIELDS = z.object({
   }),
   seeds: z.array(range),
   totals,
-  figures: z.record(z.string(), amount),
+  figures: z.object({ virtualHours: amount, timesRealTimePerCore: amount, eventsPerSecond: amount }),
+  distributions: z.array(distribution).optional(),
   shard: shard.optional(),
 });

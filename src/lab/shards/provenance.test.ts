@@ -1,0 +1,26 @@
+// The build in a provenance follows the code that runs, and nothing else.
+import assert from "node:assert/strict";
+import { mkdirSync, writeFileSync } from "node:fs";
+import path from "node:path";
+import { test } from "node:test";
+import { temporaryDirectory } from "../../../test/support/temporary-directory.ts";
+import { provenanceOf } from "./provenance.ts";
+
+function buildOf(files: Readonly<Record<string, string>>): string | undefined {
+  const root = temporaryDirectory();
+  for (const [file, text] of Object.entries(files)) {
+    mkdirSync(path.dirname(path.join(root, file)), { recursive: true });
+    writeFileSync(path.join(root, file), text);
+  }
+  return provenanceOf({ root, version: "1.0.0" }).build;
+}
+
+for (const [kind, code, other] of [
+  ["an image or a package", "dist/programs/worker.mjs", "docs/shards.md"],
+  ["a clone", "src/raft/log.ts", "src/raft/log.test.ts"],
+] as const) {
+  test(`the build of ${kind} is the same in any directory, and changes with its code`, () => {
+    assert.equal(buildOf({ [code]: "one" }), buildOf({ [code]: "one", [other]: "" }));
+    assert.notEqual(buildOf({ [code]: "one" }), buildOf({ [code]: "two" }));
+  });
+}
