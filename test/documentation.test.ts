@@ -41,6 +41,14 @@ test("the messages that docs/operating.md explains are those of the program", ()
   }
 });
 
+test("the reasons that docs/joining.md explains are those of the program", () => {
+  const source = ["src/server/bootstrap/auto-start.ts", "src/db/join/admission.ts"].map(read).join("\n");
+  const [, , ...rows] = tableAfter(read("docs/joining.md"), "## When a member waits");
+  assert.ok(rows.length > 6);
+  for (const part of rows.flatMap(([reason = ""]) => reason.split(/: | X |\.\.\./)))
+    assert.ok(source.includes(part.trim()), `no message has "${part.trim()}"`);
+});
+
 /** The anchor that GitHub makes of a heading. */
 function anchorOf(heading: string): string {
   return heading

@@ -76,9 +76,14 @@ class Service {
     await this.copy(name).stop("SIGKILL");
     await eventually("the member exits", () => hasExited(member));
   }
+
+  async wipe(name: Name): Promise<void> {
+    await this.kill(name, { withMember: true });
+    await this.#machines.get(name)?.run(`rm -r ${OPTIONS.dir}`);
+  }
 }
 
-test("copies that start one by one form a cluster, and lose no write to kill -9 or a rolling restart", {
+test("copies that start one by one form a cluster, and lose no write to kill -9, a rolling restart or a lost disk", {
   skip,
 }, async () => {
   await using network = new Network();
@@ -104,6 +109,11 @@ test("copies that start one by one form a cluster, and lose no write to kill -9 
   await Promise.all(names.map((name) => service.kill(name, { withMember: true })));
   await Promise.all(names.map((name) => service.start(name)));
   await service.writes(...names);
+
+  await service.wipe("c");
+  await service.start("c");
+  await service.writes(...names);
+  assert.ok(service.history.some(({ output }) => output.includes("removed the former id")));
 
   const acknowledged = service.history.flatMap(acknowledgedBy);
   for (const name of names) {

@@ -183,17 +183,31 @@ test("members with certificates and a secret start one by one, and keep both pri
       () => true,
     ),
   );
-  // The data of b was temporary. It learns that from a, usually after `open` has resolved.
-  const startEmpty = async (): Promise<void> => {
-    await using empty = await open({ ...options, name: "b" });
-    await empty.ready();
-  };
-  await assert.rejects(startEmpty(), /cannot start: member \w+ has already been bootstrapped/);
+  {
+    // The data of b was temporary, and a alone has no quorum to replace it.
+    await using _empty = await open({ ...options, name: "b" });
+    await eventually("b says why it waits", () =>
+      log().includes("the cluster has no leader that this member can reach"),
+    );
+  }
 
   const waiting = assert.rejects(a.ready(), /was stopped/);
   await Promise.all([a.stop(), waiting]);
   await assert.rejects(open({ dir }), /holds a member of the cluster https:.*; open it with its `name` and `cluster`$/);
   await assert.rejects(open({ ...options, name: "b", dir }), /holds the member at https:.*, not "b"/);
+});
+
+test("without a secret, a member that has lost its data is refused", async (t) => {
+  logOf(t);
+  const cluster = await clusterOf("a", "b");
+  await using a = await open({ cluster, name: "a" });
+  const startEmpty = async (): Promise<void> => {
+    await using b = await open({ cluster, name: "b" });
+    await b.ready();
+    await eventually("a knows b", async () => (await a.cluster.members()).every(({ name }) => name !== ""));
+  };
+  await startEmpty();
+  await assert.rejects(startEmpty(), /cannot start: member \w+ has already been bootstrapped/);
 });
 
 test("a member that is stopping doesn't warn that its peers are gone", linux, async (t) => {
