@@ -33,10 +33,11 @@ function addNode(): void {
 
 function addPackage(): void {
   for (const file of [...PACKAGE_FILES, ...dependencyFiles()]) copy(path.join(SOURCE, file), path.join(PACKAGE, file));
-  // The package's own launchers are shell scripts.
-  const launcherOf = (program: string): string => `#!${NODE}\nimport "${PACKAGE}/dist/programs/${program}.mjs";\n`;
-  write("/usr/local/bin/keelson", launcherOf("keelson"), 0o755);
-  write(`${PACKAGE}/3700kvstore`, launcherOf("3700kvstore"), 0o755);
+  // A clone that was made under a strict umask has files that the image's user couldn't read.
+  for (const entry of globSync(`${root}${PACKAGE}/**`, { withFileTypes: true }))
+    chmodSync(path.join(entry.parentPath, entry.name), entry.isDirectory() ? 0o755 : 0o644);
+  // bin/keelson is a shell script.
+  write("/usr/local/bin/keelson", `#!${NODE}\nimport "${PACKAGE}/dist/programs/keelson.mjs";\n`, 0o755);
 }
 
 function dependencyFiles(): readonly string[] {
@@ -76,11 +77,6 @@ function addSystemFiles(): void {
   write("/etc/nsswitch.conf", "hosts: files dns\n");
   mkdirSync(path.join(root, "tmp"));
   chmodSync(path.join(root, "tmp"), 0o1777);
-  // A clone that was made under a strict umask has files that the image's user couldn't read.
-  for (const entry of globSync(`${root}${PACKAGE}/**`, { withFileTypes: true })) {
-    const isExecutable = entry.isDirectory() || entry.name === "3700kvstore";
-    chmodSync(path.join(entry.parentPath, entry.name), isExecutable ? 0o755 : 0o644);
-  }
 }
 
 function copy(from: string, to = from): void {

@@ -29,7 +29,7 @@ describe("the image", { skip: skipWithoutImage() }, () => {
     const executables = where((stats) => stats.isFile() && (stats.mode & 0o111) !== 0);
     assert.deepEqual(
       executables.filter((file) => !/\.so(\.\d+)*$/.test(file)),
-      ["opt/keelson/3700kvstore", "usr/local/bin/keelson", "usr/local/bin/node"],
+      ["usr/local/bin/keelson", "usr/local/bin/node"],
     );
     assert.deepEqual(image.config.user, { uid: 65532, gid: 65532 });
     assert.deepEqual(
