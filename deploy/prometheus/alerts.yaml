@@ -1,0 +1,102 @@
+# Prometheus alert rules for Keelson. docs/monitoring.md says what to do about each.
+#
+# They apply to scrape jobs whose name contains "keelson". The targets of one job, in one Kubernetes namespace if they have that label, count as
+# one cluster.
+groups:
+  - name: keelson
+    rules:
+      - alert: KeelsonMemberDown
+        expr: up{job=~".*keelson.*"} == 0
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: "{{ $labels.instance }} doesn't answer Prometheus."
+
+      - alert: KeelsonMajorityDown
+        expr: avg by (job, namespace) (up{job=~".*keelson.*"}) <= 0.5
+        for: 2m
+        labels: { severity: critical }
+        annotations:
+          summary: "At least half of the members of {{ $labels.job }} don't answer Prometheus."
+
+      - alert: KeelsonNoLeader
+        expr: etcd_server_has_leader{job=~".*keelson.*"} == 0
+        for: 1m
+        labels: { severity: critical }
+        annotations:
+          summary: "{{ $labels.instance }} has no leader, so it serves no writes and no linearizable reads."
+
+      # Unlike KeelsonMemberDown, this also sees a member that has left service discovery.
+      - alert: KeelsonPeerUnreachable
+        expr: etcd_network_known_peers{job=~".*keelson.*"} unless etcd_network_active_peers{job=~".*keelson.*"}
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: "{{ $labels.instance }} has no connection to member {{ $labels.Remote }}."
+
+      # A rolling restart of five members causes up to five changes.
+      - alert: KeelsonFrequentElections
+        expr: max by (job, namespace) (increase(etcd_server_leader_changes_seen_total{job=~".*keelson.*"}[15m])) > 6
+        labels: { severity: warning }
+        annotations:
+          summary: "The leader of {{ $labels.job }} changed more than 6 times in 15 minutes."
+
+      # The other codes report a mistake of the client, and streams end with Unavailable in normal operation.
+      - alert: KeelsonFailingRequests
+        expr: |
+          sum by (job, namespace, instance) (rate(grpc_server_handled_total{job=~".*keelson.*", grpc_type="unary", grpc_code=~"Unavailable|DeadlineExceeded|ResourceExhausted|Internal|DataLoss"}[5m]))
+          /
+          sum by (job, namespace, instance) (rate(grpc_server_handled_total{job=~".*keelson.*", grpc_type="unary"}[5m]))
+          > 0.05
+        for: 10m
+        labels: { severity: warning }
+        annotations:
+          summary: "{{ $labels.instance }} fails more than 5 % of its requests."
+
+      - alert: KeelsonSlowDisk
+        expr: histogram_quantile(0.99, rate(etcd_disk_wal_fsync_duration_seconds_bucket{job=~".*keelson.*"}[5m])) > 0.25
+        for: 10m
+        labels: { severity: warning }
+        annotations:
+          summary: "{{ $labels.instance }} needs more than 250 ms for 1 % of the syncs of its log."
+
+      - alert: KeelsonSlowPeer
+        expr: histogram_quantile(0.99, rate(etcd_network_peer_round_trip_time_seconds_bucket{job=~".*keelson.*"}[5m])) > 0.2
+        for: 10m
+        labels: { severity: warning }
+        annotations:
+          summary: "{{ $labels.instance }} needs more than 200 ms for 1 % of its round trips to member {{ $labels.To }}."
+
+      # The quota counts the bytes of keys and values. The pages in use are more than that, so this alert may come early.
+      - alert: KeelsonQuotaAlmostFull
+        expr: etcd_mvcc_db_total_size_in_use_in_bytes{job=~".*keelson.*"} / etcd_server_quota_backend_bytes{job=~".*keelson.*"} > 0.8
+        for: 10m
+        labels: { severity: warning }
+        annotations:
+          summary: "The pages in use on {{ $labels.instance }} exceed 80 % of its quota."
+
+      # Every member reports every alarm.
+      - alert: KeelsonNoSpace
+        expr: max by (job, namespace, server_id) (etcd_debugging_server_alarms{job=~".*keelson.*", alarm_type="NOSPACE"})
+        labels: { severity: critical }
+        annotations:
+          summary: "Member {{ $labels.server_id }} is out of space, so {{ $labels.job }} refuses writes."
+
+      - alert: KeelsonCorrupt
+        expr: max by (job, namespace, server_id) (etcd_debugging_server_alarms{job=~".*keelson.*", alarm_type="CORRUPT"})
+        labels: { severity: critical }
+        annotations:
+          summary: "The members of {{ $labels.job }} have different data. The alarm names member {{ $labels.server_id }}."
+
+      # Automatic renewal usually begins 30 days before the end.
+      - alert: KeelsonCertificateExpiring
+        expr: keelson_certificate_expiry_timestamp_seconds{job=~".*keelson.*"} - time() < 14 * 86400
+        labels: { severity: warning }
+        annotations:
+          summary: "The certificate in {{ $labels.file }} on {{ $labels.instance }} is valid for less than 14 days."
+
+      - alert: KeelsonRefusingConnections
+        expr: increase(keelson_refused_connections_total{job=~".*keelson.*"}[10m]) > 0
+        labels: { severity: warning }
+        annotations:
+          summary: "{{ $labels.instance }} refuses connections, because it is at its limit of open files."

@@ -1,0 +1,244 @@
+# Cases for `promtool test rules`: each alert stays quiet, and then fires. A series has one value per minute.
+rule_files: [../../deploy/prometheus/alerts.yaml]
+evaluation_interval: 1m
+
+tests:
+  - name: a member that is down, but not one that restarts or belongs to another job
+    interval: 1m
+    input_series:
+      - series: 'up{job="keelson", instance="a"}'
+        values: 0x10
+      - series: 'up{job="keelson", instance="b"}'
+        values: 1x5 0 0 0 0 1
+      - series: 'up{job="etcd", instance="c"}'
+        values: 0x10
+    alert_rule_test:
+      - { alertname: KeelsonMemberDown, eval_time: 4m, exp_alerts: [] }
+      - alertname: KeelsonMemberDown
+        eval_time: 9m
+        exp_alerts:
+          - exp_labels: { job: keelson, instance: a, severity: warning }
+            exp_annotations:
+              summary: "a doesn't answer Prometheus."
+
+  - name: two members of three, but not one; each namespace counts alone
+    interval: 1m
+    input_series:
+      - series: 'up{job="keelson", instance="a", namespace="prod"}'
+        values: 0x10
+      - series: 'up{job="keelson", instance="b", namespace="prod"}'
+        values: 1x4 0x5
+      - series: 'up{job="keelson", instance="c", namespace="prod"}'
+        values: 1x10
+      - series: 'up{job="keelson", instance="d", namespace="test"}'
+        values: 1x10
+      - series: 'up{job="keelson", instance="e", namespace="test"}'
+        values: 1x10
+    alert_rule_test:
+      - { alertname: KeelsonMajorityDown, eval_time: 4m, exp_alerts: [] }
+      - alertname: KeelsonMajorityDown
+        eval_time: 8m
+        exp_alerts:
+          - exp_labels: { job: keelson, namespace: prod, severity: critical }
+            exp_annotations:
+              summary: "At least half of the members of keelson don't answer Prometheus."
+
+  - name: a member without a leader, but not an election
+    interval: 1m
+    input_series:
+      - series: 'etcd_server_has_leader{job="keelson", instance="a"}'
+        values: 1 0 1 0 0
+      - series: 'etcd_server_has_leader{job="keelson", instance="b"}'
+        values: 1 0 1 1 1
+    alert_rule_test:
+      - { alertname: KeelsonNoLeader, eval_time: 1m, exp_alerts: [] }
+      - alertname: KeelsonNoLeader
+        eval_time: 4m
+        exp_alerts:
+          - exp_labels: { job: keelson, instance: a, severity: critical }
+            exp_annotations:
+              summary: "a has no leader, so it serves no writes and no linearizable reads."
+
+  - name: a peer that has disconnected
+    interval: 1m
+    input_series:
+      - series: 'etcd_network_known_peers{job="keelson", instance="a", Remote="b0"}'
+        values: 1x12
+      - series: 'etcd_network_known_peers{job="keelson", instance="a", Remote="c0"}'
+        values: 1x12
+      - series: 'etcd_network_active_peers{job="keelson", instance="a", Remote="b0"}'
+        values: 1x12
+      - series: 'etcd_network_active_peers{job="keelson", instance="a", Remote="c0"}'
+        values: 1x5 stale
+    alert_rule_test:
+      - { alertname: KeelsonPeerUnreachable, eval_time: 10m, exp_alerts: [] }
+      - alertname: KeelsonPeerUnreachable
+        eval_time: 12m
+        exp_alerts:
+          - exp_labels: { job: keelson, instance: a, Remote: c0, severity: warning }
+            exp_annotations:
+              summary: "a has no connection to member c0."
+
+  - name: an election per minute, but not a rolling restart
+    interval: 1m
+    input_series:
+      - series: 'etcd_server_leader_changes_seen_total{job="keelson", instance="a"}'
+        values: 0x10 1+1x4 5x20 6+1x10
+      - series: 'etcd_server_leader_changes_seen_total{job="keelson", instance="b"}'
+        values: 0x10 1+1x4 5x20 6+1x10
+    alert_rule_test:
+      - { alertname: KeelsonFrequentElections, eval_time: 20m, exp_alerts: [] }
+      - alertname: KeelsonFrequentElections
+        eval_time: 45m
+        exp_alerts:
+          - exp_labels: { job: keelson, severity: warning }
+            exp_annotations:
+              summary: "The leader of keelson changed more than 6 times in 15 minutes."
+
+  - name: failures of the server, but not those of clients or streams
+    interval: 1m
+    input_series:
+      - series: 'grpc_server_handled_total{job="keelson", instance="a", grpc_type="unary", grpc_code="OK"}'
+        values: 0+90x20
+      - series: 'grpc_server_handled_total{job="keelson", instance="a", grpc_type="unary", grpc_code="Unavailable"}'
+        values: 0+10x20
+      - series: 'grpc_server_handled_total{job="keelson", instance="b", grpc_type="unary", grpc_code="Unavailable"}'
+        values: 0+2x20
+      - series: 'grpc_server_handled_total{job="keelson", instance="b", grpc_type="unary", grpc_code="PermissionDenied"}'
+        values: 0+90x20
+      - series: 'grpc_server_handled_total{job="keelson", instance="b", grpc_type="bidi_stream", grpc_code="Unavailable"}'
+        values: 0+90x20
+    alert_rule_test:
+      - { alertname: KeelsonFailingRequests, eval_time: 9m, exp_alerts: [] }
+      - alertname: KeelsonFailingRequests
+        eval_time: 15m
+        exp_alerts:
+          - exp_labels: { job: keelson, instance: a, severity: warning }
+            exp_annotations:
+              summary: "a fails more than 5 % of its requests."
+
+  - name: 5 % of slow syncs, but not 0.5 %
+    interval: 1m
+    input_series:
+      - series: 'etcd_disk_wal_fsync_duration_seconds_bucket{job="keelson", instance="a", le="0.128"}'
+        values: 0+950x20
+      - series: 'etcd_disk_wal_fsync_duration_seconds_bucket{job="keelson", instance="a", le="0.512"}'
+        values: 0+1000x20
+      - series: 'etcd_disk_wal_fsync_duration_seconds_bucket{job="keelson", instance="a", le="+Inf"}'
+        values: 0+1000x20
+      - series: 'etcd_disk_wal_fsync_duration_seconds_bucket{job="keelson", instance="b", le="0.128"}'
+        values: 0+995x20
+      - series: 'etcd_disk_wal_fsync_duration_seconds_bucket{job="keelson", instance="b", le="0.512"}'
+        values: 0+1000x20
+      - series: 'etcd_disk_wal_fsync_duration_seconds_bucket{job="keelson", instance="b", le="+Inf"}'
+        values: 0+1000x20
+    alert_rule_test:
+      - { alertname: KeelsonSlowDisk, eval_time: 9m, exp_alerts: [] }
+      - alertname: KeelsonSlowDisk
+        eval_time: 15m
+        exp_alerts:
+          - exp_labels: { job: keelson, instance: a, severity: warning }
+            exp_annotations:
+              summary: "a needs more than 250 ms for 1 % of the syncs of its log."
+
+  - name: 5 % of slow round trips, but not 0.5 %
+    interval: 1m
+    input_series:
+      - series: 'etcd_network_peer_round_trip_time_seconds_bucket{job="keelson", instance="a", To="b0", le="0.1024"}'
+        values: 0+950x20
+      - series: 'etcd_network_peer_round_trip_time_seconds_bucket{job="keelson", instance="a", To="b0", le="0.4096"}'
+        values: 0+1000x20
+      - series: 'etcd_network_peer_round_trip_time_seconds_bucket{job="keelson", instance="a", To="b0", le="+Inf"}'
+        values: 0+1000x20
+      - series: 'etcd_network_peer_round_trip_time_seconds_bucket{job="keelson", instance="a", To="c0", le="0.1024"}'
+        values: 0+995x20
+      - series: 'etcd_network_peer_round_trip_time_seconds_bucket{job="keelson", instance="a", To="c0", le="0.4096"}'
+        values: 0+1000x20
+      - series: 'etcd_network_peer_round_trip_time_seconds_bucket{job="keelson", instance="a", To="c0", le="+Inf"}'
+        values: 0+1000x20
+    alert_rule_test:
+      - { alertname: KeelsonSlowPeer, eval_time: 9m, exp_alerts: [] }
+      - alertname: KeelsonSlowPeer
+        eval_time: 15m
+        exp_alerts:
+          - exp_labels: { job: keelson, instance: a, To: b0, severity: warning }
+            exp_annotations:
+              summary: "a needs more than 200 ms for 1 % of its round trips to member b0."
+
+  - name: a store at 81 % of its quota, but not at 79 %
+    interval: 1m
+    input_series:
+      - series: 'etcd_mvcc_db_total_size_in_use_in_bytes{job="keelson", instance="a"}'
+        values: 79x14 81x15
+      - series: 'etcd_server_quota_backend_bytes{job="keelson", instance="a"}'
+        values: 100x30
+    alert_rule_test:
+      - { alertname: KeelsonQuotaAlmostFull, eval_time: 14m, exp_alerts: [] }
+      - alertname: KeelsonQuotaAlmostFull
+        eval_time: 26m
+        exp_alerts:
+          - exp_labels: { job: keelson, instance: a, severity: warning }
+            exp_annotations:
+              summary: "The pages in use on a exceed 80 % of its quota."
+
+  - name: one alert for the NOSPACE alarm that all members report
+    interval: 1m
+    input_series:
+      - series: 'etcd_debugging_server_alarms{job="keelson", instance="a", server_id="b0", alarm_type="NOSPACE"}'
+        values: _ _ 1
+      - series: 'etcd_debugging_server_alarms{job="keelson", instance="b", server_id="b0", alarm_type="NOSPACE"}'
+        values: _ _ 1
+      - series: 'etcd_debugging_server_alarms{job="keelson", instance="a", server_id="c0", alarm_type="CORRUPT"}'
+        values: 1 1 1
+    alert_rule_test:
+      - { alertname: KeelsonNoSpace, eval_time: 1m, exp_alerts: [] }
+      - alertname: KeelsonNoSpace
+        eval_time: 2m
+        exp_alerts:
+          - exp_labels: { job: keelson, server_id: b0, severity: critical }
+            exp_annotations:
+              summary: "Member b0 is out of space, so keelson refuses writes."
+
+  - name: the CORRUPT alarm, but not another
+    interval: 1m
+    input_series:
+      - series: 'etcd_debugging_server_alarms{job="keelson", instance="a", server_id="c0", alarm_type="CORRUPT"}'
+        values: _ _ 1
+      - series: 'etcd_debugging_server_alarms{job="keelson", instance="a", server_id="b0", alarm_type="NOSPACE"}'
+        values: 1 1 1
+    alert_rule_test:
+      - { alertname: KeelsonCorrupt, eval_time: 1m, exp_alerts: [] }
+      - alertname: KeelsonCorrupt
+        eval_time: 2m
+        exp_alerts:
+          - exp_labels: { job: keelson, server_id: c0, severity: critical }
+            exp_annotations:
+              summary: "The members of keelson have different data. The alarm names member c0."
+
+  - name: a certificate that expires after 14 days and 5 minutes
+    interval: 1m
+    input_series:
+      - series: 'keelson_certificate_expiry_timestamp_seconds{job="keelson", instance="a", file="a.crt"}'
+        values: 1209900x10
+    alert_rule_test:
+      - { alertname: KeelsonCertificateExpiring, eval_time: 4m, exp_alerts: [] }
+      - alertname: KeelsonCertificateExpiring
+        eval_time: 6m
+        exp_alerts:
+          - exp_labels: { job: keelson, instance: a, file: a.crt, severity: warning }
+            exp_annotations:
+              summary: "The certificate in a.crt on a is valid for less than 14 days."
+
+  - name: a new refusal, but not an old one
+    interval: 1m
+    input_series:
+      - series: 'keelson_refused_connections_total{job="keelson", instance="a"}'
+        values: 7x15 8
+    alert_rule_test:
+      - { alertname: KeelsonRefusingConnections, eval_time: 15m, exp_alerts: [] }
+      - alertname: KeelsonRefusingConnections
+        eval_time: 16m
+        exp_alerts:
+          - exp_labels: { job: keelson, instance: a, severity: warning }
+            exp_annotations:
+              summary: "a refuses connections, because it is at its limit of open files."
