@@ -196,6 +196,8 @@ test("the package holds its docs and examples, but no sources, tests or tools", 
   const files = readdirSync(path.join(project, "node_modules", "keelson"), { recursive: true, encoding: "utf8" });
   assert.ok(files.includes(path.join("dist", "LICENSES.txt")));
   assert.ok(files.includes(path.join("docs", "raft.md")));
+  assert.ok(files.includes(path.join("deploy", "keelson.service")));
+  assert.ok(files.includes(path.join("deploy", "prometheus", "alerts.yaml")));
   assert.deepEqual(
     files.filter((file) => /\.test\.|^(src|test|scripts|runs)\b|^(?!examples\b).*(?<!\.d)\.ts$/.test(file)),
     [],

@@ -4,6 +4,7 @@ import { globSync, lstatSync, readFileSync } from "node:fs";
 import { totalmem } from "node:os";
 import path from "node:path";
 import { before, describe, test } from "node:test";
+import { Section } from "../e2e/manual/page.ts";
 import { MemoryCgroup, skipWithoutCgroups } from "./cgroup.ts";
 import { buildImage, type Container, type ContainerOptions, type Image, skipWithoutImage } from "./image.ts";
 
@@ -70,6 +71,13 @@ describe("the image", { skip: skipWithoutImage() }, () => {
     assert.doesNotMatch(first.stderr, /^(?!{"level":"info").+/m);
     await using second = await serve({ mounts });
     assert.equal(await beside(second, ["get", "greeting"]), "greeting\nhello\n");
+  });
+
+  test("runs the member of docs/install.md", async () => {
+    const { text } = new Section("install", "Run the image").next();
+    const args = /keelson (serve .*)/.exec(text.replaceAll(/\\\n */g, ""))?.[1]?.split(" ") ?? assert.fail(text);
+    await using member = await serve({ args, mounts: [{ source: image.newVolume(), target: DATA }] });
+    assert.equal(await beside(member, ["put", "greeting", "hello"]), "OK\n");
   });
 
   test("saves and restores a backup, hashes passwords, and serves the cluster page", async () => {

@@ -4,6 +4,7 @@ import assert from "node:assert/strict";
 import { describe, test } from "node:test";
 import { checkOut, skipWithout as skipWithoutRelease } from "../releases/releases.ts";
 import { skipWithoutNamespaces } from "../support/cluster/machines.ts";
+import { ROOT } from "../support/repository.ts";
 import { skipWithout } from "../support/system-programs.ts";
 import { assertCluster, type Host, putData, Site, startAll } from "./manual/operator.ts";
 import { type Block, Section, sectionsOf } from "./manual/page.ts";
@@ -34,6 +35,17 @@ function procedure(
 
 // Two at a time: a new cluster refuses changes of its members for five seconds.
 describe("the manual", { skip: skipWithoutNamespaces(), concurrency: 2 }, () => {
+  procedure(["install", "Run the image"], async (section) => {
+    section.excuse(
+      "docker build",
+      "it needs an engine; test/deploy/image.test.ts builds the image and runs this member",
+    );
+  });
+
+  procedure(["install", "Run three members with Compose"], async (section) => {
+    section.excuse("docker compose", "it needs an engine; test/deploy/compose.test.ts runs the services");
+  });
+
   procedure(["install", "Install the package"], async (section) => {
     section.excuse("npm run setup && npm pack", "test/package.test.ts packs the clone");
     section.excuse("npm install --prefix", "it needs npm's registry; test/package.test.ts installs the package");
@@ -43,9 +55,16 @@ describe("the manual", { skip: skipWithoutNamespaces(), concurrency: 2 }, () => 
     ["install", "Run it as a service"],
     async (section, site) => {
       const a = await site.host("a");
+      // The clone may be below /opt, so that is covered only while the block runs.
+      await a.machine.run(`
+        cp -r '${ROOT}/deploy' .
+        mount -t tmpfs tmpfs /opt
+        mkdir -p /opt/keelson/node_modules
+        ln -s "$PWD" /opt/keelson/node_modules/keelson`);
       await a.paste(section.next());
       section.excuse("useradd", "the machines have one user, and don't run systemd");
       const complaints = await a.machine.run(`
+        umount /opt
         program=$(command -v keelson)
         mount -t tmpfs tmpfs /usr/local/bin
         mount -t tmpfs tmpfs /run
