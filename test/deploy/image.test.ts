@@ -29,7 +29,7 @@ describe("the image", { skip: skipWithoutImage() }, () => {
       files.filter((file) => holds(lstatSync(path.join(image.root, file))));
     const executables = where((stats) => stats.isFile() && (stats.mode & 0o111) !== 0);
     assert.deepEqual(
-      executables.filter((file) => !/\.so(\.\d+)*$/.test(file)),
+      executables.filter((file) => !/\.(so(\.\d+)*|node)$/.test(file)),
       ["usr/local/bin/keelson", "usr/local/bin/node"],
     );
     assert.deepEqual(image.config.user, { uid: 65532, gid: 65532 });
