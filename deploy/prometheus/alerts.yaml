@@ -69,11 +69,18 @@ groups:
 
       # The quota counts the bytes of keys and values. The pages in use are more than that, so this alert may come early.
       - alert: KeelsonQuotaAlmostFull
-        expr: etcd_mvcc_db_total_size_in_use_in_bytes{job=~".*keelson.*"} / etcd_server_quota_backend_bytes{job=~".*keelson.*"} > 0.8
+        expr: keelson_quota_used_ratio{job=~".*keelson.*"} > 0.8
         for: 10m
         labels: { severity: warning }
         annotations:
-          summary: "The pages in use on {{ $labels.instance }} exceed 80 % of its quota."
+          summary: "The store of {{ $labels.instance }} exceeds 80 % of its quota."
+
+      - alert: KeelsonMemoryAlmostFull
+        expr: keelson_key_memory_used_ratio{job=~".*keelson.*"} > 0.8
+        for: 10m
+        labels: { severity: warning }
+        annotations:
+          summary: "The keys of {{ $labels.instance }} exceed 80 % of their memory."
 
       # Every member reports every alarm.
       - alert: KeelsonNoSpace

@@ -110,6 +110,7 @@ function sampleOf(member: ReplicatedMember, peers: PeerStates): MemberSample {
     storeRevision: store.revision,
     compactRevision: store.compactRevision,
     liveKeys: store.liveKeys,
+    spaceUsed: member.replica.spaceUsed,
     leases: store.leases().length,
     watching: member.watchable.metrics(),
     operations: store.operations,

@@ -165,13 +165,13 @@ tests:
             exp_annotations:
               summary: "a needs more than 200 ms for 1 % of its round trips to member b0."
 
-  - name: a store at 81 % of its quota, but not at 79 %
+  - name: a store at 81 % of its quota and of its memory, but not at 79 %
     interval: 1m
     input_series:
-      - series: 'etcd_mvcc_db_total_size_in_use_in_bytes{job="keelson", instance="a"}'
-        values: 79x14 81x15
-      - series: 'etcd_server_quota_backend_bytes{job="keelson", instance="a"}'
-        values: 100x30
+      - series: 'keelson_quota_used_ratio{job="keelson", instance="a"}'
+        values: 0.79x14 0.81x15
+      - series: 'keelson_key_memory_used_ratio{job="keelson", instance="a"}'
+        values: 0.79x14 0.81x15
     alert_rule_test:
       - { alertname: KeelsonQuotaAlmostFull, eval_time: 14m, exp_alerts: [] }
       - alertname: KeelsonQuotaAlmostFull
@@ -179,7 +179,14 @@ tests:
         exp_alerts:
           - exp_labels: { job: keelson, instance: a, severity: warning }
             exp_annotations:
-              summary: "The pages in use on a exceed 80 % of its quota."
+              summary: "The store of a exceeds 80 % of its quota."
+      - { alertname: KeelsonMemoryAlmostFull, eval_time: 14m, exp_alerts: [] }
+      - alertname: KeelsonMemoryAlmostFull
+        eval_time: 26m
+        exp_alerts:
+          - exp_labels: { job: keelson, instance: a, severity: warning }
+            exp_annotations:
+              summary: "The keys of a exceed 80 % of their memory."
 
   - name: one alert for the NOSPACE alarm that all members report
     interval: 1m

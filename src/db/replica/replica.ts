@@ -411,6 +411,10 @@ export class Replica {
   raftStatus(): RaftStatus {
     return this.node.status();
   }
+  /** See Quota.used. */
+  get spaceUsed(): Writes["quota"]["used"] {
+    return this.writes.quota.used;
+  }
   /** Proposals without an outcome. */
   get pendingProposals(): number {
     return this.writes.proposals.count;

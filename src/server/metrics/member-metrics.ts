@@ -4,6 +4,7 @@ import type { Alarm } from "../../base/index.ts";
 import type { MemberStatus } from "../../db/api/index.ts";
 import { idText } from "../../db/member/index.ts";
 import type { OperationCounts, WatchMetrics } from "../../db/mvcc/index.ts";
+import type { Replica } from "../../db/replica/index.ts";
 import type { CheckReport } from "../http/health.ts";
 import { openFiles, openFilesMax } from "../process/open-files.ts";
 import { DISK_BUCKETS, ROUND_TRIP_BUCKETS } from "./buckets.ts";
@@ -24,6 +25,7 @@ export interface MemberSample {
   readonly storeRevision: number;
   readonly compactRevision: number;
   readonly liveKeys: number;
+  readonly spaceUsed: Replica["spaceUsed"];
   readonly leases: number;
   readonly watching: WatchMetrics;
   readonly operations: OperationCounts;
@@ -90,6 +92,18 @@ const READINGS: readonly Reading[] = [
     (sample) => sample.slowReadIndexes,
   ],
   ["etcd_server_quota_backend_bytes", "gauge", "Quota of the store in bytes.", ({ status }) => status.quotaBytes],
+  [
+    "keelson_quota_used_ratio",
+    "gauge",
+    "Used share of the quota; writes stop at 1.",
+    ({ spaceUsed }) => spaceUsed.quota,
+  ],
+  [
+    "keelson_key_memory_used_ratio",
+    "gauge",
+    "Used share of the memory for keys; writes stop at 1.",
+    ({ spaceUsed }) => spaceUsed.memory,
+  ],
   [
     "etcd_mvcc_db_total_size_in_bytes",
     "gauge",

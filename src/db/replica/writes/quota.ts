@@ -44,6 +44,16 @@ export class Quota {
     if (this.isMemoryFull && !this.awaitsCompaction) this.raiseAlarm();
   }
 
+  /** The used share of each limit. Writes are refused at 1. Without a limit it is 0. */
+  get used(): { readonly quota: number; readonly memory: number } {
+    const { quotaBytes, memoryBytesMax } = this.context.limits;
+    const { sizeBytes, memoryBytes } = this.context.watchable.store;
+    return {
+      quota: quotaBytes > 0 ? sizeBytes / quotaBytes : 0,
+      memory: memoryBytesMax > 0 ? memoryBytes / (STORE_SHARE * memoryBytesMax) : 0,
+    };
+  }
+
   /** The memory that is left for a second store, received from the leader. */
   get spareBytes(): number {
     const { memoryBytesMax } = this.context.limits;
