@@ -1,13 +1,12 @@
 // The rows that are closed loops: puts, gets, transactions, lease renewals, ranges.
 import type { Cluster } from "../../test/support/cluster/cluster.ts";
-import { fill } from "./fill.ts";
+import { fill, IN_FLIGHT } from "./fill.ts";
 import type { LeanClient } from "./lean-client.ts";
 import { getOf, keepAliveOf, keyOf, leaseGrantOf, leaseOf, METHODS, putOf, rangeOf, txnOf } from "./requests.ts";
 import { answered, connectTo, type Loop, type Measured, measureLoop } from "./throughput.ts";
 
 /** The number of distinct keys in the rows that read and write single keys. */
 const KEYS = 10_000;
-const RANGE_KEYS = 10_000;
 const PUTS_PER_TXN = 10;
 
 export interface LoopRow {
@@ -30,7 +29,7 @@ const linearizable = numbers.map((number) => getOf(keyOf(number), { serializable
 const serializable = numbers.map((number) => getOf(keyOf(number), { serializable: true }));
 const txns = numbers.map((number) => txnOf((number * PUTS_PER_TXN) % KEYS, PUTS_PER_TXN));
 
-/** In this order: the first ones fill the keys that the later ones read. */
+/** The rows that read need `fillKeys` first. */
 export const LOOP_ROWS: readonly LoopRow[] = [
   { name: "put, 1 client", clients: 1, prepare: unary(METHODS.put, puts) },
   { name: "put, 10 clients", clients: 10, prepare: unary(METHODS.put, puts) },
@@ -43,8 +42,15 @@ export const LOOP_ROWS: readonly LoopRow[] = [
   { name: "serializable get, 100 clients", clients: 100, prepare: unary(METHODS.range, serializable) },
   { name: "txn of 10 puts, 100 clients", clients: 100, prepare: unary(METHODS.txn, txns) },
   { name: "lease keep-alive, 100 clients", clients: 100, prepare: keepAlives },
-  { name: "range of 10,000 keys, 1 client", clients: 1, prepare: ranges },
+  { name: "range of 10,000 keys, 1 client", clients: 1, prepare: unary(METHODS.range, [rangeOf(KEYS)]) },
 ];
+
+/** Puts every key that a row reads. */
+export async function fillKeys(cluster: Cluster): Promise<void> {
+  const connections = await connectTo(cluster, IN_FLIGHT);
+  await fill(connections, KEYS);
+  for (const connection of connections) connection.close();
+}
 
 /** One connection, or the ones that the clients share; prepares and measures a row. */
 export async function measureRow(cluster: Cluster, row: LoopRow, seconds: number): Promise<Measured> {
@@ -93,11 +99,4 @@ function grant(connection: LeanClient): Promise<bigint> {
       ended: (status) => (status === 0 ? resolve(lease) : reject(new Error(`lease grant: status ${status}`))),
     });
   });
-}
-
-/** Writes all 10,000 keys before the first range request. */
-async function ranges(_: Cluster, connections: readonly LeanClient[]): Promise<Loop["call"]> {
-  await fill(connections, RANGE_KEYS);
-  const request = rangeOf(RANGE_KEYS);
-  return (one, { done }) => one.call(METHODS.range, request, answered(done));
 }

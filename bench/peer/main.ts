@@ -8,7 +8,7 @@ import { etcdVersion, skipWithout } from "../../test/support/system-programs.ts"
 import { fail, progress, wholeNumber } from "../command-line.ts";
 import { buildLibrary, CLIENT_ROWS, measureClient, measureImport } from "./client-rows.ts";
 import { measureLoad } from "./load-row.ts";
-import { LOOP_ROWS, measureRow } from "./loop-rows.ts";
+import { fillKeys, LOOP_ROWS, measureRow } from "./loop-rows.ts";
 import { measureOutage } from "./outage-row.ts";
 import { compare, type Figure, markdownOf, tableOf } from "./report.ts";
 import { measureCommand, measureStart } from "./start-rows.ts";
@@ -121,7 +121,8 @@ async function inTurns<Result>(
 
 /** The warm-up. Servers run for months, so the first seconds, which compile code and fill caches, count on neither side. */
 async function warmUp({ keelson, peer }: Pair): Promise<void> {
-  for (const row of LOOP_ROWS) {
+  for (const cluster of [keelson, peer]) await fillKeys(cluster);
+  for (const row of LOOP_ROWS.filter(({ name }) => name.includes(values.only))) {
     progress(`warming up: ${row.name}`);
     for (const cluster of [keelson, peer]) await measureRow(cluster, row, WARM_UP_SECONDS);
   }
@@ -163,6 +164,7 @@ async function runWatches(clusters: Pair): Promise<void> {
     },
   ];
   for (const { name, measure } of rows.filter((row) => row.name.includes(values.only))) {
+    for (const cluster of [clusters.keelson, clusters.peer]) await measure(cluster); // the warm-up
     const results = await inTurns(name, clusters, measure);
     note(name, "events", "/s", results, ({ perSecond }) => perSecond);
     note(name, "p50", "ms", results, ({ p50 }) => p50);
