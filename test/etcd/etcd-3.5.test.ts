@@ -10,5 +10,5 @@ if (existsSync(ETCD_35)) {
   process.env["PATH"] = [ETCD_35, process.env["PATH"]].join(path.delimiter);
   for (const file of FILES) void describe(`${file} with etcd 3.5`, () => import(`./${file}.test.ts`));
 } else {
-  test("with etcd 3.5", { skip: `${ETCD_35} not found; on Debian: .ci/etcd-3.5` }, () => {});
+  test("with etcd 3.5", { skip: `${ETCD_35} not found; on Debian: .ci/from-testing etcd-3.5` }, () => {});
 }

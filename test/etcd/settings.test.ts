@@ -130,7 +130,7 @@ const ETCDS = [
   { program: "etcd", skip: skipWithout("etcd") },
   {
     program: path.join(ETCD_35, "etcd"),
-    skip: !existsSync(ETCD_35) && `${ETCD_35} not found; on Debian: .ci/etcd-3.5`,
+    skip: !existsSync(ETCD_35) && `${ETCD_35} not found; on Debian: .ci/from-testing etcd-3.5`,
   },
 ];
 

@@ -31,7 +31,7 @@ const INSTALL_COMMANDS: Readonly<Record<string, string>> = {
   "redis-server": "apt-get install redis-server",
 };
 
-/** Where .ci/etcd-3.5 puts the programs of etcd 3.5, beside an older etcd on the PATH. */
+/** Where .ci/from-testing etcd-3.5 puts the programs of etcd 3.5, beside an older etcd on the PATH. */
 export const ETCD_35 = "/opt/etcd-3.5/usr/bin";
 
 /** The version of the etcd on the PATH, such as 3.4.23. */
