@@ -15,8 +15,8 @@ export { LmdbEngine, type LmdbEngineOptions } from "./lmdb/lmdb-engine.ts";
 export type { EngineSizes } from "./lmdb/lmdb-file.ts";
 export { NodeDisk } from "./node-disk.ts";
 export { ClusterSecret, freshBytes, SECRET_CHARS_MIN } from "./peers/cluster-secret.ts";
-export type { HelloRefusal } from "./peers/hello.ts";
 export { rejectConnection } from "./peers/incoming-connection.ts";
+export { KnownMembers, locatedMembers } from "./peers/known-members.ts";
 export {
   type Address,
   ListenError,

@@ -8,11 +8,11 @@ const former: ClusterMember = { id: 3n, name: "c", peerUrls, clientUrls: [], isL
 
 function stepFor(
   members: readonly ClusterMember[],
-  { replaces = 3n, voters = [3n], isConnected = false, clusterVersion = 4 } = {},
+  { replaces = 3n, voters = [3n], isConnected = false, clusterVersion = 4, clusterId = 7n } = {},
 ) {
   const replica = { role: "leader", members: () => members, voters: () => voters, clusterVersion } as const;
-  const request = { name: "c", peerUrls, replaces, isLearner: false };
-  const step = nextJoinStep(request, { replica, isConnected: () => isConnected, newId: 9n });
+  const request = { clusterId, name: "c", peerUrls, replaces, isLearner: false };
+  const step = nextJoinStep(request, { clusterId: 7n, replica, isConnected: () => isConnected, newId: 9n });
   return step.type === "refused" ? step.reason : `${step.command.type}, admits ${step.admits}`;
 }
 
@@ -28,6 +28,10 @@ test("the leader removes no member that runs, or that the request doesn't name",
   assert.equal(stepFor([former], { replaces: 2n }), "member 3 has these peer URLs");
   assert.match(stepFor([{ ...former, peerUrls: ["http://d:2380"] }]), /^member 3 has the name "c" and other peer URLs/);
   assert.match(stepFor([former, { ...former, id: 4n }]), /^members 3 and 4 each have one/);
+});
+
+test("a request that was meant for another cluster is refused", () => {
+  assert.equal(stepFor([], { clusterId: 8n }), "it now belongs to cluster 7");
 });
 
 test("adding waits for the cluster version; removing doesn't, because a lost member may be what holds it back", () => {

@@ -17,7 +17,9 @@ import { type Peer, sharesUrl } from "./peer.ts";
 export const JOIN_VERSION = 4;
 
 export interface JoinRequest extends Peer {
-  /** The id under which the newcomer found its URL. No other is removed, so a late duplicate of the request can't remove its successor. */
+  /** The cluster that the newcomer will store. Another may have begun at the leader's URL before the request arrives. */
+  readonly clusterId?: bigint | undefined;
+  /** The used id under which the newcomer found its URL. No other is removed, so a late duplicate of the request can't remove its successor. */
   readonly replaces: MemberId | undefined;
   /** It is to remain without a vote. */
   readonly isLearner: boolean;
@@ -34,6 +36,7 @@ export type JoinStep =
   | Extract<JoinOutcome, { type: "refused" }>;
 
 interface LeaderView {
+  readonly clusterId: bigint;
   /** It has applied everything that was committed when the request arrived. */
   readonly replica: Pick<Replica, "role" | "members" | "voters" | "clusterVersion">;
   /** True for the leader itself. */
@@ -42,7 +45,8 @@ interface LeaderView {
   readonly newId: MemberId;
 }
 
-export function nextJoinStep(request: JoinRequest, { replica, isConnected, newId }: LeaderView): JoinStep {
+export function nextJoinStep(request: JoinRequest, { clusterId, replica, isConnected, newId }: LeaderView): JoinStep {
+  if ((request.clusterId ?? clusterId) !== clusterId) return refuse(`it now belongs to cluster ${hex(clusterId)}`);
   if (replica.role !== "leader") return refuse("it is no longer the leader");
   const { name, peerUrls, isLearner } = request;
   const members = replica.members();
@@ -63,10 +67,15 @@ export function nextJoinStep(request: JoinRequest, { replica, isConnected, newId
         );
   const { id } = former;
   if (isConnected(id)) return refuse(`member ${hex(id)} has these peer URLs, and is running`);
-  const isUnused = former.name === "" && former.clientUrls.length === 0 && !replica.voters().includes(id);
-  if (isUnused) return { type: "commit", command: { type: "member-publish", id, name, clientUrls: [] }, admits: id };
+  if (isUnused(former, replica.voters()))
+    return { type: "commit", command: { type: "member-publish", id, name, clientUrls: [] }, admits: id };
   if (id !== request.replaces) return refuse(`member ${hex(id)} has these peer URLs`);
   return { type: "commit", command: { type: "member-remove", id, by: "cluster" } };
+}
+
+/** Whether no directory can have had this id, so that it may be handed out. */
+export function isUnused({ id, name, clientUrls }: ClusterMember, voters: readonly MemberId[]): boolean {
+  return name === "" && clientUrls.length === 0 && !voters.includes(id);
 }
 
 function refuse(reason: string): JoinStep {

@@ -6,7 +6,7 @@ const peer = (name: string) => ({ name, peerUrls: [`http://${name}:2380`] });
 const member = (id: bigint, name: string) => ({ id, ...peer(name), clientUrls: [], isLearner: false });
 const empty = (id: bigint, seen: readonly bigint[] = [1n, 2n, 4n]): PeerReport => ({ type: "empty", id, seen });
 const cluster = (members: IdentifiedReport["members"], more: Partial<IdentifiedReport> = {}): PeerReport => ({
-  ...{ type: "member", clusterId: 1n ^ 2n ^ 4n, members, isLeader: true, servesJoin: true },
+  ...{ type: "member", clusterId: 1n ^ 2n ^ 4n, members, voters: [], isLeader: true, servesJoin: true },
   ...more,
 });
 const [a, b, c] = [member(1n, "a"), member(2n, "b"), member(4n, "c")];
@@ -46,7 +46,7 @@ test("a seed takes its place in a cluster that lists the id of its directory", (
 });
 
 test("any other member asks the leader, and names the id that has its URL there", () => {
-  const request = { ...peer("a"), isLearner: false, replaces: undefined };
+  const request = { ...peer("a"), clusterId: 7n, isLearner: false, replaces: undefined };
   assert.deepEqual(decide([cluster([b, c]), empty(4n)]), { type: "join", leader: peer("b"), request });
   const lagging = cluster([member(8n, "a"), b, c], { isLeader: false });
   assert.deepEqual(decide([lagging, cluster([member(9n, "a"), b, c])]), {
@@ -54,6 +54,15 @@ test("any other member asks the leader, and names the id that has its URL there"
     leader: peer("c"),
     request: { ...request, replaces: 9n },
   });
+});
+
+test("a request names an id without a name only if that has a vote", () => {
+  const members = [{ ...member(9n, "a"), name: "" }, b];
+  const replaced = (voters: readonly bigint[]) => {
+    const decision = decide([cluster(members, { voters })]);
+    return decision.type === "join" ? decision.request.replaces : decision.type;
+  };
+  assert.deepEqual([replaced([2n]), replaced([2n, 9n])], [undefined, 9n]);
 });
 
 test("a member of any cluster forbids a new one", () => {

@@ -9,7 +9,7 @@
 // Idea: each seed also reports the ids that it saw in its last round. It begins only if all seeds report the ids that it sees now. Seed 1 never
 // reports {a, d, c}, so 3 waits, finds the cluster of 1, and takes its place there. Seed 2 finds it too, and replaces b.
 import type { ClusterMember, MemberAttributes, MemberId } from "../../base/index.ts";
-import type { JoinRequest } from "./admission.ts";
+import { isUnused, type JoinRequest } from "./admission.ts";
 import { type Peer, sharesUrl } from "./peer.ts";
 
 /** The answer of a process that has no identity either. */
@@ -27,6 +27,8 @@ export interface IdentifiedReport {
   readonly clusterId: bigint;
   /** As far as it has applied its log. */
   readonly members: readonly ClusterMember[];
+  /** Those of them that have a vote by now. */
+  readonly voters: readonly MemberId[];
   readonly isLeader: boolean;
   /** It runs with `auto`. */
   readonly servesJoin: boolean;
@@ -76,7 +78,7 @@ export type StartDecision =
     }
   /** Take the drawn id. The cluster began with it, and has changed since, so its first members must be learned from the log. */
   | { readonly type: "catch-up"; readonly clusterId: bigint; readonly members: readonly ClusterMember[] }
-  | { readonly type: "join"; readonly leader: Peer; readonly request: JoinRequest }
+  | { readonly type: "join"; readonly leader: Peer; readonly request: JoinRequest & { readonly clusterId: bigint } }
   | { readonly type: "wait"; readonly cause: WaitCause; readonly peers: readonly Peer[] };
 
 /** `answers` has every known peer but this member. `seen` is for its next EmptyReport. */
@@ -126,8 +128,10 @@ function decideInCluster(self: Self, answers: readonly MemberAnswer[]): StartDec
   if (leader === undefined) return wait("no-leader", answers);
   if (!leader.report.servesJoin) return wait("leader-without-auto", [leader]);
   const { name, peerUrls, isLearner } = self;
-  const replaces = leader.report.members.find((member) => sharesUrl(member, self))?.id;
-  return { type: "join", leader: leader.peer, request: { name, peerUrls, isLearner, replaces } };
+  const { clusterId, members, voters } = leader.report;
+  // An unused id is about to become this member's. If the request named it, a late duplicate would remove it.
+  const replaces = members.find((member) => sharesUrl(member, self) && !isUnused(member, voters))?.id;
+  return { type: "join", leader: leader.peer, request: { clusterId, name, peerUrls, isLearner, replaces } };
 }
 
 /** The ids are random, so a cluster that begins again at the same URLs gets another id, and the members of the two refuse each other. */

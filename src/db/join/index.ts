@@ -8,4 +8,4 @@ export type {
   WaitCause,
 } from "./decision.ts";
 export { ANNOUNCE_INTERVAL_MS, Newcomer, ROUND_INTERVAL_MS } from "./newcomer.ts";
-export type { Peer } from "./peer.ts";
+export { type Peer, sharesUrl } from "./peer.ts";

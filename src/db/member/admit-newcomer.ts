@@ -17,14 +17,14 @@ export async function admitNewcomer(
   request: JoinRequest,
   { peers, log, drawId }: AdmissionParts,
 ): Promise<JoinOutcome> {
-  const { replica, memberId } = member;
+  const { clusterId, replica, memberId } = member;
   const isConnected = (id: bigint): boolean => id === memberId || peers.activeForMs(id) !== undefined;
   const note = (id: bigint, message: string): void =>
     log.info({ member: idText(id), name: request.name, peerUrls: request.peerUrls }, message);
   try {
     await member.linearize();
     for (;;) {
-      const step = nextJoinStep(request, { replica, isConnected, newId: drawId() });
+      const step = nextJoinStep(request, { clusterId, replica, isConnected, newId: drawId() });
       if (step.type === "refused") return step;
       await member.execute(step.command);
       if (step.command.type === "member-remove") note(step.command.id, "removed the former id of a member that joins");

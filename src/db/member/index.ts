@@ -1,5 +1,7 @@
 // A member of the database, assembled on the clock, storage and peers of its host. Begin with start-member.ts.
+export { startAnnouncing } from "./announcer.ts";
 export type { AutoCompaction, MemberConfig } from "./config.ts";
+export { type FoundPlace, findCluster } from "./find-cluster.ts";
 export { deriveClusterId, deriveMemberId, idText } from "./ids.ts";
 export type {
   LogDisk,
@@ -12,5 +14,6 @@ export type {
 } from "./ports.ts";
 export { replayLog, startReadOnlyMember } from "./read-only-member.ts";
 export { ReplicatedMember } from "./replicated-member.ts";
+export { sleep } from "./sleep.ts";
 export { type MemberHost, type RunningMember, startMember } from "./start-member.ts";
 export type { ExitReason } from "./termination.ts";

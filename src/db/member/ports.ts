@@ -87,7 +87,10 @@ export interface MemberPeers extends PeerLinks {
 
 /** A member as its peers see it. */
 export interface PeerListener {
-  readonly replica: Pick<Replica, "members" | "clusterVersion" | "wasRemoved" | "stateHashes" | "term" | "role">;
+  readonly replica: Pick<
+    Replica,
+    "members" | "voters" | "clusterVersion" | "wasRemoved" | "stateHashes" | "term" | "role"
+  >;
   /** See Replica.receive. */
   received(message: PeerMessage): string | undefined;
   /** See Replica.peerConnected. */

@@ -7,7 +7,7 @@
 //
 // Time, randomness, storage and peers come from the host: src/server gives it real ones, src/testing simulated ones.
 import { type Clock, messageOf, type Prng } from "../../base/index.ts";
-import { type Effects, Replica } from "../replica/index.ts";
+import { type Effects, Replica, type ReplicaOptions } from "../replica/index.ts";
 import { admitNewcomer } from "./admit-newcomer.ts";
 import { electionTicksOf, type MemberConfig, replicaOptions } from "./config.ts";
 import { alarmLog } from "./duties/alarm-log.ts";
@@ -35,6 +35,8 @@ export interface MemberHost {
   readonly observer?: MemberObserver;
   /** The text of a fatal error, to which a host may add advice. Default: its message. */
   readonly explain?: (error: unknown) => string;
+  /** See ReplicaOptions.createNode. */
+  readonly createNode?: NonNullable<ReplicaOptions["createNode"]>;
 }
 
 export interface RunningMember {
@@ -54,10 +56,10 @@ const REMOVAL_TIMEOUTS = 3;
 
 /** Starts a member. It serves clients when this returns, which is before there is a leader. Throws what Replica's constructor throws. */
 export function startMember(config: MemberConfig, host: MemberHost): RunningMember {
-  const { clock, storage, peers, api, log, observer = {} } = host;
+  const { clock, storage, peers, api, log, observer = {}, createNode } = host;
   const { clusterId, memberId, engines } = storage;
   const replica = new Replica(
-    replicaOptions(config, memberId, host.random),
+    { ...replicaOptions(config, memberId, host.random), ...(createNode && { createNode }) },
     storage,
     clock.now(),
     storage.takeStore?.(),

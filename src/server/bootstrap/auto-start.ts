@@ -1,16 +1,7 @@
 // The start of a member with --initial-cluster-state=auto and no usable identity: it asks its peers until db/join decides which member it is.
-import { setTimeout as delay } from "node:timers/promises";
-import { unreachable } from "../../base/index.ts";
-import {
-  type EmptyReport,
-  Newcomer,
-  type Peer,
-  type PeerReport,
-  ROUND_INTERVAL_MS,
-  type StartDecision,
-  type WaitCause,
-} from "../../db/join/index.ts";
-import { idText } from "../../db/member/index.ts";
+import { systemClock } from "../../db/adapters/index.ts";
+import { type EmptyReport, Newcomer, type Peer, type PeerReport, type WaitCause } from "../../db/join/index.ts";
+import { type FoundPlace, findCluster, idText } from "../../db/member/index.ts";
 import { ServerConfigError } from "../config/config-error.ts";
 import type { ServerConfig } from "../config/server-config.ts";
 import { askMemberBy } from "./await-first-start.ts";
@@ -23,10 +14,8 @@ import type { PeerAccess } from "./peer-request.ts";
 import { askBy, type RemoteMember } from "./remote-cluster.ts";
 import { type WaitOptions, WaitReporter } from "./wait-reporter.ts";
 
-/** A refused request costs the leader a round of heartbeats, and a removal needs the former member's connections to time out. */
-const REFUSED_PAUSE_MS = 300;
 /** Includes the time for which a seed listens before it begins. */
-const QUIET_MS = 4000;
+const QUIET_MS = 5000;
 
 const ADVICE: Readonly<Record<WaitCause, string>> = {
   silent:
@@ -60,7 +49,7 @@ export class AutoStart {
     const id = former === undefined ? memberId : undefined;
     this.#config = config;
     this.#former = former;
-    this.#newcomer = new Newcomer({ id, name, peerUrls, seeds }, performance.now());
+    this.#newcomer = new Newcomer({ id, name, peerUrls, seeds }, systemClock.now());
     this.identity = { ...UNUSED, clusterId: 0n, memberId };
   }
 
@@ -110,47 +99,26 @@ export class AutoStart {
         peers: peers.map(({ name, peerUrls }) => `${name}=${peerUrls.join()}`).join(),
         message: `waiting to begin or join a cluster: ${advice}`,
       });
-    for (; ; await delay(ROUND_INTERVAL_MS)) {
-      const asked = this.#newcomer.peers.map(async (peer) => [peer, await ask(peer)] as const);
-      const answers = new Map(await Promise.all(asked));
-      const reports = new Map([...answers].map(([peer, answer]) => [peer, answer && reportIn(answer)]));
-      const decision = this.#newcomer.decide(reports, performance.now());
-      if (decision.type === "wait") waits(decision.peers, ADVICE[decision.cause]);
-      else if (decision.type !== "join") return this.#asSeed(decision);
-      else {
-        const { leader, request } = decision;
-        const outcome = await requestJoin(leader, request, access);
-        const { clusterId, backup } = answers.get(leader) ?? this.identity;
-        if (outcome?.type === "admitted") {
-          const replaces = request.replaces === outcome.id ? undefined : request.replaces;
-          options.log.info(
-            { cluster: idText(clusterId), replaces: replaces && idText(replaces) },
-            "joined the cluster",
-          );
-          const identity = joined({ clusterId, memberId: outcome.id }, outcome.members);
-          return { start: "join", identity: { ...identity, ...(backup !== undefined && { backup }) } };
-        }
+    const backups = new Map<bigint, string>();
+    const place = await findCluster(this.#newcomer, this.identity.memberId, {
+      clock: systemClock,
+      async ask(peer) {
+        const answer = await ask(peer);
+        if (answer?.backup !== undefined) backups.set(answer.clusterId, answer.backup);
+        return answer && reportIn(answer);
+      },
+      requestJoin: (leader, request) => requestJoin(leader, request, access),
+      waits: (cause, peers) => waits(peers, ADVICE[cause]),
+      refused: (leader, reason) =>
         waits(
           [leader],
-          outcome ? `the leader refuses: ${outcome.reason}` : "the leader did not answer the request to join",
-        );
-        await delay(REFUSED_PAUSE_MS);
-      }
-    }
-  }
-
-  #asSeed(decision: Extract<StartDecision, { type: "begin" | "catch-up" }>): Bootstrapped {
-    const ids = { clusterId: decision.clusterId, memberId: this.identity.memberId };
-    switch (decision.type) {
-      case "begin": {
-        const identity = { ...UNUSED, ...ids, firstMembers: decision.firstMembers.map(unstarted) };
-        return { start: "first", identity: decision.isLate ? { ...identity, catchingUp: true } : identity };
-      }
-      case "catch-up":
-        return { start: "join", identity: joined(ids, decision.members) };
-      default:
-        return unreachable(decision);
-    }
+          reason === undefined ? "the leader did not answer the request to join" : `the leader refuses: ${reason}`,
+        ),
+    });
+    const { how, clusterId, replaces, firstMembers } = place;
+    if (how === "admitted")
+      options.log.info({ cluster: idText(clusterId), replaces: replaces && idText(replaces) }, "joined the cluster");
+    return { start: firstMembers.length > 0 ? "first" : "join", identity: identityAt(place, backups.get(clusterId)) };
   }
 }
 
@@ -165,11 +133,19 @@ async function requireOwnSeed(config: ServerConfig): Promise<void> {
   if (initialCluster.some((seed) => seed.name === name)) await requireSelf(config);
 }
 
-function joined(ids: Pick<MemberIdentity, "clusterId" | "memberId">, members: RemoteMember["members"]): MemberIdentity {
-  return { ...UNUSED, ...ids, foundMembers: members.map(unstarted), catchingUp: true };
+function identityAt(place: FoundPlace, backup: string | undefined): MemberIdentity {
+  return {
+    ...UNUSED,
+    clusterId: place.clusterId,
+    memberId: place.memberId,
+    firstMembers: place.firstMembers.map(unstarted),
+    foundMembers: place.foundMembers.map(unstarted),
+    ...(place.how !== "begin" && { catchingUp: true }),
+    ...(backup !== undefined && { backup }),
+  };
 }
 
-function reportIn({ clusterId, memberId, seen, members, isLeader, servesJoin }: RemoteMember): PeerReport {
+function reportIn({ clusterId, memberId, seen, members, voters = [], isLeader, servesJoin }: RemoteMember): PeerReport {
   if (seen !== undefined && memberId !== undefined) return { type: "empty", id: memberId, seen };
-  return { type: "member", clusterId, members, isLeader: isLeader === true, servesJoin: servesJoin === true };
+  return { type: "member", clusterId, members, voters, isLeader: isLeader === true, servesJoin: servesJoin === true };
 }

@@ -16,7 +16,11 @@ const peerSchema = z.object({
   name: z.string().max(1024).default(""),
   peerUrls: z.array(z.string().refine((url) => peerAddressOf(url) !== undefined)).min(1),
 });
-const requestSchema = peerSchema.extend({ replaces: decimalId.optional(), isLearner: z.boolean().default(false) });
+const requestSchema = peerSchema.extend({
+  clusterId: decimalId.optional(),
+  replaces: decimalId.optional(),
+  isLearner: z.boolean().default(false),
+});
 const outcomeSchema = z.discriminatedUnion("type", [
   z.object({ type: z.literal("admitted"), id: decimalId, members: memberList }),
   z.object({ type: z.literal("refused"), reason: z.string().transform(printable) }),
@@ -33,7 +37,11 @@ export async function requestJoin(
 }
 
 /** Notifies `peer` that `self` is a member of a cluster. */
-export async function announce(peer: Peer, { name, peerUrls }: Peer, access: PeerAccess): Promise<void> {
+export async function announce(
+  peer: Pick<Peer, "peerUrls">,
+  { name, peerUrls }: Peer,
+  access: PeerAccess,
+): Promise<void> {
   await post(peer, ANNOUNCE_PATH, { ...access, body: JSON.stringify({ name, peerUrls }) });
 }
 
@@ -50,7 +58,11 @@ export function announcerIn(body: string): Peer | undefined {
 }
 
 /** Tries the URLs in turn, until one answers. */
-async function post({ peerUrls }: Peer, path: string, options: Parameters<typeof ask>[2]): Promise<string | undefined> {
+async function post(
+  { peerUrls }: Pick<Peer, "peerUrls">,
+  path: string,
+  options: Parameters<typeof ask>[2],
+): Promise<string | undefined> {
   for (const url of peerUrls) {
     const address = peerAddressOf(url);
     const text = address && (await ask(address, path, { ...options, method: "POST" }));

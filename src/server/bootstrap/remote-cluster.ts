@@ -20,7 +20,8 @@ export interface RemoteMember {
   readonly isBlank?: boolean | undefined;
   /** Hashes of its data, to compare with those of other members. */
   readonly hashes?: readonly StateHash[] | undefined;
-  /** These two are absent before cluster version 4. See IdentifiedReport. */
+  /** These three are absent before cluster version 4. See IdentifiedReport. */
+  readonly voters?: readonly bigint[] | undefined;
   readonly isLeader?: boolean | undefined;
   readonly servesJoin?: boolean | undefined;
   /** Present if the process runs with `auto`, and has no identity yet. See EmptyReport. */
@@ -46,6 +47,7 @@ const schema = z.object({
   memberId: decimalId.optional(),
   isBlank: z.boolean().optional(),
   hashes: z.array(z.object({ index: z.int(), hash: z.int() })).optional(),
+  voters: z.array(decimalId).optional(),
   isLeader: z.boolean().optional(),
   servesJoin: z.boolean().optional(),
   seen: z.array(decimalId).optional(),

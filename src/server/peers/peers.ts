@@ -1,6 +1,20 @@
 // A member's peers over TCP: the transport of Raft's messages, and HTTP requests on the same ports.
-import { ListenError, type PeerStatistics, TcpTransport } from "../../db/adapters/index.ts";
-import { idText, type MemberPeers, type PeerListener, type TransferOutcome } from "../../db/member/index.ts";
+import type { Timer } from "../../base/index.ts";
+import {
+  KnownMembers,
+  ListenError,
+  locatedMembers,
+  type PeerStatistics,
+  systemClock,
+  TcpTransport,
+} from "../../db/adapters/index.ts";
+import {
+  idText,
+  type MemberPeers,
+  type PeerListener,
+  startAnnouncing,
+  type TransferOutcome,
+} from "../../db/member/index.ts";
 import {
   type ClusterMember,
   memberIdOf,
@@ -9,15 +23,20 @@ import {
   RESTORED,
   type StateHash,
 } from "../../db/replica/index.ts";
-import { type AutoStart, askBy, type MemberIdentity, type PeerAccess, type RemoteMember } from "../bootstrap/index.ts";
+import {
+  type AutoStart,
+  announce,
+  askBy,
+  type MemberIdentity,
+  type PeerAccess,
+  type RemoteMember,
+} from "../bootstrap/index.ts";
 import { ServerConfigError } from "../config/config-error.ts";
 import type { ServerConfig } from "../config/server-config.ts";
 import { isSecure } from "../config/values.ts";
 import type { Logger } from "../log/log.ts";
 import { removeStaleSocket } from "../ports/stale-socket.ts";
 import { RefusalLog } from "../tls/index.ts";
-import { startAnnouncing } from "./announcer.ts";
-import { KnownMembers } from "./known-members.ts";
 import { answerToPost, requestTransfer } from "./leader-transfer.ts";
 import { type GuardOptions, servePeerHttp } from "./peer-http.ts";
 
@@ -46,21 +65,27 @@ interface PeersOptions {
   readonly answerPage: (url: URL) => Promise<string> | string | undefined;
 }
 
+interface PeersParts {
+  readonly self: Self;
+  readonly known: KnownMembers;
+  readonly access: PeerAccess;
+  readonly config: ServerConfig;
+}
+
 export class Peers implements MemberPeers {
   readonly #transport: TcpTransport;
   readonly #self: Self;
   readonly #known: KnownMembers;
   readonly #access: PeerAccess;
-  #stopAnnouncing: (() => void) | undefined;
+  readonly #config: ServerConfig;
+  #announcing: Timer | undefined;
 
-  private constructor(
-    transport: TcpTransport,
-    { self, known, access }: { readonly self: Self; readonly known: KnownMembers; readonly access: PeerAccess },
-  ) {
+  private constructor(transport: TcpTransport, { self, known, access, config }: PeersParts) {
     this.#transport = transport;
     this.#self = self;
     this.#known = known;
     this.#access = access;
+    this.#config = config;
   }
 
   /** Opens the peer ports. Throws ServerConfigError if one can't be opened. Other members must wait until `connect` is called. */
@@ -71,6 +96,7 @@ export class Peers implements MemberPeers {
     const isAuto = config.initialClusterState === "auto";
     const self: Self = { identity, newcomer, isAuto, listener: undefined, versions: new Map() };
     const known = new KnownMembers({
+      clock: systemClock,
       clusterId: () => self.identity.clusterId,
       memberId: () => self.identity.memberId,
       members: () => membersOf(self),
@@ -118,7 +144,7 @@ export class Peers implements MemberPeers {
         }),
         log: (level, text) => log[level](level === "warn" ? withPeerName(text, self) : text),
       });
-      peers = new Peers(transport, { self, known, access });
+      peers = new Peers(transport, { self, known, access, config });
       return peers;
     } catch (error) {
       if (!(error instanceof ListenError)) throw error;
@@ -137,10 +163,16 @@ export class Peers implements MemberPeers {
     for (const [peer, version] of this.#self.versions) listener.connected(memberIdOf(peer), version);
     this.membersChanged();
     if (!this.#self.isAuto) return;
-    this.#stopAnnouncing = startAnnouncing(listener.replica, {
+    // The transport logs why a peer can't be reached.
+    const quiet = { sockets: this.#access.sockets, secret: this.#access.secret };
+    this.#announcing = startAnnouncing(listener.replica, {
       memberId: this.#self.identity.memberId,
-      access: this.#access,
-      isConnected: (id) => this.activeForMs(id) !== undefined,
+      name: this.#config.name,
+      seeds: this.#config.initialCluster,
+      members: () => membersOf(this.#self),
+      clock: systemClock,
+      announce: (peer, self) => announce(peer, self, quiet),
+      silentForMs: (id) => this.#transport.silentForMs(nodeIdOf(id)),
     });
   }
 
@@ -185,21 +217,14 @@ export class Peers implements MemberPeers {
   }
 
   close(): void {
-    this.#stopAnnouncing?.();
+    this.#announcing?.cancel();
     this.#self.listener = undefined;
     this.#transport.close();
   }
 }
 
-/**
- * The members and their addresses. Includes those that this member found when it joined, until its log has its address: a restored store has ids, but
- * no URLs yet.
- */
 function membersOf({ identity, listener }: Self): readonly Pick<ClusterMember, "id" | "peerUrls">[] {
-  const members = listener?.replica.members() ?? [];
-  const located = members.filter(({ peerUrls }) => peerUrls.length > 0);
-  const isUpToDate = located.some(({ id }) => id === identity.memberId);
-  return isUpToDate ? members : [...members, ...identity.foundMembers, ...located];
+  return locatedMembers(listener?.replica.members() ?? [], identity);
 }
 
 /** Adds the member's name to "peer ID" in a line of the transport, which knows only ids. */
@@ -224,7 +249,7 @@ function reportOf({ identity, listener, newcomer, isAuto }: Self, isFirstStart: 
     const { replica } = listener;
     const isBlank = replica.term <= (backup === undefined ? 0 : RESTORED.term);
     const state = { members: replica.members(), hashes: replica.stateHashes(), isLeader: replica.role === "leader" };
-    return { clusterId, memberId, backup, isBlank, ...state, servesJoin: isAuto };
+    return { clusterId, memberId, backup, isBlank, ...state, voters: replica.voters(), servesJoin: isAuto };
   }
   const empty = newcomer?.report;
   if (empty !== undefined) return { clusterId, memberId: empty.id, isBlank: true, members: [], seen: empty.seen };

@@ -108,6 +108,7 @@ export class OutgoingLane {
   /** The state of a handshake in progress. */
   private greeting: { readonly hello: Uint8Array; readonly proof: InitiatorProof | undefined } | undefined;
   private _readySince: number | undefined;
+  private heardMs = Number.NEGATIVE_INFINITY;
   /** Set while the connection is ready. */
   private silence: SilenceWatch | undefined;
   /** Set while the connection is ready but not steady yet. */
@@ -128,6 +129,12 @@ export class OutgoingLane {
   /** Since when (performance.now()) the peer has responded; undefined: it doesn't respond. */
   get readySince(): number | undefined {
     return this._readySince ?? this.returnPath?.activeSince;
+  }
+
+  /** For how long no data has arrived from the peer; undefined: there is no connection. */
+  get silentForMs(): number | undefined {
+    const heardMs = this.state === "ready" ? this.heardMs : this.returnPath?.heardMs;
+    return heardMs === undefined ? undefined : performance.now() - heardMs;
   }
 
   /** Whether messages are dropped: there is no connection, and none is being made at the moment. */
@@ -221,7 +228,10 @@ export class OutgoingLane {
     this.socket = socket;
     let problem: string | undefined = "it closed the connection";
     socket.on("data", (chunk) => {
-      if (this.socket === socket) this.silence?.heard();
+      if (this.socket === socket) {
+        this.heardMs = performance.now();
+        this.silence?.heard();
+      }
       for (const body of reader.push(chunk)) {
         if (this.socket !== socket) return; // abandoned, but data may still arrive
         if (this.state === "ready") this.receive(socket, body);

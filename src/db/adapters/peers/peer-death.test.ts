@@ -19,8 +19,10 @@ test("a peer that has ended is noticed", async (t) => {
   await connected(a, "b");
   await connected(b, "a");
   assert.deepEqual(died, []);
+  assert.ok(Number.isFinite(a.transport.silentForMs("b")));
   b.transport.close();
   await eventually("the end of b is noticed", () => died.length > 0);
+  assert.equal(a.transport.silentForMs("b"), undefined);
   assert.deepEqual(died, ["b"]);
 });
 

@@ -19,7 +19,8 @@ export class ReturnPath {
   readonly lane: LaneName;
   private readonly silenceMsMax: number;
   private sinceMs = performance.now();
-  private heardMs = this.sinceMs;
+  /** When (performance.now()) data last arrived. */
+  heardMs = this.sinceMs;
 
   /** The peer pings; after `silenceMsMax` without anything from it, it counts as gone. */
   constructor({ socket, lane }: PeerConnection, silenceMsMax: number) {

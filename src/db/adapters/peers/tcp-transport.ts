@@ -159,6 +159,11 @@ export class TcpTransport {
     return this.peers.get(peer)?.urgent.readySince;
   }
 
+  /** Grows beyond the interval of pings long before a silent connection is replaced. Undefined: there is none. */
+  silentForMs(peer: NodeId): number | undefined {
+    return this.peers.get(peer)?.urgent.silentForMs;
+  }
+
   statistics(): ReadonlyMap<NodeId, Readonly<PeerStatistics>> {
     return this.statisticsByPeer.all();
   }

@@ -21,3 +21,12 @@ test("a member that joins a replaced one's cluster, and is sent the whole log, h
   });
   assert.equal(hashes[0], hashes[1]);
 });
+
+test("the name of an admitted member, committed late, keeps the client URLs that it has published", () => {
+  const cluster = new ClusterState(new Store(new MemoryEngine()), membershipOf(["1", "2", "3"]), firstMembers);
+  cluster.apply({ type: "bootstrap", members: firstMembers });
+  cluster.apply({ type: "cluster-version", version: 4 });
+  cluster.apply({ type: "member-publish", id: 1n, name: "m1", clientUrls: ["http://m1:2379"] });
+  cluster.apply({ type: "member-publish", id: 1n, name: "m1", clientUrls: [] });
+  assert.deepEqual(cluster.attributesOf(1n)?.clientUrls, ["http://m1:2379"]);
+});

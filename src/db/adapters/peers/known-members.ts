@@ -4,21 +4,32 @@
 //   (dissertation §4.1). So 3 asks the members that it knows for their lists, and accepts the members in them.
 //
 //   If 1 and 2 were replaced meanwhile, 3 has no member left to ask. Then it accepts any caller of its cluster: otherwise it could never rejoin.
-import type { HelloRefusal } from "../../db/adapters/index.ts";
-import { type ClusterMember, memberIdOf } from "../../db/replica/index.ts";
-import type { AskPeers } from "../bootstrap/index.ts";
+import type { Clock } from "../../../base/index.ts";
+import { type ClusterMember, memberIdOf } from "../../replica/index.ts";
+import type { HelloRefusal } from "./hello.ts";
 
 /** Callers retry several times per second; their ids are looked up less often. */
 const LOOKUP_INTERVAL_MS = 1000;
 
+type MemberAddress = Pick<ClusterMember, "id" | "peerUrls">;
+
+/** A peer's report about its cluster. Members of the first release don't report their id. */
+interface MemberList {
+  readonly clusterId: bigint;
+  readonly memberId?: bigint | undefined;
+  readonly members: readonly ClusterMember[];
+}
+
 export interface KnownMembersOptions {
+  readonly clock: Pick<Clock, "now">;
   readonly clusterId: () => bigint;
   /** This member. */
   readonly memberId: () => bigint;
   /** The members that this one knows, with their addresses. */
-  readonly members: () => readonly Pick<ClusterMember, "id" | "peerUrls">[];
+  readonly members: () => readonly MemberAddress[];
   readonly wasRemoved: (id: bigint) => boolean;
-  readonly ask: AskPeers;
+  /** Returns the reports that arrive in time. */
+  readonly ask: (peerUrls: readonly string[]) => Promise<readonly MemberList[]>;
   /** `introduced` has changed. */
   readonly onChange: () => void;
 }
@@ -55,11 +66,11 @@ export class KnownMembers {
   }
 
   async #lookUp(from: string): Promise<void> {
-    if (this.#isAsking || performance.now() - this.#askedMs < LOOKUP_INTERVAL_MS) return;
+    if (this.#isAsking || this.#options.clock.now() - this.#askedMs < LOOKUP_INTERVAL_MS) return;
     this.#isAsking = true;
     const answers = await this.#options.ask(this.#options.members().flatMap(({ peerUrls }) => peerUrls));
     this.#isAsking = false;
-    this.#askedMs = performance.now();
+    this.#askedMs = this.#options.clock.now();
     const ofCluster = answers.filter(({ clusterId }) => clusterId === this.#options.clusterId());
     const isAnswered = ofCluster.some(({ memberId }) => memberId !== this.#options.memberId());
     const isAlone = this.#options.members().every(({ id }) => id === this.#options.memberId());
@@ -70,6 +81,19 @@ export class KnownMembers {
     this.#unknownId = this.#introduced.some(({ id }) => id === memberIdOf(from)) ? undefined : from;
     this.#options.onChange();
   }
+}
+
+/**
+ * The applied `members` and their addresses. Includes those that this member found when it joined, until its log has its address: a restored
+ * store has ids, but no URLs yet.
+ */
+export function locatedMembers(
+  members: readonly MemberAddress[],
+  { memberId, foundMembers }: { readonly memberId: bigint; readonly foundMembers: readonly MemberAddress[] },
+): readonly MemberAddress[] {
+  const located = members.filter(({ peerUrls }) => peerUrls.length > 0);
+  const isUpToDate = located.some(({ id }) => id === memberId);
+  return isUpToDate ? members : [...members, ...foundMembers, ...located];
 }
 
 /** A caller without an address: it can be answered only on its own connection. */

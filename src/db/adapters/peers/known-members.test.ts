@@ -10,6 +10,7 @@ test("unknown ids are refused, new leaders are not, and removed members get the 
   let changes = 0;
   let questions = 0;
   const known = new KnownMembers({
+    clock: { now: () => 0 },
     clusterId: () => 7n,
     memberId: () => 1n,
     members: () => [member(1n), member(2n)],
@@ -39,6 +40,7 @@ test("a member that was away while all others were replaced accepts any caller o
   const answers = async (members: readonly ReturnType<typeof member>[], caller: string): Promise<boolean> => {
     const own = { clusterId: 7n, memberId: 3n, members };
     const known = new KnownMembers({
+      clock: { now: () => 0 },
       clusterId: () => 7n,
       memberId: () => 3n,
       members: () => members,

@@ -1,0 +1,35 @@
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { startAnnouncing } from "./announcer.ts";
+
+const member = (id: bigint) => ({ id, name: `m${id}`, peerUrls: [`http://m${id}`], clientUrls: [], isLearner: false });
+
+/** The addressees of member 4 in two intervals, in which none answers. The seeds are 1 and 2, 3 answers pings, and the connection to 5 is silent. */
+function addressees({ applied = [3n, 4n, 5n], clusterVersion = 4 }): readonly string[] {
+  const urls: string[] = [];
+  startAnnouncing(
+    { clusterVersion, members: () => applied.map(member) },
+    {
+      ...{ memberId: 4n, name: "m4", seeds: [1n, 2n].map(member), members: () => [2n, 3n, 4n, 5n].map(member) },
+      clock: {
+        every(_, act) {
+          act();
+          act();
+          return { cancel: () => undefined };
+        },
+      },
+      silentForMs: (id) => ({ 3: 1000, 5: 1500 })[Number(id)],
+      announce: ({ peerUrls }) => new Promise(() => urls.push(...peerUrls)),
+    },
+  );
+  return urls.sort();
+}
+
+test("a member announces itself to silent members and seeds, one request at a time", () => {
+  assert.deepEqual(addressees({}), ["http://m1", "http://m2", "http://m5"]);
+});
+
+test("announcements wait for the cluster version, but not for a store that is still empty", () => {
+  assert.deepEqual(addressees({ clusterVersion: 3 }), []);
+  assert.deepEqual(addressees({ clusterVersion: 1, applied: [] }), ["http://m1", "http://m2", "http://m5"]);
+});
