@@ -16,7 +16,7 @@ npm run mutate -- [NAME|NUMBER...] [options]
   NAME|NUMBER     bugs to hunt (default: the two thirds that are open to tuning)
   --held-back     the third that is held back instead
   --all           both
-  --system SYSTEM only those that the swarm of this system hunts: core, members or full
+  --system SYSTEM only those that the swarm of this system hunts: core, members, full or join
   --controls      run the controls instead: changes that are no bugs, and must raise nothing
   --seeds N       seeds of each control (default 300)
   --blocks N      disjoint blocks of seeds for each bug (default 1)
@@ -49,8 +49,8 @@ const { values, positionals } = parseArgs({
 const shrunkSizes = new Map(shrunk.map(({ bug, decisions }) => [bug, decisions]));
 const jobs = wholeNumber("jobs");
 const firstSeed = wholeNumber("from");
-if (values.system !== undefined && !["core", "members", "full"].includes(values.system)) {
-  throw new RangeError(`--system is ${values.system}; it must be core, members or full`);
+if (values.system !== undefined && !["core", "members", "full", "join"].includes(values.system)) {
+  throw new RangeError(`--system is ${values.system}; it must be core, members, full or join`);
 }
 const isChosen = ({ system = "core" }: { readonly system?: System }) => system === (values.system ?? system);
 

@@ -53,7 +53,7 @@ type ShrinkableBug = PlantedBug & { readonly system?: SystemName };
 
 const seedOf: Readonly<Record<string, string>> = knownSeeds;
 const rows: Row[] = [];
-const shrinkable = plantedBugs.filter((bug): bug is ShrinkableBug => bug.system !== "full");
+const shrinkable = plantedBugs.filter((bug): bug is ShrinkableBug => bug.system !== "full" && bug.system !== "join");
 const bugs = shrinkable.filter(({ name }) => positionals.length === 0 || positionals.includes(name));
 await inParallel(Number(values.jobs), bugs, async (bug) => {
   const row = await measure(bug);

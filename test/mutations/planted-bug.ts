@@ -12,7 +12,7 @@ export interface Patch {
 export type Kind = "S" | "L" | "D";
 
 /** The system whose seeds hunt a bug, as in `keelson simulate --system`. */
-export type System = "core" | "members" | "full";
+export type System = "core" | "members" | "full" | "join";
 
 /** What a run of seeds has to know of a change. */
 export interface Mutation {
@@ -24,7 +24,7 @@ export interface Mutation {
 /** A historical or plausible mistake. */
 export interface PlantedBug extends Mutation {
   readonly name: string;
-  /** Up to 100: a bug that a real system had; from 101 on: of our own invention, from 200 on of whole members, from 300 on of the API and the client. Variants share a number. */
+  /** Up to 100: a bug that a real system had; from 101 on: of our own invention, from 200 on of whole members, from 300 on of the API and the client, from 500 on of joining. Variants share a number. */
   readonly number: number;
   /** What the bug does, in one sentence. */
   readonly does: string;

@@ -34,6 +34,7 @@ for (const seed of seeds) {
 
 async function loadSystem() {
   if (system === "full") return (await import("../../src/lab/full/index.ts")).simulateFullSeed;
+  if (system === "join") return (await import("../../src/lab/join/index.ts")).simulateJoinSeed;
   const { simulateSeed } = await import("../../src/lab/simulator/index.ts");
   return (seed: string) => simulateSeed(seed, { system });
 }

@@ -61,6 +61,7 @@ for (const [words, message] of [
   [["--seed", "1", "--config", "all", "--trace", "t.jsonl"], /--trace needs a single config/],
   [["--system", "store"], /--system.*'store'.*Allowed choices are core, members/],
   [["--system", "full", "--config", "all"], /--config and --system full exclude each other/],
+  [["--system", "join", "--config", "all"], /--config and --system join exclude each other/],
   [["--system", "full", "--exhaustive"], /--exhaustive and --system full exclude each other/],
   [["--system", "members", "--config", "all"], /--config and --system members exclude each other/],
   [["--config", "crash-9"], /there is no config "crash-9"; give a file, all, or one of simple-1/],
@@ -183,11 +184,31 @@ test("the full system: a campaign, and one seed of it again, traced, and from th
   assert.deepEqual([stats.status, stats.stderr], [0, ""]);
 });
 
-test("shrink refuses the full system in one line", () => {
-  const words = ["shrink", "--system", "full", "--seed", "1", "-o", "full.scenario"];
-  const { status, stderr } = spawnSync(PROGRAM, words, { cwd: directory, encoding: "utf8" });
-  assert.equal(status, 2);
-  assert.match(stderr, /^keelson: --system full has no scenario files.*--seed 1 --view\n$/);
+test("the system join: seeds repeat exactly, merged shards equal one campaign, and a trace can be read", () => {
+  const campaign = (report: string, ...more: string[]) =>
+    simulate("--system", "join", "--seeds", "1..10", "--twice", "--jobs", "1", "--report", report, ...more);
+  const { status, stdout } = campaign("join.json");
+  assert.equal(status, 0, stdout);
+  const { totals } = reportIn("join.json");
+  for (const situation of ["starts: new cluster", "starts: join", "starts: replacement", "disks wiped"])
+    assert.ok(Number(totals.coverage[situation]) > 0, situation);
+  for (const shard of [1, 2]) campaign(`join-${shard}.json`, "--shard", `${shard}/2`);
+  const run = (...words: string[]) => spawnSync(PROGRAM, words, { cwd: directory, encoding: "utf8" });
+  const merged = JSON.parse(run("merge", "join-1.json", "join-2.json", "--json").stdout);
+  assert.deepEqual({ ...merged.totals, busyMs: 0 }, { ...totals, busyMs: 0 });
+  assert.equal(simulate("--system", "join", "--seed", "2", "--replicas", "4", "--trace", "join.jsonl").status, 0);
+  assert.match(readFileSync(path.join(directory, "join.jsonl"), "utf8"), /"replicas":\["h1","h2","h3","h4"\]/);
+  const stats = run("trace", "stats", "join.jsonl");
+  assert.deepEqual([stats.status, stats.stderr], [0, ""]);
+});
+
+test("shrink refuses the systems without scenarios in one line", () => {
+  for (const system of ["full", "join"]) {
+    const words = ["shrink", "--system", system, "--seed", "1", "-o", `${system}.scenario`];
+    const { status, stderr } = spawnSync(PROGRAM, words, { cwd: directory, encoding: "utf8" });
+    assert.equal(status, 2);
+    assert.match(stderr, new RegExp(`^keelson: --system ${system} has no scenario files.*--seed 1 --view\n$`));
+  }
 });
 
 test("the exhaustive search says how much it has seen, and which bounds it has", () => {

@@ -4,6 +4,7 @@ import { globSync, readFileSync } from "node:fs";
 import path from "node:path";
 import { test } from "node:test";
 import { CLIENT_RULES } from "../../src/lab/full/judges/index.ts";
+import { noJoinCounts } from "../../src/lab/join/situations.ts";
 
 const root = path.resolve(import.meta.dirname, "../..");
 const RULE = /\b[RMLSD]\d+ [^"|;]+/g;
@@ -22,16 +23,26 @@ test("the manual's table of rules is the simulator's", () => {
   assert.deepEqual([...new Set(inManual)].sort(), [...new Set(inSource)].sort());
 });
 
-test("the manual names every rule of the database", () => {
+test("the manual names every rule of the database, and of joining", () => {
   const page = readFileSync(path.join(root, "docs/simulator.md"), "utf8");
-  const sources = globSync("src/lab/simulator/**/*.ts", { cwd: root });
+  const sources = globSync("src/lab/{simulator,join}/**/*.ts", { cwd: root });
   const rules = sources.flatMap((file) => {
     const found = readFileSync(path.join(root, file), "utf8").matchAll(
-      /(?:(?:broken|violated)\(|RuleBroken\("[a-z-]+",)\s*"([^"]+)"/g,
+      /(?:(?:broken|violated)\(|RuleBroken\(\s*"[a-z-]+",)\s*"([^"]+)"/g,
     );
     return [...found].map(([, rule = ""]) => rule);
   });
   assert.ok(rules.length > 50, `${rules.length} rules`);
   const missing = [...rules, ...CLIENT_RULES].filter((rule) => !page.includes(rule));
   assert.deepEqual(missing, []);
+});
+
+test("the manual defines every exclusion of joining", () => {
+  const page = readFileSync(path.join(root, "docs/simulator.md"), "utf8");
+  const names = Object.keys(noJoinCounts()).flatMap((name) => name.match(/^excluded: (.+)/)?.[1] ?? []);
+  assert.ok(names.length > 0);
+  assert.deepEqual(
+    names.filter((name) => !page.includes(`| ${name} |`)),
+    [],
+  );
 });

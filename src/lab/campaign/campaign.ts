@@ -61,6 +61,7 @@ const COUNTERS: Readonly<Record<Job["kind"], readonly string[]>> = {
   cluster: situations,
   members: memberSituations,
   full: [], // each run reports its zeros, so this process needn't load the system
+  join: [], // likewise
   course: [],
 };
 

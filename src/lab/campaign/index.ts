@@ -14,6 +14,6 @@ export {
   reportOf,
   stateOf,
 } from "./report.ts";
-export { runClusterTask, runFullTask } from "./run-task.ts";
+export { isHosted, runClusterTask, runFullTask } from "./run-task.ts";
 export { formatSeedRange, SEED_MAX, type SeedRange, seedsOfShard } from "./seed-ranges.ts";
 export type { FailedSeed } from "./tally.ts";

@@ -11,9 +11,9 @@ export interface ClusterJob {
   readonly twice: boolean;
 }
 
-/** Members with their API, and apps with the shipped client. */
+/** Systems whose members run on hosts: "full" with their API and apps with the shipped client, "join" from empty directories. */
 export interface FullJob extends Omit<ClusterJob, "kind"> {
-  readonly kind: "full";
+  readonly kind: "full" | "join";
 }
 
 /** Configs of the course with this project's replica. */
@@ -54,7 +54,7 @@ export interface TaskReport {
   readonly events: number;
   /** Client operations that began. The system `full` counts only those that got an answer. */
   readonly operations: number;
-  /** Of the systems `core` and `members`: those that returned a value or a write's result. */
+  /** Of the systems `core`, `members` and `join`: those that returned a value or a write's result. */
   readonly answered?: number;
   /** Named counters of what happened. */
   readonly coverage: Readonly<Record<string, number>>;

@@ -13,7 +13,12 @@ export type Observe = (event: TraceEvent) => void;
 /** Makes a job ready to run. */
 export function prepareJob(job: Job): RunTask {
   if (job.kind === "course") return courseRunner(job);
-  return (task) => (job.kind === "full" ? runFullTask(job, task) : runClusterTask(job, task));
+  return (task) => (isHosted(job) ? runFullTask(job, task) : runClusterTask(job, task));
+}
+
+/** Whether `runFullTask` runs the job. */
+export function isHosted(job: Job): job is FullJob {
+  return job.kind === "full" || job.kind === "join";
 }
 
 /** One seed of the cluster simulator, or two executions of it. */
@@ -35,15 +40,18 @@ function runCluster({ kind, replicas: voters }: ClusterJob, seed: string, trace?
   };
 }
 
-/** One seed of the system `full`, or two executions of it. Loads the client and the API, which no other job needs. */
+/** One seed of the system `full` or `join`, or two executions of it. Loads the client and the API, which no other job needs. */
 export async function runFullTask(
-  { replicas: size, twice }: FullJob,
+  { kind, replicas: size, twice }: FullJob,
   { seed }: Task,
   observe?: Observe,
 ): Promise<TaskReport> {
-  const { simulateFullSeed } = await import("../full/index.ts");
+  const simulate =
+    kind === "full"
+      ? (await import("../full/index.ts")).simulateFullSeed
+      : (await import("../join/index.ts")).simulateJoinSeed;
   const run = async (trace?: Observe): Promise<TaskReport> => {
-    const { violation, ...report } = await simulateFullSeed(seed, { size, trace });
+    const { violation, ...report } = await simulate(seed, { size, trace });
     return { ...(violation && { failure: violation }), ...report };
   };
   const first = await run(observe);

@@ -1,5 +1,13 @@
 // The simulator: clusters of real replicas in virtual time, under faults drawn from a seed, checked by oracles. See docs/simulator.md.
-export { addCoverage, type Coverage, memberSituations, type Situation, situations, unwanted } from "./coverage.ts";
+export {
+  addCoverage,
+  type Coverage,
+  CoverageCounter,
+  memberSituations,
+  type Situation,
+  situations,
+  unwanted,
+} from "./coverage.ts";
 export { describeCommand } from "./database/commands.ts";
 export type { DatabaseSystem } from "./database/database-system.ts";
 export type { SimulatedMember, Waiting } from "./database/member.ts";
@@ -23,10 +31,16 @@ export {
   type Outsiders,
 } from "./faults/decisions.ts";
 export { HASH_START, hashBytes, hashText } from "./hash.ts";
+export { committedHash, committedMembership } from "./invariants/ground-truth.ts";
+export { isRaftMessage, RaftInvariants } from "./invariants/raft-invariants.ts";
+export { noteCompaction, noteRecovery, nothingSynced } from "./invariants/synced-state.ts";
+export { WatchedNode } from "./invariants/watched-node.ts";
+export { type ObservedNode, observeNode, type SyncedState, type WatchedReplica } from "./invariants/watched-replica.ts";
 export type { Recovery } from "./liveness.ts";
 export { CRASH_CLASSES, type CrashClass, CrashDisk, type OperationFault } from "./machine/crash-disk.ts";
 export { MachineDisk } from "./machine/machine-disk.ts";
 export { MemoryEngines } from "./machine/memory-engines.ts";
+export { drawCut, linksWhere } from "./network/partitions.ts";
 export { haveDisjointQuorums, isQuorumOf, subsetsOf } from "./quorums.ts";
 export {
   defaultDatabase,
@@ -45,4 +59,4 @@ export type { GaugeReading } from "./tracing/gauges.ts";
 export { Journal } from "./tracing/journal.ts";
 export { traceEntryOf } from "./tracing/replica-trace.ts";
 export { messageLabel, partition as partitionEvent } from "./tracing/trace-events.ts";
-export type { Oracle, RuleViolation } from "./violation.ts";
+export { type Oracle, RuleBroken, type RuleViolation } from "./violation.ts";

@@ -13,6 +13,8 @@ export function subsetsOf<T>(list: readonly T[]): T[][] {
   return Array.from({ length: 2 ** list.length }, (_, mask) => list.filter((_item, bit) => (mask >> bit) % 2 === 1));
 }
 
+/** Runs with random ids never ask the same twice, so the cache is bounded. */
+const ANSWERS_MAX = 10_000;
 const answers = new Map<string, boolean>();
 
 /** Whether one configuration could decide something while the other decides the opposite. */
@@ -26,6 +28,7 @@ export function haveDisjointQuorums(one: Membership, other: Membership): boolean
     const rest = new Set(allVoters.filter((id) => !ids.has(id)));
     return isQuorumOf(one, ids) && isQuorumOf(other, rest);
   });
+  if (answers.size >= ANSWERS_MAX) answers.clear();
   answers.set(key, disjoint);
   return disjoint;
 }

@@ -3,7 +3,10 @@ export { type DrawnFault, FAULT_KINDS, faultText, type RunFault, type RunFaultKi
 export { currentHost, type Host } from "./host.ts";
 export type { VirtualCluster } from "./members/cluster.ts";
 export { type DiskOwner, MemberDisk } from "./members/disk.ts";
-export { SERVE_DEFAULTS, type VirtualMember } from "./members/member.ts";
-export { runSeed, type SeedOptions, type SeedResult } from "./run-seed.ts";
+export { peerUrlOf, SERVE_DEFAULTS, type VirtualMember } from "./members/member.ts";
+export { type Pipe, VirtualNetwork } from "./network.ts";
+export { VirtualProcess } from "./process.ts";
+export { drive, runSeed, type SeedOptions, type SeedResult } from "./run-seed.ts";
 export type { SeedRun } from "./seed-run.ts";
 export { errorText, isSameFailure, shrinkFaults } from "./shrink.ts";
+export { RunTimeline } from "./timeline.ts";

@@ -109,7 +109,10 @@ async function runAlone(options: SeedOptions, body: Body): Promise<SeedResult> {
  * Runs events until the phase is done, or the run has failed. Each event has an immediate of its own: between two immediates, Node runs all
  * pending ticks and promise callbacks. An `await` would run only some, and virtual time would overtake the hosts.
  */
-function drive(timeline: RunTimeline, phase: { isDone(): boolean; limitMs: number; subject: string }): Promise<void> {
+export function drive(
+  timeline: RunTimeline,
+  phase: { isDone(): boolean; limitMs: number; subject: string },
+): Promise<void> {
   const untilMs = timeline.queue.now + phase.limitMs;
   const isOver = (): boolean => timeline.failure !== undefined || phase.isDone();
   const step = (): void => {

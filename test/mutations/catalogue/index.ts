@@ -13,6 +13,7 @@ import { coincidenceBugs } from "./coincidences.ts";
 import { commandBugs } from "./commands.ts";
 import { electionBugs } from "./elections.ts";
 import { inventedBugs } from "./inventions.ts";
+import { joinBugs } from "./joins.ts";
 import { leaseBugs } from "./leases.ts";
 import { logBugs } from "./logs.ts";
 import { wholeMemberBugs } from "./members.ts";
@@ -46,6 +47,7 @@ export const plantedBugs: readonly PlantedBug[] = [
   ...coincidenceBugs,
   ...clientAndApiBugs,
   ...blindBugs,
+  ...joinBugs,
 ].sort((one, other) => one.number - other.number);
 
 /** Whom faults and oracles may be tuned on. */

@@ -57,9 +57,9 @@ or a seed that does not fail, 130 interrupted and scenario written`;
 
 async function shrinkSeed(flags: ShrinkFlags): Promise<void> {
   const seed = String(flags.seed);
-  if (flags.system === "full") {
+  if (flags.system === "full" || flags.system === "join") {
     throw new ConfigError(
-      `--system full has no scenario files, so its seeds can't be shrunk; see the run with keelson simulate --system full --seed ${seed} --view`,
+      `--system ${flags.system} has no scenario files, so its seeds can't be shrunk; see the run with keelson simulate --system ${flags.system} --seed ${seed} --view`,
     );
   }
   const settings = drawSettings(seed, { system: flags.system, voters: flags.replicas });

@@ -8,6 +8,7 @@ import { messageOf } from "../../../base/index.ts";
 import {
   Campaign,
   type CampaignState,
+  isHosted,
   type Job,
   readEarlier,
   reportedJob,
@@ -68,8 +69,9 @@ export function simulateCommand(): Command {
       "Tests clusters of the Raft core in virtual time. Each seed determines a cluster\n" +
         "and its faults; every response is checked. --system members tests complete\n" +
         "members, with log, store, leases and watches; --system full adds their API and\n" +
-        "the client. --config runs configs of the course with the bundled replica and\n" +
-        "prints the distribution of their scores.",
+        "the client; --system join tests --initial-cluster-state=auto. --config runs\n" +
+        "configs of the course with the bundled replica and prints the distribution of\n" +
+        "their scores.",
     )
     .option("--seeds <range>", "range of seeds, such as 1..1000 (default: 1..100)", parseSeedRange)
     .option("--minutes <number>", "start no run after this time; without --seeds, start at a random seed", minutes)
@@ -80,7 +82,11 @@ export function simulateCommand(): Command {
     )
     .option("--trace <file>", "with --seed: write a trace; gzipped if the name ends with .gz")
     .option("--view", "with --seed: show the run in the browser, with its messages, logs and causes")
-    .addOption(systemOption("system under test: the Raft core, complete members, or members with API and client"))
+    .addOption(
+      systemOption(
+        "system under test: the Raft core, complete members, members with API and client, or hosts that join",
+      ),
+    )
     .option("--exhaustive [bounds]", "visit every order of a few events in the Raft core, instead of seeds", bounds)
     .option("--config <configs...>", "run configs of the course instead: files, names, or all")
     .option("--replicas <count>", "cluster size (default: determined by the seed)", integer({ from: 1, to: 9 }))
@@ -114,6 +120,7 @@ Examples:
   keelson simulate --seeds 1..1000 --twice       check for determinism
   keelson simulate --system members --seeds 1..1000
   keelson simulate --system full --seeds 1..100
+  keelson simulate --system join --seeds 1..1000
   keelson simulate --exhaustive timeouts=2,proposals=1,crashes=0
   keelson simulate --config configs/advanced-4.json --seeds 1..1000
   keelson simulate --seeds 1..100000 --report r.json --resume
@@ -166,12 +173,11 @@ async function viewOne(job: Job, seed: string, flags: SimulateFlags): Promise<vo
 async function runOne(job: Job, seed: string, { trace, json }: SimulateFlags): Promise<void> {
   const colors = wantsColors(process.stdout, process.env);
   if (job.kind !== "course") {
-    const report = job.kind === "full" ? await runFullSeed(job, seed, trace) : runClusterSeed(job, seed, trace);
+    const report = isHosted(job) ? await runFullSeed(job, seed, trace) : runClusterSeed(job, seed, trace);
     const text = json
       ? toJson({ seed, ...report })
       : formatClusterSeed(report, { seed, job, colors, program: programName() });
-    const told =
-      json || report.failure === undefined || job.kind === "full" ? undefined : explainClusterSeed(job, seed);
+    const told = json || report.failure === undefined || isHosted(job) ? undefined : explainClusterSeed(job, seed);
     finish(told === undefined ? text : `${text}\n\n${told}`, report.failure !== undefined);
   } else {
     if (trace !== undefined && job.configs.length > 1)

@@ -21,7 +21,7 @@ export function runClusterSeed(job: ClusterJob, seed: string, traceFile: string 
   return traced(traceFile, (trace) => runClusterTask(job, { seed, config: 0 }, trace));
 }
 
-/** Runs one seed of the system `full`, which delivers its trace at the end. */
+/** Runs one seed of the system `full` or `join`, and writes its trace at the end. */
 export async function runFullSeed(job: FullJob, seed: string, traceFile: string | undefined): Promise<TaskReport> {
   const events: TraceEvent[] = [];
   const collect = traceFile === undefined ? undefined : (event: TraceEvent) => void events.push(event);

@@ -4,11 +4,11 @@ import type { SeedRange } from "../../../lab/campaign/index.ts";
 import type { SystemName } from "../../../lab/simulator/index.ts";
 
 /** The values of --system. */
-export type SystemFlag = SystemName | "full";
+export type SystemFlag = SystemName | "full" | "join";
 
 /** What runs in the simulated clusters. */
 export function systemOption(description: string): Option {
-  return new Option("--system <system>", description).choices(["core", "members", "full"]).default("core");
+  return new Option("--system <system>", description).choices(["core", "members", "full", "join"]).default("core");
 }
 
 /** Reads "1..1000", or "7" for a single seed; throws InvalidArgumentError saying what is allowed. */

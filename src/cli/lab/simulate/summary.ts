@@ -62,7 +62,7 @@ function replayCommand(
   { seed, config }: { readonly seed: string; readonly config?: string | undefined },
 ): string {
   const replicas = job.kind !== "course" && job.replicas !== undefined ? ["--replicas", String(job.replicas)] : [];
-  const system = job.kind === "members" || job.kind === "full" ? ["--system", job.kind] : [];
+  const system = job.kind === "cluster" || job.kind === "course" ? [] : ["--system", job.kind];
   const words = [
     "simulate",
     ...(config === undefined ? [] : ["--config", config]),

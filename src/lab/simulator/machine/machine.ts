@@ -8,10 +8,9 @@ import type { CoverageCounter } from "../coverage.ts";
 import type { EventQueue } from "../event-queue.ts";
 import type { Choices, Death } from "../faults/choices.ts";
 import type { Boundary, TimedStep } from "../faults/decisions.ts";
-import { HASH_START } from "../hash.ts";
 import type { OperationTable } from "../invariants/client-rules.ts";
-import { LogImage } from "../invariants/log-image.ts";
 import type { RaftInvariants } from "../invariants/raft-invariants.ts";
+import { noteCompaction, noteRecovery, nothingSynced } from "../invariants/synced-state.ts";
 import type { NodeListener } from "../invariants/watched-node.ts";
 import type { ObservedNode, SyncedState, WatchedReplica } from "../invariants/watched-replica.ts";
 import type { ClockSettings, RunSettings } from "../settings.ts";
@@ -97,12 +96,12 @@ export abstract class SimulatedMachine<Running extends Process = Process> implem
     this.membership = membership;
     this.tickMs = world.settings.raft.tickMs ?? 1;
     this.#clock = world.settings.clocks[id] ?? TRUE_CLOCK;
-    this.durable = { hardState: undefined, snapshot: undefined, log: new LogImage(membership), writing: [] };
+    this.durable = nothingSynced(membership);
     const { invariants } = world;
     this.nodeListener = {
       handled: (input) => this.running && invariants.handled(this, this.running, input),
       handedOut: (ready) => this.running && invariants.handedOut(this, this.running, ready),
-      compacted: (index, log) => this.#compacted(index, log),
+      compacted: (index, { forgotTo }) => noteCompaction(invariants, this, { index, forgotTo }),
     };
   }
 
@@ -257,13 +256,8 @@ export abstract class SimulatedMachine<Running extends Process = Process> implem
   }
 
   /** Notes what a new process has read from its disk. */
-  protected noteRecovered({ hardState, snapshot, entries }: Recovered): void {
-    const { invariants } = this.world;
-    const log = new LogImage(this.membership);
-    const snapshotHash = snapshot === undefined ? HASH_START : invariants.logHashAt(snapshot.lastIncludedIndex);
-    log.store({ snapshot, entries }, snapshotHash);
-    invariants.recovered(this, log);
-    Object.assign(this.durable, { hardState, snapshot, log, writing: [] });
+  protected noteRecovered(recovered: Recovered): void {
+    noteRecovery(this.world.invariants, this, { ...recovered, membership: this.membership });
   }
 
   get #isPaused(): boolean {
@@ -285,16 +279,5 @@ export abstract class SimulatedMachine<Running extends Process = Process> implem
       this.settle(running);
       if (this.running === running) this.#planTick(running, this.nextTick(due));
     });
-  }
-
-  #compacted(index: LogIndex, forgotten: { readonly forgotTo: LogIndex }): void {
-    const { log } = this.durable;
-    const term = log.termAt(index);
-    if (index <= log.baseIndex || term === undefined) return;
-    const membership = log.membershipAt(index);
-    const snapshot = { lastIncludedIndex: index, lastIncludedTerm: term, membership, state: new Uint8Array(0) };
-    this.durable.snapshot = snapshot;
-    log.compactTo(snapshot);
-    this.world.invariants.compacted(this, snapshot, forgotten);
   }
 }

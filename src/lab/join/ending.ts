@@ -1,0 +1,89 @@
+// The phase after the faults, and its rules: with a quorum every host becomes a voter, and without one nothing changes.
+import { nodeIdOf } from "../../db/replica/index.ts";
+import { RuleBroken } from "../simulator/index.ts";
+import type { ClusterHistory } from "./cluster-history.ts";
+import type { JoinMachine } from "./machine.ts";
+import { JOIN_MS_MAX } from "./peer-network.ts";
+import type { JoinStage } from "./stage.ts";
+
+/** A request to join may have been lost just before the healing. */
+const RECOVERY_MS_MAX = JOIN_MS_MAX + 30_000;
+/** Acknowledgements of a lost disk may still arrive. */
+const IN_FLIGHT_MS = 1000;
+/** For how long a run is watched that can't recover. Longer than a seed listens, and than an election. */
+const WATCHED_MS = 5000;
+
+type Prospect = "recovers" | "no quorum" | "uncertain quorum" | "two clusters" | "forgotten member";
+
+export class Ending {
+  readonly #stage: JoinStage;
+  readonly #healedMs: number;
+  #state: { readonly prospect: Prospect; readonly sinceMs: number; committed: number } | undefined;
+
+  constructor(stage: JoinStage) {
+    this.#stage = stage;
+    this.#healedMs = stage.nowMs;
+  }
+
+  /** Call it at short intervals. Returns whether the run is over, and throws RuleBroken. */
+  isReached(): boolean {
+    const { judge, machines, counts, nowMs } = this.#stage;
+    const living = judge.clusters.filter((cluster) => cluster.holdersAmong(machines).length > 0);
+    const prospect = this.#prospectOf(living);
+    const committed = judge.clusters.reduce((sum, { commitIndex }) => sum + commitIndex, 0);
+    if (this.#state?.prospect !== prospect) this.#state = { prospect, sinceMs: nowMs, committed };
+    const forMs = nowMs - this.#state.sinceMs;
+    if (prospect === "recovers") {
+      const obstacle = this.#obstacleIn(living[0]);
+      if (obstacle !== undefined && nowMs - this.#healedMs > RECOVERY_MS_MAX)
+        throw new RuleBroken("liveness", "every host becomes a voter", `long after the last fault, ${obstacle}`);
+      if (obstacle !== undefined) return false;
+      counts["runs that end with every host a voter"]++;
+    } else {
+      if (forMs <= IN_FLIGHT_MS) this.#state.committed = committed;
+      if (prospect === "no quorum" && committed > this.#state.committed)
+        throw new RuleBroken(
+          "ghost",
+          "without a quorum nothing changes",
+          "a cluster commits without a quorum of disks",
+        );
+      if (forMs < WATCHED_MS) return false;
+      // The judge named the exclusion of a second cluster when that began.
+      if (prospect === "forgotten member") judge.exclude("excluded: a member removed before all seeds have connected");
+      else if (prospect !== "two clusters") judge.exclude("excluded: a majority of the voters wiped");
+    }
+    for (const cluster of living) cluster.requireWrites(machines);
+    return true;
+  }
+
+  #prospectOf([cluster, second]: readonly ClusterHistory[]): Prospect {
+    const { machines } = this.#stage;
+    if (second !== undefined) return "two clusters";
+    // The data of a removed member forbids a new cluster, like any other.
+    if (cluster === undefined) return machines.some(({ directory }) => directory.identity) ? "no quorum" : "recovers";
+    const quorum = cluster.quorumOf(machines);
+    if (quorum !== "lives") return quorum === "lost" ? "no quorum" : "uncertain quorum";
+    const ids = cluster.holdersAmong(machines).flatMap(({ directory }) => directory.identity?.memberId ?? []);
+    return ids.some((id) => cluster.forgotten.has(id)) ? "forgotten member" : "recovers";
+  }
+
+  /** What the recovery still lacks, in words. */
+  #obstacleIn(cluster: ClusterHistory | undefined): string | undefined {
+    const { machines, writes } = this.#stage;
+    if (cluster === undefined) return "there is no cluster";
+    const lacking = machines.flatMap((machine) => lackOf(machine, cluster) ?? []);
+    if (lacking.length > 0) return lacking.join("; ");
+    const { voters, learners } = cluster.membership;
+    if (voters.length + learners.length > machines.length) return "the cluster has more members than hosts";
+    return writes.lastAcknowledgedBeganMs < this.#healedMs ? "no new write is acknowledged" : undefined;
+  }
+}
+
+function lackOf({ name, member }: JoinMachine, { membership, commitIndex }: ClusterHistory): string | undefined {
+  if (member === undefined) return `${name} is no member`;
+  const { memberId, replica } = member.served;
+  if (!membership.voters.includes(nodeIdOf(memberId))) return `${name} has no vote`;
+  if (!member.isReady || replica.appliedIndex < commitIndex) return `${name} hasn't caught up`;
+  const isPublished = replica.members().some(({ id, clientUrls }) => id === memberId && clientUrls.length > 0);
+  return isPublished ? undefined : `${name} is listed without its client URLs`;
+}

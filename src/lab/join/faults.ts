@@ -1,0 +1,218 @@
+// The faults of a run: first starts, faults at drawn times, faults aimed at steps, and the operator's changes.
+import type { Prng } from "../../base/index.ts";
+import type { MemberCommand } from "../../db/replica/index.ts";
+import { drawCut, linksWhere } from "../simulator/index.ts";
+import { drawId, type JoinMachine } from "./machine.ts";
+import { type JoinFaultKind, SEEDS_ALONE_MS } from "./plan.ts";
+import type { Step } from "./situations.ts";
+import type { JoinStage } from "./stage.ts";
+
+const AIMED_FAULTS_MAX = 4;
+/** An outage lasts up to one of these. The longest outlasts a silent connection. */
+const OUTAGE_MS_MAX = [20, 300, 2000, 8000];
+
+export class JoinFaults {
+  readonly #stage: JoinStage;
+  readonly #random: Prng;
+  /** The functions that end the current outages and partitions. */
+  readonly #endings = new Set<() => void>();
+  #aimedLeft = AIMED_FAULTS_MAX;
+  #isHealed = false;
+
+  constructor(stage: JoinStage) {
+    const { plan, machines, network, timeline } = stage;
+    this.#stage = stage;
+    this.#random = timeline.random("faults");
+    stage.counts["seed lists grown"] = new Set(plan.sizes.map(({ seeds }) => seeds)).size - 1;
+    for (const [at, machine] of machines.entries()) {
+      const fromMs = plan.sizes.find(({ hosts }) => at < hosts)?.atMs ?? 0;
+      this.#endAfter(fromMs + this.#random.float() * plan.startSpreadMs, machine.crash("not started", this.#random));
+    }
+    for (const { atMs, kind } of plan.faults) this.#after(atMs, () => this.#inflict(kind));
+    network.requestFaultChances = plan.requestFaultChances;
+    stage.passed = (machine, step) => this.#aimAt(machine, step);
+  }
+
+  /** Ends all faults. A newcomer with an outdated list of seeds restarts, as in a rolling update. */
+  heal(): void {
+    const stage = this.#stage;
+    this.#isHealed = true;
+    this.#note("healing");
+    stage.network.requestFaultChances = undefined;
+    for (const end of [...this.#endings]) end();
+    for (const machine of stage.machines)
+      if (machine.port?.newcomer !== undefined && machine.port.seeds.length < stage.seeds().length)
+        machine.crash("new flags", this.#random)();
+  }
+
+  #inflict(kind: JoinFaultKind): void {
+    const { machines } = this.#stage;
+    const leader = this.#stage.leaderOf();
+    const victim = leader !== undefined && this.#random.chance(0.25) ? leader : this.#random.pick(machines);
+    switch (kind) {
+      case "crash":
+        return this.#crash(victim);
+      case "wipe":
+        return this.#wipe(victim);
+      case "wipe seeds":
+        return this.#wipeSeeds();
+      case "partition": {
+        const { cut, situation } = drawCut(this.#random, {
+          nodes: machines.map(({ name }) => name),
+          likely: victim.name,
+        });
+        return this.#cut(cut, { isOneWay: situation === "partitions in one direction" });
+      }
+      case "remove":
+        return this.#remove(victim);
+      case "add":
+        return this.#add();
+      case "twin":
+        return this.#sendTwin(victim);
+    }
+  }
+
+  /** The fault hits the machine that has passed the step, a newcomer or the leader, before any of them takes the next one. */
+  #aimAt(machine: JoinMachine, step: Step): void {
+    const { plan, counts, machines } = this.#stage;
+    if (this.#isHealed || this.#aimedLeft === 0 || !plan.aimedSteps.includes(step) || this.#random.chance(0.5)) return;
+    this.#aimedLeft--;
+    const newcomers = machines.filter(({ port }) => port?.newcomer !== undefined);
+    const others = this.#random.chance(0.7) ? newcomers : machines.filter((other) => other === this.#stage.leaderOf());
+    const victim = others.length > 0 && this.#random.chance(0.5) ? this.#random.pick(others) : machine;
+    this.#after(0, () => {
+      counts[`faults after ${step}`]++;
+      this.#note(`after ${step} on ${machine.name}`);
+      const kind = this.#random.pick(["crash", "crash", "wipe", "wipe", "isolate"] as const);
+      if (kind === "crash") this.#crash(victim);
+      else if (kind === "wipe") this.#wipe(victim);
+      else this.#isolate(victim);
+    });
+  }
+
+  #crash(machine: JoinMachine, { downMs = this.#drawOutageMs(), why = "crash" } = {}): void {
+    const { counts, network } = this.#stage;
+    const host = machine.port?.host;
+    if (host !== undefined) counts.crashes++;
+    if (machine.member?.served.replica.role === "leader") counts["crashes of the leader"]++;
+    if (host !== undefined && this.#random.chance(0.2)) {
+      counts["machines that vanish"]++;
+      this.#note(`${machine.name} vanishes`);
+      network.vanish(host);
+    }
+    this.#endAfter(downMs, machine.crash(why, this.#random));
+  }
+
+  /** Only crashes the machine if the cluster can't spare its disk. */
+  #wipe(machine: JoinMachine): void {
+    if (this.#canSpare(machine)) this.#loseDisk(machine, this.#drawOutageMs());
+    else this.#crash(machine);
+  }
+
+  /** Sometimes the other hosts are cut off meanwhile, and one of them loses its disk when there may be two clusters. */
+  #wipeSeeds(): void {
+    const { machines, counts } = this.#stage;
+    const seeds = this.#stage.seeds().map(({ name }) => name);
+    const downMs = this.#drawOutageMs();
+    counts["all seeds wiped"]++;
+    for (const seed of machines.slice(0, seeds.length)) this.#loseDisk(seed, downMs);
+    if (this.#random.chance(0.6)) return;
+    const names = machines.map(({ name }) => name);
+    const links = linksWhere(names, (from, to) => seeds.includes(from) !== seeds.includes(to));
+    this.#cut(links, { forMs: SEEDS_ALONE_MS * (0.5 + this.#random.float()) });
+    this.#after(SEEDS_ALONE_MS, () => this.#wipe(this.#random.pick(machines)));
+  }
+
+  #loseDisk(machine: JoinMachine, downMs: number): void {
+    const { counts } = this.#stage;
+    const { identity, drawnId } = machine.directory;
+    if (identity !== undefined || drawnId !== undefined) counts["disks wiped"]++;
+    const own = machine.member?.served.replica.members().find(({ id }) => id === identity?.memberId);
+    if (identity?.hasVoted && own?.clientUrls.length === 0) counts["disks wiped after a vote, before publishing"]++;
+    this.#note(`the disk of ${machine.name} is wiped`);
+    this.#crash(machine, { downMs, why: "wipe" });
+    machine.directory = {};
+  }
+
+  #canSpare(machine: JoinMachine): boolean {
+    const { plan, judge, machines } = this.#stage;
+    const others = machines.filter((other) => other !== machine);
+    return plan.mayLoseQuorum || (judge.clusters.at(-1)?.quorumOf(others) ?? "lives") === "lives";
+  }
+
+  #isolate({ name }: JoinMachine): void {
+    const names = this.#stage.machines.map((machine) => machine.name);
+    this.#cut(linksWhere(names, (from, to) => from === name || to === name));
+  }
+
+  #cut(links: readonly string[], { isOneWay = false, forMs = this.#drawOutageMs() } = {}): void {
+    if (links.length === 0) return;
+    const heal = this.#stage.network.cut(links);
+    this.#stage.counts[isOneWay ? "partitions in one direction" : "partitions"]++;
+    this.#note(`cut ${links.join(" ")}`);
+    this.#endAfter(forMs, () => {
+      this.#note(`healed ${links.join(" ")}`);
+      heal();
+    });
+  }
+
+  /** `keelson member remove`, half of the time of a member that has just crashed. */
+  #remove(machine: JoinMachine): void {
+    const { judge, counts } = this.#stage;
+    const id = machine.directory.identity?.memberId ?? machine.directory.drawnId;
+    if (id === undefined || !this.#canSpare(machine)) return;
+    if (this.#random.chance(0.5)) this.#crash(machine);
+    const situation = machine.member === undefined ? "members removed while away" : "members removed while running";
+    judge.removedByHand.add(id);
+    this.#operate({ type: "member-remove", id, by: "cluster" }, machine, () => counts[situation]++);
+  }
+
+  /** `keelson member add`, for a host without an identity. */
+  #add(): void {
+    const empty = this.#stage.machines.filter(({ directory }) => directory.identity === undefined);
+    if (empty.length === 0) return;
+    const [id, machine] = [drawId(this.#random), this.#random.pick(empty)];
+    this.#stage.addedByHand.add(id);
+    this.#operate({ type: "member-add", id, peerUrls: machine.peerUrls, isLearner: false, by: "cluster" }, machine);
+  }
+
+  #operate(command: MemberCommand, about: JoinMachine, done?: () => void): void {
+    const { port, member } = this.#stage.leaderOf() ?? {};
+    if (port === undefined || member === undefined) return;
+    this.#note(`${command.type} of ${about.name}, by hand`);
+    port.host.deliver(() => void member.served.execute(command).then(done, () => undefined)); // it may be refused
+  }
+
+  /** A second process with a member's flags and an empty directory asks to replace that member, and never starts. */
+  #sendTwin(machine: JoinMachine): void {
+    const { judge, counts, nowMs } = this.#stage;
+    const leader = this.#stage.leaderOf();
+    const replaces = machine.member?.served.memberId;
+    if (leader?.port === undefined || replaces === undefined) return;
+    counts["requests under a running member's URL"]++;
+    this.#note(`a twin of ${machine.name} asks to replace it`);
+    judge.twins.set(replaces, [...(judge.twins.get(replaces) ?? []), { atMs: nowMs, leader: leader.port }]);
+    const { name, peerUrls } = machine;
+    void machine.requestJoin(leader.port.host, leader, { name, peerUrls, replaces, isLearner: false });
+  }
+
+  #drawOutageMs(): number {
+    return this.#random.float() * this.#random.pick(OUTAGE_MS_MAX);
+  }
+
+  /** Does nothing after the healing. */
+  #after(ms: number, act: () => void): void {
+    this.#stage.timeline.queue.after(ms, () => this.#isHealed || act());
+  }
+
+  /** Ends a fault after `ms`, or at the healing. */
+  #endAfter(ms: number, end: () => void): void {
+    const once = (): void => void (this.#endings.delete(once) && end());
+    this.#endings.add(once);
+    this.#after(ms, once);
+  }
+
+  #note(text: string): void {
+    this.#stage.timeline.emit((at) => ({ type: "annotation", at, text, topic: "fault" }));
+  }
+}

@@ -1,0 +1,74 @@
+// The settings that a seed draws before its run: hosts, seeds, and families of faults (swarm testing).
+import type { Prng } from "../../base/index.ts";
+import { STEPS, type Step } from "./situations.ts";
+
+const FAULT_KINDS = ["crash", "wipe", "partition", "remove", "add", "twin"] as const;
+
+/** Long enough for wiped seeds to begin a cluster of their own. */
+export const SEEDS_ALONE_MS = 4000;
+
+export type JoinFaultKind = (typeof FAULT_KINDS)[number] | "wipe seeds";
+
+/** From `atMs` on, the first `hosts` hosts run. A process that starts has the first `seeds` of them in --initial-cluster. */
+export interface Size {
+  readonly atMs: number;
+  readonly hosts: number;
+  readonly seeds: number;
+}
+
+export interface JoinPlan {
+  /** In order of time. Both numbers only grow. */
+  readonly sizes: readonly Size[];
+  /** Each host first starts within this time after its size begins. */
+  readonly startSpreadMs: number;
+  /** The length of the phase with faults. */
+  readonly faultsMs: number;
+  readonly faults: readonly { readonly atMs: number; readonly kind: JoinFaultKind }[];
+  readonly aimedSteps: readonly Step[];
+  /** The chance that a request on the peer port is lost, late or duplicated, or its answer lost or late. */
+  readonly requestFaultChances: { readonly join: number; readonly other: number };
+  /** Wipes and removals may cost the quorum. */
+  readonly mayLoseQuorum: boolean;
+  /** Logs are so short that a newcomer needs a snapshot. */
+  readonly hasShortLogs: boolean;
+}
+
+/** `hosts` fixes their number. */
+export function drawJoinPlan(random: Prng, hosts: number | undefined): JoinPlan {
+  const sizes = hosts === undefined && random.chance(0.3) ? drawGrowth(random) : [drawSize(random, hosts)];
+  const faultsMs = (sizes.at(-1)?.atMs ?? 0) + random.integer({ from: 6000, to: 13_000 });
+  const kinds: JoinFaultKind[] = [
+    random.pick(["wipe", "wipe", "remove"] as const),
+    ...FAULT_KINDS.filter(() => random.chance(0.5)),
+  ];
+  const drawn = Array.from({ length: random.integer({ from: 1, to: 8 }) }, () => random.pick(kinds));
+  const wipesSeeds = random.chance(sizes.some(({ hosts, seeds }) => hosts > seeds) ? 0.3 : 0.03);
+  if (wipesSeeds) drawn.push("wipe seeds");
+  return {
+    sizes,
+    startSpreadMs: random.pick([20, 300, 2000, 4000]),
+    faultsMs: faultsMs + (wipesSeeds ? SEEDS_ALONE_MS : 0),
+    faults: drawn.map((kind) => ({ kind, atMs: faultsMs * Math.sqrt(random.float()) })), // more of them once there is a cluster
+    aimedSteps: random.shuffle(STEPS).slice(0, random.integer({ from: 0, to: 6 })),
+    requestFaultChances: { join: random.pick([0, 0.2, 0.6]), other: random.pick([0, 0, 0.03, 0.15]) },
+    mayLoseQuorum: random.chance(0.2),
+    hasShortLogs: random.chance(0.3),
+  };
+}
+
+function drawSize(random: Prng, fixed: number | undefined): Size {
+  const hosts = fixed ?? random.pick([1, 2, 3, 3, 3, 3, 4, 4, 5, 5, 6, 7]);
+  const seeds = random.pick([hosts, Math.min(hosts, 3), random.integer({ from: 1, to: hosts })]);
+  return { atMs: 0, hosts, seeds };
+}
+
+function drawGrowth(random: Prng): readonly Size[] {
+  const three = random.integer({ from: 0, to: 4000 });
+  const five = three + random.integer({ from: 0, to: 4000 });
+  const sizes = [
+    { atMs: 0, hosts: 1, seeds: 1 },
+    { atMs: three, hosts: 3, seeds: 3 },
+    { atMs: five, hosts: 5, seeds: random.pick([3, 5]) },
+  ];
+  return sizes.slice(0, random.pick([2, 3]));
+}

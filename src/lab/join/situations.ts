@@ -1,0 +1,86 @@
+// The counters of the system `join`.
+
+/** The points at which faults are aimed. Each is right after the step, and before the next one. */
+export const STEPS = [
+  "drawing an id",
+  "confirming the seeds",
+  "deciding",
+  "moving aside",
+  "writing the identity",
+  "a first vote",
+  "a first acknowledgement",
+  "asking to join",
+  "appending a removal",
+  "committing a removal",
+  "appending an addition",
+  "committing an addition",
+  "appending a name",
+  "committing a name",
+  "answering a newcomer",
+] as const;
+
+export type Step = (typeof STEPS)[number];
+
+/** The rows of the table in docs/joining.md. */
+const STARTS = [
+  "starts: restart",
+  "starts: new cluster",
+  "starts: late seed",
+  "starts: late seed of a changed cluster",
+  "starts: join",
+  "starts: join under an id added by hand",
+  "starts: replacement",
+  "starts: after moving aside",
+  "waits: silent",
+  "waits: unconfirmed",
+  "waits: no-cluster",
+  "waits: no-leader",
+  "waits: two-clusters",
+  "waits: refused by the leader",
+  "waits: no answer from the leader",
+] as const;
+
+const FAULTS = [
+  "crashes",
+  "crashes of the leader",
+  "machines that vanish",
+  "disks wiped",
+  "disks wiped after a vote, before publishing",
+  "all seeds wiped",
+  "partitions",
+  "partitions in one direction",
+  "requests lost",
+  "requests late",
+  "requests duplicated",
+  "answers lost",
+  "answers late",
+  "seed lists grown",
+  "members removed while running",
+  "members removed while away",
+  "members disowned",
+  "requests under a running member's URL",
+  "announcements heard",
+  "snapshots installed",
+  "runs that end with every host a voter",
+] as const;
+
+/** Cases in which a rule doesn't hold; docs/simulator.md defines them. Each counts runs. */
+const EXCLUSIONS = [
+  "excluded: a majority of the voters wiped",
+  "excluded: every disk wiped",
+  "excluded: a member removed before all seeds have connected",
+  "excluded: all seeds wiped, the other members down or cut off",
+] as const;
+
+export type Exclusion = (typeof EXCLUSIONS)[number];
+
+const SITUATIONS = [...STARTS, ...FAULTS, ...STEPS.map((step) => `faults after ${step}` as const), ...EXCLUSIONS];
+
+export type JoinSituation = (typeof SITUATIONS)[number];
+
+/** All counters, in a fixed order. */
+export type JoinCounts = Record<JoinSituation, number>;
+
+export function noJoinCounts(): JoinCounts {
+  return Object.fromEntries(SITUATIONS.map((situation) => [situation, 0])) as JoinCounts;
+}

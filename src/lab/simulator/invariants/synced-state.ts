@@ -1,0 +1,41 @@
+// The updates of a replica's SyncedState that no append makes: a restart, and a compaction of the log.
+import type { Recovered } from "../../../db/wal/index.ts";
+import type { LogIndex, Membership } from "../../../raft/index.ts";
+import { HASH_START } from "../hash.ts";
+import { LogImage } from "./log-image.ts";
+import type { RaftInvariants } from "./raft-invariants.ts";
+import type { SyncedState, WatchedReplica } from "./watched-replica.ts";
+
+/** The state of an empty disk. `membership` applies before the first entry. */
+export function nothingSynced(membership: Membership): SyncedState {
+  return { hardState: undefined, snapshot: undefined, log: new LogImage(membership), writing: [] };
+}
+
+/** Checks and notes what a new process has read from its disk. */
+export function noteRecovery(
+  invariants: RaftInvariants,
+  replica: WatchedReplica,
+  { membership, hardState, snapshot, entries }: Recovered & { readonly membership: Membership },
+): void {
+  const log = new LogImage(membership);
+  const snapshotHash = snapshot === undefined ? HASH_START : invariants.logHashAt(snapshot.lastIncludedIndex);
+  log.store({ snapshot, entries }, snapshotHash);
+  invariants.recovered(replica, log);
+  Object.assign(replica.durable, { hardState, snapshot, log, writing: [] });
+}
+
+/** Checks and notes NodeListener.compacted. */
+export function noteCompaction(
+  invariants: RaftInvariants,
+  replica: WatchedReplica,
+  { index, forgotTo }: { readonly index: LogIndex; readonly forgotTo: LogIndex },
+): void {
+  const { log } = replica.durable;
+  const term = log.termAt(index);
+  if (index <= log.baseIndex || term === undefined) return;
+  const membership = log.membershipAt(index);
+  const snapshot = { lastIncludedIndex: index, lastIncludedTerm: term, membership, state: new Uint8Array(0) };
+  replica.durable.snapshot = snapshot;
+  log.compactTo(snapshot);
+  invariants.compacted(replica, snapshot, { forgotTo });
+}

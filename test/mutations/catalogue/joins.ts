@@ -1,0 +1,169 @@
+// Planted bugs of --initial-cluster-state=auto. Together they break every rule of the system `join`.
+import type { PlantedBug } from "../planted-bug.ts";
+
+const DECISION = "src/db/join/decision.ts";
+const ADMISSION = "src/db/join/admission.ts";
+const ANNOUNCER = "src/db/member/announcer.ts";
+const ADMIT = "src/db/member/admit-newcomer.ts";
+
+const bugs: readonly Omit<PlantedBug, "system">[] = [
+  {
+    name: "ids-derived-from-urls",
+    number: 500,
+    does: "an empty directory derives its id from its URL, so it takes the id of its lost predecessor",
+    patches: [
+      {
+        file: "src/lab/join/machine.ts",
+        find: "drawnId = drawId(host.random);",
+        replace: "drawnId = drawId(new host.random.constructor(peerUrls[0]));",
+      },
+    ],
+    kind: "S",
+    ceiling: 100,
+  },
+  {
+    name: "unpublished-voter-id-handed-out",
+    number: 501,
+    does: "the leader hands out the id of a voter that has never published itself",
+    patches: [{ file: ADMISSION, find: " && !voters.includes(id);", replace: ";" }],
+    kind: "S",
+    ceiling: 500,
+  },
+  {
+    name: "seeds-not-confirmed",
+    number: 502,
+    does: "a seed begins without the round in which the others confirm the ids",
+    patches: [{ file: DECISION, find: "if (unconfirmed.length > 0)", replace: "if (false)" }],
+    kind: "S",
+    ceiling: 500,
+  },
+  {
+    name: "silence-counts-as-empty",
+    number: 503,
+    does: "a seed begins a cluster without the peers that don't answer",
+    patches: [{ file: DECISION, find: "if (silent.length > 0)", replace: "if (false)" }],
+    kind: "S",
+    ceiling: 100,
+  },
+  {
+    name: "no-announcements",
+    number: 504,
+    does: "a newcomer ignores the members that announce themselves",
+    patches: [
+      { file: "src/db/join/newcomer.ts", find: "if (isNew && this.known.length < PEERS_MAX)", replace: "if (false)" },
+    ],
+    kind: "S",
+    ceiling: 100,
+  },
+  {
+    name: "id-handed-out-before-its-name",
+    number: 505,
+    does: "the leader hands out an id as soon as it is added, without a name",
+    patches: [
+      { file: ADMISSION, find: 'isLearner, by: "cluster" } }', replace: 'isLearner, by: "cluster" }, admits: newId }' },
+    ],
+    kind: "S",
+    ceiling: 500,
+  },
+  {
+    name: "removal-without-replaces",
+    number: 506,
+    does: "the leader removes whichever id has the newcomer's URL, so a late request removes its successor",
+    patches: [{ file: ADMISSION, find: "if (id !== request.replaces)", replace: "if (false)" }],
+    kind: "S",
+    ceiling: 1000,
+  },
+  {
+    name: "connected-member-replaced",
+    number: 507,
+    does: "the leader replaces a member that is connected",
+    patches: [{ file: ADMISSION, find: "if (isConnected(id))", replace: "if (false)" }],
+    kind: "S",
+    ceiling: 100,
+  },
+  {
+    name: "admission-without-quorum",
+    number: 508,
+    does: "the leader begins an admission without confirming its quorum",
+    patches: [{ file: ADMIT, find: "await member.linearize();", replace: "" }],
+    kind: "S",
+    ceiling: 2000,
+  },
+  {
+    name: "removal-waits-for-version",
+    number: 509,
+    does: "removing waits for the cluster version, which the lost member holds back",
+    patches: [
+      {
+        file: ADMISSION,
+        find: "if (isConnected(id))",
+        replace: "if (isConnected(id) || replica.clusterVersion < JOIN_VERSION)",
+      },
+    ],
+    kind: "L",
+    ceiling: 500,
+  },
+  {
+    name: "seed-begins-alone",
+    number: 510,
+    does: "a late seed takes the cluster's id, but begins as its only member",
+    patches: [
+      {
+        file: DECISION,
+        find: "firstMembers: members, isLate: true",
+        replace: "firstMembers: members.filter(({ id }) => id === self.id), isLate: true",
+      },
+    ],
+    kind: "S",
+    ceiling: 100,
+  },
+  {
+    name: "put-acknowledged-when-proposed",
+    number: 511,
+    does: "a member acknowledges a put before it is committed",
+    patches: [
+      {
+        file: "src/db/member/replicated-member.ts",
+        find: "if (answer.accepted) return this.proposals",
+        replace:
+          'if (command.type === "put") return Promise.resolve({});\n    if (answer.accepted) return this.proposals',
+      },
+    ],
+    kind: "D",
+    ceiling: 100,
+  },
+  {
+    name: "announcements-need-the-store",
+    number: 512,
+    does: "a member whose store is still empty doesn't announce itself",
+    patches: [{ file: ANNOUNCER, find: " && replica.members().some(({ id }) => id === memberId))", replace: ")" }],
+    kind: "S",
+    ceiling: 1000,
+  },
+  {
+    name: "unlisted-seed-not-notified",
+    number: 513,
+    does: "members don't announce themselves to a seed whose former id was removed",
+    patches: [{ file: ANNOUNCER, find: "[...known, ...seeds.filter((seed) => seed.name !== name)]", replace: "known" }],
+    kind: "S",
+    ceiling: 2000,
+  },
+  {
+    name: "replaces-names-an-unused-id",
+    number: 514,
+    does: "a request names the id that it is about to get, so its late duplicate removes that id",
+    patches: [{ file: DECISION, find: " && !isUnused(member, voters)", replace: "" }],
+    kind: "S",
+    ceiling: 5000,
+  },
+  {
+    name: "announcements-wait-for-the-timeout",
+    number: 515,
+    does: "a member announces itself to a vanished seed only when their connection has timed out",
+    patches: [{ file: ANNOUNCER, find: "const SILENT_MS = 1500;", replace: "const SILENT_MS = 60_000;" }],
+    kind: "S",
+    ceiling: 1000,
+  },
+];
+
+export const joinBugs: readonly PlantedBug[] = bugs.map((bug) => ({ ...bug, system: "join" }));
