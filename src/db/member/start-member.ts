@@ -7,7 +7,7 @@
 //
 // Time, randomness, storage and peers come from the host: src/server gives it real ones, src/testing simulated ones.
 import { type Clock, messageOf, type Prng } from "../../base/index.ts";
-import { type Effects, Replica, type ReplicaOptions } from "../replica/index.ts";
+import { type Effects, memberIdOf, Replica, type ReplicaOptions } from "../replica/index.ts";
 import { admitNewcomer } from "./admit-newcomer.ts";
 import { electionTicksOf, type MemberConfig, replicaOptions } from "./config.ts";
 import { alarmLog } from "./duties/alarm-log.ts";
@@ -149,6 +149,14 @@ function loopPorts(parts: Parts, answer: (effects: Effects) => void): LoopPorts 
   };
 }
 
+/** A voter forgets a silent leader at its election timeout. Any other member never does, so its connection decides. */
+function hasLeader({ replica, peers }: Parts): boolean {
+  const { leader } = replica;
+  if (leader === undefined) return false;
+  const { id, membership } = replica.raftStatus();
+  return leader === id || membership.voters.includes(id) || peers.activeForMs(memberIdOf(leader)) !== undefined;
+}
+
 /** Turns the events of the network into events of the replica. */
 function peerListener(parts: Parts, loop: ReplicaLoop, member: ReplicatedMember): PeerListener {
   const { replica, termination, observer, random } = parts;
@@ -163,7 +171,7 @@ function peerListener(parts: Parts, loop: ReplicaLoop, member: ReplicatedMember)
     died: (peer) => void loop.handle((now) => replica.peerDied(peer, now)),
     // A peer's report counts only if no leader can confirm it. Nothing is written to disk for it.
     removed() {
-      if (replica.leader === undefined || termination.awaitsRemoval) termination.removed();
+      if (!hasLeader(parts) || termination.awaitsRemoval) termination.removed();
     },
     admit: (request) => admitNewcomer(member, request, { ...parts, drawId }),
     transferLeadership: (target) => loop.handle((now) => replica.transferLeadership(target, now)),

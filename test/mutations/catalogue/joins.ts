@@ -164,6 +164,14 @@ const bugs: readonly Omit<PlantedBug, "system">[] = [
     kind: "S",
     ceiling: 1000,
   },
+  {
+    name: "removed-learner-keeps-its-leader",
+    number: 516,
+    does: "a member that is removed while it catches up keeps its leader, and never believes the report of its removal",
+    patches: [{ file: "src/db/member/start-member.ts", find: "!hasLeader(parts)", replace: "replica.leader === undefined" }],
+    kind: "L",
+    ceiling: 5000,
+  },
 ];
 
 export const joinBugs: readonly PlantedBug[] = bugs.map((bug) => ({ ...bug, system: "join" }));
