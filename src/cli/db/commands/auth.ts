@@ -1,4 +1,4 @@
-// `keelson auth`: turns authentication on and off, and replaces the key for tokens.
+// `keelson auth`: turns authentication on and off, applies a file of users, and replaces the key for tokens.
 import { Command } from "commander";
 import {
   Auth,
@@ -9,12 +9,32 @@ import {
 } from "../../../protocol/etcd/proto/index.ts";
 import { authStatusRendering, doneRendering } from "../output/auth-renderings.ts";
 import { type DatabaseFlags, inSession, withDatabaseFlags } from "../session.ts";
+import { untilSettled } from "../until-settled.ts";
 
 const HELP = `
 First create the user root, who may do everything:
   keelson user add root
   keelson user grant-role root root
   keelson auth enable`;
+
+const APPLY_HELP = `
+The file is YAML or JSON. passwordEnv names the variable that holds the password;
+a new user without it signs in by certificate only.
+
+  users:
+    root: { passwordEnv: ROOT_PASSWORD, roles: [root] }
+    ann: { passwordEnv: ANN_PASSWORD, roles: [app] }
+  roles:
+    app:
+      - { type: readwrite, prefix: app/ }
+      - { type: read, key: version }
+
+Listed users and roles lose the roles and permissions that the file doesn't give
+them. Others are left alone. A second run changes nothing. The command waits for
+a leader up to --command-timeout.
+
+Example:
+  keelson auth apply users.yaml --user root`;
 
 export function authCommand(): Command {
   const subcommand = (name: string, summary: string) => withDatabaseFlags(new Command(name)).summary(summary);
@@ -28,6 +48,13 @@ export function authCommand(): Command {
           print(doneRendering(AuthEnableResponseSchema, response, "Authentication Enabled"));
         });
       }),
+    )
+    .addCommand(
+      subcommand("apply", "create or update users and roles from a file")
+        .description("Creates or updates the users and roles of a file, and turns authentication on.")
+        .argument("<file>", "file of users and roles")
+        .addHelpText("after", APPLY_HELP)
+        .action(apply),
     )
     .addCommand(
       subcommand("disable", "turn authentication off").action(async (flags: DatabaseFlags) => {
@@ -54,4 +81,14 @@ export function authCommand(): Command {
         });
       }),
     );
+}
+
+async function apply(file: string, flags: DatabaseFlags): Promise<void> {
+  // They load the parsers of YAML and of schemas, which no other subcommand needs.
+  const [{ readUsersFile }, { applyUsers }] = await Promise.all([
+    import("../users-file.ts"),
+    import("../apply-users.ts"),
+  ]);
+  const declared = readUsersFile(file, process.env);
+  await inSession(flags, (session) => untilSettled(session, () => applyUsers(session, declared)));
 }

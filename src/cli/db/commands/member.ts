@@ -12,6 +12,7 @@ import {
 } from "../output/member-renderings.ts";
 import { type DatabaseFlags, inSession, withDatabaseFlags } from "../session.ts";
 import { hexId } from "../values.ts";
+import { trimCommand } from "./member-trim.ts";
 
 interface PeerUrlsFlag {
   readonly peerUrls: readonly string[];
@@ -38,6 +39,7 @@ export function memberCommand(): Command {
     .addCommand(listCommand())
     .addCommand(addCommand())
     .addCommand(removeCommand())
+    .addCommand(trimCommand())
     .addCommand(updateCommand())
     .addCommand(promoteCommand());
 }

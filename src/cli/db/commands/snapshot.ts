@@ -1,5 +1,6 @@
 // `keelson snapshot`: backups.
 import { createHash } from "node:crypto";
+import { existsSync, statSync } from "node:fs";
 import { Command } from "commander";
 import { isSystemError, messageOf, printable } from "../../../base/index.ts";
 import { MaintenanceCalls } from "../../../client/index.ts";
@@ -18,6 +19,7 @@ import {
   withDatabaseFlags,
 } from "../session.ts";
 import { SnapshotFile } from "../snapshot-file.ts";
+import { saveInSeries, seriesIn } from "../snapshot-series.ts";
 
 const HELP = `
 The file appears under its name only when it is complete, verified and synced.
@@ -25,8 +27,12 @@ Give exactly one endpoint: a snapshot is the store of one member.
 
 --data-dir reads the store and the log of a stopped member, and changes neither.
 
+With --keep, <file> is a directory, and the snapshot is named by the time in UTC.
+Older ones are deleted only after the new one is saved.
+
 Examples:
   keelson snapshot save backup.db
+  keelson snapshot save /var/backups/keelson --keep 168
   keelson snapshot save m1.db --data-dir /var/lib/keelson`;
 
 export function snapshotCommand(): Command {
@@ -41,14 +47,18 @@ function saveCommand(): Command {
     .summary("save a member's store to a file")
     .description("Saves the current store of a member to a file.")
     .argument("<file>", "file to write; an existing one is replaced")
+    .option("--keep <n>", "save into a directory, and keep its newest n snapshots", integer({ from: 1, to: 1e6 }))
     .option("--data-dir <directory>", "read the data directory of a stopped member instead of an endpoint")
     .option("--wal-dir <directory>", "with --data-dir: --wal-dir of that member, if set")
     .addHelpText("after", HELP)
-    .action(async (file: string, flags: DatabaseFlags & OfflineFlags) => {
-      if (flags.dataDir !== undefined) return saveOffline(file, flags);
+    .action(async (file: string, flags: DatabaseFlags & OfflineFlags & { readonly keep?: number }) => {
+      const { keep } = flags;
+      const saveBy = (write: (path: string) => Promise<void>): Promise<void> =>
+        keep === undefined ? write(file) : saveInSeries(file, { keep, save: write });
+      if (flags.dataDir !== undefined) return saveBy((path) => saveOffline(path, flags));
       await inSession(flags, async (session) => {
         const { endpoints } = session.flags;
-        if (endpoints.length === 1) return save(session, file);
+        if (endpoints.length === 1) return saveBy((path) => save(session, path));
         throw new ConfigError(
           `snapshot save needs exactly one endpoint, not ${endpoints.length}: ${endpoints.join(", ")}`,
         );
@@ -137,7 +147,7 @@ function restoreCommand(): Command {
   return new Command("restore")
     .summary("create a member of a new cluster from a file")
     .description("Creates a data directory from a file written by snapshot save.")
-    .argument("<file>", "file to restore")
+    .argument("<file>", "file to restore, or a directory of snapshot save --keep for its newest")
     .argument(
       "[flags...]",
       "flags of keelson serve: --config-file, --name, --data-dir, --wal-dir, --initial-cluster, …",
@@ -171,7 +181,7 @@ async function restore(
     const flags = words.slice(1);
     const { config, warnings } = loadConfig(flags, process.env);
     for (const warning of warnings) process.stderr.write(`keelson: warning: ${printable(warning)}\n`);
-    const { revision, keys } = await restoreSnapshot(file, config, {
+    const { revision, keys } = await restoreSnapshot(snapshotAt(file), config, {
       skipHashCheck,
       bumpRevision,
       progress: (doneBytes, totalBytes) => display.show({ doneBytes, totalBytes }),
@@ -186,6 +196,16 @@ async function restore(
   } finally {
     display.close();
   }
+}
+
+/** A file itself, or the newest snapshot of a directory. */
+function snapshotAt(path: string): string {
+  if (!existsSync(path) || !statSync(path).isDirectory()) return path;
+  const [newest] = seriesIn(path);
+  if (newest === undefined)
+    throw new ConfigError(`cannot restore ${path}: the directory has no file of snapshot save --keep; name a file`);
+  process.stdout.write(`Restoring ${newest}\n`);
+  return newest;
 }
 
 function openFile(path: string): SnapshotFile {

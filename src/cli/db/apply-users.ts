@@ -1,0 +1,69 @@
+// The changes that give a cluster the users and roles of a file. Only differences are written: setting a password again would end its tokens.
+import { printable } from "../../base/index.ts";
+import { AuthCalls, type Permission, RpcError } from "../../client/index.ts";
+import { Auth } from "../../protocol/etcd/proto/index.ts";
+import { rangeText } from "./output/auth-renderings.ts";
+import type { Session } from "./session.ts";
+import { type DeclaredUser, isSameRange, type UsersFile } from "./users-file.ts";
+
+/** Prints a line for each change, and ends with authentication on. It can be repeated after a failure at any step. */
+export async function applyUsers(session: Session, { users, roles }: UsersFile): Promise<void> {
+  const auth = new AuthCalls(session.connection);
+  const { isEnabled } = await auth.status();
+  const [presentRoles, presentUsers] = [await auth.roles(), await auth.users()];
+  for (const role of new Set(["root", ...roles.keys()]))
+    if (!presentRoles.includes(role)) await report(auth.addRole(role), `Role ${role} created`);
+  for (const [role, permissions] of roles) await applyPermissions(session, role, permissions);
+  // A new password of root ends this command's own token, so root comes last.
+  for (const [user, declared] of [...users].sort(([a], [b]) => Number(a === "root") - Number(b === "root"))) {
+    const { password } = declared;
+    const isNew = !presentUsers.includes(user);
+    if (isNew) await report(auth.addUser(user, { password }), `User ${user} created`);
+    await applyRoles(auth, user, declared);
+    // Without authentication no password can be tried, and there is no token to end.
+    if (!isNew && password !== undefined && !(isEnabled && (await signsIn(session, { name: user, password }))))
+      await report(auth.changePassword(user, password), `Password of ${user} updated`);
+  }
+  if (!isEnabled) await report(auth.enable(), "Authentication Enabled");
+}
+
+async function applyPermissions({ connection, write }: Session, role: string, wanted: readonly Permission[]) {
+  const auth = new AuthCalls(connection);
+  const present = await auth.role(role);
+  for (const permission of wanted) {
+    const { type, key, rangeEnd } = permission;
+    if (present.some((one) => one.type === type && isSameRange(one, permission))) continue;
+    const granted = auth.grant(role, type, key, rangeEnd.length === 0 ? {} : { rangeEnd });
+    await report(granted, `Permission to ${type} ${rangeText(permission)} is granted to role ${role}`);
+  }
+  for (const { key, rangeEnd } of present.filter((one) => !wanted.some((other) => isSameRange(one, other)))) {
+    const revoked = connection.unary(Auth.method.roleRevokePermission, { role, key, rangeEnd }, write);
+    await report(revoked, `Permission of ${rangeText({ key, rangeEnd })} is revoked from role ${role}`);
+  }
+}
+
+async function applyRoles(auth: AuthCalls, user: string, { roles }: DeclaredUser): Promise<void> {
+  const present = (await auth.user(user)).roles;
+  for (const role of roles.filter((one) => !present.includes(one)))
+    await report(auth.grantRole(user, role), `Role ${role} is granted to user ${user}`);
+  for (const role of present.filter((one) => !roles.includes(one)))
+    await report(auth.revokeRole(user, role), `Role ${role} is revoked from user ${user}`);
+}
+
+async function signsIn(
+  { connection, read }: Session,
+  request: { readonly name: string; readonly password: string },
+): Promise<boolean> {
+  try {
+    await connection.unary(Auth.method.authenticate, request, read);
+    return true;
+  } catch (error) {
+    if (error instanceof RpcError && error.message.includes("invalid user ID or password")) return false;
+    throw error;
+  }
+}
+
+async function report(change: Promise<unknown>, line: string): Promise<void> {
+  await change;
+  process.stdout.write(`${printable(line)}\n`);
+}

@@ -1,0 +1,30 @@
+// Retries for commands that bring the cluster into a given state, and so may start over at any point.
+import { setTimeout as delay } from "node:timers/promises";
+import { IndeterminateError, type RpcCode, RpcError } from "../../client/index.ts";
+import { CommandFailure, type Session } from "./session.ts";
+
+const PAUSE_MS = 250;
+const TRANSIENT_CODES: readonly RpcCode[] = ["unavailable", "deadline-exceeded"];
+/** A new cluster gives this answer until all its members have connected. */
+const VERSION_UNKNOWN = "not all members are known to support this request";
+
+/** A condition that an attempt needs, and that may hold later. */
+export class NotYet extends CommandFailure {}
+
+/** Whether an error may pass by itself, as during an election or a restart. */
+export function isTransient(error: unknown): error is Error {
+  if (error instanceof NotYet || error instanceof IndeterminateError) return true;
+  return error instanceof RpcError && (TRANSIENT_CODES.includes(error.code) || error.message.includes(VERSION_UNKNOWN));
+}
+
+/** Repeats `attempt` after transient errors. No attempt begins after --command-timeout. */
+export async function untilSettled({ flags }: Session, attempt: () => Promise<void>): Promise<void> {
+  const deadlineMs = performance.now() + flags.commandTimeout;
+  for (; ; await delay(PAUSE_MS)) {
+    try {
+      return await attempt();
+    } catch (error) {
+      if (!isTransient(error) || performance.now() + PAUSE_MS >= deadlineMs) throw error;
+    }
+  }
+}

@@ -1,0 +1,117 @@
+// The commands that a scheduler repeats: member trim, auth apply, and snapshot save --keep.
+import assert from "node:assert/strict";
+import { mkdirSync, readdirSync, writeFileSync } from "node:fs";
+import path from "node:path";
+import { test } from "node:test";
+import { Client } from "../../src/client/index.ts";
+import { Cluster } from "../support/cluster/cluster.ts";
+import { freePorts } from "../support/cluster/ports.ts";
+import { eventually } from "../support/eventually.ts";
+import { type Outcome, runKeelson } from "../support/run-program.ts";
+import { temporaryDirectory } from "../support/temporary-directory.ts";
+
+/** The defaults are too short for a busy machine. */
+const PATIENT = { ETCDCTL_DIAL_TIMEOUT: "60s", ETCDCTL_COMMAND_TIMEOUT: "60s" };
+
+function assertFails({ status, stderr }: Outcome, expected: number, message: RegExp): void {
+  assert.match(stderr, message);
+  assert.equal(status, expected);
+}
+
+test("member trim removes stopped members from a number upwards, and --check counts the running ones", async () => {
+  await using cluster = await Cluster.start({ product: "keelson", size: 3 });
+  await using client = new Client({ endpoints: cluster.endpoints, requestTimeoutMs: 60_000 });
+  // The ports serve as the hosts' numbers.
+  const portOf = ({ peerUrl }: { readonly peerUrl: string }): number => Number(new URL(peerUrl).port);
+  const [low, middle, high] = cluster.members.toSorted((a, b) => portOf(a) - portOf(b));
+  assert.ok(low && middle && high);
+  const trim = (count: number, ...flags: readonly string[]): Promise<Outcome> =>
+    runKeelson(["member", "trim", `${count}`, "--peer-url=http://127.0.0.1:{n}", ...flags], {
+      env: { ...PATIENT, KEELSON_ENDPOINTS: low.clientUrl },
+    });
+  const stranger = `http://127.0.0.2:${portOf(high)}`;
+  await eventually("a learner with another host is added", () => client.cluster.add(stranger, { isLearner: true }));
+
+  assertFails(await trim(portOf(middle), "--check"), 1, /leaves 1 of 3 voting members running.*keep at least 2/);
+  assert.match((await trim(portOf(high), "--check")).stdout, /^Safe: stopping m\d leaves 2 of 3/);
+  await eventually("it refuses a running member", async () => {
+    assertFails(await trim(portOf(high), "--command-timeout=1s"), 1, new RegExp(`still run; stop ${high.name}`));
+  });
+
+  await middle.stop();
+  await eventually("it counts the stopped member out", async () => {
+    assertFails(await trim(portOf(high), "--check", "--dial-timeout=1s"), 1, new RegExp(`start ${middle.name} first`));
+  });
+  await high.stop();
+  const unchecked = await trim(portOf(middle), "--check", "--command-timeout=300ms");
+  assertFails(unchecked, 0, /not checked, because no quorum answers/);
+
+  await cluster.startMembers([middle]);
+  assert.equal((await trim(portOf(high))).status, 0);
+  const remaining = (await client.cluster.members()).flatMap(({ peerUrls }) => peerUrls);
+  assert.deepEqual(remaining.sort(), [low.peerUrl, middle.peerUrl, stranger].sort());
+});
+
+test("auth apply writes only the differences to its file", async () => {
+  await using cluster = await Cluster.start({ product: "keelson", flags: ["--bcrypt-cost=4"] });
+  const file = path.join(cluster.directory, "users.yaml");
+  const apply = (text: string, env: NodeJS.ProcessEnv = {}): Promise<Outcome> => {
+    writeFileSync(file, text);
+    const words = ["auth", "apply", file, "--user=root:r", `--endpoints=${cluster.endpoints}`];
+    return runKeelson(words, { env: { ...PATIENT, R: "r", A: "a", ...env } });
+  };
+  const root = "root: { passwordEnv: R, roles: [root] }";
+  const first = `
+    users: { ${root}, ann: { passwordEnv: A, roles: [app, all] } }
+    roles: { app: [{ type: readwrite, prefix: app/ }, { type: read, key: k }], all: [{ type: read, prefix: "" }] }`;
+  assert.match((await apply(first)).stdout, /Authentication Enabled\n$/);
+  assert.deepEqual(await apply(first), { status: 0, stdout: "", stderr: "" });
+
+  const second = `
+    users: { root: { passwordEnv: R, roles: [root] }, ann: { passwordEnv: A, roles: [app] } }
+    roles: { app: [{ type: read, prefix: app/ }] }`;
+  assert.deepEqual((await apply(second, { R: "r2", A: "a2" })).stdout.split("\n"), [
+    "Permission to read [app/, app0) is granted to role app",
+    "Permission of k is revoked from role app",
+    "Role all is revoked from user ann",
+    "Password of ann updated",
+    "Password of root updated",
+    "",
+  ]);
+  const credentials = { user: "ann", password: "a2" };
+  await using ann = new Client({ endpoints: cluster.endpoints, credentials, requestTimeoutMs: 60_000 });
+  assert.equal(await ann.getKey("app/x"), undefined);
+  await assert.rejects(ann.put("app/x", "1"), /permission denied/);
+  await assert.rejects(ann.getKey("k"), /permission denied/);
+
+  assertFails(await apply("users: {}"), 2, /needs the user root with the role root/);
+  assertFails(await apply(`users: { ${root}, ann: { role: [] } }`), 2, /users\.ann: Unrecognized key: "role"/);
+  assertFails(await apply(`users: { ${root}, ann: { roles: [x] } }`), 2, /role x, which is missing from roles/);
+  assertFails(await apply(`users: { ${root} }`, { R: "" }), 2, /the password of root is missing: set R/);
+  assertFails(await apply("users: {"), 2, /^keelson: .*users\.yaml: .* at line 1, column \d+\n$/);
+});
+
+test("snapshot save --keep deletes older snapshots only after a success, and restore takes the newest", async () => {
+  await using cluster = await Cluster.start({ product: "keelson" });
+  const directory = path.join(cluster.directory, "backups");
+  mkdirSync(directory);
+  const older = ["snapshot-20010101T000000Z.db", "snapshot-20020101T000000Z.db"];
+  for (const name of ["mine.db", ...older, "snapshot-20030101T000000Z.db.part"])
+    writeFileSync(path.join(directory, name), "");
+  const save = (...flags: readonly string[]): Promise<Outcome> =>
+    runKeelson(["snapshot", "save", directory, ...flags], { env: PATIENT });
+
+  const [closedPort] = await freePorts(1);
+  const failed = await save("--keep=1", `--endpoints=127.0.0.1:${closedPort}`, "--dial-timeout=100ms");
+  assertFails(failed, 1, /no endpoint can be reached/);
+  assert.deepEqual(readdirSync(directory).sort(), ["mine.db", ...older]);
+
+  assert.equal((await save("--keep=2", `--endpoints=${cluster.endpoints}`)).status, 0);
+  const [mine, kept, newest, ...others] = readdirSync(directory).sort();
+  assert.deepEqual([mine, kept, others], ["mine.db", older[1], []]);
+
+  const restore = (from: string): Promise<Outcome> =>
+    runKeelson(["snapshot", "restore", from, `--data-dir=${temporaryDirectory()}`]);
+  assert.match((await restore(directory)).stdout, new RegExp(`^Restoring .*${newest}\nRestored member`));
+  assertFails(await restore(temporaryDirectory()), 2, /the directory has no file of snapshot save --keep/);
+});
