@@ -59,9 +59,28 @@ export class KubeApiServer implements AsyncDisposable {
     return this.#program.stderr;
   }
 
+  /** Writes a kubeconfig with all rights, and returns its path. */
+  writeKubeconfig(): string {
+    const file = path.join(this.#directory, "kubeconfig");
+    const server = `https://127.0.0.1:${this.#port}`;
+    const config = {
+      clusters: [{ name: "test", cluster: { server, "certificate-authority": this.certificateFiles.cert } }],
+      users: [{ name: "test", user: { token: this.#token } }],
+      contexts: [{ name: "test", context: { cluster: "test", user: "test" } }],
+      "current-context": "test",
+    };
+    writeFileSync(file, JSON.stringify(config), { mode: 0o600 });
+    return file;
+  }
+
+  /** Its self-signed certificate. */
+  get certificateFiles(): { readonly cert: string; readonly key: string } {
+    return { cert: path.join(this.#directory, "apiserver.crt"), key: path.join(this.#directory, "apiserver.key") };
+  }
+
   /** Rejects unless the status is 200. */
   async get(resource: string): Promise<string> {
-    const response = await this.#request("GET", resource);
+    const response = await this.request("GET", resource);
     const body = await text(response);
     assert.equal(response.statusCode, 200, body);
     return body;
@@ -70,7 +89,7 @@ export class KubeApiServer implements AsyncDisposable {
   /** Creates an empty object. Retries after a server error, which leaves the outcome unknown. */
   async create(name: string, { kind = "configmaps" } = {}): Promise<void> {
     for (;;) {
-      const response = await this.#request("POST", `${NAMESPACE}/${kind}`, { metadata: { name } });
+      const response = await this.request("POST", `${NAMESPACE}/${kind}`, { metadata: { name } });
       const body = await text(response);
       const { statusCode = 0 } = response;
       if (statusCode === 201 || statusCode === 409) return;
@@ -87,7 +106,7 @@ export class KubeApiServer implements AsyncDisposable {
 
   /** One line for each event of a ConfigMap, such as "ADDED a". Ends when the server terminates the watch. */
   async watch(): Promise<AsyncGenerator<string, void, undefined>> {
-    const response = await this.#request("GET", `${CONFIG_MAPS}?watch=true`);
+    const response = await this.request("GET", `${CONFIG_MAPS}?watch=true`);
     assert.equal(response.statusCode, 200);
     return eventsOf(
       createInterface({ input: response })
@@ -100,14 +119,22 @@ export class KubeApiServer implements AsyncDisposable {
     await this.#program.stop("SIGKILL");
   }
 
-  #request(method: string, resource: string, body?: ConfigMap): Promise<IncomingMessage> {
+  /** The body of a PATCH is a strategic merge patch. */
+  request(method: string, resource: string, body?: object): Promise<IncomingMessage> {
     return new Promise((resolve, reject) => {
-      const ca = readFileSync(path.join(this.#directory, "apiserver.crt"));
-      const headers = { authorization: `Bearer ${this.#token}`, "content-type": "application/json" };
+      const ca = readFileSync(this.certificateFiles.cert);
+      const type = method === "PATCH" ? "application/strategic-merge-patch+json" : "application/json";
+      const content = Buffer.from(body === undefined ? "" : JSON.stringify(body));
+      // Node sends the body of a DELETE without a length, unless it is given one.
+      const headers = {
+        authorization: `Bearer ${this.#token}`,
+        "content-type": type,
+        "content-length": content.length,
+      };
       https
         .request(`https://127.0.0.1:${this.#port}${resource}`, { method, ca, headers }, resolve)
         .on("error", reject)
-        .end(body && JSON.stringify(body));
+        .end(content);
     });
   }
 }

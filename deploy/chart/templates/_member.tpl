@@ -1,0 +1,115 @@
+{{/* The pod template of a member. It doesn't depend on `replicas`, so scaling restarts no pod. */}}
+{{- define "keelson.memberTemplate" -}}
+{{- if and .Values.clients.requireCertificate (not .Values.clients.tlsSecret) -}}
+  {{- fail "clients.requireCertificate needs clients.tlsSecret" -}}
+{{- end -}}
+{{- $name := include "keelson.name" . -}}
+{{- $scheme := include "keelson.clientScheme" . -}}
+{{- $clientUrl := printf "%s://$(POD_NAME).%s:2379" $scheme (include "keelson.podDomain" .) -}}
+{{- $secrets := dict "peer-secret" (.Values.peers.existingSecret | default (printf "%s-peers" $name)) -}}
+{{- with .Values.peers.tlsSecret }}{{ $_ := set $secrets "peer-tls" . }}{{ end -}}
+{{- with .Values.clients.tlsSecret }}{{ $_ := set $secrets "client-tls" . }}{{ end -}}
+metadata:
+  labels: {{- merge (include "keelson.memberLabels" . | fromYaml) .Values.podLabels | toYaml | nindent 4 }}
+  {{- with .Values.podAnnotations }}
+  annotations: {{- toYaml . | nindent 4 }}
+  {{- end }}
+spec:
+  {{- include "keelson.podSettings" . | nindent 2 }}
+  {{- $members := dict "matchLabels" (include "keelson.memberLabels" . | fromYaml) }}
+  {{- $term := dict "topologyKey" .Values.antiAffinityTopologyKey "labelSelector" $members }}
+  {{- if eq .Values.antiAffinity "required" }}
+  affinity:
+    podAntiAffinity:
+      requiredDuringSchedulingIgnoredDuringExecution: {{- list $term | toYaml | nindent 8 }}
+  {{- else if eq .Values.antiAffinity "preferred" }}
+  affinity:
+    podAntiAffinity:
+      preferredDuringSchedulingIgnoredDuringExecution:
+        - weight: 100
+          podAffinityTerm: {{- toYaml $term | nindent 12 }}
+  {{- end }}
+  {{- with .Values.topologySpreadConstraints }}
+  topologySpreadConstraints: {{- toYaml . | nindent 4 }}
+  {{- end }}
+  containers:
+    - name: keelson
+      {{- include "keelson.containerSettings" . | nindent 6 }}
+      args:
+        - serve
+        - --name=$(POD_NAME)
+        - --data-dir=/var/lib/keelson
+        - --initial-cluster-state=auto
+        - --initial-advertise-peer-urls={{ include "keelson.peerUrl" (list . "$(POD_NAME)") }}
+        - --advertise-client-urls={{ $clientUrl }}
+        - --listen-client-urls={{ $scheme }}://0.0.0.0:2379
+        - --listen-peer-urls=https://0.0.0.0:2380
+        - --listen-metrics-urls=http://0.0.0.0:2381
+        - --peer-secret-file=/etc/keelson/peer-secret/secret
+        {{- if .Values.peers.tlsSecret }}
+        - --peer-cert-file=/etc/keelson/peer-tls/tls.crt
+        - --peer-key-file=/etc/keelson/peer-tls/tls.key
+        - --peer-trusted-ca-file=/etc/keelson/peer-tls/ca.crt
+        - --peer-client-cert-auth
+        {{- /* A new pod calls its peers before DNS knows its address. The secret still keeps other holders of a certificate out. */}}
+        - --peer-skip-client-san-verification
+        {{- else }}
+        - --peer-auto-tls
+        {{- end }}
+        {{- if .Values.clients.tlsSecret }}
+        - --cert-file=/etc/keelson/client-tls/tls.crt
+        - --key-file=/etc/keelson/client-tls/tls.key
+        {{- end }}
+        {{- if .Values.clients.requireCertificate }}
+        - --trusted-ca-file=/etc/keelson/client-tls/ca.crt
+        - --client-cert-auth
+        {{- end }}
+        {{- if .Values.metrics.extensive }}
+        - --metrics=extensive
+        {{- end }}
+        {{- range $flag, $value := .Values.flags }}
+        {{- /* Helm would print a large number with an exponent. */}}
+        - {{ printf "--%s=%s" $flag (kindIs "string" $value | ternary $value (toJson $value)) | quote }}
+        {{- end }}
+      env:
+        - name: POD_NAME
+          valueFrom:
+            fieldRef: {fieldPath: metadata.name}
+        - name: ETCD_INITIAL_CLUSTER
+          valueFrom:
+            configMapKeyRef: {name: {{ $name }}, key: initial-cluster}
+        {{- /* For `kubectl exec POD -- keelson ...`. */}}
+        - {name: ETCDCTL_ENDPOINTS, value: {{ quote $clientUrl }}}
+        {{- with include "keelson.clientTlsEnv" . }}{{ trim . | nindent 8 }}{{ end }}
+      ports:
+        - {name: client, containerPort: 2379}
+        - {name: peer, containerPort: 2380}
+        - {name: metrics, containerPort: 2381}
+      {{- /* Reading a large store takes long. /livez doesn't depend on a quorum, so an outage restarts no member. */}}
+      startupProbe:
+        httpGet: {path: /livez, port: metrics}
+        periodSeconds: 1
+        timeoutSeconds: 5
+        failureThreshold: 600
+      livenessProbe:
+        httpGet: {path: /livez, port: metrics}
+        periodSeconds: 10
+        timeoutSeconds: 10
+        failureThreshold: 12
+      {{- /* Ready: it has caught up, and reaches a quorum. An election is over before three probes have failed. */}}
+      readinessProbe:
+        httpGet: {path: /readyz, port: metrics}
+        periodSeconds: 2
+        timeoutSeconds: 5
+        failureThreshold: 3
+      resources: {{- toYaml .Values.resources | nindent 8 }}
+      volumeMounts:
+        - {name: data, mountPath: /var/lib/keelson}
+        {{- range $volume, $secret := $secrets }}
+        - {name: {{ $volume }}, mountPath: /etc/keelson/{{ $volume }}, readOnly: true}
+        {{- end }}
+  volumes:
+    {{- range $volume, $secret := $secrets }}
+    - {name: {{ $volume }}, secret: {secretName: {{ quote $secret }}, defaultMode: 0440}}
+    {{- end }}
+{{- end -}}

@@ -1,0 +1,55 @@
+{{- /* Backups on a claim: by a schedule, and from the claim of a stopped member. */ -}}
+{{- $backup := .Values.backup -}}
+{{- $isStopped := eq (int .Values.replicas) 0 -}}
+{{- $claims := dict "/backups" (include "keelson.backupClaim" .) -}}
+
+{{- if $backup.enabled -}}
+apiVersion: batch/v1
+kind: CronJob
+metadata: {{- include "keelson.metadata" (list . "-backup") | nindent 2 }}
+spec:
+  schedule: {{ quote $backup.schedule }}
+  suspend: {{ $isStopped }}
+  concurrencyPolicy: Forbid
+  jobTemplate:
+    spec:
+      backoffLimit: 3
+      {{- /* A backup that hangs would block all later ones. */}}
+      activeDeadlineSeconds: 3600
+      {{- $save := list "snapshot" "save" "/backups" (printf "--keep=%d" (int $backup.keep)) }}
+      template: {{- include "keelson.jobTemplate" (dict "root" . "component" "backup" "args" $save "timeout" "1m" "claims" $claims) | nindent 8 }}
+
+{{- if not $backup.existingClaim }}
+---
+apiVersion: v1
+kind: PersistentVolumeClaim
+metadata:
+  {{- include "keelson.metadata" (list . "-backups") | nindent 2 }}
+  annotations:
+    helm.sh/resource-policy: keep
+    argocd.argoproj.io/sync-options: Prune=false,Delete=false
+spec: {{- include "keelson.claimSpec" $backup | nindent 2 }}
+---
+{{- /*
+Most storage classes bind a claim only when a pod uses it, so `helm install --wait` would wait for the first backup. This Job is that pod.
+A Job can't be changed, so its name depends on its template.
+*/}}
+{{- $bind := include "keelson.jobTemplate" (dict "root" . "component" "bind" "args" (list "--version") "claims" $claims) }}
+apiVersion: batch/v1
+kind: Job
+metadata: {{- include "keelson.metadata" (list . (printf "-bind-%s" (sha256sum $bind | trunc 8))) | nindent 2 }}
+spec:
+  template: {{- $bind | nindent 4 }}
+{{- end }}
+{{- end }}
+
+{{- if hasKey $backup "survivor" }}
+{{- if not (and $isStopped .Release.IsUpgrade (or $backup.enabled $backup.existingClaim)) }}
+  {{- fail "backup.survivor reads the claim of a stopped member: it needs an upgrade with replicas=0, and a backup claim" }}
+{{- end }}
+{{- $number := int $backup.survivor }}
+{{- $save := list "snapshot" "save" (printf "/backups/survivor-%d.db" $number) "--data-dir=/var/lib/keelson" }}
+{{- $both := merge (dict "/var/lib/keelson" (printf "data-%s-%d" (include "keelson.name" .) $number)) $claims }}
+---
+{{ include "keelson.hookJob" (dict "root" . "component" "survivor" "hooks" "post-upgrade" "isKept" true "args" $save "claims" $both "resources" .Values.resources) }}
+{{- end }}

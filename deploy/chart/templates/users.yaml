@@ -1,0 +1,33 @@
+{{- /* Users and roles: a file for `keelson auth apply`, and the Job that applies it. The passwords reach only that Job, as variables. */ -}}
+{{- $auth := .Values.auth -}}
+{{- if or $auth.users $auth.roles -}}
+{{- if not (dig "root" "password" nil $auth.users) -}}
+  {{- fail "auth needs auth.users.root.password: the chart's Jobs sign in with it" -}}
+{{- end -}}
+{{- $name := printf "%s-users" (include "keelson.name" .) -}}
+{{- $users := dict -}}
+{{- $passwords := dict -}}
+{{- range $user, $given := $auth.users -}}
+  {{- $roles := $given.roles | default list -}}
+  {{- range without $roles "root" -}}
+    {{- if not (hasKey $auth.roles .) }}{{ fail (printf "user %s has the role %s, which is missing from auth.roles" $user .) }}{{ end -}}
+  {{- end -}}
+  {{- $entry := dict "roles" (eq $user "root" | ternary (append $roles "root") $roles | uniq) -}}
+  {{- with $given.password -}}
+    {{- $variable := printf "PASSWORD_%d" (len $passwords) -}}
+    {{- $_ := set $passwords $variable . -}}
+    {{- $_ := set $entry "passwordEnv" $variable -}}
+  {{- end -}}
+  {{- $_ := set $users $user $entry -}}
+{{- end -}}
+apiVersion: v1
+kind: ConfigMap
+metadata: {{- include "keelson.metadata" (list . "-users") | nindent 2 }}
+data:
+  users.json: {{ dict "users" $users "roles" $auth.roles | toJson | quote }}
+{{- if gt (int .Values.replicas) 0 }}
+{{- $apply := list "auth" "apply" "/etc/keelson/config/users.json" }}
+---
+{{ include "keelson.hookJob" (dict "root" . "component" "users" "hooks" "post-install,post-upgrade,post-rollback" "args" $apply "timeout" "4m" "passwords" $passwords "configMap" $name) }}
+{{- end }}
+{{- end }}

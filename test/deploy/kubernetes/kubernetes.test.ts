@@ -1,0 +1,42 @@
+// deploy/chart and the campaign's Jobs on Kubernetes. docs/kubernetes.md says what the stand-in kubelet can't show.
+import assert from "node:assert/strict";
+import { after, before, describe, test } from "node:test";
+import { buildImage } from "../image.ts";
+import { campaign } from "./campaign.ts";
+import { installs } from "./installs.ts";
+import { type Kubernetes, Namespace, type Scenario, skipWithoutKubernetes, startKubernetes } from "./kubernetes.ts";
+import { lifeCycle } from "./life-cycle.ts";
+import { enterOwnNetwork } from "./node/network.ts";
+import { secured } from "./secured.ts";
+
+const SCENARIOS: Readonly<Record<string, Scenario>> = { "life-cycle": lifeCycle, installs, secured, campaign };
+
+/** Each wait has its own timeout, which names its condition. */
+const SCENARIO_TIMEOUT_MS = 1_200_000;
+
+const skip = skipWithoutKubernetes();
+if (!skip) enterOwnNetwork(await buildImage());
+
+// The scenarios mostly wait, for probes and controllers. The longest runs beside the others.
+describe("Kubernetes", { skip, concurrency: 2 }, () => {
+  let kubernetes: Kubernetes;
+
+  before(async () => {
+    kubernetes = await startKubernetes(await buildImage());
+  });
+
+  after(() => kubernetes?.[Symbol.asyncDispose]());
+
+  for (const [name, scenario] of Object.entries(SCENARIOS))
+    test(name, { timeout: SCENARIO_TIMEOUT_MS }, async (context) => {
+      const namespace = await Namespace.create(kubernetes, name);
+      await scenario(namespace, async (step, action) => {
+        let hasPassed = false;
+        await context.test(step, async () => {
+          await namespace.explaining(action);
+          hasPassed = true;
+        });
+        assert.ok(hasPassed, `the step "${step}" failed`);
+      });
+    });
+});

@@ -1,0 +1,137 @@
+// Kubernetes for one test file: the real API server, which stores in Keelson, the real controllers and scheduler, and a stand-in kubelet.
+import assert from "node:assert/strict";
+import { messageOf } from "../../../src/base/index.ts";
+import { KubeApiServer } from "../../etcd/clients/kube-apiserver.ts";
+import { Cluster } from "../../support/cluster/cluster.ts";
+import { eventually } from "../../support/eventually.ts";
+import { type Outcome, RunningProgram, runProgram } from "../../support/run-program.ts";
+import { condaProgram, skipWithout } from "../../support/system-programs.ts";
+import { temporaryDirectory } from "../../support/temporary-directory.ts";
+import { type Image, skipWithoutImage } from "../image.ts";
+import { Api } from "./api.ts";
+import { Kubelet } from "./node/kubelet.ts";
+import { PodNetwork } from "./node/network.ts";
+import { Storage } from "./node/storage.ts";
+
+/** Without the controller of nodes, which would miss the kubelet's heartbeats. */
+const CONTROLLERS = [
+  ...["statefulset", "job", "cronjob", "disruption", "endpointslice", "garbagecollector", "serviceaccount"],
+  ...["persistentvolume-binder", "pvc-protection"],
+];
+const LOG_LINES_MAX = 30;
+const COMMAND_TIMEOUT_MS = 280_000;
+
+/** The `skip` option of a test. */
+export function skipWithoutKubernetes(): string | false {
+  const programs = ["helm", "kubectl", "kube-apiserver", "kube-controller-manager", "kube-scheduler"];
+  return skipWithoutImage() || skipWithout(...programs);
+}
+
+interface Job {
+  readonly status: { readonly conditions?: readonly { readonly type: string; readonly message: string }[] };
+}
+
+export interface Kubernetes extends AsyncDisposable {
+  readonly api: Api;
+  readonly kubelet: Kubelet;
+  readonly storage: Storage;
+  /** For Helm and kubectl. */
+  readonly env: NodeJS.ProcessEnv;
+  /** Rejects when the stand-in or a program of the control plane has failed. */
+  readonly failed: Promise<never>;
+}
+
+/** Needs enterOwnNetwork. */
+export async function startKubernetes(image: Image): Promise<Kubernetes> {
+  await using resources = new AsyncDisposableStack();
+  const { promise: failed, reject: onFailure } = Promise.withResolvers<never>();
+  failed.catch(() => {}); // it also rejects during the shutdown
+  const network = resources.use(await PodNetwork.create());
+  const store = resources.use(await Cluster.start({ product: "keelson" }));
+  const server = resources.use(await KubeApiServer.start(store, ["--disable-admission-plugins=TaintNodesByCondition"]));
+  const kubeconfig = server.writeKubeconfig();
+  const run = (program: string, ...flags: readonly string[]): void => {
+    const words = [`--kubeconfig=${kubeconfig}`, "--leader-elect=false", "--secure-port=0", ...flags];
+    const running = resources.use(new RunningProgram(condaProgram(program), words, { inheritsEnv: false }));
+    running.ended().then(() => onFailure(new Error(`${program} exited:\n${running.output}`)), onFailure);
+  };
+  const plugins = `--flex-volume-plugin-dir=${temporaryDirectory()}`; // it would create the default one
+  run("kube-controller-manager", `--controllers=${CONTROLLERS}`, plugins);
+  run("kube-scheduler");
+
+  const api = new Api(server, onFailure);
+  const storage = new Storage(api);
+  const { certificateFiles } = server;
+  const kubelet = resources.use(new Kubelet({ api, image, network, storage, certificateFiles, onFailure }));
+  network.serveNames(api);
+  await Promise.all([storage.start(onFailure), kubelet.registerNodes()]);
+  const owned = resources.move();
+  const env = { KUBECONFIG: kubeconfig, HOME: temporaryDirectory() };
+  return { api, kubelet, storage, env, failed, [Symbol.asyncDispose]: () => owned.disposeAsync() };
+}
+
+/** A namespace that enforces the restricted Pod Security Standard, with the commands of its user. */
+export class Namespace {
+  readonly kubernetes: Kubernetes;
+  readonly name: string;
+
+  private constructor(kubernetes: Kubernetes, name: string) {
+    this.kubernetes = kubernetes;
+    this.name = name;
+  }
+
+  static async create(kubernetes: Kubernetes, name: string): Promise<Namespace> {
+    const { api } = kubernetes;
+    const labels = { "pod-security.kubernetes.io/enforce": "restricted" };
+    await api.call("POST", "/api/v1/namespaces", { metadata: { name, labels } });
+    const account = `/api/v1/namespaces/${name}/serviceaccounts/default`;
+    await Promise.race([eventually("the controllers run", () => api.call("GET", account)), kubernetes.failed]);
+    return new Namespace(kubernetes, name);
+  }
+
+  run(program: "helm" | "kubectl", words: readonly string[], input = ""): Promise<Outcome> {
+    const options = { input, env: this.kubernetes.env, inheritsEnv: false, timeoutMs: COMMAND_TIMEOUT_MS };
+    return runProgram(condaProgram(program), [`--namespace=${this.name}`, ...words], options);
+  }
+
+  /** Resolves with the output of a command that must succeed. */
+  async succeeds(program: "helm" | "kubectl", words: readonly string[], input = ""): Promise<string> {
+    const { status, stdout, stderr } = await this.run(program, words, input);
+    assert.equal(status, 0, `${program} ${words.join(" ")}\n${stderr}`);
+    return stdout;
+  }
+
+  kubectl(...words: readonly string[]): Promise<string> {
+    return this.succeeds("kubectl", words);
+  }
+
+  /** Waits until a Job has ended, and checks that it has succeeded. */
+  async completes(job: string): Promise<void> {
+    const resource = `/apis/batch/v1/namespaces/${this.name}/jobs/${job}`;
+    const end = await eventually(`the Job ${job} ends`, async () => {
+      const { status } = await this.kubernetes.api.call<Job>("GET", resource);
+      return status.conditions?.find(({ type }) => type === "Complete" || type === "Failed") ?? false;
+    });
+    assert.equal(end.type, "Complete", `the Job ${job}: ${end.message}`);
+  }
+
+  /** Runs part of a test. It ends early if the stand-in fails, and a failure includes the pods' states and logs. */
+  async explaining(action: () => Promise<void>): Promise<void> {
+    try {
+      await Promise.race([action(), this.kubernetes.failed]);
+    } catch (error) {
+      const logs = this.kubernetes.kubelet.workersIn(this.name).map(({ metadata, log }) => {
+        return `=== ${metadata.name} (${metadata.uid})\n${log.split("\n").slice(-LOG_LINES_MAX).join("\n")}`;
+      });
+      const state = await this.run("kubectl", ["get", "pods,jobs,persistentvolumeclaims", "--output=wide"]);
+      const warnings = await this.run("kubectl", ["events", "--types=Warning"]);
+      throw new Error([messageOf(error), state.stdout, warnings.stdout, ...logs].join("\n"), { cause: error });
+    }
+  }
+}
+
+/** A test in a namespace of its own. `step` reports a part of it as a subtest, and rejects if that fails: the later steps depend on it. */
+export type Scenario = (
+  namespace: Namespace,
+  step: (name: string, action: () => Promise<void>) => Promise<void>,
+) => Promise<void>;

@@ -1,0 +1,108 @@
+// The variables, arguments and mounts of a pod's container, from its spec and the objects that it refers to.
+import assert from "node:assert/strict";
+import { chmodSync, chownSync, writeFileSync } from "node:fs";
+import path from "node:path";
+import { temporaryDirectory } from "../../../support/temporary-directory.ts";
+import type { ContainerOptions, Mount } from "../../image.ts";
+import { type Api, type ApiObject, pathOf } from "../api.ts";
+import { RESOLV_CONF } from "./network.ts";
+import type { PodSpec } from "./pod-spec.ts";
+import type { Storage } from "./storage.ts";
+
+interface PodContext {
+  readonly metadata: ApiObject["metadata"];
+  readonly spec: PodSpec;
+  readonly api: Api;
+  readonly storage: Storage;
+}
+
+interface Service extends ApiObject {
+  readonly spec: { readonly clusterIP: string; readonly ports: readonly { readonly port: number }[] };
+}
+
+/** Reads secrets and ConfigMaps as they are now, so call it for each start. */
+export async function containerOptionsOf(pod: PodContext): Promise<ContainerOptions> {
+  const { containers, securityContext, hostname = pod.metadata.name } = pod.spec;
+  const [{ args, env: variables, volumeMounts }] = containers;
+  const { runAsUser: uid, runAsGroup: gid, fsGroup } = securityContext;
+  assert.equal(fsGroup, gid, "supplementary groups are not implemented");
+
+  const env = pod.spec.enableServiceLinks ? await serviceLinks(pod) : {};
+  const expand = (text: string): string => text.replace(/\$\((\w+)\)/g, (whole, name: string) => env[name] ?? whole);
+  for (const { name, value = "", valueFrom } of variables)
+    env[name] = valueFrom === undefined ? expand(value) : await referencedValue(pod, valueFrom);
+
+  const mounts: Mount[] = [{ source: RESOLV_CONF, target: RESOLV_CONF, readOnly: true }];
+  for (const { name, mountPath, readOnly } of volumeMounts)
+    mounts.push({ source: await directoryOf(pod, name), target: mountPath, readOnly });
+  return { args: args.map(expand), env, mounts, hostname, user: { uid, gid } };
+}
+
+async function referencedValue(
+  pod: PodContext,
+  from: NonNullable<PodSpec["containers"][0]["env"][number]["valueFrom"]>,
+): Promise<string> {
+  if ("fieldRef" in from) return fieldOf(pod, from.fieldRef.fieldPath);
+  const [kind, { name, key }] =
+    "secretKeyRef" in from
+      ? (["secrets", from.secretKeyRef] as const)
+      : (["configmaps", from.configMapKeyRef] as const);
+  return (await contentOf(pod, kind, name)).get(key)?.toString() ?? assert.fail(`${kind}/${name} has no key ${key}`);
+}
+
+function fieldOf({ metadata }: PodContext, fieldPath: string): string {
+  if (fieldPath === "metadata.name") return metadata.name;
+  const [, map, key = ""] = /^metadata\.(labels|annotations)\['(.*)'\]$/.exec(fieldPath) ?? [];
+  assert.ok(map === "labels" || map === "annotations", `the field ${fieldPath} is not implemented`);
+  return metadata[map]?.[key] ?? "";
+}
+
+/** Two of the variables that a kubelet sets for each Service. */
+async function serviceLinks({ api, metadata }: PodContext): Promise<Record<string, string>> {
+  const resource = `/api/v1/namespaces/${metadata.namespace}/services`;
+  const { items } = await api.call<{ readonly items: readonly Service[] }>("GET", resource);
+  const links = items.flatMap(({ metadata: { name }, spec: { clusterIP, ports } }) => {
+    const prefix = name.toUpperCase().replaceAll("-", "_");
+    if (clusterIP === "None") return [];
+    return [
+      [`${prefix}_SERVICE_HOST`, clusterIP],
+      [`${prefix}_PORT`, `tcp://${clusterIP}:${ports[0]?.port}`],
+    ];
+  });
+  return Object.fromEntries(links);
+}
+
+async function directoryOf(pod: PodContext, name: string): Promise<string> {
+  const volume = pod.spec.volumes.find((one) => one.name === name) ?? assert.fail(`no volume ${name}`);
+  const { fsGroup } = pod.spec.securityContext;
+  const giveToGroup = (file: string, mode: number): string => {
+    chownSync(file, 0, fsGroup);
+    chmodSync(file, mode);
+    return file;
+  };
+  if ("persistentVolumeClaim" in volume) {
+    const claim = { namespace: pod.metadata.namespace, name: volume.persistentVolumeClaim.claimName };
+    return giveToGroup(await pod.storage.directoryOf(claim), 0o2775);
+  }
+  const [content, { defaultMode }] =
+    "secret" in volume
+      ? [await contentOf(pod, "secrets", volume.secret.secretName), volume.secret]
+      : [await contentOf(pod, "configmaps", volume.configMap.name), volume.configMap];
+  const directory = temporaryDirectory();
+  for (const [key, bytes] of content) {
+    writeFileSync(path.join(directory, key), bytes);
+    giveToGroup(path.join(directory, key), defaultMode | 0o440);
+  }
+  return giveToGroup(directory, 0o755);
+}
+
+async function contentOf(
+  { api, metadata: { namespace } }: PodContext,
+  kind: "secrets" | "configmaps",
+  name: string,
+): Promise<ReadonlyMap<string, Buffer>> {
+  const resource = pathOf(kind, { namespace, name });
+  const { data = {} } = await api.call<{ readonly data?: Readonly<Record<string, string>> }>("GET", resource);
+  const encoding = kind === "secrets" ? "base64" : "utf8";
+  return new Map(Object.entries(data).map(([key, text]) => [key, Buffer.from(text, encoding)]));
+}

@@ -1,0 +1,107 @@
+// The pods that the stand-in kubelet can run. The schemas are strict: a field that it doesn't implement fails the test.
+import * as z from "zod";
+import type { ApiObject } from "../api.ts";
+
+export interface Pod extends ApiObject {
+  readonly spec: { readonly nodeName?: string };
+  readonly status: {
+    readonly phase: string;
+    readonly podIP?: string;
+    readonly conditions?: readonly { readonly type: string; readonly status: string; readonly message?: string }[];
+  };
+}
+
+/** The scheduler or the API server has acted on it. */
+const elsewhere = z.unknown().optional();
+/** Accepted without effect. docs/kubernetes.md lists what the tests therefore can't show. */
+const notEnforced = z.unknown().optional();
+
+const keyRef = z.strictObject({ name: z.string(), key: z.string() });
+const variable = z.strictObject({
+  name: z.string(),
+  value: z.string().optional(),
+  valueFrom: z
+    .union([
+      z.strictObject({ fieldRef: z.strictObject({ apiVersion: z.literal("v1"), fieldPath: z.string() }) }),
+      z.strictObject({ configMapKeyRef: keyRef }),
+      z.strictObject({ secretKeyRef: keyRef }),
+    ])
+    .optional(),
+});
+
+const probe = z.strictObject({
+  httpGet: z.strictObject({ path: z.string(), port: z.string(), scheme: z.literal("HTTP") }),
+  periodSeconds: z.number(),
+  timeoutSeconds: z.number(),
+  successThreshold: z.literal(1),
+  failureThreshold: z.number(),
+});
+
+const container = z.strictObject({
+  name: z.string(),
+  image: z.string(),
+  args: z.array(z.string()),
+  env: z.array(variable).default([]),
+  ports: z
+    .array(z.strictObject({ name: z.string(), containerPort: z.number(), protocol: z.literal("TCP") }))
+    .default([]),
+  startupProbe: probe.optional(),
+  livenessProbe: probe.optional(),
+  readinessProbe: probe.optional(),
+  volumeMounts: z
+    .array(z.strictObject({ name: z.string(), mountPath: z.string(), readOnly: z.boolean().default(false) }))
+    .default([]),
+  // Every container of test/deploy/image.ts runs like this.
+  securityContext: z.strictObject({
+    allowPrivilegeEscalation: z.literal(false),
+    readOnlyRootFilesystem: z.literal(true),
+    capabilities: z.strictObject({ drop: z.tuple([z.literal("ALL")]) }),
+  }),
+  imagePullPolicy: notEnforced,
+  resources: notEnforced,
+  terminationMessagePath: notEnforced,
+  terminationMessagePolicy: notEnforced,
+});
+
+const volume = z.union([
+  z.strictObject({ name: z.string(), persistentVolumeClaim: z.strictObject({ claimName: z.string() }) }),
+  z.strictObject({ name: z.string(), secret: z.strictObject({ secretName: z.string(), defaultMode: z.number() }) }),
+  z.strictObject({ name: z.string(), configMap: z.strictObject({ name: z.string(), defaultMode: z.number() }) }),
+]);
+
+export const podSpecSchema = z.strictObject({
+  containers: z.tuple([container]),
+  volumes: z.array(volume).default([]),
+  restartPolicy: z.enum(["Always", "Never"]),
+  terminationGracePeriodSeconds: z.number(),
+  hostname: z.string().optional(),
+  enableServiceLinks: z.boolean(),
+  dnsPolicy: z.literal("ClusterFirst"),
+  automountServiceAccountToken: z.literal(false),
+  securityContext: z.strictObject({
+    runAsNonRoot: z.literal(true),
+    runAsUser: z.number().positive(),
+    runAsGroup: z.number(),
+    fsGroup: z.number(),
+    fsGroupChangePolicy: z.literal("OnRootMismatch").optional(),
+    seccompProfile: notEnforced,
+  }),
+  affinity: elsewhere,
+  nodeName: elsewhere,
+  nodeSelector: elsewhere,
+  preemptionPolicy: elsewhere,
+  priority: elsewhere,
+  schedulerName: elsewhere,
+  serviceAccount: elsewhere,
+  serviceAccountName: elsewhere,
+  subdomain: elsewhere,
+  tolerations: elsewhere,
+});
+
+export type PodSpec = z.infer<typeof podSpecSchema>;
+export type Probe = z.infer<typeof probe>;
+
+export function isReady({ metadata, status }: Pod): boolean {
+  const ready = status.conditions?.find(({ type }) => type === "Ready");
+  return ready?.status === "True" && metadata.deletionTimestamp === undefined;
+}

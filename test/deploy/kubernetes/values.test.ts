@@ -1,0 +1,57 @@
+// The chart's values under `helm template`: what is refused, and what depends on them.
+import assert from "node:assert/strict";
+import { describe, test } from "node:test";
+import { parseAllDocuments } from "yaml";
+import { ROOT } from "../../support/repository.ts";
+import { type Outcome, runKeelson, runProgram } from "../../support/run-program.ts";
+import { condaProgram, skipWithout } from "../../support/system-programs.ts";
+
+function render(values: string): Promise<Outcome> {
+  const words = ["template", "db", "deploy/chart", `--set=${values}`];
+  return runProgram(condaProgram("helm"), words, { cwd: ROOT, input: "", env: { KUBECONFIG: "/dev/null" } });
+}
+
+async function objectOf(kind: string, values: string) {
+  const { stdout, stderr } = await render(values);
+  const objects = parseAllDocuments(stdout).map((document) => document.toJS());
+  return objects.find((object) => object?.kind === kind) ?? assert.fail(`no ${kind}: ${stderr}`);
+}
+
+describe("the chart's values", { skip: skipWithout("helm") }, () => {
+  const root = "auth.users.root.password.secret=s,auth.users.root.password.key=k";
+  for (const [values, reason] of [
+    ["replicaCount=5", /'replicaCount' not allowed/],
+    ["backup.shedule=x", /'shedule' not allowed/],
+    ["replicas=-1", /replicas.*minimum/],
+    ["flags.initial-cluster-state=new", /initial-cluster-state/],
+    ["flags.force-new-cluster=true", /force-new-cluster/],
+    ["clients.requireCertificate=true", /needs clients.tlsSecret/],
+    ["auth.users.ann.roles={root}", /needs auth.users.root.password/],
+    [`${root},auth.users.ann.roles={app}`, /role app, which is missing/],
+    ["backup.survivor=0", /needs an upgrade with replicas=0/],
+    ["restore.bumpRevision=5", /needs restore.file/],
+    ["restore.file=latest", /A restore needs `helm install`/],
+  ] as const)
+    test(`${values} is refused`, async () => {
+      const { status, stderr } = await render(values);
+      assert.match(stderr, reason);
+      assert.equal(status, 1);
+    });
+
+  test("by default there are three members, of this version's image", async () => {
+    const { spec } = await objectOf("StatefulSet", "");
+    const version = (await runKeelson(["--version"])).stdout.trim();
+    assert.deepEqual([spec.replicas, spec.template.spec.containers[0].image], [3, `keelson:${version}`]);
+  });
+
+  test("the PodMonitor selects the members' metrics port", async () => {
+    const { metadata, spec } = await objectOf(
+      "PodMonitor",
+      "metrics.podMonitor.enabled=true,metrics.podMonitor.labels.a=b",
+    );
+    const { template } = (await objectOf("StatefulSet", "")).spec;
+    assert.equal(metadata.labels.a, "b");
+    assert.deepEqual(spec.selector.matchLabels, template.metadata.labels);
+    assert.partialDeepStrictEqual(template.spec.containers[0].ports, [{ name: spec.podMetricsEndpoints[0].port }]);
+  });
+});
