@@ -34,6 +34,7 @@ export class PodWorker {
   readonly #killed = new Set<Container>();
   readonly #terminating = new AbortController();
   #options: ContainerOptions | undefined;
+  #missing = "";
 
   /** Starts the pod. Throws if its spec has anything that isn't implemented. */
   constructor({ metadata, spec }: Pod, parts: NodeParts) {
@@ -47,7 +48,7 @@ export class PodWorker {
   }
 
   get log(): string {
-    return this.#containers.map(({ output }) => output).join("--- restarted\n");
+    return this.#containers.map(({ output }) => output).join("--- restarted\n") || this.#missing;
   }
 
   /** As `kubectl exec`, but in a second container with the same network, variables and mounts. */
@@ -80,8 +81,8 @@ export class PodWorker {
     const addresses = { podIP: sandbox.address, podIPs: [{ ip: sandbox.address }] };
     let exitCode = KILLED_STATUS;
     while (!signal.aborted) {
-      const options = await containerOptionsOf({ ...this.#parts, metadata: this.metadata, spec: this.#spec });
-      if (signal.aborted) break;
+      const options = await this.#optionsOrPause();
+      if (options === undefined || signal.aborted) continue;
       this.#options = { ...options, network: sandbox.namespace };
       const container = image.start(this.#options);
       this.#containers.push(container);
@@ -94,6 +95,17 @@ export class PodWorker {
     }
     const phase = exitCode === 0 ? "Succeeded" : "Failed";
     await this.#report({ phase, ...this.#stateOf({ terminated: { exitCode } }) });
+  }
+
+  /** As a kubelet, it waits for a missing secret or ConfigMap. An uninstall deletes them before the pod. */
+  async #optionsOrPause(): Promise<ContainerOptions | undefined> {
+    try {
+      return await containerOptionsOf({ ...this.#parts, metadata: this.metadata, spec: this.#spec });
+    } catch (error) {
+      if (!(error instanceof ApiError && error.status === 404)) throw error;
+      this.#missing = error.message;
+      return delay(RESTART_PAUSE_MS, undefined);
+    }
   }
 
   /** Runs the probes until the container has exited. */
