@@ -108,10 +108,11 @@ export class Namespace {
   /** Waits until a Job has ended, and checks that it has succeeded. */
   async completes(job: string): Promise<void> {
     const resource = `/apis/batch/v1/namespaces/${this.name}/jobs/${job}`;
-    const end = await eventually(`the Job ${job} ends`, async () => {
+    const findEnd = async () => {
       const { status } = await this.kubernetes.api.call<Job>("GET", resource);
       return status.conditions?.find(({ type }) => type === "Complete" || type === "Failed") ?? false;
-    });
+    };
+    const end = await eventually(`the Job ${job} ends`, findEnd, { timeoutMs: COMMAND_TIMEOUT_MS });
     assert.equal(end.type, "Complete", `the Job ${job}: ${end.message}`);
   }
 
