@@ -30,8 +30,7 @@ function encodeBeyondAscii(text: string): Uint8Array {
 
 /** The text of UTF-8 bytes that encodeText wrote. */
 export function decodeText(bytes: Uint8Array): string {
-  if (bytes.length > JOINED_MAX && bytes.length <= ARGUMENTS_MAX && isAscii(bytes))
-    return Reflect.apply(String.fromCharCode, undefined, bytes);
+  if (bytes.length > JOINED_MAX && isAscii(bytes)) return textOfAscii(bytes);
   let text = "";
   for (let at = 0; at < bytes.length; ) {
     const first = bytes[at++] ?? 0;
@@ -40,6 +39,13 @@ export function decodeText(bytes: Uint8Array): string {
     for (let each = 0; each < more; each++) code = (code << 6) | ((bytes[at++] ?? 0) & 0x3f);
     text += more === 0 ? String.fromCharCode(code) : String.fromCodePoint(Math.min(code, 0x10ffff));
   }
+  return text;
+}
+
+function textOfAscii(bytes: Uint8Array): string {
+  if (bytes.length <= ARGUMENTS_MAX) return Reflect.apply(String.fromCharCode, undefined, bytes);
+  let text = "";
+  for (let at = 0; at < bytes.length; at += ARGUMENTS_MAX) text += textOfAscii(bytes.subarray(at, at + ARGUMENTS_MAX));
   return text;
 }
 

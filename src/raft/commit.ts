@@ -1,7 +1,7 @@
 // When an entry is committed, and what follows from it.
 import { assert } from "../base/index.ts";
 import type { LogIndex, NodeId } from "./entry.ts";
-import { isJoint, isVoter, leaveJoint, members } from "./membership.ts";
+import { isJoint, isMember, isVoter, leaveJoint } from "./membership.ts";
 import { quorumValue } from "./quorum.ts";
 import type { Raft } from "./raft.ts";
 import { sendAppend } from "./replication.ts";
@@ -60,8 +60,8 @@ function afterMembershipCommitted(raft: Raft): void {
 function releaseRemoved(raft: Raft): void {
   const progress = raft.leader?.progress;
   assert(progress !== undefined, "only a leader has progress to forget");
-  const remaining = members(raft.stateMachine.memberships.current);
-  for (const id of [...progress.keys()].filter((peer) => !remaining.includes(peer))) {
+  for (const id of progress.keys()) {
+    if (isMember(raft.stateMachine.memberships.current, id)) continue;
     sendAppend(raft, id, { replyWanted: false });
     progress.delete(id);
   }

@@ -85,7 +85,7 @@ export class RaftLog {
 
   /** Bytes of the entries after `index`, as entryBytes counts them. */
   bytesAfter(index: LogIndex): number {
-    const upTo = this.#bytesThrough[index - this.firstIndex];
+    const upTo = index < this.firstIndex ? undefined : this.#bytesThrough[index - this.firstIndex];
     return (this.#bytesThrough.at(-1) ?? 0) - (upTo ?? this.#bytesBeforeFirst);
   }
 

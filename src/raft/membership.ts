@@ -41,6 +41,11 @@ export function isVoter(membership: Membership, id: NodeId): boolean {
   return membership.voters.includes(id) || membership.votersOutgoing.includes(id);
 }
 
+/** Whether `id` is among the `members`. */
+export function isMember(membership: Membership, id: NodeId): boolean {
+  return isVoter(membership, id) || membership.learners.includes(id);
+}
+
 /** Every member that receives the log: voters of both halves, and learners. Sorted. */
 export function members(membership: Membership): NodeId[] {
   return sorted([...membership.voters, ...membership.votersOutgoing, ...membership.learners]);

@@ -155,8 +155,7 @@ export class RaftNode {
     return (
       outbox.messages.length > 0 ||
       outbox.messagesAfterPersist.length > 0 ||
-      (outbox.readStates.length > 0 &&
-        outbox.readStates.some((read) => read.readIndex <= stateMachine.handedToApply)) ||
+      (outbox.readStates.length > 0 && this.#hasServableRead) ||
       stateMachine.log.handedIndex < stateMachine.log.lastIndex ||
       stateMachine.snapshotToPersist !== undefined ||
       stateMachine.handedToApply < stateMachine.commitIndex ||
@@ -184,10 +183,7 @@ export class RaftNode {
     stateMachine.handedToApply += committedEntries.length;
     outbox.handedRole = node.role;
     outbox.handedLeader = voting.leader;
-    // A follower may learn the read index before it has the entries.
-    const isServable = (read: ReadState) => read.readIndex <= stateMachine.handedToApply;
-    const readStates = outbox.readStates.filter(isServable);
-    outbox.readStates = outbox.readStates.filter((read) => !isServable(read));
+    const readStates = outbox.readStates.length > 0 ? this.#takeServableReads() : [];
     const snapshot = stateMachine.snapshotToPersist;
     const entries = stateMachine.log.takeUnhanded();
     const ready: Ready = {
@@ -389,6 +385,20 @@ export class RaftNode {
     this.#flushed = true;
     replicate(this.#raft);
     releaseReads(this.#raft);
+  }
+
+  get #hasServableRead(): boolean {
+    const { outbox, stateMachine } = this.#raft;
+    return outbox.readStates.some((read) => read.readIndex <= stateMachine.handedToApply);
+  }
+
+  /** A follower may learn the read index before it has the entries. */
+  #takeServableReads(): ReadState[] {
+    const { outbox, stateMachine } = this.#raft;
+    const isServable = (read: ReadState) => read.readIndex <= stateMachine.handedToApply;
+    const servable = outbox.readStates.filter(isServable);
+    outbox.readStates = outbox.readStates.filter((read) => !isServable(read));
+    return servable;
   }
 
   get #isHardStateNew(): boolean {

@@ -97,9 +97,10 @@ export class Reads {
   }
 
   private askAgain(now: number): void {
-    const newest = [...this.asked].at(-1);
-    if (newest === undefined) return;
-    const [id, askedAt] = newest;
+    let id = 0;
+    for (const newer of this.asked.keys()) id = newer;
+    const askedAt = this.asked.get(id);
+    if (askedAt === undefined) return;
     const isDue = this.node.term !== this.askedInTerm || now - askedAt >= this.retryMs;
     if (isDue && this.ask(id, now)) this.askedInTerm = this.node.term;
   }
