@@ -1,4 +1,4 @@
-// A refused token between two attempts of an idempotent write: the first attempt's unknown outcome must outlast the new sign-in.
+// When the client signs in again, and what becomes of the refused call.
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { RpcError } from "../../protocol/etcd/index.ts";
@@ -18,4 +18,20 @@ test("if the new sign-in fails, the write stays indeterminate", async () => {
     signIn.withToken({}, () => Promise.reject(REFUSAL)),
     (error) => error === UNKNOWN,
   );
+});
+
+test("a denial causes a sign-in only if the call had no token, because authentication was off", async () => {
+  const denied = new RpcError("permission_denied", "etcdserver: permission denied");
+  let signIns = 0;
+  const signIn = new SignIn(async () => {
+    if (++signIns === 1) throw new RpcError("failed_precondition", "etcdserver: authentication is not enabled");
+    return "new";
+  });
+  const token = await signIn.withToken({}, async (metadata) => metadata?.["token"] ?? Promise.reject(denied));
+  assert.equal(token, "new");
+  await assert.rejects(
+    signIn.withToken({}, () => Promise.reject(denied)),
+    denied,
+  );
+  assert.equal(signIns, 2);
 });

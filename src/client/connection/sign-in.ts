@@ -27,11 +27,15 @@ const TOKEN_REFUSALS: readonly string[] = [
   "etcdserver: revision of auth store is old",
   "etcdserver: user name is empty",
 ];
+/** The error of a call without a token, if the client's certificate stands for a user instead. */
+const DENIED = "etcdserver: permission denied";
 
 export class SignIn {
   readonly #authenticate: () => Promise<string>;
   /** Resolves with undefined if authentication is off. */
   #token: Promise<string | undefined> | undefined;
+  /** The last sign-in that found authentication off. */
+  #absentToken: Promise<string | undefined> | undefined;
 
   constructor(authenticate: () => Promise<string>) {
     this.#authenticate = authenticate;
@@ -60,14 +64,19 @@ export class SignIn {
 
   /** Whether the error says that `token` is invalid. If so, it is dropped, unless another call has replaced it already. */
   refuses(error: unknown, token = this.#token): boolean {
-    if (!(error instanceof RpcError) || !TOKEN_REFUSALS.includes(error.message)) return false;
+    if (!(error instanceof RpcError)) return false;
+    const wasAbsent = token !== undefined && token === this.#absentToken;
+    if (!TOKEN_REFUSALS.includes(error.message) && !(wasAbsent && error.message === DENIED)) return false;
     if (this.#token === token) this.#token = undefined;
     return true;
   }
 
   #current(): Promise<string | undefined> {
     this.#token ??= this.#authenticate().catch((error: unknown) => {
-      if (error instanceof RpcError && error.message === NOT_ENABLED) return undefined;
+      if (error instanceof RpcError && error.message === NOT_ENABLED) {
+        this.#absentToken = this.#token;
+        return undefined;
+      }
       this.#token = undefined;
       throw error;
     });
