@@ -4,6 +4,12 @@ export function wholeNumber(flag: string, text: string): number {
   return /^\d+$/.test(text) ? Number(text) : fail(`--${flag} ${text}: a whole number is allowed`);
 }
 
+export function positiveNumber(flag: string, text: string): number {
+  return /^[\d.]+$/.test(text) && Number(text) > 0
+    ? Number(text)
+    : fail(`--${flag} ${text}: a number above 0 is allowed`);
+}
+
 export function progress(text: string): void {
   if (process.stderr.isTTY) process.stderr.write(`\r\x1b[K${text}`);
   else console.error(text);

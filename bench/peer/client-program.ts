@@ -1,59 +1,80 @@
 // A program that keeps 100 calls in flight through a typed client, and prints their rate and CPU cost.
-// Usage: node client-program.ts keelson|etcd3 put|get SECONDS CERTIFICATES ENDPOINT... (CERTIFICATES is JSON, {} without TLS)
-import { Etcd3 } from "etcd3";
-import { Client } from "../../src/index.ts";
+// Usage: node client-program.ts keelson|etcd3|nats put|get SECONDS CERTIFICATES ENDPOINT... (CERTIFICATES is JSON, {} without TLS)
 import type { CallerCertificates } from "../../test/support/wire/certificates.ts";
 
 const IN_FLIGHT = 100;
 const KEYS = 10_000;
 const VALUE = "v".repeat(256);
-const WARM_UP_MS = 1000;
+const WARM_UP_SECONDS_MAX = 1;
 
 interface Calls {
   readonly put: (key: string) => Promise<unknown>;
+  /** Resolves with null or undefined if the key is missing. */
   readonly get: (key: string) => Promise<unknown>;
-  readonly close: () => void;
+  readonly close: () => unknown;
 }
 
 /** A put and a get of one key, in each library. */
-const LIBRARIES: Readonly<Record<string, (endpoints: readonly string[], certificates?: CallerCertificates) => Calls>> =
+const LIBRARIES: Readonly<Record<string, (endpoints: string[], certificates?: CallerCertificates) => Promise<Calls>>> =
   {
-    keelson: (endpoints, tls) => {
+    async keelson(endpoints, tls) {
+      const { Client } = await import("../../src/index.ts");
       const client = new Client({ endpoints, ...(tls && { tls }) });
       return { put: (key) => client.put(key, VALUE), get: (key) => client.getKey(key), close: () => client.close() };
     },
-    etcd3: (endpoints, certificates) => {
+    async etcd3(hosts, certificates) {
+      const { Etcd3 } = await import("etcd3");
       const credentials = certificates && {
         rootCertificate: Buffer.from(certificates.ca),
         certChain: Buffer.from(certificates.cert),
         privateKey: Buffer.from(certificates.key),
       };
-      const client = new Etcd3({ hosts: [...endpoints], ...(credentials && { credentials }) });
+      const client = new Etcd3({ hosts, ...(credentials && { credentials }) });
       return {
         put: (key) => client.put(key).value(VALUE).exec(),
         get: (key) => client.get(key).string(),
         close: () => client.close(),
       };
     },
+    async nats(servers) {
+      const [{ connect }, { Kvm }] = await Promise.all([import("@nats-io/transport-node"), import("@nats-io/kv")]);
+      // Without the option, every request captures a stack trace.
+      const connection = await connect({ servers, noAsyncTraces: true });
+      // Direct gets are the faster kind, and the default of `create`, but not of `open`.
+      const bucket = await new Kvm(connection).open("bench", { allow_direct: true });
+      return { put: (key) => bucket.put(key, VALUE), get: (key) => bucket.get(key), close: () => connection.close() };
+    },
   };
 
 const [library = "", method = "", seconds = "", certificates = "{}", ...endpoints] = process.argv.slice(2);
-const calls = LIBRARIES[library]?.(endpoints, certificates === "{}" ? undefined : JSON.parse(certificates));
+const calls = await LIBRARIES[library]?.(endpoints, certificates === "{}" ? undefined : JSON.parse(certificates));
 if (calls === undefined || (method !== "put" && method !== "get")) throw new Error("see the first line of this file");
 
-let made = 0;
-let until = performance.now() + WARM_UP_MS;
-await Promise.all(Array.from({ length: IN_FLIGHT }, repeat));
+// Keys are put in order, so the last one shows whether an earlier round has put them all.
+if (method === "get" && !(await calls.get(keyOf(KEYS - 1)))) await repeat(calls.put, (made) => made < KEYS);
+await repeat(calls[method], during(Math.min(Number(seconds), WARM_UP_SECONDS_MAX)));
 const cpu = process.cpuUsage();
 const begin = performance.now();
-made = 0;
-until = begin + 1000 * Number(seconds);
-await Promise.all(Array.from({ length: IN_FLIGHT }, repeat));
+const total = await repeat(calls[method], during(Number(seconds)));
 const { user, system } = process.cpuUsage(cpu);
-console.log(JSON.stringify({ perSecond: (1000 * made) / (performance.now() - begin), cpu: (user + system) / made }));
-calls.close();
+console.log(JSON.stringify({ perSecond: (1000 * total) / (performance.now() - begin), cpu: (user + system) / total }));
+await calls.close();
 
-async function repeat(): Promise<void> {
-  while (calls !== undefined && performance.now() < until)
-    await calls[method === "put" ? "put" : "get"](`bench/${made++ % KEYS}`);
+/** Returns the number of calls. A get that finds nothing would be cheaper, so it is an error. */
+async function repeat(call: (key: string) => Promise<unknown>, goesOn: (made: number) => boolean): Promise<number> {
+  let made = 0;
+  const caller = async (): Promise<void> => {
+    while (goesOn(made)) if (!(await call(keyOf(made++)))) throw new Error("a call had no result");
+  };
+  await Promise.all(Array.from({ length: IN_FLIGHT }, caller));
+  return made;
+}
+
+function during(length: number): () => boolean {
+  const end = performance.now() + 1000 * length;
+  return () => performance.now() < end;
+}
+
+function keyOf(number: number): string {
+  return `bench/${number % KEYS}`;
 }

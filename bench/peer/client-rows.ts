@@ -1,4 +1,4 @@
-// The rows that compare the typed client with npm's `etcd3`, each on its own product: the throughput of one Node program, and its cost per call.
+// The rows that compare the typed client with a peer's, each on its own product: the throughput of one Node program, and its cost per call.
 import { execFile } from "node:child_process";
 import path from "node:path";
 import { promisify } from "node:util";
@@ -12,29 +12,36 @@ export interface ClientMeasured {
   readonly cpu: number;
 }
 
-export const CLIENT_ROWS = [
-  { name: "one Node program: put, 100 in flight", method: "put" },
-  { name: "one Node program: get, 100 in flight", method: "get" },
-] as const;
+/** A client library, and the servers that it calls. */
+export interface Target {
+  readonly library: "keelson" | "etcd3" | "nats";
+  readonly endpoints: readonly string[];
+}
 
 const run = promisify(execFile);
 const PROGRAM = path.join(import.meta.dirname, "client-program.ts");
 
+/** The leader comes first: otherwise chance would decide how far the calls go. */
+export async function targetOf(cluster: Cluster): Promise<Target> {
+  const { product, clientUrls } = cluster;
+  const leader = await cluster.leader();
+  const endpoints = [...clientUrls.slice(leader), ...clientUrls.slice(0, leader)];
+  return { library: product === "keelson" ? "keelson" : "etcd3", endpoints };
+}
+
 export async function measureClient(
-  { product, members }: Cluster,
+  { library, endpoints }: Target,
   { method, seconds }: { readonly method: "put" | "get"; readonly seconds: number },
 ): Promise<ClientMeasured> {
-  const library = product === "keelson" ? "keelson" : "etcd3";
-  const endpoints = members.map(({ clientUrl }) => clientUrl);
   const certificates = JSON.stringify(certificatesFor(endpoints[0] ?? ""));
   const words = [PROGRAM, library, method, `${seconds}`, certificates, ...endpoints];
   const { stdout } = await run(process.execPath, words);
   return JSON.parse(stdout) as ClientMeasured;
 }
 
-/** Builds the package, whose bundle `measureImport` loads. */
+/** Writes the bundles of the package, which `measureImport` loads. */
 export async function buildLibrary(): Promise<void> {
-  await run("npm", ["run", "build"], { cwd: ROOT });
+  await run(process.execPath, ["scripts/bundle/main.mjs"], { cwd: ROOT });
 }
 
 /** The time to import a client, in ms. */

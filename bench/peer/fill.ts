@@ -5,14 +5,9 @@ import { answered } from "./throughput.ts";
 
 /** Few enough that no put is refused: etcd allows 5,000 unapplied entries. */
 export const IN_FLIGHT = 200;
-const PROGRESS_EVERY = 10_000;
 
 /** Puts the keys with numbers in [0, `keys`), and returns the puts per second. */
-export async function fill(
-  connections: readonly LeanClient[],
-  keys: number,
-  onProgress: (done: number) => void = () => undefined,
-): Promise<number> {
+export async function fill(connections: readonly LeanClient[], keys: number): Promise<number> {
   const begin = performance.now();
   let next = 0;
   const runClient = (client: number): Promise<void> =>
@@ -21,7 +16,6 @@ export async function fill(
       const step = (): void => {
         if (next >= keys || connection === undefined) return resolve();
         const number = next++;
-        if (number % PROGRESS_EVERY === 0) onProgress(number);
         const done = (ok: boolean): void => (ok ? step() : reject(new Error(`put ${number} failed`)));
         connection.call(METHODS.put, putOf(keyOf(number)), answered(done));
       };

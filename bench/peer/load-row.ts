@@ -1,13 +1,15 @@
-// The rows of a bulk load: its rate, the members' memory and disk use, and the time to restart a member.
+// The rows of a new cluster: its memory while idle, and after a bulk load its memory, its disk use and the time to restart a member.
+import assert from "node:assert/strict";
 import path from "node:path";
-import { Cluster } from "../../test/support/cluster/cluster.ts";
-import type { Product } from "../../test/support/cluster/member-process.ts";
+import { setTimeout as delay } from "node:timers/promises";
+import { Cluster, type ClusterOptions } from "../../test/support/cluster/cluster.ts";
 import { fill, IN_FLIGHT } from "./fill.ts";
 import { connectTo } from "./throughput.ts";
-import { bytesOnDisk, residentBytes } from "./usage.ts";
+import { anonymousBytes, bytesOnDisk, residentBytes } from "./usage.ts";
+
+type Kind = Pick<ClusterOptions, "product" | "secure">;
 
 export interface Loaded {
-  readonly keys: number;
   readonly perSecond: number;
   /** The largest of the three members. */
   readonly residentBytes: number;
@@ -16,17 +18,23 @@ export interface Loaded {
   readonly restartSeconds: number;
 }
 
+/** The memory of the largest member of a new cluster of three that has had no client for `seconds`. */
+export async function measureIdle(
+  kind: Kind,
+  seconds: number,
+): Promise<{ readonly residentBytes: number; readonly anonymousBytes: number }> {
+  await using cluster = await Cluster.start({ ...kind, size: 3 });
+  await delay(1000 * seconds);
+  return { residentBytes: largest(cluster, residentBytes), anonymousBytes: largest(cluster, anonymousBytes) };
+}
+
 /** Fills a new cluster of three with `keys` keys, and then kills and restarts a member. */
-export async function measureLoad(
-  { product, secure }: { readonly product: Product; readonly secure: boolean },
-  keys: number,
-  onProgress: (done: number) => void,
-): Promise<Loaded> {
-  await using cluster = await Cluster.start({ product, secure, size: 3 });
+export async function measureLoad(kind: Kind, keys: number): Promise<Loaded> {
+  await using cluster = await Cluster.start({ ...kind, size: 3 });
   const connections = await connectTo(cluster, IN_FLIGHT);
-  const perSecond = await fill(connections, keys, onProgress);
+  const perSecond = await fill(connections, keys);
   for (const connection of connections) connection.close();
-  const resident = Math.max(...cluster.members.map(({ pid }) => (pid === undefined ? 0 : residentBytes(pid))));
+  const resident = largest(cluster, residentBytes);
   const disk = Math.max(...cluster.members.map(({ name }) => bytesOnDisk(path.join(cluster.directory, name))));
   const member = cluster.member(1);
   await member.kill();
@@ -34,5 +42,9 @@ export async function measureLoad(
   member.start();
   await member.ready();
   const restartSeconds = (performance.now() - begin) / 1000;
-  return { keys, perSecond, residentBytes: resident, diskBytes: disk, restartSeconds };
+  return { perSecond, residentBytes: resident, diskBytes: disk, restartSeconds };
+}
+
+function largest({ members }: Cluster, bytesOf: (pid: number) => number): number {
+  return Math.max(...members.map(({ name, pid }) => bytesOf(pid ?? assert.fail(`${name} has exited`))));
 }

@@ -1,4 +1,5 @@
 // The rows that are closed loops: puts, gets, transactions, lease renewals, ranges.
+import assert from "node:assert/strict";
 import type { Cluster } from "../../test/support/cluster/cluster.ts";
 import { fill, IN_FLIGHT } from "./fill.ts";
 import type { LeanClient } from "./lean-client.ts";
@@ -44,6 +45,11 @@ export const LOOP_ROWS: readonly LoopRow[] = [
   { name: "lease keep-alive, 100 clients", clients: 100, prepare: keepAlives },
   { name: "range of 10,000 keys, 1 client", clients: 1, prepare: unary(METHODS.range, [rangeOf(KEYS)]) },
 ];
+
+/** The row with this name. */
+export function loopRow(name: string): LoopRow {
+  return LOOP_ROWS.find((row) => row.name === name) ?? assert.fail(`no row is named ${name}`);
+}
 
 /** Puts every key that a row reads. */
 export async function fillKeys(cluster: Cluster): Promise<void> {

@@ -1,0 +1,239 @@
+// The comparisons of `npm run bench`: for each peer, its rows and the servers that they need.
+import { Cluster } from "../../test/support/cluster/cluster.ts";
+import type { Product } from "../../test/support/cluster/member-process.ts";
+import { etcdVersion, skipWithout } from "../../test/support/system-programs.ts";
+import { buildLibrary, measureClient, measureImport, type Target, targetOf } from "./client-rows.ts";
+import { DelayedLinks } from "./delayed-links.ts";
+import { Floor } from "./floor.ts";
+import { measureIdle, measureLoad } from "./load-row.ts";
+import { fillKeys, LOOP_ROWS, type LoopRow, loopRow, measureRow } from "./loop-rows.ts";
+import { natsVersion, skipWithoutNats, startNats } from "./nats.ts";
+import { measureOutage } from "./outage-row.ts";
+import type { Figure } from "./report.ts";
+import { measureInTurns, type Pair, type Reading, type Row } from "./row.ts";
+import { measureCommand, measureStart } from "./start-rows.ts";
+import type { Measured } from "./throughput.ts";
+import { measureFanOut, measureWatchLatency, type WatchMeasured } from "./watch-rows.ts";
+
+const WARM_UP_SECONDS_MAX = 2;
+const ROUND_TRIPS_MS = [1, 20];
+/** A larger load has one round. */
+const REPEATED_KEYS_MAX = 100_000;
+const MEBIBYTE = 2 ** 20;
+
+export interface Settings {
+  readonly rounds: number;
+  /** The length of a round. */
+  readonly seconds: number;
+  /** The sizes of the bulk loads. */
+  readonly keys: readonly number[];
+  /** Only the rows whose name contains this. */
+  readonly only: string;
+  readonly secure: boolean;
+}
+
+export interface Comparison {
+  /** The peer, with its version. */
+  readonly title: () => string;
+  /** The programs that it lacks on this machine, if any. */
+  readonly missing: () => string | false;
+  readonly run: (settings: Settings) => Promise<Figure[]>;
+}
+
+export const COMPARISONS: ReadonlyMap<string, Comparison> = new Map([
+  [
+    "etcd",
+    {
+      title: () => `etcd ${etcdVersion()}`,
+      missing: () => skipWithout("etcd"),
+      run: (settings) => besideProduct("etcd", settings),
+    },
+  ],
+  ["nats", { title: () => `NATS ${natsVersion()}`, missing: skipWithoutNats, run: besideNats }],
+  ["floor", { title: () => "the floor", missing: () => false, run: besideFloor }],
+  ["keelson", { title: () => "keelson", missing: () => false, run: (settings) => besideProduct("keelson", settings) }],
+] satisfies [string, Comparison][]);
+
+async function besideProduct(peer: Product, settings: Settings): Promise<Figure[]> {
+  const { secure } = settings;
+  const clusters = async (servers: AsyncDisposableStack, links?: DelayedLinks): Promise<Pair<Cluster>> => {
+    const start = async (product: Product): Promise<Cluster> => {
+      const options = { product, size: 3, secure };
+      const cluster = servers.use(await (links?.startCluster(options) ?? Cluster.start(options)));
+      await fillKeys(cluster);
+      return cluster;
+    };
+    return { keelson: await start("keelson"), peer: await start(peer) };
+  };
+  const figures = await measureChosen(clusterRows(settings), clusters, settings);
+  for (const roundTripMs of ROUND_TRIPS_MS) {
+    await using links = new DelayedLinks(roundTripMs);
+    figures.push(
+      ...(await measureChosen(delayedRows(links, settings), (servers) => clusters(servers, links), settings)),
+    );
+  }
+  const products = async (): Promise<Pair<Product>> => ({ keelson: "keelson", peer });
+  return [...figures, ...(await measureChosen(newClusterRows(settings), products, settings))];
+}
+
+function besideNats(settings: Settings): Promise<Figure[]> {
+  const start = async (servers: AsyncDisposableStack): Promise<Pair<() => Promise<Target>>> => {
+    const cluster = servers.use(await Cluster.start({ product: "keelson", size: 3 }));
+    return { keelson: () => targetOf(cluster), peer: servers.use(await startNats()).target };
+  };
+  return measureChosen(
+    programRows((target: () => Promise<Target>) => target(), settings),
+    start,
+    settings,
+  );
+}
+
+function besideFloor(settings: Settings): Promise<Figure[]> {
+  type Side = (seconds: number) => Promise<Pick<Measured, "perSecond" | "p50" | "p99">>;
+  const put = loopRow("put, 1 client");
+  const start = async (servers: AsyncDisposableStack): Promise<Pair<Side>> => {
+    const cluster = servers.use(await Cluster.start({ product: "keelson", size: 3 }));
+    const floor = servers.use(await Floor.start());
+    await fillKeys(cluster);
+    return { keelson: (seconds) => measureRow(cluster, put, seconds), peer: (seconds) => floor.measure(seconds) };
+  };
+  const row = warmedRow(put.name, settings, async (side: Side, seconds) => rateAndLatency(await side(seconds)));
+  return measureChosen([row], start, settings);
+}
+
+/** Starts the servers only if a row is chosen, and stops them afterwards. */
+async function measureChosen<Side>(
+  rows: readonly Row<Side>[],
+  start: (servers: AsyncDisposableStack) => Promise<Pair<Side>>,
+  { only, rounds }: Settings,
+): Promise<Figure[]> {
+  const chosen = rows.filter(({ name }) => name.includes(only));
+  if (chosen.length === 0) return [];
+  await using servers = new AsyncDisposableStack();
+  return await measureInTurns(chosen, await start(servers), rounds);
+}
+
+/** The outage comes last: a restarted member has to compile its code again. */
+function clusterRows(settings: Settings): Row<Cluster>[] {
+  const command: Row<Cluster> = {
+    name: "start: a command that reads a key",
+    measure: async (cluster) => [["time", await measureCommand(cluster), "ms"]],
+  };
+  return [
+    ...LOOP_ROWS.map((row) =>
+      warmedRow(row.name, settings, async (cluster: Cluster, seconds) =>
+        loopReadings(await measureRow(cluster, row, seconds)),
+      ),
+    ),
+    ...programRows(targetOf, settings),
+    {
+      name: "one Node program: import of the client",
+      warmUp: async (cluster) => cluster.product === "keelson" && buildLibrary(),
+      measure: async (cluster) => [["time", await measureImport(cluster), "ms"]],
+    },
+    ...[10, 100, 1000].map((watchers) =>
+      warmedRow(
+        `watch, ${watchers.toLocaleString("en-US")} watchers of a key`,
+        settings,
+        async (cluster: Cluster, seconds) => watchReadings(await measureFanOut(cluster, { watchers, seconds })),
+      ),
+    ),
+    warmedRow("watch, one watcher at 500 puts/s", settings, async (cluster: Cluster, seconds) =>
+      watchReadings(await measureWatchLatency(cluster, { rate: 500, seconds })),
+    ),
+    ...(settings.secure ? [] : [command]), // with TLS it would need the flags for certificates
+    {
+      name: "kill -9 of the leader",
+      measure: async (cluster) => [["no write for", await measureOutage(cluster), "s"]],
+    },
+  ];
+}
+
+function programRows<Side>(find: (side: Side) => Promise<Target>, settings: Settings): Row<Side>[] {
+  return (["put", "get"] as const).map((method) =>
+    warmedRow(`one Node program: ${method}, 100 in flight`, settings, async (side: Side, seconds) => {
+      const { perSecond, cpu } = await measureClient(await find(side), { method, seconds });
+      return [
+        ["throughput", perSecond, "/s"],
+        ["the program's CPU", cpu, "us/call"],
+      ];
+    }),
+  );
+}
+
+function delayedRows(links: DelayedLinks, settings: Settings): Row<Cluster>[] {
+  const loops: Readonly<Record<string, LoopRow>> = {
+    "puts of 1 client": loopRow("put, 1 client"),
+    "puts of 100 clients": loopRow("put, 100 clients"),
+    "linearizable gets of 1 client": loopRow("linearizable get, 1 client"),
+    "linearizable gets of 100 clients": loopRow("linearizable get, 100 clients"),
+  };
+  return Object.entries(loops).map(([name, row]) =>
+    warmedRow(`${links.roundTripMs} ms apart: ${name}`, settings, async (cluster: Cluster, seconds) => {
+      const [measured, roundTripMs] = await links.roundTripDuring(() => measureRow(cluster, row, seconds));
+      return [...rateAndLatency(measured), ["round trip", roundTripMs, "ms"], ["failures", measured.failures, ""]];
+    }),
+  );
+}
+
+/** Each round of these starts its own members. */
+function newClusterRows({ keys, secure, seconds }: Settings): Row<Product>[] {
+  const loadRow = (count: number): Row<Product> => ({
+    name: `${count.toLocaleString("en-US")} keys loaded`,
+    ...(count > REPEATED_KEYS_MAX && { roundsMax: 1 }),
+    async measure(product) {
+      const { perSecond, residentBytes, diskBytes, restartSeconds } = await measureLoad({ product, secure }, count);
+      return [
+        ["throughput", perSecond, "/s"],
+        ["memory of a member", residentBytes / MEBIBYTE, "MiB"],
+        ["disk of a member", diskBytes / MEBIBYTE, "MiB"],
+        ["restart", restartSeconds, "s"],
+      ];
+    },
+  });
+  return [
+    { name: "start: a new member", measure: async (product) => [["ready after", await measureStart(product), "s"]] },
+    {
+      name: "an idle member",
+      async measure(product) {
+        const { residentBytes, anonymousBytes } = await measureIdle({ product, secure }, seconds);
+        return [
+          ["memory of a member", residentBytes / MEBIBYTE, "MiB"],
+          ["of that, not mapped from files", anonymousBytes / MEBIBYTE, "MiB"],
+        ];
+      },
+    },
+    ...keys.map(loadRow),
+  ];
+}
+
+/** A row whose warm-up is a round that doesn't count. */
+function warmedRow<Side>(
+  name: string,
+  { seconds }: Settings,
+  measure: (side: Side, seconds: number) => Promise<readonly Reading[]>,
+): Row<Side> {
+  const warmUpSeconds = Math.min(seconds, WARM_UP_SECONDS_MAX);
+  return { name, measure: (side) => measure(side, seconds), warmUp: (side) => measure(side, warmUpSeconds) };
+}
+
+function rateAndLatency({ perSecond, p50, p99 }: Pick<Measured, "perSecond" | "p50" | "p99">): Reading[] {
+  return [
+    ["throughput", perSecond, "/s"],
+    ["p50", p50, "ms"],
+    ["p99", p99, "ms"],
+  ];
+}
+
+function loopReadings(measured: Measured): Reading[] {
+  return [
+    ...rateAndLatency(measured),
+    ["members' CPU", measured.serverCpu, "us/op"],
+    ["load generator's CPU", measured.clientCpu, "us/op"],
+    ["failures", measured.failures, ""],
+  ];
+}
+
+function watchReadings(measured: WatchMeasured): Reading[] {
+  return [...rateAndLatency(measured), ["members' CPU", measured.serverCpu, "us/event"]];
+}

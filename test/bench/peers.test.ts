@@ -1,0 +1,40 @@
+// The rows beside NATS, beside the floor and with delayed links measure what they say. Speed is never checked, only lower bounds of delays.
+import assert from "node:assert/strict";
+import { readFileSync } from "node:fs";
+import path from "node:path";
+import { test } from "node:test";
+import { measureClient } from "../../bench/peer/client-rows.ts";
+import { DelayedLinks } from "../../bench/peer/delayed-links.ts";
+import { Floor, RECORD } from "../../bench/peer/floor.ts";
+import { loopRow, measureRow } from "../../bench/peer/loop-rows.ts";
+import { skipWithoutNats, startNats } from "../../bench/peer/nats.ts";
+import { eventually } from "../support/eventually.ts";
+
+test("the program's puts reach a bucket of NATS with three replicas in files", {
+  skip: skipWithoutNats(),
+}, async () => {
+  await using nats = await startNats();
+  const { perSecond } = await measureClient(await nats.target(), { method: "put", seconds: 0.1 });
+  assert.ok(perSecond > 0);
+  const { replicas, storage } = await nats.bucket.status();
+  assert.deepEqual({ replicas, storage }, { replicas: 3, storage: "file" });
+  await eventually("a replica has the value", async () => (await nats.bucket.get("bench/0"))?.length === 256);
+});
+
+test("with delayed links, a put and the probe each take at least the round trip", async () => {
+  await using links = new DelayedLinks(50);
+  await using cluster = await links.startCluster({ product: "keelson", size: 3 });
+  const [{ p50 }, roundTripMs] = await links.roundTripDuring(() => measureRow(cluster, loopRow("put, 1 client"), 0.3));
+  assert.ok(p50 >= 50, `a put took ${p50} ms`);
+  assert.ok(roundTripMs >= 50, `the probe took ${roundTripMs} ms`);
+});
+
+test("the floor acknowledges a record when the leader and a follower have written it", async () => {
+  await using floor = await Floor.start();
+  const { operations } = await floor.measure(0.02);
+  const recordsOf = (log: string): number =>
+    readFileSync(path.join(floor.directory, log)).filter((byte) => byte !== 0).length / RECORD.length;
+  assert.ok(operations > 0);
+  assert.equal(recordsOf("leader"), operations);
+  assert.equal(Math.max(recordsOf("follower-1"), recordsOf("follower-2")), operations);
+});
