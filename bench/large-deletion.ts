@@ -38,9 +38,10 @@ const cluster = await Cluster.start({ product: "keelson", size: 3 });
 const client = new Client({ endpoints: cluster.clientUrls });
 try {
   console.log(`${keys} keys, ${watchers} watcher(s) on each member`);
-  console.log("phase                  seconds  elections  longest turn of each member, ms of CPU");
+  console.log("| phase | seconds | elections | longest turn of each member, ms of CPU |\n|---|---:|---:|---|");
   if (flags.only !== "lease") await run("delete the range", { isLeased: false });
   if (flags.only !== "range") await run("revoke the lease", { isLeased: true });
+  console.log("\ndone");
 } finally {
   await client.close();
   await cluster.stop();
@@ -110,7 +111,7 @@ async function phase(name: string, work: () => Promise<unknown>): Promise<void> 
   const turns = await Promise.all(cluster.members.map(longestTurnMs));
   const elections = (await term()) - termBefore;
   if (elections > 0) process.exitCode = 1;
-  console.log(`${name.padEnd(22)} ${seconds.padStart(7)} ${String(elections).padStart(10)}  ${turns.join(", ")}`);
+  console.log(`| ${name} | ${seconds} | ${elections} | ${turns.join(", ")} |`);
 }
 
 /** The longest turn since the last call. */

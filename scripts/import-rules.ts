@@ -267,7 +267,7 @@ function forbidden(): NonNullable<IConfiguration["forbidden"]> {
     {
       name: "not-to-test",
       severity: "error",
-      from: { pathNot: [TEST, "^test/", "^bench/"] },
+      from: { pathNot: [TEST, "^test/", "^bench/", "^scripts/evidence/"] },
       to: { path: [TEST, "^test/", "^bench/"] },
     },
   ];

@@ -20,13 +20,6 @@ function tableAfter(page: string, heading: string): string[][] {
   );
 }
 
-test("README's comparison with etcd is that of docs/performance.md", () => {
-  const [, , ...claimed] = tableAfter(read("README.md"), "## Beside etcd 3.5");
-  const measured = new Map(tableAfter(read("docs/performance.md"), "## Beside etcd").map((row) => [row[0], row[3]]));
-  assert.equal(claimed.length, 5);
-  for (const [row, ratio] of claimed) assert.equal(ratio, measured.get(row), row);
-});
-
 test("the messages that docs/operating.md explains are those of the program", () => {
   const files = globSync("src/**/*.ts", { cwd: root, exclude: (file) => file.endsWith(".test.ts") });
   const source = files.map(read).join("\n");

@@ -1,0 +1,66 @@
+// A part of a page's measurement, and the programs that parts run.
+import { ROOT } from "../../test/support/repository.ts";
+import { RunningProgram } from "../../test/support/run-program.ts";
+
+const OUTPUT_SHOWN_CHARS = 2000;
+
+export interface Sitting {
+  /** `real`, or in a trial `tiny`. */
+  readonly scale: <Size>(real: Size, tiny: Size) => Size;
+  /** Aborted when the time of --minutes is up. */
+  readonly timeUp: AbortSignal;
+  /** A directory for the part's progress, which lasts until the part has its result. */
+  readonly unfinished: string;
+}
+
+export interface Part<Result> {
+  /** An estimate, for two cores. */
+  readonly minutes: number;
+  /** Whether it stops when the time is up, and continues in the next sitting. Any other part starts only if it fits. */
+  readonly canPause?: true;
+  /** Undefined: paused. */
+  readonly measure: (sitting: Sitting) => Promise<Result | undefined>;
+  /** Whether the result shows a mistake of the product. */
+  readonly hasFailed?: (result: Result) => boolean;
+}
+
+/** In the order in which they run. */
+export type Parts<Results> = { readonly [Name in keyof Results]: Part<Results[Name]> };
+
+/** A command that can't go on. The message is for the user. */
+export class Refusal extends Error {}
+
+export interface Printed {
+  /** As a reader would type it in a clone. */
+  readonly command: string;
+  readonly stdout: string;
+  /** Exit status 1. */
+  readonly hasFailed: boolean;
+}
+
+export interface CommandOptions {
+  /** Further words, which name files of this run and are left out of `command`. */
+  readonly files?: readonly string[];
+  /** Output that proves that the program ran to its end. With it, exit status 1 is a result and not an error. */
+  readonly verdict?: RegExp;
+  /** Interrupts the program, whose exit status is then ignored. */
+  readonly signal?: AbortSignal;
+}
+
+/** Runs a command, whose words have no spaces, in the clone. Throws Refusal if it fails. */
+export async function runCommand(
+  command: string,
+  { files = [], verdict, signal }: CommandOptions = {},
+): Promise<Printed> {
+  console.error(`  ${command}`);
+  const [name = "", ...words] = command.split(" ");
+  const program = new RunningProgram(name, [...words, ...files], { cwd: ROOT, input: "" });
+  const interrupt = (): void => program.kill("SIGINT");
+  if (signal?.aborted) interrupt();
+  signal?.addEventListener("abort", interrupt);
+  const status = await program.ended().finally(() => signal?.removeEventListener("abort", interrupt));
+  const { stdout, output } = program;
+  const isResult = verdict === undefined ? status === 0 : (status === 0 || status === 1) && verdict.test(stdout);
+  if (isResult || signal?.aborted) return { command, stdout, hasFailed: status === 1 };
+  throw new Refusal(`\`${command}\` ended with status ${status}:\n${output.slice(-OUTPUT_SHOWN_CHARS)}`);
+}

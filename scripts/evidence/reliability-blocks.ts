@@ -1,0 +1,90 @@
+// The tables of docs/reliability.md.
+import assert from "node:assert/strict";
+import { median } from "../../src/base/index.ts";
+import { grouped, markdownTable, type Page } from "./blocks.ts";
+import type { Printed } from "./part.ts";
+import type { ReliabilityResults } from "./reliability-parts.ts";
+
+const CAMPAIGNS = ["members", "full", "join", "core", "twice"] as const;
+
+export const RELIABILITY_PAGE: Page<ReliabilityResults> = {
+  name: "reliability",
+  isTimed: false,
+  blocks: [
+    { name: "campaigns", needs: CAMPAIGNS, write: campaigns },
+    { name: "runs", needs: ["exhaustive", "kills", "network", "soak", "differential"], write: otherRuns },
+    { name: "bugs", needs: ["bugs"], write: bugs },
+  ],
+};
+
+function campaigns(results: ReliabilityResults): string[] {
+  const all = CAMPAIGNS.map((name) => results[name]);
+  const rows = all.map(({ flags, totals: { failing, answered, operations }, figures, gaps }) => [
+    `\`${flags}\``,
+    grouped(failing),
+    grouped(figures.virtualHours),
+    answered === undefined ? grouped(operations) : `${grouped(answered)} of ${grouped(operations)}`,
+    gaps.join("; ") || "-",
+  ]);
+  const failures = all.flatMap(({ flags, totals }) =>
+    [...Map.groupBy(totals.failures, ({ rule }) => rule)].map(
+      ([rule, [first]]) => `- \`${flags}\` breaks the rule "${rule}", first with seed ${first?.seed}.`,
+    ),
+  );
+  return [
+    markdownTable(["`keelson simulate`", "violations", "virtual hours", "operations answered", "not checked"], rows),
+    ...(failures.length === 0 ? [] : [failures.join("\n")]),
+  ];
+}
+
+function otherRuns({ exhaustive, kills, network, soak, differential }: ReliabilityResults): string[] {
+  const rows = [
+    rowOf(exhaustive, (find) => [
+      `every order of ${find(/up to ([^;]+);/)}`,
+      `${find(/([\d,]+) states/)} states`,
+      exhaustive.hasFailed ? "1" : "0",
+    ]),
+    ...[kills, network].map((run) =>
+      rowOf(run, (find) => [
+        `real members on hosts of their own: ${find(/^faults: (.*)$/m)
+          .split(", ")
+          .filter((count) => !count.startsWith("0 "))
+          .join(", ")}`,
+        `${grouped(find(/^operations: (\d+)/m))} operations`,
+        find(/^violations: (\d+)/m),
+      ]),
+    ),
+    rowOf(soak, (find) => [
+      `${find(/(\d+) programs, /)} typed clients, ${find(/(\d+) kills/)} kills`,
+      `${grouped(find(/^writes: (\d+)/m))} writes and ${grouped(find(/^locks: (\d+)/m))} locks`,
+      find(/^violations: (\d+)/m),
+    ]),
+    rowOf(differential, (find) => [
+      `the same requests to etcd ${differential.etcd}`,
+      `${grouped(find(/(\d+) answers compared/))} responses`,
+      find(/(\d+) differences$/m),
+    ]),
+  ];
+  return [markdownTable(["run", "checked", "violations", "command"], rows)];
+}
+
+/** `find` gives the first group of a pattern in the run's summary. */
+function rowOf({ command, stdout }: Printed, cellsOf: (find: (pattern: RegExp) => string) => string[]): string[] {
+  const find = (pattern: RegExp): string =>
+    pattern.exec(stdout)?.[1] ?? assert.fail(`${command} printed no ${pattern}`);
+  return [...cellsOf(find), `\`${command}\``];
+}
+
+function bugs({ bugs: all }: ReliabilityResults): string[] {
+  const groups = Map.groupBy(all, ({ system, isBlind }) => `\`${system}\`${isBlind ? ", written blind" : ""}`);
+  const rows = [...groups].map(([group, own]) => {
+    const seeds = own.filter(({ rule }) => rule !== undefined).map((bug) => bug.seeds);
+    const survivors = own.filter(({ rule }) => rule === undefined).map(({ name }) => name);
+    const needed = seeds.length === 0 ? ["", ""] : [median(seeds) ?? 0, Math.max(...seeds)].map(grouped);
+    return [group, `${seeds.length} of ${own.length}`, ...needed, survivors.join(", ") || "-"];
+  });
+  return [
+    markdownTable(["system", "found", "seeds needed, median", "maximum", "survived their ceiling"], rows),
+    "Some faults and rules have since been modelled on the bugs that were written blind, so their rows are no longer a blind test.",
+  ];
+}
