@@ -85,14 +85,12 @@ export class ModelLog {
 
   /** A copy of the keys as they were at `index`, on which a command can be tried. */
   storeAt(index: LogIndex): ModelStore {
-    const { revision, compactRevision } = this.at(index).state;
-    const changes = this.#store.changes.filter(({ main }) => main <= revision);
-    return Object.assign(new ModelStore(), { changes, revision, compactRevision });
+    return this.#store.copyAt(this.at(index).state);
   }
 
   /** The changes of a revision, in order. */
   eventsOf(revision: number): readonly KeyEvent[] {
-    return this.#store.changes.filter(({ main }) => main === revision).map(({ event }) => event);
+    return this.#store.eventsOf(revision);
   }
 
   /** The whole history, up to the last committed entry. */

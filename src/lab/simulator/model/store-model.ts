@@ -1,5 +1,6 @@
-// The model of the store: an array of all changes ever made, searched from the front for every query. It shares only types with db/mvcc,
-// so that a bug there can't hide itself.
+// The model of the store: all changes ever made, in one array and by key. It shares only types with db/mvcc, so that a bug there can't
+// hide itself.
+import { countWhile } from "../../../base/index.ts";
 import type {
   Applied,
   Command,
@@ -26,23 +27,43 @@ interface Change {
   readonly event: KeyEvent;
 }
 
+interface ChangedKey {
+  readonly key: Uint8Array;
+  readonly changes: Change[];
+}
+
 /** A store by definition. Its answers are those of Store; it forgets nothing, so compaction is only a number. */
 export class ModelStore {
+  /** Oldest first. */
   readonly changes: Change[] = [];
+  /** The same changes by key, in the order of the keys. */
+  readonly #keys: ChangedKey[] = [];
   revision = 1;
   compactRevision = -1;
   readonly leases = new Map<bigint, Lease>();
 
   /** The live keys that a reader at `at` sees, in order: all of them, or those in `range`. */
   seenAt(at: number, range?: ModelRange): StoredKeyValue[] {
-    const seen = new Map<string, StoredKeyValue>();
-    for (const { main, event } of this.changes) {
-      if (main > at || (range !== undefined && !covers(range, event.kv.key))) continue;
-      const name = event.kv.key.join();
-      if (event.type === "put") seen.set(name, event.kv);
-      else seen.delete(name);
+    const seen: StoredKeyValue[] = [];
+    for (let place = range === undefined ? 0 : this.#placeOf(range.key); ; place++) {
+      const next = this.#keys[place];
+      if (next === undefined || (range !== undefined && !covers(range, next.key))) return seen;
+      const event = next.changes.findLast(({ main }) => main <= at)?.event;
+      if (event?.type === "put") seen.push(event.kv);
     }
-    return [...seen.values()].sort((a, b) => order(a.key, b.key));
+  }
+
+  /** The changes of a revision, in order. */
+  eventsOf(revision: number): KeyEvent[] {
+    const countUpTo = (last: number) => countWhile(this.changes, ({ main }) => main <= last);
+    return this.changes.slice(countUpTo(revision - 1), countUpTo(revision)).map(({ event }) => event);
+  }
+
+  /** A copy of the keys as they were at earlier revisions, without leases. */
+  copyAt({ revision, compactRevision }: Pick<ModelStore, "revision" | "compactRevision">): ModelStore {
+    const copy = Object.assign(new ModelStore(), { revision, compactRevision });
+    for (const change of this.changes) if (change.main <= revision) copy.#record(change);
+    return copy;
   }
 
   /** The keys that are attached to a lease at a revision, in order. */
@@ -90,6 +111,20 @@ export class ModelStore {
     const events = this.changes.slice(before).map(({ event }) => event);
     if (events.length > 0) this.revision++;
     return { result, events };
+  }
+
+  /** The place of a key in `#keys`, or of the next one after it. */
+  #placeOf(key: Uint8Array): number {
+    return countWhile(this.#keys, (other) => order(other.key, key) < 0);
+  }
+
+  #record(change: Change): void {
+    const { key } = change.event.kv;
+    const place = this.#placeOf(key);
+    const known = this.#keys[place];
+    if (known !== undefined && order(known.key, key) === 0) known.changes.push(change);
+    else this.#keys.splice(place, 0, { key, changes: [change] });
+    this.changes.push(change);
   }
 
   #carryOut(command: Command): Applied["result"] {
@@ -146,14 +181,14 @@ export class ModelStore {
       version: (old?.version ?? 0) + 1,
       lease: (request.ignoreLease === true ? old?.lease : request.lease) ?? 0n,
     };
-    this.changes.push({ main, event: { type: "put", kv } });
+    this.#record({ main, event: { type: "put", kv } });
     return { revision: main, ...(request.prevKv === true && old !== undefined && { prevKv: old }) };
   }
 
   #delete(key: Uint8Array): void {
     const main = this.revision + 1;
     const kv = { key, value: new Uint8Array(0), createRevision: 0, modRevision: main, version: 0, lease: 0n };
-    this.changes.push({ main, event: { type: "delete", kv } });
+    this.#record({ main, event: { type: "delete", kv } });
   }
 
   #deleteRange(request: ModelRange & { readonly prevKv?: boolean }, begun: number): StoreDeleteResult {
