@@ -8,6 +8,11 @@ export function isQuorumOf({ voters, votersOutgoing }: Membership, ids: Readonly
   return holdsMostOf(voters) && holdsMostOf(votersOutgoing);
 }
 
+/** Whether `id` receives the log, as a voter of either half or as a learner. */
+export function belongsTo({ voters, votersOutgoing, learners }: Membership, id: string): boolean {
+  return voters.includes(id) || votersOutgoing.includes(id) || learners.includes(id);
+}
+
 /** All subsets of a list, the empty one included. */
 export function subsetsOf<T>(list: readonly T[]): T[][] {
   return Array.from({ length: 2 ** list.length }, (_, mask) => list.filter((_item, bit) => (mask >> bit) % 2 === 1));

@@ -6,7 +6,6 @@ import {
   type Entry,
   type LogIndex,
   type Membership,
-  members,
   membershipOf,
   type Ready,
   type Snapshot,
@@ -32,7 +31,7 @@ import type { CrashDamage } from "./machine/machine-disk.ts";
 import { Bandwidth } from "./network/bandwidth.ts";
 import { Holds } from "./network/holds.ts";
 import { type NetworkObserver, type Sent, SimulatedNetwork } from "./network/network.ts";
-import { isQuorumOf } from "./quorums.ts";
+import { belongsTo, isQuorumOf } from "./quorums.ts";
 import type { RunSettings } from "./settings.ts";
 import type { QuiescingWorld, System } from "./system.ts";
 import { Journal } from "./tracing/journal.ts";
@@ -151,8 +150,8 @@ export class World
 
   /** The machines that clients know: those of the committed configuration that aren't gone for good. Never empty. */
   get currentMembers(): readonly SimulatedMachine[] {
-    const ids = members(committedMembership(this.invariants.truth));
-    const current = this.machines.filter(({ id, retired }) => !retired && ids.includes(id));
+    const membership = committedMembership(this.invariants.truth);
+    const current = this.machines.filter(({ id, retired }) => !retired && belongsTo(membership, id));
     return current.length > 0 ? current : this.machines;
   }
 

@@ -70,11 +70,9 @@ function revived(value: unknown, name: string): unknown {
   if (Array.isArray(value)) return value.map((each) => revived(each, name));
   // An operand has the type of the field that it is compared with.
   const target = "target" in value ? String(value.target) : "";
-  const fields = Object.entries(value).map(([field, each]) => [
-    field,
-    revived(each, field === "operand" ? target : field),
-  ]);
-  return Object.fromEntries(fields);
+  const fields: Record<string, unknown> = { ...value };
+  for (const field in fields) fields[field] = revived(fields[field], field === "operand" ? target : field);
+  return fields;
 }
 
 function idOf(hexadecimal: string): bigint {

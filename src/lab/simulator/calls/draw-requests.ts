@@ -198,8 +198,9 @@ function drawOptions<Table extends Record<string, readonly [number, (drawing: Dr
   table: Table,
   key: string,
 ) {
-  const chosen = Object.entries(table).filter(([, [chance]]) => drawing.prng.chance(chance));
-  const options = Object.fromEntries(chosen.map(([name, [, draw]]) => [name, draw(drawing, key)]));
+  const options: Record<string, unknown> = {};
+  const chosen = Object.entries(table).filter((option) => drawing.prng.chance(option[1][0]));
+  for (const [name, [, draw]] of chosen) options[name] = draw(drawing, key);
   return options as { readonly [Name in keyof Table]?: ReturnType<Table[Name][1]> };
 }
 

@@ -8,7 +8,7 @@ import {
   type ProposalOutcome,
   proposalIdOf,
 } from "../../../db/replica/index.ts";
-import { type Entry, members, membershipOf } from "../../../raft/index.ts";
+import { type Entry, membershipOf } from "../../../raft/index.ts";
 import type { TraceEntry } from "../../trace/index.ts";
 import type { CallRequest } from "../calls/call.ts";
 import { type ClientRequest, operationIdOf } from "../clients/client-messages.ts";
@@ -22,7 +22,7 @@ import { Ledger, requireLeasesOfKeys } from "../invariants/ledger.ts";
 import { Permissions } from "../invariants/permission-rules.ts";
 import { answersAgree, hashesAreEqual, runningMembers, storesAreEqual } from "../invariants/store-rules.ts";
 import type { Environment, MachineIdentity, SimulatedMachine } from "../machine/machine.ts";
-import { isQuorumOf } from "../quorums.ts";
+import { belongsTo, isQuorumOf } from "../quorums.ts";
 import type { DatabaseSettings } from "../settings.ts";
 import type { ChaosPorts, QuiescingWorld, StoreContents, System, SystemFaults } from "../system.ts";
 import { attributesOf, commandOf, describeCommand, GUARDED_KEY, ROLE, USERS } from "./commands.ts";
@@ -208,9 +208,9 @@ export class DatabaseSystem implements System, MemberListener {
 
   /** Starts added members, even if the outcome of the request is unknown: the others may need their votes. */
   #install(): void {
-    const added = new Set(runningMembers(this.members).flatMap(({ running }) => members(running.node.membership)));
     for (const member of this.members) {
-      if (member.isInvited || member.retired || !added.has(member.id)) continue;
+      if (member.isInvited || member.retired) continue;
+      if (!this.members.some(({ running }) => running && belongsTo(running.node.membership, member.id))) continue;
       member.isInvited = true;
       this.#world.queue.after(this.#settings.installMs, () => member.start());
     }

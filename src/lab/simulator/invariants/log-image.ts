@@ -29,17 +29,17 @@ export class LogImage {
     return this.#base.index + this.#entries.length;
   }
   get lastTerm(): Term {
-    return this.#entries[this.#entries.length - 1]?.term ?? this.#base.term;
+    return this.#entries.at(-1)?.term ?? this.#base.term;
   }
   get lastHash(): number {
-    return this.#hashes[this.#hashes.length - 1] ?? this.#base.hash;
+    return this.#hashes.at(-1) ?? this.#base.hash;
   }
   get entries(): readonly Entry[] {
     return this.#entries;
   }
   /** The index of the last membership entry; that of the base if there is none. */
   get lastChange(): LogIndex {
-    return this.#changes[this.#changes.length - 1] ?? this.#base.index;
+    return this.#changes.at(-1) ?? this.#base.index;
   }
 
   entryAt(index: LogIndex): Entry | undefined {
@@ -114,7 +114,7 @@ export class LogImage {
     if (length >= this.#entries.length) return;
     this.#entries.length = length;
     this.#hashes.length = length;
-    while ((this.#changes[this.#changes.length - 1] ?? 0) >= index) this.#changes.pop();
+    while ((this.#changes.at(-1) ?? 0) >= index) this.#changes.pop();
   }
 }
 

@@ -90,17 +90,21 @@ export class ModelOracle implements DatabaseObserver {
   turned(member: SimulatedMember, effects: Effects): void {
     const { id, running } = member;
     if (running === undefined) return;
+    const live = { id, running };
+    const notes = this.#notesOn(running);
     for (const message of effects.messages) this.#proposals.sent(message);
-    for (const outcome of effects.outcomes) this.#proposals.concluded({ id, running }, outcome);
-    this.#requireLayersAbove({ id, running }, effects);
-    this.#requireState({ id, running });
-    const { renewals } = this.#notesOn(running);
+    for (const outcome of effects.outcomes) this.#proposals.concluded(live, outcome);
+    this.#requireLayersAbove(live, notes, effects);
+    this.#requireState(live, notes);
+    const { renewals } = notes;
     const deadlines = this.#deadlinesOf(member);
     // A member repeats a renewal until it is answered, also to itself.
     for (const lease of renewals.values()) deadlines?.renewalArrived(lease);
     for (const answer of effects.leases) renewals.delete(answer.id);
-    for (const lease of effects.messages.flatMap((message) => this.#renewedBy(message)))
-      deadlines?.renewalAnswered(lease);
+    for (const message of effects.messages) {
+      if (message.type !== "LeasesAnswered") continue;
+      for (const lease of this.#renewedBy(message)) deadlines?.renewalAnswered(lease);
+    }
     deadlines?.turned(member.clock);
   }
 
@@ -125,28 +129,24 @@ export class ModelOracle implements DatabaseObserver {
   }
 
   /** The leases whose renewal a message confirms. */
-  #renewedBy(message: PeerMessage): readonly bigint[] {
-    if (message.type !== "LeasesAnswered") return [];
-    const { to, incarnation, answers } = message;
+  #renewedBy({ to, incarnation, answers }: Extract<PeerMessage, { type: "LeasesAnswered" }>): readonly bigint[] {
     return answers.flatMap(({ id, time }) =>
       time && this.#forwardedRenewals.has(`${to} ${incarnation} ${id}`) ? [time.id] : [],
     );
   }
 
   /** Revisions and leases are few, so they are compared whenever the applied index has changed. The keys wait for a sweep. */
-  #requireState({ id, running }: LiveMember): void {
+  #requireState({ id, running }: LiveMember, notes: Notes): void {
     const { appliedIndex, watchable } = running.replica;
     const { store } = watchable;
-    const notes = this.#notesOn(running);
     if (notes.comparedAt === appliedIndex || store.isApplying || store.isReplaced) return;
     notes.comparedAt = appliedIndex;
     requireState(`${id} at index ${appliedIndex}`, store, this.#log.at(appliedIndex).state);
   }
 
   /** Compares the users and the cluster state when they change, and when they were read from a store. */
-  #requireLayersAbove({ id, running }: LiveMember, effects: Effects): void {
+  #requireLayersAbove({ id, running }: LiveMember, notes: Notes, effects: Effects): void {
     const { replica } = running;
-    const notes = this.#notesOn(running);
     const entry = this.#log.at(replica.appliedIndex);
     const before = notes.above?.auth === replica.auth ? notes.above.entry : undefined;
     if (entry === before) return;
