@@ -3,13 +3,13 @@ import { cpSync, existsSync, mkdirSync, readdirSync, rmSync, writeFileSync } fro
 import os from "node:os";
 import path from "node:path";
 import { parseArgs } from "node:util";
-import { messageOf } from "../../src/base/index.ts";
+import { messageOf, stackOf } from "../../src/base/index.ts";
 import { writeReportFile } from "../../src/lab/shards/index.ts";
 import { ROOT } from "../../test/support/repository.ts";
 import { ETCD_35 } from "../../test/support/system-programs.ts";
 import { type Measurement, outdatedFiles, type Page, readMeasurement, resultsFileOf } from "./blocks.ts";
 import { headOf, whyNotCodeOf } from "./measured-code.ts";
-import { type Parts, Refusal, runCommand } from "./part.ts";
+import { type Part, type Parts, Refusal, runCommand, type Sitting } from "./part.ts";
 
 const MINUTE_MS = 60_000;
 /** A week. Node's timers last less than 25 days. */
@@ -24,7 +24,7 @@ const OPTIONS = `  PART         measure only these parts, even if they have a re
 
 type Flags = ReturnType<typeof parseFlags>;
 
-/** Exit status 1: the page is outdated, or a result shows a mistake. 2: refused. */
+/** Exit status 1: the page is outdated, a part broke off, or a result shows a mistake. 2: refused. */
 export async function runEvidenceCommand<Results>(page: Page<Results>, parts: Parts<Results>): Promise<void> {
   try {
     const flags = parseFlags();
@@ -111,24 +111,15 @@ async function measure<Results>(root: string, page: Page<Results>, parts: Parts<
   await runCommand("node scripts/setup.mjs"); // without a current bundle, the programs would start more slowly
   const timeUp = AbortSignal.timeout(Math.ceil(flags.minutes * MINUTE_MS));
   const endMs = performance.now() + flags.minutes * MINUTE_MS;
+  const scale: Sitting["scale"] = (real, tiny) => (isTrial ? tiny : real);
   const isMissing = (name: keyof Results): boolean => measurement.results[name] === undefined;
   for (const name of namesOf(parts).filter(flags.named.length > 0 ? (one) => flags.named.includes(one) : isMissing)) {
     const part = parts[name];
     const neededMs = part.canPause || isTrial ? 0 : part.minutes * MINUTE_MS;
     if (timeUp.aborted || performance.now() + neededMs > endMs) continue;
-    console.error(`${name}:`);
-    const beganMs = performance.now();
     const directory = path.join(unfinished, name);
-    mkdirSync(directory, { recursive: true });
-    const result = await part.measure({
-      scale: (real, tiny) => (isTrial ? tiny : real),
-      timeUp,
-      unfinished: directory,
-    });
+    const result = await measurePart(name, part, { scale, timeUp, unfinished: directory });
     requireSame(); // the code may have been edited meanwhile
-    console.error(
-      `  ${result === undefined ? "paused" : "done"} after ${((performance.now() - beganMs) / MINUTE_MS).toFixed(1)} min`,
-    );
     if (result === undefined) continue;
     measurement.results[name] = result;
     save();
@@ -136,6 +127,23 @@ async function measure<Results>(root: string, page: Page<Results>, parts: Parts<
   }
   reportState(measurement, parts);
   if (!namesOf(parts).some(isMissing) && readdirSync(unfinished).length === 0) removeAllBut(resultsFile);
+}
+
+/** Undefined: paused, or broken off. An error of one part doesn't end a sitting, which may run unattended for hours. */
+async function measurePart<Result>(name: string, part: Part<Result>, sitting: Sitting): Promise<Result | undefined> {
+  console.error(`${name}:`);
+  mkdirSync(sitting.unfinished, { recursive: true });
+  const beganMs = performance.now();
+  try {
+    const result = await part.measure(sitting);
+    const minutes = ((performance.now() - beganMs) / MINUTE_MS).toFixed(1);
+    console.error(`  ${result === undefined ? "paused" : "done"} after ${minutes} min`);
+    return result;
+  } catch (error) {
+    console.error(`  NO RESULT: ${error instanceof Refusal ? error.message : stackOf(error)}`);
+    process.exitCode = 1;
+    return undefined;
+  }
 }
 
 /** The page names one commit and one machine. */

@@ -71,7 +71,7 @@ export const RELIABILITY_PARTS: Parts<ReliabilityResults> = {
     hasFailed,
     measure: ({ scale }) =>
       runCommand(
-        `node test/torture/soak/soak.ts ${scale("--minutes 30 --programs 200", "--minutes 0.1 --programs 4")} --seed 7`,
+        `node test/torture/soak/soak.ts ${scale("--minutes 30 --programs 200", "--minutes 0.5 --programs 4")} --seed 7`,
         { verdict: VIOLATIONS },
       ),
   },

@@ -54,6 +54,7 @@ export async function soak({ product, seed, seconds, programs, onProgress }: Soa
   const cluster = await Cluster.start({ product, size: 3, flags: FLAGS, proxied: true });
   process.on("unhandledRejection", onRejection);
   const began = performance.now();
+  let hasThrown = false;
   try {
     const load = new Load(cluster, { seed, programs, onViolation });
     const heap = new Heap();
@@ -74,9 +75,12 @@ export async function soak({ product, seed, seconds, programs, onProgress }: Soa
       violations,
       directory: cluster.directory,
     };
+  } catch (error) {
+    hasThrown = true; // the error may name a member's log
+    throw error;
   } finally {
     process.off("unhandledRejection", onRejection);
-    await cluster.stop({ keepDirectory: violations.length > 0 });
+    await cluster.stop({ keepDirectory: hasThrown || violations.length > 0 });
   }
 }
 
