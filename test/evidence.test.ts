@@ -42,6 +42,7 @@ test("a block keeps its text until all its parts are measured, and the page says
   };
   put(root, "docs/page.md", `${block("commit", "old")}${block("one", "old")}prose\n${block("sum", "old")}`);
   assert.equal(outdatedFiles(root, PAGE).size, 0);
+  assert.equal(written({}), "");
   assert.match(written({ one: 1 }), /commit 0123456, on a machine.*at this commit yet: two\./s);
   assert.ok(written({ one: 1 }).endsWith(`${block("one", "$1 is 1")}prose\n${block("sum", "old")}`));
 

@@ -1,7 +1,7 @@
 // The generated blocks of a page, and the results that they are written from.
 //
 // A block lies between `<!-- begin: NAME -->` and `<!-- end -->`. It is rewritten once all parts that it needs have a result. Until then
-// it keeps its text, and the block `commit` says so.
+// it keeps its text, and the block `commit` says so. Before the first result, no block changes.
 import { existsSync, readFileSync } from "node:fs";
 import path from "node:path";
 
@@ -43,6 +43,7 @@ export function readMeasurement<Results>(root: string, page: Page<Results>): Mea
 /** The files that differ from the results, each with its right text. Throws if a block's markers are missing. */
 export function outdatedFiles<Results>(root: string, page: Page<Results>): ReadonlyMap<string, string> {
   const measurement = readMeasurement(root, page);
+  const results: Partial<Results> = measurement?.results ?? {};
   const blocks = [commitBlock(page, measurement), ...page.blocks];
   const outdated = new Map<string, string>();
   for (const [file, own] of Map.groupBy(blocks, (block) => block.file ?? `docs/${page.name}.md`)) {
@@ -51,8 +52,8 @@ export function outdatedFiles<Results>(root: string, page: Page<Results>): Reado
     for (const { name, needs, write } of own) {
       const marked = new RegExp(`(<!-- begin: ${name} -->\n)(?:(?!<!-- begin).)*?(<!-- end -->)`, "s");
       if (!marked.test(text)) throw new Error(`${file} lacks the markers of the block ${name}`);
-      if (measurement === undefined || needs.some((part) => measurement.results[part] === undefined)) continue;
-      const body = write(measurement.results as Results).join("\n\n");
+      if (Object.keys(results).length === 0 || needs.some((part) => results[part] === undefined)) continue;
+      const body = write(results as Results).join("\n\n");
       text = text.replace(marked, (_, begin, end) => `${begin}\n${body}\n\n${end}`);
     }
     if (text !== before) outdated.set(file, text);

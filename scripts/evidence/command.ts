@@ -17,7 +17,7 @@ const MINUTES_MAX = 10_080;
 
 const OPTIONS = `  PART         measure only these parts, even if they have a result
   --minutes N  stop after about N minutes; the same command continues
-  --restart    discard all results, and begin at the current commit
+  --restart    begin at the current commit, and discard earlier results
   --write      measure nothing; rewrite the page from the results
   --check      measure nothing; fail if the page differs from the results
   --trial DIR  measure at a tiny scale into a copy of the pages in DIR; the code may be uncommitted`;
@@ -88,6 +88,8 @@ async function measure<Results>(root: string, page: Page<Results>, parts: Parts<
   if (isTrial) copyPages(root, page);
   const machine = describeMachine(page);
   const earlier = flags.restart ? undefined : readMeasurement(root, page);
+  if (earlier === undefined && !flags.restart && !isTrial)
+    throw new Refusal("no measurement has begun; --restart begins one, and --help shows how long it takes");
   const measurement: Measurement<Results> = earlier ?? {
     commit: headOf(ROOT),
     machine,
@@ -160,7 +162,7 @@ function reportState<Results>({ results }: Measurement<Results>, parts: Parts<Re
     const result: Results[typeof name] | undefined = results[name];
     return result !== undefined && parts[name].hasFailed?.(result);
   });
-  const listed = missing.map((name) => `${name} (${parts[name].minutes} min in all)`);
+  const listed = missing.map((name) => `${name} (${parts[name].minutes} min)`);
   console.log(missing.length === 0 ? "all parts are measured" : `still to measure: ${listed.join(", ")}`);
   if (failed.length === 0) return;
   console.log(`FAILED: ${failed.join(", ")}; the results have the details`);
