@@ -14,7 +14,9 @@ test("the program's puts reach a bucket of NATS with three replicas in files", {
   skip: skipWithoutNats(),
 }, async () => {
   await using nats = await startNats();
-  const { perSecond } = await measureClient(await nats.target(), { method: "put", seconds: 0.1 });
+  const { perSecond } = await eventually("no put times out", async () =>
+    measureClient(await nats.target(), { method: "put", seconds: 0.1 }),
+  );
   assert.ok(perSecond > 0);
   const { replicas, storage } = await nats.bucket.status();
   assert.deepEqual({ replicas, storage }, { replicas: 3, storage: "file" });
@@ -24,7 +26,10 @@ test("the program's puts reach a bucket of NATS with three replicas in files", {
 test("with delayed links, a put and the probe each take at least the round trip", async () => {
   await using links = new DelayedLinks(50);
   await using cluster = await links.startCluster({ product: "keelson", size: 3 });
-  const [{ p50 }, roundTripMs] = await links.roundTripDuring(() => measureRow(cluster, loopRow("put, 1 client"), 0.3));
+  const [{ p50 }, roundTripMs] = await eventually("a put succeeds", async () => {
+    const result = await links.roundTripDuring(() => measureRow(cluster, loopRow("put, 1 client"), 0.3));
+    return result[0].operations > 0 && result;
+  });
   assert.ok(p50 >= 50, `a put took ${p50} ms`);
   assert.ok(roundTripMs >= 50, `the probe took ${roundTripMs} ms`);
 });

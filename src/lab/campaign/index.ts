@@ -2,13 +2,12 @@
 export { Campaign, type CampaignProgress, type CampaignState } from "./campaign.ts";
 export { type Histogram, timeAtShare } from "./histogram.ts";
 export type { ClusterJob, FullJob, Job, TaskReport } from "./job.ts";
-export { addReports, mergeReports } from "./merge.ts";
+export { mergeReports } from "./merge.ts";
 export {
   asCampaignReport,
   CAMPAIGN_FORMAT,
   type CampaignReport,
   type ReportedJob,
-  ratesOf,
   readEarlier,
   reportedJob,
   reportOf,

@@ -24,7 +24,7 @@ export function mergeReports(parts: Reports): CampaignReport {
  * The sum of reports of the same job and code, in any order; their seeds may have gaps. Throws ReportError if two share a seed.
  * Wall times add up, as they do in a resumed campaign, so the rates are those of an average machine.
  */
-export function addReports(parts: Reports): CampaignReport {
+function addReports(parts: Reports): CampaignReport {
   const reports = parts.map(({ report }) => report);
   const [first] = reports;
   assert(first !== undefined, "there is a report");

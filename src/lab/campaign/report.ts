@@ -104,7 +104,7 @@ export function reportOf(
 }
 
 /** The rates of a campaign that took `wallMs`. */
-export function ratesOf({ virtualMs, busyMs, events, runs }: Totals, wallMs: number): CampaignRates {
+function ratesOf({ virtualMs, busyMs, events, runs }: Totals, wallMs: number): CampaignRates {
   const per = (amount: number, of: number) => (of === 0 ? 0 : amount / of);
   return {
     virtualHours: virtualMs / 3_600_000,

@@ -1,7 +1,7 @@
 // Shards of a campaign, of the simulator or of the course: the division of the work, report files, and the rules for resuming and merging.
 export { digestOf } from "./digest.ts";
 export { type Origin, requireAlike, requireEveryShard, requireResumable, unmergeable } from "./parts.ts";
-export { describeCode, PROVENANCE, type Provenance, provenanceOf } from "./provenance.ts";
+export { PROVENANCE, type Provenance, provenanceOf } from "./provenance.ts";
 export {
   checkedReport,
   hasContent,
