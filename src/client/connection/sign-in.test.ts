@@ -21,10 +21,10 @@ test("if the new sign-in fails, the write stays indeterminate", async () => {
 });
 
 test("a denial causes a sign-in only if the call had no token, because authentication was off", async () => {
-  const denied = new RpcError("permission_denied", "etcdserver: permission denied");
+  const denied = new RpcError("permission-denied", "etcdserver: permission denied");
   let signIns = 0;
   const signIn = new SignIn(async () => {
-    if (++signIns === 1) throw new RpcError("failed_precondition", "etcdserver: authentication is not enabled");
+    if (++signIns === 1) throw new RpcError("failed-precondition", "etcdserver: authentication is not enabled");
     return "new";
   });
   const token = await signIn.withToken({}, async (metadata) => metadata?.["token"] ?? Promise.reject(denied));
