@@ -21,3 +21,11 @@ test("the checksum is that of RFC 3720, for short and long parts of an array", (
     assert.equal(crc32c(bytes, { before, from: 5, to }), bitByBit(bytes.subarray(0, to)), `${to} bytes`);
   }
 });
+
+test("the checksum of a whole array is the same at any length", () => {
+  const prng = new Prng("crc32c");
+  for (const length of [0, 31, 32, 33, 300, 4095, 4096, 4097, 4096 + 31, 4096 + 32, 10_000]) {
+    const bytes = Uint8Array.from({ length }, () => prng.uint32());
+    assert.equal(crc32c(bytes), bitByBit(bytes), `${length} bytes`);
+  }
+});
