@@ -1,6 +1,6 @@
 // Leaf functions that two or more folders need; this folder imports nothing.
 export { AssertionError, assert, unreachable } from "./assert.ts";
-export { countWhile } from "./binary-search.ts";
+export { countWhile, partitionPoint } from "./binary-search.ts";
 export { ByteReader } from "./byte-reader.ts";
 export { ByteWriter } from "./byte-writer.ts";
 export { concatBytes, isSameBytes, setUint64, uint64, viewOf } from "./bytes.ts";

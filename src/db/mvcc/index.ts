@@ -16,7 +16,7 @@ export {
 } from "./check-request.ts";
 export type { HashKv } from "./hash.ts";
 export { type KeyInterval, keyInterval, spanOf } from "./key-index.ts";
-export type { LeaseId, StoredKeyValue } from "./key-value.ts";
+export { type LeaseId, lengthOfKeyValue, type StoredKeyValue, writeKeyValue } from "./key-value.ts";
 export type { Lease, LeaseTtl } from "./lessor.ts";
 export type { ChunkLimits, RangeCursor } from "./range.ts";
 export * from "./requests.ts";

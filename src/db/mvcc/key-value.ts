@@ -1,6 +1,6 @@
 // One version of a key, and its record in the engine: protobuf's mvccpb.StoredKeyValue, byte for byte as etcd writes
 // it.
-import { MessageReader, MessageWriter, Slab } from "../../base/index.ts";
+import { MessageReader, MessageWriter } from "../../base/index.ts";
 import { NO_BYTES } from "./bytes.ts";
 
 /** A lease's id: 64 bits, signed. 0n is no lease. */
@@ -29,25 +29,26 @@ export const ABSENT: StoredKeyValue = {
   lease: 0n,
 };
 
-/** Records are dropped when they are committed. */
-const records = new Slab();
-
-export function encodeKeyValue(kv: StoredKeyValue): Uint8Array {
-  const length =
+/** The length of what `writeKeyValue` writes. */
+export function lengthOfKeyValue(kv: StoredKeyValue): number {
+  return (
     MessageWriter.bytesLength(kv.key) +
     MessageWriter.numberLength(kv.createRevision) +
     MessageWriter.numberLength(kv.modRevision) +
     MessageWriter.numberLength(kv.version) +
     MessageWriter.bytesLength(kv.value) +
-    MessageWriter.int64Length(kv.lease);
-  const writer = new MessageWriter(records.allocate(length));
+    MessageWriter.int64Length(kv.lease)
+  );
+}
+
+/** Writes the fields of a record. A KeyValue of etcd's API has the same ones. */
+export function writeKeyValue(writer: MessageWriter, kv: StoredKeyValue): void {
   writer.bytes(1, kv.key);
   writer.number(2, kv.createRevision);
   writer.number(3, kv.modRevision);
   writer.number(4, kv.version);
   writer.bytes(5, kv.value);
   writer.int64(6, kv.lease);
-  return writer.finish();
 }
 
 /** `key` and `value` are views of `record`. */

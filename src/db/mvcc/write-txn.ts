@@ -2,7 +2,7 @@
 import { assert, type Steps } from "../../base/index.ts";
 import { bytesOf, type KeyText, NO_BYTES, textOf } from "./bytes.ts";
 import { keyInterval } from "./key-index.ts";
-import { ABSENT, encodeKeyValue, type StoredKeyValue } from "./key-value.ts";
+import { ABSENT, type StoredKeyValue } from "./key-value.ts";
 import {
   type DeleteRangeRequest,
   type KeyEvent,
@@ -122,7 +122,7 @@ export class WriteTxn {
     const { buffer, index, lessor } = this.state;
     assert(this.state.revision < this.next, "a finished transaction changes nothing");
     const revision = { main: this.next, sub: this.changes };
-    buffer.append(revisionKey(revision, type === "put" ? "put" : "tombstone"), encodeKeyValue(kv));
+    buffer.append(revisionKey(revision, type === "put" ? "put" : "tombstone"), kv);
     if (type === "delete") index.tombstone(key, revision);
     lessor.attach(type === "put" ? index.put(key, revision) : key, kv.lease);
     if (type === "put") this.puts++;

@@ -1,9 +1,11 @@
 // Writes that aren't committed to the engine yet. Reads see the engine with these writes on top.
 import { crc32c } from "../../../base/index.ts";
 import { bytesOf, compareBytes } from "../bytes.ts";
+import type { StoredKeyValue } from "../key-value.ts";
 import { entriesWithin, type SortedMap, sortedByBytes } from "../sorted-map.ts";
+import { AppendedRows } from "./appended-rows.ts";
 import { type Bounds, type Engine, type EngineReader, type Row, TABLES, type Table, type Write } from "./engine.ts";
-import { findWrite, rowsAfter, rowsWithin } from "./sorted-writes.ts";
+import { rowsAfter } from "./sorted-writes.ts";
 
 type Pending = SortedMap<Uint8Array, Write>;
 
@@ -14,9 +16,9 @@ const CHECKSUM_KEY = bytesOf("checksum");
 export class WriteBuffer implements EngineReader {
   private readonly engine: Engine;
   /** New rows of "key". They come in order, so they need no tree. */
-  private appended: Write[] = [];
+  private readonly appended = new AppendedRows();
   /**
-   * The number of those that were committed ahead. They are dropped once they are half of the array, so that a chunk
+   * The number of those that were committed ahead. They are dropped once they are half of all, so that a chunk
    * doesn't shift all other rows.
    */
   private ahead = 0;
@@ -92,13 +94,15 @@ export class WriteBuffer implements EngineReader {
   }
 
   get(table: Table, key: Uint8Array): Uint8Array | undefined {
-    const write = this.pending[table].get(key) ?? (table === "key" ? findWrite(this.appended, key) : undefined);
-    return write === undefined ? this.engine.get(table, key) : write.value;
+    const write = this.pending[table].get(key);
+    if (write !== undefined) return write.value;
+    return (table === "key" ? this.appended.get(key) : undefined) ?? this.engine.get(table, key);
   }
 
   range(table: Table, bounds: Bounds): Iterable<Row> {
     const committed = this.engine.range(table, bounds);
-    const rows = table === "key" ? rowsWithin(committed, this.appended, bounds) : committed;
+    const appended = table === "key" ? this.appended.within(bounds) : undefined;
+    const rows = appended === undefined ? committed : rowsAfter(committed, appended);
     return this.pending[table].size === 0 ? rows : rowsAfter(rows, pendingWithin(this.pending[table], bounds));
   }
 
@@ -112,12 +116,13 @@ export class WriteBuffer implements EngineReader {
   }
 
   /** Adds a row to "key", with a key above all others there. */
-  append(key: Uint8Array, value: Uint8Array): void {
-    this._appendedBytes += key.length + value.length;
-    this._sizeBytes += key.length + value.length;
+  append(key: Uint8Array, kv: StoredKeyValue): void {
+    const row = this.appended.add(key, kv);
+    this._appendedBytes += row.length;
+    this._sizeBytes += row.length;
     this._rows++;
-    this._checksum = (this._checksum + checksumOf("key", key, value)) >>> 0;
-    this.appended.push({ table: "key", key, value });
+    // The same as checksumOf, in one pass over key and record.
+    this._checksum = (this._checksum + crc32c(row, { before: TABLES.indexOf("key") })) >>> 0;
   }
 
   remove(table: Table, key: Uint8Array): void {
@@ -137,9 +142,9 @@ export class WriteBuffer implements EngineReader {
   commitAhead(rowCount: number): boolean {
     const end = this.ahead + rowCount;
     if (this.appended.length < end) return false;
-    this.engine.commit(this.appended.slice(this.ahead, end));
+    this.engine.commit([...this.appended.between(this.ahead, end)]);
     this.ahead = end;
-    if (2 * end >= this.appended.length) this.dropAhead();
+    if (2 * end >= this.appended.length) this.dropAppended(end);
     return true;
   }
 
@@ -147,9 +152,8 @@ export class WriteBuffer implements EngineReader {
     const checksum = new Uint8Array(4);
     new DataView(checksum.buffer).setUint32(0, this._checksum);
     this.put("meta", CHECKSUM_KEY, checksum);
-    this.dropAhead();
-    const writes = this.appended;
-    this.appended = [];
+    const writes = [...this.appended.between(this.ahead, this.appended.length)];
+    this.dropAppended(this.appended.length);
     for (const table of TABLES) {
       this.pending[table].forEachPair((_, write) => void writes.push(write));
       this.pending[table].clear();
@@ -157,8 +161,8 @@ export class WriteBuffer implements EngineReader {
     this.engine.commit(writes);
   }
 
-  private dropAhead(): void {
-    this.appended = this.appended.slice(this.ahead);
+  private dropAppended(count: number): void {
+    this.appended.drop(count);
     this.ahead = 0;
   }
 }
@@ -167,7 +171,7 @@ function* pendingWithin(pending: Pending, bounds: Bounds): Generator<Write, void
   for (const [, write] of entriesWithin(pending, bounds)) yield write;
 }
 
-/** 0 for the row that holds the sum. */
+/** The CRC of the key followed by the value; it begins with the table's number. 0 for the row that holds the sum. */
 function checksumOf(table: Table, key: Uint8Array, value: Uint8Array): number {
   if (table === "meta" && compareBytes(key, CHECKSUM_KEY) === 0) return 0;
   return crc32c(value, { before: crc32c(key, { before: TABLES.indexOf(table) }) });

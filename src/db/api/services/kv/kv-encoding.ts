@@ -4,10 +4,16 @@
 // An encoding without a header is a later chunk of a large response. In protobuf, concatenated messages are one message with all elements of
 // their lists.
 import { MessageWriter } from "../../../../base/index.ts";
-import type { StoreDeleteResult, StoredKeyValue, StorePutResult, StoreRangeResult } from "../../../mvcc/index.ts";
+import {
+  lengthOfKeyValue,
+  type StoreDeleteResult,
+  type StorePutResult,
+  type StoreRangeResult,
+  writeKeyValue,
+} from "../../../mvcc/index.ts";
 import type { HeaderNumbers } from "../headers.ts";
 
-const { numberLength, int64Length, bytesLength } = MessageWriter;
+const { numberLength } = MessageWriter;
 
 /** etcdserverpb.PutResponse. */
 export function encodePutResponse({ prevKv }: StorePutResult, header: HeaderNumbers): Uint8Array {
@@ -91,27 +97,4 @@ export function writeHeader(writer: MessageWriter, header: HeaderNumbers): void 
   writer.fields(header.idFields);
   writer.number(3, revision);
   writer.number(4, raftTerm);
-}
-
-export function lengthOfKeyValue({ key, createRevision, modRevision, version, value, lease }: StoredKeyValue): number {
-  return (
-    bytesLength(key) +
-    numberLength(createRevision) +
-    numberLength(modRevision) +
-    numberLength(version) +
-    bytesLength(value) +
-    int64Length(lease)
-  );
-}
-
-export function writeKeyValue(
-  writer: MessageWriter,
-  { key, createRevision, modRevision, version, value, lease }: StoredKeyValue,
-): void {
-  writer.bytes(1, key);
-  writer.number(2, createRevision);
-  writer.number(3, modRevision);
-  writer.number(4, version);
-  writer.bytes(5, value);
-  writer.int64(6, lease);
 }

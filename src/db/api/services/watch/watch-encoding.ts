@@ -3,10 +3,16 @@ import type { MessageInitShape } from "@bufbuild/protobuf";
 import { MessageWriter, type Steps } from "../../../../base/index.ts";
 import { Event_EventType, type EventSchema, type WatchResponseSchema } from "../../../../protocol/etcd/proto/index.ts";
 import { PREFIX_BYTES, prefixOf, writePrefix } from "../../../../protocol/http2/index.ts";
-import { type EncodedEvents, StepBudget, type WatcherEvent } from "../../../mvcc/index.ts";
+import {
+  type EncodedEvents,
+  lengthOfKeyValue,
+  StepBudget,
+  type WatcherEvent,
+  writeKeyValue,
+} from "../../../mvcc/index.ts";
 import { Encoded } from "../../service.ts";
 import { type HeaderNumbers, headerMessage } from "../headers.ts";
-import { lengthOfHeader, lengthOfKeyValue, nestedLength, writeHeader, writeKeyValue } from "../kv/kv-encoding.ts";
+import { lengthOfHeader, nestedLength, writeHeader } from "../kv/kv-encoding.ts";
 import { keyValueMessage } from "../kv/kv-messages.ts";
 
 /** The cost of encoding an event, in the units of StepBudget. */
