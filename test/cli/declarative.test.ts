@@ -32,6 +32,8 @@ test("member trim removes stopped members from a number upwards, and --check cou
   const stranger = `http://127.0.0.2:${portOf(high)}`;
   await eventually("a learner with another host is added", () => client.cluster.add(stranger, { isLearner: true }));
 
+  for (const flags of [[], ["--check"]])
+    assertFails(await trim(1, "--peer-url=https://127.0.0.1:{n}", ...flags), 1, /matches no member; their peer URLs/);
   assertFails(await trim(portOf(middle), "--check"), 1, /leaves 1 of 3 voting members running.*keep at least 2/);
   assert.match((await trim(portOf(high), "--check")).stdout, /^Safe: stopping m\d leaves 2 of 3/);
   await eventually("it refuses a running member", async () => {
@@ -64,6 +66,7 @@ test("auth apply writes only the differences to its file", async () => {
   const first = `
     users: { ${root}, ann: { passwordEnv: A, roles: [app, all] } }
     roles: { app: [{ type: readwrite, prefix: app/ }, { type: read, key: k }], all: [{ type: read, prefix: "" }] }`;
+  assertFails(await apply("users: { root: { roles: [root] } }"), 1, /root would have no password/);
   assert.match((await apply(first)).stdout, /Authentication Enabled\n$/);
   assert.deepEqual(await apply(first), { status: 0, stdout: "", stderr: "" });
 
@@ -100,6 +103,9 @@ test("snapshot save --keep deletes older snapshots only after a success, and res
     writeFileSync(path.join(directory, name), "");
   const save = (...flags: readonly string[]): Promise<Outcome> =>
     runKeelson(["snapshot", "save", directory, ...flags], { env: PATIENT });
+
+  assertFails(await save(`--endpoints=${cluster.endpoints}`), 2, /backups is a directory; name a file, or add --keep/);
+  assertFails(await save("--keep=1", `--endpoints=${cluster.endpoints}`, "--wal-dir=w"), 2, /needs --data-dir/);
 
   const [closedPort] = await freePorts(1);
   const failed = await save("--keep=1", `--endpoints=127.0.0.1:${closedPort}`, "--dial-timeout=100ms");

@@ -3,7 +3,7 @@ import { printable } from "../../base/index.ts";
 import { AuthCalls, type Permission, RpcError } from "../../client/index.ts";
 import { Auth } from "../../protocol/etcd/proto/index.ts";
 import { rangeText } from "./output/auth-renderings.ts";
-import type { Session } from "./session.ts";
+import { CommandFailure, type Session } from "./session.ts";
 import { type DeclaredUser, isSameRange, type UsersFile } from "./users-file.ts";
 
 /** Prints a line for each change, and ends with authentication on. It can be repeated after a failure at any step. */
@@ -11,6 +11,10 @@ export async function applyUsers(session: Session, { users, roles }: UsersFile):
   const auth = new AuthCalls(session.connection);
   const { isEnabled } = await auth.status();
   const [presentRoles, presentUsers] = [await auth.roles(), await auth.users()];
+  if (!presentUsers.includes("root") && users.get("root")?.password === undefined && session.flags.cert === undefined)
+    throw new CommandFailure(
+      "root would have no password, and could be locked out for good; give it a passwordEnv, or connect with its --cert",
+    );
   for (const role of new Set(["root", ...roles.keys()]))
     if (!presentRoles.includes(role)) await report(auth.addRole(role), `Role ${role} created`);
   for (const [role, permissions] of roles) await applyPermissions(session, role, permissions);

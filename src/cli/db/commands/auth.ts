@@ -19,7 +19,8 @@ First create the user root, who may do everything:
 
 const APPLY_HELP = `
 The file is YAML or JSON. passwordEnv names the variable that holds the password;
-a new user without it signs in by certificate only.
+without it, a new user signs in by certificate only, and an existing user keeps
+its password.
 
   users:
     root: { passwordEnv: ROOT_PASSWORD, roles: [root] }

@@ -13,7 +13,11 @@ interface TrimFlags extends DatabaseFlags {
   readonly check: boolean;
 }
 
-type IsSurplus = (member: Member) => boolean;
+/** The hosts that remain: those that `pattern` gives for the numbers below `count`. */
+interface Hosts {
+  readonly pattern: string;
+  readonly count: number;
+}
 
 const PLACEHOLDER = "{n}";
 /** A member that accepts no connection for this long counts as stopped. */
@@ -44,17 +48,16 @@ export function trimCommand(): Command {
     .option("--check", "remove nothing; check that stopping these members keeps the quorum", false)
     .addHelpText("after", HELP)
     .action(async (count: number, flags: TrimFlags) => {
-      const isSurplus: IsSurplus = ({ peerURLs }) =>
-        peerURLs.some((url) => (numberIn(url, flags.peerUrl) ?? 0) >= count);
+      const hosts = { pattern: flags.peerUrl, count };
       await inSession(flags, (session) =>
-        flags.check ? check(session, isSurplus) : untilSettled(session, () => trim(session, isSurplus)),
+        flags.check ? check(session, hosts) : untilSettled(session, () => trim(session, hosts)),
       );
     });
 }
 
-async function trim(session: Session, isSurplus: IsSurplus): Promise<void> {
+async function trim(session: Session, hosts: Hosts): Promise<void> {
   const { connection, flags, write, print } = session;
-  const surplus = (await membersOf(session)).filter(isSurplus);
+  const surplus = surplusOf(await membersOf(session), hosts);
   if (surplus.length === 0) process.stderr.write("No member to remove\n");
   const running = await thoseRunning(surplus, { ...session, flags: { ...flags, dialTimeout: STOPPED_MS } });
   if (running.length > 0) throw new NotYet(`cannot remove members that still run; stop ${namesOf(running)}`);
@@ -62,16 +65,16 @@ async function trim(session: Session, isSurplus: IsSurplus): Promise<void> {
     print(memberRemovedRendering(ID, await connection.unary(Cluster.method.memberRemove, { ID }, write)));
 }
 
-async function check(session: Session, isSurplus: IsSurplus): Promise<void> {
+async function check(session: Session, hosts: Hosts): Promise<void> {
   const members = await membersOf(session).catch((error: unknown) => {
     if (!isTransient(error)) throw error;
     process.stderr.write(`keelson: warning: not checked, because no quorum answers: ${printable(error.message)}\n`);
   });
   if (members === undefined) return;
   const voters = members.filter(({ isLearner }) => !isLearner);
-  const surplus = voters.filter(isSurplus);
+  const surplus = surplusOf(members, hosts).filter((member) => voters.includes(member));
   if (surplus.length === 0) return void process.stdout.write("No voting member has to stop\n");
-  const others = voters.filter((voter) => !isSurplus(voter));
+  const others = voters.filter((voter) => !surplus.includes(voter));
   const running = await thoseRunning(others, session);
   const quorum = Math.floor(voters.length / 2) + 1;
   const outcome = `stopping ${namesOf(surplus)} leaves ${running.length} of ${voters.length} voting members running, and the quorum is ${quorum}`;
@@ -83,6 +86,14 @@ async function check(session: Session, isSurplus: IsSurplus): Promise<void> {
 
 async function membersOf({ connection, read }: Session): Promise<readonly Member[]> {
   return (await connection.unary(Cluster.method.memberList, { linearizable: true }, read)).members;
+}
+
+/** Throws CommandFailure if the pattern fits no member: with a misspelt one, every step would look safe. */
+function surplusOf(members: readonly Member[], { pattern, count }: Hosts): readonly Member[] {
+  const urls = members.flatMap(({ peerURLs }) => peerURLs);
+  if (urls.every((url) => numberIn(url, pattern) === undefined))
+    throw new CommandFailure(`--peer-url ${pattern} matches no member; their peer URLs are ${urls.sort().join(", ")}`);
+  return members.filter(({ peerURLs }) => peerURLs.some((url) => (numberIn(url, pattern) ?? 0) >= count));
 }
 
 /** The members that answer at one of their client URLs, under their own id. */

@@ -53,6 +53,10 @@ function saveCommand(): Command {
     .addHelpText("after", HELP)
     .action(async (file: string, flags: DatabaseFlags & OfflineFlags & { readonly keep?: number }) => {
       const { keep } = flags;
+      if (keep === undefined && isDirectory(file))
+        throw new ConfigError(`snapshot save: ${file} is a directory; name a file, or add --keep`);
+      if (flags.walDir !== undefined && flags.dataDir === undefined)
+        throw new ConfigError("snapshot save: --wal-dir needs --data-dir");
       const saveBy = (write: (path: string) => Promise<void>): Promise<void> =>
         keep === undefined ? write(file) : saveInSeries(file, { keep, save: write });
       if (flags.dataDir !== undefined) return saveBy((path) => saveOffline(path, flags));
@@ -200,12 +204,16 @@ async function restore(
 
 /** A file itself, or the newest snapshot of a directory. */
 function snapshotAt(path: string): string {
-  if (!existsSync(path) || !statSync(path).isDirectory()) return path;
+  if (!isDirectory(path)) return path;
   const [newest] = seriesIn(path);
   if (newest === undefined)
     throw new ConfigError(`cannot restore ${path}: the directory has no file of snapshot save --keep; name a file`);
   process.stdout.write(`Restoring ${newest}\n`);
   return newest;
+}
+
+function isDirectory(path: string): boolean {
+  return existsSync(path) && statSync(path).isDirectory();
 }
 
 function openFile(path: string): SnapshotFile {
