@@ -1,7 +1,11 @@
 // Calls to the Kubernetes API, and local copies of its objects.
 import { createInterface } from "node:readline";
 import { text } from "node:stream/consumers";
+import { setTimeout as delay } from "node:timers/promises";
 import type { KubeApiServer } from "../../etcd/clients/kube-apiserver.ts";
+
+const RETRIES = 30;
+const RETRY_PAUSE_MS = 1000;
 
 export interface ApiObject {
   readonly metadata: {
@@ -34,10 +38,12 @@ export class Api {
     this.#onFailure = onFailure;
   }
 
-  /** Rejects with ApiError unless the call succeeds. */
-  async call<T>(method: string, resource: string, body?: object): Promise<T> {
+  /** Rejects with ApiError unless the call succeeds. As a kubelet, it retries when the server is overloaded. A POST isn't safe to repeat. */
+  async call<T>(method: string, resource: string, body?: object, retries = RETRIES): Promise<T> {
     const response = await this.#server.request(method, resource, body);
     const [status, answer] = [response.statusCode ?? 0, await text(response)];
+    if (method !== "POST" && (status === 429 || status >= 500) && retries > 0)
+      return delay(RETRY_PAUSE_MS).then(() => this.call(method, resource, body, retries - 1));
     if (status >= 300) throw new ApiError(status, `${method} ${resource}: ${answer}`);
     return JSON.parse(answer);
   }

@@ -11,8 +11,8 @@ import { secured } from "./secured.ts";
 
 const SCENARIOS: Readonly<Record<string, Scenario>> = { "life-cycle": lifeCycle, installs, secured, campaign };
 
-/** Each wait has its own timeout, which names its condition. */
-const SCENARIO_TIMEOUT_MS = 1_200_000;
+/** Each wait has its own timeout, which names its condition. A step doesn't inherit this one: it would get the runner's. */
+const LIMIT = { timeout: 1_500_000 };
 
 const skip = skipWithoutKubernetes();
 if (!skip) enterOwnNetwork(await buildImage());
@@ -28,11 +28,11 @@ describe("Kubernetes", { skip, concurrency: 2 }, () => {
   after(() => kubernetes?.[Symbol.asyncDispose]());
 
   for (const [name, scenario] of Object.entries(SCENARIOS))
-    test(name, { timeout: SCENARIO_TIMEOUT_MS }, async (context) => {
+    test(name, LIMIT, async (context) => {
       const namespace = await Namespace.create(kubernetes, name);
       await scenario(namespace, async (step, action) => {
         let hasPassed = false;
-        await context.test(step, async () => {
+        await context.test(step, LIMIT, async () => {
           await namespace.explaining(action);
           hasPassed = true;
         });

@@ -122,14 +122,10 @@ export const lifeCycle: Scenario = async (namespace, step) => {
   });
 
   await step("the CronJob backs up, and keeps only the newest backup", async () => {
-    const succeeded = async (): Promise<boolean> =>
-      (await namespace.kubectl(
-        "get",
-        "cronjob",
-        `${NAME}-backup`,
-        "--output=jsonpath={.status.lastSuccessfulTime}",
-      )) !== "";
-    await eventually("a scheduled backup has succeeded", succeeded, { intervalMs: 1000 });
+    const statusOf = (field: string): Promise<string> =>
+      namespace.kubectl("get", "cronjob", `${NAME}-backup`, `--output=jsonpath={.status.${field}}`);
+    const succeeded = async (): Promise<boolean> => (await statusOf("lastSuccessfulTime")) !== "";
+    await eventually("a scheduled backup has succeeded", succeeded, { intervalMs: 1000, timeoutMs: 300_000 });
     await namespace.kubectl(
       "patch",
       "cronjob",
@@ -137,11 +133,8 @@ export const lifeCycle: Scenario = async (namespace, step) => {
       "--field-manager=helm",
       '--patch={"spec":{"suspend":true}}',
     );
-    await eventually("no backup runs", () =>
-      kubelet
-        .podsIn(namespace.name)
-        .every(({ metadata, status }) => !metadata.name.includes("backup") || status.phase === "Succeeded"),
-    );
+    // A backup whose member was stopped in an earlier step has left a failed pod, and its Job may be about to retry.
+    await eventually("no backup runs", async () => (await statusOf("active")) === "", { intervalMs: 1000 });
     backedUp = [...witness.acknowledged];
     await namespace.kubectl("create", "job", "now", `--from=cronjob/${NAME}-backup`);
     await namespace.completes("now");
