@@ -44,7 +44,7 @@ clients:
 
 # Authentication is on if there are users. Every password is a key of a secret that you create.
 auth:
-  # root is required, and has the role root. A user without a password signs in by certificate.
+  # root is required, and has the role root. A user that is created without a password signs in by certificate.
   #   root: {password: {secret: keelson-users, key: root}}
   #   ann: {password: {secret: keelson-users, key: ann}, roles: [app]}
   users: {}
@@ -108,6 +108,13 @@ jobResources:
     memory: 256Mi
   limits:
     memory: 256Mi
+
+# How long the cluster's DNS may return a pod's former address. A member is ready no sooner than half of this after its start.
+# Set 0 for a single member: it has no peer to find.
+dnsCacheSeconds: 30
+
+# Listen on IPv6 as well. Required if a pod's first address is IPv6.
+ipv6: false
 
 # Both are part of the members' addresses, so set them at the install only.
 fullnameOverride: ""

@@ -5,6 +5,7 @@
 {{- end -}}
 {{- $name := include "keelson.name" . -}}
 {{- $scheme := include "keelson.clientScheme" . -}}
+{{- $anyAddress := .Values.ipv6 | ternary "[::]" "0.0.0.0" -}}
 {{- $clientUrl := printf "%s://$(POD_NAME).%s:2379" $scheme (include "keelson.podDomain" .) -}}
 {{- $secrets := dict "peer-secret" (.Values.peers.existingSecret | default (printf "%s-peers" $name)) -}}
 {{- with .Values.peers.tlsSecret }}{{ $_ := set $secrets "peer-tls" . }}{{ end -}}
@@ -42,9 +43,9 @@ spec:
         - --initial-cluster-state=auto
         - --initial-advertise-peer-urls={{ include "keelson.peerUrl" (list . "$(POD_NAME)") }}
         - --advertise-client-urls={{ $clientUrl }}
-        - --listen-client-urls={{ $scheme }}://0.0.0.0:2379
-        - --listen-peer-urls=https://0.0.0.0:2380
-        - --listen-metrics-urls=http://0.0.0.0:2381
+        - --listen-client-urls={{ $scheme }}://{{ $anyAddress }}:2379
+        - --listen-peer-urls=https://{{ $anyAddress }}:2380
+        - --listen-metrics-urls=http://{{ $anyAddress }}:2381
         - --peer-secret-file=/etc/keelson/peer-secret/secret
         {{- if .Values.peers.tlsSecret }}
         - --peer-cert-file=/etc/keelson/peer-tls/tls.crt
@@ -96,9 +97,16 @@ spec:
         periodSeconds: 10
         timeoutSeconds: 10
         failureThreshold: 12
-      {{- /* Ready: it has caught up, and reaches a quorum. An election is over before three probes have failed. */}}
+      {{- /*
+      Ready: it has caught up, and reaches a quorum. An election is over before three probes have failed.
+
+      The delay paces upgrades and drains. Pods 2 and 1 get new addresses, reach the leader 0, and are ready. But DNS caches still give each the
+      other's old address, so there would be no quorum when 0 stops. One of them must know the other, and 0 stops two delays after the start of 2.
+      minReadySeconds can't do this: evictions ignore it, and so do updates of a Parallel StatefulSet in many versions of Kubernetes.
+      */}}
       readinessProbe:
         httpGet: {path: /readyz, port: metrics}
+        initialDelaySeconds: {{ div (add1 .Values.dnsCacheSeconds) 2 }}
         periodSeconds: 2
         timeoutSeconds: 5
         failureThreshold: 3

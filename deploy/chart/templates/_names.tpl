@@ -7,6 +7,10 @@
 {{- if gt (len $name) 40 -}}
 {{- fail (printf "the name %s has more than 40 characters; set fullnameOverride" $name) -}}
 {{- end -}}
+{{- /* Helm permits a dot or a first digit in a release's name. A Service doesn't, and the install would fail halfway. */ -}}
+{{- if not (regexMatch "^[a-z]([-a-z0-9]*[a-z0-9])?$" $name) -}}
+{{- fail (printf "the name %s is not valid for a Service; set fullnameOverride to lowercase letters, digits and dashes, beginning with a letter" $name) -}}
+{{- end -}}
 {{- $name -}}
 {{- end -}}
 

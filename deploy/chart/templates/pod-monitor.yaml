@@ -11,4 +11,7 @@ spec:
     matchLabels: {{- include "keelson.memberLabels" . | nindent 6 }}
   podMetricsEndpoints:
     - port: metrics
+      {{- /* The rules of deploy/prometheus select jobs by this word. The operator's default, NAMESPACE/NAME, may lack it. */}}
+      relabelings:
+        - {action: replace, targetLabel: job, replacement: keelson/{{ include "keelson.name" . }}}
 {{- end }}

@@ -76,6 +76,7 @@ function wordsOf(command: "install" | "upgrade"): readonly string[] {
   return [command, NAME, CHART, "--values=-", ...(command === "upgrade" ? ["--reuse-values"] : [])];
 }
 
+/** The test's name server has no cache. */
 function inputOf(values: Values): string {
-  return JSON.stringify({ fullnameOverride: NAME, ...values });
+  return JSON.stringify({ fullnameOverride: NAME, dnsCacheSeconds: 2, ...values });
 }

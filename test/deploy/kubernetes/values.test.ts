@@ -22,6 +22,8 @@ describe("the chart's values", { skip: skipWithout("helm") }, () => {
   for (const [values, reason] of [
     ["replicaCount=5", /'replicaCount' not allowed/],
     ["backup.shedule=x", /'shedule' not allowed/],
+    ["fullnameOverride=db.prod", /db.prod is not valid for a Service/],
+    ["fullnameOverride=1db", /1db is not valid for a Service/],
     ["replicas=-1", /replicas.*minimum/],
     ["flags.initial-cluster-state=new", /initial-cluster-state/],
     ["flags.force-new-cluster=true", /force-new-cluster/],
@@ -44,12 +46,30 @@ describe("the chart's values", { skip: skipWithout("helm") }, () => {
     assert.deepEqual([spec.replicas, spec.template.spec.containers[0].image], [3, `keelson:${version}`]);
   });
 
-  test("the PodMonitor selects the members' metrics port", async () => {
+  test("two restarts in a row outlast the caches of DNS", async () => {
+    const delayWith = async (values: string): Promise<number> =>
+      (await objectOf("StatefulSet", values)).spec.template.spec.containers[0].readinessProbe.initialDelaySeconds;
+    assert.deepEqual(await Promise.all(["", "dnsCacheSeconds=5", "dnsCacheSeconds=0"].map(delayWith)), [15, 3, 0]);
+  });
+
+  test("with ipv6, all three ports listen on [::]", async () => {
+    const { args } = (await objectOf("StatefulSet", "ipv6=true")).spec.template.spec.containers[0];
+    assert.deepEqual(args.join(" ").match(/--listen-\S+/g), [
+      "--listen-client-urls=http://[::]:2379",
+      "--listen-peer-urls=https://[::]:2380",
+      "--listen-metrics-urls=http://[::]:2381",
+    ]);
+  });
+
+  test("the PodMonitor selects the members' metrics port, under a job that the alert rules match", async () => {
     const { metadata, spec } = await objectOf(
       "PodMonitor",
-      "metrics.podMonitor.enabled=true,metrics.podMonitor.labels.a=b",
+      "metrics.podMonitor.enabled=true,metrics.podMonitor.labels.a=b,fullnameOverride=db",
     );
     const { template } = (await objectOf("StatefulSet", "")).spec;
+    assert.partialDeepStrictEqual(spec.podMetricsEndpoints[0].relabelings, [
+      { targetLabel: "job", replacement: "keelson/db" },
+    ]);
     assert.equal(metadata.labels.a, "b");
     assert.deepEqual(spec.selector.matchLabels, template.metadata.labels);
     assert.partialDeepStrictEqual(template.spec.containers[0].ports, [{ name: spec.podMetricsEndpoints[0].port }]);

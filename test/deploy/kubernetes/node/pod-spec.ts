@@ -31,6 +31,7 @@ const variable = z.strictObject({
 
 const probe = z.strictObject({
   httpGet: z.strictObject({ path: z.string(), port: z.string(), scheme: z.literal("HTTP") }),
+  initialDelaySeconds: z.number().default(0),
   periodSeconds: z.number(),
   timeoutSeconds: z.number(),
   successThreshold: z.literal(1),

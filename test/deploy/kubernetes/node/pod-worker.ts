@@ -163,6 +163,7 @@ export class PodWorker {
 /** The changes of a probe's verdict: true after a success, false after `failureThreshold` failures in a row. */
 async function* verdicts(probe: Probe, url: string, signal: AbortSignal): AsyncGenerator<boolean> {
   let [verdict, failures]: [boolean | undefined, number] = [undefined, 0];
+  await delay(probe.initialDelaySeconds * 1000, undefined, { signal }).catch(() => {});
   while (!signal.aborted) {
     const limit = AbortSignal.any([signal, AbortSignal.timeout(probe.timeoutSeconds * 1000)]);
     const answer = fetch(url, { signal: limit }).then((response) => response.text().then(() => response.ok));
