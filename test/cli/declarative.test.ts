@@ -59,8 +59,8 @@ test("auth apply writes only the differences to its file", async () => {
   const file = path.join(cluster.directory, "users.yaml");
   const apply = (text: string, env: NodeJS.ProcessEnv = {}): Promise<Outcome> => {
     writeFileSync(file, text);
-    const words = ["auth", "apply", file, "--user=root:r", `--endpoints=${cluster.endpoints}`];
-    return runKeelson(words, { env: { ...PATIENT, R: "r", A: "a", ...env } });
+    const words = ["auth", "apply", file, "--user=root", `--endpoints=${cluster.endpoints}`];
+    return runKeelson(words, { env: { ...PATIENT, ETCDCTL_PASSWORD: "r", R: "r", A: "a", ...env } });
   };
   const root = "root: { passwordEnv: R, roles: [root] }";
   const first = `
@@ -86,6 +86,12 @@ test("auth apply writes only the differences to its file", async () => {
   assert.equal(await ann.getKey("app/x"), undefined);
   await assert.rejects(ann.put("app/x", "1"), /permission denied/);
   await assert.rejects(ann.getKey("k"), /permission denied/);
+
+  const asRoot = { R: "r2", ETCDCTL_PASSWORD: "r2" };
+  assert.equal((await apply(`users: { ${root}, bob: {} }`, asRoot)).stdout, "User bob created\n");
+  const ignored = await apply(`users: { ${root}, bob: { passwordEnv: A } }`, asRoot);
+  assertFails(ignored, 1, /bob can't sign in with the new password/);
+  assert.equal(ignored.stdout, "");
 
   assertFails(await apply("users: {}"), 2, /needs the user root with the role root/);
   assertFails(await apply(`users: { ${root}, ann: { role: [] } }`), 2, /users\.ann: Unrecognized key: "role"/);

@@ -6,6 +6,11 @@ import { rangeText } from "./output/auth-renderings.ts";
 import { CommandFailure, type Session } from "./session.ts";
 import { type DeclaredUser, isSameRange, type UsersFile } from "./users-file.ts";
 
+interface Login {
+  readonly name: string;
+  readonly password: string;
+}
+
 /** Prints a line for each change, and ends with authentication on. It can be repeated after a failure at any step. */
 export async function applyUsers(session: Session, { users, roles }: UsersFile): Promise<void> {
   const auth = new AuthCalls(session.connection);
@@ -18,17 +23,29 @@ export async function applyUsers(session: Session, { users, roles }: UsersFile):
   for (const role of new Set(["root", ...roles.keys()]))
     if (!presentRoles.includes(role)) await report(auth.addRole(role), `Role ${role} created`);
   for (const [role, permissions] of roles) await applyPermissions(session, role, permissions);
+  const changed: Login[] = [];
   // A new password of root ends this command's own token, so root comes last.
   for (const [user, declared] of [...users].sort(([a], [b]) => Number(a === "root") - Number(b === "root"))) {
     const { password } = declared;
     const isNew = !presentUsers.includes(user);
     if (isNew) await report(auth.addUser(user, { password }), `User ${user} created`);
     await applyRoles(auth, user, declared);
+    if (isNew || password === undefined) continue;
     // Without authentication no password can be tried, and there is no token to end.
-    if (!isNew && password !== undefined && !(isEnabled && (await signsIn(session, { name: user, password }))))
-      await report(auth.changePassword(user, password), `Password of ${user} updated`);
+    if (isEnabled && (await signsIn(session, { name: user, password }))) continue;
+    await auth.changePassword(user, password);
+    changed.push({ name: user, password });
   }
   if (!isEnabled) await report(auth.enable(), "Authentication Enabled");
+  for (const user of changed) await report(requireSignIn(session, user), `Password of ${user.name} updated`);
+}
+
+/** As etcd, a member accepts and ignores a new password for a user that was created without one. */
+async function requireSignIn(session: Session, user: Login): Promise<void> {
+  if (await signsIn(session, user)) return;
+  throw new CommandFailure(
+    `${user.name} can't sign in with the new password. A user that was created without one never gets one: run keelson user delete, and apply the file again`,
+  );
 }
 
 async function applyPermissions({ connection, write }: Session, role: string, wanted: readonly Permission[]) {
@@ -54,10 +71,7 @@ async function applyRoles(auth: AuthCalls, user: string, { roles }: DeclaredUser
     await report(auth.revokeRole(user, role), `Role ${role} is revoked from user ${user}`);
 }
 
-async function signsIn(
-  { connection, read }: Session,
-  request: { readonly name: string; readonly password: string },
-): Promise<boolean> {
+async function signsIn({ connection, read }: Session, request: Login): Promise<boolean> {
   try {
     await connection.unary(Auth.method.authenticate, request, read);
     return true;
