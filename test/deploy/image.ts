@@ -80,6 +80,7 @@ async function build(): Promise<Image> {
   const words = [path.join(CACHE, "lock"), process.execPath, BUILDER, directory];
   const { status, stderr } = await runProgram("flock", words, { timeoutMs: BUILD_TIMEOUT_MS });
   assert.equal(status, 0, `cannot build the image:\n${stderr}`);
+  assert.doesNotMatch(stderr, /\[WARNING\]/, `the bundler warns:\n${stderr}`);
   return new Image(directory);
 }
 
