@@ -1,10 +1,10 @@
 // The in-memory index: all keys in order, each with its history. It is rebuilt from the engine's records when a store
-// is opened.
+// is opened (index-loader.ts).
 import { assert } from "../../base/index.ts";
 import { END_OF_KEYS, type KeyText, textOf } from "./bytes.ts";
 import { type Dropped, KeyHistory, type Version } from "./key-history.ts";
 import type { Revision } from "./revision.ts";
-import { sortedByText } from "./sorted-map.ts";
+import type { SortedMap } from "./sorted-map.ts";
 
 /** One key (`to` undefined), or the keys from `from` (included) to `to` (excluded). */
 export interface KeyInterval {
@@ -33,12 +33,21 @@ export const HISTORY_BYTES = 110;
 
 /** The index of a store. */
 export class KeyIndex {
-  private readonly histories = sortedByText<KeyHistory>();
-  private _liveKeys = 0;
+  private readonly histories: SortedMap<KeyText, KeyHistory>;
+  private _liveKeys: number;
   /** Of all keys that have a history. */
-  private keyBytes = 0;
+  private keyBytes: number;
   /** A put looks its key up twice in a row. */
   private recent: KeyHistory | undefined;
+
+  constructor(
+    histories: SortedMap<KeyText, KeyHistory>,
+    { liveKeys, keyBytes }: { readonly liveKeys: number; readonly keyBytes: number },
+  ) {
+    this.histories = histories;
+    this._liveKeys = liveKeys;
+    this.keyBytes = keyBytes;
+  }
 
   /** How many keys exist now. */
   get liveKeys(): number {
@@ -91,25 +100,6 @@ export class KeyIndex {
     assert(history !== undefined, "only a key that exists is deleted");
     history.tombstone(revision);
     this._liveKeys--;
-  }
-
-  /** Adds the next record of a store that is being opened. Returns the key as `put` does. */
-  restore(
-    key: KeyText,
-    revision: Revision,
-    record: "tombstone" | { readonly created: number; readonly version: number },
-  ): KeyText {
-    const history = this.historyOf(key);
-    if (record === "tombstone") {
-      if (history.isLive) this.tombstone(key, revision);
-      else history.restoreTombstone(revision);
-    } else if (history.isLive) {
-      history.put(revision);
-    } else {
-      this._liveKeys++;
-      history.restore(revision, record);
-    }
-    return history.key;
   }
 
   /** Frees the memory of all keys. `liveKeys` keeps its value. */

@@ -1,8 +1,9 @@
 // The parts of a store, their recovery from the engine, and the store's numbers in the table "meta".
 import { assert, MessageReader, MessageWriter, type Steps, unshared } from "../../base/index.ts";
 import { bytesOf, type KeyText, textOf } from "./bytes.ts";
+import { IndexLoader } from "./index-loader.ts";
 import type { Dropped, Version } from "./key-history.ts";
-import { HISTORY_BYTES, KeyIndex } from "./key-index.ts";
+import { HISTORY_BYTES, type KeyIndex } from "./key-index.ts";
 import { decodeKeyValue, type StoredKeyValue } from "./key-value.ts";
 import { ATTACHED_KEY_BYTES, LEASE_BYTES, Lessor } from "./lessor.ts";
 import { isTombstone, revisionKey, revisionOf } from "./revision.ts";
@@ -53,13 +54,13 @@ const COMMIT_ROWS = 20_000;
  */
 export function* openingState(engine: Engine, memoryBytesMax: number): Steps<StoreState | undefined> {
   const buffer = new WriteBuffer(engine);
-  const index = new KeyIndex();
+  const loader = new IndexLoader();
   const lessor = new Lessor(buffer);
   const leaseOf = new Map<KeyText, bigint>();
   let revision = 1;
   const budget = new StepBudget(ROWS_PER_STEP);
   const isTooLarge = (): boolean =>
-    memoryBytesOf({ index, lessor, buffer }) + leaseOf.size * ATTACHED_KEY_BYTES > memoryBytesMax;
+    memoryBytesOf({ index: loader, lessor, buffer }) + leaseOf.size * ATTACHED_KEY_BYTES > memoryBytesMax;
   /** Rows that were written ahead of a commit that never completed. The log still has their command. */
   const ahead: Write[] = [];
   // Use a view: the engine may be defragmented, and switch files, between two steps.
@@ -84,11 +85,12 @@ export function* openingState(engine: Engine, memoryBytesMax: number): Steps<Sto
       const kv = decodeKeyValue(row[1]);
       const tombstone = isTombstone(row[0]);
       const record = tombstone ? "tombstone" : { created: kv.createRevision, version: kv.version };
-      const key = index.restore(textOf(kv.key), at, record);
+      const key = loader.restore(textOf(kv.key), at, record);
       if (tombstone || kv.lease === 0n) leaseOf.delete(key);
       else leaseOf.set(key, kv.lease);
       revision = at.main;
       if (isTooLarge()) return undefined;
+      if (loader.splitIfFull()) yield;
       if (budget.spend(costOf(row))) yield;
     }
   } finally {
@@ -99,6 +101,7 @@ export function* openingState(engine: Engine, memoryBytesMax: number): Steps<Sto
     yield;
   }
   requireChecksum(buffer);
+  const index = yield* loader.building();
   for (const [key, id] of leaseOf) {
     lessor.attach(key, id);
     if (!budget.spend(1)) continue;
@@ -117,7 +120,11 @@ export function* openingState(engine: Engine, memoryBytesMax: number): Steps<Sto
 }
 
 /** The estimated memory of keys, revisions and leases. */
-export function memoryBytesOf({ index, lessor, buffer }: Pick<StoreState, "index" | "lessor" | "buffer">): number {
+export function memoryBytesOf({
+  index,
+  lessor,
+  buffer,
+}: Pick<StoreState, "lessor" | "buffer"> & { readonly index: KeyIndex | IndexLoader }): number {
   return index.memoryBytes + lessor.memoryBytes + buffer.rows * REVISION_BYTES;
 }
 

@@ -105,7 +105,7 @@ export const storeBugs: readonly PlantedBug[] = [
       kind: "S",
       ceiling: 500,
     },
-    ["db/mvcc/key-index.ts", "      else history.restoreTombstone(revision);\n", ""],
+    ["db/mvcc/index-loader.ts", "      else history.restoreTombstone(revision);\n", ""],
   ),
   memberBug(
     {
@@ -144,7 +144,7 @@ export const storeBugs: readonly PlantedBug[] = [
       ceiling: 200,
     },
     [
-      "db/mvcc/key-index.ts",
+      "db/mvcc/index-loader.ts",
       "history.restore(revision, record);",
       "history.restore(revision, { ...record, version: 1 });",
     ],

@@ -1,0 +1,53 @@
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { finish, Prng } from "../../base/index.ts";
+import { END_OF_KEYS } from "./bytes.ts";
+import { IndexLoader, PARTITION_KEYS_MAX } from "./index-loader.ts";
+import { KeyIndex } from "./key-index.ts";
+import { sortedByText } from "./sorted-map.ts";
+
+const KEYS = 5 * PARTITION_KEYS_MAX;
+const prng = new Prng("index-loader");
+const keyOf = (number: number): string => `\xff${String(number).padStart(6, "0")}`;
+
+/** The key of each change. Every order returns to keys that an earlier split has moved. */
+const ORDERS: Readonly<Record<string, (change: number) => string>> = {
+  ascending: (change) => keyOf(change % KEYS),
+  descending: (change) => keyOf(KEYS - (change % KEYS)),
+  random: () => String(prng.uint32() % KEYS),
+};
+
+function contentOf(index: KeyIndex, revisions: readonly number[]): object {
+  const versions: unknown[] = [];
+  index.visit({ from: "", to: END_OF_KEYS }, Number.POSITIVE_INFINITY, ({ key }) => {
+    versions.push([key, ...revisions.map((revision) => index.at(key, revision))]);
+  });
+  return { versions, liveKeys: index.liveKeys, memoryBytes: index.memoryBytes };
+}
+
+for (const [order, keyAt] of Object.entries(ORDERS)) {
+  test(`an index loaded from keys in ${order} order equals the one that wrote them, also after more changes`, () => {
+    const written = new KeyIndex(sortedByText(), { liveKeys: 0, keyBytes: 0 });
+    const loader = new IndexLoader();
+    const last = 2 * KEYS;
+    let splits = 0;
+    for (let main = 1; main <= last; main++) {
+      const [key, revision] = [keyAt(main), { main, sub: 0 }];
+      if (main % 3 === 0 && written.at(key, main) !== undefined) written.tombstone(key, revision);
+      else written.put(key, revision);
+      const put = written.at(key, main);
+      loader.restore(key, revision, put ? { created: put.createRevision, version: put.version } : "tombstone");
+      if (loader.splitIfFull()) splits++;
+    }
+    assert.ok(splits >= 4, `${splits} splits`);
+    assert.equal(loader.memoryBytes, written.memoryBytes);
+    const loaded = finish(loader.building());
+    assert.deepEqual(contentOf(loaded, [KEYS, last]), contentOf(written, [KEYS, last]));
+
+    for (const index of [written, loaded]) {
+      for (let sub = 0; sub < KEYS; sub += 7) index.put(`${keyOf(sub)}+`, { main: last + 1, sub });
+      index.compact(last + 1, { from: "", chunkSize: Number.POSITIVE_INFINITY });
+    }
+    assert.deepEqual(contentOf(loaded, [last + 1]), contentOf(written, [last + 1]));
+  });
+}
