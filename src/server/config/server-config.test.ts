@@ -32,6 +32,12 @@ function withFile<T>(content: string | Buffer, run: (file: string) => T): T {
   return run(file);
 }
 
+test("a member claims to be alone only if it begins a cluster of one", () => {
+  assert.equal(config().isAlone, true);
+  assert.equal(config("--initial-cluster-state=existing").isAlone, false);
+  assert.equal(config("--initial-cluster=default=http://localhost:2380,b=http://localhost:2381").isAlone, false);
+});
+
 test("nothing said: one member on loopback, with etcd's defaults", () => {
   const defaults = config();
   assert.equal(defaults.name, "default");

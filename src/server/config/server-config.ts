@@ -116,6 +116,7 @@ function canAuthenticatePeers(values: FlagValues): boolean {
 
 function configOf(values: FlagValues, gathered: GatheredSettings): ServerConfig {
   const peerUrls = values["initial-advertise-peer-urls"].map(({ url }) => url);
+  const initialCluster = initialClusterOf(values, gathered, peerUrls);
   const quota = values["quota-backend-bytes"];
   return {
     name: values.name,
@@ -129,8 +130,9 @@ function configOf(values: FlagValues, gathered: GatheredSettings): ServerConfig 
     listenMetricsUrls: values["listen-metrics-urls"],
     initialAdvertisePeerUrls: peerUrls,
     advertiseClientUrls: clientUrlsOf(values, gathered),
-    initialCluster: initialClusterOf(values, gathered, peerUrls),
+    initialCluster,
     initialClusterState: values["initial-cluster-state"],
+    isAlone: initialCluster.length === 1 && values["initial-cluster-state"] === "new",
     initialClusterToken: values["initial-cluster-token"],
     forceNewCluster: values["force-new-cluster"],
     strictReconfigCheck: values["strict-reconfig-check"],

@@ -22,6 +22,7 @@ test("a member that is alone protects no leader after a restart", () => {
 
 test("the claim to be alone doesn't count if the log names another member", () => {
   assert.equal(contactAt({ membership: TWO }), NOW);
+  assert.equal(contactAt({ membership: membershipOf([]) }), NOW, "it has joined, and knows no membership yet");
   assert.equal(contactAt({ membership: ONE, entries: changeTo(TWO) }), NOW, "it was added, and may lead");
   assert.equal(contactAt({ membership: TWO, entries: changeTo(ONE) }), NOW, "it may lead until its removal commits");
   assert.equal(contactAt({ membership: { ...ONE, learners: ["2"] } }), NOW, "it may know of its promotion");

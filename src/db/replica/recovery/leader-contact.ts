@@ -5,12 +5,13 @@
 import { type InitialState, members } from "../../../raft/index.ts";
 import { type ReplicaOptions, raftConfigOf } from "../options.ts";
 
-/** `now`, unless the caller says that the member is alone, and no membership in its snapshot or log names another one. */
+/** `now`, unless the caller says that the member is alone, and the memberships in its snapshot and log name it and no other. */
 export function leaderContactAt(options: ReplicaOptions, initial: InitialState, now: number): number {
   if (!options.isAlone) return now;
   const { id, electionTimeoutTicks, tickMs } = raftConfigOf(options);
   // The newest membership isn't enough: a leader that removes itself leads until that entry is committed.
   const changes = (initial.entries ?? []).flatMap((entry) => (entry.type === "membership" ? [entry.membership] : []));
   const known = [initial.snapshot?.membership ?? initial.membership, ...changes].flatMap((each) => members(each));
-  return known.every((member) => member === id) ? now - electionTimeoutTicks * tickMs : now;
+  const isAlone = known.length > 0 && known.every((member) => member === id);
+  return isAlone ? now - electionTimeoutTicks * tickMs : now;
 }
