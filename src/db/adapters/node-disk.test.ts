@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { readdirSync, readFileSync, statSync } from "node:fs";
+import { readdirSync, readFileSync, statSync, writeFileSync } from "node:fs";
 import path from "node:path";
 import test from "node:test";
 import { temporaryDirectory } from "../../../test/support/temporary-directory.ts";
@@ -45,6 +45,16 @@ test("a log on files rotates its segments, is found again, and closes cleanly", 
   await again.close();
   const after = readdirSync(directory).map((name) => readFileSync(path.join(directory, name)).toString("hex"));
   assert.equal(after.length, before.length - 1, "only the spare segment goes");
+});
+
+test("a file is read whole, also beyond megabytes of zeros", async () => {
+  const directory = temporaryDirectory();
+  const bytes = new Uint8Array(4 * 2 ** 20 + 5);
+  for (const at of [2 ** 20 - 1, 3 * 2 ** 20, bytes.length - 1]) bytes[at] = 7;
+  writeFileSync(path.join(directory, "file"), bytes);
+  const disk = new NodeDisk(directory);
+  assert.equal(Buffer.compare(disk.read("file") ?? assert.fail("the file is missing"), bytes), 0);
+  await disk.close();
 });
 
 test("an error names the operation and the file", async () => {

@@ -220,13 +220,20 @@ function writeSome(
   });
 }
 
+/**
+ * Chunks of zeros aren't copied, so the system allocates no memory for them. The last segment of a log is mostly zeros,
+ * and its recovered entries keep the whole array alive.
+ */
 function readWhole(file: string): Uint8Array {
   const descriptor = openSync(file, "r");
   try {
     const bytes = new Uint8Array(fstatSync(descriptor).size);
+    const chunk = new Uint8Array(Math.min(CHUNK_BYTES, bytes.length));
     for (let done = 0; done < bytes.length; ) {
-      const count = readSync(descriptor, bytes, done, Math.min(64 * CHUNK_BYTES, bytes.length - done), done);
+      const count = readSync(descriptor, chunk, 0, Math.min(chunk.length, bytes.length - done), done);
       if (count === 0) throw new Error("it became shorter while it was read");
+      const read = chunk.subarray(0, count);
+      if (Buffer.compare(read, ZEROS.subarray(0, count)) !== 0) bytes.set(read, done);
       done += count;
     }
     return bytes;

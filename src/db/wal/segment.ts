@@ -90,10 +90,10 @@ export function tornTail({ file, bytes }: OpenSegment, end: SegmentEnd, syncedSe
   if (end.sequence <= syncedSequence) {
     throw new CorruptionError(file, `${damaged}, but everything up to record ${syncedSequence} was synced`);
   }
+  if (isZero(bytes, { from: end.at })) return 0;
   const later = findLaterRecord(bytes, { from: end.at, sequence: end.sequence, salt: end.salt });
   if (later !== undefined)
     throw new CorruptionError(file, `${damaged}, but it was synced before the one at byte ${later}`);
-  if (isZero(bytes, { from: end.at })) return 0;
   let last = bytes.length;
   while (bytes[last - 1] === 0) last--;
   return last - end.at;
