@@ -44,6 +44,14 @@ const lazyWellKnownTypes = {
   },
 };
 
+/** prom-client's index also loads its Pushgateway and its cluster mode, and with them node:https and node:cluster. A member uses neither. */
+const withoutUnusedMetricsCode = {
+  name: "without-unused-metrics-code",
+  setup({ onLoad }) {
+    onLoad({ filter: /prom-client\/lib\/(pushgateway|cluster)\.js$/ }, () => ({ contents: "" }));
+  },
+};
+
 /**
  * Leaves out a file that an index re-exports, if none of its exports is used. esbuild would keep it for its possible side effects:
  * `keelson/testing` would load the JSON gateway with ws, and the scenario files with zod.
@@ -94,7 +102,7 @@ async function bundlePrograms(directory) {
     define: { "process.env.WS_NO_BUFFER_UTIL": "'1'", "process.env.WS_NO_UTF_8_VALIDATE": "'1'" },
     // CommonJS packages require Node's built-in modules, and an ES module has no `require`.
     banner: { js: "const require = globalThis.process.getBuiltinModule;" },
-    plugins: [lazyWellKnownTypes],
+    plugins: [lazyWellKnownTypes, withoutUnusedMetricsCode],
     sourcemap: "external",
     sourcesContent: false,
   });

@@ -1,8 +1,10 @@
 // One lmdb environment, a single file: rows of three tables, transactions written by lmdb's own thread.
 import { closeSync, existsSync, fstatSync, openSync, readSync, statSync } from "node:fs";
+import { createRequire } from "node:module";
 import { dirname } from "node:path";
 import { getSystemErrorMap } from "node:util";
-import { type Database, type DatabaseOptions, open, type RootDatabase } from "lmdb";
+import type * as Lmdb from "lmdb";
+import type { Database, DatabaseOptions, RootDatabase } from "lmdb";
 import { assert } from "../../../base/index.ts";
 import { type Bounds, type Row, TABLES, type Table, type Write } from "../../mvcc/index.ts";
 import { CorruptionError, StorageError } from "../../wal/index.ts";
@@ -10,6 +12,9 @@ import { fullnessOf } from "../directories.ts";
 import { storageError } from "../storage-errors.ts";
 import { mapBytes, requireAddressSpace } from "./address-space.ts";
 import { RowCopies } from "./row-copies.ts";
+
+/** lmdb's CommonJS build is one file. Its ES modules take half as long again to load, and 2 MiB more. */
+const { open }: typeof Lmdb = createRequire(import.meta.url)("lmdb");
 
 /** Sorts before or with every key. */
 const LOWEST_KEY = Uint8Array.of(0);

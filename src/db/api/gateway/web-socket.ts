@@ -6,7 +6,7 @@
 import type http from "node:http";
 import type { Socket } from "node:net";
 import { Readable, Writable } from "node:stream";
-import { type WebSocket, WebSocketServer } from "ws";
+import type { WebSocket } from "ws";
 import type { HttpRequest, HttpResponse } from "../http/http-exchange.ts";
 import { gatewayPathOf } from "./gateway-paths.ts";
 import type { JsonGateway } from "./json-gateway.ts";
@@ -24,25 +24,27 @@ export function isForWebSocket({ headers, url = "" }: http.IncomingMessage): boo
 /** Opens WebSockets for the gateway. */
 export class WebSocketGateway {
   private readonly gateway: JsonGateway;
-  private readonly handshake: WebSocketServer;
+  private readonly messageBytesMax: number;
 
   constructor(gateway: JsonGateway, { messageBytesMax }: { readonly messageBytesMax: number }) {
     this.gateway = gateway;
-    this.handshake = new WebSocketServer({
-      noServer: true,
-      clientTracking: false,
-      maxPayload: 2 * messageBytesMax, // JSON is longer than protobuf
-      handleProtocols: (protocols) => (protocols.has(TOKEN_PROTOCOL) ? TOKEN_PROTOCOL : false),
-    });
+    this.messageBytesMax = messageBytesMax;
   }
 
   /** Serves a request that `isForWebSocket`. An invalid handshake is answered with 400. Rejects after an internal error. */
   async serve(request: http.IncomingMessage, response: http.ServerResponse): Promise<void> {
+    const { WebSocketServer } = await import("ws"); // most members never need it
+    const handshake = new WebSocketServer({
+      noServer: true,
+      clientTracking: false,
+      maxPayload: 2 * this.messageBytesMax, // JSON is longer than protobuf
+      handleProtocols: (protocols) => (protocols.has(TOKEN_PROTOCOL) ? TOKEN_PROTOCOL : false),
+    });
     const { socket } = request;
     response.detachSocket(socket);
     await new Promise((resolve) => {
       // ws calls back only after a valid handshake.
-      this.handshake.handleUpgrade(request, socket, Buffer.alloc(0), (webSocket) => {
+      handshake.handleUpgrade(request, socket, Buffer.alloc(0), (webSocket) => {
         resolve(this.gateway.serve(new RequestOverSocket(webSocket, request), new ResponseOverSocket(webSocket)));
       });
     });
