@@ -10,24 +10,27 @@ test("another cluster, another member, a removed one: refused on both sides with
   const [a, other] = [await start(t, "a"), await start(t, "b", { clusterId: 5n })];
   const removed = { refusal: "member a was removed", reason: "removed" } as const;
   const strict = await start(t, "c", { refuses: (from) => (from === "a" ? removed : undefined) });
+  const elsewhere = await start(t, "e");
   a.transport.setPeers(
     new Map([
       ["b", [other.url]],
       ["c", [strict.url]],
-      ["d", [strict.url]],
+      ["d", [elsewhere.url]],
+      ["replaced", [strict.url]],
     ]),
   );
   const lines = (member: Member): string => member.log.join("\n");
-  await eventually("all three are refused", () => a.log.length >= 3);
+  await eventually("all four are refused", () => a.log.length >= 4);
   assert.match(
     lines(a),
     /cannot connect to peer b: it refuses: this is a member of cluster 5, not of cdf818194e3a8c32/,
   );
   assert.match(lines(a), /cannot connect to peer c: it refuses: member a was removed/);
-  assert.match(lines(a), /cannot connect to peer d: it refuses: this is member c, not d/);
+  assert.match(lines(a), /cannot connect to peer d: it refuses: this is member e, not d/);
+  assert.match(lines(a), /cannot connect to peer replaced: it refuses: member a was removed/);
   assert.match(lines(other), /refused a connection from 127.0.0.1:\d+, member a: this is a member of cluster 5/);
   await sleep(200);
-  assert.equal(a.log.length, 3, "the same problem is logged once");
+  assert.equal(a.log.length, 4, "the same problem is logged once");
 });
 
 test("a peer that is starting is tried again, without a word in the logs", async (t) => {
