@@ -1,20 +1,21 @@
 # Starts a program under Node 24 or newer. Sourced by bin/keelson and 3700kvstore, which set $root to the directory of the package.
 
-# run_with_node NAME SOURCE ARGUMENT...: runs the bundled program NAME. A clone whose bundle is stale runs src/SOURCE.ts instead.
+# run_with_node NAME BUNDLE SOURCE ARGUMENT...: runs the program NAME from BUNDLE.mjs. A clone whose bundle is stale runs src/SOURCE.ts instead.
 # `exec` leaves no process in between, so a signal to this process reaches the program.
 run_with_node() {
   name=$1
-  source=$2
-  shift 2
+  bundle=$2
+  source=$3
+  shift 3
   find_node
   if [ -d "$root/src" ]; then
     keep_compiled "$root/node_modules/.cache/compile"
     . "$root/bin/is-current.sh"
-    is_current bundle && exec "$node" "$root/$built/$name.mjs" "$@"
+    is_current bundle && exec "$node" "$root/$built/$bundle.mjs" "$@"
     exec "$node" "$root/src/$source.ts" "$@"
   fi
   [ -z "$HOME" ] || keep_compiled "${XDG_CACHE_HOME:-$HOME/.cache}/keelson"
-  exec "$node" "$root/dist/programs/$name.mjs" "$@"
+  exec "$node" "$root/dist/programs/$bundle.mjs" "$@"
 }
 
 # Makes Node cache compiled code in this directory, which saves a tenth of the time until a member is ready. A read-only directory is only

@@ -179,6 +179,15 @@ for (const { change, how } of [
   });
 }
 
+test("get, put, del and txn run from a bundle of their own, which has them", () => {
+  const { clone } = bundledClone();
+  for (const command of ["get", "put", "del", "txn"]) {
+    assert.match(run(path.join(clone, "bin", "keelson"), [command]).stdout, /bundle\/keelson-keys\.mjs\n$/);
+    const { stdout, stderr } = run(path.join(root, "bin", "keelson"), [command, "--help"]);
+    assert.ok(stdout.startsWith(`Usage: keelson ${command} `), stderr);
+  }
+});
+
 test("a copy of a clone, whose sources may be others, runs from them", () => {
   const { clone, ran } = bundledClone();
   const copy = `${clone}-copy`;

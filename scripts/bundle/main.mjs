@@ -83,10 +83,22 @@ async function bundleLibrary(directory) {
   return result;
 }
 
+const PROGRAM_OPTIONS = {
+  ...OPTIONS,
+  // Below node_modules no package.json says that these are modules.
+  outExtension: { ".js": ".mjs" },
+  // They have native code.
+  external: ["lmdb", "@node-rs/bcrypt", "node-unix-socket"],
+  // ws would use native code if it were there.
+  define: { "process.env.WS_NO_BUFFER_UTIL": "'1'", "process.env.WS_NO_UTF_8_VALIDATE": "'1'" },
+  // CommonJS packages require Node's built-in modules, and an ES module has no `require`.
+  banner: { js: "const require = globalThis.process.getBuiltinModule;" },
+};
+
 /** The command line, the course's replica, the embedded member, and the worker of `keelson simulate`. Each command loads only its own chunks. */
 async function bundlePrograms(directory) {
   const result = await build({
-    ...OPTIONS,
+    ...PROGRAM_OPTIONS,
     entryPoints: {
       keelson: "src/cli/main.ts",
       "3700kvstore": "src/course/replica/main.ts",
@@ -94,26 +106,42 @@ async function bundlePrograms(directory) {
       worker: "src/lab/campaign/worker.ts",
     },
     outdir: directory,
-    // Below node_modules no package.json says that these are modules.
-    outExtension: { ".js": ".mjs" },
-    // They have native code.
-    external: ["lmdb", "@node-rs/bcrypt", "node-unix-socket"],
-    // ws would use native code if it were there.
-    define: { "process.env.WS_NO_BUFFER_UTIL": "'1'", "process.env.WS_NO_UTF_8_VALIDATE": "'1'" },
-    // CommonJS packages require Node's built-in modules, and an ES module has no `require`.
-    banner: { js: "const require = globalThis.process.getBuiltinModule;" },
     plugins: [lazyWellKnownTypes, withoutUnusedMetricsCode],
     sourcemap: "external",
     sourcesContent: false,
   });
+  const keyCommands = await buildKeyCommands(directory);
   mkdirSync(directory, { recursive: true });
   const sources = {};
-  for (const { path: file, text } of result.outputFiles) {
+  for (const { path: file, text } of [...result.outputFiles, ...keyCommands.outputFiles]) {
     if (file.endsWith(".map")) sources[path.basename(file, ".map")] = firstLinesOfSources(JSON.parse(text));
     else writeFileSync(file, withoutBuiltinImports(withRepairedUsing(text)));
   }
   writeFileSync(path.join(directory, "sources.json"), JSON.stringify(sources));
   return result;
+}
+
+/**
+ * The command line once more, as one file with only the commands that scripts call in loops. Resolving and linking their chunks would take
+ * about 10 ms (docs/dependencies.md). bin/keelson runs this file for these commands, and for no others.
+ */
+function buildKeyCommands(directory) {
+  const withoutOtherCommands = {
+    name: "without-other-commands",
+    setup({ onResolve }) {
+      onResolve({ filter: /\.ts$/ }, ({ path: file, importer, kind }) => {
+        const isCommand = kind === "dynamic-import" && /^command-(list|groups)\.ts$/.test(path.basename(importer));
+        return isCommand && !/\/(get|put|del|txn)\.ts$/.test(file) ? { external: true } : undefined;
+      });
+    },
+  };
+  return build({
+    ...PROGRAM_OPTIONS,
+    entryPoints: { "keelson-keys": "src/cli/main.ts" },
+    outdir: directory,
+    splitting: false,
+    plugins: [lazyWellKnownTypes, withoutOtherCommands],
+  });
 }
 
 /** The line of a chunk at which each source begins, for src/server/log/log-caller.ts. */
