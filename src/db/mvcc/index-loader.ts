@@ -4,10 +4,10 @@
 // tree one by one misses the processor's cache at almost every comparison. So the histories are first collected in hash
 // maps, one for each range of keys. Then each map is sorted, and appended to the tree as a whole.
 //
-// A map that fills up is split at its median key. A single map would block the event loop whenever it grows, and while
-// it is sorted.
+// A map that fills up is sorted and split. A single map would block the event loop whenever it grows, and while it is
+// sorted.
 import { assert, countWhile, type Steps } from "../../base/index.ts";
-import type { KeyText } from "./bytes.ts";
+import { END_OF_KEYS, type KeyText } from "./bytes.ts";
 import { KeyHistory } from "./key-history.ts";
 import { HISTORY_BYTES, KeyIndex } from "./key-index.ts";
 import type { Revision } from "./revision.ts";
@@ -16,17 +16,15 @@ import { sortedByText, withAppended } from "./sorted-map.ts";
 /** Sorting this many keys takes about 1 ms. */
 export const PARTITION_KEYS_MAX = 2048;
 
-/** The histories of the keys from `from` (included) to the `from` of the next partition. */
-interface Partition {
-  readonly from: KeyText;
-  readonly histories: Map<KeyText, KeyHistory>;
-}
+/** A split leaves at least this many keys on each side. */
+const SPLIT_KEYS_MIN = PARTITION_KEYS_MAX / 8;
 
 export class IndexLoader {
   /** In the order of their keys. Every key belongs to one of them. */
-  private readonly partitions: Partition[] = [{ from: "", histories: new Map() }];
+  private readonly partitions = [new Partition({ from: "", to: END_OF_KEYS }, [])];
   /** The position of the partition that received the last record. */
   private current = 0;
+  private lastKey: KeyText = "";
   private keys = 0;
   private liveKeys = 0;
   private keyBytes = 0;
@@ -56,33 +54,42 @@ export class IndexLoader {
     return history.key;
   }
 
-  /** Call it after each `restore`. True: it has split a partition, which is the work of a whole step. */
+  /**
+   * Call it after each `restore`. True: it has split a partition, which is the work of a whole step.
+   *
+   * The split is near the newest key. Many programs write keys in order, and then most keys are left in a partition
+   * that receives no further record.
+   */
   splitIfFull(): boolean {
-    const { from, histories } = this.partitionAt(this.current);
-    if (histories.size < PARTITION_KEYS_MAX) return false;
-    const sorted = inKeyOrder(histories);
-    const [lower, upper] = [sorted.slice(0, sorted.length / 2), sorted.slice(sorted.length / 2)];
-    const median = upper[0];
-    assert(median !== undefined, "a full partition has two halves");
-    this.partitions.splice(this.current, 1, partitionOf(from, lower), partitionOf(median.key, upper));
+    const full = this.partitionAt(this.current);
+    if (full.byKey().size < PARTITION_KEYS_MAX) return false;
+    const sorted = full.takeSorted();
+    const newest = countWhile(sorted, ({ key }) => key < this.lastKey);
+    const cut = Math.min(Math.max(newest, SPLIT_KEYS_MIN), sorted.length - SPLIT_KEYS_MIN);
+    const border = sorted[cut]?.key;
+    assert(border !== undefined, "a split leaves keys on both sides");
+    const lower = new Partition({ from: full.from, to: border }, sorted.slice(0, cut));
+    const upper = new Partition({ from: border, to: full.to }, sorted.slice(cut));
+    this.partitions.splice(this.current, 1, lower, upper);
     return true;
   }
 
   /** Builds the index, one partition per step. The loader can't be used afterwards. */
   *building(): Steps<KeyIndex> {
     let tree = sortedByText<KeyHistory>();
-    for (const { histories } of this.partitions) {
+    for (const partition of this.partitions) {
       if (tree.size > 0) yield;
-      const values = inKeyOrder(histories);
+      const values = partition.takeSorted();
       tree = withAppended(tree, { keys: values.map(({ key }) => key), values });
-      histories.clear();
     }
     return new KeyIndex(tree, { liveKeys: this.liveKeys, keyBytes: this.keyBytes });
   }
 
   private historyOf(key: KeyText): KeyHistory {
-    this.current = countWhile(this.partitions, ({ from }) => from <= key) - 1;
-    const { histories } = this.partitionAt(this.current);
+    const { from, to } = this.partitionAt(this.current);
+    if (key < from || key >= to) this.current = countWhile(this.partitions, (partition) => partition.to <= key);
+    this.lastKey = key;
+    const histories = this.partitionAt(this.current).byKey();
     const known = histories.get(key);
     if (known !== undefined) return known;
     const created = new KeyHistory(key);
@@ -99,12 +106,31 @@ export class IndexLoader {
   }
 }
 
-function inKeyOrder(histories: Partition["histories"]): KeyHistory[] {
-  return [...histories.values()].sort((a, b) => (a.key < b.key ? -1 : 1));
-}
+/** The histories of the keys from `from` (included) to `to` (excluded). */
+class Partition {
+  readonly from: KeyText;
+  readonly to: KeyText;
+  /** A sorted array, until the partition receives a record. */
+  private histories: KeyHistory[] | Map<KeyText, KeyHistory>;
 
-function partitionOf(from: KeyText, sorted: readonly KeyHistory[]): Partition {
-  const histories = new Map<KeyText, KeyHistory>();
-  for (const history of sorted) histories.set(history.key, history);
-  return { from, histories };
+  constructor({ from, to }: { readonly from: KeyText; readonly to: KeyText }, sorted: KeyHistory[]) {
+    this.from = from;
+    this.to = to;
+    this.histories = sorted;
+  }
+
+  byKey(): Map<KeyText, KeyHistory> {
+    if (!Array.isArray(this.histories)) return this.histories;
+    const byKey = new Map<KeyText, KeyHistory>();
+    for (const history of this.histories) byKey.set(history.key, history);
+    this.histories = byKey;
+    return byKey;
+  }
+
+  /** Empties the partition, and returns its histories in the order of their keys. */
+  takeSorted(): KeyHistory[] {
+    const { histories } = this;
+    this.histories = [];
+    return Array.isArray(histories) ? histories : [...histories.values()].sort((a, b) => (a.key < b.key ? -1 : 1));
+  }
 }
