@@ -55,7 +55,7 @@ export const shellBugs: readonly PlantedBug[] = [
         file: MACHINE,
         find: "    this.loseDisk();\n",
         replace:
-          "    this.loseDisk();\n    this.durable.log = new LogImage(this.membership);\n    this.durable.writing = [];\n    this.previous = undefined;\n",
+          "    this.loseDisk();\n    this.durable.log = nothingSynced(this.membership).log;\n    this.durable.writing = [];\n    this.previous = undefined;\n",
       },
     ],
     kind: "S",
