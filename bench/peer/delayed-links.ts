@@ -31,7 +31,7 @@ export class DelayedLinks implements AsyncDisposable {
   async startCluster(options: ClusterOptions): Promise<Cluster> {
     await using onFailure = new AsyncDisposableStack();
     const cluster = onFailure.use(await Cluster.create({ ...options, proxied: true }));
-    (cluster.links ?? assert.fail()).intercept(() => this.#delayed());
+    (cluster.links ?? assert.fail()).intercept(() => this.#delayed(), { flushes: true });
     await cluster.startMembers();
     onFailure.move();
     return cluster;

@@ -26,6 +26,7 @@ export class PeerProxies {
   readonly #connections = new Set<Connection>();
   #isCut: (from: number | undefined, to: number) => boolean = () => false;
   #filterFor: ((receiver: number | undefined) => Duplex) | undefined;
+  #flushes = false;
 
   private constructor(servers: readonly net.Server[], { targets, pids }: PeerProxiesOptions) {
     this.#servers = servers;
@@ -61,8 +62,12 @@ export class PeerProxies {
     this.#isCut = () => false;
   }
 
-  /** Each direction of a new connection passes through a stream of `filterFor`. */
-  intercept(filterFor: (receiver: number | undefined) => Duplex): void {
+  /**
+   * Each direction of a new connection passes through a stream of `filterFor`. When a sender closes, the bytes that the stream still holds are
+   * lost, unless `flushes`.
+   */
+  intercept(filterFor: (receiver: number | undefined) => Duplex, { flushes = false } = {}): void {
+    this.#flushes = flushes;
     this.#filterFor = filterFor;
   }
 
@@ -89,11 +94,16 @@ export class PeerProxies {
     socket.setNoDelay(true);
     const connection = { from, to, sockets: [socket, onward] };
     this.#connections.add(connection);
-    for (const one of connection.sockets) {
+    for (const [one, other] of [
+      [socket, onward],
+      [onward, socket],
+    ] as const) {
       one.on("error", () => end(connection));
       one.on("close", () => {
-        end(connection);
-        this.#connections.delete(connection);
+        const isFlushing = this.#flushes && one.readableEnded && !other.writableFinished;
+        if (isFlushing) other.once("finish", () => end(connection));
+        else end(connection);
+        if (other.destroyed) this.#connections.delete(connection);
       });
     }
     this.#filtered(socket, to).pipe(onward);
