@@ -7,6 +7,7 @@ import path from "node:path";
 import { type BuildOptions, build, type OnLoadResult, type Plugin } from "esbuild";
 import { switches } from "../web/playground/bugs/planted-bugs.ts";
 import { buildAndStamp, isCurrent } from "./build-stamp.mjs";
+import { withoutUnusedReexports } from "./bundle/unused-reexports.mjs";
 
 const root = path.dirname(import.meta.dirname);
 const web = path.join(root, "web");
@@ -88,7 +89,7 @@ export async function buildSite({ outDirectory = site } = {}): Promise<void> {
     },
     outdir: outDirectory,
     write: false,
-    plugins: [fileText],
+    plugins: [fileText, withoutUnusedReexports],
   });
   mkdirSync(outDirectory, { recursive: true });
   for (const { path: file, text, contents } of outputFiles) {

@@ -13,6 +13,7 @@ import { build } from "esbuild";
 import { buildAndStamp } from "../build-stamp.mjs";
 import { withoutBuiltinImports } from "./builtin-imports.mjs";
 import { withRepairedUsing } from "./lowered-using.mjs";
+import { withoutUnusedReexports } from "./unused-reexports.mjs";
 
 const root = fileURLToPath(new URL("../..", import.meta.url));
 
@@ -49,19 +50,6 @@ const withoutUnusedMetricsCode = {
   name: "without-unused-metrics-code",
   setup({ onLoad }) {
     onLoad({ filter: /prom-client\/lib\/(pushgateway|cluster)\.js$/ }, () => ({ contents: "" }));
-  },
-};
-
-/**
- * Leaves out a file that an index re-exports, if none of its exports is used. esbuild would keep it for its possible side effects:
- * `keelson/testing` would load the JSON gateway with ws, and the scenario files with zod.
- */
-const withoutUnusedReexports = {
-  name: "without-unused-reexports",
-  setup({ onResolve }) {
-    onResolve({ filter: /^\..*\.ts$/ }, ({ path: file, importer, resolveDir }) =>
-      path.basename(importer) === "index.ts" ? { path: path.join(resolveDir, file), sideEffects: false } : undefined,
-    );
   },
 };
 
