@@ -332,7 +332,10 @@ export class RaftNode {
     return this.#raft.leader?.progress.get(follower)?.matchIndex;
   }
 
-  /** On the leader, whether a follower has answered within the last heartbeat interval. */
+  /**
+   * On the leader, whether a follower has answered within the last heartbeat interval. The election, or the follower's
+   * addition, counts as an answer.
+   */
   hasJustHeardFrom(follower: NodeId): boolean {
     const { leader, config } = this.#raft;
     const silentTicks = leader?.progress.get(follower)?.ticksSinceHeard ?? Number.POSITIVE_INFINITY;

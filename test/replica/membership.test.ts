@@ -160,6 +160,21 @@ test("a cluster of one grows without a pause: a new voter counts once it has cau
   for (const { replica } of cluster.up) assert.deepEqual(replica.voters(), [1n, 2n, 3n]);
 });
 
+test("a new voter that has never answered gets no vote, also from a leader that had committed nothing at its last tick", () => {
+  const cluster = new Cluster({ seed: 1, voters: 1 });
+  const first = cluster.host(1n);
+  cluster.start();
+  cluster.until(() => first.replica.role === "leader", { what: "the election" });
+  first.turn((replica, now) => replica.tick(now));
+  assert.equal(first.replica.commitIndex, 0);
+  cluster.run(20); // less than a tick
+  resultOf(cluster.propose(first, addVoter(2n)));
+  cluster.run(5000);
+  assert.equal(first.replica.role, "leader");
+  resultOf(cluster.propose(first, put("alone", "1")));
+  assert.deepEqual(first.replica.voters(), [1n]);
+});
+
 test("a learner that comes back with an empty disk is sent everything again", () => {
   const cluster = started();
   const leader = leaderOf(cluster);

@@ -90,10 +90,11 @@ export class LeaderMembership {
 
   /**
    * The learner is responding, and holds everything that was committed at the last tick. A percentage of the log would
-   * be a poor test: the rest could be gigabytes.
+   * be a poor test: the rest could be gigabytes. Only an acknowledged entry proves that it runs: a new cluster may have
+   * committed nothing, and a learner that was just added isn't silent yet.
    */
   private hasCaughtUp(node: NodeId): boolean {
     const match = this.node.matchIndexOf(node) ?? 0;
-    return match >= this.committedBefore && this.node.hasJustHeardFrom(node);
+    return match > 0 && match >= this.committedBefore && this.node.hasJustHeardFrom(node);
   }
 }
