@@ -1,6 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { findCorrupt } from "./hash-check.ts";
+import { systemClock } from "../../adapters/index.ts";
+import { checkHashes, findCorrupt } from "./hash-check.ts";
 
 const noted = (...hashes: [index: number, hash: number][]) => hashes.map(([index, hash]) => ({ index, hash }));
 
@@ -23,4 +24,15 @@ test("only a majority tells which member is corrupt", () => {
   assert.deepEqual(findCorrupt(hashes, 3), [0n], "the third does not answer");
   assert.deepEqual(findCorrupt(hashes.set(3n, noted([100, 2])), 3), [1n]);
   assert.deepEqual(findCorrupt(hashes.set(3n, noted([100, 3])), 3), [0n]);
+});
+
+test("a member that stops while it asks its peers doesn't read its store again", async () => {
+  const abort = new AbortController();
+  const member = { leader: 1n, replica: { stateHashes: () => assert.fail("the store is closed") } };
+  const askForHashes = async () => {
+    abort.abort();
+    return new Map();
+  };
+  const options = { everyMs: 0, peers: { askForHashes }, clock: systemClock, signal: abort.signal };
+  await checkHashes(member as never, options as never);
 });

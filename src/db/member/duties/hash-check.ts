@@ -53,6 +53,7 @@ export async function checkHashes(
     const { leader } = member;
     if (leader !== 0n && (isStarting || leader === member.memberId)) {
       const others = await peers.askForHashes();
+      if (signal.aborted) return; // the store may be closed by now
       const own = member.replica.stateHashes();
       const corrupt = findCorrupt(new Map(others).set(member.memberId, own), member.cluster.members().length);
       for (const id of corrupt) await raiseAlarm(member, id, log);
