@@ -4,6 +4,7 @@ import { closeSync, openSync, readFileSync, writeSync } from "node:fs";
 import http from "node:http";
 import https from "node:https";
 import path from "node:path";
+import { messageOf } from "../../../src/base/index.ts";
 import { eventually } from "../eventually.ts";
 import { ROOT } from "../repository.ts";
 import { inheritedEnvironment, killOnExit } from "../run-program.ts";
@@ -156,7 +157,12 @@ export class MemberProcess {
   }
 
   async #until(state: string, isReached: () => Promise<boolean>, wait = {}): Promise<void> {
-    await eventually(`${this.name} is ${state} (see ${this.logFile})`, () => !this.isRunning || isReached(), wait);
+    try {
+      await eventually(`${this.name} is ${state}`, () => !this.isRunning || isReached(), wait);
+    } catch (cause) {
+      // The log file is removed with the cluster.
+      throw new Error(`${messageOf(cause)}. Its log ends:\n${this.log.slice(-LOG_TAIL_CHARS)}`, { cause });
+    }
     if (!this.isRunning) throw new Error(`${this.name} exited before it was ${state}; see ${this.logFile}`);
   }
 }
