@@ -7,8 +7,6 @@ const FLAGS = [
   "--heap-growing-percent=100",
   // After a burst of requests, V8 would allocate their objects in the old space from then on, where they keep all their referents alive.
   "--no-allocation-site-pretenuring",
-  // The default is 3,000 calls. Then hundreds of functions are optimized at once in the first seconds under load, on the cores that serve it.
-  "--invocation-count-for-turbofan=20000",
 ];
 
 /** Sets the flags. Call it when the store has been read: until then, all that the heap holds is alive, and collections would free nothing. */
