@@ -75,14 +75,20 @@ export class ClusterHistory {
     const disks = this.holdersAmong(machines).flatMap(({ directory }) => directory.identity?.disk ?? []);
     const drawn = machines.flatMap(({ directory }) => directory.drawnId ?? []).map(nodeIdOf);
     const living = new Set([...disks.map(({ id }) => id), ...drawn]);
+    const verdicts = this.membershipsOn(machines).map((membership) => isQuorumOf(membership, living));
+    if (disks.length === 0 || !verdicts.includes(true)) return "lost";
+    return verdicts.includes(false) ? "uncertain" : "lives";
+  }
+
+  /** The committed membership, and those that are pending in the logs of these machines. */
+  membershipsOn(machines: readonly JoinMachine[]): readonly Membership[] {
     const hash = committedHash(this.invariants.truth, this.commitIndex);
-    const pending = disks
+    const pending = this.holdersAmong(machines)
+      .flatMap(({ directory }) => directory.identity?.disk ?? [])
       .flatMap(({ durable, running }) => [durable.log, ...(running ? [running.handed] : [])])
       .filter((log) => log.hashAt(this.commitIndex) === hash && log.lastChange > this.commitIndex)
       .map((log) => log.membershipAt(log.lastIndex));
-    const verdicts = [this.membership, ...pending].map((membership) => isQuorumOf(membership, living));
-    if (disks.length === 0 || !verdicts.includes(true)) return "lost";
-    return verdicts.includes(false) ? "uncertain" : "lives";
+    return [this.membership, ...pending];
   }
 
   /** Every member that has applied the whole log holds every acknowledged write. Throws RuleBroken. */

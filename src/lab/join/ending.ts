@@ -27,8 +27,9 @@ export class Ending {
 
   /** Call it at short intervals. Returns whether the run is over, and throws RuleBroken. */
   isReached(): boolean {
-    const { judge, machines, counts, nowMs } = this.#stage;
+    const { judge, machines, counts, addedByHand, nowMs } = this.#stage;
     const living = judge.clusters.filter((cluster) => cluster.holdersAmong(machines).length > 0);
+    for (const cluster of living) judge.requireVotersStarted(cluster, addedByHand);
     const prospect = this.#prospectOf(living);
     const committed = judge.clusters.reduce((sum, { commitIndex }) => sum + commitIndex, 0);
     if (this.#state?.prospect !== prospect) this.#state = { prospect, sinceMs: nowMs, committed };

@@ -2,7 +2,7 @@
 import type { MemberId } from "../../base/index.ts";
 import type { JoinOutcome, JoinRequest } from "../../db/join/index.ts";
 import { type FoundPlace, idText } from "../../db/member/index.ts";
-import type { MemberCommand } from "../../db/replica/index.ts";
+import { type MemberCommand, memberIdOf } from "../../db/replica/index.ts";
 import type { RunTimeline } from "../../testing/engine/index.ts";
 import { RuleBroken } from "../simulator/index.ts";
 import { ClusterHistory } from "./cluster-history.ts";
@@ -70,6 +70,18 @@ export class JoinJudge {
     if (outcome.type === "admitted" && quorum === "lost")
       broken("without a quorum nothing changes", `${host.name} admitted ${request.name} after its quorum was lost`);
     return outcome;
+  }
+
+  /**
+   * Only a lost disk excuses a lost quorum, so each voter must have had one. `addedByHand` are exempt: at cluster version 1 they vote at once.
+   */
+  requireVotersStarted(cluster: ClusterHistory, addedByHand: ReadonlySet<MemberId>): void {
+    const voters = cluster.membershipsOn(this.#parts.machines).flatMap((membership) => membership.voters);
+    const id = voters
+      .map(memberIdOf)
+      .find((voter) => !this.#takenIds.has(voter) && !cluster.beganWith(voter) && !addedByHand.has(voter));
+    if (id !== undefined)
+      broken("a newcomer votes only after its start", `member ${idText(id)} has a vote, but never had a disk`);
   }
 
   #began(machine: JoinMachine, place: FoundPlace): ClusterHistory {

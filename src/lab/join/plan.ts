@@ -31,6 +31,8 @@ export interface JoinPlan {
   readonly mayLoseQuorum: boolean;
   /** Logs are so short that a newcomer needs a snapshot. */
   readonly hasShortLogs: boolean;
+  /** Some syncs of the logs outlast a tick. */
+  readonly hasStallingDisks: boolean;
 }
 
 /** `hosts` fixes their number. */
@@ -53,6 +55,7 @@ export function drawJoinPlan(random: Prng, hosts: number | undefined): JoinPlan 
     requestFaultChances: { join: random.pick([0, 0.2, 0.6]), other: random.pick([0, 0, 0.03, 0.15]) },
     mayLoseQuorum: random.chance(0.2),
     hasShortLogs: random.chance(0.3),
+    hasStallingDisks: random.pick([false, true, false, false]),
   };
 }
 

@@ -70,7 +70,8 @@ export class JoinStage implements MachineSurroundings {
 
   identified(machine: JoinMachine, place: FoundPlace): WatchedDisk {
     this.counts[this.#rowOf(place)]++;
-    return new WatchedDisk(place, this.judge.identified(machine, place).invariants);
+    const { invariants } = this.judge.identified(machine, place);
+    return new WatchedDisk(place, invariants, { stalls: this.plan.hasStallingDisks });
   }
 
   async admit(port: PeerPort, request: JoinRequest): Promise<JoinOutcome | undefined> {

@@ -19,6 +19,7 @@ import {
 
 const FLUSH_MS = 500;
 const SYNC_MS_MAX = 5;
+const STALL = { chance: 0.3, msMax: 200 };
 
 /** One process's use of the disk. Call `started` when its replica exists. */
 interface OpenedDisk extends Required<Pick<MemberHost, "storage" | "createNode">> {
@@ -34,11 +35,17 @@ export class WatchedDisk implements WatchedReplica {
   readonly #invariants: RaftInvariants;
   readonly #membership: Membership;
   readonly #disk: MemberDisk;
+  readonly #stalls: boolean;
 
-  constructor({ clusterId, memberId, firstMembers }: FoundPlace, invariants: RaftInvariants) {
+  constructor(
+    { clusterId, memberId, firstMembers }: FoundPlace,
+    invariants: RaftInvariants,
+    { stalls }: { readonly stalls: boolean },
+  ) {
     this.id = nodeIdOf(memberId);
     this.number = invariants.numberOf(this.id);
     this.#invariants = invariants;
+    this.#stalls = stalls;
     this.#membership = membershipOf(firstMembers.map(({ id }) => nodeIdOf(id)));
     this.durable = nothingSynced(this.#membership);
     const unstarted = firstMembers.map(({ id, peerUrls }) => ({ id, peerUrls, name: "", clientUrls: [] }));
@@ -54,7 +61,10 @@ export class WatchedDisk implements WatchedReplica {
       clock: host,
       nonce: random.uint32(),
       storeBytes: () => 0,
-      sync: (done) => host.after(random.float() * SYNC_MS_MAX, done),
+      sync: (done) => {
+        const isStalled = this.#stalls && random.chance(STALL.chance);
+        return host.after(random.float() * (isStalled ? STALL.msMax : SYNC_MS_MAX), done);
+      },
       appendsNow: random.chance(0.5),
       flushMs: FLUSH_MS,
     });

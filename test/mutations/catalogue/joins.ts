@@ -166,6 +166,14 @@ const bugs: readonly Omit<PlantedBug, "system">[] = [
     kind: "L",
     ceiling: 5000,
   },
+  {
+    name: "silent-newcomer-promoted",
+    number: 516,
+    does: "a leader that had committed nothing at its last tick gives a vote to a newcomer that has never answered",
+    patches: [{ file: "src/db/replica/cluster/leader-membership.ts", find: "match > 0 && ", replace: "" }],
+    kind: "L",
+    ceiling: 20_000,
+  },
 ];
 
 export const joinBugs: readonly PlantedBug[] = bugs.map((bug) => ({ ...bug, system: "join" }));
