@@ -56,7 +56,7 @@ test("a block keeps its text until all its parts are measured, and the page says
   assert.throws(() => outdatedFiles(root, PAGE), /docs\/page\.md lacks the markers of the block one/);
 });
 
-test("a commit of results and pages is the same code; any other change is refused", () => {
+test("a commit of results, pages and tests is the same code; any other change is refused", () => {
   const root = temporaryDirectory();
   const env = { PATH: process.env["PATH"] }; // without the user's configuration
   const git = (...words: string[]) => execFileSync("git", words, { cwd: root, env, stdio: "pipe" });
@@ -69,6 +69,7 @@ test("a commit of results and pages is the same code; any other change is refuse
   commit();
   const measured = headOf(root);
   put(root, "docs/page/unfinished/1.json", "{}");
+  put(root, "test/server/a.test.ts", "");
   commit();
   put(root, "README.md", "figures");
   assert.equal(whyNotCodeOf(root, measured), undefined);

@@ -123,6 +123,8 @@ async function measure<Results>(root: string, page: Page<Results>, parts: Parts<
     const result = await measurePart(name, part, { scale, timeUp, unfinished: directory });
     requireSame(); // the code may have been edited meanwhile
     if (result === undefined) continue;
+    const meanwhile = readMeasurement(root, page); // a second command may measure other parts
+    if (meanwhile?.commit === measurement.commit) Object.assign(measurement.results, meanwhile.results);
     measurement.results[name] = result;
     save();
     rmSync(directory, { recursive: true });

@@ -1,8 +1,8 @@
 // The version of the code that a page's results belong to.
 import { execFileSync } from "node:child_process";
 
-/** Results, pages and the code that formats them can't change a result, so committing them makes no other version. */
-const CODE = [".", ":!docs", ":!*.md", ":!scripts/evidence/*-blocks.ts", ":!scripts/evidence/blocks.ts"];
+/** Results, pages, the code that formats them, and test files can't change a result, so committing them makes no other version. */
+const CODE = [".", ":!docs", ":!*.md", ":!scripts/evidence/*blocks.ts", ":!*.test.ts", ":!.ci"];
 const FILES_SHOWN = 3;
 
 export function headOf(root: string): string {

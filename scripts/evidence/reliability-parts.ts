@@ -78,9 +78,9 @@ export const RELIABILITY_PARTS: Parts<ReliabilityResults> = {
   bugs: { minutes: 60, canPause: true, measure: huntBugs },
   twice: campaignPart("--system core --twice", { seeds: 1000, minutes: 1 }),
   core: campaignPart("--system core", { seeds: 100_000, minutes: 25 }),
-  join: campaignPart("--system join", { seeds: 10_000, minutes: 15 }),
-  full: campaignPart("--system full", { seeds: 50_000, minutes: 110 }),
-  members: campaignPart("--system members", { seeds: 50_000, minutes: 230 }),
+  join: campaignPart("--system join", { seeds: 10_000, minutes: 5 }),
+  full: campaignPart("--system full", { seeds: 50_000, minutes: 85 }),
+  members: campaignPart("--system members", { seeds: 50_000, minutes: 55 }),
 };
 
 /** Without hosts of their own, torture would fall back to loopback. */
