@@ -27,9 +27,12 @@ function clientOf(member: MemberProcess, options: Partial<ClientOptions> = {}): 
   return new Client({ endpoints: [member.clientUrl], ...(tls && { tls }), ...options });
 }
 
-/** By name. */
-async function idsIn(client: Client): Promise<Record<string, bigint>> {
-  return Object.fromEntries((await client.cluster.members()).map(({ name, id }) => [name, id]));
+/** By name. A member is healthy before it has published its name. */
+function idsIn(client: Client): Promise<Record<string, bigint>> {
+  return eventually("every member has a name", async () => {
+    const members = await client.cluster.members();
+    return members.every(({ name }) => name !== "") && Object.fromEntries(members.map(({ name, id }) => [name, id]));
+  });
 }
 
 async function wipe(member: MemberProcess): Promise<void> {
@@ -48,7 +51,9 @@ describe("auto", { concurrency: 2 }, () => {
     const [m1, m2, m3] = [cluster.member(0), cluster.member(1), cluster.member(2)];
     for (const member of [m1, m2]) member.start();
     await m1.logs(/no answer from peers that may have data/);
-    assert.match(await (await fetch(`${m1.clientUrl}/readyz?verbose`)).text(), /no cluster yet, and waits for m3/);
+    await eventually("m1 waits only for m3", async () =>
+      assert.match(await (await fetch(`${m1.clientUrl}/readyz?verbose`)).text(), /no cluster yet, and waits for m3/),
+    );
     assert.equal(existsSync(path.join(m1.dataDir, "member/identity.json")), false);
     m3.start();
     await Promise.all(cluster.members.map((member) => member.ready()));
