@@ -1,5 +1,5 @@
 // One lmdb environment, a single file: rows of three tables, transactions written by lmdb's own thread.
-import { closeSync, existsSync, fstatSync, openSync, readSync, statSync } from "node:fs";
+import { statSync } from "node:fs";
 import { createRequire } from "node:module";
 import { dirname } from "node:path";
 import { getSystemErrorMap } from "node:util";
@@ -7,10 +7,11 @@ import type * as Lmdb from "lmdb";
 import type { Database, DatabaseOptions, RootDatabase } from "lmdb";
 import { assert } from "../../../base/index.ts";
 import { type Bounds, type Row, TABLES, type Table, type Write } from "../../mvcc/index.ts";
-import { CorruptionError, StorageError } from "../../wal/index.ts";
+import { StorageError } from "../../wal/index.ts";
 import { fullnessOf } from "../directories.ts";
 import { storageError } from "../storage-errors.ts";
 import { mapBytes, requireAddressSpace } from "./address-space.ts";
+import { requireLmdb, requireWhole } from "./page-checks.ts";
 import { RowCopies } from "./row-copies.ts";
 
 /** lmdb's CommonJS build is one file. Its ES modules take half as long again to load, and 2 MiB more. */
@@ -25,13 +26,6 @@ const CHUNK_ROWS_MAX = 1024;
 const CHUNK_BYTES = 1024 * 1024;
 /** The statuses of a successful transaction in lmdb-js: durable, visible, callbacks due. */
 const GOOD_STATUSES = new Set([0, 1, 2]);
-
-/** The layout of a meta page (mdb.c: MDB_meta, after the page header). */
-const META_BYTES = 64;
-const MAGIC_AT = 24;
-const MAGIC = 0xbeefc0de;
-const DATA_VERSION = 2;
-const PAGE_SIZE_AT = 48;
 
 type Tables = Readonly<Record<Table, Database<Uint8Array, Uint8Array>>>;
 
@@ -87,7 +81,7 @@ export class LmdbFile {
         noSubdir: true,
         separateFlushed: true,
       });
-      requireWhole(path, this.root);
+      closeUnlessWhole(path, this.root);
       this.tables = {
         key: this.root.openDB("key", codec),
         lease: this.root.openDB("lease", codec),
@@ -166,40 +160,19 @@ export class LmdbFile {
   }
 }
 
-/**
- * Checks both meta pages, because lmdb trusts them and would crash the process. Throws CorruptionError, or a system
- * error.
- */
-function requireLmdb(path: string): void {
-  if (!existsSync(path)) return;
-  const head = Buffer.alloc(META_BYTES);
-  const descriptor = openSync(path, "r");
+/** Closes a file that was cut off. Call it before the tables are opened, which reads pages. */
+function closeUnlessWhole(path: string, root: RootDatabase<Uint8Array, Uint8Array>): void {
+  const { pageSize, lastPageNumber, lastTxnId } = numbersOf(root.getStats());
   try {
-    const { size } = fstatSync(descriptor);
-    if (size === 0) return;
-    readSync(descriptor, head, 0, META_BYTES, 0);
-    const pageSize = head.readUInt32LE(PAGE_SIZE_AT);
-    const isFirst = isMeta(head) && pageSize >= 256 && pageSize <= 65_536 && size >= 2 * pageSize;
-    if (isFirst) readSync(descriptor, head, 0, META_BYTES, pageSize);
-    if (!isFirst || !isMeta(head)) throw new CorruptionError(path, "it does not begin as a store of lmdb does");
-  } finally {
-    closeSync(descriptor);
+    requireWhole(path, {
+      pageSize: Number(pageSize),
+      lastPageNumber: Number(lastPageNumber),
+      lastTxnId: Number(lastTxnId),
+    });
+  } catch (error) {
+    void root.close();
+    throw error;
   }
-}
-
-function isMeta(page: Buffer): boolean {
-  return page.readUInt32LE(MAGIC_AT) === MAGIC && (page.readUInt32LE(MAGIC_AT + 4) & 0xffff) === DATA_VERSION;
-}
-
-/** Checks that the file isn't truncated. lmdb would crash the process when it touches a page beyond the end. */
-function requireWhole(path: string, root: RootDatabase<Uint8Array, Uint8Array>): void {
-  const { pageSize, lastPageNumber } = numbersOf(root.getStats());
-  const needed = (Number(lastPageNumber) + 1) * Number(pageSize);
-  const { size } = statSync(path);
-  // This runs before the tables are opened: in a new file, their pages aren't written yet.
-  if (size >= needed) return;
-  void root.close();
-  throw new CorruptionError(path, `it has ${size} bytes, but should have ${needed}`);
 }
 
 /**

@@ -1,0 +1,92 @@
+import assert from "node:assert/strict";
+import { copyFileSync, statSync, truncateSync } from "node:fs";
+import path from "node:path";
+import { test } from "node:test";
+import { temporaryDirectory } from "../../../../test/support/temporary-directory.ts";
+import { messageOf, Prng } from "../../../base/index.ts";
+import { type Row, TABLES, type Write } from "../../mvcc/index.ts";
+import { LmdbFile } from "./lmdb-file.ts";
+
+const seed = process.env["KEELSON_SEED"] ?? "1";
+const scratch = temporaryDirectory();
+const PAGE_BYTES = 4096;
+
+const open = (file: string): LmdbFile => new LmdbFile(file, (error) => assert.fail(error));
+const rowsOf = (file: LmdbFile): Row[][] => TABLES.map((table) => [...file.range(table, {})]);
+
+/** Puts rows, some of several pages, and deletes a run of them again. That frees pages which were never written. */
+function drawTransaction(random: Prng, round: number): Write[] {
+  const table = random.pick(TABLES);
+  const puts = Array.from({ length: random.integer({ from: 1, to: 40 }) }, (_, n) => ({
+    table,
+    key: Buffer.from(`${round}/${1000 + n}`),
+    value: Buffer.alloc(random.chance(0.05) ? 10_000 : 700, n),
+  }));
+  const deletions = puts
+    .slice(random.integer({ from: 0, to: puts.length }))
+    .map((put) => ({ ...put, value: undefined }));
+  return [...puts, ...deletions];
+}
+
+/** The file after each transaction, closed. */
+async function* generatedFiles(name: string) {
+  const random = new Prng(`${seed}/page-checks/${name}`);
+  for (let round = 0; ; round++) {
+    const file = path.join(scratch, `${name}-${Math.floor(round / 8)}.mdb`);
+    const writer = open(file);
+    await writer.write([drawTransaction(random, round)]).flushed;
+    const [rows, fullSize] = [rowsOf(writer), writer.sizes().bytesOnDisk];
+    await writer.close();
+    yield { file, rows, fullSize };
+  }
+}
+
+test(`a file opens although lmdb has not written its last pages (KEELSON_SEED=${seed})`, async () => {
+  let [files, shortFiles] = [0, 0];
+  for await (const { file, rows, fullSize } of generatedFiles("short")) {
+    const reader = open(file);
+    assert.deepEqual(rowsOf(reader), rows);
+    await reader.close();
+    if (statSync(file).size < fullSize) shortFiles++;
+    if (shortFiles === 5) break;
+    assert.ok(++files < 2000, "lmdb leaves pages unwritten");
+  }
+});
+
+// A file that is wrongly accepted ends this process with SIGBUS.
+test(`a file that is cut off is refused, or has all rows and takes more (KEELSON_SEED=${seed})`, async () => {
+  let [files, refusals] = [0, 0];
+  for await (const { file, rows } of generatedFiles("cut")) {
+    for (const lost of [1, PAGE_BYTES, 2 * PAGE_BYTES, 5 * PAGE_BYTES]) {
+      const cut = `${file}.${files}.${lost}`;
+      copyFileSync(file, cut);
+      truncateSync(cut, Math.max(2 * PAGE_BYTES, statSync(file).size - lost));
+      let reader: LmdbFile;
+      try {
+        reader = open(cut);
+      } catch (error) {
+        assert.match(messageOf(error), /it has \d+ bytes, but should have \d+/);
+        refusals++;
+        continue;
+      }
+      assert.deepEqual(rowsOf(reader), rows);
+      await reader.write([[{ table: "key", key: Buffer.from("more"), value: Buffer.alloc(10_000) }]]).flushed;
+      await reader.close();
+    }
+    if (++files === 32) break;
+  }
+  assert.ok(refusals > 0);
+});
+
+test("a file that has lost only the end of a large value is refused", async () => {
+  const file = path.join(scratch, "large.mdb");
+  const writer = open(file);
+  const put = (bytes: number): Promise<unknown> =>
+    writer.write([[{ table: "key", key: Buffer.from("k"), value: Buffer.alloc(bytes) }]]).flushed;
+  // The trees reuse the pages that these free. So only the large value is put at the end.
+  for (let round = 0; round < 20; round++) await put(round);
+  await put(100 * PAGE_BYTES);
+  await writer.close();
+  truncateSync(file, statSync(file).size - 50 * PAGE_BYTES);
+  assert.throws(() => open(file), { name: "CorruptionError" });
+});

@@ -1,0 +1,124 @@
+// Checks of an lmdb file that read it directly. lmdb trusts its file: a bad meta page or a page beyond the end would
+// crash the process.
+//
+// The offsets are those of mdb.c in lmdb-js, on a little-endian machine of 64 bits.
+import { closeSync, existsSync, fstatSync, openSync, readSync } from "node:fs";
+import { CorruptionError } from "../../wal/index.ts";
+
+/** MDB_page_header. The offsets of the page's nodes follow it, and count from its end. */
+const PAGE = { flags: 18, offsetsLength: 20, headerBytes: 24, branchFlag: 0x01 } as const;
+/** MDB_meta, from the start of its page. */
+const META = { magic: 24, version: 28, pageSize: 48, freeTree: 48, mainTree: 96, bytes: 168 } as const;
+/** MDB_node. In a branch, its first 6 bytes are the number of a child. */
+const NODE = { flags: 4, keyLength: 6, key: 8, overflowFlag: 0x01, treeFlag: 0x02 } as const;
+/** MDB_db. */
+const TREE = { depth: 6, root: 40 } as const;
+/** MDB_ovpage: where a large value is. */
+const OVERFLOW = { first: 0, count: 16 } as const;
+
+const MAGIC = 0xbeefc0de;
+const DATA_VERSION = 2;
+
+/** The state that lmdb has opened. */
+export interface OpenedState {
+  readonly pageSize: number;
+  readonly lastPageNumber: number;
+  readonly lastTxnId: number;
+}
+
+/** Checks both meta pages. A missing or empty file passes. Throws CorruptionError, or a system error. */
+export function requireLmdb(path: string): void {
+  if (!existsSync(path)) return;
+  inspect(path, (descriptor, size) => {
+    if (size === 0) return;
+    const first = readAt(descriptor, 0, META.bytes);
+    const pageSize = first.readUInt32LE(META.pageSize);
+    const isFirst = isMeta(first) && pageSize >= 256 && pageSize <= 65_536 && size >= 2 * pageSize;
+    if (!isFirst || !isMeta(readAt(descriptor, pageSize, META.bytes)))
+      throw new CorruptionError(path, "it does not begin as a store of lmdb does");
+  });
+}
+
+/**
+ * Checks that the file has every page in use. Throws CorruptionError, or a system error.
+ *
+ * A sound file may end before its last page: lmdb counts a page that a transaction takes and frees again, but never
+ * writes it. Only then are the trees read, to see whether they refer to a missing page.
+ */
+export function requireWhole(path: string, state: OpenedState): void {
+  inspect(path, (descriptor, size) => {
+    const { pageSize, lastPageNumber, lastTxnId } = state;
+    const fullSize = (lastPageNumber + 1) * pageSize;
+    if (size >= fullSize) return;
+    const readPage = (number: number): Buffer => readAt(descriptor, number * pageSize, pageSize);
+    const meta = readPage(lastTxnId % 2); // transactions write the two meta pages in turn
+    const roots = [...rootOf(meta, META.freeTree), ...rootOf(meta, META.mainTree)];
+    if (!areWithin(roots, { pages: Math.floor(size / pageSize), readPage }))
+      throw new CorruptionError(path, `it has ${size} bytes, but should have ${fullSize}`);
+  });
+}
+
+/** Whether all that `roots` lead to is among the first `pages` pages. */
+function areWithin(
+  roots: readonly number[],
+  { pages, readPage }: { readonly pages: number; readonly readPage: (number: number) => Buffer },
+): boolean {
+  const unread = [...roots];
+  for (let number = unread.pop(), read = 0; number !== undefined; number = unread.pop()) {
+    // More reads than pages: damage has made a cycle.
+    if (number >= pages || ++read > pages) return false;
+    const { children, overflowEnd } = referencesOf(readPage(number));
+    if (overflowEnd > pages) return false;
+    unread.push(...children);
+  }
+  return true;
+}
+
+/** The pages of trees that `page` refers to, and the page after the last one of its large values. */
+function referencesOf(page: Buffer): { readonly children: readonly number[]; readonly overflowEnd: number } {
+  const isBranch = (page.readUInt16LE(PAGE.flags) & PAGE.branchFlag) !== 0;
+  const children: number[] = [];
+  let overflowEnd = 0;
+  for (let offset = 0; offset < page.readUInt16LE(PAGE.offsetsLength); offset += 2) {
+    const node = PAGE.headerBytes + page.readUInt16LE(PAGE.headerBytes + offset);
+    const flags = page.readUInt16LE(node + NODE.flags);
+    const value = node + NODE.key + page.readUInt16LE(node + NODE.keyLength);
+    if (isBranch) children.push(numberAt(page, node));
+    else if (flags & NODE.treeFlag) children.push(...rootOf(page, value));
+    else if (flags & NODE.overflowFlag) {
+      const end = numberAt(page, value + OVERFLOW.first) + numberAt(page, value + OVERFLOW.count);
+      overflowEnd = Math.max(overflowEnd, end);
+    }
+  }
+  return { children, overflowEnd };
+}
+
+/** An empty tree has no root. */
+function rootOf(page: Buffer, tree: number): number[] {
+  return page.readUInt16LE(tree + TREE.depth) === 0 ? [] : [numberAt(page, tree + TREE.root)];
+}
+
+/** Page numbers have 48 bits. */
+function numberAt(page: Buffer, offset: number): number {
+  return page.readUIntLE(offset, 6);
+}
+
+function isMeta(page: Buffer): boolean {
+  return page.readUInt32LE(META.magic) === MAGIC && page.readUInt16LE(META.version) === DATA_VERSION;
+}
+
+/** Bytes beyond the end of the file are 0. */
+function readAt(descriptor: number, position: number, length: number): Buffer {
+  const bytes = Buffer.alloc(length);
+  readSync(descriptor, bytes, 0, length, position);
+  return bytes;
+}
+
+function inspect(path: string, check: (descriptor: number, size: number) => void): void {
+  const descriptor = openSync(path, "r");
+  try {
+    check(descriptor, fstatSync(descriptor).size);
+  } finally {
+    closeSync(descriptor);
+  }
+}
