@@ -89,3 +89,9 @@ test("a run without the model refuses calls", () => {
 test("the model doesn't change a run", () => {
   assert.deepEqual(runScenarioWithoutModel(LOCKS), runScenario(LOCKS));
 });
+
+// The leader may not say "not found" before a quorum has confirmed it. Meanwhile the lease is granted, and the waiting request renews it.
+for (const seed of ["4293", "4323"])
+  test(`a renewal that arrives before its lease's grant may extend the lease (seed ${seed})`, () => {
+    assert.equal(simulateSeed(seed, { system: "members" }).violation, undefined);
+  });

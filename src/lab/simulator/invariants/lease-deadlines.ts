@@ -52,6 +52,13 @@ interface TimedLease {
   isBlocked?: boolean;
 }
 
+interface Renewal {
+  readonly id: LeaseId;
+  /** The leader's commit index when the request arrived. */
+  readonly commitIndex: LogIndex;
+  readonly arrivedAt: number;
+}
+
 /** The deadlines of one leader in one term. */
 export class LeaseDeadlines {
   readonly term: Term;
@@ -59,8 +66,8 @@ export class LeaseDeadlines {
   readonly #log: ModelLog;
   readonly #settings: DeadlineSettings;
   readonly #leases = new Map<LeaseId, TimedLease>();
-  /** The leases with a pending renewal, each with the commit index at its arrival. */
-  readonly #renewals = new Map<LeaseId, LogIndex>();
+  /** The last pending renewal of each lease. */
+  readonly #renewals = new Map<LeaseId, Renewal>();
   /** The proposals since the last tick or turn. Those that Raft has refused have no index. */
   readonly #proposals: { readonly bytes: Uint8Array; readonly index: LogIndex | undefined }[] = [];
   /** The applied index and the time at the last tick or turn. */
@@ -77,8 +84,8 @@ export class LeaseDeadlines {
     this.#appliedIndex = leader.replica.appliedIndex;
   }
 
-  renewalArrived(lease: LeaseId): void {
-    this.#renewals.set(lease, this.#leader.node.commitIndex);
+  renewalArrived(id: LeaseId, now: number): void {
+    this.#renewals.set(id, { id, commitIndex: this.#leader.node.commitIndex, arrivedAt: now });
   }
 
   /** Checks the answer to a renewal, before `turned`. A successor would start from a checkpoint, and break the answer's promise. */
@@ -98,10 +105,10 @@ export class LeaseDeadlines {
   turned(now: number): void {
     const appliedBefore = this.#appliedIndex;
     this.#advance(now);
-    for (const id of this.#renewals.keys()) {
+    for (const [id, renewal] of this.#renewals) {
       const lease = this.#leases.get(id);
       if (lease !== undefined) lease.deadline = Math.max(lease.deadline, now + lease.ttlMs);
-      if (this.#canAnswer(id, { appliedIndex: appliedBefore, now })) this.#renewals.delete(id);
+      if (this.#canAnswer(renewal, { appliedIndex: appliedBefore, now })) this.#renewals.delete(id);
     }
   }
 
@@ -127,12 +134,21 @@ export class LeaseDeadlines {
   /**
    * A leader can answer a renewal when it has applied an entry of its term and all that was committed before the request, when no checkpoint
    * of the lease is in force or in flight, and when a quorum has confirmed it recently.
+   *
+   * "Lease not found" needs a confirmation after the request's arrival. If the lease is granted meanwhile, the request renews it.
    */
-  #canAnswer(id: LeaseId, { appliedIndex, now }: { readonly appliedIndex: LogIndex; readonly now: number }): boolean {
+  #canAnswer(
+    { id, commitIndex, arrivedAt }: Renewal,
+    { appliedIndex, now }: { readonly appliedIndex: LogIndex; readonly now: number },
+  ): boolean {
+    const { node } = this.#leader;
+    const lease = this.#leases.get(id);
+    const isAlive = lease !== undefined && lease.revocationIndex === 0;
+    if (!isAlive && node.ledAt < arrivedAt) return false;
     const { term } = this.#log.at(appliedIndex);
-    const awaited = Math.max(this.#renewals.get(id) ?? 0, this.#leases.get(id)?.checkpointIndex ?? 0);
+    const awaited = Math.max(commitIndex, lease?.checkpointIndex ?? 0);
     const hasCheckpoint = this.#hasCheckpoint(id, appliedIndex);
-    return term === this.term && appliedIndex >= awaited && !hasCheckpoint && this.#leader.node.leadsByClock(now);
+    return term === this.term && appliedIndex >= awaited && !hasCheckpoint && node.leadsByClock(now);
   }
 
   #hasCheckpoint(id: LeaseId, index: LogIndex): boolean {

@@ -75,7 +75,7 @@ export class ModelOracle implements DatabaseObserver {
     for (const { id, action, lease } of message.requests) {
       if (action !== "keep-alive") continue;
       this.#forwardedRenewals.add(`${message.from} ${message.incarnation} ${id}`);
-      this.#deadlinesOf(member)?.renewalArrived(lease);
+      this.#deadlinesOf(member)?.renewalArrived(lease, member.clock);
     }
   }
 
@@ -99,7 +99,7 @@ export class ModelOracle implements DatabaseObserver {
     const { renewals } = notes;
     const deadlines = this.#deadlinesOf(member);
     // A member repeats a renewal until it is answered, also to itself.
-    for (const lease of renewals.values()) deadlines?.renewalArrived(lease);
+    for (const lease of renewals.values()) deadlines?.renewalArrived(lease, member.clock);
     for (const answer of effects.leases) renewals.delete(answer.id);
     for (const message of effects.messages) {
       if (message.type !== "LeasesAnswered") continue;
