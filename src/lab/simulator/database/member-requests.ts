@@ -1,0 +1,216 @@
+// The requests of a scenario at members: leases, locks, users, compactions and changes of the membership, and the checks of their answers.
+import { encodeText } from "../../../base/index.ts";
+import type { ProposalOutcome } from "../../../db/replica/index.ts";
+import { membershipOf } from "../../../raft/index.ts";
+import type { CallRequest } from "../calls/call.ts";
+import type { MemberRequest } from "../faults/decisions.ts";
+import type { LeasePromises } from "../invariants/lease-rules.ts";
+import type { Ledger } from "../invariants/ledger.ts";
+import { Permissions } from "../invariants/permission-rules.ts";
+import type { Environment } from "../machine/machine.ts";
+import { isQuorumOf } from "../quorums.ts";
+import { commandOf, GUARDED_KEY, ROLE, USERS } from "./commands.ts";
+import type { MemberIncarnation, SimulatedMember } from "./member.ts";
+import type { MemberService } from "./member-service.ts";
+import type { DatabaseObserver } from "./observer.ts";
+
+interface DatabaseParts {
+  readonly members: readonly SimulatedMember[];
+  readonly service: MemberService;
+  readonly ledger: Ledger;
+  readonly leases: LeasePromises;
+  readonly observer: DatabaseObserver | undefined;
+}
+
+export class MemberRequests {
+  /** The members whose addition or removal has been requested. */
+  readonly changing = { joining: new Set<string>(), leaving: new Set<string>() };
+  readonly #world: Environment;
+  readonly #members: readonly SimulatedMember[];
+  readonly #service: MemberService;
+  readonly #ledger: Ledger;
+  readonly #leases: LeasePromises;
+  readonly #observer: DatabaseObserver | undefined;
+  readonly #permissions = new Permissions();
+  /** The revision at which a lease acquired a lock, by "lock/lease". */
+  readonly #lockRevisions = new Map<string, number>();
+  /** When authentication was known to be on. */
+  #usersSince: number | undefined;
+
+  constructor(world: Environment, { members, service, ledger, leases, observer }: DatabaseParts) {
+    this.#world = world;
+    this.#members = members;
+    this.#service = service;
+    this.#ledger = ledger;
+    this.#leases = leases;
+    this.#observer = observer;
+  }
+
+  /** Records a change of the membership as pending. */
+  noteChange({ kind, id }: { readonly kind: string; readonly id: string }): void {
+    if (kind === "member-remove") this.changing.leaving.add(id);
+    else this.changing.joining.add(id);
+  }
+
+  ask(member: SimulatedMember | undefined, request: Exclude<MemberRequest, CallRequest>): void {
+    const askedAt = this.#world.queue.now;
+    // Noted now, because a paused member handles the request only when it resumes.
+    if ("id" in request) this.noteChange(request);
+    member?.turn((running) => {
+      if (request.kind === "lease-keep-alive") this.#keepAlive(member, running, { lease: request.lease, askedAt });
+      else if (request.kind === "users") this.#createUsers(member, running);
+      else if (request.kind === "put-as-ann") this.#putAsAnn(member, running, { value: request.value, askedAt });
+      else this.#propose(member, running, { request, askedAt });
+    });
+  }
+
+  #keepAlive(
+    member: SimulatedMember,
+    running: MemberIncarnation,
+    { lease, askedAt }: { lease: number; askedAt: number },
+  ): void {
+    const asked = running.replica.leaseKeepAlive(BigInt(lease), member.clock);
+    if (asked === undefined) return;
+    this.#observer?.askedToRenew(member, asked, BigInt(lease));
+    running.waiting.leases.set(asked, ({ time }) => {
+      const { now } = this.#world.queue;
+      if (time === undefined) {
+        this.#leases.missing(lease, { askedAt, now });
+        return;
+      }
+      this.#world.coverage.note("lease kept alive");
+      this.#leases.promised(lease, { askedAt, now, seconds: time.remainingSeconds });
+    });
+  }
+
+  #createUsers(member: SimulatedMember, running: MemberIncarnation): void {
+    this.#service.signs = true;
+    for (const change of USERS) {
+      const proposed = running.replica.propose({ type: "auth", change, by: "cluster" }, member.clock);
+      if (!proposed.accepted) continue;
+      member.awaitOutcome(running, proposed.id, (outcome) => {
+        if (
+          change.type !== "enable" ||
+          outcome.type !== "applied" ||
+          "refused" in outcome.result ||
+          this.#usersSince !== undefined
+        )
+          return;
+        this.#usersSince = this.#world.queue.now;
+        this.#world.coverage.note("authentication turned on");
+      });
+    }
+  }
+
+  /** Writes as the user ann, if this member knows her. */
+  #putAsAnn(
+    member: SimulatedMember,
+    running: MemberIncarnation,
+    { value, askedAt }: { readonly value: string; readonly askedAt: number },
+  ): void {
+    const { replica } = running;
+    const ann = replica.auth.user("ann");
+    // The grant of her role may have been lost like any proposal. Then the role's permissions don't apply.
+    if (!ann?.roles.includes(ROLE) || (this.#usersSince ?? askedAt) >= askedAt) return;
+    const { since } = ann;
+    const request = { key: GUARDED_KEY, value: encodeText(value) };
+    const proposed = replica.propose({ type: "put", request, by: { name: "ann", since } }, member.clock);
+    if (!proposed.accepted) return;
+    member.awaitOutcome(running, proposed.id, (outcome) => {
+      if (outcome.type !== "applied") return;
+      const refused = "refused" in outcome.result ? outcome.result.refused : undefined;
+      if (refused !== undefined && refused !== "permission-denied") return;
+      const isAllowed = refused === undefined;
+      this.#permissions.require({ isAllowed, from: askedAt, to: this.#world.queue.now });
+      this.#world.coverage.note(isAllowed ? "write permitted" : "write refused for lack of permission");
+    });
+  }
+
+  #propose(
+    member: SimulatedMember,
+    running: MemberIncarnation,
+    { request, askedAt }: { request: Parameters<typeof commandOf>[0]; askedAt: number },
+  ): void {
+    const { replica, node } = running;
+    const { store } = replica.watchable;
+    if (request.kind === "compact") {
+      if (request.revision <= store.compactRevision || request.revision > store.revision) return;
+      this.#ledger.take(store);
+    }
+    if (request.kind === "member-remove" && !this.canSpare(request.id, node)) return;
+    if (request.kind === "lease-revoke") this.#leases.givenBack(request.lease);
+    const lockRevision = "lock" in request ? this.#lockRevisions.get(`${request.lock}/${request.lease}`) : undefined;
+    const proposed = replica.propose(this.#service.signed(commandOf(request, lockRevision)), member.clock);
+    if (!proposed.accepted) return;
+    const changed = request.kind === "permission" ? this.#permissions.changing(request.isAllowed, askedAt) : undefined;
+    member.awaitOutcome(running, proposed.id, (outcome) => {
+      if (outcome.type === "applied") changed?.({ now: this.#world.queue.now, isDone: isChanged(outcome) });
+      this.#noteOutcome(outcome, request, askedAt);
+      if (outcome.type === "applied" && "lock" in request) this.#noteLock(member, outcome, request);
+    });
+  }
+
+  /**
+   * Rules out a removal after which the quorum needs lost disks: the cluster could never recover. Other removals may be pending. In the
+   * worst case those of live members succeed, and those of lost ones don't.
+   */
+  canSpare(id: string, { membership }: MemberIncarnation["node"]): boolean {
+    const alive = new Set(this.#members.filter(({ retired }) => !retired).map((member) => member.id));
+    const mayLeave = (voter: string) => alive.has(voter) && this.changing.leaving.has(voter);
+    const staying = membership.voters.filter((voter) => voter !== id && !mayLeave(voter));
+    return isQuorumOf(membershipOf(staying), alive);
+  }
+
+  #noteLock(
+    member: SimulatedMember,
+    { result }: Extract<ProposalOutcome, { type: "applied" }>,
+    request: Extract<MemberRequest, { lock: string }>,
+  ): void {
+    const { lock, lease } = request;
+    // The lease has ended.
+    const isDone = !("refused" in result) && result.type === "txn" && result.succeeded;
+    if (request.kind === "put-locked") {
+      const what = `${request.key}=${request.value}`;
+      const text = `lease ${lease} ${isDone ? `writes ${what}` : `may not write ${what}: ${lock} isn't its lock`}`;
+      this.#world.learnt(member, () => text);
+      return;
+    }
+    if (isDone) this.#lockRevisions.set(`${lock}/${lease}`, result.revision);
+    this.#world.learnt(member, () =>
+      isDone ? `lease ${lease} gets ${lock} at revision ${result.revision}` : `lease ${lease} doesn't get ${lock}`,
+    );
+  }
+
+  #noteOutcome(outcome: ProposalOutcome, request: MemberRequest, askedAt: number): void {
+    if (outcome.type !== "applied" || "refused" in outcome.result) return;
+    const { coverage } = this.#world;
+    switch (request.kind) {
+      case "lease-grant":
+        coverage.note("lease granted");
+        if (outcome.result.type === "lease-grant") {
+          const { now } = this.#world.queue;
+          this.#leases.promised(request.lease, { askedAt, now, seconds: outcome.result.ttlSeconds });
+        }
+        break;
+      case "compact":
+        coverage.note("history compacted");
+        break;
+      case "member-add":
+        coverage.note(request.isLearner ? "member added as a learner" : "member added as a voter");
+        break;
+      case "member-promote":
+        coverage.note("learner promoted");
+        break;
+      case "member-remove":
+        coverage.note("member removed");
+        break;
+      default:
+        break;
+    }
+  }
+}
+
+/** Revoking what isn't granted leaves it revoked. */
+function isChanged({ result }: Extract<ProposalOutcome, { type: "applied" }>): boolean {
+  return !("refused" in result) || result.refused === "permission-not-granted";
+}
