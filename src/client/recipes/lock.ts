@@ -63,7 +63,7 @@ export class Lock implements Turn, AsyncDisposable {
     // Deleting the key ends the lock, even though the lease is still alive.
     awaitRemoval(connection, acquisition, this.#released.signal).then(
       () => lease.lose(new RpcError("not-found", "the lock's key was deleted")),
-      () => undefined, // if the watch fails, the lease's expiry still reports a loss
+      () => undefined, // if the watch is refused, the lease's expiry still reports a loss
     );
   }
 

@@ -174,7 +174,7 @@ export async function firstInQueue(connection: Connection, name: Bytes, { signal
   return { kv: kvs[0], header };
 }
 
-/** Resolves when the key of an entry is gone. Rejects if it can't be watched or read, or with the signal's reason. */
+/** Resolves when the key of an entry is gone. Waits through outages. Rejects if the watch or a read is refused, or with the signal's reason. */
 export async function awaitRemoval(
   connection: Connection,
   acquisition: Acquisition,
@@ -182,10 +182,15 @@ export async function awaitRemoval(
 ): Promise<void> {
   const { key, revision } = acquisition.entry;
   let { header } = acquisition;
-  while (!(await awaitDeletion(connection, { key, startRevision: header.revision + 1, signal }))) {
-    const read = await range(connection, toRangeRequest(key, {}), { signal });
-    if (read.kvs[0]?.createRevision !== revision) break;
-    header = read.header;
+  while (!signal.aborted) {
+    try {
+      if (await awaitDeletion(connection, { key, startRevision: header.revision + 1, signal })) break;
+      const read = await range(connection, toRangeRequest(key, {}), { signal });
+      if (read.kvs[0]?.createRevision !== revision) break;
+      header = read.header;
+    } catch (error) {
+      if (!isOutage(error)) throw error;
+    }
   }
   signal.throwIfAborted();
 }

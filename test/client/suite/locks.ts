@@ -1,6 +1,7 @@
 // Leases, locks and elections: a program never believes that it holds more than the cluster has granted.
 import assert from "node:assert/strict";
 import { type TestContext, test } from "node:test";
+import { UnreachableError } from "../../../src/client/errors.ts";
 import { type Client, op, RpcError } from "../../../src/client/index.ts";
 import { eventually } from "../../support/eventually.ts";
 import { type Route, Testbed, type Transport } from "./testbed.ts";
@@ -133,6 +134,20 @@ export function lockTests(transport: Transport): void {
     await one.put("k", "1");
     await one.compact((await one.put("k", "2")).header.revision);
     route.release();
+    await eventually("the lock is lost", () => lock.lost.aborted);
+  });
+
+  test("a holder notices the deletion of its key, even if an outage kept its watch from beginning", async (t) => {
+    await using testbed = await Testbed.start(transport);
+    const client = testbed.client();
+    const duplex = client.connection.duplex.bind(client.connection);
+    const { mock } = t.mock.method(client.connection, "duplex");
+    let outages = 1;
+    mock.mockImplementation((method, options) =>
+      method.name === "Watch" && outages-- > 0 ? Promise.reject(new UnreachableError([])) : duplex(method, options),
+    );
+    const lock = await client.lock("name", { ttlSeconds: 1000 });
+    await client.delete(lock.key);
     await eventually("the lock is lost", () => lock.lost.aborted);
   });
 
