@@ -32,7 +32,12 @@ export function campaignPart(
         const file = path.join(unfinished, `${index}.json`);
         if (hasContent(file)) adoptShard(file);
         const command = `bin/keelson simulate ${flags} --shard ${index}/${count} --resume`;
-        await runCommand(command, { files: ["--report", file], verdict: /^shard /m, signal: timeUp });
+        // The report records its command, so the path is relative to the clone.
+        await runCommand(command, {
+          files: ["--report", path.relative(ROOT, file)],
+          verdict: /^shard /m,
+          signal: timeUp,
+        });
         if (timeUp.aborted) return undefined;
       }
       const { stdout } = await runCommand("bin/keelson merge --json", { files: [unfinished], verdict: /^\{/ });
