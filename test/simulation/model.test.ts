@@ -91,7 +91,7 @@ test("the model doesn't change a run", () => {
 });
 
 // The leader may not say "not found" before a quorum has confirmed it. Meanwhile the lease is granted, and the waiting request renews it.
-for (const seed of ["4293", "4323"])
+for (const seed of ["4293", "4323", "12901", "32502"])
   test(`a renewal that arrives before its lease's grant may extend the lease (seed ${seed})`, () => {
     assert.equal(simulateSeed(seed, { system: "members" }).violation, undefined);
   });

@@ -135,7 +135,8 @@ export class LeaseDeadlines {
    * A leader can answer a renewal when it has applied an entry of its term and all that was committed before the request, when no checkpoint
    * of the lease is in force or in flight, and when a quorum has confirmed it recently.
    *
-   * "Lease not found" needs a confirmation after the request's arrival. If the lease is granted meanwhile, the request renews it.
+   * "Lease not found" needs a confirmation after the request's arrival. If the lease is granted meanwhile, the request renews it,
+   * in the turn after the grant.
    */
   #canAnswer(
     { id, commitIndex, arrivedAt }: Renewal,
@@ -143,9 +144,9 @@ export class LeaseDeadlines {
   ): boolean {
     const { node } = this.#leader;
     const lease = this.#leases.get(id);
-    const isAlive = lease !== undefined && lease.revocationIndex === 0;
+    const { term, state } = this.#log.at(appliedIndex);
+    const isAlive = state.leases.some((granted) => granted.id === id) && lease?.revocationIndex === 0;
     if (!isAlive && node.ledAt < arrivedAt) return false;
-    const { term } = this.#log.at(appliedIndex);
     const awaited = Math.max(commitIndex, lease?.checkpointIndex ?? 0);
     const hasCheckpoint = this.#hasCheckpoint(id, appliedIndex);
     return term === this.term && appliedIndex >= awaited && !hasCheckpoint && node.leadsByClock(now);
