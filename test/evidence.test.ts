@@ -8,6 +8,7 @@ import { outdatedFiles, type Page } from "../scripts/evidence/blocks.ts";
 import { headOf, whyNotCodeOf } from "../scripts/evidence/measured-code.ts";
 import { PERFORMANCE_PAGE } from "../scripts/evidence/performance-blocks.ts";
 import { RELIABILITY_PAGE } from "../scripts/evidence/reliability-blocks.ts";
+import type { ReliabilityResults } from "../scripts/evidence/reliability-parts.ts";
 import { ROOT } from "./support/repository.ts";
 import { temporaryDirectory } from "./support/temporary-directory.ts";
 
@@ -79,4 +80,21 @@ test("a commit of results, pages and tests is the same code; any other change is
   assert.match(whyNotCodeOf(root, measured) ?? "", /uncommitted changes \(src\/a\.ts, bench\/new\.ts\)/);
   commit();
   assert.match(whyNotCodeOf(root, measured) ?? "", /whose code differs \(bench\/new\.ts, src\/a\.ts\)/);
+});
+
+test("a run's figures come from its summary, not from its lines of progress", () => {
+  const printed = (stdout: string) => ({ command: "run", stdout, hasFailed: false });
+  const torture = printed("faults: 2 kills\noperations: 9\nviolations: 0\n");
+  const others = {
+    exhaustive: printed("up to 1 timeout; lost messages\n12 states"),
+    kills: torture,
+    network: torture,
+    soak: printed("4 programs, 9 s\nfaults: 2 kills\nwrites: 5\nlocks: 3\nviolations: 0\n"),
+  };
+  const runs = RELIABILITY_PAGE.blocks.find(({ name }) => name === "runs");
+  const tableOf = (stdout: string) =>
+    runs?.write({ ...others, differential: { ...printed(stdout), etcd: "3.5" } } as ReliabilityResults).join("") ?? "";
+  const summary = "etcd and keelson: 200 sequences, 50 operations, 77 answers compared in 9 s: 0 differences\n";
+  assert.match(tableOf(`100 sequences, 33 answers compared\n${summary}`), /\| 77 responses \| 0 \|/);
+  assert.throws(() => tableOf(summary + summary), /more than once/);
 });

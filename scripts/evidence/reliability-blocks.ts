@@ -61,17 +61,20 @@ function otherRuns({ exhaustive, kills, network, soak, differential }: Reliabili
     ]),
     rowOf(differential, (find) => [
       `the same requests to etcd ${differential.etcd}`,
-      `${grouped(find(/(\d+) answers compared/))} responses`,
+      `${grouped(find(/(\d+) answers compared in /))} responses`,
       find(/(\d+) differences$/m),
     ]),
   ];
   return [markdownTable(["run", "checked", "violations", "command"], rows)];
 }
 
-/** `find` gives the first group of a pattern in the run's summary. */
+/** `find` gives the first group of a pattern. The pattern must match once: lines of progress resemble the summary. */
 function rowOf({ command, stdout }: Printed, cellsOf: (find: (pattern: RegExp) => string) => string[]): string[] {
-  const find = (pattern: RegExp): string =>
-    pattern.exec(stdout)?.[1] ?? assert.fail(`${command} printed no ${pattern}`);
+  const find = (pattern: RegExp): string => {
+    const [match, ...others] = stdout.matchAll(new RegExp(pattern, "gm"));
+    assert(others.length === 0, `${command} printed ${pattern} more than once`);
+    return match?.[1] ?? assert.fail(`${command} printed no ${pattern}`);
+  };
   return [...cellsOf(find), `\`${command}\``];
 }
 
