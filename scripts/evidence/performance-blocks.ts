@@ -142,15 +142,17 @@ function course({ course: { command, summary } }: PerformanceResults): string[] 
         configs.flatMap(({ endToEndMedianMs }) => endToEndMedianMs ?? []),
         short,
       ),
+      [...new Set(metric("median_latency").map(({ worstTier }) => worstTier))].join(", "),
     ];
   });
   const head = [
     "configs",
     "runs passed",
     "messages, mean",
-    "configs always within their bonus",
+    "configs always with the bonus for messages",
     "failures, mean",
     "median ms",
+    "worst tiers for latency",
   ];
   return [`\`${command}\`:`, markdownTable(head, rows)];
 }
