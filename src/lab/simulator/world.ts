@@ -22,7 +22,7 @@ import { EventQueue } from "./event-queue.ts";
 import type { Choices, EndpointNames } from "./faults/choices.ts";
 import { isBoundary } from "./faults/decisions.ts";
 import { OperationTable } from "./invariants/client-rules.ts";
-import { committedMembership } from "./invariants/ground-truth.ts";
+import { committedMembership, pendingMemberships } from "./invariants/ground-truth.ts";
 import { committedPrefixIsEqual } from "./invariants/log-rules.ts";
 import { isRaftMessage, RaftInvariants, type RaftInvariantsListener } from "./invariants/raft-invariants.ts";
 import type { NodeInput, ObservedNode, WatchedReplica } from "./invariants/watched-replica.ts";
@@ -365,9 +365,9 @@ export class World
   }
 }
 
-/** The committed configuration, and every one that a surviving machine may be using. */
+/** The committed configuration, the pending ones, and every one that a surviving machine may be using. */
 function configurationsInUse({ machines, invariants }: World): Membership[] {
-  const inUse = new Set([committedMembership(invariants.truth)]);
+  const inUse = new Set([committedMembership(invariants.truth), ...pendingMemberships(invariants.truth)]);
   for (const { retired, running, durable } of machines) {
     if (retired) continue;
     inUse.add(durable.log.membershipAt(durable.log.lastIndex));

@@ -2,7 +2,7 @@
 //
 // For example, `leaderOf` keeps the leader of term 3 after that node has crashed and forgotten it. If another node ever leads term 3,
 // election safety is violated, although the two never led at the same time.
-import type { HardState, LogIndex, Membership, Term } from "../../../raft/index.ts";
+import type { Entry, HardState, LogIndex, Membership, Term } from "../../../raft/index.ts";
 import { HASH_START } from "../hash.ts";
 import { RuleBroken } from "../violation.ts";
 
@@ -35,6 +35,8 @@ export interface GroundTruth {
   readonly committed: CommittedEntry[];
   /** The committed memberships, oldest first, each from its index on. */
   readonly memberships: { readonly index: LogIndex; readonly membership: Membership }[];
+  /** By index and term: every membership entry that has left a node, for its disk or for the network. */
+  readonly membershipEntries: Map<number, Extract<Entry, { type: "membership" }>>;
 }
 
 export function newGroundTruth(nodes: readonly string[], firstMembership: Membership): GroundTruth {
@@ -48,6 +50,7 @@ export function newGroundTruth(nodes: readonly string[], firstMembership: Member
     matches: new Map(),
     committed: [],
     memberships: [{ index: 0, membership: firstMembership }],
+    membershipEntries: new Map(),
   };
 }
 
@@ -71,6 +74,14 @@ export function committedMembership(truth: GroundTruth, index = Number.POSITIVE_
   const step = truth.memberships.findLast((candidate) => candidate.index <= index);
   if (step === undefined) throw new RangeError(`no membership at index ${index}`);
   return step.membership;
+}
+
+/** The memberships that may still be committed. No log needs to hold them now: a message or an unsynced write can bring one back. */
+export function pendingMemberships({ committed, membershipEntries }: GroundTruth): Membership[] {
+  const lastTerm = committed.at(-1)?.term ?? 0;
+  return [...membershipEntries.values()]
+    .filter(({ index, term }) => index > committed.length && term >= lastTerm)
+    .map(({ membership }) => membership);
 }
 
 /** "n1 n2", or "n1 n2 and n3" in a joint configuration. */

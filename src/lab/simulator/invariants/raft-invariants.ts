@@ -13,7 +13,7 @@ import {
 } from "../../../raft/index.ts";
 import type { CoverageCounter } from "../coverage.ts";
 import * as elections from "./election-rules.ts";
-import { committedHash, type GroundTruth, newGroundTruth, replicaOf, violated } from "./ground-truth.ts";
+import { committedHash, type GroundTruth, keyOf, newGroundTruth, replicaOf, violated } from "./ground-truth.ts";
 import type { LogImage } from "./log-image.ts";
 import * as logs from "./log-rules.ts";
 import * as memberships from "./membership-rules.ts";
@@ -147,6 +147,8 @@ export class RaftInvariants {
       memberships.usesLastConfiguration(replica, running);
       memberships.oneChangeAtATime(replica, running, ready);
     }
+    for (const entry of entries)
+      if (entry.type === "membership") truth.membershipEntries.set(keyOf(entry.index, entry.term), entry);
     if (isLeader && running.ledTerm !== node.term) logs.leaderCompleteness(truth, replica, running);
     running.ledTerm = isLeader ? node.term : undefined;
     running.handedCommit = ready.committedEntries.at(-1)?.index ?? snapshot?.lastIncludedIndex ?? running.handedCommit;
