@@ -5,6 +5,8 @@ import { Client } from "../../src/client/index.ts";
 import { eventually } from "../support/eventually.ts";
 import { MemoryCluster } from "../support/memory-host.ts";
 
+const LARGE_PUT = { type: "put", request: { key: Uint8Array.of(1), value: new Uint8Array(20_000) } } as const;
+
 function clientOf({ endpoints, dial }: Pick<MemoryCluster, "endpoints" | "dial">): Client {
   return new Client({ endpoints, dialer: dial });
 }
@@ -15,6 +17,43 @@ test("each member publishes its name and client URLs before it is ready", async 
   await member.linearize();
   const published = member.cluster.members().map(({ name, clientUrls }) => `${name} ${clientUrls}`);
   assert.deepEqual(published.sort(), ["m1 http://m1:2379", "m2 http://m2:2379", "m3 http://m3:2379"]);
+});
+
+for (const change of ["members", "users"]) {
+  test(`a new cluster accepts a change of ${change} as soon as it answers a read`, async () => {
+    await using cluster = MemoryCluster.create({ size: 1 });
+    void cluster.at(0).start();
+    const { member } = cluster.at(0);
+    await member.linearize();
+    assert.equal(member.replica.isBootstrapped, false, "the test must come before the first members are in the log");
+    if (change === "members") await member.cluster.add({ peerUrls: ["http://m2:2380"], isLearner: true }, "cluster");
+    else await member.changeUsers({ type: "auth", change: { type: "role-add", role: "r" }, by: "cluster" });
+    assert.equal(member.cluster.members().length + member.auth.roles.length, 2);
+  });
+}
+
+test("writes above the quota are refused once the alarm is raised, and share one alarm", async () => {
+  await using cluster = await MemoryCluster.start({ size: 3, config: { quotaBytes: 10_000 } });
+  const { member } = cluster.at(1);
+  await member.linearize();
+  const before = member.replica.appliedIndex;
+  const put = async () => {
+    await assert.rejects(member.execute(LARGE_PUT), /database space exceeded/);
+    assert.deepEqual(member.alarms.list(), [{ memberId: member.memberId, type: "nospace" }]);
+  };
+  await Promise.all(Array.from({ length: 20 }, put));
+  await put();
+  assert.ok(member.replica.appliedIndex <= before + 2);
+
+  await member.alarms.deactivate({ memberId: member.memberId, type: "nospace" }, "cluster");
+  await put();
+});
+
+test("a write above the quota is certainly refused, also if the alarm can't be raised", async () => {
+  await using cluster = await MemoryCluster.start({ size: 1, config: { quotaBytes: 10_000 } });
+  const refused = assert.rejects(cluster.at(0).member.execute(LARGE_PUT), /database space exceeded/);
+  cluster.at(0).member.stop();
+  await refused;
 });
 
 test("acknowledged writes survive the crash of the leader, and then of all members", async () => {

@@ -66,6 +66,11 @@ export class MemoryCluster implements AsyncDisposable {
     this.#members = firstMembers.map(({ id }, at) => this.#host(at, { clusterId, memberId: id, firstMembers }));
   }
 
+  /** No member is started. */
+  static create({ size, ...options }: MemoryHostOptions & { readonly size: number }): MemoryCluster {
+    return new MemoryCluster(size, options);
+  }
+
   /** Resolves when m1 leads, and all members are ready and use the newest cluster version. */
   static async start({ size, ...options }: MemoryHostOptions & { readonly size: number }): Promise<MemoryCluster> {
     const cluster = new MemoryCluster(size, options);

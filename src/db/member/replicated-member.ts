@@ -5,6 +5,7 @@ import { authError, isAuthRefusal, type Member, type MemberStatus } from "../api
 import type { Attributed, AuthCommand, AuthState } from "../auth/index.ts";
 import type { Command, CommandResult, LeaseId, LeaseTtl, Refused, WatchableStore } from "../mvcc/index.ts";
 import {
+  type ClusterCommand,
   type Effects,
   type LeaseOutcome,
   type MemberCommand,
@@ -61,7 +62,7 @@ interface MemberCounts {
 /** etcd's timeout of a request, without the time for two elections. */
 const REQUEST_TIMEOUT_MS = 5000;
 const SWEEP_INTERVAL_MS = 100;
-const DURABLE_POLL_MS = 2;
+const POLL_MS = 2;
 
 /** A member on top of a replica. Its owner calls `deliver` with the effects of the loop that drives the replica. */
 export class ReplicatedMember implements Member {
@@ -88,6 +89,8 @@ export class ReplicatedMember implements Member {
   /** The batch that accepts reads, and the promise that they share. */
   private readBatch: { readonly id: number; readonly done: Promise<void> } | undefined;
   private readonly leaseRequests: Waiters<LeaseOutcome>;
+  /** The activation of the alarm NOSPACE that refused writes wait for. */
+  private spaceAlarm: Promise<void> | undefined;
   private readonly _leader: LeaderTracker;
   private readonly sweep: Timer;
   private compactionWaiters: (() => void)[] = [];
@@ -119,7 +122,7 @@ export class ReplicatedMember implements Member {
     this._leader = new LeaderTracker({ electionTimeoutMs: settings.electionTimeoutMs });
     this.sweep = parts.clock.every(SWEEP_INTERVAL_MS, () => this.expire());
     this.leases = { keepAlive: (id) => this.keepAlive(id), timeToLive: (id) => this.timeToLive(id) };
-    this.cluster = new ClusterRequests((command) => this.execute(command), {
+    this.cluster = new ClusterRequests((command) => this.administer(command), {
       ...parts,
       settings,
       leader: this._leader,
@@ -191,11 +194,12 @@ export class ReplicatedMember implements Member {
     const { now, answer } = proposed;
     if (answer.accepted) return this.proposals.wait(answer.id, now);
     this.counts.proposalsFailed++;
-    return Promise.reject(clusterRefusalError(answer.reason));
+    const error = clusterRefusalError(answer.reason);
+    return answer.reason === "no-space" ? this.rejectUnderAlarm(error) : Promise.reject(error);
   }
 
-  async changeUsers(command: AuthCommand & Attributed): Promise<void> {
-    await this.execute(command);
+  changeUsers(command: AuthCommand & Attributed): Promise<void> {
+    return this.administer(command);
   }
 
   onUsersChange(listener: () => void): () => void {
@@ -221,7 +225,7 @@ export class ReplicatedMember implements Member {
     await this.flush();
     while (this.watchable.store.durableAppliedIndex < appliedIndex) {
       if (this.stopped) throw stopped();
-      await sleep(this.clock, DURABLE_POLL_MS);
+      await sleep(this.clock, POLL_MS);
     }
   }
 
@@ -260,6 +264,31 @@ export class ReplicatedMember implements Member {
     this.reads.rejectAll(stopped());
     this.leaseRequests.rejectAll(stopped());
     this.releaseCompaction();
+  }
+
+  /**
+   * Executes a change of members or users. A new cluster answers reads one commit before its log names its members and
+   * its version, and would refuse the change in between.
+   */
+  private async administer(command: (ClusterCommand | AuthCommand) & Attributed): Promise<void> {
+    const deadline = this.clock.now() + this.requestTimeoutMs;
+    while (!this.replica.isBootstrapped && this.leader !== 0n && !this.stopped && this.clock.now() < deadline)
+      await sleep(this.clock, POLL_MS);
+    await this.execute(command);
+  }
+
+  /**
+   * As in etcd, a client that is told of a full store finds the alarm raised. The replica proposes the alarm too, but
+   * reports no outcome. If the alarm fails, the refusal is still true.
+   */
+  private async rejectUnderAlarm(refusal: RpcError): Promise<never> {
+    if (this.replica.alarms().some(({ type }) => type === "nospace")) throw refusal;
+    this.spaceAlarm ??= this.alarms
+      .activate({ memberId: this.memberId, type: "nospace" }, "cluster")
+      .catch(() => undefined);
+    await this.spaceAlarm;
+    this.spaceAlarm = undefined;
+    throw refusal;
   }
 
   /** Why the replica accepts no events. */

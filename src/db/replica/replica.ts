@@ -403,6 +403,10 @@ export class Replica {
   get clusterVersion(): number {
     return this.state.cluster.version;
   }
+  /** The log has named the first members. Until then the leader refuses membership changes. */
+  get isBootstrapped(): boolean {
+    return this.state.cluster.isBootstrapped;
+  }
   /** Whether a removed member had this id. Remembered from cluster version 2 on. */
   wasRemoved(id: MemberId): boolean {
     return this.state.cluster.wasRemoved(id);
