@@ -15,7 +15,11 @@ describe("the comparison of locks", { skip: skipWithout("redis-server"), concurr
     test(`${setup.name}: only the guard stops a stale write, and a killed holder's locks become free`, async () => {
       await using side = await Side.start(setup);
       const load = { workers: 2, callersPerWorker: 2, isContended: true };
-      await eventually("callers get the lock", async () => (await cycleLocks(side, load, 0.2)).perSecond > 0);
+      let seconds = 0.1;
+      await eventually("callers get the lock", async () => {
+        seconds *= 2; // only cycles that end within this time count
+        return (await cycleLocks(side, load, seconds)).perSecond > 0;
+      });
       assert.deepEqual(await pauseHolder(side), { plain: true, guarded: false });
       assert.notDeepEqual(await killHolder(side), []);
     });

@@ -202,8 +202,18 @@ describe(`etcdctl against ${product}`, { skip: skipWithout("etcdctl") }, () => {
   const succeedsSoon = (words: readonly string[]): Promise<string> =>
     eventually(`etcdctl ${words.join(" ")} succeeds`, () => ctl.prints(...words), { intervalMs: 200 });
 
+  /** `member list` isn't linearizable, so every member must agree before a test relies on it. */
+  async function listsThreeStarted(): Promise<void> {
+    for (const { name, clientUrl } of cluster.members) {
+      await eventually(`${name} lists three started members`, async () => {
+        const states = (await new Etcdctl(clientUrl).lines("member", "list")).map((line) => line.split(", ")[1]);
+        assert.deepEqual(states, ["started", "started", "started"]);
+      });
+    }
+  }
+
   test("member list, add, update, promote and remove, with a learner that catches up", async () => {
-    assert.equal((await ctl.lines("member", "list")).filter((line) => line.includes("started")).length, 3);
+    await listsThreeStarted();
     const learner = await cluster.createJoiner("m4");
     // A cluster whose members have not been connected for five seconds yet refuses changes.
     const add = ["member", "add", "m4", "--learner", `--peer-urls=${learner.peerUrl}`];
@@ -228,7 +238,7 @@ describe(`etcdctl against ${product}`, { skip: skipWithout("etcdctl") }, () => {
     assert.equal((await fourth.lines("member", "list")).length, 4);
     assert.match(await ctl.prints("member", "remove", id), /removed from cluster/);
     await learner.kill();
-    assert.equal((await ctl.lines("member", "list")).length, 3);
+    await listsThreeStarted();
     assert.match(await ctl.fails("member", "remove", id), /member not found/);
   });
 

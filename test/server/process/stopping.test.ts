@@ -84,7 +84,7 @@ test("a removed member stops cleanly while its data directory is being deleted",
   await using cluster = await Cluster.start({ product: "keelson", size: 2, flags: ["--strict-reconfig-check=false"] });
   const member = cluster.member(1);
   await using client = new Client({ endpoints: [cluster.member(0).clientUrl] });
-  const id = (await client.cluster.members()).find(({ name }) => name === member.name)?.id;
+  const id = (await client.cluster.members()).find(({ peerUrls }) => peerUrls.includes(member.peerUrl))?.id;
   assert.ok(id !== undefined);
   const inData = (name: string): string => path.join(member.dataDir, "member", name);
   for (const name of ["wal", "store"]) rmSync(inData(name), { recursive: true });
@@ -103,7 +103,7 @@ async function loseDirectory(t: TestContext, flags: readonly string[]) {
   const member = cluster.member((leader + 1) % 3);
   const client = new Client({ endpoints: [cluster.member(leader).clientUrl], requestTimeoutMs: 60_000 });
   t.after(() => client.close());
-  const id = (await client.cluster.members()).find(({ name }) => name === member.name)?.id;
+  const id = (await client.cluster.members()).find(({ peerUrls }) => peerUrls.includes(member.peerUrl))?.id;
   assert.ok(id !== undefined);
   rmSync(member.dataDir, { recursive: true, maxRetries: 10 });
   while (!member.log.includes("ENOENT")) await client.put("a", new Uint8Array(1_000_000));
