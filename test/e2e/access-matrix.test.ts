@@ -41,9 +41,14 @@ test("a secret is found in every encoding and at every alignment", () => {
     }
 });
 
+// Another Node may change HTTP, TLS and signatures, but not a member's states. One state that serves both kinds of token covers those.
+const isRepeated = process.env["KEELSON_REPEATED_TIER"] !== undefined;
+const states = isRepeated ? STATES.filter(({ name }) => name === "restored") : STATES;
+assert.notEqual(states.length, 0);
+
 describe("callers without the permission learn nothing and change nothing", { concurrency: 2 }, () => {
   let total = 0;
-  for (const { name, enter, tokenKinds } of STATES)
+  for (const { name, enter, tokenKinds } of states)
     for (const tokenKind of tokenKinds)
       test(`at a member that is ${name}, with ${tokenKind} tokens`, async (t) => {
         await using cluster = await GuardedCluster.create(tokenKind);
@@ -58,7 +63,7 @@ describe("callers without the permission learn nothing and change nothing", { co
       });
   after(() => {
     const sizes = `${RPCS.length} RPCs, ${ROUTES.length} routes, ${TRANSPORTS.length} transports`;
-    console.log(`${total} calls: ${sizes}, ${STATES.length} states`);
+    console.log(`${total} calls: ${sizes}, ${states.length} of ${STATES.length} states`);
   });
 });
 
