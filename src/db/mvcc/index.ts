@@ -47,10 +47,5 @@ export {
   type WatchResponse,
   watchResponseBytes,
 } from "./watch/watch.ts";
-export {
-  ALL_WATCHERS,
-  type StreamOptions,
-  WatchableStore,
-  type WatchMetrics,
-  WatchStream,
-} from "./watch/watchable-store.ts";
+export { ALL_WATCHERS, type StreamOptions, WatchStream } from "./watch/watch-stream.ts";
+export { WatchableStore, type WatchMetrics } from "./watch/watchable-store.ts";

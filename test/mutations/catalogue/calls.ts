@@ -44,7 +44,7 @@ export const callBugs: readonly PlantedBug[] = [
     "this.at < compactRevision",
   ]),
   callBug(337, "cancellation-empties-stream", "cancelling a watcher drops the queued events of the others", [
-    "db/mvcc/watch/watchable-store.ts",
+    "db/mvcc/watch/watch-stream.ts",
     "this.queue.filter((response) => response.watchId !== watchId)",
     "[]",
   ]),

@@ -26,7 +26,7 @@ export const watchBugs: readonly PlantedBug[] = [
       ceiling: 500,
     },
     [
-      "db/mvcc/watch/watchable-store.ts",
+      "db/mvcc/watch/watch-stream.ts",
       "next: startRevision > 0 ? startRevision : revision + 1,",
       "next: startRevision > 0 ? Math.min(startRevision, revision) : revision + 1,",
     ],
@@ -40,7 +40,7 @@ export const watchBugs: readonly PlantedBug[] = [
       ceiling: 500,
     },
     [
-      "db/mvcc/watch/watchable-store.ts",
+      "db/mvcc/watch/watch-stream.ts",
       "      this.watchable.isSynced(watcher) && (watcher.request.startRevision ?? 0) <= revision;",
       "      (watcher.request.startRevision ?? 0) <= revision;",
     ],

@@ -9,33 +9,14 @@
 //   3 reads its queue      `syncWatchers` reads revisions 7 and 8 from the history for 3, which is then synced again
 
 import type { Steps } from "../../../base/index.ts";
-import { type KeyInterval, keyInterval } from "../key-index.ts";
 import type { Applied, Command, KeyEvent } from "../requests.ts";
 import type { Revision } from "../revision.ts";
 import type { ApplyingOptions, Store } from "../store.ts";
 import { GatheredEvents, LONG_REVISION_EVENTS } from "./gathered-events.ts";
 import type { RevisionEvents } from "./history.ts";
 import { SyncedWatchers } from "./synced-watchers.ts";
-import {
-  type EventsEncoder,
-  type WatchCreated,
-  type WatcherEvent,
-  type WatchRequest,
-  type WatchResponse,
-  watchResponseBytes,
-} from "./watch.ts";
-
-/** The id of a progress response for all watchers of a stream. */
-export const ALL_WATCHERS = -1;
-
-interface Watcher {
-  readonly id: number;
-  readonly stream: WatchStream;
-  readonly range: KeyInterval;
-  readonly request: WatchRequest;
-  /** Everything that it wants below this revision has been queued. */
-  next: number;
-}
+import type { WatcherEvent } from "./watch.ts";
+import { type StreamOptions, type Watcher, WatchStream } from "./watch-stream.ts";
 
 /**
  * One pass over the history for unsynced watchers. It must end at a revision boundary, so it may span several calls of
@@ -56,17 +37,6 @@ interface Pass {
 /** Whether LONG_REVISION_EVENTS of a revision were read before this part. */
 interface Length {
   readonly isLong: boolean;
-}
-
-/** How the owner of a stream is notified. */
-export interface StreamOptions {
-  /**
-   * Called when the queue was empty and gets its first response. It is called during the change, so it must not call
-   * the store.
-   */
-  readonly onResponses?: () => void;
-  /** Lets the stream hold a long revision in little memory: see gathered-events.ts. */
-  readonly encode?: EventsEncoder;
 }
 
 /** Current counts, for metrics. */
@@ -314,126 +284,5 @@ export class WatchableStore {
     });
     this.withPrev.set(events, completed);
     return completed;
-  }
-}
-
-/** The watchers of one client stream, with one queue of responses for all of them. */
-export class WatchStream {
-  readonly encode: EventsEncoder | undefined;
-  private readonly watchable: WatchableStore;
-  private readonly bytesMax: number;
-  private readonly onResponses: (() => void) | undefined;
-  private readonly _watchers = new Map<number, Watcher>();
-  private queue: WatchResponse[] = [];
-  private queuedBytes = 0;
-  private nextId = 0;
-
-  constructor(
-    watchable: WatchableStore,
-    { bytesMax, onResponses, encode }: StreamOptions & { readonly bytesMax: number },
-  ) {
-    this.encode = encode;
-    this.watchable = watchable;
-    this.bytesMax = bytesMax;
-    this.onResponses = onResponses;
-  }
-
-  get watchers(): number {
-    return this._watchers.size;
-  }
-
-  get pendingEvents(): number {
-    let pending = 0;
-    for (const response of this.queue) {
-      if (response.type !== "events") continue;
-      pending += (response.rest ?? []).reduce((sum, { count }) => sum + count, response.events.length);
-    }
-    return pending;
-  }
-
-  get hasResponses(): boolean {
-    return this.queue.length > 0;
-  }
-
-  get writable(): boolean {
-    return this.queuedBytes < this.bytesMax;
-  }
-
-  watch(request: WatchRequest): WatchCreated {
-    const { startRevision = 0, watchId } = request;
-    const { revision } = this.watchable.store;
-    const key = request.key.length === 0 ? new Uint8Array(1) : request.key;
-    const range = keyInterval(key, request.rangeEnd);
-    if (range.to !== undefined && range.from >= range.to) return { refused: "empty-range" };
-    if (watchId !== undefined && this._watchers.has(watchId)) return { refused: "duplicate-watch-id" };
-    if (startRevision < 0) return { refused: "compacted" };
-    while (watchId === undefined && this._watchers.has(this.nextId)) this.nextId++;
-    const id = watchId ?? this.nextId++;
-    const watcher: Watcher = {
-      id,
-      stream: this,
-      range,
-      request,
-      next: startRevision > 0 ? startRevision : revision + 1,
-    };
-    this._watchers.set(id, watcher);
-    this.watchable.add(watcher);
-    return { watchId: id, revision };
-  }
-
-  /** Removes a watcher and its queued responses. False: there is none with this id. */
-  cancel(watchId: number): boolean {
-    const watcher = this._watchers.get(watchId);
-    if (watcher === undefined) return false;
-    this.watchable.remove(watcher);
-    this._watchers.delete(watchId);
-    this.queue = this.queue.filter((response) => response.watchId !== watchId);
-    this.queuedBytes = this.queue.reduce((sum, response) => sum + watchResponseBytes(response), 0);
-    return true;
-  }
-
-  /** Removes and returns all queued responses. */
-  take(): readonly WatchResponse[] {
-    const taken = this.queue;
-    if (taken.length === 0) return taken;
-    this.queue = [];
-    this.queuedBytes = 0;
-    this.watchable.checkUnsynced();
-    return taken;
-  }
-
-  /**
-   * Queues a progress response, for one watcher or for all. False if there is no watcher, if one is unsynced, or if its
-   * first revision is still to come.
-   */
-  progress(watchId: number = ALL_WATCHERS): boolean {
-    const asked = watchId === ALL_WATCHERS ? [...this._watchers.values()] : [this._watchers.get(watchId) ?? []].flat();
-    const { revision } = this.watchable.store;
-    const isUpToDate = (watcher: Watcher): boolean =>
-      this.watchable.isSynced(watcher) && (watcher.request.startRevision ?? 0) <= revision;
-    if (asked.length === 0 || !asked.every(isUpToDate)) return false;
-    this.push({ type: "progress", watchId, revision });
-    return true;
-  }
-
-  close(): void {
-    this.watchable.forget(this);
-    for (const watcher of this._watchers.values()) this.watchable.remove(watcher);
-    this._watchers.clear();
-    this.queue = [];
-    this.queuedBytes = 0;
-  }
-
-  /** For the store: queues a response. */
-  push(response: WatchResponse): void {
-    this.queue.push(response);
-    this.queuedBytes += watchResponseBytes(response);
-    if (this.queue.length === 1) this.onResponses?.();
-  }
-
-  /** For the store: ends a watcher, because what it needs next was compacted. */
-  end(watchId: number, compactRevision: number): void {
-    this._watchers.delete(watchId);
-    this.push({ type: "compacted", watchId, compactRevision });
   }
 }

@@ -1,0 +1,161 @@
+// One client's watchers and their queue of responses. watchable-store.ts fills the queue.
+import { type KeyInterval, keyInterval } from "../key-index.ts";
+import {
+  type EventsEncoder,
+  type WatchCreated,
+  type WatchRequest,
+  type WatchResponse,
+  watchResponseBytes,
+} from "./watch.ts";
+
+/** The id of a progress response for all watchers of a stream. */
+export const ALL_WATCHERS = -1;
+
+/** One watch of a stream, and its position in the history. */
+export interface Watcher {
+  readonly id: number;
+  readonly stream: WatchStream;
+  readonly range: KeyInterval;
+  readonly request: WatchRequest;
+  /** Everything that it wants below this revision has been queued. */
+  next: number;
+}
+
+/** How the owner of a stream is notified. */
+export interface StreamOptions {
+  /**
+   * Called when the queue was empty and gets its first response. It is called during the change, so it must not call
+   * the store.
+   */
+  readonly onResponses?: () => void;
+  /** Lets the stream hold a long revision in little memory: see gathered-events.ts. */
+  readonly encode?: EventsEncoder;
+}
+
+/** What a stream needs of WatchableStore. */
+interface Watchable {
+  readonly store: { readonly revision: number };
+  add(watcher: Watcher): void;
+  remove(watcher: Watcher): void;
+  isSynced(watcher: Watcher): boolean;
+  checkUnsynced(): void;
+  forget(stream: WatchStream): void;
+}
+
+/** The watchers of one client stream, with one queue of responses for all of them. */
+export class WatchStream {
+  readonly encode: EventsEncoder | undefined;
+  private readonly watchable: Watchable;
+  private readonly bytesMax: number;
+  private readonly onResponses: (() => void) | undefined;
+  private readonly _watchers = new Map<number, Watcher>();
+  private queue: WatchResponse[] = [];
+  private queuedBytes = 0;
+  private nextId = 0;
+
+  constructor(watchable: Watchable, { bytesMax, onResponses, encode }: StreamOptions & { readonly bytesMax: number }) {
+    this.encode = encode;
+    this.watchable = watchable;
+    this.bytesMax = bytesMax;
+    this.onResponses = onResponses;
+  }
+
+  get watchers(): number {
+    return this._watchers.size;
+  }
+
+  get pendingEvents(): number {
+    let pending = 0;
+    for (const response of this.queue) {
+      if (response.type !== "events") continue;
+      pending += (response.rest ?? []).reduce((sum, { count }) => sum + count, response.events.length);
+    }
+    return pending;
+  }
+
+  get hasResponses(): boolean {
+    return this.queue.length > 0;
+  }
+
+  get writable(): boolean {
+    return this.queuedBytes < this.bytesMax;
+  }
+
+  watch(request: WatchRequest): WatchCreated {
+    const { startRevision = 0, watchId } = request;
+    const { revision } = this.watchable.store;
+    const key = request.key.length === 0 ? new Uint8Array(1) : request.key;
+    const range = keyInterval(key, request.rangeEnd);
+    if (range.to !== undefined && range.from >= range.to) return { refused: "empty-range" };
+    if (watchId !== undefined && this._watchers.has(watchId)) return { refused: "duplicate-watch-id" };
+    if (startRevision < 0) return { refused: "compacted" };
+    while (watchId === undefined && this._watchers.has(this.nextId)) this.nextId++;
+    const id = watchId ?? this.nextId++;
+    const watcher: Watcher = {
+      id,
+      stream: this,
+      range,
+      request,
+      next: startRevision > 0 ? startRevision : revision + 1,
+    };
+    this._watchers.set(id, watcher);
+    this.watchable.add(watcher);
+    return { watchId: id, revision };
+  }
+
+  /** Removes a watcher and its queued responses. False: there is none with this id. */
+  cancel(watchId: number): boolean {
+    const watcher = this._watchers.get(watchId);
+    if (watcher === undefined) return false;
+    this.watchable.remove(watcher);
+    this._watchers.delete(watchId);
+    this.queue = this.queue.filter((response) => response.watchId !== watchId);
+    this.queuedBytes = this.queue.reduce((sum, response) => sum + watchResponseBytes(response), 0);
+    return true;
+  }
+
+  /** Removes and returns all queued responses. */
+  take(): readonly WatchResponse[] {
+    const taken = this.queue;
+    if (taken.length === 0) return taken;
+    this.queue = [];
+    this.queuedBytes = 0;
+    this.watchable.checkUnsynced();
+    return taken;
+  }
+
+  /**
+   * Queues a progress response, for one watcher or for all. False if there is no watcher, if one is unsynced, or if its
+   * first revision is still to come.
+   */
+  progress(watchId: number = ALL_WATCHERS): boolean {
+    const asked = watchId === ALL_WATCHERS ? [...this._watchers.values()] : [this._watchers.get(watchId) ?? []].flat();
+    const { revision } = this.watchable.store;
+    const isUpToDate = (watcher: Watcher): boolean =>
+      this.watchable.isSynced(watcher) && (watcher.request.startRevision ?? 0) <= revision;
+    if (asked.length === 0 || !asked.every(isUpToDate)) return false;
+    this.push({ type: "progress", watchId, revision });
+    return true;
+  }
+
+  close(): void {
+    this.watchable.forget(this);
+    for (const watcher of this._watchers.values()) this.watchable.remove(watcher);
+    this._watchers.clear();
+    this.queue = [];
+    this.queuedBytes = 0;
+  }
+
+  /** For the store: queues a response. */
+  push(response: WatchResponse): void {
+    this.queue.push(response);
+    this.queuedBytes += watchResponseBytes(response);
+    if (this.queue.length === 1) this.onResponses?.();
+  }
+
+  /** For the store: ends a watcher, because what it needs next was compacted. */
+  end(watchId: number, compactRevision: number): void {
+    this._watchers.delete(watchId);
+    this.push({ type: "compacted", watchId, compactRevision });
+  }
+}
