@@ -8,14 +8,20 @@ interface Check {
   readonly command: readonly [string, ...string[]];
 }
 
+/**
+ * Both versions of TypeScript name their program `tsc`, so only the path selects one. Several threads would each check
+ * the shared types again, while the other checks already keep the cores busy.
+ */
+const TSC = ["node", "node_modules/typescript-7/bin/tsc", "--singleThreaded"] as const;
+
 const CHECKS: readonly Check[] = [
   {
     name: "format and lint",
     command: ["biome", "ci", "--error-on-warnings", "--max-diagnostics=100", "--colors=off", "."],
   },
-  { name: "types", command: ["tsc", "-p", "tsconfig.json"] },
-  { name: "types of the pure folders", command: ["tsc", "-p", "tsconfig.pure.json"] },
-  { name: "types of the pages", command: ["tsc", "-p", "web/tsconfig.json"] },
+  { name: "types", command: [...TSC, "-p", "tsconfig.json"] },
+  { name: "types of the pure folders", command: [...TSC, "-p", "tsconfig.pure.json"] },
+  { name: "types of the pages", command: [...TSC, "-p", "web/tsconfig.json"] },
   { name: "import direction", command: ["node", "scripts/check-imports.ts"] },
   { name: "dead code", command: ["knip", "--no-progress"] },
 ];
@@ -23,12 +29,8 @@ const CHECKS: readonly Check[] = [
 const root = path.dirname(import.meta.dirname);
 const binaries = path.join(root, "node_modules", ".bin");
 
-const results = await Promise.all(CHECKS.map(run));
-for (const { check, passed, output, seconds } of results) {
-  console.log(`${passed ? "ok    " : "FAILED"} ${check.name} (${seconds.toFixed(1)} s)`);
-  if (!passed) console.log(output);
-}
-if (results.some(({ passed }) => !passed)) {
+const results = await Promise.all(CHECKS.map((check) => run(check).then(report)));
+if (results.includes(false)) {
   console.log("check failed; `npm run fix` formats and repairs what a machine can");
   process.exitCode = 1;
 }
@@ -38,6 +40,13 @@ interface Result {
   readonly passed: boolean;
   readonly output: string;
   readonly seconds: number;
+}
+
+/** Prints a result, and returns whether the check passed. */
+function report({ check, passed, output, seconds }: Result): boolean {
+  console.log(`${passed ? "ok    " : "FAILED"} ${check.name} (${seconds.toFixed(1)} s)`);
+  if (!passed) console.log(output);
+  return passed;
 }
 
 function run(check: Check): Promise<Result> {

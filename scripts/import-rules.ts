@@ -127,21 +127,6 @@ const MAY_USE_NODE = [
   "cli",
 ];
 
-/** Packages whose code is bundled (scripts/bundle/main.mjs): users do not install them. The others for development are tools. */
-const BUNDLED = [
-  "@peculiar/x509",
-  "cli-table3",
-  "commander",
-  "jose",
-  "pino",
-  "prom-client",
-  "reflect-metadata",
-  "sorted-btree",
-  "ws",
-  "yaml",
-  "zod",
-];
-
 /** All other layers are pure. `npm run fix` copies this list to the linter and the compiler. */
 export const PURE_FOLDERS: readonly string[] = LAYERS.filter((folder) => !MAY_USE_NODE.includes(folder));
 
@@ -254,7 +239,7 @@ function forbidden(): NonNullable<IConfiguration["forbidden"]> {
       from: { path: "^src/", pathNot: TEST },
       to: {
         dependencyTypes: ["npm-dev", "npm-no-pkg", "npm-unknown"],
-        pathNot: `node_modules/(@types/(node|ws)|${BUNDLED.join("|")})/`,
+        pathNot: "node_modules/@types/(node|ws)/",
       },
     },
     {

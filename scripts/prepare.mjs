@@ -23,6 +23,6 @@ if (isClone()) {
   spawnSync(process.execPath, ["scripts/bundle/main.mjs", "--clone"], { cwd: root });
 } else {
   // For a global installation npm does not install the compiler.
-  if (!existsSync(path.join(root, "node_modules", "typescript"))) npm("ci --include=dev --ignore-scripts");
+  if (!existsSync(path.join(root, "node_modules", "typescript-7"))) npm("ci --include=dev --ignore-scripts");
   npm("run build");
 }

@@ -10,6 +10,7 @@ import { ROOT } from "./support/repository.ts";
 import { temporaryDirectory } from "./support/temporary-directory.ts";
 
 const binaries = path.join(ROOT, "node_modules", ".bin");
+const tsc = path.join(ROOT, "node_modules/typescript-7/bin/tsc");
 
 /** Writes `files`, which maps paths to texts, into a new directory, and returns that. */
 function treeOf(files: Readonly<Record<string, string>>): string {
@@ -116,7 +117,7 @@ test("a default export is refused", () => {
 
 test("the types of all pure folders are checked without Node", () => {
   const words = ["-p", "tsconfig.pure.json", "--showConfig"];
-  const { stdout } = spawnSync(path.join(binaries, "tsc"), words, { cwd: ROOT, encoding: "utf8" });
+  const { stdout } = spawnSync(tsc, words, { cwd: ROOT, encoding: "utf8" });
   const { include } = JSON.parse(stdout) as { readonly include: readonly string[] };
   assert.deepEqual(
     new Set(include),
@@ -130,7 +131,7 @@ test("the types of the pure folders know no Node", () => {
   const names = ["process", "setTimeout", "console", "Buffer"];
   const planted = `export const one: number = 1;\nexport const all: unknown[] = [${names.join(", ")}];\n`;
   const tree = treeOf({ "tsconfig.json": JSON.stringify(config), "planted.mts": planted });
-  const { stdout } = spawnSync(path.join(binaries, "tsc"), ["-p", tree], { encoding: "utf8" });
+  const { stdout } = spawnSync(tsc, ["-p", tree], { encoding: "utf8" });
   const errors = stdout.trim().split("\n");
   assert.deepEqual(
     errors.map((error) => /Cannot find name '(\w+)'/.exec(error)?.[1] ?? error),

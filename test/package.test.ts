@@ -97,7 +97,7 @@ function typeCheck(text: string, resolution: { readonly module: string; readonly
   };
   writeFileSync(path.join(project, "consumer.ts"), text);
   writeFileSync(path.join(project, "tsconfig.json"), JSON.stringify({ compilerOptions, files: ["consumer.ts"] }));
-  run("tsc", ["-p", "tsconfig.json"], project);
+  run(path.join(ROOT, "node_modules/typescript/bin/tsc"), ["-p", "tsconfig.json"], project);
 }
 
 const NODENEXT = { module: "nodenext", moduleResolution: "nodenext" };

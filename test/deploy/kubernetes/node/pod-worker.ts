@@ -11,7 +11,7 @@ import { type Pod, type PodSpec, type Probe, podSpecSchema } from "./pod-spec.ts
 import type { Storage } from "./storage.ts";
 
 /** The only image that the nodes have. */
-const IMAGE_NAME = "keelson:0.2.0";
+const IMAGE_NAME = "keelson:0.3.0";
 const KILLED_STATUS = 137;
 const RESTART_PAUSE_MS = 1000;
 
