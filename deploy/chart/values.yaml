@@ -113,7 +113,7 @@ jobResources:
 # Set 0 for a single member: it has no peer to find.
 dnsCacheSeconds: 30
 
-# Listen on IPv6 as well. Required if a pod's first address is IPv6.
+# Listen on [::] instead of 0.0.0.0. Images before 0.3.0 need this if a pod's first address is IPv6.
 ipv6: false
 
 # Both are part of the members' addresses, so set them at the install only.

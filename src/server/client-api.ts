@@ -57,7 +57,7 @@ export async function openClientSide(
   resources: AsyncDisposableStack,
 ): Promise<ClientSide> {
   const security = resources.adopt(await Security.open(config, options.log), (opened) => opened.close());
-  const ports = await openPorts(config, security, resources);
+  const ports = await openPorts(config, security, resources, options.log);
   const monitoring = new Monitoring(config, { ...options, security });
   return { security, monitoring, api: new ClientApi({ ...options, config, ports, monitoring }) };
 }

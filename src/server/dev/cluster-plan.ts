@@ -1,10 +1,10 @@
 // The plan of the cluster that `keelson dev` runs: the names, ports, directories and flags of its three members.
 import { existsSync, mkdirSync, readFileSync, writeFileSync } from "node:fs";
-import { createServer } from "node:net";
 import path from "node:path";
 import * as z from "zod";
 import { messageOf } from "../../base/index.ts";
 import { ServerConfigError } from "../config/config-error.ts";
+import { listenError } from "../ports/listen-error.ts";
 import { certificateFiles } from "./dev-certificates.ts";
 
 export interface PlannedMember {
@@ -143,12 +143,8 @@ async function freeBasePort(): Promise<number> {
   return 12_379;
 }
 
-function isFree(port: number): Promise<boolean> {
-  const server = createServer();
-  return new Promise((resolve) => {
-    server.once("error", () => resolve(false));
-    server.listen({ host: "127.0.0.1", port }, () => server.close(() => resolve(true)));
-  });
+async function isFree(port: number): Promise<boolean> {
+  return (await listenError({ host: "127.0.0.1", port })) === undefined;
 }
 
 function isAlive(pid: number): boolean {

@@ -35,6 +35,7 @@ import { ServerConfigError } from "../config/config-error.ts";
 import type { ServerConfig } from "../config/server-config.ts";
 import { isSecure } from "../config/values.ts";
 import type { Logger } from "../log/log.ts";
+import { withIpv6 } from "../ports/dual-stack.ts";
 import { removeStaleSocket } from "../ports/stale-socket.ts";
 import { RefusalLog } from "../tls/index.ts";
 import { answerToPost, requestTransfer } from "./leader-transfer.ts";
@@ -118,9 +119,10 @@ export class Peers implements MemberPeers {
         get memberId() {
           return nodeIdOf(self.identity.memberId);
         },
-        listen: config.listenPeerUrls.map((endpoint) => ({
+        listen: (await withIpv6(config.listenPeerUrls, log)).map((endpoint) => ({
           host: endpoint.host === "localhost" ? "127.0.0.1" : endpoint.host,
           port: endpoint.port,
+          ipv6Only: endpoint.ipv6Only,
           isSecure: isSecure(endpoint),
           socketFile: endpoint.socketFile,
         })),

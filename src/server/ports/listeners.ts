@@ -3,9 +3,10 @@
 import { createServer, type Server, type Socket } from "node:net";
 import { ServerConfigError } from "../config/config-error.ts";
 import type { FlagName } from "../config/flags.ts";
-import { isSecure, type ParsedUrl } from "../config/values.ts";
+import { isSecure } from "../config/values.ts";
 import { openFilesMax } from "../process/open-files.ts";
 import type { SecureSockets } from "../tls/index.ts";
+import type { ListenUrl } from "./dual-stack.ts";
 import { removeStaleSocket } from "./stale-socket.ts";
 
 const REASONS: Readonly<Record<string, string>> = {
@@ -22,6 +23,9 @@ const noCertificate = (flag: FlagName): string =>
 
 /** TCP keep-alive: a client that disappears is noticed a little later than this. */
 const KEEPALIVE_MS = 30_000;
+
+/** The kernel lowers this to its own limit, which Go uses too. Node's default of 511 overflows after a failover. */
+const BACKLOG = 65_535;
 
 /** Descriptors reserved for files and peers: a member that can't open its next log file must stop. */
 const RESERVED_FILES = 150;
@@ -64,7 +68,7 @@ export class Listeners {
 
   /** Opens all of `endpoints`, or none: throws ServerConfigError with the flag, the URL and the reason. */
   static async open(
-    endpoints: readonly ParsedUrl[],
+    endpoints: readonly ListenUrl[],
     flag: FlagName,
     { tls, protocols = ["h2", "http/1.1"], connectionsMax = connectionsAllowed() }: ListenersOptions = {},
   ): Promise<Listeners> {
@@ -141,8 +145,8 @@ export class Listeners {
 }
 
 /** As in etcd, http:// and https:// URLs may share a port: the first byte of a connection identifies its protocol. */
-function byAddress(endpoints: readonly ParsedUrl[]): readonly (readonly [ParsedUrl, ...ParsedUrl[]])[] {
-  const groups = new Map<unknown, [ParsedUrl, ...ParsedUrl[]]>();
+function byAddress(endpoints: readonly ListenUrl[]): readonly (readonly [ListenUrl, ...ListenUrl[]])[] {
+  const groups = new Map<unknown, [ListenUrl, ...ListenUrl[]]>();
   for (const endpoint of endpoints) {
     const { host, port, socketFile } = endpoint;
     const isAnyPort = port === 0 && socketFile === undefined;
@@ -154,7 +158,7 @@ function byAddress(endpoints: readonly ParsedUrl[]): readonly (readonly [ParsedU
   return [...groups.values()];
 }
 
-async function open({ url, host, port, socketFile }: ParsedUrl, flag: FlagName): Promise<Server> {
+async function open({ url, host, port, ipv6Only, socketFile }: ListenUrl, flag: FlagName): Promise<Server> {
   if (socketFile !== undefined) await removeStaleSocket(socketFile);
   const server = createServer({ noDelay: true, keepAlive: true, keepAliveInitialDelay: KEEPALIVE_MS });
   return new Promise((resolve, reject) => {
@@ -166,7 +170,9 @@ async function open({ url, host, port, socketFile }: ParsedUrl, flag: FlagName):
     });
     // As in Go, localhost is 127.0.0.1: clients connect to that.
     const address =
-      socketFile === undefined ? { host: host === "localhost" ? "127.0.0.1" : host, port } : { path: socketFile };
-    server.listen(address, () => resolve(server));
+      socketFile === undefined
+        ? { host: host === "localhost" ? "127.0.0.1" : host, port, ipv6Only }
+        : { path: socketFile };
+    server.listen({ ...address, backlog: BACKLOG }, () => resolve(server));
   });
 }

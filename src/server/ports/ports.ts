@@ -1,6 +1,8 @@
 // The client ports and the metrics ports.
 import type { ServerConfig } from "../config/server-config.ts";
+import type { Logger } from "../log/log.ts";
 import type { Security } from "../tls/index.ts";
+import { withIpv6 } from "./dual-stack.ts";
 import { Listeners } from "./listeners.ts";
 
 /** The ports for clients, and those of --listen-metrics-urls. */
@@ -17,10 +19,11 @@ export async function openPorts(
   config: ServerConfig,
   { clients: tls }: Security,
   parts: AsyncDisposableStack,
+  log: Pick<Logger, "warn">,
 ): Promise<ClientPorts> {
-  const clients = await Listeners.open(config.listenClientUrls, "listen-client-urls", { tls });
+  const clients = await Listeners.open(await withIpv6(config.listenClientUrls, log), "listen-client-urls", { tls });
   parts.defer(() => clients.close());
-  const metrics = await Listeners.open(config.listenMetricsUrls, "listen-metrics-urls", {
+  const metrics = await Listeners.open(await withIpv6(config.listenMetricsUrls, log), "listen-metrics-urls", {
     tls,
     protocols: ["http/1.1"],
     connectionsMax: METRICS_CONNECTIONS_MAX,

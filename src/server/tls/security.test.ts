@@ -52,7 +52,7 @@ async function start(t: TestContext, log: Logger, flags: readonly string[]) {
   t.after(() => security.close());
   const parts = new AsyncDisposableStack();
   t.after(() => parts.disposeAsync());
-  const ports = await openPorts(config, security, parts);
+  const ports = await openPorts(config, security, parts, log);
   for (const listeners of [ports.clients, ports.metrics]) listeners.accept((socket) => socket.write("hello"));
   return { security, ports: [...ports.clients.ports, ...ports.metrics.ports] };
 }

@@ -11,6 +11,8 @@ export const TCP_OPTIONS = { noDelay: true, keepAlive: true, keepAliveInitialDel
 export interface Address {
   readonly host: string;
   readonly port: number;
+  /** For listening on "::": leaves IPv4 to another socket. */
+  readonly ipv6Only?: boolean | undefined;
   /** An https:// URL. */
   readonly isSecure?: boolean;
   /** The file of a Unix socket; host and port are then empty and 0. */
@@ -36,7 +38,7 @@ export const TCP_SOCKETS: PeerSockets = {
     if (socketFile !== undefined) return net.connect({ path: socketFile }, ready);
     return withLookup((lookup) => net.connect({ host, port, ...lookup, ...TCP_OPTIONS }, ready));
   },
-  listen: ({ host, port, socketFile }, accepted) =>
+  listen: ({ host, port, ipv6Only, socketFile }, accepted) =>
     new Promise((resolve, reject) => {
       const server = net.createServer(TCP_OPTIONS, accepted);
       server.maxConnections = CONNECTIONS_MAX;
@@ -47,7 +49,7 @@ export const TCP_SOCKETS: PeerSockets = {
         const where = socketFile ?? `${host}:${port}`;
         reject(new ListenError(`cannot listen on ${where} for peers: ${why}`, { cause: error }));
       });
-      server.listen(socketFile === undefined ? { host, port } : { path: socketFile }, () => resolve(server));
+      server.listen(socketFile === undefined ? { host, port, ipv6Only } : { path: socketFile }, () => resolve(server));
     }),
 };
 

@@ -1,0 +1,37 @@
+// The IPv6 half of 0.0.0.0. In Go, and so in etcd, that address means every address of both families.
+//
+// IPv6 gets a socket of its own. On a shared one, IPv4 clients would appear in the logs as ::ffff:10.0.0.1, and a port
+// that is taken for IPv6 only would keep the member from starting.
+import { isIPv6 } from "node:net";
+import type { ParsedUrl } from "../config/values.ts";
+import type { Logger } from "../log/log.ts";
+import { listenError } from "./listen-error.ts";
+
+/** A URL to listen on. */
+export interface ListenUrl extends ParsedUrl {
+  /** With the host "::": leaves IPv4 to another socket. */
+  readonly ipv6Only?: boolean;
+}
+
+const ALL_OF_IPV6 = { host: "::", ipv6Only: true };
+
+/** The errors of a machine that has no IPv6. */
+const UNSUPPORTED = ["EAFNOSUPPORT", "EPROTONOSUPPORT", "EADDRNOTAVAIL"];
+
+/**
+ * The URLs, followed by an IPv6 twin of each that has 0.0.0.0 and a fixed port. There is no twin if another URL names an
+ * IPv6 address for that port, or if the machine has no IPv6. Any other reason is logged.
+ */
+export async function withIpv6(urls: readonly ParsedUrl[], log: Pick<Logger, "warn">): Promise<readonly ListenUrl[]> {
+  const twins: ListenUrl[] = [];
+  for (const wildcard of urls.filter(({ host, port }) => host === "0.0.0.0" && port !== 0)) {
+    const { url, host, port } = wildcard;
+    if (urls.some((other) => other.port === port && isIPv6(other.host))) continue;
+    const error = await listenError({ ...ALL_OF_IPV6, port });
+    if (error === undefined) twins.push({ ...wildcard, ...ALL_OF_IPV6 });
+    // If IPv4 fails as well, the member stops with that error.
+    else if (!UNSUPPORTED.includes(error.code ?? "") && (await listenError({ host, port })) === undefined)
+      log.warn({ url, error: error.message }, "cannot listen on IPv6; this URL is served over IPv4 only");
+  }
+  return [...urls, ...twins];
+}
