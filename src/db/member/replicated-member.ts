@@ -15,6 +15,7 @@ import {
   type Replica,
 } from "../replica/index.ts";
 import { ClusterRequests, type ClusterSettings } from "./cluster-requests.ts";
+import type { MemberConfig } from "./config.ts";
 import type { FirstCatchUp } from "./duties/first-catch-up.ts";
 import {
   clusterRefusalError,
@@ -45,7 +46,7 @@ interface MemberParts {
   readonly firstCatchUp?: Pick<FirstCatchUp, "isDone" | "awaited"> | undefined;
 }
 
-interface MemberSettings extends ClusterSettings {
+interface MemberSettings extends ClusterSettings, Pick<MemberConfig, "name" | "advertiseClientUrls"> {
   readonly quotaBytes: number;
   /** Set for a member that only serves its data. `isAlone`: no other member has a vote, so its data is complete. */
   readonly readOnly?: { readonly isAlone: boolean };
@@ -169,6 +170,14 @@ export class ReplicatedMember implements Member {
   async awaitCatchUp(): Promise<void> {
     await this.replay.awaited;
     await this.firstCatchUp?.awaited;
+  }
+
+  /** Whether the cluster has yet to learn this member's name and client URLs. A read-only member never sends them. */
+  get isPublishing(): boolean {
+    const { name, advertiseClientUrls, readOnly } = this.settings;
+    if (readOnly !== undefined) return false;
+    const own = this.cluster.members().find(({ id }) => id === this.memberId);
+    return own?.name !== name || own.clientUrls.join() !== advertiseClientUrls.join();
   }
 
   status(): MemberStatus {

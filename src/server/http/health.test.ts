@@ -15,6 +15,7 @@ function member(
     leader,
     isLearner,
     isCatchingUp,
+    isPublishing: false,
     awaitCatchUp: () => Promise.resolve(),
   };
 }
@@ -76,4 +77,11 @@ test("a member that has never caught up is alive, but neither healthy nor ready"
   assert.equal((await probe(joining, { path: "/livez", query: query("") }))?.status, 200);
   assert.equal((await probe(joining, { path: "/readyz", query: query("") }))?.status, 503);
   assert.match((await health(joining, query(""))).body, /has not caught up/);
+});
+
+test("a member that the cluster doesn't list with its client URLs is alive, but neither healthy nor ready", async () => {
+  const nameless = { ...member(), isPublishing: true };
+  assert.match((await health(nameless, query(""))).body, /"false".*has not published its name and client URLs/);
+  assert.equal((await probe(nameless, { path: "/readyz", query: query("") }))?.status, 503);
+  assert.equal((await probe(nameless, { path: "/livez", query: query("") }))?.status, 200);
 });

@@ -7,6 +7,8 @@ import type { AlarmType } from "../../db/replica/index.ts";
 /** The part of a member that the checks use. */
 export type CheckedMember = Pick<Member, "leader" | "isLearner" | "isCatchingUp" | "awaitCatchUp" | "linearize"> & {
   readonly alarms: Pick<Member["alarms"], "list">;
+  /** See ReplicatedMember.isPublishing. */
+  readonly isPublishing: boolean;
 };
 
 /** A member that is still starting: alive, but not ready. */
@@ -118,11 +120,12 @@ function check(
   return root === "/readyz" && isRead ? member.startupReason : undefined;
 }
 
-/** Rejects if a client's linearizable read would. */
+/** Rejects if a client's linearizable read would, or if a client wouldn't find this member in the member list. */
 async function readLinearizably(member: CheckedMember): Promise<void> {
   await member.linearize();
   await member.awaitCatchUp();
   if (member.isCatchingUp) throw new Error("the member has not caught up with the cluster yet");
+  if (member.isPublishing) throw new Error("the member has not published its name and client URLs yet");
 }
 
 async function failureOf(promise: Promise<unknown>): Promise<string | undefined> {

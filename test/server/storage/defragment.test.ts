@@ -32,7 +32,14 @@ test("defragmenting waits for a long command and its commit, instead of doing th
         },
       },
     },
-    { electionTimeoutMs: 1000, quotaBytes: 0, initialClusterToken: "", strictReconfigCheck: true },
+    {
+      name: "m1",
+      advertiseClientUrls: [],
+      electionTimeoutMs: 1000,
+      quotaBytes: 0,
+      initialClusterToken: "",
+      strictReconfigCheck: true,
+    },
   );
   const defragmented = member.maintenance.defragment();
   for (let turn = 0; turn < 20; turn++) await nextTurn();

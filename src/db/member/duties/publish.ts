@@ -19,15 +19,10 @@ export async function publish(
   while (!signal.aborted) {
     try {
       await member.linearize();
-      if (isPublished(member, { name, clientUrls })) return;
+      if (!member.isPublishing) return;
       await member.execute({ type: "member-publish", id: member.memberId, name, clientUrls });
     } catch {
       await sleep(clock, RETRY_MS, signal); // no leader, or a slow one
     }
   }
-}
-
-function isPublished({ cluster, memberId }: ReplicatedMember, { name, clientUrls }: Attributes): boolean {
-  const own = cluster.members().find(({ id }) => id === memberId);
-  return own !== undefined && own.name === name && own.clientUrls.join() === clientUrls.join();
 }
