@@ -2,7 +2,7 @@
 import { ClientStream, type ResponseListener, type StreamEnd } from "./client-stream.ts";
 import { BaseConnection, type CommonOptions } from "./connection.ts";
 import { KIND } from "./field-rules.ts";
-import { ConnectionError, ERROR, FRAME, PREFACE, SETTING } from "./frames.ts";
+import { ConnectionError, ERROR, PREFACE, SETTING, STREAM_ID_MAX } from "./frames.ts";
 import type { Headers } from "./header-reader.ts";
 
 export interface ClientConnectionOptions extends CommonOptions {
@@ -11,10 +11,6 @@ export interface ClientConnectionOptions extends CommonOptions {
   /** A stream has ended, for any reason. */
   readonly closed: (stream: ClientStream) => void;
 }
-
-/** Ids are odd and below 2^31. */
-const STREAM_ID_MAX = 0x7fff_ffff;
-const PING_PAYLOAD = new Uint8Array(8);
 
 export class ClientConnection extends BaseConnection<ClientStream> {
   private readonly options: ClientConnectionOptions;
@@ -68,7 +64,7 @@ export class ClientConnection extends BaseConnection<ClientStream> {
   /** Makes the server send something, whatever else it does. */
   ping(): void {
     this._isPingPending = true;
-    this.sender.frame(FRAME.ping, { flags: 0, stream: 0 }, PING_PAYLOAD);
+    this.sender.ping();
   }
 
   lost(): void {

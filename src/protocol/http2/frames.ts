@@ -47,6 +47,7 @@ export const DEFAULT_WINDOW_BYTES = 65_535;
 export const DEFAULT_FRAME_BYTES_MAX = 16_384;
 export const FRAME_BYTES_LIMIT = 16_777_215;
 export const WINDOW_BYTES_LIMIT = 0x7fff_ffff;
+export const STREAM_ID_MAX = 0x7fff_ffff;
 
 /** The client connection preface (§3.4). */
 export const PREFACE = Uint8Array.from("PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n", (character) => character.charCodeAt(0));

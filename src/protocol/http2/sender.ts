@@ -199,6 +199,10 @@ export class Sender implements StreamPort {
     this.frame(FRAME.goAway, { flags: 0, stream: 0 }, payload);
   }
 
+  ping(): void {
+    this.frame(FRAME.ping, { flags: 0, stream: 0 }, new Uint8Array(8));
+  }
+
   /** Answers a SETTINGS or a PING. */
   acknowledge(type: number, payload: Uint8Array): void {
     this.control(type, { flags: FLAG.ack, stream: 0 }, payload);

@@ -2,7 +2,7 @@
 import { BaseConnection, type CommonOptions } from "./connection.ts";
 import { EarlyEnds } from "./early-ends.ts";
 import { areTrailers, contentLength, isRequest } from "./field-rules.ts";
-import { ConnectionError, ERROR, SETTING } from "./frames.ts";
+import { ConnectionError, ERROR, SETTING, STREAM_ID_MAX } from "./frames.ts";
 import type { Headers } from "./header-reader.ts";
 import { encodeHeaders } from "./hpack/encoder.ts";
 import type { HeaderField } from "./hpack/static-table.ts";
@@ -32,6 +32,7 @@ export class ServerConnection extends BaseConnection<ServerStream> {
   private complete: ServerStream[] = [];
   /** Streams that a client has reset unanswered, less its completed calls. */
   private abandoned = 0;
+  private isShutdownAnnounced = false;
   private readonly earlyEnds = new EarlyEnds();
 
   constructor(options: ServerOptions) {
@@ -52,6 +53,17 @@ export class ServerConnection extends BaseConnection<ServerStream> {
     this.complete = [];
     for (const stream of complete) if (!stream.isOver) stream.listener?.ended();
     return true;
+  }
+
+  /**
+   * §6.8: asks the client to open no more streams, but accepts those that are in flight, which not every client would
+   * retry. They have all arrived when the client has answered a ping, and `goAway` follows then.
+   */
+  announceShutdown(): void {
+    if (this.state !== "open" || this.isShutdownAnnounced) return;
+    this.isShutdownAnnounced = true;
+    this.sender.goAway(STREAM_ID_MAX, ERROR.none, "");
+    this.sender.ping();
   }
 
   /** Accepts no new streams; the open ones continue. */
@@ -150,6 +162,10 @@ export class ServerConnection extends BaseConnection<ServerStream> {
   /** The client opens no more streams; the open ones continue. */
   protected goAwayReceived(): void {
     if (this.state === "open") this.state = "going-away";
+  }
+
+  protected override pingAcknowledged(): void {
+    if (this.isShutdownAnnounced) this.goAway();
   }
 
   protected setting(id: number, value: number): void {

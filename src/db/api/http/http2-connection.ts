@@ -116,10 +116,10 @@ export class Http2Connection {
     this.scheduleWrite();
   }
 
-  /** Accepts no new calls, and closes the connection when the open ones have ended. */
+  /** Asks the client to start no more calls, and closes the connection when the open ones have ended. */
   close(): void {
     this.completeHandshake();
-    this.connection.goAway();
+    this.connection.announceShutdown();
     this.scheduleWrite();
   }
 
