@@ -1,14 +1,10 @@
 // Some of the tests against etcd once more, with etcd 3.5. They start the etcd and the etcdctl that come first on the PATH: here those of 3.5.
-import { existsSync } from "node:fs";
 import path from "node:path";
-import { describe, test } from "node:test";
-import { ETCD_35 } from "../support/system-programs.ts";
+import { describe } from "node:test";
+import { ETCD_35, skipWithoutEtcd35 } from "../support/system-programs.ts";
 
 const FILES = ["differential/keelson", "etcd-directory", "clients/snapshot", "history", "clients/grpc-proxy"];
 
-if (existsSync(ETCD_35)) {
-  process.env["PATH"] = [ETCD_35, process.env["PATH"]].join(path.delimiter);
-  for (const file of FILES) void describe(`${file} with etcd 3.5`, () => import(`./${file}.test.ts`));
-} else {
-  test("with etcd 3.5", { skip: `${ETCD_35} not found; on Debian: .ci/from-testing etcd-3.5` }, () => {});
-}
+process.env["PATH"] = [ETCD_35, process.env["PATH"]].join(path.delimiter);
+for (const file of FILES)
+  void describe(`${file} with etcd 3.5`, { skip: skipWithoutEtcd35() }, () => import(`./${file}.test.ts`));

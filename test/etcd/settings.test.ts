@@ -2,14 +2,14 @@
 import assert from "node:assert/strict";
 import { spawn } from "node:child_process";
 import { once } from "node:events";
-import { existsSync, writeFileSync } from "node:fs";
+import { writeFileSync } from "node:fs";
 import path from "node:path";
 import { createInterface } from "node:readline";
 import { test } from "node:test";
 import { Prng } from "../../src/base/index.ts";
 import { loadConfig } from "../../src/server/index.ts";
 import { freePorts } from "../support/cluster/ports.ts";
-import { ETCD_35, skipWithout } from "../support/system-programs.ts";
+import { ETCD_35, skipWithout, skipWithoutEtcd35 } from "../support/system-programs.ts";
 import { temporaryDirectory } from "../support/temporary-directory.ts";
 
 const { KEELSON_SEED = "1", KEELSON_CASES = "40" } = process.env;
@@ -130,7 +130,7 @@ const ETCDS = [
   { program: "etcd", skip: skipWithout("etcd") },
   {
     program: path.join(ETCD_35, "etcd"),
-    skip: !existsSync(ETCD_35) && `${ETCD_35} not found; on Debian: .ci/from-testing etcd-3.5`,
+    skip: skipWithoutEtcd35(),
   },
 ];
 

@@ -34,6 +34,11 @@ const INSTALL_COMMANDS: Readonly<Record<string, string>> = {
 /** Where .ci/from-testing etcd-3.5 puts the programs of etcd 3.5, beside an older etcd on the PATH. */
 export const ETCD_35 = "/opt/etcd-3.5/usr/bin";
 
+/** As skipWithout, for the programs in ETCD_35. */
+export function skipWithoutEtcd35(): string | false {
+  return !existsSync(ETCD_35) && `${ETCD_35} not found; on Debian: .ci/from-testing etcd-3.5`;
+}
+
 /** The version of the etcd on the PATH, such as 3.4.23. */
 export function etcdVersion(): string {
   const { stdout } = spawnSync("etcd", ["--version"], { encoding: "utf8" });

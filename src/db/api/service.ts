@@ -184,3 +184,8 @@ export function boundMethod(
       throw new Error(`${common.path}: unknown kind of method`);
   }
 }
+
+/** The error of a call whose client's timeout has passed. */
+export function deadlineError(): RpcError {
+  return new RpcError("deadline-exceeded", "context deadline exceeded");
+}

@@ -1,4 +1,6 @@
 // The HTTP endpoints besides the API: /health, /livez, /readyz, /version, /metrics, /debug/vars, and the pages below /ui.
+import { promisify } from "node:util";
+import { gzip } from "node:zlib";
 import {
   CLUSTER_VERSION,
   ETCD_VERSION,
@@ -37,8 +39,9 @@ export interface EndpointOptions {
 }
 
 /**
- * Whether a request is to be served. If not, it has been answered: with a refusal, or as a browser's preflight request. The headers for an allowed web
- * page are set on the response.
+ * Whether a request is to be served. If not, it has been answered, with a refusal or a redirect. As in etcd, OPTIONS
+ * gets 200 at every path: browsers send it as their preflight request, and HAProxy as its default check. The headers
+ * for an allowed web page are set on the response.
  */
 export function admit(rules: AccessRules, request: HttpRequest, response: HttpResponse): boolean {
   const { host, origin, "user-agent": userAgent } = request.headers;
@@ -49,10 +52,20 @@ export function admit(rules: AccessRules, request: HttpRequest, response: HttpRe
     return false;
   }
   for (const [name, value] of Object.entries(verdict.headers)) response.setHeader(name, value);
-  if (request.method === "OPTIONS" && origin !== undefined) response.writeHead(200).end();
+  const location = withSingleSlashes(request.url ?? "");
+  if (request.method === "OPTIONS") response.writeHead(200).end();
+  else if (location !== undefined) response.writeHead(301, { location }).end();
   else if (!rules.jsonGateway && gatewayPath !== undefined) send(response, NOT_FOUND);
   else return true;
   return false;
+}
+
+/** "/health?a" for "//health?a". Undefined if the path has no doubled slash. */
+function withSingleSlashes(target: string): string | undefined {
+  if (!/^\/([^?]*\/)?\//.test(target)) return undefined;
+  // Parsing comes first, because it turns backslashes into slashes. The result thus never names another host.
+  const { pathname, search } = new URL(`http://member${target}`);
+  return pathname.replaceAll(/\/+/g, "/") + search;
 }
 
 /** Answers an admitted request. */
@@ -68,20 +81,29 @@ export async function serveEndpoint(
     response.setHeader("allow", "GET");
     return send(response, { status: 405, type: "text/plain; charset=utf-8", body: "Method Not Allowed\n" });
   }
+  if (url.pathname === "/metrics") return sendMetrics(options, request, response);
   await (ui?.(url, request, response) ?? answer(options, url, response));
 }
 
 const NOT_FOUND: HttpAnswer = { status: 404, type: "text/plain; charset=utf-8", body: "404 page not found\n" };
+
+/** Matches an Accept-Encoding header that lists gzip, unless with the weight 0. */
+const ACCEPTS_GZIP = /\bgzip\b(?!\s*;\s*q=0(\.0*)?\s*(,|$))/i;
+
+async function sendMetrics(options: EndpointOptions, request: HttpRequest, response: HttpResponse): Promise<void> {
+  const { type, body } = await options.metrics();
+  response.setHeader("content-type", type);
+  if (!ACCEPTS_GZIP.test(String(request.headers["accept-encoding"]))) return void response.writeHead(200).end(body);
+  const compressed = await promisify(gzip)(body);
+  response.writeHead(200, { "content-encoding": "gzip" }).end(compressed);
+}
 
 async function answer(
   options: EndpointOptions,
   { pathname, searchParams }: URL,
   response: HttpResponse,
 ): Promise<void> {
-  if (pathname === "/metrics") {
-    const { type, body } = await options.metrics();
-    response.writeHead(200, { "content-type": type }).end(body);
-  } else if (pathname === "/version") {
+  if (pathname === "/version") {
     // Scripts poll this path to learn that a member has started.
     if (isStarting(options.member)) return sendNotYet(response, options.member);
     const body = JSON.stringify({ etcdserver: ETCD_VERSION, etcdcluster: CLUSTER_VERSION });

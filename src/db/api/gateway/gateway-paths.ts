@@ -78,9 +78,9 @@ export const GATEWAY_PATHS: ReadonlyMap<string, string> = new Map(
 /** Older clients use "/v3beta/kv/put". etcd still answers them. */
 export const GATEWAY_PREFIXES: readonly string[] = [ROOT, "/v3beta"];
 
-/** The URL's path under "/v3"; undefined if it isn't the gateway's. */
+/** The URL's path under "/v3"; undefined if it isn't the gateway's. The URL may be absolute (RFC 9112 §3.2.2). */
 export function gatewayPathOf(url: string): string | undefined {
-  const path = url.replace(/\?.*$/s, "");
+  const path = url.replace(/^https?:\/\/[^/?]*/i, "").replace(/\?.*$/s, "");
   const prefix = GATEWAY_PREFIXES.find((known) => path.startsWith(`${known}/`));
   return prefix === undefined ? undefined : ROOT + path.slice(prefix.length);
 }

@@ -6,7 +6,7 @@ import { AssertionError } from "../../../base/index.ts";
 import { RpcError } from "../../../protocol/etcd/index.ts";
 import { clientOf } from "../client-socket.ts";
 import { drainInTime } from "../drain-timeout.ts";
-import { readTimeout } from "../grpc/index.ts";
+import { isExpired, readTimeout } from "../grpc/index.ts";
 import { type ApiHost, DELAY_MS_MAX } from "../host.ts";
 import type { HttpRequest, HttpResponse } from "../http/http-exchange.ts";
 import {
@@ -14,11 +14,13 @@ import {
   type BoundMethod,
   type Call,
   cancelledError,
+  deadlineError,
   Encoded,
   type Init,
   type PreparedSeries,
   type Responses,
 } from "../service.ts";
+import { beginChunk, endChunk, isChunked } from "./http-chunk.ts";
 import { jsonChunks } from "./json-chunks.ts";
 import { ObjectSplitter } from "./json-scanner.ts";
 import { toJsonText } from "./json-text.ts";
@@ -58,12 +60,13 @@ export class JsonCall implements Call, Responses<Init> {
   /** Runs `answer`. When the Grpc-Timeout header's time is over, it cancels the call and rejects; `answer` must then send nothing more. */
   async withDeadline(answer: () => Promise<void>): Promise<void> {
     const timeoutMs = this.timeoutMs();
+    if (isExpired(timeoutMs)) throw deadlineError();
     const answering = answer();
     if (timeoutMs === undefined) return answering;
     const late = Promise.withResolvers<never>();
     const timer = this.host.clock.after(timeoutMs, () => {
       this.cancel();
-      late.reject(new RpcError("deadline-exceeded", "context deadline exceeded"));
+      late.reject(deadlineError());
       answering.catch(rethrowBug); // nothing else awaits it now
     });
     try {
@@ -113,8 +116,10 @@ export class JsonCall implements Call, Responses<Init> {
       this.response.flushHeaders();
     }
     const { output } = this.method;
-    if (message instanceof Encoded) this.queueLine(jsonChunks(output, message.chunks), message.release);
-    else if (this.writing !== undefined) this.queueLine([toJsonText(output, message)]);
+    if (message instanceof Encoded) {
+      const chunks = [...message.chunks]; // they may be read twice
+      this.queueLine(() => jsonChunks(output, chunks), message.release);
+    } else if (this.writing !== undefined) this.queueLine(() => [toJsonText(output, message)]);
     else this.response.write(`{"result":${toJsonText(output, message)}}\n`);
   }
 
@@ -123,21 +128,45 @@ export class JsonCall implements Call, Responses<Init> {
     while (this.writing !== undefined) await this.writing;
   }
 
-  private queueLine(chunks: Iterable<string>, done?: () => void): void {
-    const writing = this.writeLine(chunks, { after: this.writing }).finally(() => {
+  private queueLine(json: () => Iterable<string>, done?: () => void): void {
+    const writing = this.writeLine(json, { after: this.writing }).finally(() => {
       if (this.writing === writing) this.writing = undefined;
       done?.();
     });
     this.writing = writing;
   }
 
-  /** Like `write`, but a stream waits for its client without a timeout. */
+  /** A line is one chunk of HTTP, which begins with its length. So `json` is generated twice, and never held whole. */
   private async writeLine(
-    chunks: Iterable<string>,
+    json: () => Iterable<string>,
     { after }: { readonly after: Promise<void> | undefined },
   ): Promise<void> {
     await after;
-    for (const chunk of asLine(chunks)) {
+    const { response } = this;
+    if (!isChunked(response)) return this.writeToStream(asLine(json()));
+    const bytes = await this.measure(asLine(json()));
+    if (this.isCancelled) return;
+    beginChunk(response, bytes);
+    await this.writeToStream(asLine(json()));
+    // Nothing can follow an incomplete chunk.
+    if (this.isCancelled) response.destroy();
+    else endChunk(response);
+  }
+
+  /** The total bytes of the chunks, unless the call is cancelled. */
+  private async measure(chunks: Iterable<string>): Promise<number> {
+    let bytes = 0;
+    for (const chunk of chunks) {
+      if (this.isCancelled) break;
+      bytes += Buffer.byteLength(chunk);
+      await this.host.scheduler.nextTurn();
+    }
+    return bytes;
+  }
+
+  /** Like `write`, but a stream waits for its client without a timeout. */
+  private async writeToStream(chunks: Iterable<string>): Promise<void> {
+    for (const chunk of chunks) {
       if (this.isCancelled) return;
       this.response.write(chunk);
       await this.host.scheduler.nextTurn();

@@ -65,13 +65,16 @@ function keepLongNumber(_name: string, value: unknown, context?: { readonly sour
   return /^-?\d+$/.test(source) ? source : value;
 }
 
-/** Drops unknown fields. The library's own option for that would also read unknown enum names as zero. */
+/**
+ * Drops unknown fields: the library's own option for that would also read unknown enum names as zero. It also drops
+ * fields that are null, which the library would count as the chosen member of a oneof.
+ */
 function withKnownFields(schema: DescMessage, value: JsonValue): JsonValue {
   if (typeof value !== "object" || value === null || Array.isArray(value)) return value;
   return Object.fromEntries(
     Object.entries(value).flatMap(([name, inner]) => {
       const field = schema.fields.find((one) => one.name === name || one.jsonName === name);
-      return field === undefined ? [] : [[name, knownValue(field, inner)]];
+      return field === undefined || inner === null ? [] : [[name, knownValue(field, inner)]];
     }),
   );
 }

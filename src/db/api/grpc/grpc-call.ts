@@ -16,6 +16,7 @@ import {
   type Answer,
   type BoundMethod,
   type Call,
+  deadlineError,
   Encoded,
   HIGH_WATER_BYTES,
   type Init,
@@ -88,7 +89,7 @@ export class GrpcCall implements StreamListener, Call, Responses<Init> {
     this.report = ended;
     this.connection = connection;
     if (timeoutMs !== undefined && timeoutMs <= DELAY_MS_MAX) {
-      this.deadline = connection.host.clock.after(timeoutMs, () => this.passDeadline());
+      this.deadline = connection.host.clock.after(timeoutMs, () => this.fail(deadlineError()));
     }
     if (method.kind === "bidi_stream") {
       this.requests = new RequestQueue();
@@ -324,10 +325,6 @@ export class GrpcCall implements StreamListener, Call, Responses<Init> {
     } catch (thrown) {
       this.connection.broken(thrown);
     }
-  }
-
-  private passDeadline(): void {
-    this.fail(new RpcError("deadline-exceeded", "context deadline exceeded"));
   }
 
   private begin(): void {

@@ -1,13 +1,13 @@
 // The routing of a gRPC request to its method.
 
-import { RPC_CODES } from "../../../protocol/etcd/index.ts";
+import { RpcError } from "../../../protocol/etcd/index.ts";
 import { ERROR, type HeaderField, type ServerStream, type StreamListener } from "../../../protocol/http2/index.ts";
 import type { ConnectionObserver } from "../client-socket.ts";
 import type { ApiHost } from "../host.ts";
-import type { BoundMethod } from "../service.ts";
+import { type BoundMethod, deadlineError } from "../service.ts";
 import { type CallConnection, GrpcCall } from "./grpc-call.ts";
 import { statusTrailers } from "./header-blocks.ts";
-import { readRequestHeaders } from "./request-headers.ts";
+import { isExpired, readRequestHeaders, readTimeout } from "./request-headers.ts";
 
 export interface GrpcOptions {
   readonly host: ApiHost;
@@ -25,22 +25,27 @@ export function openCall(
 ): StreamListener | undefined {
   const headers = readRequestHeaders(fields);
   if (headers === undefined) return undefined;
-  const { path, encoding, timeoutMs } = headers;
+  const { path, encoding, timeout } = headers;
   const method = methods.get(path);
-  if (method === undefined) return refused(stream, unknownMethod(methods, path));
+  if (method === undefined) return refused(stream, new RpcError("unimplemented", unknownMethod(methods, path)));
   if (encoding !== "identity") {
-    return refused(stream, `grpc: Decompressor is not installed for grpc-encoding "${encoding}"`);
+    const message = `grpc: Decompressor is not installed for grpc-encoding "${encoding}"`;
+    return refused(stream, new RpcError("unimplemented", message));
   }
+  const timeoutMs = timeout === undefined ? undefined : readTimeout(timeout);
+  if (timeout !== undefined && timeoutMs === undefined)
+    return refused(stream, new RpcError("internal", `malformed grpc-timeout: ${timeout}`));
+  if (isExpired(timeoutMs)) return refused(stream, deadlineError());
   const startedAt = host.clock.now();
   observer?.started?.(method);
   const ended = (status: number): void => observer?.handled?.(method, status, host.clock.now() - startedAt);
   return new GrpcCall(stream, { method, fields, timeoutMs, messageBytesMax, ended, connection });
 }
 
-/** Refuses a stream with UNIMPLEMENTED. */
-function refused(stream: ServerStream, message: string): StreamListener {
+/** Refuses a stream before its request is read. */
+function refused(stream: ServerStream, { status, message }: RpcError): StreamListener {
   const nothing = () => undefined;
-  stream.sendTrailers(statusTrailers(RPC_CODES.unimplemented, message, { whole: true }));
+  stream.sendTrailers(statusTrailers(status, message, { whole: true }));
   return { data: nothing, ended: nothing, cancelled: () => stream.reset(ERROR.cancel), drained: nothing };
 }
 

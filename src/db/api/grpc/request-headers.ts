@@ -4,8 +4,8 @@ import type { HeaderField } from "../../../protocol/http2/index.ts";
 export interface RequestHeaders {
   /** "/package.Service/Method". */
   readonly path: string;
-  /** The client's timeout in ms; undefined: none. */
-  readonly timeoutMs: number | undefined;
+  /** The client's timeout, if it has one. See `readTimeout`. */
+  readonly timeout: string | undefined;
   /** The compression of its messages. */
   readonly encoding: string;
 }
@@ -15,17 +15,17 @@ const UNIT_MS: Readonly<Record<string, number>> = { H: 3_600_000, M: 60_000, S: 
 /** Undefined: this is not a gRPC request. */
 export function readRequestHeaders(fields: readonly HeaderField[]): RequestHeaders | undefined {
   let path: string | undefined;
-  let timeoutMs: number | undefined;
+  let timeout: string | undefined;
   let encoding = "identity";
   let isGrpc = false;
   for (const { name, value } of fields) {
     if (name === ":path") path = value;
     else if (name === "content-type") isGrpc = value === "application/grpc" || /^application\/grpc[+;]/.test(value);
-    else if (name === "grpc-timeout") timeoutMs = readTimeout(value);
+    else if (name === "grpc-timeout") timeout = value;
     else if (name === "grpc-encoding") encoding = value;
     else if (name === ":method" && value !== "POST") return undefined;
   }
-  return path !== undefined && isGrpc ? { path, timeoutMs, encoding } : undefined;
+  return path !== undefined && isGrpc ? { path, timeout, encoding } : undefined;
 }
 
 /** In ms: "100m" is 100 milliseconds. Undefined: malformed. */
@@ -33,4 +33,9 @@ export function readTimeout(text: string): number | undefined {
   const unit = UNIT_MS[text.slice(-1)];
   const digits = text.slice(0, -1);
   return unit !== undefined && /^\d{1,8}$/.test(digits) ? Number(digits) * unit : undefined;
+}
+
+/** Whether a call arrives with no time left, at most a microsecond. Its timer would fire only after it has executed. */
+export function isExpired(timeoutMs: number | undefined): boolean {
+  return timeoutMs !== undefined && timeoutMs <= 0.001;
 }
