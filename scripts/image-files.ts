@@ -1,6 +1,7 @@
 // Collects the files of the container image. deploy/Containerfile runs it in the base image, after the bundler.
 //
 //   node scripts/image-files.ts DIRECTORY     writes DIRECTORY/root, the root file system, and DIRECTORY/state, the user's part of /var/lib
+import { execFileSync } from "node:child_process";
 import { chmodSync, cpSync, globSync, mkdirSync, readFileSync, realpathSync, writeFileSync } from "node:fs";
 import path from "node:path";
 
@@ -8,7 +9,16 @@ const SOURCE = path.dirname(import.meta.dirname);
 const NODE = "/usr/local/bin/node";
 const PACKAGE = "/opt/keelson";
 
-const PACKAGE_FILES = ["package.json", "LICENSE", "configs", "docs", "dist/programs", "dist/site", "dist/LICENSES.txt"];
+const PACKAGE_FILES = [
+  "package.json",
+  "LICENSE",
+  "configs",
+  "docs",
+  "dist/programs",
+  "dist/site",
+  "dist/LICENSES.txt",
+  "dist/keelson.cdx.json",
+];
 const NATIVE_PACKAGES = ["lmdb", "@node-rs/bcrypt", "node-unix-socket"];
 /** The files of a dependency that run, and its license. Its C sources, types and binaries for other platforms are left out. */
 const DEPENDENCY_FILE = /\.(js|cjs|mjs|json)$|^(licen[cs]e|notice|copying|copyright)/i;
@@ -40,12 +50,11 @@ function addPackage(): void {
   write("/usr/local/bin/keelson", `#!${NODE}\nimport "${PACKAGE}/dist/programs/keelson.mjs";\n`, 0o755);
 }
 
+/** The files of the native packages and of their dependencies. All other packages are bundled. */
 function dependencyFiles(): readonly string[] {
-  const lock = readFileSync(path.join(SOURCE, "package-lock.json"), "utf8");
-  const { packages } = JSON.parse(lock) as { packages: Record<string, { dev?: boolean }> };
-  const patterns = Object.entries(packages).flatMap(([folder, { dev }]) =>
-    folder === "" || dev ? [] : `${folder}/**`,
-  );
+  const selector = NATIVE_PACKAGES.map((name) => `[name="${name}"], [name="${name}"] *`).join(", ");
+  const found = execFileSync("npm", ["query", selector], { cwd: SOURCE, encoding: "utf8" });
+  const patterns = (JSON.parse(found) as readonly { location: string }[]).map(({ location }) => `${location}/**`);
   return globSync(patterns, { cwd: SOURCE }).filter((file) => DEPENDENCY_FILE.test(path.basename(file)));
 }
 

@@ -1,6 +1,6 @@
-// The installed package in depth: its exports and types, its programs, and the files that it holds. test/smoke/package.test.ts has the basics.
+// The installed package: its exports and types, its programs, and the files that it holds.
 import assert from "node:assert/strict";
-import { copyFileSync, cpSync, readdirSync, readFileSync, writeFileSync } from "node:fs";
+import { copyFileSync, cpSync, globSync, mkdirSync, readdirSync, readFileSync, writeFileSync } from "node:fs";
 import path from "node:path";
 import { test } from "node:test";
 import { testInstalledEmbedded } from "./embedded/installed.ts";
@@ -35,6 +35,30 @@ const runnersInstall = new RunningProgram(
 );
 
 const tarball = installPackage();
+
+test("every export can be imported and exports something", () => {
+  assert.ok(entries.length > 0);
+  for (const entry of entries) assert.notEqual(exportedNames(entry).length, 0, entry);
+});
+
+test("the installed program runs a cluster in an empty directory", { timeout: 120_000 }, async () => {
+  const directory = path.join(workshop, "empty");
+  mkdirSync(directory);
+  const ports = await freePortPairs(3);
+  const dev = new RunningProgram(program, ["dev", `--ports=${ports.join(",")}`], {
+    cwd: directory,
+    env,
+    inheritsEnv: false,
+  });
+  try {
+    await dev.prints("ready, ");
+    const endpoints = `--endpoints=127.0.0.1:${ports[0]}`;
+    assert.equal(run(program, ["put", endpoints, "greeting", "hello"], directory), "OK\n");
+    assert.equal(run(program, ["get", endpoints, "greeting"], directory), "greeting\nhello\n");
+  } finally {
+    await dev.stop("SIGINT");
+  }
+});
 
 test("the installed package exports every value that a release did", () => {
   const installed = entries.flatMap((entry) => exportedNames(entry).map((name) => `${entry} ${name}`));
@@ -202,6 +226,27 @@ test("the package holds its docs and examples, but no sources, tests or tools", 
     files.filter((file) => /\.test\.|^(src|test|scripts|runs)\b|^(?!examples\b).*(?<!\.d)\.ts$/.test(file)),
     [],
   );
+});
+
+test("each package with code in the bundles is installed for `npm audit`, and is in the bill of materials", () => {
+  const dist = path.join(project, "node_modules", "keelson", "dist");
+  // esbuild begins the code of each source file with a comment that names it.
+  const code = globSync("{library,programs}/**/*.{js,mjs}", { cwd: dist })
+    .map((file) => readFileSync(path.join(dist, file), "utf8"))
+    .join("\n");
+  const folders = new Set(code.match(/(?<=^\/\/ )\S*node_modules\/(@[^/]+\/)?[^/]+/gm));
+  assert.ok(folders.has("node_modules/jose"));
+  const { components } = JSON.parse(readFileSync(path.join(dist, "keelson.cdx.json"), "utf8"));
+  const listed = components.map(({ purl }: { purl: string }) => decodeURIComponent(purl));
+  const installed = Object.keys(JSON.parse(readFileSync(path.join(project, "package-lock.json"), "utf8")).packages);
+  for (const folder of folders) {
+    const { name, version } = JSON.parse(readFileSync(path.join(ROOT, folder, "package.json"), "utf8"));
+    assert.ok(listed.includes(`pkg:npm/${name}@${version}`), `${name} ${version} is listed`);
+    assert.ok(
+      installed.some((place) => place.endsWith(`node_modules/${name}`)),
+      `${name} is installed`,
+    );
+  }
 });
 
 test("publint finds nothing", () => {

@@ -1,11 +1,11 @@
 // Bundles the programs and the library. Loading hundreds of small files would take most of a short command's time.
 //
-//   node scripts/bundle/main.mjs           for the package (`npm run build`): dist/library, dist/programs, and the licenses of what they hold
+//   node scripts/bundle/main.mjs           for the package (`npm run build`): dist/library, dist/programs, and the lists of what they hold
 //                      ... --into DIR      the same, in DIR/dist
 //   node scripts/bundle/main.mjs --clone   for this clone: the programs only. bin/run-with-node.sh runs them until a source changes
 //
 // Plain JavaScript for Node 18, because npm may run it under the user's Node.
-import { mkdirSync, readdirSync, readFileSync, rmSync, statSync, writeFileSync } from "node:fs";
+import { mkdirSync, readdirSync, rmSync, statSync, writeFileSync } from "node:fs";
 import { SourceMap } from "node:module";
 import path from "node:path";
 import { fileURLToPath } from "node:url";
@@ -13,6 +13,7 @@ import { build } from "esbuild";
 import { buildAndStamp } from "../build-stamp.mjs";
 import { withoutBuiltinImports } from "./builtin-imports.mjs";
 import { withRepairedUsing } from "./lowered-using.mjs";
+import { billOfMaterials, bundledPackages, licensesOf } from "./third-party.mjs";
 import { withoutUnusedReexports } from "./unused-reexports.mjs";
 
 const root = fileURLToPath(new URL("../..", import.meta.url));
@@ -140,37 +141,12 @@ function firstLinesOfSources(payload) {
   return sources.flatMap((source, line) => (source === sources[line - 1] ? [] : [[line + 1, path.basename(source)]]));
 }
 
-/** The work of others in the pages, which scripts/build-site.ts bundles. */
-const SITE = { files: ["node_modules/preact/package.json"], fonts: "web/shared/fonts" };
-
-/** The licenses of the packages and fonts that were bundled, as most of them demand. */
-function licensesOf(results) {
-  const files = [...results.flatMap(({ metafile }) => Object.keys(metafile.inputs)), ...SITE.files];
-  const byFolder = new Map();
-  for (const file of new Set(files)) {
-    const folder = /^.*node_modules\/(?:@[^/]+\/)?[^/]+/.exec(file)?.[0];
-    if (folder !== undefined) byFolder.set(folder, [...(byFolder.get(folder) ?? []), file]);
-  }
-  const texts = [...byFolder].sort().map(([folder, bundled]) => {
-    const { name, version, license } = JSON.parse(read(folder, "package.json"));
-    const files = readdirSync(path.join(root, folder)).filter((file) => /^(licen[cs]e|notice|copying)/i.test(file));
-    // Some have it at the head of each file only.
-    const notices =
-      files.length > 0 ? files.map((file) => read(folder, file)) : bundled.map((file) => headOf(read(file)));
-    return [`${name} ${version} (${license})`, ...new Set(notices.map((notice) => notice.trim()))].join("\n\n");
-  });
-  const ofFonts = readdirSync(path.join(root, SITE.fonts)).filter((file) => file.startsWith("LICENSE"));
-  texts.push(...ofFonts.map((file) => read(SITE.fonts, file).trim()));
-  return `The files in library/, programs/ and site/ hold parts of these packages and fonts.\n\n${texts.join(`\n\n${"-".repeat(80)}\n\n`)}\n`;
-}
-
-const read = (...names) => readFileSync(path.join(root, ...names), "utf8");
-const headOf = (text) => /^(?:\/\/.*\n)*/.exec(text)[0];
-
 async function bundlePackage(directory) {
   const dist = path.resolve(directory, "dist");
   const results = [await bundleLibrary(path.join(dist, "library")), await bundlePrograms(path.join(dist, "programs"))];
-  writeFileSync(path.join(dist, "LICENSES.txt"), licensesOf(results));
+  const packages = bundledPackages(results);
+  writeFileSync(path.join(dist, "LICENSES.txt"), licensesOf(packages));
+  writeFileSync(path.join(dist, "keelson.cdx.json"), billOfMaterials(packages));
 }
 
 /** How long a replaced bundle is kept: a running server may still load chunks of it. */

@@ -51,6 +51,7 @@ describe("the image", { skip: skipWithoutImage() }, () => {
     for (const [file, text] of [
       ["opt/keelson/LICENSE", /Apache License/],
       ["opt/keelson/dist/LICENSES.txt", /^commander .*^preact .*Open Font License/ms],
+      ["opt/keelson/dist/keelson.cdx.json", /"pkg:npm\/jose@/],
       ["opt/keelson/node_modules/lmdb/dependencies/lmdb/libraries/liblmdb/LICENSE", /OpenLDAP Public License/],
       ["opt/keelson/node_modules/@node-rs/bcrypt/LICENSE", /MIT/],
       ["usr/share/doc/node/LICENSE", /Node\.js contributors/],
