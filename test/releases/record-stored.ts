@@ -1,7 +1,7 @@
 // Has a release write every kind of file that it stores, and packs them with its own answers about them. stored.ts lists the files.
 import { execFileSync } from "node:child_process";
 import { randomBytes } from "node:crypto";
-import { cpSync, existsSync, globSync, renameSync, rmSync, statSync, writeFileSync } from "node:fs";
+import { cpSync, existsSync, globSync, renameSync, rmSync, statSync, symlinkSync, writeFileSync } from "node:fs";
 import path from "node:path";
 import type { StateFile } from "../../src/course/replica/state-file.ts";
 import type { MemberProcess } from "../support/cluster/member-process.ts";
@@ -16,7 +16,9 @@ import {
   identityFlags,
   jwtFlag,
   keelson,
+  listKeys,
   memberOn,
+  mergeShards,
   outlineOf,
   PASSWORDS,
   PEER_URLS,
@@ -40,11 +42,14 @@ const ALL_KEYS = { key: base64("\0"), range_end: base64("\0") };
 export async function recordStoredFiles(release: Release, checkout: string): Promise<void> {
   const temporary = temporaryDirectory();
   const place = { checkout, directory: temporary };
-  const hasAuth = ["src/auth", "src/db/auth"].some((folder) => existsSync(path.join(checkout, folder)));
+  const has = (folder: string): boolean => existsSync(path.join(checkout, folder));
+  const hasAuth = has("src/auth") || has("src/db/auth");
   const answers: Answers = {
     ...(await recordMembers(place, hasAuth)),
     traces: recordSimulations(place),
     courseState: await recordCourse(place),
+    ...(has("src/embedded") && { embedded: await recordEmbedded(place) }),
+    ...(has("src/lab/shards") && { shards: recordShards(place) }),
   };
   if (hasAuth) recordCertificates(place);
   writeFileSync(path.join(place.directory, "answers.json"), JSON.stringify(answers));
@@ -185,6 +190,29 @@ async function recordCourse(place: Place): Promise<string> {
   type Module = { StateFile: new (directory: string, options: { bornAt: number }) => Pick<StateFile, "restored"> };
   const released = await importFrom<Module>(place.checkout, "course/replica/state-file.ts");
   return outlineOf(new released.StateFile(copy, { bornAt: 0 }));
+}
+
+async function recordEmbedded({ checkout, directory }: Place): Promise<NonNullable<Answers["embedded"]>> {
+  const { open } = await importFrom<typeof import("../../src/embedded/index.ts")>(checkout, "embedded/index.ts");
+  await using db = await open({ dir: path.join(directory, "embedded") });
+  await db.put("plain", "1");
+  await db.put("expiring", "2", { ttlSeconds: 86_400 });
+  await db.once("job", () => undefined);
+  return await listKeys(db);
+}
+
+/** Needs the config that `recordCourse` writes. */
+function recordShards(place: Place): NonNullable<Answers["shards"]> {
+  // The reports record the replica's command, so it has no path of this machine.
+  const replica = path.join(place.directory, "3700kvstore");
+  symlinkSync(path.join(place.checkout, "3700kvstore"), replica);
+  for (const shard of [1, 2]) {
+    keelson(["simulate", "--seeds=1..4", `--shard=${shard}/2`, `--report=shards/simulate/${shard}.json`], place);
+    const course = ["course", "short.json", "--seed=2", "--replica=./3700kvstore"];
+    keelson([...course, `--shard=${shard}/2`, `--report=json=shards/course/${shard}.json`], place);
+  }
+  rmSync(replica);
+  return mergeShards(place);
 }
 
 function recordCertificates(place: Place): void {

@@ -6,7 +6,7 @@ import { ROOT } from "../support/repository.ts";
 import { temporaryDirectory } from "../support/temporary-directory.ts";
 
 /** The commits of the releases, oldest first. To add one, list it here and run `node test/releases/record.ts COMMIT`. */
-export const RELEASES = ["d036a0c", "915ba75"] as const;
+export const RELEASES = ["d036a0c", "915ba75", "59485f49"] as const;
 
 export type Release = (typeof RELEASES)[number];
 

@@ -5,6 +5,7 @@ import { globSync, readFileSync } from "node:fs";
 import path from "node:path";
 import { describe, type TestContext, test } from "node:test";
 import { StateFile } from "../../src/course/replica/state-file.ts";
+import { open } from "../../src/embedded/index.ts";
 import type { MemberProcess } from "../support/cluster/member-process.ts";
 import { ROOT } from "../support/repository.ts";
 import { temporaryDirectory } from "../support/temporary-directory.ts";
@@ -17,7 +18,9 @@ import {
   identityFlags,
   jwtFlag,
   keelson,
+  listKeys,
   memberOn,
+  mergeShards,
   outlineOf,
   post,
   signIn,
@@ -122,6 +125,20 @@ for (const release of RELEASES) {
       const state = new StateFile(path.join(directory, COURSE_RUN, "state", "0000"));
       assert.equal(outlineOf(state), answers.courseState);
     });
+
+    if (answers.embedded !== undefined) {
+      test("an embedded directory has its keys, and its finished job doesn't run again", async () => {
+        await using db = await open({ dir: path.join(directory, "embedded") });
+        assert.deepEqual(await listKeys(db), answers.embedded);
+        await db.once("job", () => assert.fail("the job ran again"));
+      });
+    }
+
+    if (answers.shards !== undefined) {
+      test("the reports of shards merge to the same results", () => {
+        assert.deepEqual(mergeShards({ checkout: ROOT, directory }), answers.shards);
+      });
+    }
 
     if (tokens !== undefined) {
       test("a CA renews its certificates, and extends its revocation list", () => {

@@ -5,8 +5,11 @@
 //   answers.json                   the release's own answers about all of this (`Answers`)
 //   jwt.key, certs/                only if the release has authentication
 //   *.jsonl.gz, scenarios/, runs/  traces, scenario files, and a run of the course
+//   embedded/, shards/             a directory of keelson/embedded, and reports of shards, if the release has them
 import { execFileSync } from "node:child_process";
+import { readFileSync } from "node:fs";
 import path from "node:path";
+import type { Client } from "../../src/client/index.ts";
 import type { StateFile } from "../../src/course/replica/state-file.ts";
 import { MemberProcess } from "../support/cluster/member-process.ts";
 import { freePorts } from "../support/cluster/ports.ts";
@@ -28,6 +31,10 @@ export interface Answers {
   readonly traces: Readonly<Record<string, { readonly verdict: string; readonly operations: number }>>;
   /** The state file of the course's replica 0000, as the release read it. */
   readonly courseState: string;
+  /** See `listKeys`. */
+  readonly embedded?: readonly string[];
+  /** See `mergeShards`. */
+  readonly shards?: Readonly<Record<string, unknown>>;
 }
 
 /** Data directories contain their members' peer URLs. Only the recorder listens on these, so an opened fixture never reaches a member. */
@@ -102,4 +109,21 @@ export function base64(text: string): string {
 export function outlineOf({ restored: { hardState, entries = [] } }: Pick<StateFile, "restored">): string {
   const log = entries.map(({ index, term, type }) => `${index}/${term} ${type}`).join(", ");
   return `term ${hardState?.currentTerm}, vote ${hardState?.votedFor}, commit ${hardState?.commitIndex}: ${log}`;
+}
+
+/** Each key with its value, revision and lease. */
+export async function listKeys(client: Client): Promise<readonly string[]> {
+  const { kvs } = await client.get("", { prefix: true });
+  return kvs.map(
+    ({ keyText, value, modRevision, lease }) => `${keyText} ${Buffer.from(value)} ${modRevision} ${lease}`,
+  );
+}
+
+/** The results in the reports that `keelson merge` makes of the stored shards. */
+export function mergeShards(place: Parameters<typeof keelson>[1]): Record<string, unknown> {
+  const merged = (command: string) => {
+    keelson(["merge", `shards/${command}`, `--report=json=${command}.json`], place);
+    return JSON.parse(readFileSync(path.join(place.directory, `${command}.json`), "utf8"));
+  };
+  return { simulate: merged("simulate").totals, course: merged("course").runs };
 }

@@ -32,6 +32,7 @@ const DIFFERENCES: Readonly<Record<Release, readonly string[]>> = {
     ...["client", "close", "reach", "text"].map((field) => `keelson Connection.duplex()<1>.endpoint.${field} is gone`),
   ],
   "915ba75": [],
+  "59485f49": [],
 };
 
 const today = declarationsOf(ROOT);

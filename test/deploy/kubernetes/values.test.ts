@@ -2,17 +2,18 @@
 import assert from "node:assert/strict";
 import { describe, test } from "node:test";
 import { parseAllDocuments } from "yaml";
+import { checkOut, skipWithout as skipWithoutRelease } from "../../releases/releases.ts";
 import { ROOT } from "../../support/repository.ts";
 import { type Outcome, runKeelson, runProgram } from "../../support/run-program.ts";
 import { condaProgram, skipWithout } from "../../support/system-programs.ts";
 
-function render(values: string): Promise<Outcome> {
+function render(values: string, checkout = ROOT): Promise<Outcome> {
   const words = ["template", "db", "deploy/chart", `--set=${values}`];
-  return runProgram(condaProgram("helm"), words, { cwd: ROOT, input: "", env: { KUBECONFIG: "/dev/null" } });
+  return runProgram(condaProgram("helm"), words, { cwd: checkout, input: "", env: { KUBECONFIG: "/dev/null" } });
 }
 
-async function objectOf(kind: string, values: string) {
-  const { stdout, stderr } = await render(values);
+async function objectOf(kind: string, values: string, checkout = ROOT) {
+  const { stdout, stderr } = await render(values, checkout);
   const objects = parseAllDocuments(stdout).map((document) => document.toJS());
   return objects.find((object) => object?.kind === kind) ?? assert.fail(`no ${kind}: ${stderr}`);
 }
@@ -44,6 +45,16 @@ describe("the chart's values", { skip: skipWithout("helm") }, () => {
     const { spec } = await objectOf("StatefulSet", "");
     const version = (await runKeelson(["--version"])).stdout.trim();
     assert.deepEqual([spec.replicas, spec.template.spec.containers[0].image], [3, `keelson:${version}`]);
+  });
+
+  test("an upgrade changes no immutable field of the StatefulSet", {
+    skip: skipWithoutRelease("59485f49"),
+  }, async () => {
+    const immutableFields = async (checkout: string) => {
+      const { metadata, spec } = await objectOf("StatefulSet", "ipv6=false", checkout);
+      return [metadata.name, spec.selector, spec.serviceName, spec.podManagementPolicy, spec.volumeClaimTemplates];
+    };
+    assert.deepEqual(await immutableFields(ROOT), await immutableFields(checkOut("59485f49")));
   });
 
   test("two restarts in a row outlast the caches of DNS", async () => {

@@ -13,7 +13,7 @@ import { Channel } from "../../support/wire/channel.ts";
 import { callRpc, type RequestOf, type ResponseOf, type Rpc } from "../../support/wire/rpcs.ts";
 
 /** The newest cluster version of each release. Version 3 brought users. */
-const VERSIONS: Readonly<Record<Release, number>> = { d036a0c: 1, "915ba75": 3 };
+const VERSIONS: Readonly<Record<Release, number>> = { d036a0c: 1, "915ba75": 3, "59485f49": 4 };
 
 const ROOT_USER = { name: "root", password: "password of root" };
 
@@ -164,8 +164,10 @@ async function upgrade(t: TestContext, release: Release): Promise<void> {
   // The first release knows no cluster version, so its peers refuse it. Later ones refuse their own data directory.
   if (VERSIONS[release] === 1) {
     await eventually("all members log the refusal", () => logs().every((log) => log.includes(refusal)));
-  } else {
+  } else if (VERSIONS[release] < NEWEST_VERSION) {
     assert.equal(await late.ended(), 2);
+  } else {
+    await late.ready(); // the cluster version is still its own
   }
   await late.kill();
   late.checkout = undefined;
