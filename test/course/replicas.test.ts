@@ -1,23 +1,22 @@
 // Good and bad replicas, as processes: each must get the right verdict, and none may hang the run.
 import assert from "node:assert/strict";
-import { spawnSync } from "node:child_process";
 import { existsSync, readFileSync, statSync } from "node:fs";
 import path from "node:path";
 import { before, describe, test } from "node:test";
 import { fileURLToPath } from "node:url";
 import type { RunResult } from "../../src/course/runner/index.ts";
+import { findProgram, skipWithout } from "../support/system-programs.ts";
 import { temporaryDirectory } from "../support/temporary-directory.ts";
 import { type Case, type CaseResult, runCases, untilGone } from "./runs.ts";
 
 const seed = process.env["KEELSON_SEED"] ?? "1";
 
-const hasPython = spawnSync("python3", ["--version"]).status === 0;
-
 const cases = {
   primary: { fault: "none" },
-  bare: hasPython
-    ? { replica: `python3 "${fileURLToPath(new URL("replicas/bare.py", import.meta.url))}"` }
-    : { fault: "none" },
+  bare:
+    findProgram("python3") !== undefined
+      ? { replica: `python3 "${fileURLToPath(new URL("replicas/bare.py", import.meta.url))}"` }
+      : { fault: "none" },
   noisy: { fault: "noisy" },
   spews: { fault: "spews" },
   dies: { fault: "dies" },
@@ -48,7 +47,9 @@ describe(`replicas under the runner (KEELSON_SEED=${seed}, runs in ${directory})
     assert.equal(result.statistics.endToEndLatency.count, 60);
   });
 
-  test("a bare replica answers everything rightly, and fails for want of replication", { skip: !hasPython }, () => {
+  test("a bare replica answers everything rightly, and fails for want of replication", {
+    skip: skipWithout("python3"),
+  }, () => {
     const { result, failed } = outcome("bare");
     assert.deepEqual(failed, ["message floor"]);
     assert.equal(result.statistics.incorrect, 0);
@@ -106,7 +107,9 @@ describe(`replicas under the runner (KEELSON_SEED=${seed}, runs in ${directory})
     assert.deepEqual(accused.toSorted(), ["0000", "0001", "0002"]);
   });
 
-  test("what a replica started in a session of its own ends with the run", { skip: !existsSync("/proc") }, async () => {
+  test("what a replica started in a session of its own ends with the run", {
+    skip: !existsSync("/proc") && "needs Linux",
+  }, async () => {
     const { result, failed } = outcome("leaves a process");
     assert.deepEqual(failed, []);
     const pids = ["0000", "0001", "0002"].map((id) =>

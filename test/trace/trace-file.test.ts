@@ -149,7 +149,7 @@ test("a file that cannot be made is an error at once", () => {
   assert.throws(() => writeTrace(path.join(plain, "below-a-file.jsonl"), SMALL), /EEXIST|ENOTDIR/);
 });
 
-test("a full disk stops the trace, not the run", { skip: !existsSync("/dev/full") }, () => {
+test("a full disk stops the trace, not the run", { skip: !existsSync("/dev/full") && "needs Linux" }, () => {
   const trace = new TraceFile("/dev/full");
   for (const event of SMALL) trace.write(event);
   trace.close();

@@ -20,7 +20,7 @@ function makePipe(t: TestContext): { readonly file: string; readonly reader: num
 }
 
 test("an output that cannot be written does not end the member, and the others go on", {
-  skip: !existsSync(FULL),
+  skip: !existsSync(FULL) && "needs Linux",
 }, async () => {
   const file = path.join(temporaryDirectory(), "new", "member.log");
   const log = openLog({ logLevel: "info", logOutputs: [FULL, file], logFormat: "json" });

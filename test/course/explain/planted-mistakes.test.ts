@@ -1,13 +1,11 @@
 // Mistakes planted in a plain Raft replica in Python, as real processes: the report must name each of them, and nothing in the same
 // replica without a mistake.
 import assert from "node:assert/strict";
-import { spawnSync } from "node:child_process";
 import { before, describe, test } from "node:test";
 import { fileURLToPath } from "node:url";
+import { skipWithout } from "../../support/system-programs.ts";
 import { temporaryDirectory } from "../../support/temporary-directory.ts";
 import { type Case, type CaseResult, runCases } from "../runs.ts";
-
-const hasPython = spawnSync("python3", ["--version"]).status === 0;
 
 /** A run can pass by luck, and on a busy machine an election may take the time in which a mistake would show. */
 const SEEDS = ["1", "2", "3", "4"];
@@ -40,7 +38,7 @@ const MISTAKES = {
 /** The same replica without a mistake. */
 const SOUND = { isolated: raft("", ISOLATION), restarted: raft("", POWER_FAILURE) };
 
-describe("a replica in Python with a planted mistake", { skip: !hasPython }, () => {
+describe("a replica in Python with a planted mistake", { skip: skipWithout("python3") }, () => {
   const outcomes = new Map<string, CaseResult>();
 
   before(async () => {

@@ -10,7 +10,7 @@ import { KEELSON } from "../../support/repository.ts";
 import { RunningProgram, runKeelson } from "../../support/run-program.ts";
 
 const MIB = 1024 * 1024;
-const onLinux = { skip: process.platform !== "linux" };
+const onLinux = { skip: process.platform !== "linux" && "needs Linux" };
 
 /** A cluster of one, whose member is started by a shell that first runs `limit`. */
 async function limited(t: TestContext) {

@@ -1,0 +1,85 @@
+// Runs the jobs of a tier on all cores, and prints its progress, failures, skips and summary.
+import { availableParallelism } from "node:os";
+import { type Finding, type Job, type JobResult, runJob } from "./run-job.ts";
+import { forbiddenSkips } from "./skips.ts";
+
+/** A line of progress is printed this often, plus a tenth of the time so far. */
+const PROGRESS_MS = 10_000;
+
+interface TierOptions {
+  readonly tier: string;
+  readonly cwd: string;
+  /** How many of the slowest jobs to list. */
+  readonly slowest: number;
+}
+
+/** Returns whether the tier passed. */
+export async function runTier(jobs: readonly Job[], { tier, cwd, slowest }: TierOptions): Promise<boolean> {
+  const began = performance.now();
+  const results = await runJobs(jobs, { tier, cwd });
+  for (const { job, ms } of results.toSorted((left, right) => right.ms - left.ms).slice(0, slowest))
+    console.log(`${seconds(ms).padStart(9)}  ${job.name}`);
+
+  const skips = results.flatMap((result) => result.skips);
+  const forbidden = forbiddenSkips(skips, process.env);
+  const failures = results.flatMap((result) => result.failures);
+  for (const [reason, tests] of Map.groupBy(skips, (skip) => skip.reason)) printTests(`skipped: ${reason}`, tests);
+  printTests("FAILED, because CI allows only the skips of scripts/test-runner/skips.ts:", forbidden);
+  printTests("FAILED:", failures);
+
+  const passed = results.reduce((sum, result) => sum + result.passed, 0);
+  const hasFailed = failures.length + forbidden.length > 0;
+  const outcome = hasFailed ? "FAILED" : passed === 0 ? "ran no test" : "passed";
+  const counts = `${passed} passed, ${failures.length} failed, ${skips.length} skipped`;
+  const scope = `files: ${countFiles(jobs)}, Node ${process.versions.node}`;
+  console.log(`${tier} tier ${outcome} in ${seconds(performance.now() - began)}: ${counts} (${scope})`);
+  return !hasFailed;
+}
+
+async function runJobs(jobs: readonly Job[], { tier, cwd }: Omit<TierOptions, "slowest">): Promise<JobResult[]> {
+  const began = performance.now();
+  const results: JobResult[] = [];
+  const printProgress = (): void => {
+    const elapsedMs = performance.now() - began;
+    const done = countFiles(results.map(({ job }) => job));
+    console.log(`${tier} tier: ${done} of ${countFiles(jobs)} files after ${seconds(elapsedMs)}`);
+    timer = setTimeout(printProgress, PROGRESS_MS + elapsedMs / 10);
+  };
+  let timer = setTimeout(printProgress, PROGRESS_MS);
+  const queue = jobs.values();
+  const work = async (): Promise<void> => {
+    for (const job of queue) {
+      const result = await runJob(job, cwd);
+      results.push(result);
+      if (result.failures.length > 0) printFailures(result);
+    }
+  };
+  const workers = availableParallelism() + 1; // many tests wait for timers or processes
+  process.setMaxListeners(process.getMaxListeners() + workers); // Node adds listeners for each running job
+  await Promise.all(Array.from({ length: workers }, work));
+  clearTimeout(timer);
+  return results;
+}
+
+function printFailures({ job, failures, output }: JobResult): void {
+  for (const { file, test, reason } of failures) console.log(`\nFAILED ${file}: ${test}\n${indented(reason)}`);
+  if (output !== "") console.log(`\noutput of ${job.name}:\n${indented(output)}`);
+  const files = job.files.filter((one) => failures.some(({ file }) => file === one || file === job.name));
+  console.log(`\nrepeat: node_modules/.bin/node --test ${files.join(" ")}\n`);
+}
+
+function printTests(heading: string, tests: readonly Finding[]): void {
+  if (tests.length > 0) console.log([heading, ...tests.map(({ file, test }) => `  ${file}: ${test}`)].join("\n"));
+}
+
+function countFiles(jobs: readonly Job[]): number {
+  return jobs.flatMap(({ files }) => files).length;
+}
+
+function indented(text: string): string {
+  return text.trimEnd().replaceAll(/^/gm, "  ");
+}
+
+function seconds(ms: number): string {
+  return `${(ms / 1000).toFixed(1)} s`;
+}
