@@ -48,7 +48,8 @@ export class RunClock implements Clock {
 
   /** Stops the monotonic time, so that no lease ages however slow the machine is. Timers still fire, and `skip` still works. */
   freeze(): void {
-    this.#frozenAt = systemClock.now();
+    // A whole number: with a fraction, (now + 30000) - now may be just below 30000.
+    this.#frozenAt = Math.ceil(systemClock.now());
   }
 
   /** No callback runs any more, as after a crash. */
