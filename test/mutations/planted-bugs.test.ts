@@ -1,5 +1,6 @@
-// The short form of the hunt: every planted bug is found with the seed that is known to find it (or, where the simulator's draws have
-// changed since, with one of the first seeds), and the controls raise nothing over the same seeds. The long form, which proves the ceilings, is `npm run mutate` (docs/testing.md).
+// The short form of the hunt. Every planted bug but the listed survivors is found by its known seed, or by one of the
+// first seeds if the simulator's draws have changed. The controls raise nothing over the known seeds. The long form,
+// which proves the ceilings, is `npm run mutate`.
 //
 //   KEELSON_SEED=17   hunts with this seed instead (most bugs survive a single seed); replay: npm run mutate -- NAME --from 17
 import assert from "node:assert/strict";
@@ -7,8 +8,9 @@ import test from "node:test";
 import { controls, plantedBugs } from "./catalogue/index.ts";
 import { inParallel } from "./hunt.ts";
 import knownSeeds from "./known-seeds.json" with { type: "json" };
-import type { Control } from "./planted-bug.ts";
+import type { Control, Mutation } from "./planted-bug.ts";
 import { runSeeds } from "./seed-block.ts";
+import { SURVIVORS } from "./survivors.ts";
 
 const JOBS = 2;
 const GROUP_SIZE = 20;
@@ -18,12 +20,20 @@ const MEMBER_SEEDS = 4;
 
 const seedOf: Readonly<Record<string, string>> = knownSeeds;
 const firstSeeds = Array.from({ length: FIRST_SEEDS }, (_, at) => `${at + 1}`);
-/** Of the other systems, whose seeds take longer, only bugs whose seed is known: `npm run mutate -- NAME --known` makes it so. */
-const knownBugs = plantedBugs.filter(({ name, system = "core" }) => system === "core" || seedOf[name] !== undefined);
-const seeds = knownBugs.map(({ name }) => process.env["KEELSON_SEED"] ?? seedOf[name] ?? "1");
+const hunted = plantedBugs.filter(({ name }) => !SURVIVORS.has(name));
+const seeds = hunted.map(({ name }) => process.env["KEELSON_SEED"] ?? seedOf[name] ?? "1");
+
+test("every planted bug either has a known seed or is listed as a survivor", () => {
+  assert.deepEqual([...Object.keys(seedOf), ...SURVIVORS.keys()].sort(), plantedBugs.map(({ name }) => name).sort());
+});
+
+test("every system has a control without a patch, so that no bug counts as found by a seed that fails anyway", () => {
+  const systemsOf = (changes: readonly Mutation[]) => new Set(changes.map(({ system = "core" }) => system));
+  assert.deepEqual(systemsOf(controls.filter(({ patches }) => patches.length === 0)), systemsOf(plantedBugs));
+});
 
 // In groups, because a test's time is limited, also on a busy machine.
-const tasks = knownBugs.map((bug, at) => ({ bug, seed: seeds[at] ?? "1" }));
+const tasks = hunted.map((bug, at) => ({ bug, seed: seeds[at] ?? "1" }));
 for (let from = 0; from < tasks.length; from += GROUP_SIZE) {
   const group = tasks.slice(from, from + GROUP_SIZE);
   test(`the planted bugs ${group[0]?.bug.name} to ${group.at(-1)?.bug.name} are found with their known seeds`, async () => {
@@ -50,6 +60,6 @@ test("the source as it is, and changes that are no bugs, raise nothing over the 
 
 /** The seeds that find the bugs of its system; for changes of whole members, whose seeds take longer, a few of them. */
 function seedsFor({ system = "core", patches }: Control): readonly string[] {
-  const known = knownBugs.flatMap((bug, at) => ((bug.system ?? "core") === system ? (seeds[at] ?? []) : []));
+  const known = hunted.flatMap((bug, at) => ((bug.system ?? "core") === system ? (seeds[at] ?? []) : []));
   return [...new Set(known)].slice(0, system === "members" && patches.length > 0 ? MEMBER_SEEDS : known.length);
 }

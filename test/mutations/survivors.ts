@@ -1,0 +1,11 @@
+// The planted bugs that no seed within their ceiling finds. Every other bug is hunted by planted-bugs.test.ts.
+
+/** What a seed would need to find each. That is a guess from reading the code. */
+export const SURVIVORS: ReadonlyMap<string, string> = new Map([
+  ["older-store-accepted", "a new snapshot of the log while the store is being sent to a member"],
+  [
+    "retried-enqueue-takes-header-revision",
+    "a judge of the reason why a wait for a lock ends: under faults, any lease may be reported lost",
+  ],
+  ["segments-removed-too-early", "a power loss right after the removal, before the snapshot has its name"],
+]);
