@@ -163,7 +163,8 @@ test("the installed program runs a config with the installed replica", () => {
   const tests = { benchmarks, maximum_get_generation_fail_fraction: 1 };
   const short = { lifetime: 5, start_wait: 3, end_wait: 0.5, replicas: 3, requests: 30, mix: 0.5 };
   writeFileSync(path.join(project, "short.json"), JSON.stringify({ ...short, tests }));
-  run(program, ["course", "short.json", "--seed", "1", "--report", "json=r.json"], project);
+  const replica = "--replica=node_modules/keelson/3700kvstore";
+  run(program, ["course", "short.json", "--seed", "1", replica, "--report", "json=r.json"], project);
   assert.match(readFileSync(path.join(project, "r.json"), "utf8"), /short/);
 });
 

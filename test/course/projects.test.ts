@@ -4,6 +4,7 @@ import { execFile } from "node:child_process";
 import { mkdirSync, readdirSync, readFileSync, symlinkSync, writeFileSync } from "node:fs";
 import path from "node:path";
 import { describe, test } from "node:test";
+import { runKeelson } from "../support/run-program.ts";
 import { temporaryDirectory } from "../support/temporary-directory.ts";
 import { configText } from "./runs.ts";
 
@@ -51,6 +52,17 @@ printf '#!/bin/sh\\necho "binary $1 $3"' > "$5" && chmod +x "$5"
     assert.match(stdout, /Replica 0001\]: binary --fast 0001$/m);
     assert.equal(readFileSync(path.join(project, "built"), "utf8"), "build -tags x .\n");
   });
+});
+
+test("without a replica, run, reports and shards refuse, and write nothing", async () => {
+  const cwd = temporaryDirectory();
+  const reports = ["gradescope", "junit", "json"].map((format) => `--report=${format}=out`);
+  for (const word of ["run", "--shard=1/2", ...reports]) {
+    const words = ["course", word, "simple-1", ...(word === "run" ? [] : ["--seed=1"])];
+    const { status, stdout, stderr } = await runKeelson(words, { cwd });
+    assert.match(stderr, /^keelson: no replica to test: /);
+    assert.deepEqual([status, stdout, readdirSync(cwd)], [2, "", []]);
+  }
 });
 
 function makeProject(): string {

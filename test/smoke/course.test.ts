@@ -18,5 +18,7 @@ test("our replica passes a run of keelson course", () => {
     encoding: "utf8",
   });
   assert.equal(status, 0, `${stdout}${stderr}`);
-  assert.match(stdout, /^short +seed 1 +passed /);
+  assert.match(stdout, /^short +seed 1 +passed /m);
+  const lines = stdout.trimEnd().split("\n");
+  for (const line of [lines[0], lines.at(-1)]) assert.match(line ?? "", /Keelson's own replica/);
 });

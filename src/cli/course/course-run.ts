@@ -9,8 +9,9 @@ import {
 } from "../../course/report/index.ts";
 import type { CourseDisplay, RunResult } from "../../course/runner/index.ts";
 import { wantsColors } from "../../platform/terminal/index.ts";
-import { conclude, endReplicasOnSignals, findReplica, makeRuns } from "./course.ts";
+import { conclude, endReplicasOnSignals, makeRuns } from "./course.ts";
 import { COURSE_CONFIGS, loadConfigs } from "./course-configs.ts";
+import { DEFAULT_REPLICAS, findReplica } from "./find-replica.ts";
 
 interface CourseRunOptions {
   readonly replica?: string;
@@ -27,7 +28,7 @@ export function courseRunCommand(): Command {
         "replicas while it runs, then statistics, checks and tiers. If the run failed, its diagnosis follows.",
     )
     .argument("<test>", "path of a config, or all")
-    .option("-r, --replica <path>", "path of the replica (default: ./3700kvstore)")
+    .option("-r, --replica <path>", `path of the replica for CS 3700 or CS 4730 (default: ${DEFAULT_REPLICAS})`)
     .option("-s, --silence", "hide what the replicas print")
     .option("-c, --config_directory <path>", "directory of the configs that all runs", "configs/")
     .option("--view", "show the runs in the browser when they have ended")
@@ -38,13 +39,15 @@ async function run(
   test: string,
   { replica, silence = false, config_directory, view = false }: CourseRunOptions,
 ): Promise<void> {
-  const command = findReplica(replica);
+  const { command, notice } = findReplica(replica, { isGraded: true });
   const isAll = test === "all";
   const configs = loadConfigs(
     isAll ? COURSE_CONFIGS.map((name) => path.join(config_directory, `${name}.json`)) : [test],
   );
   const colors = wantsColors(process.stdout, process.env);
   endReplicasOnSignals();
+  // Standard output stays that of the course's simulator.
+  if (notice !== undefined) process.stderr.write(`${notice}\n`);
   const results: RunResult[] = [];
   let heading = "";
   for (const loaded of configs) {
@@ -60,6 +63,7 @@ async function run(
   const passes = results.filter(({ passed }) => passed).length;
   if (isAll) print(`Passed ${passes} out of ${results.length} tests`);
   await conclude(results, { view });
+  if (notice !== undefined) process.stderr.write(`${notice}\n`);
 }
 
 function displayOf({ silence }: { readonly silence: boolean }): CourseDisplay {

@@ -1,11 +1,9 @@
 // `keelson course`: runs configs of the course with replicas in any language, and judges them.
 import { randomInt } from "node:crypto";
-import { existsSync, realpathSync, writeFileSync } from "node:fs";
-import path from "node:path";
+import { writeFileSync } from "node:fs";
 import { Command, Option } from "commander";
 import { formatRun, formatSummary, REPORT_FORMATS } from "../../course/report/index.ts";
 import {
-  buildReplica,
   type CourseCampaignOptions,
   killAllReplicas,
   type LoadedCourseConfig,
@@ -14,18 +12,18 @@ import {
   type ReportedRun,
   RunDirectoryError,
   type RunResult,
-  resolveReplica,
   runCampaign,
   seedsFrom,
 } from "../../course/runner/index.ts";
 import { wantsColors } from "../../platform/terminal/index.ts";
 import { ConfigError, integer } from "../flags.ts";
-import { manualPage, PACKAGE_ROOT, packageVersion, programName } from "../package.ts";
+import { manualPage, packageVersion, programName } from "../package.ts";
 import { shardBaseOption, shardOption } from "../shard-flags.ts";
 import { shellWords } from "../shell-words.ts";
 import { showSite, tracesIn } from "../site/index.ts";
 import { loadConfigs } from "./course-configs.ts";
 import { type CourseShardFlags, keepResult, openShard, requireShardable } from "./course-shard.ts";
+import { DEFAULT_REPLICAS, findReplica } from "./find-replica.ts";
 import { addReport, requireDirectory, requireWritable } from "./report-flag.ts";
 
 interface CourseOptions extends CourseShardFlags {
@@ -48,7 +46,10 @@ export function courseCommand(): Command {
         "A config is a file, the name of one of the course's 17 configs (crash-3), or `all`.",
     )
     .argument("<configs...>", "configs to run: files, names, or all")
-    .option("--replica <command>", 'command that starts a replica, such as "python3 kv.py" (default: ./3700kvstore)')
+    .option(
+      "--replica <command>",
+      `command that starts a replica, such as "python3 kv.py" (default: ${DEFAULT_REPLICAS})`,
+    )
     .option("--seed <number>", "seed of the first run (default: from the config, else random)", integer(SEEDS))
     .option("--repeat <count>", "runs per config, with consecutive seeds", integer({ from: 1, to: 10_000 }), 1)
     .option("--jobs <count>", "parallel runs; use 1 to measure latency", integer({ from: 1, to: 64 }), 1)
@@ -68,6 +69,9 @@ export function courseCommand(): Command {
 const SEEDS = { from: 0, to: 999_999_999_999 };
 
 const HELP = `
+The course is Northeastern's CS 3700 or CS 4730. In a directory without a replica, this
+command tests Keelson's own and says so. With --report or --shard, it refuses instead.
+
 Each run creates a directory runs/CONFIG-SEED with result.json, one log per replica,
 and run.log, the merged output of all replicas. \`keelson course log DIRECTORY\` prints
 it in columns. A seed determines requests, crashes, partitions and lost messages.
@@ -80,12 +84,14 @@ async function runCourse(names: readonly string[], options: CourseOptions): Prom
   const { report: reports = [] } = options;
   const configs = loadConfigs(names);
   requireShardable(options, configs);
-  const command = findReplica(options.replica);
+  const isGraded = reports.length > 0 || options.shard !== undefined;
+  const { command, notice } = findReplica(options.replica, { isGraded });
   requireDirectory("--out", options.out);
   for (const { file } of reports) requireWritable("--report", file);
   if (options.trace !== undefined) requireWritable("--trace", options.trace);
   const shard = openShard(options, { configs, replica: command.text });
   endReplicasOnSignals();
+  if (notice !== undefined) process.stdout.write(`${notice}\n`);
   const total = shard === undefined ? configs.length * options.repeat : shard.size - shard.results.length;
   const display = new ProgressDisplay(process.stderr, { total });
   const made = await makeRuns(configs, command, {
@@ -101,6 +107,7 @@ async function runCourse(names: readonly string[], options: CourseOptions): Prom
     if (shard === undefined || format !== "json") writeFileSync(file, REPORT_FORMATS[format](results));
   }
   await conclude(results, options);
+  if (notice !== undefined) process.stdout.write(`${notice}\n`);
 }
 
 /** Prints one run in full, or a summary of several. */
@@ -152,17 +159,6 @@ export async function makeRuns(
   } catch (error) {
     throw error instanceof RunDirectoryError ? new ConfigError(error.message) : error;
   }
-}
-
-/** Resolves and builds the replica. The default is ./3700kvstore, as in the course, or else Keelson's own. */
-export function findReplica(given: string | undefined): ReplicaCommand {
-  const own = path.join(PACKAGE_ROOT, "3700kvstore");
-  const resolved = resolveReplica(given ?? (existsSync("3700kvstore") ? "./3700kvstore" : own));
-  const result = resolved.ok ? buildReplica(resolved.command) : resolved;
-  if (!result.ok) throw new ConfigError(`--replica: ${result.problem}`);
-  // Our own is a shell script that finds its files by itself.
-  const isOwn = realpathSync(result.command.program) === realpathSync(own);
-  return isOwn ? { ...result.command, project: undefined } : result.command;
 }
 
 /** Kills all replicas when this process exits or is interrupted. */

@@ -1,0 +1,54 @@
+import assert from "node:assert/strict";
+import { symlinkSync, writeFileSync } from "node:fs";
+import path from "node:path";
+import { afterEach, describe, test } from "node:test";
+import { ROOT } from "../../../test/support/repository.ts";
+import { temporaryDirectory } from "../../../test/support/temporary-directory.ts";
+import { findReplica } from "./find-replica.ts";
+
+/** Enters a new project. A number is the mode of a script, and a string is the target of a link. */
+function enter(files: Readonly<Record<string, number | string>>): void {
+  process.chdir(temporaryDirectory());
+  for (const [name, file] of Object.entries(files)) {
+    if (typeof file === "string") symlinkSync(file, name);
+    else writeFileSync(name, "#!/bin/sh\n", { mode: file });
+  }
+}
+
+describe("the default replica", () => {
+  afterEach(() => process.chdir(ROOT));
+
+  test("is the program of either course", () => {
+    for (const [files, expected] of [
+      [{ "3700kvstore": 0o755 }, "./3700kvstore"],
+      [{ "4730kvstore": 0o755, "4730kvstore.go": 0o644 }, "./4730kvstore"],
+      [{ "4730kvstore": 0o755, "3700kvstore": "4730kvstore" }, "./3700kvstore"],
+    ] as const) {
+      enter(files);
+      const { command, notice } = findReplica(undefined, { isGraded: true });
+      assert.deepEqual([command.text, notice], [expected, undefined]);
+    }
+  });
+
+  test("is never ours if the student's can't be started", () => {
+    for (const [files, message] of [
+      [{ "3700kvstore.py": 0o755 }, /only 3700kvstore\.py; .*--replica "python3 3700kvstore\.py"/],
+      [{ "4700KVStore": 0o755 }, /only 4700KVStore; build or rename it/],
+      [{ "4730kvstore": 0o644 }, /not executable; run chmod/],
+      [{ "3700kvstore": "target/kv" }, /is a link to "target\/kv", which doesn't exist/],
+      [{ "3700kvstore": 0o755, "4730kvstore": 0o755 }, /both .* choose one with --replica/],
+    ] as const) {
+      enter(files);
+      for (const isGraded of [true, false]) assert.throws(() => findReplica(undefined, { isGraded }), message);
+    }
+  });
+
+  test("is ours only with a notice, and is graded only in our own directory", () => {
+    enter({});
+    assert.throws(() => findReplica(undefined, { isGraded: true }), /no replica to test/);
+    assert.match(findReplica(undefined, { isGraded: false }).notice ?? "", /Keelson's own replica/);
+    assert.equal(findReplica(path.join(ROOT, "3700kvstore"), { isGraded: true }).notice, undefined);
+    process.chdir(ROOT);
+    assert.match(findReplica(undefined, { isGraded: true }).notice ?? "", /Keelson's own replica/);
+  });
+});

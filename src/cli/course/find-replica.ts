@@ -1,0 +1,58 @@
+// The choice of the replica under test: the one of --replica, or the program that the course expects in the project.
+import { existsSync, lstatSync, readdirSync, readlinkSync, realpathSync } from "node:fs";
+import path from "node:path";
+import { buildReplica, type ReplicaCommand, resolveReplica } from "../../course/runner/index.ts";
+import { ConfigError } from "../flags.ts";
+import { PACKAGE_ROOT } from "../package.ts";
+
+/** The program's names in CS 3700 and CS 4730. */
+const PROGRAMS = ["./3700kvstore", "./4730kvstore"];
+/** Matches a source file or a misspelling of the program, such as 3700kvstore.py or 4730KVStore. */
+const NEAR_MISS = /^\d{4}[-_ ]?kv[-_ ]?store/i;
+const OWN_REPLICA = path.join(PACKAGE_ROOT, "3700kvstore");
+
+/** The default of --replica, for help texts and errors. */
+export const DEFAULT_REPLICAS = PROGRAMS.join(" or ");
+
+/** The replica under test. */
+export interface FoundReplica {
+  readonly command: ReplicaCommand;
+  /** A line to print before and after the results if the replica is Keelson's own, and --replica didn't name it. */
+  readonly notice: string | undefined;
+}
+
+/**
+ * Resolves and builds the replica that --replica has `given`, or the one in the working directory. Keelson's own stands
+ * in only if that directory shows no sign of a replica, and the result isn't graded. Throws ConfigError.
+ */
+export function findReplica(given: string | undefined, { isGraded }: { readonly isGraded: boolean }): FoundReplica {
+  const resolved = resolveReplica(given ?? programOfProject() ?? standIn({ isGraded }));
+  const result = resolved.ok ? buildReplica(resolved.command) : resolved;
+  if (!result.ok) throw new ConfigError(given === undefined ? result.problem : `--replica: ${result.problem}`);
+  const { command } = result;
+  if (realpathSync(command.program) !== realpathSync(OWN_REPLICA)) return { command, notice: undefined };
+  const notice = "This tests Keelson's own replica, not yours. To test yours, give --replica.";
+  // Our own is a shell script that finds its files by itself.
+  return { command: { ...command, project: undefined }, notice: given === undefined ? notice : undefined };
+}
+
+function programOfProject(): string | undefined {
+  const present = PROGRAMS.filter((file) => lstatSync(file, { throwIfNoEntry: false }) !== undefined);
+  const dangling = present.find((file) => !existsSync(file));
+  if (dangling !== undefined) {
+    const problem = `${dangling} is a link to "${readlinkSync(dangling)}", which doesn't exist`;
+    throw new ConfigError(`${problem}; build your replica, or correct the link`);
+  }
+  if (new Set(present.map((file) => realpathSync(file))).size > 1)
+    throw new ConfigError(`both ${present.join(" and ")} exist; choose one with --replica`);
+  return present[0];
+}
+
+function standIn({ isGraded }: { readonly isGraded: boolean }): string {
+  const similar = readdirSync(".").filter((name) => NEAR_MISS.test(name));
+  if (similar.length === 0 && !isGraded) return OWN_REPLICA;
+  const problem = `no replica to test: there is no ${DEFAULT_REPLICAS} in ${process.cwd()}`;
+  const advice = similar.length === 0 ? "; build yours" : `, only ${similar.join(", ")}; build or rename it`;
+  const script = similar.find((name) => name.endsWith(".py")) ?? "kv.py";
+  throw new ConfigError(`${problem}${advice}, or give its command, such as --replica "python3 ${script}"`);
+}
