@@ -16,7 +16,7 @@ const MAY_IMPORT: Readonly<Record<string, readonly string[]>> = {
   "platform/dns": ["base"],
   "platform/pki": ["base"],
   "platform/package": [],
-  "platform/terminal": [],
+  "platform/terminal": ["base"],
 
   "protocol/etcd": ["base"],
   "protocol/http2": ["base"],

@@ -11,7 +11,7 @@ export { parseDurationMs } from "./duration.ts";
 export { asError, isSystemError, messageOf, stackOf } from "./errors.ts";
 export { Heap } from "./heap.ts";
 export { escapeHtml } from "./html.ts";
-export { printable, printableLines } from "./printable.ts";
+export { printable, printableCopy, printableLines } from "./printable.ts";
 export { Prng } from "./prng.ts";
 export { MessageReader, MessageWriter } from "./protobuf.ts";
 export { histogramQuantile, median, quantile } from "./quantile.ts";

@@ -17,6 +17,17 @@ export function printableLines(text: string): string {
   return text.replace(UNPRINTABLE, (character) => ("\n\t".includes(character) ? character : escaped(character)));
 }
 
+/** Copies plain data, such as a report, with every string and field name escaped, so that it can be laid out and painted. */
+export function printableCopy<Value>(value: Value, escapeText = printableLines): Value {
+  const copy = (part: unknown): unknown => {
+    if (typeof part === "string") return escapeText(part);
+    if (Array.isArray(part)) return part.map(copy);
+    if (typeof part !== "object" || part === null) return part;
+    return Object.fromEntries(Object.entries(part).map(([name, field]) => [escapeText(name), copy(field)]));
+  };
+  return copy(value) as Value;
+}
+
 function escaped(character: string): string {
   return SHORT_ESCAPES[character] ?? `\\u${character.charCodeAt(0).toString(16).padStart(4, "0")}`;
 }

@@ -11,8 +11,9 @@
 //    output short), 2 a mistake in flags, values or a config, 3 a bug in Keelson. A system error, such as a full disk, is one line and 1.
 // 5. Results go to stdout, progress and warnings to stderr.
 import { CommanderError } from "commander";
-import { isSystemError, printable, printableLines, stackOf } from "../base/index.ts";
+import { isSystemError, printable, stackOf } from "../base/index.ts";
 import { InputError } from "../platform/input/index.ts";
+import { writeStderr } from "../platform/terminal/index.ts";
 import { withBooleanValues, withFlagsBehind } from "./db/leading-flags.ts";
 import { ConfigError } from "./flags.ts";
 import { exitOnUnhandledSignals } from "./init-signals.ts";
@@ -37,18 +38,18 @@ function reportError(error: unknown): void {
   if (error instanceof CommanderError) {
     process.exitCode = error.exitCode === 0 ? 0 : 2;
   } else if (error instanceof ConfigError) {
-    process.stderr.write(`keelson: ${printableLines(error.message)}\n`);
+    writeStderr(`keelson: ${error.message}\n`);
     process.exitCode = 2;
   } else if (error instanceof InputError) {
     // Commands report unreadable files themselves, so this is standard input.
-    process.stderr.write(`keelson: cannot read standard input: ${error.message}\n`);
+    writeStderr(`keelson: cannot read standard input: ${error.message}\n`);
     process.exitCode = 2;
   } else if (isSystemError(error)) {
-    process.stderr.write(`keelson: ${printable(error.message)}\n`);
+    writeStderr(`keelson: ${printable(error.message)}\n`);
     process.exitCode = 1;
   } else {
     const trace = stackOf(error);
-    process.stderr.write(`keelson: a bug in keelson, please report it:\n${printableLines(trace)}\n`);
+    writeStderr(`keelson: a bug in keelson, please report it:\n${trace}\n`);
     process.exitCode = 3;
   }
 }

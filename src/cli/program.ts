@@ -1,6 +1,7 @@
 // The tree of commands for commander. Only the requested command is loaded.
 import { Command } from "commander";
 import { printable } from "../base/index.ts";
+import { writeStderr } from "../platform/terminal/index.ts";
 import type { CommandEntry } from "./command-entry.ts";
 import { COMMAND_GROUPS } from "./command-groups.ts";
 import { ConfigError } from "./flags.ts";
@@ -14,7 +15,7 @@ export async function programFor(words: readonly string[]): Promise<Command> {
     .version(packageVersion(), "--version", "print the version")
     .addHelpText("after", "\nRun keelson <command> --help for the flags of a command.")
     .hook("preAction", (_, command) => {
-      for (const warning of unexpandedPaths(command)) process.stderr.write(`keelson: warning: ${printable(warning)}\n`);
+      for (const warning of unexpandedPaths(command)) writeStderr(`keelson: warning: ${printable(warning)}\n`);
     });
   for (const { heading, entries } of COMMAND_GROUPS) await addCommands(program, { entries, words, heading });
   prepare(program);

@@ -3,6 +3,7 @@
 import { messageOf } from "../base/index.ts";
 import { TraceFile } from "../course/log/index.ts";
 import type { FailedCheck, TraceEvent } from "../lab/trace/index.ts";
+import { writeStderr } from "../platform/terminal/index.ts";
 import { ConfigError } from "./flags.ts";
 
 /**
@@ -25,8 +26,7 @@ export function traced<T>(file: string | undefined, run: (write: ((event: TraceE
     return result;
   } finally {
     trace.close();
-    if (trace.failure !== undefined)
-      process.stderr.write(`keelson: warning: the trace is incomplete: ${trace.failure}\n`);
+    if (trace.failure !== undefined) writeStderr(`keelson: warning: the trace is incomplete: ${trace.failure}\n`);
   }
 }
 

@@ -4,6 +4,7 @@ import path from "node:path";
 import { messageOf } from "../../base/index.ts";
 import { type LoadedCourseConfig, parseConfig } from "../../course/runner/index.ts";
 import { readTextFile } from "../../platform/input/index.ts";
+import { writeStderr } from "../../platform/terminal/index.ts";
 import { ConfigError } from "../flags.ts";
 import { PACKAGE_ROOT } from "../package.ts";
 
@@ -45,7 +46,7 @@ function ownConfigNames(): string[] {
 function load(file: string): LoadedCourseConfig {
   const result = parseConfig(textOf(file), { file });
   if (!result.ok) throw new ConfigError(result.problems.join("\nkeelson: "));
-  for (const warning of result.warnings) process.stderr.write(`keelson: warning: ${warning}\n`);
+  for (const warning of result.warnings) writeStderr(`keelson: warning: ${warning}\n`);
   return { config: result.config, path: file };
 }
 

@@ -1,7 +1,7 @@
 // `keelson course log`: shows what the replicas of a run printed and sent, in columns.
 import { Command, InvalidArgumentError } from "commander";
 import { LOG_FILE, TRACE_FILE } from "../../course/log/index.ts";
-import { paintFor, wantsColors } from "../../platform/terminal/index.ts";
+import { paintFor, wantsColors, writeStderr, writeStdout } from "../../platform/terminal/index.ts";
 import { ConfigError, existingFile, integer, listOf, type ValueParser } from "../flags.ts";
 import { drawColumns } from "../lab/trace/columns/column-layout.ts";
 import type { ColumnEntry } from "../lab/trace/columns/entries.ts";
@@ -57,11 +57,11 @@ async function printLog(path: string, options: CourseLogOptions): Promise<void> 
   }
   const all = entriesOf(run, replicas);
   const entries = select(all, { replicas, types, fromSeconds, toSeconds });
-  const paint = paintFor({ colors: wantsColors(process.stdout, process.env) });
+  const colors = wantsColors(process.stdout, process.env);
+  const paint = paintFor({ colors });
   const width = options.width ?? process.stdout.columns ?? 120;
-  process.stdout.write(`${[...drawColumns(entries, { replicas, width, paint })].join("\n")}\n`);
-  if (entries.length === 0)
-    process.stderr.write(`keelson: nothing matches${types === undefined ? "" : hintFor(run, all)}\n`);
+  writeStdout(`${[...drawColumns(entries, { replicas, width, paint })].join("\n")}\n`, { colors });
+  if (entries.length === 0) writeStderr(`keelson: nothing matches${types === undefined ? "" : hintFor(run, all)}\n`);
 }
 
 function chosenReplicas({ replicas }: RecordedRun, asked: readonly string[] | undefined): readonly string[] {

@@ -1,6 +1,7 @@
 // `keelson course run`, which the file `run` in the package starts: flags and output of the course's own simulator.
 import path from "node:path";
 import { Command } from "commander";
+import { printableCopy } from "../../base/index.ts";
 import {
   formatOriginalHeading,
   formatOriginalLine,
@@ -8,7 +9,7 @@ import {
   formatOriginalRun,
 } from "../../course/report/index.ts";
 import type { CourseDisplay, RunResult } from "../../course/runner/index.ts";
-import { wantsColors } from "../../platform/terminal/index.ts";
+import { wantsColors, writeStderr, writeStdout } from "../../platform/terminal/index.ts";
 import { conclude, endReplicasOnSignals, makeRuns } from "./course.ts";
 import { COURSE_CONFIGS, loadConfigs } from "./course-configs.ts";
 import { DEFAULT_REPLICAS, findReplica } from "./find-replica.ts";
@@ -47,7 +48,7 @@ async function run(
   const colors = wantsColors(process.stdout, process.env);
   endReplicasOnSignals();
   // Standard output stays that of the course's simulator.
-  if (notice !== undefined) process.stderr.write(`${notice}\n`);
+  if (notice !== undefined) writeStderr(`${notice}\n`);
   const results: RunResult[] = [];
   let heading = "";
   for (const loaded of configs) {
@@ -58,12 +59,14 @@ async function run(
     if (result === undefined) continue;
     results.push(result);
     const { config } = loaded;
-    print(isAll ? formatOriginalRow(result, { config, colors }) : formatOriginalRun(result, { colors }));
+    const shown = printableCopy(result);
+    const text = isAll ? formatOriginalRow(shown, { config, colors }) : formatOriginalRun(shown, { colors });
+    writeStdout(`${text}\n`, { colors });
   }
   const passes = results.filter(({ passed }) => passed).length;
   if (isAll) print(`Passed ${passes} out of ${results.length} tests`);
   await conclude(results, { view });
-  if (notice !== undefined) process.stderr.write(`${notice}\n`);
+  if (notice !== undefined) writeStderr(`${notice}\n`);
 }
 
 function displayOf({ silence }: { readonly silence: boolean }): CourseDisplay {
@@ -84,5 +87,5 @@ function displayOf({ silence }: { readonly silence: boolean }): CourseDisplay {
 }
 
 function print(text: string): void {
-  process.stdout.write(`${text}\n`);
+  writeStdout(`${text}\n`);
 }

@@ -2,6 +2,7 @@
 import { randomInt } from "node:crypto";
 import { writeFileSync } from "node:fs";
 import { Command, Option } from "commander";
+import { printableCopy } from "../../base/index.ts";
 import { formatRun, formatSummary, REPORT_FORMATS } from "../../course/report/index.ts";
 import {
   type CourseCampaignOptions,
@@ -15,7 +16,7 @@ import {
   runCampaign,
   seedsFrom,
 } from "../../course/runner/index.ts";
-import { wantsColors } from "../../platform/terminal/index.ts";
+import { wantsColors, writeStderr, writeStdout } from "../../platform/terminal/index.ts";
 import { ConfigError, integer } from "../flags.ts";
 import { manualPage, packageVersion, programName } from "../package.ts";
 import { shardBaseOption, shardOption } from "../shard-flags.ts";
@@ -91,7 +92,7 @@ async function runCourse(names: readonly string[], options: CourseOptions): Prom
   if (options.trace !== undefined) requireWritable("--trace", options.trace);
   const shard = openShard(options, { configs, replica: command.text });
   endReplicasOnSignals();
-  if (notice !== undefined) process.stdout.write(`${notice}\n`);
+  if (notice !== undefined) writeStdout(`${notice}\n`);
   const total = shard === undefined ? configs.length * options.repeat : shard.size - shard.results.length;
   const display = new ProgressDisplay(process.stderr, { total });
   const made = await makeRuns(configs, command, {
@@ -107,16 +108,17 @@ async function runCourse(names: readonly string[], options: CourseOptions): Prom
     if (shard === undefined || format !== "json") writeFileSync(file, REPORT_FORMATS[format](results));
   }
   await conclude(results, options);
-  if (notice !== undefined) process.stdout.write(`${notice}\n`);
+  if (notice !== undefined) writeStdout(`${notice}\n`);
 }
 
 /** Prints one run in full, or a summary of several. */
 export function printResults(results: readonly ReportedRun[]): void {
   const colors = wantsColors(process.stdout, process.env);
-  const [only] = results;
+  const shown = printableCopy(results);
+  const [only] = shown;
   const none = "This shard has no runs: there are more shards than runs.";
-  const text = results.length > 1 ? formatSummary(results, { colors }) : only && formatRun(only, { colors });
-  process.stdout.write(`${text ?? none}\n`);
+  const text = results.length > 1 ? formatSummary(shown, { colors }) : only && formatRun(only, { colors });
+  writeStdout(`${text ?? none}\n`, { colors });
 }
 
 /** Sets the exit status. Shows the runs in the browser, or after a failure offers to. */
@@ -128,8 +130,8 @@ export async function conclude(results: readonly ReportedRun[], { view }: Pick<C
   if (view === true) return showSite({ page: "trace.html", files: traces(failedFirst), open: true });
   const [first] = traces(failed);
   if (first === undefined) return;
-  process.stdout.write(`\nSee why: ${programName()} trace view ${shellWords([first])}\n`);
-  process.stdout.write("With --view, runs open in the browser when they end.\n");
+  writeStdout(`\nSee why: ${programName()} trace view ${shellWords([first])}\n`);
+  writeStdout("With --view, runs open in the browser when they end.\n");
 }
 
 /** Runs the configs. --seed overrides a config's own seed. */
@@ -167,7 +169,7 @@ export function endReplicasOnSignals(): void {
   for (const signal of ["SIGINT", "SIGTERM", "SIGHUP"] as const) {
     process.once(signal, () => {
       killAllReplicas();
-      process.stderr.write("\nkeelson: interrupted\n");
+      writeStderr("\nkeelson: interrupted\n");
       // With its handler gone, the signal ends the program, and the shell sees why.
       process.kill(process.pid, signal);
     });

@@ -1,6 +1,7 @@
 // The changes that give a cluster the users and roles of a file. Only differences are written: setting a password again would end its tokens.
 import { printable } from "../../base/index.ts";
 import { AuthCalls, type Permission, RpcError } from "../../client/index.ts";
+import { writeStdout } from "../../platform/terminal/index.ts";
 import { Auth } from "../../protocol/etcd/proto/index.ts";
 import { rangeText } from "./output/auth-renderings.ts";
 import { CommandFailure, type Session } from "./session.ts";
@@ -83,5 +84,5 @@ async function signsIn({ connection, read }: Session, request: Login): Promise<b
 
 async function report(change: Promise<unknown>, line: string): Promise<void> {
   await change;
-  process.stdout.write(`${printable(line)}\n`);
+  writeStdout(`${printable(line)}\n`);
 }

@@ -2,6 +2,7 @@
 
 import { printable } from "../../base/index.ts";
 import { type Connection, RpcError } from "../../client/index.ts";
+import { writeStderr } from "../../platform/terminal/index.ts";
 import { Cluster } from "../../protocol/etcd/proto/index.ts";
 import { connectTo } from "./connect.ts";
 import { hintLine } from "./hints.ts";
@@ -48,12 +49,12 @@ export function reportFailedEndpoints<T>(
 ): readonly { readonly endpoint: string; readonly answer: T }[] {
   const answered = answers.flatMap((one) => {
     if ("answer" in one) return [one];
-    process.stderr.write(`${printable(complain(one.endpoint, one.error.message))}\n`);
+    writeStderr(`${printable(complain(one.endpoint, one.error.message))}\n`);
     process.exitCode = 1;
     return [];
   });
   const [first] = answers;
   if (answered.length === 0 && first !== undefined && "error" in first)
-    process.stderr.write(hintLine(first.error.message, process.stderr));
+    writeStderr(hintLine(first.error.message, process.stderr));
   return answered;
 }

@@ -2,6 +2,7 @@
 import { Writable } from "node:stream";
 import type { Credentials } from "../../client/index.ts";
 import { nextLine } from "../../platform/input/index.ts";
+import { writeStderr } from "../../platform/terminal/index.ts";
 import { ConfigError } from "../flags.ts";
 
 export interface CredentialFlags {
@@ -33,7 +34,7 @@ async function typedPassword(question: string): Promise<string> {
 
 /** Prompts for a line without echoing it. Resolves to undefined after Ctrl-C or Ctrl-D. */
 async function typedLine(question: string): Promise<string | undefined> {
-  process.stderr.write(question);
+  writeStderr(question);
   const { createInterface } = await import("node:readline"); // most commands don't need it
   const silent = new Writable({ write: (_bytes, _encoding, done) => done() });
   const lines = createInterface({ input: process.stdin, output: silent, terminal: true });
@@ -41,7 +42,7 @@ async function typedLine(question: string): Promise<string | undefined> {
     return await new Promise((resolve) => lines.once("line", resolve).once("close", () => resolve(undefined)));
   } finally {
     lines.close();
-    process.stderr.write("\n");
+    writeStderr("\n");
   }
 }
 

@@ -2,6 +2,7 @@
 import { type Command, InvalidArgumentError, Option } from "commander";
 import { messageOf, printable } from "../../base/index.ts";
 import { addressOf, type Connection, EndpointError, IndeterminateError, RpcError } from "../../client/index.ts";
+import { writeStderr } from "../../platform/terminal/index.ts";
 import { ConfigError } from "../flags.ts";
 import { type ConnectionFlags, connectTo } from "./connect.ts";
 import { type DiscoveryFlags, discover, discoveryOptions } from "./discovery.ts";
@@ -75,8 +76,7 @@ export function withDatabaseFlags(command: Command, environment: NodeJS.ProcessE
 
 /** Runs a command's action. As in etcdctl, a failed request gives one line on standard error and exit status 1. Invalid flags throw ConfigError. */
 export async function inSession(given: DatabaseFlags, action: (session: Session) => Promise<void>): Promise<void> {
-  for (const warning of misspeltVariables(process.env))
-    process.stderr.write(`keelson: warning: ${printable(warning)}\n`);
+  for (const warning of misspeltVariables(process.env)) writeStderr(`keelson: warning: ${printable(warning)}\n`);
   const flags = { ...given, ...(await discover(given)), credentials: await credentialsOf(given) };
   const connection = connectTo(flags.endpoints, flags);
   try {
@@ -108,7 +108,7 @@ function reportFailure(error: unknown): void {
   const doubt = error instanceof IndeterminateError ? " (whether it was carried out is unknown)" : "";
   const hint = unreachableHint(error.message);
   const end = hint === undefined ? `\n${hintLine(error.message, process.stderr)}` : `; ${hint}\n`;
-  process.stderr.write(`Error: ${printable(error.message)}${doubt}${end}`);
+  writeStderr(`Error: ${printable(error.message)}${doubt}${end}`);
   process.exitCode = 1;
 }
 

@@ -2,6 +2,7 @@
 import { readdirSync, rmSync } from "node:fs";
 import path from "node:path";
 import { messageOf } from "../../base/index.ts";
+import { writeStdout } from "../../platform/terminal/index.ts";
 import { CommandFailure } from "./session.ts";
 
 const NAME = /^snapshot-\d{8}T\d{6}Z\.db$/;
@@ -21,7 +22,7 @@ export async function saveInSeries(
   await save(file);
   // The new file stays even if the clock was set back.
   const earlier = seriesIn(directory).filter((other) => other !== file);
-  for (const other of earlier.slice(0, keep - 1)) process.stdout.write(`Kept ${other}\n`);
+  for (const other of earlier.slice(0, keep - 1)) writeStdout(`Kept ${other}\n`);
   for (const other of earlier.slice(keep - 1)) remove(other);
 }
 
@@ -45,5 +46,5 @@ function remove(file: string): void {
   } catch (error) {
     throw new CommandFailure(`could not delete ${file} (${messageOf(error)})`);
   }
-  process.stdout.write(`Deleted ${file}\n`);
+  writeStdout(`Deleted ${file}\n`);
 }

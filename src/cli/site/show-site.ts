@@ -1,11 +1,12 @@
 // Opens the pages for the user: serves them, prints the address, and starts the browser.
 import { spawn } from "node:child_process";
+import { writeStderr } from "../../platform/terminal/index.ts";
 import { type SiteOptions, serveSite } from "./server.ts";
 
 /** Serves a page until the program is interrupted. `open: false` leaves the browser alone; the address is printed in any case. */
 export async function showSite({ open, ...options }: SiteOptions & { readonly open: boolean }): Promise<void> {
   const { url } = await serveSite(options);
-  process.stderr.write(`keelson: open ${url}\nkeelson: serving on this machine only; stop with Ctrl-C\n`);
+  writeStderr(`keelson: open ${url}\nkeelson: serving on this machine only; stop with Ctrl-C\n`);
   if (open) openBrowser(url);
 }
 

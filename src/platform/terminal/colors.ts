@@ -1,4 +1,5 @@
 // Terminal colors. The caller passes in whether to use them; commands decide that with `wantsColors`.
+import { printableLines } from "../../base/index.ts";
 
 /** The meaning of a text. Each has the same color in all commands. */
 export type Style = "good" | "fair" | "bad" | "faint" | "strong" | "remark";
@@ -12,12 +13,22 @@ const CODES: Readonly<Record<Style, string>> = {
   remark: "36",
 };
 
+const COLOR_CHANGE = new RegExp(`(\u001b\\[(?:0|${Object.values(CODES).join("|")})m)`);
+
 /** Colors a text, or returns it unchanged. */
 export type Paint = (style: Style, text: string) => string;
 
 /** The painter for a terminal with colours, or for anything else. */
 export function paintFor({ colors }: { readonly colors: boolean }): Paint {
   return colors ? (style, text) => `\u001b[${CODES[style]}m${text}\u001b[0m` : (_style, text) => text;
+}
+
+/** Escapes as `printableLines` does, but keeps the colors of `paintFor`. */
+export function printableInColor(text: string): string {
+  return text
+    .split(COLOR_CHANGE)
+    .map((part, at) => (at % 2 === 0 ? printableLines(part) : part))
+    .join("");
 }
 
 /** Whether to colour: only on a terminal, and never when NO_COLOR is set to anything (no-color.org). */

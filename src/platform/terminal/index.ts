@@ -1,3 +1,4 @@
-// Terminal output: colors and status lines.
+// Terminal output: escaped text, colors and status lines.
 export { type Paint, paintFor, type Style, wantsColors } from "./colors.ts";
+export { writeStderr, writeStdout } from "./output.ts";
 export { type DisplayStream, progressBar, StatusLines } from "./status-lines.ts";

@@ -1,4 +1,6 @@
 // Progress of a long command: lines that are redrawn in place on a terminal, and appended now and then anywhere else.
+import { printable, printableLines } from "../../base/index.ts";
+import { printableInColor } from "./colors.ts";
 
 /** The destination of status lines; standard error in practice. */
 export interface DisplayStream {
@@ -30,10 +32,10 @@ export class StatusLines {
   show(lines: readonly string[]): void {
     const { width } = this;
     if (width === undefined) {
-      for (const line of lines) this.#stream.write(`${line}\n`);
+      for (const line of lines) this.#stream.write(`${printable(line)}\n`);
       return;
     }
-    this.#stream.write(this.#erasure() + lines.map((line) => line.slice(0, width)).join("\n"));
+    this.#stream.write(this.#erasure() + lines.map((line) => printable(line).slice(0, width)).join("\n"));
     this.#drawn = lines.length;
   }
 
@@ -42,10 +44,10 @@ export class StatusLines {
     this.#timer = setInterval(() => this.show(render()), this.width === undefined ? APPEND_MS : REDRAW_MS).unref();
   }
 
-  /** Prints text that stays. */
+  /** Prints text that stays. It may have colors on a terminal. */
   print(text: string): void {
     this.#erase();
-    this.#stream.write(`${text}\n`);
+    this.#stream.write(`${this.width === undefined ? printableLines(text) : printableInColor(text)}\n`);
   }
 
   close(): void {

@@ -1,5 +1,6 @@
 // `keelson compact`: discards the history before a revision.
 import { Command } from "commander";
+import { writeStdout } from "../../../platform/terminal/index.ts";
 import { KV } from "../../../protocol/etcd/proto/index.ts";
 import { integer } from "../../flags.ts";
 import { type DatabaseFlags, inSession, withDatabaseFlags } from "../session.ts";
@@ -20,7 +21,7 @@ export function compactCommand(): Command {
         const request = { revision: BigInt(revision), physical: flags.physical };
         const timeoutMs = flags.physical ? Number.POSITIVE_INFINITY : write.timeoutMs;
         await connection.unary(KV.method.compact, request, { ...write, timeoutMs });
-        process.stdout.write(`compacted revision ${revision}\n`);
+        writeStdout(`compacted revision ${revision}\n`);
       });
     });
 }

@@ -1,6 +1,7 @@
 // `keelson defrag`: returns unused disk space to the file system.
 import { Command } from "commander";
 import { printable } from "../../../base/index.ts";
+import { writeStderr, writeStdout } from "../../../platform/terminal/index.ts";
 import { Maintenance } from "../../../protocol/etcd/proto/index.ts";
 import { askEach, endpointsToAsk } from "../each-endpoint.ts";
 import { type DatabaseFlags, inSession, withDatabaseFlags } from "../session.ts";
@@ -19,11 +20,11 @@ export function defragCommand(): Command {
             connection.unary(Maintenance.method.defragment, {}, session.write),
           );
           if (done !== undefined && "error" in done) {
-            process.stderr.write(
+            writeStderr(
               `Failed to defragment etcd member[${printable(endpoint)}] (${printable(done.error.message)})\n`,
             );
             process.exitCode = 1;
-          } else process.stdout.write(`Finished defragmenting etcd member[${printable(endpoint)}]\n`);
+          } else writeStdout(`Finished defragmenting etcd member[${printable(endpoint)}]\n`);
         }
       });
     });

@@ -1,5 +1,6 @@
 // `keelson endpoint`: the status, health and hash of each member.
 import { Command } from "commander";
+import { writeStderr } from "../../../platform/terminal/index.ts";
 import { KV, Maintenance } from "../../../protocol/etcd/proto/index.ts";
 import { integer } from "../../flags.ts";
 import { askEach, endpointsToAsk, reportFailedEndpoints } from "../each-endpoint.ts";
@@ -68,8 +69,8 @@ function healthCommand(): Command {
         const healths = await Promise.all(endpoints.map((endpoint) => healthOf(endpoint, session)));
         session.print(healthRendering(healths));
         const sick = healths.filter(({ error }) => error !== undefined);
-        if (flags.writeOut === "simple") process.stderr.write(sick.map(healthLine).join(""));
-        if (sick.length === healths.length) process.stderr.write(hintLine(sick[0]?.error ?? "", process.stderr));
+        if (flags.writeOut === "simple") writeStderr(sick.map(healthLine).join(""));
+        if (sick.length === healths.length) writeStderr(hintLine(sick[0]?.error ?? "", process.stderr));
         if (sick.length > 0) throw new CommandFailure("unhealthy cluster");
       });
     });

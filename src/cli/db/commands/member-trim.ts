@@ -1,6 +1,7 @@
 // `keelson member trim`: shrinks a cluster whose hosts are numbered, such as the pods of a StatefulSet.
 import { Command, InvalidArgumentError } from "commander";
 import { printable } from "../../../base/index.ts";
+import { writeStderr, writeStdout } from "../../../platform/terminal/index.ts";
 import { Cluster, Maintenance, type Member } from "../../../protocol/etcd/proto/index.ts";
 import { integer } from "../../flags.ts";
 import { askEach } from "../each-endpoint.ts";
@@ -58,7 +59,7 @@ export function trimCommand(): Command {
 async function trim(session: Session, hosts: Hosts): Promise<void> {
   const { connection, flags, write, print } = session;
   const surplus = surplusOf(await membersOf(session), hosts);
-  if (surplus.length === 0) process.stderr.write("No member to remove\n");
+  if (surplus.length === 0) writeStderr("No member to remove\n");
   const running = await thoseRunning(surplus, { ...session, flags: { ...flags, dialTimeout: STOPPED_MS } });
   if (running.length > 0) throw new NotYet(`cannot remove members that still run; stop ${namesOf(running)}`);
   for (const { ID } of surplus)
@@ -68,17 +69,17 @@ async function trim(session: Session, hosts: Hosts): Promise<void> {
 async function check(session: Session, hosts: Hosts): Promise<void> {
   const members = await membersOf(session).catch((error: unknown) => {
     if (!isTransient(error)) throw error;
-    process.stderr.write(`keelson: warning: not checked, because no quorum answers: ${printable(error.message)}\n`);
+    writeStderr(`keelson: warning: not checked, because no quorum answers: ${printable(error.message)}\n`);
   });
   if (members === undefined) return;
   const voters = members.filter(({ isLearner }) => !isLearner);
   const surplus = surplusOf(members, hosts).filter((member) => voters.includes(member));
-  if (surplus.length === 0) return void process.stdout.write("No voting member has to stop\n");
+  if (surplus.length === 0) return void writeStdout("No voting member has to stop\n");
   const others = voters.filter((voter) => !surplus.includes(voter));
   const running = await thoseRunning(others, session);
   const quorum = Math.floor(voters.length / 2) + 1;
   const outcome = `stopping ${namesOf(surplus)} leaves ${running.length} of ${voters.length} voting members running, and the quorum is ${quorum}`;
-  if (running.length >= quorum) return void process.stdout.write(`Safe: ${printable(outcome)}\n`);
+  if (running.length >= quorum) return void writeStdout(`Safe: ${printable(outcome)}\n`);
   const silent = others.filter((other) => !running.includes(other));
   const advice = others.length >= quorum ? `start ${namesOf(silent)} first` : `keep at least ${quorum} in this step`;
   throw new CommandFailure(`${outcome}; ${advice}`);

@@ -1,5 +1,6 @@
 // `keelson member`: lists and changes the cluster's members.
 import { Command, InvalidArgumentError } from "commander";
+import { writeStderr } from "../../../platform/terminal/index.ts";
 import { Cluster } from "../../../protocol/etcd/proto/index.ts";
 import { manualPage } from "../../package.ts";
 import {
@@ -72,9 +73,7 @@ function addCommand(): Command {
         print(memberAddedRendering(name, response));
         if (flags.writeOut !== "simple") return;
         const { joinAdvice } = await import("../../server/start-advice.ts"); // loads the server, which no other subcommand needs
-        process.stderr.write(
-          joinAdvice({ name, peerUrls: flags.peerUrls, initialCluster: initialClusterOf(name, response) }),
-        );
+        writeStderr(joinAdvice({ name, peerUrls: flags.peerUrls, initialCluster: initialClusterOf(name, response) }));
       });
     });
 }

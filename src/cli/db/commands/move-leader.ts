@@ -1,5 +1,6 @@
 // `keelson move-leader`: transfers leadership.
 import { Command } from "commander";
+import { writeStdout } from "../../../platform/terminal/index.ts";
 import { Cluster, Maintenance, type StatusResponse } from "../../../protocol/etcd/proto/index.ts";
 import { askEach, type EndpointAnswer } from "../each-endpoint.ts";
 import { CommandFailure, type DatabaseFlags, inSession, type Session, withDatabaseFlags } from "../session.ts";
@@ -25,7 +26,7 @@ async function moveLeader(session: Session, target: bigint): Promise<void> {
     connection.unary(Maintenance.method.moveLeader, { targetID: target }, write),
   );
   if (moved !== undefined && "error" in moved) throw moved.error;
-  process.stdout.write(`Leadership transferred from ${leader.answer.leader.toString(16)} to ${target.toString(16)}\n`);
+  writeStdout(`Leadership transferred from ${leader.answer.leader.toString(16)} to ${target.toString(16)}\n`);
 }
 
 /** The error when none of the endpoints leads. It names the leader's endpoint, if a member knows it. */

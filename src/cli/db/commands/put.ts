@@ -2,6 +2,7 @@
 import type { Command } from "commander";
 import { put } from "../../../client/kv/index.ts";
 import { readStandardInput } from "../../../platform/input/index.ts";
+import { writeStderr } from "../../../platform/terminal/index.ts";
 import { ConfigError } from "../../flags.ts";
 import { type PutFlags, putRequestOf, putWords } from "../kv-requests.ts";
 import { putRendering } from "../output/kv-renderings.ts";
@@ -32,6 +33,6 @@ async function valueFrom(value: string | undefined, { ignoreValue }: PutFlags): 
   if (ignoreValue === true) return new Uint8Array(0);
   if (value !== undefined && value !== "-") return Buffer.from(value);
   // Without a notice, `put key=value` would seem to hang.
-  if (process.stdin.isTTY === true) process.stderr.write("keelson: no value given; type it and press Ctrl-D\n");
+  if (process.stdin.isTTY === true) writeStderr("keelson: no value given; type it and press Ctrl-D\n");
   return readStandardInput();
 }

@@ -4,6 +4,7 @@ import { existsSync, statSync } from "node:fs";
 import { Command } from "commander";
 import { isSystemError, messageOf, printable } from "../../../base/index.ts";
 import { MaintenanceCalls } from "../../../client/index.ts";
+import { writeStderr, writeStdout } from "../../../platform/terminal/index.ts";
 import { Maintenance } from "../../../protocol/etcd/proto/index.ts";
 import { loadConfig, restoreSnapshot, ServerConfigError, withOfflineBackup } from "../../../server/index.ts";
 import { ConfigError, integer } from "../../flags.ts";
@@ -92,8 +93,8 @@ async function saveOffline(path: string, { dataDir = "", walDir = "" }: OfflineF
         file.close();
       }
       if (logError !== undefined)
-        process.stderr.write(`warning: the log cannot be read (${logError}): the last writes are missing\n`);
-      process.stdout.write(`Snapshot saved at ${path}: ${keys} ${keys === 1 ? "key" : "keys"}, revision ${revision}\n`);
+        writeStderr(`warning: the log cannot be read (${logError}): the last writes are missing\n`);
+      writeStdout(`Snapshot saved at ${path}: ${keys} ${keys === 1 ? "key" : "keys"}, revision ${revision}\n`);
     });
   } catch (error) {
     throw error instanceof ServerConfigError ? new ConfigError(error.message) : error;
@@ -113,7 +114,7 @@ async function save({ connection, read }: Session, path: string): Promise<void> 
     if (signal.aborted) throw new CommandFailure("interrupted; no snapshot is saved");
     file.finish();
     display.close();
-    process.stdout.write(`Snapshot saved at ${path}\n`);
+    writeStdout(`Snapshot saved at ${path}\n`);
   } catch (error) {
     if (signal.aborted) throw new CommandFailure("interrupted; no snapshot is saved");
     if (isSystemError(error)) throw new CommandFailure(`could not write ${path}.part (${error.message})`);
@@ -184,17 +185,17 @@ async function restore(
       throw new ConfigError("snapshot restore: use --bump-revision (above 0) and --mark-compacted together");
     const flags = words.slice(1);
     const { config, warnings } = loadConfig(flags, process.env);
-    for (const warning of warnings) process.stderr.write(`keelson: warning: ${printable(warning)}\n`);
+    for (const warning of warnings) writeStderr(`keelson: warning: ${printable(warning)}\n`);
     const { revision, keys } = await restoreSnapshot(snapshotAt(file), config, {
       skipHashCheck,
       bumpRevision,
       progress: (doneBytes, totalBytes) => display.show({ doneBytes, totalBytes }),
     });
     display.close();
-    process.stdout.write(
+    writeStdout(
       `Restored member ${config.name} in ${config.dataDir}: ${keys} ${keys === 1 ? "key" : "keys"}, revision ${revision}\n`,
     );
-    process.stderr.write(restoreAdvice(config, flags));
+    writeStderr(restoreAdvice(config, flags));
   } catch (error) {
     throw error instanceof ServerConfigError ? new ConfigError(error.message) : error;
   } finally {
@@ -208,7 +209,7 @@ function snapshotAt(path: string): string {
   const [newest] = seriesIn(path);
   if (newest === undefined)
     throw new ConfigError(`cannot restore ${path}: the directory has no file of snapshot save --keep; name a file`);
-  process.stdout.write(`Restoring ${newest}\n`);
+  writeStdout(`Restoring ${newest}\n`);
   return newest;
 }
 

@@ -3,6 +3,7 @@ import type { MessageInitShape } from "@bufbuild/protobuf";
 import { Command } from "commander";
 import { kindOf } from "../../../client/index.ts";
 import { textLines } from "../../../platform/input/index.ts";
+import { writeStdout } from "../../../platform/terminal/index.ts";
 import { KV, type TxnRequestSchema } from "../../../protocol/etcd/proto/index.ts";
 import { txnRendering } from "../output/kv-renderings.ts";
 import { type DatabaseFlags, inSession, withDatabaseFlags } from "../session.ts";
@@ -42,7 +43,7 @@ async function readTransaction({
 }): Promise<MessageInitShape<typeof TxnRequestSchema>> {
   const reader = new TxnReader();
   const prompt = (): void => {
-    if (prompts) process.stdout.write(`${PROMPTS[reader.partsRead]}\n`);
+    if (prompts) writeStdout(`${PROMPTS[reader.partsRead]}\n`);
   };
   prompt();
   for await (const line of textLines(process.stdin)) {

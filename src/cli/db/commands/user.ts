@@ -1,6 +1,7 @@
 // `keelson user`: manages users, their passwords and their roles.
 import { Command, InvalidArgumentError, Option } from "commander";
 import { printable } from "../../../base/index.ts";
+import { writeStdout } from "../../../platform/terminal/index.ts";
 import {
   Auth,
   AuthUserAddResponseSchema,
@@ -80,9 +81,9 @@ function getCommand(): Command {
       await inSession(flags, async ({ connection, read, print }) => {
         const response = await connection.unary(Auth.method.userGet, { name }, read);
         if (flags.detail !== true) return print(userRendering(name, response));
-        process.stdout.write(`User: ${printable(name)}\n`);
+        writeStdout(`User: ${printable(name)}\n`);
         for (const role of response.roles) {
-          process.stdout.write("\n");
+          writeStdout("\n");
           print(roleRendering(role, await connection.unary(Auth.method.roleGet, { role }, read)));
         }
       });

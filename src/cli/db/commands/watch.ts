@@ -2,6 +2,7 @@
 import { Command } from "commander";
 import { printable } from "../../../base/index.ts";
 import { CompactedError, keyRange, RestoredError, watchMessages } from "../../../client/index.ts";
+import { writeStderr, writeStdout } from "../../../platform/terminal/index.ts";
 import { type Event, Event_EventType, type WatchResponse } from "../../../protocol/etcd/proto/index.ts";
 import { ConfigError, integer } from "../../flags.ts";
 import { selectionOf } from "../kv-requests.ts";
@@ -102,7 +103,7 @@ async function watchRange(
   try {
     for await (const message of watchMessages(connection, request, options)) {
       if (message.created) continue;
-      if (message.events.length === 0) process.stdout.write(`progress notify: ${message.header?.revision ?? 0n}\n`);
+      if (message.events.length === 0) writeStdout(`progress notify: ${message.header?.revision ?? 0n}\n`);
       else print(watchRendering(message));
       for (const event of program.length === 0 ? [] : message.events) await runFor(program, event, { message, signal });
     }
@@ -117,7 +118,7 @@ async function watchRange(
 
 /** Writes to standard error: standard output is for events only. */
 function printNotice(line: string): void {
-  process.stderr.write(`watch: ${printable(line)}\n`);
+  writeStderr(`watch: ${printable(line)}\n`);
 }
 
 async function runFor(

@@ -1,7 +1,7 @@
 // `keelson check`: the linearizability check of recorded histories.
 import path from "node:path";
 import { Command, InvalidArgumentError, Option } from "commander";
-import { printable, printableLines } from "../../../base/index.ts";
+import { printable } from "../../../base/index.ts";
 import {
   type CellValue,
   checkRecorded,
@@ -19,7 +19,7 @@ import {
   type ViolationPicture,
 } from "../../../lab/checker/index.ts";
 import { InputError, readText } from "../../../platform/input/index.ts";
-import { StatusLines } from "../../../platform/terminal/index.ts";
+import { StatusLines, writeStderr, writeStdout } from "../../../platform/terminal/index.ts";
 import { ConfigError, integer, type ValueParser } from "../../flags.ts";
 import { manualPage } from "../../package.ts";
 import { writePage } from "../../site/index.ts";
@@ -103,7 +103,7 @@ async function checkFiles(files: readonly string[], options: CheckOptions): Prom
     statuses.push(STATUS[result.verdict]);
   }
   if (options.html !== undefined && shown === undefined) {
-    process.stderr.write(`keelson: no violation to show, ${options.html} is not written\n`);
+    writeStderr(`keelson: no violation to show, ${options.html} is not written\n`);
   } else if (options.html !== undefined && shown !== undefined) {
     const content = Buffer.from(JSON.stringify(shown.picture));
     await writePage({ name: shown.name, kind: "violation", content, file: options.html, flag: "--html" });
@@ -165,12 +165,12 @@ class Stopwatch {
 
 function report(file: string, result: RecordedCheckResult, options: CheckOptions): void {
   const tell = (line: number, text: string): void => {
-    process.stderr.write(`keelson: ${printable(`${file}${line === 0 ? "" : `:${line}`}: ${text}`)}\n`);
+    writeStderr(`keelson: ${printable(`${file}${line === 0 ? "" : `:${line}`}: ${text}`)}\n`);
   };
   if (result.verdict === "malformed") tell(result.line, result.reason);
   else for (const { line, reason } of result.warnings ?? []) tell(line, `warning: ${reason}`);
-  if (options.json === true) process.stdout.write(`${JSON.stringify({ file, ...jsonOf(result) })}\n`);
-  else process.stdout.write(printableLines(textOf(file, result)));
+  if (options.json === true) writeStdout(`${JSON.stringify({ file, ...jsonOf(result) })}\n`);
+  else writeStdout(textOf(file, result));
 }
 
 function textOf(file: string, result: RecordedCheckResult): string {

@@ -2,10 +2,11 @@
 import { readdirSync, statSync, writeFileSync } from "node:fs";
 import path from "node:path";
 import { Command } from "commander";
+import { printableCopy } from "../../../base/index.ts";
 import { asCourseReport, JSON_FORMAT, mergeRuns, REPORT_FORMATS } from "../../../course/report/index.ts";
 import { asCampaignReport, CAMPAIGN_FORMAT, mergeReports } from "../../../lab/campaign/index.ts";
 import { type ReportFile, readReportFile, unmergeable, writeReportFile } from "../../../lab/shards/index.ts";
-import { wantsColors } from "../../../platform/terminal/index.ts";
+import { wantsColors, writeStdout } from "../../../platform/terminal/index.ts";
 import { conclude, printResults } from "../../course/course.ts";
 import { addReport, type ReportRequest, requireWritable } from "../../course/report-flag.ts";
 import { ConfigError } from "../../flags.ts";
@@ -87,7 +88,7 @@ function mergeCampaign(parts: readonly ReportFile[], { report: requests = [], js
   for (const { file } of requests) requireWritable("--report", file);
   for (const { file } of requests) writeReportFile(file, report);
   const look = { program: programName(), colors: wantsColors(process.stdout, process.env) };
-  process.stdout.write(`${json ? JSON.stringify(report, null, 2) : formatCampaign(report, look)}\n`);
+  writeStdout(`${json ? JSON.stringify(report, null, 2) : formatCampaign(printableCopy(report), look)}\n`, look);
   if (!report.passed) process.exitCode = 1;
 }
 
@@ -96,7 +97,7 @@ async function mergeCourse(parts: readonly ReportFile[], { report: requests = []
   for (const { file } of requests) requireWritable("--report", file);
   for (const { format, file } of requests) writeFileSync(file, REPORT_FORMATS[format](results));
   if (json) {
-    process.stdout.write(REPORT_FORMATS.json(results));
+    writeStdout(REPORT_FORMATS.json(results));
     if (results.some(({ passed }) => !passed)) process.exitCode = 1;
   } else {
     printResults(results);

@@ -1,7 +1,7 @@
 // `keelson replay`: runs scenario files, prints their events, and checks their outcomes.
 import path from "node:path";
 import { Command } from "commander";
-import { messageOf } from "../../../base/index.ts";
+import { messageOf, printable } from "../../../base/index.ts";
 import { runScenario, type SeedReport } from "../../../lab/simulator/index.ts";
 import {
   type ExpectedOutcome,
@@ -11,6 +11,7 @@ import {
   ScenarioFileError,
 } from "../../../lab/simulator/scenario-file/index.ts";
 import { readTextFile } from "../../../platform/input/index.ts";
+import { writeStdout } from "../../../platform/terminal/index.ts";
 import { ConfigError, existingFile } from "../../flags.ts";
 import { manualPage } from "../../package.ts";
 import { viewRun } from "../../site/index.ts";
@@ -70,16 +71,16 @@ function replay(files: readonly string[], flags: ReplayFlags): void {
     });
     const asExpected = isExpected(expect, report.violation);
     if (flags.json !== true) {
-      const lines = flags.quiet === true ? [] : account.lines();
+      const lines = flags.quiet === true ? [] : account.lines().map(printable);
       const isUnexplained = flags.quiet === true || report.violation === undefined;
       const told = isUnexplained ? undefined : storyOfRun((observe) => runScenario(scenario, observe));
       const end = told === undefined ? [] : ["", told];
-      process.stdout.write(`${[...lines, verdict({ file, expect, report, asExpected }), ...end].join("\n")}\n`);
+      writeStdout(`${[...lines, verdict({ file, expect, report, asExpected }), ...end].join("\n")}\n`);
     }
     const { violation, virtualMs, traceHash } = report;
     return { file, expect, asExpected, ...(violation && { violation }), virtualMs, traceHash };
   });
-  if (flags.json === true) process.stdout.write(`${JSON.stringify(results, null, 2)}\n`);
+  if (flags.json === true) writeStdout(`${JSON.stringify(results, null, 2)}\n`);
   if (results.some(({ asExpected }) => !asExpected)) process.exitCode = 1;
 }
 

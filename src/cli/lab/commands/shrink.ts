@@ -15,7 +15,7 @@ import {
   simulateSeed,
 } from "../../../lab/simulator/index.ts";
 import { formatScenarioFile, parseScenarioFile } from "../../../lab/simulator/scenario-file/index.ts";
-import { StatusLines } from "../../../platform/terminal/index.ts";
+import { StatusLines, writeStderr, writeStdout } from "../../../platform/terminal/index.ts";
 import { ConfigError, integer } from "../../flags.ts";
 import { packageVersion, programName } from "../../package.ts";
 import { type SystemFlag, systemOption } from "../simulate/options.ts";
@@ -69,16 +69,16 @@ async function shrinkSeed(flags: ShrinkFlags): Promise<void> {
       `--seed ${seed}: this seed does not fail; give one that keelson simulate reports as failed, with the same --system and --replicas`,
     );
   writeOutput(flags.out, ""); // an unwritable file should not cost the whole search
-  process.stderr.write(`keelson: seed ${seed} breaks ${report.violation.oracle}: ${report.violation.rule}\n`);
+  writeStderr(`keelson: seed ${seed} breaks ${report.violation.oracle}: ${report.violation.rule}\n`);
   const { last, how } = await shrinkUntil(scenarioOf(report), flags);
   if (last === undefined) {
-    process.stdout.write(`seed ${seed} fails, but replaying its decisions does not; no scenario written\n`);
+    writeStdout(`seed ${seed} fails, but replaying its decisions does not; no scenario written\n`);
     process.exitCode = 1;
     return;
   }
   writeOutput(flags.out, textOf(last, report));
   const { best, replays } = last;
-  process.stdout.write(
+  writeStdout(
     `${flags.out}: ${best.decisions.length} decisions of ${report.decisions?.length ?? 0}, ${best.settings.nodes.length} replicas of ` +
       `${settings.nodes.length}, after ${replays} replays (${how})\n  ${programName()} replay ${flags.out}\n`,
   );

@@ -4,7 +4,7 @@ import { closeSync, mkdirSync, openSync } from "node:fs";
 import os from "node:os";
 import path from "node:path";
 import { Command, InvalidArgumentError } from "commander";
-import { messageOf } from "../../../base/index.ts";
+import { messageOf, printableCopy } from "../../../base/index.ts";
 import {
   Campaign,
   type CampaignState,
@@ -20,7 +20,7 @@ import {
 } from "../../../lab/campaign/index.ts";
 import { provenanceOf, writeReportFile } from "../../../lab/shards/index.ts";
 import type { SearchBounds } from "../../../lab/simulator/index.ts";
-import { StatusLines, wantsColors } from "../../../platform/terminal/index.ts";
+import { StatusLines, wantsColors, writeStderr, writeStdout } from "../../../platform/terminal/index.ts";
 import { loadConfigs } from "../../course/course-configs.ts";
 import { ConfigError, integer, type ValueParser } from "../../flags.ts";
 import { manualPage, PACKAGE_ROOT, packageVersion, programName } from "../../package.ts";
@@ -223,7 +223,7 @@ async function runCampaign(job: Job, flags: SimulateFlags): Promise<void> {
     try {
       writeReportFile(file, reportOf(state, whole));
     } catch (error) {
-      process.stderr.write(`keelson: warning: cannot write --report ${file}: ${messageOf(error)}\n`);
+      writeStderr(`keelson: warning: cannot write --report ${file}: ${messageOf(error)}\n`);
     }
   };
   const look = { program: programName() };
@@ -251,7 +251,7 @@ async function runCampaign(job: Job, flags: SimulateFlags): Promise<void> {
     const colors = wantsColors(process.stdout, process.env);
     // A scheduler must restart an interrupted shard, even if one of its seeds has failed.
     const isFailed = !report.passed && (shard === undefined || signal.status === 0);
-    finish(json ? toJson(report) : formatCampaign(report, { ...look, colors }), isFailed, signal.status);
+    finish(json ? toJson(report) : formatCampaign(printableCopy(report), { ...look, colors }), isFailed, signal.status);
   }
 }
 
@@ -260,7 +260,7 @@ function seedsOf({ seeds, minutes: limit }: SimulateFlags): SeedRange {
   if (seeds !== undefined) return seeds;
   if (limit === undefined) return DEFAULT_SEEDS;
   const from = randomInt(1_000_000_000);
-  process.stderr.write(`keelson: seeds from ${from} on\n`);
+  writeStderr(`keelson: seeds from ${from} on\n`);
   return { from, to: SEED_MAX };
 }
 
@@ -281,7 +281,7 @@ function interruptOnSignals(campaign: Campaign): { readonly status: number } {
 }
 
 function finish(text: string, failed: boolean, interrupted = 0): void {
-  process.stdout.write(`${text}\n`);
+  writeStdout(`${text}\n`, { colors: wantsColors(process.stdout, process.env) });
   process.exitCode = failed ? 1 : interrupted;
 }
 

@@ -2,7 +2,7 @@
 import { once } from "node:events";
 import { createWriteStream } from "node:fs";
 import { Command } from "commander";
-import { messageOf } from "../../../base/index.ts";
+import { messageOf, printableLines } from "../../../base/index.ts";
 import {
   type Exporter,
   ExportLimitError,
@@ -65,7 +65,7 @@ async function runExport(file: string, options: TraceExportOptions): Promise<voi
   const first = await pieces.next();
   const output = options.out === undefined ? process.stdout : await openOutput(options.out);
   for (let piece = first; !piece.done; piece = await pieces.next()) {
-    if (!output.write(piece.value)) await once(output, "drain");
+    if (!output.write(printableLines(piece.value))) await once(output, "drain");
   }
   if (output === process.stdout) return;
   output.end();

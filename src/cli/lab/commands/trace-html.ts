@@ -2,6 +2,7 @@
 import { readFileSync } from "node:fs";
 import path from "node:path";
 import { Command } from "commander";
+import { writeStderr } from "../../../platform/terminal/index.ts";
 import { manualPage } from "../../package.ts";
 import { writePage } from "../../site/index.ts";
 import { readTrace, traceAt } from "../trace/open-trace.ts";
@@ -21,6 +22,6 @@ export function traceHtmlCommand(): Command {
       for await (const _ of readTrace(file)) break;
       const name = path.basename(file);
       const bytes = await writePage({ name, kind: "trace", content: readFileSync(file), file: out, flag: "--out" });
-      process.stderr.write(`keelson: wrote ${out} (${(bytes / 1024).toFixed(0)} KiB)\n`);
+      writeStderr(`keelson: wrote ${out} (${(bytes / 1024).toFixed(0)} KiB)\n`);
     });
 }

@@ -1,6 +1,6 @@
 // `keelson trace print`: shows a trace in columns, one for each node.
 import { Command } from "commander";
-import { wantsColors } from "../../../platform/terminal/index.ts";
+import { wantsColors, writeStderr, writeStdout } from "../../../platform/terminal/index.ts";
 import { integer } from "../../flags.ts";
 import { addFilterOptions, type FilterOptions, filterOf } from "../trace/flags.ts";
 import { printTrace } from "../trace/print.ts";
@@ -42,12 +42,16 @@ replicas yellow, and stopped replicas faint. Set NO_COLOR to disable colors.`;
 
 async function runPrint(file: string, options: TracePrintOptions): Promise<void> {
   const { around, context } = options;
+  const colors = wantsColors(process.stdout, process.env);
   const { events, printed } = await printTrace(file, {
     filter: filterOf(options),
     around: around === undefined ? undefined : { number: around, context },
     width: options.width ?? process.stdout.columns ?? 160,
-    colors: wantsColors(process.stdout, process.env),
-    output: process.stdout,
+    colors,
+    output: {
+      write: (text) => writeStdout(text, { colors }),
+      once: (event, listener) => process.stdout.once(event, listener),
+    },
   });
-  if (printed === 0) process.stderr.write(`keelson: nothing matches among ${events} events\n`);
+  if (printed === 0) writeStderr(`keelson: nothing matches among ${events} events\n`);
 }

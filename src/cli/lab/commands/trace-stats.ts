@@ -1,6 +1,8 @@
 // `keelson trace stats`: counts what happened in a run.
 import { Command } from "commander";
+import { printable, printableCopy } from "../../../base/index.ts";
 import { StatisticsCounter } from "../../../lab/analysis/index.ts";
+import { writeStdout } from "../../../platform/terminal/index.ts";
 import { readTrace } from "../trace/open-trace.ts";
 import { formatStatistics } from "../trace/statistics-text.ts";
 
@@ -19,6 +21,8 @@ export function traceStatsCommand(): Command {
         for (const item of items) if (item.kind === "event") counter.add(item.event, item.number);
       }
       const statistics = counter.summarize();
-      process.stdout.write(`${json ? JSON.stringify(statistics, undefined, 2) : formatStatistics(statistics)}\n`);
+      writeStdout(
+        `${json ? JSON.stringify(statistics, undefined, 2) : formatStatistics(printableCopy(statistics, printable))}\n`,
+      );
     });
 }

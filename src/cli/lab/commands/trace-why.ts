@@ -1,6 +1,7 @@
 // `keelson trace why`: explains a run, or a moment of it, in words.
 import { Command } from "commander";
 import { Recording } from "../../../lab/explain/index.ts";
+import { writeStdout } from "../../../platform/terminal/index.ts";
 import { ConfigError, integer } from "../../flags.ts";
 import { momentText, runText } from "../trace/explained.ts";
 import { time } from "../trace/flags.ts";
@@ -26,7 +27,7 @@ export function traceWhyCommand(): Command {
     .option("--member <id>", "say why this member leads, follows or is down (default: the leader)")
     .addHelpText("after", HELP)
     .action(async (file: string, options: TraceWhyOptions) => {
-      process.stdout.write(`${await explain(file, options)}\n`);
+      writeStdout(`${await explain(file, options)}\n`);
     });
 }
 

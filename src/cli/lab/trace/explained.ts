@@ -1,4 +1,6 @@
 // The explanations of lab/explain, formatted as plain text.
+
+import { printable } from "../../../base/index.ts";
 import { diagnosisLines } from "../../../course/report/index.ts";
 import {
   diagnose,
@@ -35,7 +37,9 @@ function storyText(found: Story): string {
     ...steps.map(stepText),
     ...(toChange === undefined ? [] : ["", `What to change: ${plainText(toChange.text)}${paper}`]),
     ...(order === undefined ? [] : ["", orderText(order)]),
-  ].join("\n");
+  ]
+    .map(printable)
+    .join("\n");
 }
 
 /**
@@ -62,13 +66,15 @@ export function momentText(
     ...(own === undefined || plainText(own.question) === plainText(reason?.question ?? [])
       ? []
       : ["", ...explanationLines(own)]),
-  ].join("\n");
+  ]
+    .map(printable)
+    .join("\n");
 }
 
 /** A whole run: its name and verdict, then its diagnosis, or the story of its broken rule, or how it ends. */
 export function runText(recording: Recording): string {
   const { verdict, failures, causes } = diagnose(recording);
-  const heading = `${recording.run?.name}, seed ${recording.run?.seed}: ${VERDICTS[verdict]}`;
+  const heading = printable(`${recording.run?.name}, seed ${recording.run?.seed}: ${VERDICTS[verdict]}`);
   const diagnosed = { passed: verdict === "passed", failures, causes };
   const lines = [heading, ...diagnosisLines(diagnosed, paintFor({ colors: false }))];
   const found = story(recording);
@@ -77,11 +83,11 @@ export function runText(recording: Recording): string {
     if (found !== undefined) return [heading, storyText(found)].join("\n");
     return [...lines, endText(recording)].join("\n");
   }
-  return [
-    ...lines,
+  const details = [
     ...(cause.steps.length === 0 ? [] : ["", cause.title, ...cause.steps.map(stepText)]),
     ...(found?.order === undefined ? [] : ["", orderText(found.order)]),
-  ].join("\n");
+  ];
+  return [...lines, ...details.map(printable)].join("\n");
 }
 
 const VERDICTS = { passed: "passed", failed: "FAILED", "not recorded": "the trace has no verdict" } as const;
@@ -92,7 +98,9 @@ function endText(recording: Recording): string {
   return [
     `At its end: ${plainText(title)}${detail === undefined ? "" : ` ${plainText(detail)}`}`,
     ...section("Worth a look", notableMoments(recording)),
-  ].join("\n");
+  ]
+    .map(printable)
+    .join("\n");
 }
 
 /** Repeats a deterministic run to record it, and returns its story. Undefined if no rule is broken. */

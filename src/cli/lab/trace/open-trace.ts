@@ -6,6 +6,7 @@ import { messageOf } from "../../../base/index.ts";
 import { GZIPPED_TRACE_FILE, TRACE_FILE } from "../../../course/log/index.ts";
 import { TraceReader, type TraceReadResult } from "../../../lab/trace/index.ts";
 import { InputError, textPieces } from "../../../platform/input/index.ts";
+import { writeStderr } from "../../../platform/terminal/index.ts";
 import { ConfigError } from "../../flags.ts";
 import { findSeekPoint } from "./seek-point.ts";
 
@@ -65,7 +66,7 @@ export function traceAt(place: string): string {
 }
 
 function toStderr(text: string): void {
-  process.stderr.write(`keelson: warning: ${text}\n`);
+  writeStderr(`keelson: warning: ${text}\n`);
 }
 
 async function openFile(file: string): Promise<FileHandle> {

@@ -1,4 +1,6 @@
 // The printer of `keelson trace print`. It reads the trace only as fast as the output drains.
+
+import { printable } from "../../../base/index.ts";
 import { type EventFilter, EventSelector } from "../../../lab/analysis/index.ts";
 import { type RunEvent, RunState, type TraceEvent } from "../../../lab/trace/index.ts";
 import { paintFor } from "../../../platform/terminal/index.ts";
@@ -138,7 +140,7 @@ class TracePrinter {
       `# ${name}, seed ${seed}, by ${producer}`,
       ...(run.replay === undefined ? [] : [`# again: ${run.replay}`]),
     ];
-    this.#lines.push(...heading, this.#layout?.heading() ?? "");
+    this.#lines.push(...heading.map(printable), this.#layout?.heading() ?? "");
   }
 
   #restart(state: RunState): void {

@@ -1,7 +1,8 @@
 // `keelson cert`: the certificates of a cluster with TLS.
 import path from "node:path";
 import { Command } from "commander";
-import { printable, printableLines } from "../../../base/index.ts";
+import { printable } from "../../../base/index.ts";
+import { writeStdout } from "../../../platform/terminal/index.ts";
 import {
   authorityFiles,
   CertificateError,
@@ -205,7 +206,7 @@ function showCommand(): Command {
 async function show(files: readonly string[]): Promise<void> {
   for (const file of files) {
     for (const facts of await inFile(file, () => certificateFacts(readPemFile(file)))) {
-      process.stdout.write(describeCertificate(file, facts));
+      writeStdout(describeCertificate(file, facts));
       if (isExpired(facts)) process.exitCode = 1;
     }
   }
@@ -237,5 +238,5 @@ async function inFile<T>(file: string, action: () => T | Promise<T>): Promise<T>
 }
 
 function print(line: string): void {
-  process.stdout.write(`${printableLines(line)}\n`);
+  writeStdout(`${line}\n`);
 }

@@ -1,8 +1,9 @@
 // The command `keelson dev`: a cluster of three real members on this machine, to try things out.
 import path from "node:path";
 import { Command } from "commander";
-import { messageOf, printableLines } from "../../../base/index.ts";
+import { messageOf } from "../../../base/index.ts";
 import { buildSiteIfStale } from "../../../platform/package/site/index.ts";
+import { writeStderr, writeStdout } from "../../../platform/terminal/index.ts";
 import {
   type ClusterPlan,
   DevCluster,
@@ -117,7 +118,7 @@ function startCluster(plan: ClusterPlan, extra: readonly string[]): DevCluster {
     readyAgain: (name) => print(`${name} is ready again`),
     leaderChanged: (term) => print(`${leaderText(cluster)} (term ${term})`),
     gaveUp: ({ name, logFile }, stderr) => {
-      process.stderr.write(`keelson dev: ${name} cannot start: ${printableLines(stderr) || `see ${logFile}`}\n`);
+      writeStderr(`keelson dev: ${name} cannot start: ${stderr || `see ${logFile}`}\n`);
       process.exitCode = 1;
     },
   });
@@ -129,5 +130,5 @@ function leaderText({ leaderName }: DevCluster): string {
 }
 
 function print(text: string): void {
-  process.stdout.write(`keelson dev: ${text}\n`);
+  writeStdout(`keelson dev: ${text}\n`);
 }

@@ -1,5 +1,6 @@
 // The command `keelson serve`: runs one member of a cluster.
 import { Command } from "commander";
+import { writeStdout } from "../../../platform/terminal/index.ts";
 import {
   ETCD_VERSION,
   eventsToParent,
@@ -27,7 +28,7 @@ export function serveCommand(): Command {
 
 /** As `etcd --version`, from which scripts read the version. */
 function printVersions(): void {
-  process.stdout.write(`etcd Version: ${ETCD_VERSION}\nKeelson Version: ${packageVersion()}\n`);
+  writeStdout(`etcd Version: ${ETCD_VERSION}\nKeelson Version: ${packageVersion()}\n`);
 }
 
 const HELP = `

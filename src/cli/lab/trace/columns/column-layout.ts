@@ -52,7 +52,9 @@ export class ColumnLayout {
 
   /** The heading line. */
   heading(): string {
-    const names = this.#replicas.map((replica) => this.#paint("strong", replica.padEnd(this.#columnWidth)));
+    const names = this.#replicas.map((replica) =>
+      this.#paint("strong", escapeControls(replica).padEnd(this.#columnWidth)),
+    );
     const numbers = this.#numbered ? "event".padStart(NUMBER_WIDTH) + " ".repeat(FOLDED_WIDTH) : "";
     return [numbers + "seconds".padStart(TIME_WIDTH), ...names].join(GAP).trimEnd();
   }
