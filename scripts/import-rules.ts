@@ -42,7 +42,7 @@ const MAY_IMPORT: Readonly<Record<string, readonly string[]>> = {
     "db/api",
     "db/member",
   ],
-  client: ["base", "platform/dns", "platform/pki", "protocol/etcd", "protocol/http2"],
+  client: ["base", "platform/input", "platform/dns", "platform/pki", "protocol/etcd", "protocol/http2"],
   embedded: ["base", "platform/package", "client", "server"],
 
   "lab/checker": ["base"],

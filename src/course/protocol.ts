@@ -1,4 +1,6 @@
 // The course's wire protocol: one JSON object per datagram, between the replicas and the simulator. The replica and the runner both use it.
+
+import { parseJsonInput } from "../base/index.ts";
 import type { JsonValue } from "../lab/trace/index.ts";
 
 /** What JSON.parse gives for an object. */
@@ -172,7 +174,7 @@ function textOf(value: JsonValue): string {
 
 function parseJson(text: string): JsonValue | undefined {
   try {
-    return JSON.parse(text);
+    return parseJsonInput(text) as JsonValue;
   } catch {
     return undefined;
   }

@@ -3,7 +3,7 @@ import { existsSync, readdirSync } from "node:fs";
 import path from "node:path";
 import { messageOf } from "../../base/index.ts";
 import { type LoadedCourseConfig, parseConfig } from "../../course/runner/index.ts";
-import { readTextFile } from "../../platform/input/index.ts";
+import { readTextFile, SETTINGS_BYTES_MAX } from "../../platform/input/index.ts";
 import { writeStderr } from "../../platform/terminal/index.ts";
 import { ConfigError } from "../flags.ts";
 import { PACKAGE_ROOT } from "../package.ts";
@@ -52,7 +52,7 @@ function load(file: string): LoadedCourseConfig {
 
 function textOf(file: string): string {
   try {
-    return readTextFile(file);
+    return readTextFile(file, { bytesMax: SETTINGS_BYTES_MAX });
   } catch (error) {
     throw new ConfigError(`cannot read ${file}: ${messageOf(error)}`);
   }

@@ -6,6 +6,9 @@ import { savedPage } from "../../lab/trace/index.ts";
 import { ConfigError } from "../flags.ts";
 import { requireBuilt } from "./require-built.ts";
 
+/** In Base64, more would exceed Node's maximum string length. */
+const GZIPPED_BYTES_MAX = 400_000_000;
+
 export interface PageToWrite {
   /** The title of the content. */
   readonly name: string;
@@ -20,7 +23,10 @@ export interface PageToWrite {
 /** Returns the size of the page in bytes. Throws ConfigError when the file can't be written. */
 export async function writePage({ name, kind, content, file, flag }: PageToWrite): Promise<number> {
   const isPacked = content[0] === 0x1f && content[1] === 0x8b;
-  const packed = Buffer.from(isPacked ? content : gzipSync(content)).toString("base64");
+  const gzipped = isPacked ? content : gzipSync(content);
+  if (gzipped.length > GZIPPED_BYTES_MAX)
+    throw new ConfigError(`${name}: larger than ${GZIPPED_BYTES_MAX} bytes when gzipped, which is the limit of a page`);
+  const packed = Buffer.from(gzipped).toString("base64");
   const script = (await requireBuilt("trace.js")).body.toString();
   const page = Buffer.from(savedPage({ name, kind, content: packed, script }));
   try {

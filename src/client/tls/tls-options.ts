@@ -1,7 +1,6 @@
-// The client's option `tls`: trusted CAs, and the client's own certificate.
-import { readFileSync } from "node:fs";
 import type { SecureContext } from "node:tls";
 import { messageOf } from "../../base/index.ts";
+import { readCredentialFileSync } from "../../platform/input/index.ts";
 import {
   type Certificate,
   CertificateError,
@@ -102,7 +101,9 @@ function keyPairOf(cert: PemSource, key: PemSource): { readonly cert: string; re
 
 function read<T>(option: PemOption, source: PemSource, parse: (text: PemText) => T): T {
   try {
-    return parse(typeof source === "string" || source instanceof Uint8Array ? source : readFileSync(source.file));
+    return parse(
+      typeof source === "string" || source instanceof Uint8Array ? source : readCredentialFileSync(source.file),
+    );
   } catch (error) {
     if (!(error instanceof CertificateError)) throw new TlsOptionsError(option, messageOf(error), error); // it names the file
     throw new TlsOptionsError(option, `${subjectOf(source)} ${error.message}${hintFor(source)}`, error);

@@ -1,7 +1,7 @@
 // Report files: JSON that is replaced atomically, and checked when it is read back.
 import { renameSync, statSync, writeFileSync } from "node:fs";
 import type * as z from "zod";
-import { messageOf, printable } from "../../base/index.ts";
+import { messageOf, parseJsonInput, printable } from "../../base/index.ts";
 import { readTextFile } from "../../platform/input/index.ts";
 
 /** A report that is unreadable, or doesn't belong with the others. The message is one line for the user. */
@@ -31,10 +31,10 @@ export function hasContent(file: string): boolean {
 export function readReportFile(file: string): ReportFile {
   try {
     const text = readTextFile(file);
-    if (text !== "") return { file, report: JSON.parse(text) };
+    if (text !== "") return { file, report: parseJsonInput(text) };
   } catch (error) {
-    const kind = error instanceof SyntaxError ? "not JSON, or cut off: " : "";
-    throw new ReportError(`cannot read ${file}: ${kind}${printable(messageOf(error))}`);
+    const problem = messageOf(error).replace(/^not JSON/, "not JSON, or cut off");
+    throw new ReportError(`cannot read ${file}: ${printable(problem)}`);
   }
   throw new ReportError(`${file} is empty: its shard is unfinished, and has no result yet; run it with --resume`);
 }

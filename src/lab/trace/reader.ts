@@ -1,4 +1,6 @@
 // The parser of one trace line. It skips unknown kinds of events, so that an older reader can show a newer trace.
+
+import { JsonError, parseJsonInput } from "../../base/index.ts";
 import { READABLE_VERSIONS, TRACE_FORMAT, type TraceEvent } from "./event.ts";
 import { FIELD_RULES, isFields, type LineFields } from "./field-checks.ts";
 import type { Keyframe, TraceIndex } from "./keyframe.ts";
@@ -15,9 +17,10 @@ export type TraceParseResult =
 export function parseTraceLine(line: string): TraceParseResult {
   let value: unknown;
   try {
-    value = JSON.parse(line);
-  } catch {
-    return line.trim() === "" ? { kind: "skip" } : { kind: "error", reason: "not JSON" };
+    value = parseJsonInput(line);
+  } catch (error) {
+    if (!(error instanceof JsonError)) throw error;
+    return line.trim() === "" ? { kind: "skip" } : { kind: "error", reason: error.problem };
   }
   if (!isFields(value)) return { kind: "error", reason: "not a JSON object" };
   const { type, at } = value;

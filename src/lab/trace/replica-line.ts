@@ -1,4 +1,6 @@
 // The lines by which a replica in any language reports its state: JSON on standard output or error, with "keelson" as the first key.
+
+import { JsonError, parseJsonInput } from "../../base/index.ts";
 import type { TraceEvent } from "./event.ts";
 import { parseTraceLine } from "./reader.ts";
 
@@ -20,9 +22,10 @@ export function parseReplicaLine(
   if (!BEGINNING.test(text)) return undefined;
   let printed: unknown;
   try {
-    printed = JSON.parse(text);
-  } catch {
-    return { kind: "error", reason: "not JSON" };
+    printed = parseJsonInput(text);
+  } catch (error) {
+    if (!(error instanceof JsonError)) throw error;
+    return { kind: "error", reason: error.problem };
   }
   const { keelson: type, ...fields } = printed as Readonly<Record<string, unknown>>;
   if (!PRINTABLE_TYPES.some((name) => name === type)) {

@@ -1,6 +1,7 @@
 // User input: text files, as any editor or shell saves them, and standard input.
 export { InputError, inputErrorOf } from "./input-error.ts";
+export { SETTINGS_BYTES_MAX } from "./limits.ts";
 export { nextLine } from "./next-line.ts";
-export { readStandardInput } from "./standard-input.ts";
 export { decodeTextFile, readText, readTextFile } from "./text-file.ts";
 export { textLines, textPieces } from "./text-stream.ts";
+export { readBytes, readCredentialFile, readCredentialFileSync, readStandardInput } from "./whole-input.ts";

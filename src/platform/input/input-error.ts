@@ -1,8 +1,5 @@
 // The error for input that cannot be read.
 
-/** A larger text exceeds Node's maximum string length. */
-export const BYTES_MAX = 500_000_000;
-
 /** The message says in one line what is wrong; it does not name the file. */
 export class InputError extends Error {
   override readonly name = "InputError";
@@ -25,9 +22,6 @@ function problemOf(error: unknown): string {
       return "permission denied";
     case "ERR_ENCODING_INVALID_ENCODED_DATA":
       return "not text in UTF-8 or UTF-16; save it as UTF-8";
-    case "ERR_BUFFER_TOO_LARGE":
-    case "ERR_FS_FILE_TOO_LARGE":
-      return `larger than ${BYTES_MAX} bytes`;
     default:
       if (code.startsWith("Z_")) return "damaged or truncated gzip file";
       return error.message.split("\n")[0] ?? "cannot be read";

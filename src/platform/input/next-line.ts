@@ -2,6 +2,10 @@
 import type { Readable } from "node:stream";
 import { type Encoding, encodingOf } from "./encoding.ts";
 import { inputErrorOf } from "./input-error.ts";
+import { tooLarge } from "./limits.ts";
+
+/** A longer password would not fit into a request of the default size. */
+const LINE_BYTES_MAX = 4_000_000;
 
 const LINE_FEED: Readonly<Record<Encoding, Buffer>> = {
   "utf-8": Buffer.of(0x0a),
@@ -39,6 +43,10 @@ async function bytesOfLine(stream: Readable): Promise<Buffer> {
     bytes = Buffer.concat([bytes, chunk]);
     const encoding = encodingOf(bytes);
     const end = endOfLine(bytes, LINE_FEED[encoding]);
+    if ((end ?? bytes.length) > LINE_BYTES_MAX) {
+      stream.destroy();
+      return reject(tooLarge(LINE_BYTES_MAX));
+    }
     if (end === undefined) return;
     stream.pause();
     stream.unshift(Buffer.concat([MARK[encoding], bytes.subarray(end)]));

@@ -1,16 +1,17 @@
 // A whole text, from a file or standard input: in UTF-8 or UTF-16, with or without a byte order mark, with either line ending, gzipped or not.
-import { readFileSync } from "node:fs";
 import { encodingOf, isGzip } from "./encoding.ts";
-import { BYTES_MAX, InputError, inputErrorOf } from "./input-error.ts";
-import { readStandardInput } from "./standard-input.ts";
+import { inputErrorOf } from "./input-error.ts";
+import { DATA_BYTES_MAX, type SizeLimit, tooLarge } from "./limits.ts";
+import { readBytes, readStandardInput } from "./whole-input.ts";
+
+interface TextOptions extends SizeLimit {
+  /** Refuses a text that ends within a character. By default that character is left out: the writer may have been killed. */
+  readonly requiresEnd?: boolean;
+}
 
 /** The text of a file; its lines end with "\n". Throws InputError. */
-export function readTextFile(file: string): string {
-  try {
-    return decoded(readFileSync(file));
-  } catch (error) {
-    throw inputErrorOf(error);
-  }
+export function readTextFile(file: string, options: TextOptions = {}): string {
+  return decodeTextFile(readBytes(file, options), options);
 }
 
 /** As readTextFile; "-" is standard input. */
@@ -19,23 +20,24 @@ export async function readText(file: string): Promise<string> {
 }
 
 /** As readTextFile, for the bytes of a file that the caller has read. */
-export function decodeTextFile(bytes: Buffer): string {
+export function decodeTextFile(
+  bytes: Buffer,
+  { bytesMax = DATA_BYTES_MAX, requiresEnd = false }: TextOptions = {},
+): string {
   try {
-    return decoded(bytes);
+    const plain = isGzip(bytes) ? gunzipped(bytes, bytesMax) : bytes;
+    const text = new TextDecoder(encodingOf(plain), { fatal: true }).decode(plain, { stream: !requiresEnd });
+    return text.includes("\r\n") ? text.replaceAll("\r\n", "\n") : text;
   } catch (error) {
     throw inputErrorOf(error);
   }
 }
 
-function decoded(bytes: Buffer): string {
-  const plain = isGzip(bytes) ? gunzipped(bytes) : bytes;
-  if (plain.length > BYTES_MAX) throw new InputError(`larger than ${BYTES_MAX} bytes`);
-  // `stream`: a file whose writer was killed may end within a character; that character is left out.
-  const text = new TextDecoder(encodingOf(plain), { fatal: true }).decode(plain, { stream: true });
-  return text.includes("\r\n") ? text.replaceAll("\r\n", "\n") : text;
-}
-
-function gunzipped(bytes: Buffer): Buffer {
+function gunzipped(bytes: Buffer, bytesMax: number): Buffer {
   const { gunzipSync } = process.getBuiltinModule("node:zlib"); // not imported: most commands do without
-  return gunzipSync(bytes, { maxOutputLength: BYTES_MAX });
+  try {
+    return gunzipSync(bytes, { maxOutputLength: bytesMax });
+  } catch (error) {
+    throw error instanceof RangeError ? tooLarge(bytesMax) : error;
+  }
 }

@@ -1,29 +1,54 @@
 // Streams of text of any length, in chunks or lines. They have the same encodings as whole texts, gzipped or not.
 import { Readable } from "node:stream";
 import { encodingOf, isGzip, SNIFF_BYTES } from "./encoding.ts";
-import { inputErrorOf } from "./input-error.ts";
+import { InputError, inputErrorOf } from "./input-error.ts";
+import { LINE_CHARS_MAX } from "./limits.ts";
 
 const CHUNK_BYTES = 256 * 1024;
 
-/** The lines of a text, without their ends. Ending the loop early closes `source`. Throws InputError. */
-export async function* textLines(source: AsyncIterable<Buffer>): AsyncGenerator<string, void, undefined> {
-  let rest = "";
-  for await (const chunk of textPieces(source)) {
-    const lines = (rest + chunk).split("\n");
-    rest = lines.pop() ?? "";
-    for (const line of lines) yield withoutReturn(line);
-  }
-  if (rest !== "") yield withoutReturn(rest);
+interface StreamOptions {
+  /** Refuses a text that ends within a character or within gzip's data. By default it ends there: the writer may have been killed. */
+  readonly requiresEnd?: boolean;
 }
 
-/** A text in arbitrary chunks; its lines may end with "\r\n". Ending the loop early closes `source`. Throws InputError. */
-export async function* textPieces(source: AsyncIterable<Buffer>): AsyncGenerator<string, void, undefined> {
+/** The lines of a text, without their ends. Ending the loop early closes `source`. Throws InputError. */
+export async function* textLines(
+  source: AsyncIterable<Buffer>,
+  options: StreamOptions = {},
+): AsyncGenerator<string, void, undefined> {
+  for await (const piece of textPieces(source, options)) yield* piece.replace(/\n$/, "").split("\n").map(withoutReturn);
+}
+
+/**
+ * A text in pieces of whole lines, which may end with "\r\n". A last line without an end is a piece of its own. Ending
+ * the loop early closes `source`. Throws InputError, also for a line above LINE_CHARS_MAX.
+ */
+export async function* textPieces(
+  source: AsyncIterable<Buffer>,
+  options: StreamOptions = {},
+): AsyncGenerator<string, void, undefined> {
+  let rest = "";
+  for await (const chunk of decoded(source, options)) {
+    const end = chunk.lastIndexOf("\n") + 1;
+    if (rest.length + (end === 0 ? chunk.length : chunk.indexOf("\n")) > LINE_CHARS_MAX)
+      throw new InputError(`a line is longer than ${LINE_CHARS_MAX} characters, which is the limit`);
+    if (end > 0) yield rest + chunk.slice(0, end);
+    rest = end > 0 ? chunk.slice(end) : rest + chunk;
+  }
+  if (rest !== "") yield rest;
+}
+
+async function* decoded(
+  source: AsyncIterable<Buffer>,
+  options: StreamOptions,
+): AsyncGenerator<string, void, undefined> {
   let decoder: InstanceType<typeof TextDecoder> | undefined;
   try {
-    for await (const chunk of withWholeHead(inflated(source))) {
+    for await (const chunk of withWholeHead(inflated(source, options))) {
       decoder ??= new TextDecoder(encodingOf(chunk), { fatal: true });
       yield decoder.decode(chunk, { stream: true });
     }
+    if (options.requiresEnd === true) decoder?.decode();
   } catch (error) {
     throw inputErrorOf(error);
   }
@@ -42,7 +67,10 @@ async function* withWholeHead(source: AsyncIterable<Buffer>): AsyncGenerator<Buf
 }
 
 /** The same bytes, unpacked if they begin as gzip does. */
-async function* inflated(source: AsyncIterable<Buffer>): AsyncGenerator<Buffer, void, undefined> {
+async function* inflated(
+  source: AsyncIterable<Buffer>,
+  options: StreamOptions,
+): AsyncGenerator<Buffer, void, undefined> {
   const chunks = withWholeHead(source);
   const first = await chunks.next();
   if (first.done === true) return;
@@ -54,11 +82,13 @@ async function* inflated(source: AsyncIterable<Buffer>): AsyncGenerator<Buffer, 
       await chunks.return();
     }
   };
-  yield* isGzip(first.value) ? gunzipped(all()) : all();
+  yield* isGzip(first.value) ? gunzipped(all(), options) : all();
 }
 
-/** A gzip file that was cut off, because its writer was killed, ends there. */
-async function* gunzipped(bytes: AsyncGenerator<Buffer>): AsyncGenerator<Buffer, void, undefined> {
+async function* gunzipped(
+  bytes: AsyncGenerator<Buffer>,
+  { requiresEnd = false }: StreamOptions,
+): AsyncGenerator<Buffer, void, undefined> {
   const { createGunzip } = await import("node:zlib"); // most commands do without
   const source = Readable.from(bytes, { objectMode: false });
   const gunzip = createGunzip({ chunkSize: CHUNK_BYTES });
@@ -67,7 +97,7 @@ async function* gunzipped(bytes: AsyncGenerator<Buffer>): AsyncGenerator<Buffer,
   try {
     yield* gunzip;
   } catch (error) {
-    if (!isCutOff(error)) throw error;
+    if (requiresEnd || !isCutOff(error)) throw error;
   } finally {
     source.destroy();
   }

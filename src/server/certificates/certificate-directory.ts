@@ -1,7 +1,5 @@
-// A directory of certificates and keys: NAME.crt and NAME.key for each member and client, and the CA's ca.crt and ca.key.
-import { readFileSync } from "node:fs";
 import path from "node:path";
-import { inputErrorOf } from "../../platform/input/index.ts";
+import { inputErrorOf, readBytes, SETTINGS_BYTES_MAX } from "../../platform/input/index.ts";
 import { ServerConfigError } from "../config/config-error.ts";
 import type { CredentialFiles } from "./credential-files.ts";
 import type { CertifiedKey } from "./credentials.ts";
@@ -30,7 +28,7 @@ export function readCredentials({ certFile, keyFile }: CredentialFiles): Certifi
 /** One character per byte, for the PEM reader, which knows the encodings. Throws ServerConfigError if the file cannot be read. */
 export function readPemFile(file: string): string {
   try {
-    return readFileSync(file, "latin1");
+    return readBytes(file, { bytesMax: SETTINGS_BYTES_MAX }).toString("latin1");
   } catch (error) {
     throw new ServerConfigError(`${file}: ${inputErrorOf(error).message}`);
   }

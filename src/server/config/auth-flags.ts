@@ -1,7 +1,6 @@
-// The flags for users' passwords and tokens: etcd's names and meanings.
-import { readFileSync } from "node:fs";
 import { messageOf, parseDurationMs } from "../../base/index.ts";
 import { JWT_ALGORITHMS, type JwtOptions, jwtKeys } from "../../db/api/index.ts";
+import { readCredentialFileSync } from "../../platform/input/index.ts";
 import { CertificateError, pemOf, privateKeyIn, publicKeyIn } from "../../platform/pki/index.ts";
 import { ServerConfigError } from "./config-error.ts";
 import { integerValue, parsed } from "./values.ts";
@@ -53,7 +52,7 @@ export function jwtOf(given: "simple" | ReadonlyMap<string, string>): JwtOptions
     const file = given.get(name);
     if (file === undefined) return undefined;
     // As in etcd, every byte of an HMAC secret counts.
-    return algorithm.startsWith("HS") ? readFileSync(file) : readKey(file, keyIn);
+    return algorithm.startsWith("HS") ? readCredentialFileSync(file) : readKey(file, keyIn);
   };
   try {
     const keys = jwtKeys(algorithm, {
@@ -69,7 +68,7 @@ export function jwtOf(given: "simple" | ReadonlyMap<string, string>): JwtOptions
 /** The key in a file, as plain PEM. Throws Error with the file's name. */
 function readKey(file: string, keyIn: typeof privateKeyIn): Uint8Array {
   try {
-    return Buffer.from(pemOf(keyIn(readFileSync(file))));
+    return Buffer.from(pemOf(keyIn(readCredentialFileSync(file))));
   } catch (error) {
     throw error instanceof CertificateError ? new Error(`${file} ${error.message}`) : error;
   }

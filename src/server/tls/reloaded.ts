@@ -1,7 +1,5 @@
-// A value built from files, and rebuilt when they change. The files are polled every few seconds: watching them fails for links that are
-// replaced, as those of a Kubernetes secret, and on network file systems.
-import { readFile } from "node:fs/promises";
 import { asError } from "../../base/index.ts";
+import { readCredentialFile } from "../../platform/input/index.ts";
 import type { Logger } from "../log/log.ts";
 import type { FileContents } from "./tls-context.ts";
 
@@ -89,7 +87,9 @@ export class Reloaded<T> {
 }
 
 async function readFiles(files: readonly string[]): Promise<FileContents> {
-  return new Map(await Promise.all([...new Set(files)].map(async (file) => [file, await readFile(file)] as const)));
+  return new Map(
+    await Promise.all([...new Set(files)].map(async (file) => [file, await readCredentialFile(file)] as const)),
+  );
 }
 
 function isSame(one: Found, other: Found): boolean {

@@ -1,11 +1,15 @@
-// `keelson trace html`: saves a trace with its viewer as one HTML file.
-import { readFileSync } from "node:fs";
 import path from "node:path";
 import { Command } from "commander";
+import { messageOf } from "../../../base/index.ts";
+import { readBytes } from "../../../platform/input/index.ts";
 import { writeStderr } from "../../../platform/terminal/index.ts";
+import { ConfigError } from "../../flags.ts";
 import { manualPage } from "../../package.ts";
 import { writePage } from "../../site/index.ts";
 import { readTrace, traceAt } from "../trace/open-trace.ts";
+
+/** The page holds the trace gzipped, so the file may be larger than a string. Node reads at most 2 GiB at once. */
+const TRACE_BYTES_MAX = 2 ** 31 - 2;
 
 /** The command `keelson trace html`. */
 export function traceHtmlCommand(): Command {
@@ -21,7 +25,15 @@ export function traceHtmlCommand(): Command {
       // A file that is no trace is refused; of a damaged one, the page shows what precedes the damage.
       for await (const _ of readTrace(file)) break;
       const name = path.basename(file);
-      const bytes = await writePage({ name, kind: "trace", content: readFileSync(file), file: out, flag: "--out" });
+      const bytes = await writePage({ name, kind: "trace", content: contentOf(file), file: out, flag: "--out" });
       writeStderr(`keelson: wrote ${out} (${(bytes / 1024).toFixed(0)} KiB)\n`);
     });
+}
+
+function contentOf(file: string): Buffer {
+  try {
+    return readBytes(file, { bytesMax: TRACE_BYTES_MAX });
+  } catch (error) {
+    throw new ConfigError(`${file}: ${messageOf(error)}`);
+  }
 }

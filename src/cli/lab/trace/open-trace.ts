@@ -101,19 +101,15 @@ class TraceParser {
     this.#origin = `(after event ${events})+`;
   }
 
-  async *parse(chunks: AsyncIterable<string>): AsyncGenerator<readonly TraceItem[]> {
-    let rest = "";
+  async *parse(pieces: AsyncIterable<string>): AsyncGenerator<readonly TraceItem[]> {
     try {
-      for await (const chunk of chunks) {
-        const text = rest + chunk;
-        const end = text.lastIndexOf("\n");
-        rest = text.slice(end + 1);
-        if (end >= 0) yield this.#parseLines(text.slice(0, end).split("\n"));
+      for await (const piece of pieces) {
+        if (piece.endsWith("\n")) yield this.#parseLines(piece.slice(0, -1).split("\n"));
+        else if (piece.trim() !== "") yield this.#parseLast(piece);
       }
     } catch (error) {
       throw error instanceof InputError ? new ConfigError(`${this.#file}: ${error.message}`) : error;
     }
-    if (rest.trim() !== "") yield this.#parseLast(rest);
     if (this.#reader.run === undefined) throw new ConfigError(`${this.#file}:1: not a trace: it is empty`);
   }
 

@@ -117,7 +117,7 @@ test("an unknown type of event lists the known ones", () => {
 test("text that is not JSON is an error with its place", () => {
   const result = parseConfig('{"lifetime": 30,}', { file: "a.json" });
   assert.ok(!result.ok);
-  assert.match(result.problems[0] ?? "", /^a\.json: not JSON: .*position 16/);
+  assert.match(result.problems[0] ?? "", /^a\.json: not JSON: .*at line 1, column 17/);
 });
 
 test("what an editor or an accident leaves in a file neither harms nor steers the terminal", () => {

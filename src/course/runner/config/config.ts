@@ -1,6 +1,6 @@
 // The config parser. It yields validated values in ms, or problems that name their place in the file.
 import type * as z from "zod";
-import { messageOf } from "../../../base/index.ts";
+import { messageOf, parseJsonInput } from "../../../base/index.ts";
 import { type CourseAddress, isReplicaId } from "../../protocol.ts";
 import type { Metric } from "../result/result.ts";
 import { type ConfigFile, configSchema, type EventFile } from "./config-schema.ts";
@@ -74,10 +74,9 @@ export type ConfigResult =
 export function parseConfig(text: string, { file }: { file: string }): ConfigResult {
   let value: unknown;
   try {
-    value = JSON.parse(text.replace(/^\ufeff/, ""));
+    value = parseJsonInput(text.replace(/^\ufeff/, ""));
   } catch (error) {
-    const why = messageOf(error);
-    return { ok: false, problems: [`${file}: not JSON: ${why.replace(/\p{Cc}/gu, "?")}`] };
+    return { ok: false, problems: [`${file}: ${messageOf(error)}`] };
   }
   const { value: cleaned, warnings } = setAsideKnownMisplacement(value, file);
   const parsed = configSchema.safeParse(cleaned);

@@ -1,4 +1,5 @@
 // Exact numbers. A number that a double would round is kept as its text, so that two 64-bit ids never become one value.
+import { parseJsonInput } from "../../../base/index.ts";
 
 /** A double holds every decimal number of up to this many digits. */
 const EXACT_DIGITS = 15;
@@ -10,10 +11,10 @@ export function exactNumber(text: string): number | string {
   return Number.isFinite(number) && (digits <= EXACT_DIGITS || String(number) === text) ? number : text;
 }
 
-/** Parses JSON as JSON.parse does, but for such numbers. */
+/** Parses JSON as JSON.parse does, but for such numbers. Throws JsonError. */
 export function parseExactJson(text: string): unknown {
   // The reviver costs several times the parsing, and few texts have a number that needs it.
-  return /[\d.]{16}/.test(text) ? JSON.parse(text, exactValue) : JSON.parse(text);
+  return parseJsonInput(text, /[\d.]{16}/.test(text) ? exactValue : undefined);
 }
 
 function exactValue(_: string, value: unknown, ...[context]: readonly { readonly source?: string }[]): unknown {

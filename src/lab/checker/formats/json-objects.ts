@@ -1,6 +1,6 @@
 // The JSON objects of a text with their lines: one per line, or all in one array.
 
-import { messageOf } from "../../../base/index.ts";
+import { JsonError } from "../../../base/index.ts";
 import { parseExactJson } from "./exact-numbers.ts";
 import { excerpt, HistoryFormatError } from "./format-error.ts";
 import { linesOf } from "./lines.ts";
@@ -47,11 +47,7 @@ function parse(text: string, line: number): unknown {
   try {
     return parseExactJson(text);
   } catch (error) {
-    // The parser's message quotes the place, or gives its line within the text.
-    const message = messageOf(error);
-    const lineInText = Number(/\(line (\d+) column \d+\)$/.exec(message)?.[1] ?? 1);
-    const cause = message.replace(/ (?:in JSON )?at position .*| is not valid JSON$/, "").replaceAll(/\s+/g, " ");
-    throw new HistoryFormatError(line + lineInText - 1, `not JSON: ${cause}`);
+    throw error instanceof JsonError ? new HistoryFormatError(line + error.line - 1, error.reason) : error;
   }
 }
 

@@ -1,6 +1,6 @@
 // Scenario files: JSON with a decision on each line, and comments. docs/scenarios.md describes the format.
 
-import { messageOf } from "../../../base/index.ts";
+import { messageOf, parseJsonInput } from "../../../base/index.ts";
 import { raftConfig } from "../../../raft/index.ts";
 import { defaultDatabase, defaultSettings, type Scenario } from "../scenario.ts";
 import type { RunSettings } from "../settings.ts";
@@ -80,9 +80,9 @@ export function isExpected(expect: ExpectedOutcome, violation: RuleViolation | u
 /** Comments become empty lines, so that the lines of errors are right. */
 function parseJson(text: string, file: string): unknown {
   try {
-    return JSON.parse(text.replaceAll(/^\s*\/\/.*$/gm, ""));
+    return parseJsonInput(text.replaceAll(/^[^\S\n]*\/\/.*$/gm, ""));
   } catch (error) {
-    throw new ScenarioFileError(`${file}: is not JSON: ${messageOf(error).replaceAll(/\s+/g, " ")}`);
+    throw new ScenarioFileError(`${file}: is ${messageOf(error)}`);
   }
 }
 
