@@ -49,10 +49,12 @@ export function hexText(bytes: Uint8Array): string {
 export function unquotePrefix(text: string): { readonly bytes: Uint8Array; readonly rest: string } | undefined {
   const raw = /^`([^`]*)`/.exec(text);
   if (raw !== null) return { bytes: Buffer.from(raw[1] ?? ""), rest: text.slice(raw[0].length) };
-  const quoted = /^"((?:[^"\\\n]|\\.)*)"/su.exec(text);
-  if (quoted === null) return undefined;
-  const bytes = unescaped(quoted[1] ?? "");
-  return bytes === undefined ? undefined : { bytes, rest: text.slice(quoted[0].length) };
+  if (!text.startsWith('"')) return undefined;
+  // A regular expression would overflow its stack on a long value.
+  let end = 1;
+  while (end < text.length && text[end] !== '"' && text[end] !== "\n") end += text[end] === "\\" ? 2 : 1;
+  const bytes = text[end] === '"' ? unescaped(text.slice(1, end)) : undefined;
+  return bytes === undefined ? undefined : { bytes, rest: text.slice(end + 1) };
 }
 
 function quoteCharacter(character: string): string {
@@ -100,7 +102,7 @@ function unescaped(text: string): Uint8Array | undefined {
     if (whole === undefined) return undefined;
     if (point !== undefined) {
       const code = Number.parseInt(point.slice(1), 16);
-      if (code > 0x10ffff) return undefined;
+      if (code > 0x10ffff || (code >= 0xd800 && code <= 0xdfff)) return undefined;
       parts.push(Buffer.from(String.fromCodePoint(code)));
     } else if (hex !== undefined) parts.push(Uint8Array.of(Number.parseInt(hex, 16)));
     else if (octal !== undefined) parts.push(Uint8Array.of(Number.parseInt(octal, 8)));

@@ -87,3 +87,32 @@ test("a transaction without its second part is refused, not carried out in half"
   reader.take("");
   assert.throws(() => reader.request(), /cut short/);
 });
+
+test("a doubtful quote never turns a key into a range", () => {
+  for (const [line, message] of [
+    ['del "C:\\data\\old file"', /unknown escape/],
+    ['put re "^\\d+$"', /unknown escape/],
+    ['put k "\\ud800"', /unknown escape/],
+    ['del "old file', /double quote is not closed/],
+    ['del "old dir\\"', /double quote is not closed/],
+    ["del 'old file", /single quote is not closed/],
+    ['del "old"file', /follows a closing quote/],
+    ["del 'it''s'", /follows a closing quote/],
+  ] as const)
+    assert.match(refusal(parseOperation, line), message);
+  for (const key of ['old file"', 'dir/"old file"', "“old file”", "`old file`", "old\\ file", "#old key"])
+    assert.match(refusal(parseOperation, `del ${key}`), /would delete a range/);
+  for (const key of ["a\u00a0z", "a\u3000z", "it's", '{"a":1}', "#1"])
+    assert.deepEqual(operation(`del ${key}`), { requestDeleteRange: { key: base64(key) } });
+});
+
+test("an error names its line, and no line is dropped", () => {
+  const read = (text: string): void => {
+    const reader = new TxnReader();
+    for (const line of text.split("\n")) reader.take(line);
+  };
+  assert.match(refusal(read, '\nget a\ndel "a b'), /^line 3: del "a b: invalid syntax/);
+  assert.match(refusal(read, "\nput a 1\n\n\nput a 2"), /^line 5: put a 2: the third empty line/);
+  assert.equal(refusal(read, "\nput a 1\n\n\n\n \n"), "accepted");
+  assert.match(refusal(read, "\n".repeat(100_000)), /at most 100000 lines/);
+});

@@ -26,27 +26,51 @@ import {
   rangeRequestOf,
 } from "./kv-requests.ts";
 import { unquotePrefix } from "./quoted-text.ts";
+import { splitWords, trimmed, type Word } from "./txn-words.ts";
 import { hexId } from "./values.ts";
 
 /** The prompt of each part on a terminal. */
 export const PROMPTS = ["compares:", "success requests (get, put, del):", "failure requests (get, put, del):"] as const;
 
+/** These end an endless input. Members have much lower limits, which depend on their flags. */
+const LINES_MAX = 100_000;
+const CHARACTERS_MAX = 64_000_000;
+const SHOWN_CHARACTERS_MAX = 200;
+
 /** Reads the lines of a transaction, up to the empty line that ends its third part; the last one may be left out. Throws ConfigError. */
 export class TxnReader {
   readonly #parts: readonly [Comparison[], Operation[], Operation[]] = [[], [], []];
   #part = 0;
+  #lines = 0;
+  #characters = 0;
 
   /** How many parts have been read. */
   get partsRead(): number {
     return this.#part;
   }
 
-  /** Adds a line, and returns whether the transaction is complete. */
+  /** Adds a line, and returns whether the transaction is complete. Only empty lines may follow then. */
   take(line: string): boolean {
-    if (line.trim() === "") this.#part += 1;
-    else if (this.#part === 0) this.#parts[0].push(parseComparison(line));
-    else this.#parts[this.#part === 1 ? 1 : 2].push(parseOperation(line));
+    this.#lines += 1;
+    this.#characters += line.length;
+    try {
+      this.#add(trimmed(line));
+    } catch (error) {
+      throw error instanceof ConfigError ? new ConfigError(`line ${this.#lines}: ${error.message}`) : error;
+    }
     return this.#part === PROMPTS.length;
+  }
+
+  #add(line: string): void {
+    if (this.#lines > LINES_MAX || this.#characters > CHARACTERS_MAX)
+      throw new ConfigError(`a transaction may have at most ${LINES_MAX} lines and ${CHARACTERS_MAX} characters`);
+    if (line === "") this.#part = Math.min(this.#part + 1, PROMPTS.length);
+    else if (this.#part === 0) this.#parts[0].push(parseComparison(line));
+    else if (this.#part < PROMPTS.length) this.#parts[this.#part === 1 ? 1 : 2].push(parseOperation(line));
+    else
+      throw new ConfigError(
+        `${shown(line)}: the third empty line has ended the transaction; put only one between its parts`,
+      );
   }
 
   /** The transaction, after the last line. */
@@ -66,16 +90,16 @@ const RELATION = /^\s*\)\s*(=|!=|<|>)\s*/;
 
 /** `version("k") > "0"`: create, mod, version, value or lease; =, !=, < or >. Throws ConfigError. */
 export function parseComparison(line: string): Comparison {
-  const malformed = (why: string): ConfigError => new ConfigError(`malformed comparison: ${line.trim()} (${why})`);
+  const malformed = (why: string): ConfigError => new ConfigError(`malformed comparison: ${shown(line)} (${why})`);
   const target = COMPARISON.exec(line);
   if (target === null) throw malformed('expected something like value("key") = "text"');
   const key = unquotePrefix(line.slice(target[0].length));
-  if (key === undefined) throw malformed("the key must stand in double quotes");
+  if (key === undefined) throw malformed("the key must stand in double quotes, with \\\\ for a backslash");
   const relation = RELATION.exec(key.rest);
   if (relation === null) throw malformed("after the key: ) and =, !=, < or >");
   const operand = unquotePrefix(key.rest.slice(relation[0].length));
   if (operand === undefined || operand.rest.trim() !== "")
-    throw malformed("the operand must stand in double quotes, and end the line");
+    throw malformed("the operand must stand in double quotes, with \\\\ for a backslash, and end the line");
   return comparisonOf(target[1] ?? "", key.bytes, relationOf(relation[1]), operand.bytes, malformed);
 }
 
@@ -89,7 +113,7 @@ function comparisonOf(
   const number = (): number => {
     const text = Buffer.from(operand).toString();
     const value = Number(text);
-    if (!/^-?\d+$/.test(text) || !Number.isSafeInteger(value)) throw malformed("the operand must be an integer");
+    if (!/^[-+]?\d+$/.test(text) || !Number.isSafeInteger(value)) throw malformed("the operand must be an integer");
     return value;
   };
   switch (target.toLowerCase()) {
@@ -122,66 +146,65 @@ function relationOf(text: string | undefined): Relation {
 
 /** `put`, `get` or `del` with the words and flags of the command of that name. Throws ConfigError. */
 export function parseOperation(line: string): Operation {
-  const [name, ...words] = splitWords(line);
+  let operation: Operation | undefined;
+  try {
+    operation = operationOf(splitWords(line));
+  } catch (error) {
+    throw error instanceof ConfigError ? new ConfigError(`${shown(line)}: ${error.message}`) : error;
+  }
+  if (operation !== undefined) return operation;
+  throw new ConfigError(`invalid request in a transaction: ${shown(line)}; allowed: get, put, del`);
+}
+
+function operationOf([name, ...words]: readonly Word[]): Operation | undefined {
   const bytes = (text: string): Uint8Array => Buffer.from(text, "latin1");
-  switch (name) {
+  switch (name?.latin1) {
     case "get": {
-      const { args, flags } = read<GetFlags>(getWords(), words, line);
+      const { args, flags } = read<GetFlags>(getWords(), words);
       const [key = "", rangeEnd] = args;
       const end = rangeEnd === undefined ? undefined : bytes(rangeEnd);
       return { request: { case: "requestRange", value: rangeRequestOf(bytes(key), end, flags) } };
     }
     case "put": {
-      const { args, flags } = read<PutFlags>(putWords(), words, line);
+      const { args, flags } = read<PutFlags>(putWords(), words);
       const [key = "", value] = args;
-      if (value === undefined && flags.ignoreValue !== true)
-        throw new ConfigError(`${line.trim()}: put needs a key and a value`);
+      if (value === undefined && flags.ignoreValue !== true) throw new ConfigError("put needs a key and a value");
       return { request: { case: "requestPut", value: putRequestOf(bytes(key), bytes(value ?? ""), flags) } };
     }
     case "del": {
-      const { args, flags } = read<DeleteFlags>(deleteWords(), words, line);
+      const { args, flags } = read<DeleteFlags>(deleteWords(), words);
       const [key = "", rangeEnd] = args;
       const end = rangeEnd === undefined ? undefined : bytes(rangeEnd);
+      if (end !== undefined && words.some(({ isDoubtful }) => isDoubtful))
+        throw new ConfigError(
+          'this would delete a range of keys; put the whole key, or each end of the range, in "quotes"',
+        );
       return { request: { case: "requestDeleteRange", value: deleteRequestOf(bytes(key), end, flags) } };
     }
     default:
-      throw new ConfigError(`invalid request in a transaction: ${line.trim()}; allowed: get, put, del`);
+      return undefined;
   }
 }
 
-function read<F>(
-  command: Command,
-  words: readonly string[],
-  line: string,
-): { readonly args: readonly string[]; readonly flags: F } {
-  command.exitOverride().configureOutput({ writeOut: () => {}, writeErr: () => {} });
+function read<F>(command: Command, words: readonly Word[]): { readonly args: readonly string[]; readonly flags: F } {
+  command
+    .helpOption(false)
+    .exitOverride()
+    .configureOutput({ writeOut: () => {}, writeErr: () => {} });
   try {
-    command.action(() => {}).parse([...words], { from: "user" });
+    command
+      .action(() => {})
+      .parse(
+        words.map(({ latin1 }) => latin1),
+        { from: "user" },
+      );
   } catch (error) {
     if (!(error instanceof CommanderError)) throw error;
-    throw new ConfigError(`${line.trim()}: ${error.message.replace(/^error: /, "").replaceAll(/\s*\n\s*/g, " ")}`);
+    throw new ConfigError(shown(error.message.replace(/^error: /, "").replaceAll(/\s+/g, " ")));
   }
   return { args: command.args, flags: command.opts() as F };
 }
 
-/**
- * Splits a line into words, with one character per byte. Spaces separate words, and # starts a comment. Double quotes allow escapes; single
- * quotes don't.
- */
-function splitWords(line: string): readonly string[] {
-  const words: string[] = [];
-  let rest = line.trim();
-  while (rest !== "" && !rest.startsWith("#")) {
-    const quoted = rest.startsWith('"') ? unquotePrefix(rest) : undefined;
-    const single = /^'([^']*)'/.exec(rest);
-    const plain = /^\S+/.exec(rest)?.[0] ?? "";
-    if (quoted !== undefined) {
-      words.push(Buffer.from(quoted.bytes).toString("latin1"));
-      rest = quoted.rest.trimStart();
-    } else {
-      words.push(Buffer.from(single?.[1] ?? plain).toString("latin1"));
-      rest = rest.slice((single?.[0] ?? plain).length).trimStart();
-    }
-  }
-  return words;
+function shown(line: string): string {
+  return line.length > SHOWN_CHARACTERS_MAX ? `${line.slice(0, SHOWN_CHARACTERS_MAX)}...` : line;
 }

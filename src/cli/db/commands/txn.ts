@@ -3,7 +3,7 @@ import type { MessageInitShape } from "@bufbuild/protobuf";
 import { Command } from "commander";
 import { kindOf } from "../../../client/index.ts";
 import { textLines } from "../../../platform/input/index.ts";
-import { writeStdout } from "../../../platform/terminal/index.ts";
+import { writeStderr, writeStdout } from "../../../platform/terminal/index.ts";
 import { KV, type TxnRequestSchema } from "../../../protocol/etcd/proto/index.ts";
 import { txnRendering } from "../output/kv-renderings.ts";
 import { type DatabaseFlags, inSession, withDatabaseFlags } from "../session.ts";
@@ -19,8 +19,15 @@ Standard input has three parts, each terminated by an empty line:
 
   put greeting hello                requests otherwise
 
-For a key that does not exist, numbers compare as 0 and the value as empty.
-Quote words that contain spaces or escapes (\\n, \\x00) with double quotes.`;
+For a key that does not exist, numbers compare as 0, and every comparison of its
+value fails, even with !=. To test that it is missing, write version("key") = "0".
+
+Put words with spaces in quotes. Double quotes allow escapes (\\n, \\x00, \\", \\\\);
+single quotes keep every character. After a request, # begins a comment.
+If a line is invalid, or follows the third empty line, nothing is executed.`;
+
+/** A program may keep its pipe open while it waits for the result, as etcdctl allows. */
+const END_OF_INPUT_TIMEOUT_MS = 2000;
 
 export function txnCommand(): Command {
   return withDatabaseFlags(new Command("txn"))
@@ -46,10 +53,27 @@ async function readTransaction({
     if (prompts) writeStdout(`${PROMPTS[reader.partsRead]}\n`);
   };
   prompt();
-  for await (const line of textLines(process.stdin)) {
+  const lines = textLines(process.stdin, { requiresEnd: true });
+  for await (const line of lines) {
     const before = reader.partsRead;
-    if (reader.take(line)) break;
+    if (reader.take(line)) {
+      if (process.stdin.isTTY !== true) await readRest(lines, reader);
+      break;
+    }
     if (reader.partsRead !== before) prompt();
   }
   return reader.request();
+}
+
+/** Reads what follows a complete transaction, so that the reader can refuse a request there. */
+async function readRest(lines: AsyncIterable<string>, reader: TxnReader): Promise<void> {
+  const timer = setTimeout(() => {
+    writeStderr("keelson: warning: standard input is still open after the transaction; the rest of it is not read\n");
+    process.stdin.pause().push(null);
+  }, END_OF_INPUT_TIMEOUT_MS);
+  try {
+    for await (const line of lines) reader.take(line);
+  } finally {
+    clearTimeout(timer);
+  }
 }
