@@ -12,6 +12,7 @@ export { asError, isSystemError, messageOf, stackOf } from "./errors.ts";
 export { Heap } from "./heap.ts";
 export { escapeHtml } from "./html.ts";
 export { JsonError, parseJsonInput } from "./json.ts";
+export { ownValue } from "./own-value.ts";
 export { printable, printableCopy, printableLines } from "./printable.ts";
 export { Prng } from "./prng.ts";
 export { MessageReader, MessageWriter } from "./protobuf.ts";

@@ -67,7 +67,9 @@ test("auth apply writes only the differences to its file", async () => {
     users: { ${root}, ann: { passwordEnv: A, roles: [app, all] } }
     roles: { app: [{ type: readwrite, prefix: app/ }, { type: read, key: k }], all: [{ type: read, prefix: "" }] }`;
   assertFails(await apply("users: { root: { roles: [root] } }"), 1, /root would have no password/);
-  assert.match((await apply(first)).stdout, /Authentication Enabled\n$/);
+  const applied = await apply(first);
+  assert.match(applied.stdout, /Authentication Enabled\n$/);
+  assert.match(applied.stderr, /the empty prefix gives role all permission to read all keys/);
   assert.deepEqual(await apply(first), { status: 0, stdout: "", stderr: "" });
 
   const second = `
@@ -97,7 +99,7 @@ test("auth apply writes only the differences to its file", async () => {
   assertFails(await apply(`users: { ${root}, ann: { role: [] } }`), 2, /users\.ann: Unrecognized key: "role"/);
   assertFails(await apply(`users: { ${root}, ann: { roles: [x] } }`), 2, /role x, which is missing from roles/);
   assertFails(await apply(`users: { ${root} }`, { R: "" }), 2, /the password of root is missing: set R/);
-  assertFails(await apply("users: {"), 2, /^keelson: .*users\.yaml: .* at line 1, column \d+\n$/);
+  assertFails(await apply("users: {"), 2, /^keelson: .*users\.yaml, line 1: .*\n$/);
 });
 
 test("snapshot save --keep deletes older snapshots only after a success, and restore takes the newest", async () => {

@@ -1,7 +1,7 @@
 // The changes that give a cluster the users and roles of a file. Only differences are written: setting a password again would end its tokens.
 import { printable } from "../../base/index.ts";
-import { AuthCalls, type Permission, RpcError } from "../../client/index.ts";
-import { writeStdout } from "../../platform/terminal/index.ts";
+import { AuthCalls, keyRange, type Permission, RpcError } from "../../client/index.ts";
+import { writeStderr, writeStdout } from "../../platform/terminal/index.ts";
 import { Auth } from "../../protocol/etcd/proto/index.ts";
 import { rangeText } from "./output/auth-renderings.ts";
 import { CommandFailure, type Session } from "./session.ts";
@@ -55,6 +55,8 @@ async function applyPermissions({ connection, write }: Session, role: string, wa
   for (const permission of wanted) {
     const { type, key, rangeEnd } = permission;
     if (present.some((one) => one.type === type && isSameRange(one, permission))) continue;
+    if (isSameRange(permission, { type, ...keyRange("", { prefix: true }) }))
+      writeStderr(`keelson: warning: the empty prefix gives role ${printable(role)} permission to ${type} all keys\n`);
     const granted = auth.grant(role, type, key, rangeEnd.length === 0 ? {} : { rangeEnd });
     await report(granted, `Permission to ${type} ${rangeText(permission)} is granted to role ${role}`);
   }

@@ -1,8 +1,9 @@
 // The file of `keelson auth apply`: users and roles in YAML or JSON. It names the variables that hold the passwords.
-import { parse, YAMLError } from "yaml";
-import * as z from "zod";
+
+import { ownValue, similarNames } from "../../base/index.ts";
 import { keyRange, type Permission } from "../../client/index.ts";
-import { InputError, readTextFile } from "../../platform/input/index.ts";
+import { InputError } from "../../platform/input/index.ts";
+import { readYamlFile, type YamlEntry, YamlError, type YamlNode } from "../../platform/input/yaml/index.ts";
 import { ConfigError } from "../flags.ts";
 
 export interface DeclaredUser {
@@ -16,52 +17,125 @@ export interface UsersFile {
   readonly roles: ReadonlyMap<string, readonly Permission[]>;
 }
 
-const name = z.string().min(1);
-const permissionSchema = z
-  .strictObject({ type: z.enum(["read", "write", "readwrite"]), key: name.optional(), prefix: z.string().optional() })
-  .refine(({ key, prefix }) => (key === undefined) !== (prefix === undefined), "needs either key or prefix");
-const fileSchema = z.strictObject({
-  users: z.record(name, z.strictObject({ passwordEnv: name.optional(), roles: z.array(name).default([]) })),
-  roles: z.record(name, z.array(permissionSchema)).default({}),
-});
+const PERMISSION_TYPES = ["read", "write", "readwrite"] as const;
+const SECTIONS = ["users", "roles"];
 
-/** Throws ConfigError. */
+/** Reads names, keys and prefixes as they are written: 007 is not the number 7. Throws ConfigError. */
 export function readUsersFile(file: string, environment: NodeJS.ProcessEnv): UsersFile {
-  const refuse = (problem: string): never => {
-    throw new ConfigError(`${file}: ${problem}`);
-  };
-  const { data, error } = fileSchema.safeParse(yamlIn(file));
-  if (data === undefined)
-    return refuse(error.issues.map(({ path, message }) => `${path.join(".") || "top level"}: ${message}`).join("; "));
-  if (!data.users["root"]?.roles.includes("root")) refuse("authentication needs the user root with the role root");
-
-  const roles = new Map(Object.entries(data.roles).map(([role, list]) => [role, list.map(permissionOf)]));
-  for (const [role, permissions] of roles)
-    if (permissions.some((one, at) => permissions.findIndex((other) => isSameRange(one, other)) !== at))
-      refuse(`role ${role} has two permissions for the same keys; use one of the type readwrite`);
-  const users = Object.entries(data.users).map(([user, { passwordEnv, roles: granted }]) => {
-    const unknown = granted.find((role) => role !== "root" && !roles.has(role));
-    if (unknown !== undefined) refuse(`user ${user} has the role ${unknown}, which is missing from roles`);
-    const password = passwordEnv === undefined ? undefined : environment[passwordEnv];
-    if (passwordEnv !== undefined && !password) refuse(`the password of ${user} is missing: set ${passwordEnv}`);
-    return [user, { password, roles: granted }] as const;
-  });
-  return { users: new Map(users), roles };
+  try {
+    const { entries, warnings } = readYamlFile(file);
+    const [warning] = warnings;
+    if (warning !== undefined) throw new YamlError(warning.line, warning.problem);
+    return declarationsIn(entries, environment);
+  } catch (error) {
+    if (error instanceof YamlError) throw new ConfigError(`${file}, line ${error.line}: ${error.message}`);
+    throw error instanceof InputError ? new ConfigError(`cannot read ${file}: ${error.message}`) : error;
+  }
 }
 
 export function isSameRange(one: Permission, other: Permission): boolean {
   return Buffer.compare(one.key, other.key) === 0 && Buffer.compare(one.rangeEnd, other.rangeEnd) === 0;
 }
 
-function permissionOf({ type, key, prefix = "" }: z.infer<typeof permissionSchema>): Permission {
-  return { type, ...keyRange(key ?? prefix, { prefix: key === undefined }) };
+function declarationsIn(entries: readonly YamlEntry[], environment: NodeJS.ProcessEnv): UsersFile {
+  const sections = fieldsOf(
+    entries.filter((entry) => !isTemplate(entry)),
+    "top level",
+    SECTIONS,
+  );
+  const roles = new Map(entriesOf(sections.get("roles"), "roles").map((role) => [role.key, permissionsOf(role)]));
+  const listed = entriesOf(sections.get("users"), "users");
+  const users = new Map(listed.map((user) => [user.key, userOf(user, roles, environment)]));
+  if (users.get("root")?.roles.includes("root")) return { users, roles };
+  const line = (listed.find(({ key }) => key === "root") ?? sections.get("users"))?.line ?? 1;
+  throw new YamlError(line, "authentication needs the user root with the role root");
 }
 
-function yamlIn(file: string): unknown {
-  try {
-    return parse(readTextFile(file));
-  } catch (error) {
-    if (error instanceof InputError) throw new ConfigError(`cannot read ${file}: ${error.message}`);
-    throw error instanceof YAMLError ? new ConfigError(`${file}: ${error.message.replace(/:?\n.*/s, "")}`) : error;
-  }
+/** Whether the entry only holds values for aliases, as `defaults: &defaults` does. A misspelt section doesn't count. */
+function isTemplate({ key, hasAnchor }: YamlEntry): boolean {
+  return hasAnchor && (key.startsWith("x-") || (!SECTIONS.includes(key) && similarNames(key, SECTIONS).length === 0));
+}
+
+function userOf(
+  { key: user, value }: YamlEntry,
+  known: UsersFile["roles"],
+  environment: NodeJS.ProcessEnv,
+): DeclaredUser {
+  const place = `users.${user}`;
+  const fields = fieldsOf(entriesOf(value, place), place, ["passwordEnv", "roles"]);
+  const roles = itemsOf(fields.get("roles"), `${place}.roles`).map((item) => {
+    const role = textOf(item, `a role of ${user}`);
+    if (role === "root" || known.has(role)) return role;
+    throw new YamlError(item.line, `user ${user} has the role ${role}, which is missing from roles`);
+  });
+  const passwordEnv = fields.get("passwordEnv");
+  if (passwordEnv === undefined) return { password: undefined, roles };
+  const variable = textOf(passwordEnv, `${place}.passwordEnv`);
+  const password = ownValue(environment, variable);
+  if (!password) throw new YamlError(passwordEnv.line, `the password of ${user} is missing: set ${variable}`);
+  return { password, roles };
+}
+
+function permissionsOf({ key: role, value }: YamlEntry): readonly Permission[] {
+  const ranges = new Set<string>();
+  return itemsOf(value, `roles.${role}`).map((item) => {
+    const permission = permissionOf(item, `roles.${role}`);
+    const range = `${permission.key.join()} to ${permission.rangeEnd.join()}`;
+    if (ranges.has(range))
+      throw new YamlError(
+        item.line,
+        `role ${role} has two permissions for the same keys; use one of the type readwrite`,
+      );
+    ranges.add(range);
+    return permission;
+  });
+}
+
+function permissionOf(node: YamlNode, place: string): Permission {
+  const fields = fieldsOf(entriesOf(node, `a permission of ${place}`), place, ["type", "key", "prefix"]);
+  const [given, key, prefix] = [fields.get("type"), fields.get("key"), fields.get("prefix")];
+  const type = given && PERMISSION_TYPES.find((known) => known === textOf(given, `${place}: type`));
+  if (type === undefined)
+    throw new YamlError((given ?? node).line, `${place}: type must be one of ${PERMISSION_TYPES.join(", ")}`);
+  if (key !== undefined && prefix === undefined) return { type, ...keyRange(textOf(key, `${place}: key`), {}) };
+  if (key !== undefined || prefix === undefined) throw new YamlError(node.line, `${place}: needs either key or prefix`);
+  // Only "" means all keys. YAML also finds nothing in `prefix: #urgent/` and `prefix: &urgent/`.
+  const isAll = prefix.type === "scalar" && prefix.isQuoted && prefix.written === "" && prefix.tag === undefined;
+  return { type, ...keyRange(isAll ? "" : textOf(prefix, `${place}: prefix`), { prefix: true }) };
+}
+
+function fieldsOf(
+  entries: readonly YamlEntry[],
+  place: string,
+  known: readonly string[],
+): ReadonlyMap<string, YamlNode> {
+  const unknown = entries.find(({ key }) => !known.includes(key));
+  if (unknown === undefined) return new Map(entries.map(({ key, value }) => [key, value]));
+  throw new YamlError(unknown.line, `${place}: Unrecognized key: "${unknown.key}"; allowed: ${known.join(", ")}`);
+}
+
+function entriesOf(node: YamlNode | undefined, place: string): readonly YamlEntry[] {
+  if (node === undefined || isEmpty(node)) return [];
+  if (node.type !== "mapping") throw new YamlError(node.line, `${place} must be a mapping, with "name: value"`);
+  const unnamed = node.entries.find(({ key }) => key === "");
+  if (unnamed !== undefined) throw new YamlError(unnamed.line, `${place}: a name is empty`);
+  return node.entries;
+}
+
+function itemsOf(node: YamlNode | undefined, place: string): readonly YamlNode[] {
+  if (node === undefined || isEmpty(node)) return [];
+  if (node.type !== "sequence") throw new YamlError(node.line, `${place} must be a list, such as [a, b]`);
+  return node.items;
+}
+
+function isEmpty(node: YamlNode): boolean {
+  return node.type === "scalar" ? node.value === null : node.type === "sequence" && node.items.length === 0;
+}
+
+function textOf(node: YamlNode, place: string): string {
+  const refusal = (problem: string) => new YamlError(node.line, `${place} ${problem}; write its text in quotes`);
+  if (node.type !== "scalar") throw refusal(`is a ${node.type}`);
+  if (node.tag !== undefined) throw refusal(`has the tag ${node.tag}`);
+  if (node.value === null || node.written === "") throw refusal("has no value");
+  return node.written;
 }

@@ -1,11 +1,12 @@
 // The reader of --config-file. The file has etcd's format: flags as keys, and three sections.
 import { didYouMean, similarNames } from "../../base/index.ts";
+import { InputError } from "../../platform/input/index.ts";
+import { readYamlFile, type YamlEntry, YamlError, type YamlScalar } from "../../platform/input/yaml/index.ts";
 import { ServerConfigError } from "./config-error.ts";
 import { flagKindOf, isFlagName, isNumeric } from "./flags.ts";
 import { flagsLike, isKnownName, KNOWN_NAMES } from "./known-names.ts";
 import { type GatheredSettings, quoted, type Setting } from "./setting.ts";
 import { currentNameOf, isSwitch } from "./unsupported-flags.ts";
-import { readYamlFile, type YamlEntry, type YamlScalar } from "./yaml-file.ts";
 
 /** The sections, with the prefix that makes their keys flags. */
 const SECTIONS: ReadonlyMap<string, string> = new Map([
@@ -34,8 +35,11 @@ interface Reading {
 
 /** The settings of a file, unsupported flags included. The later of two entries for one flag wins. Throws ServerConfigError. */
 export function readConfigFile(file: string): GatheredSettings {
-  const { entries, warnings } = readYamlFile(file);
-  const reading: Reading = { file, warnings: [...warnings] };
+  const { entries, warnings } = yamlIn(file);
+  const reading: Reading = {
+    file,
+    warnings: warnings.map(({ line, problem, effect }) => `${file}, line ${line}: ${problem}; ${effect}`),
+  };
   const settings = new Map<string, Setting>();
   for (const entry of entries.flatMap((one) => flagEntriesOf(one, reading))) {
     const { name, line } = entry;
@@ -50,6 +54,23 @@ export function readConfigFile(file: string): GatheredSettings {
   return { settings, warnings: reading.warnings };
 }
 
+function yamlIn(file: string): ReturnType<typeof readYamlFile> {
+  try {
+    return readYamlFile(file);
+  } catch (error) {
+    if (!(error instanceof InputError)) throw error;
+    const place = error instanceof YamlError ? `${file}, line ${error.line}` : file;
+    throw new ServerConfigError(`cannot read --config-file ${place}: ${error.message}`);
+  }
+}
+
+/** The entry's one value, or the items of its list. */
+function scalarsOf({ key, value }: YamlEntry, place: string): readonly YamlScalar[] {
+  const items = value.type === "sequence" ? value.items : [value];
+  if (items.every((item) => item.type === "scalar")) return items;
+  throw new ServerConfigError(`${place}: ${quoted(key)} must be a string, a number, true or false`);
+}
+
 /** The entry itself, or those of its section. */
 function flagEntriesOf(entry: YamlEntry, reading: Reading): readonly FlagEntry[] {
   const { key, line, value } = entry;
@@ -61,7 +82,7 @@ function flagEntriesOf(entry: YamlEntry, reading: Reading): readonly FlagEntry[]
     throw new ServerConfigError(`${place}: there is no setting ${quoted(key)}${hint} (keelson serve --help lists all)`);
   }
   if (value.type === "mapping") return sectionEntriesOf(value.entries, { section: key, prefix }, reading);
-  if (value.scalars.some((scalar) => (scalar.value ?? "") !== ""))
+  if (scalarsOf(entry, place).some((scalar) => (scalar.value ?? "") !== ""))
     reading.warnings.push(`${place}: the value of ${key} is ignored; put its keys on indented lines below it`);
   return [];
 }
@@ -102,16 +123,16 @@ function keysOfSection(prefix: string): readonly string[] {
 }
 
 /** The entry's value as the text of its flag; empty: the entry sets nothing. */
-function textOf({ key, name, line, value }: FlagEntry, { file, warnings }: Reading): string {
+function textOf(entry: FlagEntry, { file, warnings }: Reading): string {
+  const { key, name, line } = entry;
   const place = `${file}, line ${line}`;
-  if (value.type === "mapping")
-    throw new ServerConfigError(`${place}: ${quoted(key)} must be a string, a number, true or false`);
+  const scalars = scalarsOf(entry, place);
   const flag = currentNameOf(name);
-  for (const scalar of value.scalars) {
+  for (const scalar of scalars) {
     const change = changeByYaml(flag, scalar);
     if (change !== undefined) warnings.push(`${place}: ${key}: ${change}`);
   }
-  return value.scalars.map((scalar) => scalarText(flag, scalar)).join(",");
+  return scalars.map((scalar) => scalarText(flag, scalar)).join(",");
 }
 
 /** etcd reads YAML 1.1, where "yes" and "off" are switches, and takes a duration without a unit for nanoseconds. */

@@ -30,6 +30,9 @@ its password.
       - { type: readwrite, prefix: app/ }
       - { type: read, key: version }
 
+Names, keys and prefixes are read as they are written. prefix: "" means all keys.
+Aliases and << work; other top-level keys may hold their anchors.
+
 Listed users and roles lose the roles and permissions that the file doesn't give
 them. Others are left alone. A second run changes nothing. The command waits for
 a leader up to --command-timeout.

@@ -1,0 +1,18 @@
+// Advice for text that was meant to be YAML.
+
+/** Common in text copied from a web page. It looks like a space, but YAML treats it as a letter. */
+export const NO_BREAK_SPACE = "\u00a0";
+export const NO_BREAK_ADVICE = "replace the no-break space (U+00A0) with a space";
+
+/** Advice for the usual ways in which a line fails to be YAML. */
+export function adviceForLine(line: string): string | undefined {
+  if (/^\s*(export\s+)?ETCD_\w+=/.test(line))
+    return "it sets environment variables: load it with EnvironmentFile= or the shell, not with --config-file";
+  if (line.includes(NO_BREAK_SPACE)) return NO_BREAK_ADVICE;
+  if (line.startsWith("```")) return "remove the Markdown fence";
+  if (/^ *\t/.test(line)) return "indent with spaces, not tabs";
+  if (/^\s*[\w-]+:[^\s/]/.test(line)) return "put a space after the colon";
+  if (/^\s*[\w-]+\s*=/.test(line)) return 'write "name: value", not "name=value"';
+  if (/^\s*[\w-]+:\s+[*@%`]/.test(line)) return "put the value in quotes";
+  return undefined;
+}
