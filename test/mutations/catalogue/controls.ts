@@ -16,6 +16,7 @@ function memberControl(...change: Parameters<typeof control>): Control {
 export const controls: readonly Control[] = [
   { name: "unchanged", does: "the source as it is", patches: [] },
   { name: "unchanged-join", does: "the source as it is", patches: [], system: "join" },
+  { name: "unchanged-full", does: "the source as it is", patches: [], system: "full" },
   control(
     "heartbeat-every-tick",
     "followers get a heartbeat with every tick",
