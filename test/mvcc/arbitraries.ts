@@ -1,6 +1,13 @@
 // Random requests over a handful of keys, so that they meet each other: generators for fast-check.
 import fc from "fast-check";
-import { type Command, type Compare, checkTxn, type RangeRequest, type TxnRequest } from "../../src/db/mvcc/index.ts";
+import {
+  type Command,
+  type Compare,
+  checkTxn,
+  type RangeRequest,
+  type RequestOp,
+  type TxnRequest,
+} from "../../src/db/mvcc/index.ts";
 
 const bytes = (text: string): Uint8Array => Buffer.from(text, "latin1");
 export const KEYS = ["a", "a\0", "aa", "ab", "b", "b\xff", "c", "\xff", "long".repeat(30)].map(bytes);
@@ -90,8 +97,29 @@ const { txn } = fc.letrec<{ txn: TxnRequest; op: TxnRequest["success"][number] }
   }),
 }));
 
-/** A transaction that passes the checks of the edge, as all do that reach the store. */
-export const txnRequest = txn.filter((request) => checkTxn(request) === undefined);
+const CROWDED = bytes("b");
+const crowdedPut = fc
+  .constantFrom({}, {}, { ignoreValue: true }, { ignoreLease: true })
+  .map((keeping): RequestOp => ({ type: "put", request: { key: CROWDED, value: bytes(""), ...keeping } }));
+const crowdedDeletion = fc
+  .constantFrom("\0", "\0", "", "c")
+  .map((end): RequestOp => ({ type: "delete-range", request: { key: CROWDED, rangeEnd: bytes(end) } }));
+
+/** The write itself, or a transaction with such writes in its branches. */
+function nested(write: fc.Arbitrary<RequestOp>, depth: number): fc.Arbitrary<RequestOp> {
+  if (depth === 0) return write;
+  const branch = fc.option(nested(write, depth - 1)).map((op) => (op === null ? [] : [op]));
+  const request = fc.record({ compare: fc.tuple(compare), success: branch, failure: branch });
+  return fc.oneof(write, fc.record({ type: fc.constant("txn" as const), request }));
+}
+
+/** A transaction whose puts and deletions meet at one key. Independent draws of their keys almost never do. */
+export const overlappingTxn: fc.Arbitrary<TxnRequest> = fc
+  .array(fc.oneof(nested(crowdedPut, 2), nested(crowdedDeletion, 1)), { minLength: 2, maxLength: 3 })
+  .map((success) => ({ compare: [], success, failure: [] }));
+
+/** A transaction that passes the checks of the edge. */
+export const txnRequest = fc.oneof(txn, overlappingTxn).filter((request) => checkTxn(request) === undefined);
 
 const leaseId = fc.constantFrom(1n, 2n, 3n, 0x7fffffffffffffffn);
 

@@ -1,9 +1,10 @@
 // Stateless validation of requests, before they are proposed. The rules and their order are etcd's.
-import { type KeyText, textOf } from "./bytes.ts";
+import { END_OF_KEYS, type KeyText, textOf } from "./bytes.ts";
 import { inRange, type KeyInterval, keyInterval } from "./key-index.ts";
 import { TTL_SECONDS_MAX } from "./lessor.ts";
 import {
   type DeleteRangeRequest,
+  needsExistingKey,
   type PutRequest,
   type RangeRequest,
   type Refused,
@@ -79,58 +80,69 @@ function checkOperation(op: RequestOp, operationsMax: number): Refused | undefin
   }
 }
 
-/** The keys that a list of operations may put, and the ranges that it may delete. */
+/** The keys that a list of operations may put, and the bounded ranges that it may delete. */
 interface Changes {
-  /** `keeps`: the put has ignoreValue or ignoreLease, so the key must exist. */
-  readonly puts: Map<KeyText, { readonly keeps: boolean }>;
-  readonly deletes: { readonly range: KeyInterval; readonly isOpen: boolean }[];
+  readonly puts: Set<KeyText>;
+  readonly deletes: KeyInterval[];
 }
 
 const DUPLICATE: StoreRefusal = "duplicate-key";
 
 function checkOverlaps({ success, failure }: TxnRequest): Refused | undefined {
-  return changesOf(success) === DUPLICATE || changesOf(failure) === DUPLICATE ? refuse(DUPLICATE) : undefined;
+  const overlaps = (ops: readonly RequestOp[]): boolean => changesOf(ops) === DUPLICATE || mayKeepDeleted(ops, []);
+  return overlaps(success) || overlaps(failure) ? refuse(DUPLICATE) : undefined;
 }
 
-/** In etcd's order: the deletions of this list, then its nested transactions one by one, then its puts. */
+/**
+ * In etcd's order: the deletions of this list, then its nested transactions one by one, then its puts. etcd misses a
+ * put that overlaps an open-ended deletion, and executes both; so do we.
+ */
 function changesOf(ops: readonly RequestOp[]): Changes | typeof DUPLICATE {
-  const changes: Changes = { puts: new Map(), deletes: [] };
+  const changes: Changes = { puts: new Set(), deletes: [] };
   for (const op of ops) {
     if (op.type !== "delete-range") continue;
-    const { key, rangeEnd } = op.request;
-    changes.deletes.push({ range: keyInterval(key, rangeEnd), isOpen: isOpenEnd(rangeEnd) });
+    const range = keyInterval(op.request.key, op.request.rangeEnd);
+    if (range.to !== END_OF_KEYS) changes.deletes.push(range);
   }
   for (const op of ops) {
     if (op.type !== "txn") continue;
     const [success, failure] = [changesOf(op.request.success), changesOf(op.request.failure)];
     if (typeof success === "string" || typeof failure === "string") return DUPLICATE;
     // The two branches exclude each other, so that both may put a key.
-    const puts = [...success.puts, ...[...failure.puts].filter(([key]) => !success.puts.has(key))];
-    if (!puts.every(([key, { keeps }]) => addPut(changes, { key, keeps }))) return DUPLICATE;
-    changes.deletes.push(...success.deletes, ...failure.deletes);
+    for (const key of new Set([...success.puts, ...failure.puts])) if (!addPut(changes, key)) return DUPLICATE;
+    for (const range of [...success.deletes, ...failure.deletes]) changes.deletes.push(range);
   }
-  for (const op of ops) {
-    if (op.type !== "put") continue;
-    const keeps = op.request.ignoreValue === true || op.request.ignoreLease === true;
-    if (!addPut(changes, { key: textOf(op.request.key), keeps })) return DUPLICATE;
-  }
+  for (const op of ops) if (op.type === "put" && !addPut(changes, textOf(op.request.key))) return DUPLICATE;
   return changes;
 }
 
-function isOpenEnd(rangeEnd: Uint8Array | undefined): boolean {
-  return rangeEnd?.length === 1 && rangeEnd[0] === 0;
+/** False if the key is already put or deleted. */
+function addPut({ puts, deletes }: Changes, key: KeyText): boolean {
+  if (puts.has(key) || deletes.some((range) => inRange(range, key))) return false;
+  puts.add(key);
+  return true;
 }
 
 /**
- * False if the key is already put or deleted. etcd misses a put that overlaps an open-ended deletion, and executes
- * both; so do we. But a put that keeps the value or lease can't be executed then: etcd crashes, and we refuse it.
+ * Whether some choice of branches deletes a key, and then puts it with its old value or lease. That can't be executed:
+ * etcd crashes, and we refuse it. `deleted` has the ranges that may be deleted before `ops`, and receives theirs.
  */
-function addPut(
-  { puts, deletes }: Changes,
-  { key, keeps }: { readonly key: KeyText; readonly keeps: boolean },
-): boolean {
-  const overlaps = deletes.some(({ range, isOpen }) => (keeps || !isOpen) && inRange(range, key));
-  if (puts.has(key) || overlaps) return false;
-  puts.set(key, { keeps });
-  return true;
+function mayKeepDeleted(ops: readonly RequestOp[], deleted: KeyInterval[]): boolean {
+  return ops.some(({ type, request }) => {
+    if (type === "txn") return mayEitherKeepDeleted(request, deleted);
+    if (type === "delete-range") deleted.push(keyInterval(request.key, request.rangeEnd));
+    if (type !== "put" || !needsExistingKey(request)) return false;
+    const key = textOf(request.key);
+    return deleted.some((range) => inRange(range, key));
+  });
+}
+
+/** The same for the two branches of a nested transaction. Neither sees the deletions of the other. */
+function mayEitherKeepDeleted({ success, failure }: TxnRequest, deleted: KeyInterval[]): boolean {
+  const before = deleted.length;
+  if (mayKeepDeleted(success, deleted)) return true;
+  const bySuccess = deleted.splice(before);
+  if (mayKeepDeleted(failure, deleted)) return true;
+  for (const range of bySuccess) deleted.push(range);
+  return false;
 }

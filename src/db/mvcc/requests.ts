@@ -41,6 +41,11 @@ export interface PutRequest {
   readonly ignoreLease?: boolean;
 }
 
+/** Whether a put keeps the value or the lease of its key. */
+export function needsExistingKey({ ignoreValue, ignoreLease }: PutRequest): boolean {
+  return ignoreValue === true || ignoreLease === true;
+}
+
 export interface StorePutResult {
   readonly revision: number;
   readonly prevKv?: StoredKeyValue;

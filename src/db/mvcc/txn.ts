@@ -1,14 +1,16 @@
 // Transactions, in three passes: choose the branches, check that they can be executed, and execute them. The store has
-// no rollback, so every refusal must be found before the first write.
+// no rollback, so every refusal must be found before the first write. That must not rely on check-request.ts: an entry
+// may have been proposed by a release that checked less.
 import { assert, type Steps } from "../../base/index.ts";
 import { compareBytes, type KeyText, textOf } from "./bytes.ts";
 import type { Version } from "./key-history.ts";
-import { keyInterval } from "./key-index.ts";
+import { inRange, type KeyInterval, keyInterval } from "./key-index.ts";
 import { ABSENT } from "./key-value.ts";
 import { executeRange, type RevisionWindow } from "./range.ts";
 import {
   type Compare,
   isRefused,
+  needsExistingKey,
   type PutRequest,
   type Refused,
   type RequestOp,
@@ -70,6 +72,7 @@ export function* executeTxn(
   if (refused !== undefined) return refused;
   if (visitsMax < Number.POSITIVE_INFINITY) yield* countVisits(state, ops, by);
   if (visits.left < 0) return refuse("txn-too-large");
+  if (yield* keepsDeleted(ops, run.budget)) return refuse("duplicate-key");
   const result = yield* execute(state, branch, { run, compactRevision });
   if (isRefused(result)) return result;
   return { revision: run.txn.revision, succeeded: result.succeeded, responses: result.responses };
@@ -182,8 +185,29 @@ function* countVisits(
   }
 }
 
+/**
+ * Whether a put would keep the value or lease of a key that an earlier operation has deleted. Releases up to 0.2.0
+ * crash at exactly these transactions. Refusing any other one would make their stores differ from ours.
+ */
+function* keepsDeleted(ops: readonly Operation[], budget: StepBudget): Steps<boolean> {
+  const deleted: KeyInterval[] = [];
+  /** For each key, the number of deletions before its last put. */
+  const undone = new Map<KeyText, number>();
+  for (const { type, request } of ops) {
+    if (type === "delete-range") deleted.push(keyInterval(request.key, request.rangeEnd));
+    if (type !== "put" || deleted.length === 0) continue;
+    const key = textOf(request.key);
+    if (needsExistingKey(request)) {
+      if (deleted.findLastIndex((range) => inRange(range, key)) >= (undone.get(key) ?? 0)) return true;
+      if (budget.spend(deleted.length * COST.visitKey)) yield;
+    }
+    undone.set(key, deleted.length);
+  }
+  return false;
+}
+
 function checkPut({ index, lessor, revision }: StoreState, request: PutRequest): Refused | undefined {
-  const keeps = request.ignoreValue === true || request.ignoreLease === true;
+  const keeps = needsExistingKey(request);
   if (keeps && index.at(textOf(request.key), revision) === undefined) return refuse("key-not-found");
   const lease = request.lease ?? 0n;
   return lease !== 0n && lessor.lookup(lease) === undefined ? refuse("lease-not-found") : undefined;

@@ -63,6 +63,28 @@ export const EXCEPTIONS: readonly Exception[] = [
     ours: "code 3: etcdserver: duplicate key given in txn request",
     etcd: undefined,
   },
+  {
+    name: "the same in the failure branch of a nested transaction that puts the key in both",
+    why: "etcd dies whenever it takes that branch",
+    operation: {
+      kind: "call",
+      rpc: "Txn",
+      request: {
+        success: [
+          { request_delete_range: { key: "a", range_end: "\0" } },
+          {
+            request_txn: {
+              compare: [{ key: "present", result: 0, target: 0, version: 0 }],
+              success: [{ request_put: { key: "present" } }],
+              failure: [{ request_put: { key: "present", ignore_lease: true } }],
+            },
+          },
+        ],
+      },
+    },
+    ours: "code 3: etcdserver: duplicate key given in txn request",
+    etcd: undefined,
+  },
 ];
 
 /** Of a request with two mistakes, one of them an operation without content, either may be told of. */

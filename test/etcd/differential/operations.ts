@@ -63,6 +63,7 @@ export class OperationGenerator {
     if (dice < 32) return { kind: "call", rpc: "Put", request: this.#put() };
     if (dice < 50) return { kind: "call", rpc: "Range", request: this.#range() };
     if (dice < 56) return { kind: "call", rpc: "DeleteRange", request: this.#deleteRange() };
+    if (dice < 58) return { kind: "call", rpc: "Txn", request: this.#overlapping() };
     if (dice < 73) return { kind: "call", rpc: "Txn", request: survivable(this.#txn(0)) };
     if (dice < 75) return { kind: "call", rpc: "Compact", request: this.#compact() };
     if (dice < 88) return this.#leaseOperation();
@@ -109,6 +110,19 @@ export class OperationGenerator {
       ...this.#maybe(0.8, "success", () => this.#list(3, () => this.#requestOp(depth))),
       ...this.#maybe(0.6, "failure", () => this.#list(3, () => this.#requestOp(depth))),
     };
+  }
+
+  /** A deletion, and puts of one of its keys in both branches of a nested transaction, in either order. */
+  #overlapping(): Message<"TxnRequest"> {
+    this.#writes++;
+    const key = this.#prng.pick(KEYS);
+    const put = () => [
+      { request_put: { key, ...this.#prng.pick([{}, { ignore_value: true }, { ignore_lease: true }]) } },
+    ];
+    const puts = { request_txn: { compare: [this.#compare()], success: put(), failure: put() } };
+    const direct = { request_delete_range: { key, range_end: this.#prng.pick(["\0", this.#prng.pick(ENDS)]) } };
+    const deletion = this.#prng.chance(0.5) ? direct : { request_txn: { success: [direct] } };
+    return this.#prng.chance(0.5) ? { success: [puts, deletion] } : survivable({ success: [deletion, puts] });
   }
 
   #requestOp(depth: number): Message<"RequestOp"> {

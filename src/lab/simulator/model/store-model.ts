@@ -21,6 +21,7 @@ import type {
   TxnRequest,
 } from "../../../db/mvcc/index.ts";
 import { covers, type ModelRange, order } from "./key-ranges.ts";
+import { keepsDeletedKey } from "./txn-conflicts.ts";
 
 interface Change {
   readonly main: number;
@@ -213,6 +214,7 @@ export class ModelStore {
       firstRefusal(checked, (op) => (op.type === "put" ? this.#checkPut(op.request) : undefined)) ??
       firstRefusal(checked, (op) => (op.type === "range" ? this.#checkRange(op.request) : undefined));
     if (refused !== undefined) return refused;
+    if (keepsDeletedKey(checked)) return { refused: "duplicate-key" };
     const result = this.#execute(request, decisions);
     const changed = this.changes.at(-1)?.main === this.revision + 1;
     return { type: "txn", ...result, revision: changed ? this.revision + 1 : this.revision };
