@@ -12,7 +12,7 @@ export type {
   PeerListener,
   TransferOutcome,
 } from "./ports.ts";
-export { replayLog, startReadOnlyMember } from "./read-only-member.ts";
+export { offlineReplica, replayLog, startReadOnlyMember } from "./read-only-member.ts";
 export { ReplicatedMember } from "./replicated-member.ts";
 export { sleep } from "./sleep.ts";
 export { type MemberHost, type RunningMember, startMember } from "./start-member.ts";

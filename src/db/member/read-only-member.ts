@@ -15,7 +15,10 @@ const NO_PEERS: PeerLinks = { activeForMs: () => undefined, askToTransfer: () =>
 /** Linearizable reads are possible only if no other member has a vote: then this member's log has every acknowledged write. */
 export function startReadOnlyMember(config: MemberConfig, { clock, storage, api }: ReadOnlyHost): RunningMember {
   const { clusterId, memberId, engines } = storage;
-  const { replica, isAlone } = replayLog(config, storage);
+  const isAlone = isOnlyVoter(nodeIdOf(memberId), storage);
+  const recovered = isAlone ? withAllCommitted(storage.recovered) : storage.recovered;
+  const replica = offlineReplica(config, { ...storage, recovered });
+  replayLog(replica);
   // Without its peers it can never catch up.
   const firstCatchUp = storage.needsCatchUp ? { isDone: isAlone, awaited: Promise.resolve() } : undefined;
   const loop = { handle: () => undefined };
@@ -36,23 +39,19 @@ export function startReadOnlyMember(config: MemberConfig, { clock, storage, api 
   };
 }
 
-/**
- * A replica that has applied the entries known to be committed. It applies all entries if `isWhole`, or if it `isAlone`: no other member has a
- * vote. It must receive no events.
- */
-export function replayLog(
+/** A replica that has applied nothing beyond its store yet. Pass it to `replayLog`; it must receive no events. */
+export function offlineReplica(
   config: MemberConfig,
   storage: ReplicaStorage & { readonly memberId: MemberId },
-  { isWhole = false } = {},
-): { readonly replica: Replica; readonly isAlone: boolean } {
-  const { memberId } = storage;
-  const isAlone = isOnlyVoter(nodeIdOf(memberId), storage);
-  const recovered = isAlone || isWhole ? withAllCommitted(storage.recovered) : storage.recovered;
+): Replica {
   // It starts no election and sends nothing, so any seed will do.
-  const replica = new Replica(replicaOptions(config, memberId, new Prng(0)), { ...storage, recovered }, 0);
+  return new Replica(replicaOptions(config, storage.memberId, new Prng(0)), storage, 0);
+}
+
+/** Applies the committed entries. Throws if one can't be applied; the store may then hold a part of it. */
+export function replayLog(replica: Replica): void {
   while (replica.appliedIndex < replica.commitIndex) {
     replica.takeEffects(0);
     replica.flush(0); // finishes a command that is applied in chunks
   }
-  return { replica, isAlone };
 }

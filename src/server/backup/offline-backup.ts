@@ -1,8 +1,11 @@
 // The backup of a stopped member. It only reads the data directory.
+
+import { messageOf } from "../../base/index.ts";
 import type { EngineDirectory } from "../../db/adapters/index.ts";
-import { replayLog } from "../../db/member/index.ts";
+import { AuthState, bucketsOf } from "../../db/auth/index.ts";
+import { offlineReplica, replayLog } from "../../db/member/index.ts";
 import { type Backup, Store } from "../../db/mvcc/index.ts";
-import type { Replica } from "../../db/replica/index.ts";
+import { type Replica, withAllCommitted } from "../../db/replica/index.ts";
 import { dataLayout, lockDataForReading, readIdentity } from "../bootstrap/index.ts";
 import { ServerConfigError } from "../config/config-error.ts";
 import type { ServerConfig } from "../config/server-config.ts";
@@ -15,6 +18,16 @@ export interface OfflineBackup extends Backup {
   readonly keys: number;
   /** Why the log couldn't be read. The last writes, of about a second, are then missing. */
   readonly logError: string | undefined;
+  /** Defined if an entry of the log can't be applied. The backup has everything before it. */
+  readonly unapplied: UnappliedEntries | undefined;
+}
+
+/** The end of a log, by the indexes of its first and last entry. */
+interface UnappliedEntries {
+  readonly from: number;
+  readonly to: number;
+  /** Why the first one can't be applied. */
+  readonly reason: string;
 }
 
 /**
@@ -39,30 +52,45 @@ async function readBackup<Result>(config: ServerConfig, use: (backup: OfflineBac
   await using parts = new AsyncDisposableStack();
   const lock = await lockDataForReading(layout);
   parts.defer(() => lock.release());
-  const log = readLog(layout, identity);
-  const engines = readStores(layout, identity);
-  parts.defer(() => engines.close());
-  const { store, backup } =
-    "error" in log
-      ? newestStore(engines)
-      : replayed(replayLog({ ...config, memory: memoryBudget() }, { ...identity, ...log, engines }, { isWhole: true }));
-  const { revision, liveKeys: keys } = store;
-  return use({ ...backup, revision, keys, logError: "error" in log ? log.error : undefined });
+  // The store has no rollback. After an entry has failed halfway, the files are opened again, and replayed without it.
+  for (let unapplied: UnappliedEntries | undefined; ; ) {
+    await using attempt = new AsyncDisposableStack();
+    const log = readLog(layout, identity);
+    const engines = attempt.adopt(readStores(layout, identity), (opened) => opened.close());
+    if ("error" in log) return use({ ...backupOf(newestStore(engines)), logError: log.error, unapplied });
+    const entries = log.recovered.entries.filter(({ index }) => unapplied === undefined || index < unapplied.from);
+    const recovered = withAllCommitted({ ...log.recovered, entries });
+    const replica = offlineReplica({ ...config, memory: memoryBudget() }, { ...identity, ...log, recovered, engines });
+    const failed = tryReplay(replica);
+    if (failed === undefined) return use({ ...backupOf(replica.watchable.store), logError: undefined, unapplied });
+    unapplied = { ...failed, to: unapplied?.to ?? failed.to };
+  }
 }
 
-interface Read {
-  readonly store: Store;
-  readonly backup: Backup;
+/** Applies and commits the whole log, or returns the entries that are left. */
+function tryReplay(replica: Replica): UnappliedEntries | undefined {
+  const storedIndex = replica.appliedIndex;
+  try {
+    replayLog(replica);
+    replica.flush(0);
+    return undefined;
+  } catch (error) {
+    const { appliedIndex, lastIndex } = replica;
+    // An entry may also fail in its side effects, when it already counts as applied.
+    const from = Math.min(appliedIndex + 1, lastIndex);
+    if (from <= storedIndex) throw error;
+    return { from, to: lastIndex, reason: messageOf(error) };
+  }
 }
 
-function replayed({ replica }: { readonly replica: Replica }): Read {
-  return { store: replica.watchable.store, backup: replica.backup() };
+function backupOf(store: Store): Omit<OfflineBackup, "logError" | "unapplied"> {
+  return { ...store.backup(bucketsOf(new AuthState(store))), revision: store.revision, keys: store.liveKeys };
 }
 
 /** Without the log it isn't known which store is in use. A store that was still being received has applied less. */
-function newestStore(engines: EngineDirectory): Read {
+function newestStore(engines: EngineDirectory): Store {
   const stores = engines.list().map((name) => new Store(engines.open(name)));
   const [store] = stores.sort((a, b) => b.appliedIndex - a.appliedIndex);
   if (store === undefined) throw new ServerConfigError("there is no store");
-  return { store, backup: store.backup() };
+  return store;
 }

@@ -79,7 +79,7 @@ interface OfflineFlags {
 async function saveOffline(path: string, { dataDir = "", walDir = "" }: OfflineFlags): Promise<void> {
   const { config } = loadConfig([`--data-dir=${dataDir}`, `--wal-dir=${walDir}`], {});
   try {
-    await withOfflineBackup(config, ({ chunks, revision, keys, logError }) => {
+    await withOfflineBackup(config, ({ chunks, revision, keys, logError, unapplied }) => {
       const file = openFile(path);
       try {
         const hash = createHash("sha256");
@@ -94,6 +94,11 @@ async function saveOffline(path: string, { dataDir = "", walDir = "" }: OfflineF
       }
       if (logError !== undefined)
         writeStderr(`warning: the log cannot be read (${logError}): the last writes are missing\n`);
+      if (unapplied !== undefined) {
+        const { from, to, reason } = unapplied;
+        const lost = `the snapshot has everything before it, and lacks the last ${to - from + 1} of ${to} entries`;
+        writeStderr(`warning: entry ${from} of the log cannot be applied (${reason}): ${lost}\n`);
+      }
       writeStdout(`Snapshot saved at ${path}: ${keys} ${keys === 1 ? "key" : "keys"}, revision ${revision}\n`);
     });
   } catch (error) {
