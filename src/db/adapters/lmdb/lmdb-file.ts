@@ -27,6 +27,13 @@ const CHUNK_BYTES = 1024 * 1024;
 /** The statuses of a successful transaction in lmdb-js: durable, visible, callbacks due. */
 const GOOD_STATUSES = new Set([0, 1, 2]);
 
+/**
+ * A transaction is visible before it is synced. By default, lmdb returns to the last synced one only after a reboot,
+ * and otherwise trusts the page cache. But a failed sync, or a volume that was detached, loses pages without a reboot.
+ * The first process that opens the file rolls it back, so readers need this option, too.
+ */
+const LAST_SYNCED = { safeRestore: true };
+
 type Tables = Readonly<Record<Table, Database<Uint8Array, Uint8Array>>>;
 
 /** A fixed state of the file; from useReadTransaction. */
@@ -53,8 +60,8 @@ export class LmdbFile {
   private readonly copies = new RowCopies();
 
   /**
-   * Opens the file, or creates it. `onFailure` is called when a transaction could not be written or flushed. Throws
-   * StorageError.
+   * Opens the file at its last synced transaction, or creates it. `onFailure` is called when a transaction could not be
+   * written or flushed. Throws StorageError.
    */
   constructor(path: string, onFailure: (error: StorageError) => void) {
     this.path = path;
@@ -69,13 +76,12 @@ export class LmdbFile {
       requireLmdb(path);
       const mapSize = mapBytes();
       requireAddressSpace(Math.max(mapSize, statSync(path, { throwIfNoEntry: false })?.size ?? 0));
-      // overlappingSync, the default: a transaction is visible before it is durable, and lmdb rolls back to a durable
-      // one after a crash.
       this.root = open({
         path,
         ...codec,
         // Start lmdb's thread only when the batch is complete. Otherwise the two threads keep waiting for each other.
         ...wholeBatches,
+        ...LAST_SYNCED,
         maxDbs: TABLES.length,
         mapSize,
         noSubdir: true,

@@ -1,0 +1,40 @@
+import assert from "node:assert/strict";
+import { readFileSync, writeFileSync } from "node:fs";
+import path from "node:path";
+import { test } from "node:test";
+import { temporaryDirectory } from "../../../../test/support/temporary-directory.ts";
+import { LmdbFile } from "./lmdb-file.ts";
+
+/** In the first meta page. */
+const PAGE_SIZE_OFFSET = 48;
+
+const open = (file: string): LmdbFile => new LmdbFile(file, (error) => assert.fail(error));
+const put = (file: LmdbFile, key: string): Promise<unknown> =>
+  file.write([[{ table: "key", key: Buffer.from(key), value: Buffer.alloc(10_000) }]]).flushed;
+const keysOf = (file: LmdbFile): string => Buffer.concat(Array.from(file.range("key", {}), ([key]) => key)).toString();
+
+// Transactions write the two meta pages in turn, so each of them is the unsynced one once.
+for (const keys of ["a", "ab"]) {
+  test(`without a reboot, a file opens at the last of its ${keys.length} synced transactions`, async () => {
+    const file = path.join(temporaryDirectory(), "1.mdb");
+    const writer = open(file);
+    for (const key of keys) await put(writer, key);
+    const image = readFileSync(file);
+    await put(writer, "x");
+    await writer.close();
+    // Only the meta pages of "x" reach the disk. lmdb records a completed sync in the second half of the first one.
+    const pageBytes = image.readUInt32LE(PAGE_SIZE_OFFSET);
+    for (const at of [0, pageBytes]) readFileSync(file).copy(image, at, at, at + pageBytes / 2);
+    writeFileSync(file, image);
+
+    await open(file).close(); // a reader, such as an offline backup, comes first
+    const [restarted, second] = [open(file), open(file)];
+    assert.deepEqual([keysOf(restarted), keysOf(second)], [keys, keys]);
+    await second.close();
+    await put(restarted, "y");
+    await restarted.close();
+    const last = open(file);
+    assert.equal(keysOf(last), `${keys}y`);
+    await last.close();
+  });
+}
