@@ -1,6 +1,6 @@
 // Moving from etcd with one command: `keelson serve` with the flags and the data directory that etcd had.
 import assert from "node:assert/strict";
-import { existsSync } from "node:fs";
+import { existsSync, globSync, rmSync } from "node:fs";
 import path from "node:path";
 import { test } from "node:test";
 import { Client } from "../../src/client/index.ts";
@@ -170,4 +170,24 @@ test("three members that etcdctl has restored become a cluster; those of a runni
   } finally {
     await Promise.all([old.stop(), cluster.stop()]);
   }
+});
+
+test("a directory opens without .snap files and the beginning of its log", { skip }, async (t) => {
+  await using cluster = await Cluster.start({ product: "etcd", flags: ["--snapshot-count=5"] });
+  const etcd = cluster.member(0);
+  const filesOf = (pattern: string): string[] => globSync(path.join(etcd.dataDir, "member", pattern)).sort();
+  {
+    await using client = new Client({ endpoints: [cluster.endpoints], requestTimeoutMs: 60_000 });
+    // A deletion of a long key fills the log, but not the store.
+    while (filesOf("wal/*.wal").length < 2) await client.delete("x".repeat(1_300_000));
+    for (let count = 1; count <= 10; count++) await client.put("k", `${count}`);
+  }
+  await etcd.stop();
+  for (const file of [...filesOf("wal/*.wal").slice(0, 1), ...filesOf("snap/*.snap")]) rmSync(file);
+  const successor = succeeded(etcd);
+  t.after(() => successor.kill());
+  successor.start();
+  await successor.ready();
+  assert.equal(await new Etcdctl(cluster).prints("get", "k"), "k\n10\n");
+  await successor.stop();
 });

@@ -1,6 +1,6 @@
 // Users and roles in etcd's snapshot format, so that backups carry them in both directions. The token key is never in a backup.
 import { assert, decodeText, encodeText, MessageReader, MessageWriter, viewOf } from "../../base/index.ts";
-import { type BucketRows, keyInterval, type Row, type Store } from "../mvcc/index.ts";
+import { type BucketRows, keyInterval, type Row, requireCountable, type Store } from "../mvcc/index.ts";
 import { type AuthRole, type KeyPermission, PERMISSION_TYPES, type User } from "./auth-change.ts";
 import { type AuthRecord, NO_USERS, writeRecord } from "./auth-codec.ts";
 import { type AuthState, RECORD } from "./auth-state.ts";
@@ -36,11 +36,13 @@ function sorted(rows: readonly Row[]): readonly Row[] {
 /**
  * Gives a new store the users and roles of a backup, ours or etcd's. The auth revision becomes one higher than the backup's, and is every
  * user's `since`. So tokens up to the backup's revision, some of which were revoked, are invalid even if the JWT key is the same.
+ * Throws BoltError if the revision is too high.
  */
 export function restoreUsers(store: Store, rowsOf: (bucket: string) => Iterable<Row>): void {
   const settings = new Map([...rowsOf("auth")].map(([name, value]) => [decodeText(name), value]));
   const stored = settings.get(REVISION);
   const storedRevision = stored === undefined ? 1 : Number(viewOf(stored).getBigUint64(0));
+  requireCountable("revision of users", storedRevision);
   const revision = storedRevision + 1;
   const users = [...rowsOf("authUsers")].map(([, bytes]) => ({ ...decodeUser(bytes), since: revision }));
   const roles = [...rowsOf("authRoles")].map(([, bytes]) => decodeRole(bytes));

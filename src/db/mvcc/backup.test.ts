@@ -1,11 +1,13 @@
 // Backups: what comes back, whatever the sizes, and what is refused.
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { finish } from "../../base/index.ts";
+import { finish, MessageWriter } from "../../base/index.ts";
 import { backupOf, restoreBackup } from "./backup.ts";
 import { PAGE_BYTES } from "./bolt/pages.ts";
 import { BoltError, BoltFile } from "./bolt/reader.ts";
 import { bytesOf } from "./bytes.ts";
+import { ABSENT, lengthOfKeyValue, writeKeyValue } from "./key-value.ts";
+import { RESTORED_REVISION_MAX, revisionKey } from "./revision.ts";
 import { MemoryEngine } from "./storage/memory-engine.ts";
 import { Store } from "./store.ts";
 
@@ -79,4 +81,24 @@ test("a file that is none, or cut off, is refused", () => {
   const file = fileOf(store);
   for (const broken of [new Uint8Array(0), bytesOf("something else"), file.subarray(0, -1), file.subarray(0, 20_000)])
     assert.throws(() => restored(broken), BoltError);
+});
+
+test("every counter of a row is exact up to the limit, and refused above it", () => {
+  const limit = RESTORED_REVISION_MAX;
+  const highest = { main: limit, sub: 0, createRevision: limit, modRevision: limit, version: limit };
+  const fileWith = (numbers: typeof highest): Buffer => {
+    const kv = { ...ABSENT, key: bytesOf("k"), ...numbers };
+    const writer = new MessageWriter(new Uint8Array(lengthOfKeyValue(kv)));
+    writeKeyValue(writer, kv);
+    const engine = new MemoryEngine();
+    engine.commit([{ table: "key", key: revisionKey(numbers), value: writer.finish() }]);
+    return Buffer.concat([...backupOf(engine.view(), { rows: 1, sizeBytes: 100 }).chunks]);
+  };
+  const store = restored(fileWith(highest));
+  put(store, "k", bytesOf("v"));
+  const kvs = [{ modRevision: limit + 1, version: limit + 1 }];
+  assert.partialDeepStrictEqual(store.range({ key: bytesOf("k") }), { kvs });
+  for (const name of Object.keys(highest))
+    for (const value of [limit + 1, 2 ** 56])
+      assert.throws(() => restored(fileWith({ ...highest, [name]: value })), /above the limit/, name);
 });

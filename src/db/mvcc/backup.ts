@@ -1,10 +1,11 @@
 // Backups in etcd's snapshot format, a bbolt file. etcd's tools can read ours, and we can restore etcd's.
 
 import { PAGE_BYTES } from "./bolt/pages.ts";
-import { BoltFile, type ReadFile } from "./bolt/reader.ts";
+import { BoltError, BoltFile, type ReadFile } from "./bolt/reader.ts";
 import { type BucketRows, boltPages, writeBolt } from "./bolt/writer.ts";
 import { bytesOf, compareBytes } from "./bytes.ts";
-import { revisionKey, revisionOf } from "./revision.ts";
+import { decodeKeyValue } from "./key-value.ts";
+import { RESTORED_REVISION_MAX, revisionKey, revisionOf } from "./revision.ts";
 import type { Engine, EngineView, Row, Write } from "./storage/engine.ts";
 import { encodeNumber, readNumber, type StoreNumber } from "./store-state.ts";
 
@@ -63,14 +64,14 @@ function* bucketsOf(view: EngineView, others: readonly BucketRows[]): Generator<
 
 /**
  * Fills a new engine from a backup, ours or etcd's, in steps of a few MiB. Members and alarms are skipped, and
- * db/auth/backup.ts restores the users. Throws BoltError if it is damaged.
+ * db/auth/backup.ts restores the users. Throws BoltError if it is damaged, or if its revisions are too high.
  */
 export function* restoreBackup(engine: Engine, read: ReadFile): Generator<void, void, undefined> {
   const file = new BoltFile(read);
   let [writes, bytes, revision] = [[] as Write[], 0, 1];
   for (const table of ["lease", "key"] as const) {
     for (const [key, value] of file.rows(table)) {
-      if (table === "key") revision = revisionOf(key).main;
+      if (table === "key") revision = checkedRevision(key, value);
       if (value.length === 0) continue; // etcd's own --bump-revision adds a record without a key
       writes.push({ table, key, value });
       bytes += key.length + value.length;
@@ -84,9 +85,27 @@ export function* restoreBackup(engine: Engine, read: ReadFile): Generator<void, 
     const known = REVISIONS.some((one) => compareBytes(bytesOf(one), name) === 0);
     if (!known) continue;
     const { main } = revisionOf(value);
+    requireCountable("revision", main);
     revision = Math.max(revision, main); // the last change may be a deletion whose record was compacted
     writes.push({ table: "meta", key: name, value: encodeNumber(main) });
   }
   writes.push({ table: "meta", key: bytesOf("revision"), value: encodeNumber(revision) });
   engine.commit(writes);
+}
+
+/** The main revision of a row of the table "key". Throws BoltError if one of its numbers is too high. */
+function checkedRevision(key: Uint8Array, record: Uint8Array): number {
+  const { main, sub } = revisionOf(key);
+  requireCountable("revision", Math.max(main, sub));
+  const { createRevision, modRevision, version } = decodeKeyValue(record);
+  requireCountable("revision", Math.max(createRevision, modRevision));
+  requireCountable("version of a key", version);
+  return main;
+}
+
+/** Throws BoltError if a counter of a backup leaves no room below 2^53. etcd counts with 63 bits. */
+export function requireCountable(what: string, value: number): void {
+  if (value <= RESTORED_REVISION_MAX) return;
+  const fault = `it has a ${what} above the limit of ${RESTORED_REVISION_MAX}`;
+  throw new BoltError(`${fault}; copy the keys with etcdctl make-mirror instead`);
 }

@@ -1,6 +1,6 @@
 // The datastore: etcd's revisions, transactions, compaction, watches and leases, as a pure library over a port to a
 // storage engine.
-export { type Backup, restoreBackup } from "./backup.ts";
+export { type Backup, requireCountable, restoreBackup } from "./backup.ts";
 export { BoltError, BoltFile } from "./bolt/reader.ts";
 export type { BucketRows } from "./bolt/writer.ts";
 export { compareBytes } from "./bytes.ts";
@@ -20,6 +20,7 @@ export { type LeaseId, lengthOfKeyValue, type StoredKeyValue, writeKeyValue } fr
 export type { Lease, LeaseTtl } from "./lessor.ts";
 export type { ChunkLimits, RangeCursor } from "./range.ts";
 export * from "./requests.ts";
+export { RESTORED_REVISION_MAX } from "./revision.ts";
 export { type SnapshotFault, SnapshotLoader } from "./snapshot.ts";
 export { STEP_UNITS, StepBudget } from "./step-budget.ts";
 export {

@@ -7,6 +7,12 @@ export interface Revision {
   readonly sub: number;
 }
 
+/**
+ * The highest revision that a restored store may begin with. Revisions are exact up to 2^53, which leaves room for
+ * 7 * 10^12 writes: 20 years at 10,000 per second.
+ */
+export const RESTORED_REVISION_MAX = 9e15;
+
 const REVISION_BYTES = 17;
 const TOMBSTONE_MARK = 0x74; // "t"
 const SEPARATOR = 0x5f; // "_"

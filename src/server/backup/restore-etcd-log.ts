@@ -14,10 +14,14 @@ export interface EtcdLog {
   readonly memberId: bigint;
   /** In the order of the log, whose beginning may be compacted. */
   readonly entries: Iterable<EtcdEntry>;
+  /** Undefined: the log has no entries. */
+  readonly firstIndex: number | undefined;
+  /** That of its newest snapshot record. etcd writes it there from 3.5 on. */
+  readonly membership: EtcdMembership | undefined;
 }
 
 /** The types of records. */
-const [METADATA, ENTRY, CHECKSUM] = [1, 2, 4];
+const [METADATA, ENTRY, CHECKSUM, SNAPSHOT] = [1, 2, 4, 5];
 const SEGMENT = /^[0-9a-f]{16}-[0-9a-f]{16}\.wal$/;
 
 /** Whether a file of this name belongs to etcd's log. Those of Keelson's log have one number in their names. */
@@ -25,13 +29,19 @@ export function isOfEtcdLog(name: string): boolean {
   return SEGMENT.test(name) || name === "0.tmp" || name === "1.tmp";
 }
 
-/** Undefined: there is no log. Reading the entries throws AssertionError if a record is damaged. */
+/** Undefined: there is no log. Throws AssertionError if a record is damaged. */
 export function readEtcdLog(directory: string): EtcdLog | undefined {
   const files = existsSync(directory) ? readdirSync(directory).filter((name) => SEGMENT.test(name)) : [];
   const segments = files.sort().map((name) => path.join(directory, name));
-  for (const { type, data } of recordsOf(segments.slice(0, 1)))
-    if (type === METADATA) return { memberId: BigInt.asUintN(64, int64In(data, 1)), entries: entriesOf(segments) };
-  return undefined;
+  let memberId: bigint | undefined;
+  let firstIndex: number | undefined;
+  let membership: EtcdMembership | undefined;
+  for (const { type, data } of recordsOf(segments)) {
+    if (type === METADATA) memberId ??= BigInt.asUintN(64, int64In(data, 1));
+    else if (type === ENTRY) firstIndex ??= entryIn(data).index;
+    else if (type === SNAPSHOT) membership = newerOf(membership, membershipIn(data));
+  }
+  return memberId === undefined ? undefined : { memberId, firstIndex, membership, entries: entriesOf(segments) };
 }
 
 /** A field of a message that is a 64-bit integer; 0 if it is missing. */
@@ -104,8 +114,21 @@ export interface EtcdMembership {
   readonly members: readonly bigint[];
 }
 
-/** The membership in the newest snapshot in `directory`; undefined if there is none. */
-export function readEtcdMembership(directory: string): EtcdMembership | undefined {
+/** The newest membership in the log's snapshot records and the .snap files of `directory`; undefined if there is none. */
+export function readEtcdMembership(directory: string, log: EtcdLog): EtcdMembership | undefined {
+  return newerOf(readSnapFile(directory), log.membership);
+}
+
+function newerOf(one: EtcdMembership | undefined, other: EtcdMembership | undefined): EtcdMembership | undefined {
+  return (other?.index ?? -1) > (one?.index ?? -1) ? other : one;
+}
+
+function membershipIn(snapshotRecord: Uint8Array): EtcdMembership | undefined {
+  const members = membersIn(fieldIn(snapshotRecord, 3));
+  return members.length === 0 ? undefined : { index: Number(int64In(snapshotRecord, 1)), members };
+}
+
+function readSnapFile(directory: string): EtcdMembership | undefined {
   const newest = readdirSync(directory)
     .filter((name) => /^[0-9a-f]{16}-[0-9a-f]{16}\.snap$/.test(name))
     .sort()

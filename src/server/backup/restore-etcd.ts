@@ -24,6 +24,7 @@ import type { Logger } from "../log/log.ts";
 import { type BackupFile, fillDirectory } from "./restore.ts";
 import {
   type EtcdEntry,
+  type EtcdLog,
   type EtcdMembership,
   int64In,
   isOfEtcdLog,
@@ -89,7 +90,7 @@ function identityIn(backup: BackupFile, { directory, wal, refuse }: EtcdParts): 
   const log = readEtcdLog(wal);
   if (log === undefined) throw refuse(`there is no log in ${wal}; give the --wal-dir that etcd used`);
   const tail = new Tail(appliedIndexOf(store));
-  const members = new Members(readEtcdMembership(directory), store);
+  const members = new Members(baseMembership(log, { directory, store }), store);
   for (const entry of log.entries) {
     if (entry.type === "membership") members.change(entry);
     else tail.add(entry);
@@ -135,6 +136,25 @@ function appliedIndexOf(store: BoltFile): number {
   return 0;
 }
 
+/**
+ * The membership that the log's changes build on; undefined if the log has them all. The store is asked only if no
+ * snapshot reaches the log, because it may also list members of earlier clusters.
+ */
+function baseMembership(
+  log: EtcdLog,
+  { directory, store }: { readonly directory: string; readonly store: BoltFile },
+): EtcdMembership | undefined {
+  const snapshot = readEtcdMembership(directory, log);
+  const index = appliedIndexOf(store);
+  if ((snapshot?.index ?? 0) + 1 >= (log.firstIndex ?? index + 1)) return snapshot;
+  return { index, members: Array.from(store.rows("members"), ([id]) => memberIdIn(id)) };
+}
+
+/** The key of a member's row is its id in hexadecimal. */
+function memberIdIn(key: Uint8Array): bigint {
+  return BigInt(`0x${Buffer.from(key)}`);
+}
+
 const memberSchema = z.object({ peerURLs: z.array(z.string()).default([]) });
 
 /** The members with their peer URLs. */
@@ -146,7 +166,7 @@ class Members {
   constructor(membership: EtcdMembership | undefined, store: BoltFile) {
     this.#since = membership?.index ?? 0;
     for (const id of membership?.members ?? []) this.peerUrls.set(id, []);
-    for (const [id, member] of store.rows("members")) this.#locate(BigInt(`0x${Buffer.from(id)}`), member);
+    for (const [id, member] of store.rows("members")) this.#locate(memberIdIn(id), member);
   }
 
   /** Changes from before the snapshot contribute only the members' URLs. */

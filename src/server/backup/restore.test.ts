@@ -77,3 +77,20 @@ test("a file without a checksum is accepted with --skip-hash-check, which the re
   const cut = withHash(pages).subarray(0, -100);
   await assert.rejects(restore(directory, "a", cut), /its checksum is wrong/);
 });
+
+test("revisions that leave no room below 2^53 are refused, also after a bump", async () => {
+  const directory = temporaryDirectory();
+  const backupAt = (revision: number): Buffer => {
+    const store = new Store(new MemoryEngine());
+    store.bumpRevision(revision - 1);
+    store.commit(1);
+    return withHash(Buffer.concat([...store.backup().chunks]));
+  };
+  await assert.rejects(
+    restore(directory, "a", backupAt(2 ** 53 - 2)),
+    /a revision above the limit of 9000000000000000/,
+  );
+  const high = backupAt(9e15 - 5);
+  await assert.rejects(restore(directory, "a", high, { bumpRevision: 6 }), /--bump-revision must be at most 5$/);
+  assert.equal((await restore(directory, "a", high, { bumpRevision: 5 })).revision, 9e15);
+});

@@ -3,10 +3,10 @@ import { createHash, randomBytes } from "node:crypto";
 import { closeSync, existsSync, fstatSync, openSync, readdirSync, readSync, rmSync } from "node:fs";
 import path from "node:path";
 import { pino } from "pino";
-import { finish, messageOf } from "../../base/index.ts";
+import { AssertionError, finish, messageOf } from "../../base/index.ts";
 import { EngineDirectory, type LmdbEngine, NodeDisk } from "../../db/adapters/index.ts";
 import { restoreUsers } from "../../db/auth/index.ts";
-import { BoltError, BoltFile, restoreBackup, type Store } from "../../db/mvcc/index.ts";
+import { BoltError, BoltFile, RESTORED_REVISION_MAX, restoreBackup, type Store } from "../../db/mvcc/index.ts";
 import { beginRestoredLog, FIRST_ENGINE, openingStore, StoreTooLargeError } from "../../db/replica/index.ts";
 import { Wal } from "../../db/wal/index.ts";
 import {
@@ -168,15 +168,18 @@ async function fillStore(
       await engine.flushed(); // bounds the memory of unwritten rows
       progress(doneBytes, totalBytes);
     }
+    const store = openStore(engine, file);
+    store.forgetCluster();
+    const content = new BoltFile(read);
+    restoreUsers(store, (bucket) => content.rows(bucket));
+    const bumpMax = RESTORED_REVISION_MAX - store.revision;
+    if (bumpRevision > bumpMax)
+      throw cannotRestore(file, `its revision is ${store.revision}, so --bump-revision must be at most ${bumpMax}`);
+    if (bumpRevision > 0) store.bumpRevision(bumpRevision);
+    return store;
   } catch (error) {
-    throw error instanceof BoltError ? cannotRestore(file, error.message) : error;
+    throw error instanceof BoltError || error instanceof AssertionError ? cannotRestore(file, error.message) : error;
   }
-  const store = openStore(engine, file);
-  store.forgetCluster();
-  const content = new BoltFile(read);
-  restoreUsers(store, (bucket) => content.rows(bucket));
-  if (bumpRevision > 0) store.bumpRevision(bumpRevision);
-  return store;
 }
 
 function openStore(engine: LmdbEngine, file: string): Store {
