@@ -23,6 +23,13 @@ export function isCompactionHeld({ openReads, compactRevision }: StoreState): bo
   return false;
 }
 
+/** Whether the store still has all that a reader at `revision` sees, and all later changes. */
+export function isRetained({ openReads, compactRevision }: StoreState, revision: number): boolean {
+  if (revision >= compactRevision) return true;
+  for (const { at } of openReads) if (at <= revision) return true;
+  return false;
+}
+
 /**
  * Visits at most `chunkSize` keys and deletes at most as many records, unless a reader holds the compaction. Returns
  * true when it is complete. Results of reads and hashes don't change meanwhile.

@@ -50,3 +50,4 @@ export {
 } from "./watch/watch.ts";
 export { ALL_WATCHERS, type StreamOptions, WatchStream } from "./watch/watch-stream.ts";
 export { WatchableStore, type WatchMetrics } from "./watch/watchable-store.ts";
+export { EVENTS_MAX } from "./write-txn.ts";

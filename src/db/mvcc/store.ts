@@ -4,7 +4,7 @@ import { type Backup, backupOf } from "./backup.ts";
 import type { BucketRows } from "./bolt/writer.ts";
 import { bytesOf, END_OF_KEYS, type KeyText } from "./bytes.ts";
 import { isReadOnly, TXN_VISITS_MAX } from "./check-request.ts";
-import { continueCompaction, isCompactionHeld, startCompaction } from "./compaction.ts";
+import { continueCompaction, isCompactionHeld, isRetained, startCompaction } from "./compaction.ts";
 import { type HashKv, hashKv, hashState } from "./hash.ts";
 import { type KeyInterval, keyInterval } from "./key-index.ts";
 import type { LeaseId, StoredKeyValue } from "./key-value.ts";
@@ -224,8 +224,8 @@ export class Store {
   }
 
   /**
-   * Applies a command that check-request.ts has accepted. Between two steps, readers see the store as it was before,
-   * and nothing may be applied, committed or hashed.
+   * Applies a command, or refuses it without a change. Between two steps, readers see the store as it was before, and
+   * nothing may be applied, committed or hashed.
    */
   *applying(command: Command, options: ApplyingOptions = {}): Steps<Applied> {
     const run = this.begin(options);
@@ -359,9 +359,19 @@ export class Store {
     return eventsBetween(this.state, bounds);
   }
 
+  /** Until `releaseHistory`, compaction deletes nothing that a reader at `read.at` needs. That must still be there. */
+  holdHistory(read: { readonly at: number }): void {
+    assert(isRetained(this.state, read.at), "history is held before it is compacted");
+    this.state.openReads.add(read);
+  }
+
+  releaseHistory(read: { readonly at: number }): void {
+    this.state.openReads.delete(read);
+  }
+
   /** A part of the history, to read it in steps. */
   scanHistory(chunk: Parameters<typeof scanHistory>[1]): HistoryChunk {
-    assert(chunk.from.main >= this.compactRevision, "history is read where it was not compacted");
+    assert(isRetained(this.state, chunk.from.main), "history is read where it was not compacted");
     return scanHistory(this.state, chunk);
   }
 

@@ -18,7 +18,7 @@ import { COST, type StepBudget } from "./step-budget.ts";
 import { fetch, type StoreState } from "./store-state.ts";
 
 /** A larger revision keeps no events: watchers read them from the history. */
-const EVENTS_MAX = 1000;
+export const EVENTS_MAX = 1000;
 /** Keys that `deleteRange` finds at a time. */
 const DOOMED_MAX = 200;
 

@@ -8,7 +8,7 @@ import { type Engine, type Store, WatchableStore } from "../mvcc/index.ts";
 import { ClusterState } from "./cluster/cluster-state.ts";
 import type { Self } from "./context.ts";
 import type { Engines } from "./engines.ts";
-import type { ReplicaStorage } from "./options.ts";
+import type { ReplicaLimits, ReplicaStorage } from "./options.ts";
 import { openingStore } from "./recovery/open-store.ts";
 import type { RecoveredStore } from "./recovery/recover-store.ts";
 import { StateHashes } from "./state-hashes.ts";
@@ -16,7 +16,7 @@ import { StateHashes } from "./state-hashes.ts";
 interface Parts extends Pick<ReplicaStorage, "engines" | "firstMembers" | "capacityBytes"> {
   readonly self: Self;
   readonly node: RaftNode;
-  readonly watchStreamBytesMax: number;
+  readonly limits: Pick<ReplicaLimits, "watchStreamBytesMax" | "announcedEventsMax">;
 }
 
 export class AppliedState {
@@ -34,7 +34,8 @@ export class AppliedState {
   private _isRemoved = false;
 
   constructor({ engine, store }: RecoveredStore, { self, node, firstMembers, ...parts }: Parts) {
-    this.watchable = new WatchableStore(store, { streamBytesMax: parts.watchStreamBytesMax });
+    const { watchStreamBytesMax: streamBytesMax, announcedEventsMax } = parts.limits;
+    this.watchable = new WatchableStore(store, { streamBytesMax, announcedEventsMax });
     this.self = self;
     this.node = node;
     this.engines = parts.engines;

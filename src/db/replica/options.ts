@@ -9,7 +9,7 @@ import {
   type RaftOptions,
   raftConfig,
 } from "../../raft/index.ts";
-import { STEP_UNITS } from "../mvcc/index.ts";
+import { EVENTS_MAX, STEP_UNITS } from "../mvcc/index.ts";
 import type { Recovered, Wal } from "../wal/index.ts";
 import type { Engines } from "./engines.ts";
 
@@ -59,6 +59,8 @@ export interface ReplicaLimits extends SpaceLimits {
   readonly strictReconfigCheck: boolean;
   /** Bytes of events that a watch stream queues for its client. */
   readonly watchStreamBytesMax: number;
+  /** Watchers read a revision with more events from the history. The simulator lowers it to get such revisions. */
+  readonly announcedEventsMax: number;
 }
 
 const DEFAULT_LIMITS: ReplicaLimits = {
@@ -84,6 +86,7 @@ const DEFAULT_LIMITS: ReplicaLimits = {
   learnersMax: 1,
   strictReconfigCheck: true,
   watchStreamBytesMax: 4 * 1024 * 1024,
+  announcedEventsMax: EVENTS_MAX,
 };
 
 /** The limits of a replica, with the defaults filled in. */

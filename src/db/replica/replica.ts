@@ -93,7 +93,7 @@ export class Replica {
     const lastLeaderContactAt = leaderContactAt(options, opened.initial, now);
     const node = createNode({ ...config, seed: options.raft.seed }, opened.initial, lastLeaderContactAt);
     const self = { node: config.id, member: memberIdOf(config.id), incarnation: options.incarnation };
-    const state = new AppliedState(opened, { ...storage, self, node, watchStreamBytesMax: limits.watchStreamBytesMax });
+    const state = new AppliedState(opened, { ...storage, self, node, limits });
     const { watchable } = state;
     const { wal, engines } = storage;
     this.watchable = watchable;
@@ -146,6 +146,7 @@ export class Replica {
     this.writes.tick(now);
     this.leases.tick(now);
     this.snapshots.tick();
+    this.watchable.tick(this.context.config.tickMs);
     this.maintenance.tick(now, this.appliedIndex);
   }
 
@@ -345,7 +346,7 @@ export class Replica {
   flush(now: number): void {
     this.now = now;
     while (this.applier.isBusy) this.applier.proceed();
-    while (this.writes.quota.awaitsCompaction)
+    while (this.writes.quota.awaitsCompaction && !this.watchable.store.isCompactionHeld)
       this.watchable.store.continueCompaction(this.context.limits.compactedRecords);
     this.maintenance.commit(now, this.appliedIndex);
     this.isFlushDue = true;

@@ -13,7 +13,7 @@ export const watchBugs: readonly PlantedBug[] = [
     },
     [
       "db/mvcc/watch/watchable-store.ts",
-      "if (first.next < this._store.compactRevision) this.endCompacted(first);",
+      "if (this.isCompacted(first)) this.endCompacted(first);",
       "if (first.next < this._store.compactRevision) first.next = this._store.compactRevision;",
     ],
   ),

@@ -1,5 +1,6 @@
 // Past events, read back from the records for unsynced watchers.
 import { textOf } from "../bytes.ts";
+import { isRetained } from "../compaction.ts";
 import { decodeKeyValue, type StoredKeyValue } from "../key-value.ts";
 import type { KeyEvent } from "../requests.ts";
 import { isTombstone, type Revision, revisionKey, revisionOf } from "../revision.ts";
@@ -63,7 +64,7 @@ export function scanHistory(
 export function previousOf(state: StoreState, { type, kv }: KeyEvent): StoredKeyValue | undefined {
   if (type === "put" && kv.createRevision === kv.modRevision) return undefined;
   const before = kv.modRevision - 1;
-  if (before < state.compactRevision) return undefined;
+  if (!isRetained(state, before)) return undefined;
   const version = state.index.at(textOf(kv.key), before);
   return version === undefined ? undefined : fetch(state, version);
 }

@@ -111,6 +111,7 @@ export class WatchStream {
     this._watchers.delete(watchId);
     this.queue = this.queue.filter((response) => response.watchId !== watchId);
     this.queuedBytes = this.queue.reduce((sum, response) => sum + watchResponseBytes(response), 0);
+    this.watchable.checkUnsynced(); // the stream may be writable again
     return true;
   }
 

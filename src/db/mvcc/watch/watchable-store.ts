@@ -12,8 +12,10 @@ import type { Steps } from "../../../base/index.ts";
 import type { Applied, Command, KeyEvent } from "../requests.ts";
 import type { Revision } from "../revision.ts";
 import type { ApplyingOptions, Store } from "../store.ts";
+import { EVENTS_MAX } from "../write-txn.ts";
 import { GatheredEvents, LONG_REVISION_EVENTS } from "./gathered-events.ts";
 import type { RevisionEvents } from "./history.ts";
+import { HistoryHold } from "./history-hold.ts";
 import { SyncedWatchers } from "./synced-watchers.ts";
 import type { WatcherEvent } from "./watch.ts";
 import { type StreamOptions, type Watcher, WatchStream } from "./watch-stream.ts";
@@ -49,6 +51,13 @@ export interface WatchMetrics {
   readonly pendingEvents: number;
 }
 
+interface WatchLimits {
+  /** A stream with this many bytes of queued events receives no more until they are taken. */
+  readonly streamBytesMax?: number;
+  /** Watchers read a revision with more events from the history. A value above the default has no effect. */
+  readonly announcedEventsMax?: number;
+}
+
 /** Applies commands and notifies watchers. */
 export class WatchableStore {
   private readonly synced = new SyncedWatchers<Watcher>();
@@ -56,16 +65,19 @@ export class WatchableStore {
   private readonly unsynced = new Set<Watcher>();
   private readonly streams = new Set<WatchStream>();
   private readonly streamBytesMax: number;
+  private readonly announcedEventsMax: number;
   private readonly withPrev = new WeakMap<readonly KeyEvent[], readonly WatcherEvent[]>();
   /** A pass that has read only a part of a revision. */
   private begun: Pass | undefined;
   private _store: Store;
+  private hold: HistoryHold;
   private behindListener: () => void = () => undefined;
 
-  /** A stream with `streamBytesMax` bytes of queued events receives no more until they are taken. */
-  constructor(store: Store, { streamBytesMax = 4_194_304 }: { readonly streamBytesMax?: number } = {}) {
+  constructor(store: Store, { streamBytesMax = 4_194_304, announcedEventsMax = EVENTS_MAX }: WatchLimits = {}) {
     this._store = store;
+    this.hold = new HistoryHold(store);
     this.streamBytesMax = streamBytesMax;
+    this.announcedEventsMax = announcedEventsMax;
   }
 
   get store(): Store {
@@ -85,9 +97,27 @@ export class WatchableStore {
   }
 
   private announce(applied: Applied, revisionBefore: number): Applied {
-    if (applied.events.length > 0) this.notify(applied.events);
-    else if (this._store.revision > revisionBefore) this.unsyncAll();
+    const { events } = applied;
+    if (events.length > 0 && events.length <= this.announcedEventsMax) this.notify(events);
+    else if (this._store.revision > revisionBefore) this.deferRevision();
     return applied;
+  }
+
+  /** The newest revision is too large to announce. The synced watchers read it later, and compaction waits for them. */
+  private deferRevision(): void {
+    const watchers = [...this.synced.all()];
+    this.unsyncAll(this._store.revision);
+    for (const watcher of watchers) this.hold.add(watcher);
+  }
+
+  /** Whether a compaction waits for watchers. That ends by itself if `syncWatchers` and `tick` are called. */
+  get delaysCompaction(): boolean {
+    return this.hold.delaysCompaction;
+  }
+
+  /** Time has passed; see history-hold.ts. */
+  tick(elapsedMs: number): void {
+    this.hold.tick(elapsedMs);
   }
 
   openStream(options: StreamOptions = {}): WatchStream {
@@ -124,6 +154,7 @@ export class WatchableStore {
     this._store.replaced();
     this.begun = undefined;
     this._store = store;
+    this.hold = new HistoryHold(store);
     this.checkUnsynced();
   }
 
@@ -134,7 +165,7 @@ export class WatchableStore {
   syncWatchers(eventsMax: number): boolean {
     const first = this.firstWritable();
     if (first === undefined) return true;
-    if (first.next < this._store.compactRevision) this.endCompacted(first);
+    if (this.isCompacted(first)) this.endCompacted(first);
     else this.syncFrom(first, eventsMax);
     return this.firstWritable() === undefined;
   }
@@ -157,6 +188,7 @@ export class WatchableStore {
   remove(watcher: Watcher): void {
     this.synced.delete(watcher);
     this.unsynced.delete(watcher);
+    this.hold.delete(watcher);
     if (this.begun?.first === watcher) this.begun = undefined; // it would keep its events in memory
   }
 
@@ -165,7 +197,7 @@ export class WatchableStore {
   }
 
   /** Makes all watchers unsynced from `revision` on: there are too many events to keep, or the store was replaced. */
-  private unsyncAll(revision = this._store.revision): void {
+  private unsyncAll(revision: number): void {
     for (const watcher of this.synced.all()) {
       watcher.next = Math.max(watcher.next, revision);
       this.unsynced.add(watcher);
@@ -184,8 +216,12 @@ export class WatchableStore {
     });
   }
 
+  private isCompacted(watcher: Watcher): boolean {
+    return watcher.next < this._store.compactRevision && !this.hold.has(watcher);
+  }
+
   private endCompacted(watcher: Watcher): void {
-    this.unsynced.delete(watcher);
+    this.remove(watcher);
     watcher.stream.end(watcher.id, this._store.compactRevision);
   }
 
@@ -201,7 +237,7 @@ export class WatchableStore {
     const { served, gathered } = pass;
     // A watcher that misses this part of a revision must not get the rest: it reads the whole revision again later.
     for (const watcher of served) {
-      if (this.unsynced.has(watcher) && watcher.stream.writable) continue;
+      if (this.unsynced.has(watcher) && watcher.stream.writable && !this.isCompacted(watcher)) continue;
       served.delete(watcher);
       gathered.delete(watcher);
     }
@@ -215,6 +251,9 @@ export class WatchableStore {
     for (const watcher of served) {
       watcher.next = Math.max(watcher.next, reached + 1);
       if (watcher.next <= this._store.revision) continue;
+      // If the large revision has filled the stream, the next event would leave the watcher behind without a hold.
+      if (this.hold.has(watcher) && !watcher.stream.writable) continue;
+      this.hold.delete(watcher);
       this.unsynced.delete(watcher);
       this.synced.add(watcher);
     }

@@ -67,8 +67,9 @@ export class Quota {
    * no entry adds keys.
    */
   get awaitsCompaction(): boolean {
-    const { store } = this.context.watchable;
-    if (!store.isCompacting || store.isCompactionHeld) return false;
+    const { store, delaysCompaction } = this.context.watchable;
+    // Watchers hold a compaction only for a limited time, so it is safe to wait for them.
+    if (!store.isCompacting || (store.isCompactionHeld && !delaysCompaction)) return false;
     return this.isMemoryFull && !this.context.cluster().hasAlarm("nospace");
   }
 

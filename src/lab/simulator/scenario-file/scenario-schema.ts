@@ -156,6 +156,7 @@ const limits = z.strictObject({
   learnersMax: limit,
   strictReconfigCheck: z.boolean().optional(),
   watchStreamBytesMax: limit,
+  announcedEventsMax: limit,
 });
 const database = z.strictObject({
   limits: limits.optional(),
