@@ -118,3 +118,17 @@ test("a change of the members is refused while the leader has not applied a chan
   const root: Principal = { name: "root", since: leader.replica.auth.user("root")?.since ?? 0 };
   assert.ok(!("refused" in resultOf(cluster.propose(leader, { ...removal, by: root }))));
 });
+
+test("a member that restarts alone has every change of users that it acknowledged", () => {
+  const rotation = { type: "rotate-token-key", tokenKey: bytes("another key") } as const;
+  for (const [at, last] of [[], [rotation], ...LOSSES.map(([loss]) => [loss])].entries()) {
+    const cluster = started();
+    const host = at % 2 === 0 ? leaderOf(cluster) : followerOf(cluster);
+    for (const each of [...USERS, ...last]) change(cluster, host, each);
+    const { revision } = host.replica.auth;
+    for (const each of cluster.up) each.crash();
+    host.start();
+    cluster.run(200);
+    assert.deepEqual([host.replica.auth.isEnabled, host.replica.auth.revision], [true, revision]);
+  }
+});

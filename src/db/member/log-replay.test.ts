@@ -1,12 +1,21 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
+import type { Entry } from "../../raft/index.ts";
 import { systemClock } from "../adapters/index.ts";
+import { encodeProposal, type MemberCommand } from "../replica/index.ts";
 import { LogReplay } from "./log-replay.ts";
 
 const running = { clock: systemClock, isStopped: () => false };
 
+/** A replica whose entries 10 and 11 aren't known to be committed. */
+function recovered(uncommitted: MemberCommand = { type: "compact", revision: 1 }) {
+  const command = encodeProposal({ member: 1n, incarnation: 1, number: 1 }, uncommitted);
+  const entryAt = (index: number): Entry => ({ type: "command", index, term: 1, command });
+  return { commitIndex: 9, appliedIndex: 5, lastIndex: 11, entryAt };
+}
+
 test("a replay ends at the commit index that was recovered, whatever is committed later", async () => {
-  const replica = { commitIndex: 9, appliedIndex: 5 };
+  const replica = recovered();
   const replay = new LogReplay(replica, { ...running, timeoutMs: Number.POSITIVE_INFINITY });
   Object.assign(replica, { commitIndex: 20, appliedIndex: 8 });
   assert.equal(replay.isDone, false);
@@ -16,7 +25,20 @@ test("a replay ends at the commit index that was recovered, whatever is committe
 });
 
 test("a replay that takes too long releases its waiters, and is still not done", async () => {
-  const replay = new LogReplay({ commitIndex: 9, appliedIndex: 5 }, { ...running, timeoutMs: 0 });
+  const replay = new LogReplay(recovered(), { ...running, timeoutMs: 0 });
   await replay.awaited;
   assert.equal(replay.isDone, false);
+});
+
+test("a change of users whose outcome is unknown is awaited until it is applied, or removed from the log", () => {
+  for (const outcome of [{ appliedIndex: 11 }, { lastIndex: 10 }]) {
+    const replica = recovered({ type: "auth", change: { type: "user-delete", user: "ann" } });
+    const replay = new LogReplay(replica, { ...running, timeoutMs: 0 });
+    replica.appliedIndex = 10;
+    assert.equal(replay.isDone, false);
+    Object.assign(replica, outcome);
+    assert.equal(replay.isDone, true);
+    replica.lastIndex = 20;
+    assert.equal(replay.isDone, true);
+  }
 });

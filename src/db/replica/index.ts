@@ -2,7 +2,13 @@
 export type { Alarm, AlarmType, ClusterMember, MemberAttributes, MemberId } from "../../base/index.ts";
 export type { LeaseTtl } from "../mvcc/index.ts";
 export { NEWEST_VERSION } from "./cluster/cluster-version.ts";
-export { decodeProposal, encodeProposal, type ProposalId, proposalIdOf } from "./commands/command-codec.ts";
+export {
+  decodeProposal,
+  encodeProposal,
+  isAuthEntry,
+  type ProposalId,
+  proposalIdOf,
+} from "./commands/command-codec.ts";
 export type {
   ClusterCommand,
   ClusterRefusal,

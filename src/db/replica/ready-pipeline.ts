@@ -12,9 +12,14 @@
 //   append 4          entries 5, 6 and 7 are already on their way to members 2 and 3
 //   append 5 6 7      one record, one sync
 //   commit 7          2 and 3 have acknowledged it. Member 1 applies 5, 6 and 7 when its own append is done
+//
+// The commit index has no sync of its own, so a restarted member may be behind what it had applied until it hears from
+// a leader. That is harmless for keys, but would bring back a revoked permission. So a change of users is applied only
+// when its commit is durable, too.
 import { assert } from "../../base/index.ts";
 import type { Entry, LogIndex, Message, RaftNode, Ready, Snapshot } from "../../raft/index.ts";
 import type { Wal, Work } from "../wal/index.ts";
+import { isAuthEntry } from "./commands/command-codec.ts";
 
 /** A Ready that isn't done yet. */
 interface InFlight {
@@ -44,11 +49,14 @@ export class ReadyPipeline {
   private applying = 0;
   private work: Work | undefined;
   private durableIndex: LogIndex;
+  private readonly recoveredCommitIndex: LogIndex;
+  /** The last committed change of users. */
+  private authIndex: LogIndex = 0;
 
-  /** `durableIndex`: the last index of the log that was recovered. */
-  constructor(wal: Wal, durableIndex: LogIndex) {
+  constructor(wal: Wal, recovered: Pick<RaftNode, "lastIndex" | "commitIndex">) {
     this.wal = wal;
-    this.durableIndex = durableIndex;
+    this.durableIndex = recovered.lastIndex;
+    this.recoveredCommitIndex = recovered.commitIndex;
   }
 
   get isAppending(): boolean {
@@ -61,6 +69,7 @@ export class ReadyPipeline {
 
   add(ready: Ready): void {
     this.queue.push({ ready, installed: ready.snapshot === undefined, applied: 0 });
+    this.authIndex = ready.committedEntries.findLast(isAuthEntry)?.index ?? this.authIndex;
     this.durableIndex = Math.min(this.durableIndex, lastIndexBefore(ready));
   }
 
@@ -74,7 +83,7 @@ export class ReadyPipeline {
     const waiting = this.queue.slice(this.persisted);
     const work = this.wal.append(
       waiting.map(({ ready }) => ready),
-      { flush },
+      { flush: flush || !this.isCommitDurable(this.authIndex) },
     );
     this.appending = waiting.length;
     if (work === undefined) this.markPersisted(released);
@@ -115,11 +124,16 @@ export class ReadyPipeline {
     }
     for (let next = committedEntries[inFlight.applied]; next !== undefined; next = committedEntries[inFlight.applied]) {
       if (next.index > this.durableIndex) return false;
+      if (isAuthEntry(next) && !this.isCommitDurable(next.index)) return false;
       inFlight.applied++;
       machine.apply(next);
       if (machine.isBusy) return false;
     }
     return true;
+  }
+
+  private isCommitDurable(index: LogIndex): boolean {
+    return index <= this.recoveredCommitIndex || index <= this.wal.durableCommitIndex;
   }
 
   private markPersisted(released: Message[]): void {

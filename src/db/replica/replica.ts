@@ -123,7 +123,7 @@ export class Replica {
       ownStore: () => this.ownStore(),
       commitOwnStore: () => this.maintenance.commitSoon(),
     });
-    this.pipeline = new ReadyPipeline(wal, node.lastIndex);
+    this.pipeline = new ReadyPipeline(wal, node);
     this.maintenance = new Maintenance(watchable, limits, now);
     this.background = new Background(wal, this.snapshots.compactor, now);
     const applier = new Applier(this.context, this.writes, this.applyListener());

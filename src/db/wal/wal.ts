@@ -139,6 +139,11 @@ export class Wal {
     return this.position.lastIndex;
   }
 
+  /** The commit index that a restart would find. */
+  get durableCommitIndex(): LogIndex {
+    return this.durable.hardState?.commitIndex ?? 0;
+  }
+
   /**
    * Makes these batches durable as one record: one write and one sync, after their snapshots. Undefined: nothing needs
    * the disk now. A commit index alone waits for the next record, unless `flush`. Throws StorageError after a failure.

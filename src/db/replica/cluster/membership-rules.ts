@@ -1,7 +1,7 @@
 // The leader's checks before a membership change (etcd: strict-reconfig-check, learner promotion).
 import type { MemberId } from "../../../base/index.ts";
 import { type Membership, type MembershipChange, members, type RaftNode, sameMembership } from "../../../raft/index.ts";
-import { decodeProposal } from "../commands/command-codec.ts";
+import { isAuthEntry } from "../commands/command-codec.ts";
 import type { ClusterRefusal, MemberCommand } from "../commands/member-command.ts";
 import { nodeIdOf } from "../options.ts";
 import type { ClusterState } from "./cluster-state.ts";
@@ -67,7 +67,7 @@ export class MembershipRules {
   /** The log has unapplied changes to users or roles, so the caller's permission can't be checked yet. */
   private areUsersChanging(): boolean {
     const unapplied = this.node.entries({ from: this.node.lastApplied + 1 }) ?? [];
-    return unapplied.some((entry) => entry.type === "command" && decodeProposal(entry.command)?.type === "auth");
+    return unapplied.some(isAuthEntry);
   }
 
   private refusalOfAdding({

@@ -10,6 +10,7 @@ import {
   unreachable,
   unshared,
 } from "../../../base/index.ts";
+import type { Entry } from "../../../raft/index.ts";
 import { readChange, readPrincipal, writeChange, writePrincipal } from "../../auth/index.ts";
 import type { LeaseCheckpoint } from "../../mvcc/index.ts";
 import type { MemberCommand } from "./member-command.ts";
@@ -76,6 +77,11 @@ export function proposalIdOf(bytes: Uint8Array): ProposalId | undefined {
   reader.skip(2);
   const id = { member: reader.uint64AsBigInt(), incarnation: reader.uint32(), number: reader.uint64() };
   return reader.wrong === undefined ? id : undefined;
+}
+
+/** Whether an entry is a change of users, roles, permissions or the token key. It reads only the header. */
+export function isAuthEntry(entry: Entry): boolean {
+  return entry.type === "command" && TYPES[entry.command[1] ?? 0] === "auth";
 }
 
 /** Decodes a command; its keys and values are views of `bytes`. Undefined if the bytes are malformed. */
