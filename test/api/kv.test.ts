@@ -2,7 +2,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { MemoryEngine, Store } from "../../src/db/mvcc/index.ts";
-import { KV, Maintenance } from "../../src/protocol/etcd/proto/index.ts";
+import { Election, KV, Maintenance } from "../../src/protocol/etcd/proto/index.ts";
 import { serveMember } from "../support/memory-host.ts";
 import { failureOf, TestClient } from "./grpc-client.ts";
 import { serveFollower, serveLearner } from "./member-states.ts";
@@ -44,7 +44,7 @@ test("requests that are wrong whatever the state is: etcd's codes and texts", as
     [() => client.call(KV, "range", { sortTarget: 9 as 0 }), invalid("key is not provided")],
     [() => client.call(KV, "range", { key, sortOrder: 3 as 0 }), invalid("invalid sort option")],
     [() => client.call(KV, "range", { key, revision: 99n }), future()],
-    [() => client.call(KV, "compact", { revision: 0n }), compacted()],
+    [() => client.call(KV, "compact", { revision: -1n }), compacted()],
     [() => client.call(KV, "compact", { revision: 99n }), future()],
     [() => client.call(KV, "txn", { success: [{}] }), invalid("key not found")],
     [() => client.call(KV, "txn", { compare: [{}] }), invalid("key is not provided")],
@@ -56,6 +56,24 @@ test("requests that are wrong whatever the state is: etcd's codes and texts", as
   ];
   for (const [call, wanted] of failures) assert.deepEqual(await failureOf(call()), wanted);
   await client.call(KV, "put", { key });
+});
+
+test("a compaction at 0 is accepted until the first real one, and changes nothing that members compare", async () => {
+  await using served = await serveMember();
+  using client = new TestClient(served.address);
+  const { store } = served.member.watchable;
+  const hash = store.hash();
+  assert.equal((await client.call(KV, "compact", {})).header?.revision, 1n);
+  assert.equal(store.hash(), hash);
+  await client.call(KV, "compact", { revision: 1n });
+  assert.deepEqual(await failureOf(client.call(KV, "compact", {})), compacted());
+});
+
+test("Proclaim can't create the empty key, which no request could read or delete", async () => {
+  await using served = await serveMember();
+  using client = new TestClient(served.address);
+  const failure = await failureOf(client.call(Election, "proclaim", { leader: {} }));
+  assert.deepEqual(failure, { code: 2, details: "etcdserver: key is not provided" });
 });
 
 function future(): object {

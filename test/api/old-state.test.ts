@@ -1,4 +1,4 @@
-// No call is answered by users and permissions that the member has since replaced.
+// No call is answered by users and permissions that the member has since replaced, or by data that it knows to be wrong.
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
@@ -169,4 +169,23 @@ test("a waiting lock is not granted to a user whose permission is revoked as its
   while ((await client.call(KV, "range", { ...places, serializable: true }, root)).count < 2n);
   await client.call(Lock, "unlock", { key }, root);
   assert.deepEqual(await waiting, DENIED);
+});
+
+test("a member that CORRUPT names refuses linearizable reads of its store, and serves the repair", async () => {
+  await using users = await serveUsers();
+  const { member } = users;
+  await users.client.call(Lease, "leaseGrant", { ID: 7n, TTL: 60n }, users.root);
+  const call = async (name: string, request = {}) =>
+    callerOf(member)(name, { request, headers: (await users.signIn("root")).metadata });
+  const [ACTIVATE, DEACTIVATE, CORRUPT] = [1, 2, 2];
+  for (const memberID of [0n, member.memberId + 1n, member.memberId]) {
+    await call("/Range", EVERY_KEY);
+    await call("/Alarm", { action: ACTIVATE, alarm: CORRUPT, memberID });
+  }
+  for (const [name, request] of READS.filter(([path]) => /^\/(Range|Txn|Lease|Leader|Observe)/.test(path)))
+    await assert.rejects(call(name, request), { code: "data-loss", message: "etcdserver: corrupt cluster" }, name);
+  await call("/Range", { ...EVERY_KEY, serializable: true });
+  for (const name of ["/Alarm", "/Status", "/MemberList", "/HashKV", "/Snapshot"]) await call(name);
+  await call("/Alarm", { action: DEACTIVATE, alarm: CORRUPT, memberID: member.memberId });
+  await call("/Range", EVERY_KEY);
 });

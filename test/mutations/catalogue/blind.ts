@@ -302,7 +302,7 @@ const BUGS: readonly Pick<PlantedBug, "name" | "system" | "kind" | "does" | "pat
     patches: [
       {
         file: "src/db/api/services/lease-service.ts",
-        find: "      if (keys) await member.linearize();\n",
+        find: "      if (keys) await linearizeStore(member);\n",
         replace: "",
       },
     ],

@@ -2,6 +2,7 @@
 
 import { RpcError } from "../../../protocol/etcd/index.ts";
 import { Election, type LeaderKey } from "../../../protocol/etcd/proto/index.ts";
+import { checkPut } from "../../mvcc/index.ts";
 import type { Caller } from "../access/caller.ts";
 import type { ApiHost } from "../host.ts";
 import type { Member } from "../member.ts";
@@ -10,6 +11,7 @@ import type { ResultOf } from "./execute.ts";
 import { headerOf } from "./headers.ts";
 import { keyValueMessage } from "./kv/kv-messages.ts";
 import { observeElection } from "./observe-election.ts";
+import { throwIfRefused } from "./refusals.ts";
 import {
   dequeue,
   enqueue,
@@ -84,6 +86,7 @@ async function proclaim(
   caller: Caller,
 ): Promise<ResultOf<"txn">> {
   const put = { type: "put" as const, request: { key, value, lease } };
+  throwIfRefused(checkPut(put.request));
   const result = await ifCreatedAt(member, { key, revision: Number(rev) }, { success: [put] }, caller);
   if (!result.succeeded) throw new RpcError("unknown", "election: not leader");
   return result;

@@ -12,6 +12,7 @@ import type { ApiContext } from "../options.ts";
 import { type BoundMethod, bind, Encoded } from "../service.ts";
 import { execute, type ResultOf, tryExecute } from "./execute.ts";
 import { headerOf } from "./headers.ts";
+import { linearizeStore } from "./read-store.ts";
 import { refusalError, throwIfRefused } from "./refusals.ts";
 
 /** In etcdserverpb.LeaseTimeToLiveResponse. */
@@ -48,7 +49,7 @@ export function leaseService(member: Member, options: ApiContext): readonly Boun
       const time = await member.leases.timeToLive(ID);
       requireAuth(member, call, "user");
       if (time === undefined) return { header: headerOf(member), ID, TTL: -1n };
-      if (keys) await member.linearize();
+      if (keys) await linearizeStore(member);
       if (keys) requirePermission(member, call, [{ mode: "read", lease: ID }]);
       const answer = {
         header: headerOf(member),
@@ -61,7 +62,7 @@ export function leaseService(member: Member, options: ApiContext): readonly Boun
         : answer;
     },
     async leaseLeases(_request, call) {
-      await member.linearize();
+      await linearizeStore(member);
       const ids = member.watchable.store.leases().map(({ id }) => id);
       requirePermission(
         member,

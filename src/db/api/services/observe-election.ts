@@ -9,6 +9,7 @@ import type { Member } from "../member.ts";
 import type { Call, Responses } from "../service.ts";
 import { headerOf } from "./headers.ts";
 import { keyValueMessage } from "./kv/kv-messages.ts";
+import { linearizeStore } from "./read-store.ts";
 import { endOf, findKey } from "./wait-queue.ts";
 
 /** Sends the current leader's value, then every later one, until the call is cancelled. */
@@ -30,7 +31,7 @@ export async function observeElection(
     responses.send({ header: headerOf(member, revision), kv: keyValueMessage(kv) });
     await responses.drain();
   };
-  await member.linearize();
+  await linearizeStore(member);
   while (!events.isCancelled) {
     const { revision } = member.watchable.store;
     let leader = findKey(member, { prefix, order: "oldest" }, call);

@@ -1,9 +1,21 @@
-// Time-sliced reads of the store, which survive its replacement by a snapshot.
+// Reads of the store: the wait before a linearizable one, and time-sliced ones, which survive the store's replacement.
 import type { Steps } from "../../../base/index.ts";
+import { RpcError } from "../../../protocol/etcd/index.ts";
 import type { Refused, Store } from "../../mvcc/index.ts";
 import type { Member } from "../member.ts";
 import type { Scheduler } from "../scheduler.ts";
 import type { Call } from "../service.ts";
+
+/**
+ * Resolves when keys and leases may be read linearizably. Rejects with RpcError, also if a CORRUPT alarm names this
+ * member: its data differs from the majority's. The alarm for member 0 names none. Reads of users, members and alarms
+ * use `Member.linearize`, because the operator needs them for the repair.
+ */
+export async function linearizeStore(member: Member): Promise<void> {
+  await member.linearize();
+  if (member.alarms.list().some(({ type, memberId }) => type === "corrupt" && memberId === member.memberId))
+    throw new RpcError("data-loss", "etcdserver: corrupt cluster");
+}
 
 /** Reads the member's store in steps, and restarts if the member installs a snapshot meanwhile. A small read returns without a promise. */
 export function readStore<Answer extends object>(

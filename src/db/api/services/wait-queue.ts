@@ -14,6 +14,7 @@ import type { Member } from "../member.ts";
 import { type Call, cancelledError } from "../service.ts";
 import { execute, type ResultOf } from "./execute.ts";
 import { grantLease } from "./lease-service.ts";
+import { linearizeStore } from "./read-store.ts";
 import { accepted } from "./refusals.ts";
 
 const SLASH = 0x2f;
@@ -83,7 +84,7 @@ export async function findOldest(
   prefix: Uint8Array,
   caller: Caller,
 ): Promise<StoredKeyValue | undefined> {
-  await member.linearize();
+  await linearizeStore(member);
   return findKey(member, { prefix, order: "oldest" }, caller);
 }
 
@@ -149,7 +150,7 @@ export async function waitForOlder(
   try {
     for (let key = older()?.key; key !== undefined && isHeld(member, entry); key = older()?.key)
       await waitForDeletion(member, [key, entry.key], call);
-    await member.linearize(); // this member may not have applied the end of the lease yet
+    await linearizeStore(member); // this member may not have applied the end of the lease yet
     requirePermission(member, call, readOf({ key: prefix, rangeEnd: endOf(prefix) }));
     if (!isHeld(member, entry)) throw new RpcError("unknown", `${what}: session is expired`);
   } catch (error) {

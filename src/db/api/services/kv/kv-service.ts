@@ -20,9 +20,9 @@ import type { Member } from "../../member.ts";
 import type { ApiContext } from "../../options.ts";
 import type { Scheduler } from "../../scheduler.ts";
 import { type BoundMethod, bind, type Call, Encoded, type Handlers } from "../../service.ts";
-import { execute } from "../execute.ts";
+import { execute, tryExecute } from "../execute.ts";
 import { createHeaderAt, headerOf } from "../headers.ts";
-import { readStore } from "../read-store.ts";
+import { linearizeStore, readStore } from "../read-store.ts";
 import { accepted, throwIfRefused } from "../refusals.ts";
 import { encodeDeletion, encodeTxn, readRange } from "./kv-chunks.ts";
 import { encodePutResponse } from "./kv-encoding.ts";
@@ -48,7 +48,7 @@ export function kvService(
     async range(message, call) {
       throwIfRefused(checkRange({ key: message.key }));
       const request = rangeRequest(message);
-      if (!message.serializable) await member.linearize();
+      if (!message.serializable) await linearizeStore(member);
       const read = (store: Store) =>
         permitted(readRange(store, request, headerAt), { member, call, accesses: readOf(request) });
       const answer = readStore(member, scheduler, read, call);
@@ -79,7 +79,10 @@ export function kvService(
       return scheduler.timeSliced(encodeTxn(result, headerAt(result.revision)), call);
     },
     async compact({ revision, physical }, call) {
-      const result = await execute(member, { type: "compact", revision: Number(revision) }, call);
+      const answer = await tryExecute(member, { type: "compact", revision: Number(revision) }, call);
+      // etcd accepts a first compaction at 0, which removes nothing. The store must refuse it, as older members do.
+      if (revision === 0n && member.watchable.store.compactRevision < 0) return { header: headerOf(member) };
+      const result = accepted(answer);
       if (physical) await member.compacted();
       return { header: headerOf(member, result.revision) };
     },
@@ -106,7 +109,7 @@ async function readTxn(
     call,
   }: { readonly request: TxnRequest; readonly serializable: boolean; readonly call: Call },
 ): Promise<StoreTxnResult> {
-  if (!serializable) await member.linearize();
+  if (!serializable) await linearizeStore(member);
   const read = (store: Store) =>
     permitted(store.readTxn(request), { member, call, accesses: accessesOf({ type: "txn", request }) });
   return accepted(await readStore(member, scheduler, read, call));

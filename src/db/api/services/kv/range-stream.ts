@@ -9,7 +9,7 @@ import type { Member } from "../../member.ts";
 import type { Scheduler } from "../../scheduler.ts";
 import type { Call, Responses } from "../../service.ts";
 import { headerOf } from "../headers.ts";
-import { settledStore } from "../read-store.ts";
+import { linearizeStore, settledStore } from "../read-store.ts";
 import { accepted, throwIfRefused } from "../refusals.ts";
 import { keyValueMessage, rangeRequest } from "./kv-messages.ts";
 
@@ -38,7 +38,7 @@ export async function streamRange(
   call.onCancel(() => {
     cancelled = true;
   });
-  if (!message.serializable) await member.linearize();
+  if (!message.serializable) await linearizeStore(member);
   if (member.watchable.store.isReplaced) await settledStore(member, scheduler); // as Range does; after its first chunk, a stream can only fail
   requirePermission(member, call, readOf(request));
   const reading = accepted(member.watchable.store.openRange(request));
