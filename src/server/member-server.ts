@@ -110,7 +110,8 @@ async function findIdentity(
   const layout = dataLayout(config);
   if (existsSync(layout.identity)) api.delayHandshakes(); // reading the data may take long
   resources.adopt(await lockData(layout), (lock) => lock.release());
-  const ask = askBy(security.peers);
+  const asNewcomer = { ...security.peers, isNewcomer: true };
+  const ask = askBy(asNewcomer);
   const onCopying = (): void => api.reportStep("opening the data of an etcd member", { isLong: true });
   await importEtcdData(config, { layout, ask, log, onWaiting: onCopying });
   const newcomer = config.initialClusterState === "auto" ? await AutoStart.open(config) : undefined;
@@ -129,7 +130,7 @@ async function findIdentity(
   resources.defer(() => peers.close());
   const waiting = { log, onWaiting: api.reportStep.bind(api) };
   if (newcomer !== undefined || (start === "first" && config.initialCluster.length > 1)) events.waiting?.();
-  if (newcomer !== undefined) return { ...(await newcomer.run(security.peers, waiting)), peers };
+  if (newcomer !== undefined) return { ...(await newcomer.run(asNewcomer, waiting)), peers };
   const identity = start === "first" ? await awaitFirstStart(config, waiting, { ask: askMemberBy(ask) }) : expected;
   if (start !== "restart") writeIdentity(layout.identity, identity);
   return { identity, start, peers };

@@ -24,6 +24,8 @@ export interface PeerAccess {
   readonly sockets: PeerSockets;
   /** The current secret; undefined: the cluster has none. */
   readonly secret: () => ClusterSecret | undefined;
+  /** The caller has no place in a cluster yet, so it proves only its real secret: an older member would admit it by a comment. */
+  readonly isNewcomer?: boolean;
   /** There is a member at `host`, but it refuses this one, or this one refuses it. `reason`: one line. */
   readonly refused?: (host: string, reason: string) => void;
 }
@@ -44,7 +46,7 @@ interface Answer {
 export async function ask(
   address: Address,
   path: string,
-  { sockets, secret, refused, method = "GET", body = "", timeoutMs = TIMEOUT_MS }: RequestOptions,
+  { sockets, secret, refused, isNewcomer = false, method = "GET", body = "", timeoutMs = TIMEOUT_MS }: RequestOptions,
 ): Promise<string | undefined> {
   const known = secret();
   const agent = new OneConnection(address, sockets);
@@ -64,9 +66,12 @@ export async function ask(
     const [theirs] = credentialsIn(first.headers["www-authenticate"]);
     if (first.status !== 401 || theirs === undefined) return known.isRequired ? undefined : textOf(first);
     const parts = [random, theirs, ...coveredParts(path, body)];
-    const second = await get(credentials(random, known.prove({ role: "asking", parts })));
-    const [proof = new Uint8Array(0)] = credentialsIn(String(second.headers["authentication-info"]));
-    const isProven = known.isProven(proof, { role: "answering", parts: [...parts, second.body] });
+    const asking = { role: "asking", parts } as const;
+    const second = await get(
+      credentials(random, ...(isNewcomer ? [known.prove(asking)] : known.proveAsMember(asking))),
+    );
+    const proofs = credentialsIn(String(second.headers["authentication-info"]));
+    const isProven = known.isProvenByMember(proofs, { role: "answering", parts: [...parts, second.body] });
     return isProven || !known.isRequired ? textOf(second) : undefined;
   } catch (error) {
     if (error instanceof Error && isAboutTls(error)) refused?.(address.host, error.message);

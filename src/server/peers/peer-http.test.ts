@@ -15,10 +15,14 @@ const secretOf = (text: string, isRequired = true): ClusterSecret =>
 async function listen(
   t: TestContext,
   secret: ClusterSecret | undefined,
-  { refusals = [], targets = [] }: { readonly refusals?: string[]; readonly targets?: bigint[] } = {},
+  {
+    refusals = [],
+    targets = [],
+    report = self,
+  }: { readonly report?: RemoteMember; readonly refusals?: string[]; readonly targets?: bigint[] } = {},
 ): Promise<string> {
   const server = net.createServer(
-    servePeerHttp(() => self, {
+    servePeerHttp(() => report, {
       secret: () => secret,
       refused: (_, reason) => refusals.push(reason),
       answerGet: () => undefined,
@@ -75,4 +79,24 @@ test("the leader transfers leadership for a member, but not for a web page", asy
   assert.equal((await fetch(`${open}/leader?to=8`, page)).status, 403);
   assert.equal((await fetch(`${open}/leader?to=9`)).status, 404);
   assert.deepEqual(targets, [5n, 7n]);
+});
+
+test("a comment gets the list of members only while no newcomer could find its place there", async (t) => {
+  const commented = (secret: string) =>
+    new ClusterSecret([secret], { isRequired: true, legacy: ["# comment", secret] });
+  const started = { id: 2n, name: "a", peerUrls: [], clientUrls: ["http://127.0.0.1:1"], isLearner: false };
+  const added = { ...started, id: 3n, name: "", clientUrls: [] };
+  for (const [members, answers] of [
+    [[started], 1],
+    [[started, added], 0],
+    [[], 0],
+  ] as const) {
+    const url = await listen(t, commented("ours"), { report: { ...self, members } });
+    assert.equal((await ask(url, commented("other"))).length, answers);
+    assert.equal((await ask(url, commented("ours"))).length, 1);
+    assert.deepEqual(
+      await askBy({ sockets: TCP_SOCKETS, secret: () => commented("other"), isNewcomer: true })([url]),
+      [],
+    );
+  }
 });

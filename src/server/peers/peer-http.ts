@@ -23,11 +23,15 @@ const BODY_BYTES_MAX = 16_384;
 const NOT_AUTHORIZED = "joining needs the secret of --peer-secret-file, or a certificate from --peer-trusted-ca-file";
 const NO_SECRET = "it doesn't know the secret of the members: set --peer-secret-file there";
 const OTHER_SECRET = "its --peer-secret-file has another secret";
+const ONLY_COMMENT =
+  "it proves only a # line of --peer-secret-file, which admits no new member: give it the secret, without that line";
 
 /** An admitted request. */
 interface Admitted {
   /** The caller has proved the secret, or shown a certificate of the CA. Others are admitted only to a port that doesn't require either. */
   readonly isAuthenticated: boolean;
+  /** The caller has proved only a comment of the secret's file, which is enough for a member, but not for a newcomer. */
+  readonly isByComment?: boolean;
   /** Returns headers by which the caller recognizes this member. */
   readonly proof: (body: string) => OutgoingHttpHeaders;
 }
@@ -90,17 +94,21 @@ class Guard {
     const secret = this.#options.secret();
     const withoutSecret = { isAuthenticated: socket instanceof TLSSocket && socket.authorized, proof: () => ({}) };
     if (secret === undefined) return withoutSecret;
-    const [theirs, proof] = credentialsIn(headers.authorization);
+    const [theirs, ...proofs] = credentialsIn(headers.authorization).slice(0, 3);
     const own = this.#random.get(socket);
     this.#random.delete(socket);
-    if (theirs !== undefined && proof !== undefined && own !== undefined) {
+    if (theirs !== undefined && proofs.length > 0 && own !== undefined) {
       const parts = [theirs, own, ...coveredParts(url, body)];
       const prove = (reply: string): OutgoingHttpHeaders => ({
-        "authentication-info": credentials(secret.prove({ role: "answering", parts: [...parts, Buffer.from(reply)] })),
+        "authentication-info": credentials(
+          ...secret.proveAsMember({ role: "answering", parts: [...parts, Buffer.from(reply)] }),
+        ),
       });
-      if (secret.isProven(proof, { role: "asking", parts })) return { isAuthenticated: true, proof: prove };
+      const asking = { role: "asking", parts } as const;
+      const isByComment = !proofs.some((proof) => secret.isProven(proof, asking));
+      if (secret.isProvenByMember(proofs, asking)) return { isAuthenticated: true, isByComment, proof: prove };
     }
-    const wantsToProve = theirs !== undefined && proof === undefined;
+    const wantsToProve = theirs !== undefined && proofs.length === 0;
     if (!secret.isRequired && !wantsToProve) return withoutSecret;
     if (!wantsToProve)
       this.#options.refused(socket.remoteAddress ?? "", theirs === undefined ? NO_SECRET : OTHER_SECRET);
@@ -118,6 +126,10 @@ interface Exchange extends GuardOptions, Admitted {
 async function replyTo({ method, url, headers, socket }: IncomingMessage, exchange: Exchange): Promise<Reply> {
   const { self, auto, body, answerGet, answerPost } = exchange;
   if (headers.origin !== undefined) return { status: 403, text: "not for web pages" };
+  if (exchange.isByComment === true && couldAdmit(url, self())) {
+    exchange.refused(socket.remoteAddress ?? "", ONLY_COMMENT);
+    return { status: 403, text: ONLY_COMMENT };
+  }
   if (auto !== undefined && method === "POST" && (url === JOIN_PATH || url === ANNOUNCE_PATH)) {
     if (exchange.isAuthenticated) return await (url === JOIN_PATH ? replyToJoin : replyToAnnouncement)(body, auto);
     exchange.refused(socket.remoteAddress ?? "", NOT_AUTHORIZED);
@@ -131,6 +143,17 @@ async function replyTo({ method, url, headers, socket }: IncomingMessage, exchan
   const asked = URL.parse(url ?? "", "http://member");
   const reply = asked && (method === "POST" ? answerPost(asked) : await answerGet(asked));
   return reply || { status: 404, text: "404 page not found" };
+}
+
+/**
+ * Whether the answer could make the caller a member. The list of members does so while a cluster is forming, or has a
+ * member that has never started: a newcomer finds its place there.
+ */
+function couldAdmit(url: string | undefined, self: RemoteMember | undefined): boolean {
+  if (url !== MEMBERS_PATH || self === undefined) return url === JOIN_PATH;
+  return (
+    self.isBlank === true || self.members.length === 0 || self.members.some(({ clientUrls }) => clientUrls.length === 0)
+  );
 }
 
 async function replyToJoin(body: string, auto: AutoHandlers): Promise<Reply> {

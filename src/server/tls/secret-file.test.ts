@@ -55,3 +55,54 @@ test("a missing or short secret is refused", () => {
   for (const text of ["", "\n", "short\n", `${SECRET}\nshort\n`])
     assert.throws(() => read(Buffer.from(text)), /secret must have a secret of at least 32 characters/);
 });
+
+const COMMENT = "# This file is managed by Ansible. Do not edit.";
+
+const acceptsMember = (called: ClusterSecret, caller: ClusterSecret): boolean =>
+  called.isProvenByMember(caller.proveAsMember(STATEMENT), STATEMENT);
+
+test("a comment admits a newcomer only if the file has no other secret", () => {
+  for (const lines of [
+    [COMMENT, SECRET],
+    [SECRET, `  ${COMMENT}`],
+    ["# short", COMMENT, SECRET],
+  ]) {
+    for (const [at, called] of tlsFilesOf(...lines)
+      .map(read)
+      .entries()) {
+      const savedAlike = (...others: string[]) => read(tlsFilesOf(...others)[at] ?? assert.fail());
+      for (const proof of savedAlike(COMMENT, NEXT).proveAsMember(STATEMENT))
+        assert.ok(!called.isProven(proof, STATEMENT));
+      assert.ok(!accepts(called, savedAlike(COMMENT)));
+      assert.ok(accepts(called, savedAlike(SECRET)) && acceptsMember(savedAlike(SECRET), called));
+    }
+  }
+  for (const alone of tlsFilesOf(`#${SECRET}`).map(read)) assert.ok(accepts(alone, alone));
+});
+
+test("members that shared only a comment still recognize each other, whichever is upgraded", () => {
+  for (const [at, file] of tlsFilesOf(COMMENT, SECRET).entries()) {
+    const [before, now] = [readAsBefore(file), read(tlsFilesOf(COMMENT, NEXT)[at] ?? assert.fail())];
+    assert.ok(acceptsMember(now, read(file)));
+    if (before !== undefined)
+      assert.ok(acceptsMember(now, before) && before.isProven(now.proveAsMember(STATEMENT)[0], STATEMENT));
+  }
+  // No release started with a short comment, so no member can depend on this file's comments.
+  assert.ok(!acceptsMember(read(Buffer.from(`#\n${COMMENT}\n${SECRET}`)), read(Buffer.from(COMMENT))));
+});
+
+test("errors and warnings name the line", () => {
+  const warningsOf = (text: string): string => {
+    const warnings: string[] = [];
+    secretIn(new Map([["s", Buffer.from(text)]]), { peerSecretFile: "s", allowsInsecurePeers: false }, (line) =>
+      warnings.push(line),
+    );
+    return warnings.join();
+  };
+  assert.throws(() => warningsOf(`# ours\n${SECRET}\n\nwrapped==`), /line 4 has only 9$/);
+  assert.throws(() => warningsOf("\n# to do"), /line 2 is only a comment$/);
+  assert.match(warningsOf(`${SECRET}\n${COMMENT}`), /line 2: a # comment admits no new member/);
+  assert.match(warningsOf(COMMENT), /line 1: .* is used as a secret/);
+  assert.match(warningsOf(`; ${COMMENT}\n${SECRET}`), /line 1: .* is used as a secret/);
+  assert.equal(warningsOf(`# ours\n${SECRET}\n${NEXT}`), "");
+});

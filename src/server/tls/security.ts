@@ -64,7 +64,7 @@ export class Security {
       peers: await openSide(await withSelfSigned(peers, config), log),
       secret: await openFiles("--peer-secret-file", {
         files: peerSecretFile === undefined ? [] : [peerSecretFile],
-        make: (files) => secretIn(files, config.security),
+        make: (files) => secretIn(files, config.security, (warning) => log.warn(warning)),
         log,
       }),
     };

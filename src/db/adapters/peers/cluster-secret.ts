@@ -8,6 +8,11 @@
 //   1 -> 2   HMAC(secret, "caller", hello, those bytes)                    1 knows it, too
 //
 // The HMAC covers the role. Otherwise one side could reflect the other's proof.
+//
+// Before 0.3, a comment in the secret's file was a secret, too. A running cluster may depend on that: its members sign
+// with their first line, and a comment may be all that they share. So members still accept such a comment from each
+// other, but it admits no newcomer. A member whose first line is a comment sends two proofs. Older members read only
+// the first, by the comment. The second, by the real secret, is for members whose file no longer has the comment.
 import { createHmac, randomBytes, timingSafeEqual } from "node:crypto";
 
 const RANDOM_BYTES = 32;
@@ -24,26 +29,50 @@ export interface ProofInput {
   readonly parts: readonly Uint8Array[];
 }
 
+/** The proofs that one side sends. One of them must hold. */
+export type Proofs = readonly [Uint8Array] | readonly [Uint8Array, Uint8Array];
+
+interface SecretOptions {
+  readonly isRequired: boolean;
+  /** The secrets that releases before 0.3 find in the same file, in their order, if it has comments. */
+  readonly legacy?: readonly string[];
+}
+
 export class ClusterSecret {
-  /** A `#` field, so that logging or inspecting this object can't reveal it. */
-  readonly #secrets: readonly string[];
+  /** These are `#` fields, so that logging or inspecting this object can't reveal them. */
+  readonly #secrets: readonly [string, ...string[]];
+  readonly #legacy: readonly string[];
   /** Peers without a proof are refused. */
   readonly isRequired: boolean;
 
   /** The first one is used for proofs, all are accepted: so the secret can be replaced while the members run. */
-  constructor(secrets: readonly [string, ...string[]], { isRequired }: { readonly isRequired: boolean }) {
+  constructor(secrets: readonly [string, ...string[]], { isRequired, legacy = [] }: SecretOptions) {
     this.#secrets = secrets;
+    this.#legacy = legacy;
     this.isRequired = isRequired;
   }
 
+  /** The proof by the real secret. A newcomer sends no other. */
   prove(statement: ProofInput): Buffer {
-    return hmac(this.#secrets[0] ?? "", statement);
+    return hmac(this.#secrets[0], statement);
   }
 
+  /** The proofs that a member sends. */
+  proveAsMember(statement: ProofInput): Proofs {
+    const [first = this.#secrets[0]] = this.#legacy;
+    return first === this.#secrets[0] ? [this.prove(statement)] : [hmac(first, statement), this.prove(statement)];
+  }
+
+  /** Whether the proof was made with a real secret, and so admits a newcomer. */
   isProven(proof: Uint8Array, statement: ProofInput): boolean {
-    return this.#secrets.some((secret) => {
+    return this.#secrets.some((secret) => isSame(proof, hmac(secret, statement)));
+  }
+
+  /** Whether the proofs suffice for a member, which may have made them with a comment. */
+  isProvenByMember(proofs: readonly Uint8Array[], statement: ProofInput): boolean {
+    return [...this.#secrets, ...this.#legacy].some((secret) => {
       const expected = hmac(secret, statement);
-      return proof.length === expected.length && timingSafeEqual(proof, expected);
+      return proofs.some((proof) => isSame(proof, expected));
     });
   }
 }
@@ -57,4 +86,8 @@ function hmac(secret: string, { role, parts }: ProofInput): Buffer {
   const bytes = createHmac("sha256", secret).update(`keelson ${role}\n`);
   for (const part of parts) bytes.update(`${part.length}\n`).update(part);
   return bytes.digest();
+}
+
+function isSame(proof: Uint8Array, expected: Uint8Array): boolean {
+  return proof.length === expected.length && timingSafeEqual(proof, expected);
 }

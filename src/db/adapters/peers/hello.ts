@@ -3,6 +3,7 @@
 import { ByteReader, type ByteWriter, printable } from "../../../base/index.ts";
 import type { NodeId } from "../../../raft/index.ts";
 import { NEWEST_VERSION } from "../../replica/index.ts";
+import type { Proofs } from "./cluster-secret.ts";
 
 /** The first bytes of every peer connection. They distinguish it from HTTP on the same port. */
 export const PREAMBLE = Buffer.from("KEELPEER");
@@ -59,7 +60,7 @@ export interface Opening {
 /** The called member's response to an Opening. It precedes the answer to the hello. */
 export interface Challenge {
   readonly random: Uint8Array;
-  readonly proof: Uint8Array;
+  readonly proofs: Proofs;
 }
 
 /**
@@ -112,31 +113,37 @@ export function readHello(body: Uint8Array): Hello | undefined {
   return { clusterId, ...ends, lane, ...versions, opening };
 }
 
-export function writeChallenge(writer: ByteWriter, { random, proof }: Challenge): void {
+export function writeChallenge(writer: ByteWriter, { random, proofs }: Challenge): void {
   writer.uint8(CHALLENGE);
   writer.bytes(random);
-  writer.bytes(proof);
+  for (const proof of proofs) writer.bytes(proof);
 }
 
 /** Undefined if the bytes aren't a challenge. */
 export function readChallenge(body: Uint8Array): Challenge | undefined {
   const reader = new ByteReader(body, "uint32");
   if (reader.uint8() !== CHALLENGE) return undefined;
-  const challenge = { random: reader.bytes(), proof: reader.bytes() };
+  const challenge = { random: reader.bytes(), proofs: proofsIn(reader) };
   return reader.wrong === undefined ? challenge : undefined;
 }
 
-export function writeProof(writer: ByteWriter, proof: Uint8Array): void {
+export function writeProof(writer: ByteWriter, ...proofs: Proofs): void {
   writer.uint8(PROOF);
-  writer.bytes(proof);
+  for (const proof of proofs) writer.bytes(proof);
 }
 
 /** Undefined if the bytes aren't a proof. */
-export function readProof(body: Uint8Array): Uint8Array | undefined {
+export function readProof(body: Uint8Array): Proofs | undefined {
   const reader = new ByteReader(body, "uint32");
   if (reader.uint8() !== PROOF) return undefined;
-  const proof = reader.bytes();
-  return reader.wrong === undefined ? proof : undefined;
+  const proofs = proofsIn(reader);
+  return reader.wrong === undefined ? proofs : undefined;
+}
+
+/** Releases before 0.3 never send a second proof, and ignore it. */
+function proofsIn(reader: ByteReader): Proofs {
+  const first = reader.bytes();
+  return reader.left > 0 ? [first, reader.bytes()] : [first];
 }
 
 export function writeHelloAnswer(writer: ByteWriter, answer: HelloAnswer): void {

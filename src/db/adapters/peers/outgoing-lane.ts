@@ -293,7 +293,7 @@ export class OutgoingLane {
     if (answer === undefined) return void socket.destroy(new Error(OTHER_SECRET));
     if (proof?.isProven === false)
       this.logOnce("warn", `peer ${this.options.to}: ${OTHER_SECRET}. It is accepted because of --peer-allow-insecure`);
-    socket.write(frameOf((bytes) => writeProof(bytes, answer)));
+    socket.write(frameOf((bytes) => writeProof(bytes, ...answer)));
   }
 
   /** Closes the connection and returns false if the peer is too old for the cluster. */

@@ -195,7 +195,7 @@ async function challenged({ url }: Member, random: Prng) {
   while (body === undefined) [body] = reader.push((await once(socket, "data"))[0]);
   const challenge = readChallenge(body);
   assert.ok(challenge !== undefined);
-  return { socket, closed, parts: [bodyOf(hello), challenge.random, new Uint8Array(0)], theirs: challenge.proof };
+  return { socket, closed, parts: [bodyOf(hello), challenge.random, new Uint8Array(0)], theirs: challenge.proofs[0] };
 }
 
 function helloFrame(opening: Opening | undefined, versionMax = NEWEST_VERSION): Buffer {

@@ -1,7 +1,7 @@
 // The two sides of the shared-secret handshake. cluster-secret.ts explains it.
 import type net from "node:net";
 import { TLSSocket } from "node:tls";
-import { type ClusterSecret, freshBytes } from "./cluster-secret.ts";
+import { type ClusterSecret, freshBytes, type Proofs } from "./cluster-secret.ts";
 import type { Challenge, Opening } from "./hello.ts";
 
 /**
@@ -38,10 +38,10 @@ export class InitiatorProof {
    * Returns the initiator's proof, or undefined if the responder had to prove that it knows the secret, and failed.
    * `hello` is the message as it was sent.
    */
-  answer({ random, proof }: Challenge, hello: Uint8Array): Uint8Array | undefined {
+  answer({ random, proofs }: Challenge, hello: Uint8Array): Proofs | undefined {
     const parts = [hello, random, channelOf(this.#socket, this.opening)];
-    this.#isProven = this.#secret.isProven(proof, { role: "called", parts });
-    return this.isUnverified ? undefined : this.#secret.prove({ role: "caller", parts });
+    this.#isProven = this.#secret.isProvenByMember(proofs, { role: "called", parts });
+    return this.isUnverified ? undefined : this.#secret.proveAsMember({ role: "caller", parts });
   }
 }
 
@@ -56,12 +56,12 @@ export class ResponderProof {
     const random = freshBytes();
     this.#secret = secret;
     this.#parts = [hello, random, channelOf(socket, opening)];
-    this.challenge = { random, proof: secret.prove({ role: "called", parts: this.#parts }) };
+    this.challenge = { random, proofs: secret.proveAsMember({ role: "called", parts: this.#parts }) };
   }
 
   /** Whether the initiator is accepted. */
-  accepts(proof: Uint8Array): boolean {
-    return !this.#secret.isRequired || this.#secret.isProven(proof, { role: "caller", parts: this.#parts });
+  accepts(proofs: Proofs): boolean {
+    return !this.#secret.isRequired || this.#secret.isProvenByMember(proofs, { role: "caller", parts: this.#parts });
   }
 }
 
