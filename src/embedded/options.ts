@@ -85,7 +85,7 @@ export function launchOf(unchecked: OpenOptions): Launch {
   };
   const { "listen-peer-urls": peerUrl = `unix://${home}/peer.sock`, ...cluster } = clusterFlags(options, given);
   for (const flag of Object.keys(given)) {
-    if (flag in own || OPTION_OF_FLAG.get(flag) === "cluster")
+    if (Object.hasOwn(own, flag) || OPTION_OF_FLAG.get(flag) === "cluster")
       throw invalid(`the flag ${flag} conflicts with the option ${OPTION_OF_FLAG.get(flag)}; set only the option`);
   }
   // If the program opens client ports, the member advertises only those.

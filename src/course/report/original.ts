@@ -1,5 +1,6 @@
 // The output of the course's own simulator, with the same names and order, because scripts depend on them.
 
+import { ownValue } from "../../base/index.ts";
 import type { TraceEvent } from "../../lab/trace/index.ts";
 import { type Paint, paintFor } from "../../platform/terminal/index.ts";
 import { escapeControls, logEventOf } from "../log/index.ts";
@@ -44,7 +45,7 @@ export function formatOriginalRun(run: RunResult, { colors }: TableOptions): str
 /** What `all` prints before the first config of a family: "Crash failure tests:" before crash-1. */
 export function formatOriginalHeading(config: string): string {
   const family = config.split("-")[0] ?? "";
-  return `${FAMILIES[family] ?? family} tests:`;
+  return `${ownValue(FAMILIES, family) ?? family} tests:`;
 }
 
 const FAMILIES: Readonly<Record<string, string>> = {

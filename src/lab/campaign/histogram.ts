@@ -1,5 +1,5 @@
 // Histograms of durations. They give quantiles of millions of runs from a few hundred counts, and can be merged and resumed.
-import { histogramQuantile } from "../../base/index.ts";
+import { histogramQuantile, ownValue } from "../../base/index.ts";
 
 /** Upper bounds of buckets in ms -> how many times fell into them. Plain JSON. */
 export type Histogram = Readonly<Record<string, number>>;
@@ -16,7 +16,7 @@ export function addTime(histogram: Histogram, ms: number): Histogram {
 /** All times of both. */
 export function addHistograms(one: Histogram, other: Histogram): Histogram {
   const sum: Record<string, number> = { ...one };
-  for (const [bucket, count] of Object.entries(other)) sum[bucket] = (sum[bucket] ?? 0) + count;
+  for (const [bucket, count] of Object.entries(other)) sum[bucket] = (ownValue(sum, bucket) ?? 0) + count;
   return sum;
 }
 

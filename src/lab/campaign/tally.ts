@@ -3,6 +3,7 @@
 // Runs finish in any order, and shards group them in any way. So one function adds up both, and it is associative and commutative:
 // counts are integers, the digest is a sum, and the failures that are kept are those of the lowest seeds. Only `busyMs` is inexact.
 import { createHash } from "node:crypto";
+import { ownValue } from "../../base/index.ts";
 import type { RunSample } from "../../course/distribution/index.ts";
 import { addHistograms, addTime, type Histogram } from "./histogram.ts";
 import type { SeedFailure, Task, TaskReport } from "./job.ts";
@@ -109,7 +110,9 @@ export function addTotals(one: Totals, other: Totals): Totals {
     runs: one.runs + other.runs,
     failing: one.failing + other.failing,
     failures: [...one.failures, ...other.failures].sort(bySeedAndConfig).slice(0, FAILURES_KEPT),
-    coverage: Object.fromEntries(names.map((name) => [name, (one.coverage[name] ?? 0) + (other.coverage[name] ?? 0)])),
+    coverage: Object.fromEntries(
+      names.map((name) => [name, (ownValue(one.coverage, name) ?? 0) + (ownValue(other.coverage, name) ?? 0)]),
+    ),
     virtualMs: one.virtualMs + other.virtualMs,
     ...least("leastSafetyMs", one, other),
     ...least("leastOperations", one, other),

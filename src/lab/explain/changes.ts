@@ -1,4 +1,6 @@
 // The changes that an event makes to a replica's state, in words.
+
+import { ownValue } from "../../base/index.ts";
 import type { ReplicaView, TraceEntry, TraceEvent, TraceNodeId } from "../trace/index.ts";
 import type { Recording } from "./recording/recording.ts";
 import { type Phrase, say, strong } from "./text/phrase.ts";
@@ -10,8 +12,8 @@ export function changesAt(recording: Recording, event: number): readonly Phrase[
   const replica = replicaOf(recording.event(event));
   if (replica === undefined) return [];
   const [first, last] = momentOf(recording, event, replica);
-  const before = first === 1 ? { status: "up" as const } : recording.stateAfter(first - 1).replicas[replica];
-  const after = recording.stateAfter(last).replicas[replica];
+  const before = first === 1 ? { status: "up" as const } : ownValue(recording.stateAfter(first - 1).replicas, replica);
+  const after = ownValue(recording.stateAfter(last).replicas, replica);
   if (after === undefined) return [];
   return [
     ...roleChanges(before ?? { status: "up" }, after),

@@ -1,4 +1,6 @@
 // The headline above a page's drawing: one sentence on the cluster's state, and one on its cause.
+
+import { ownValue } from "../../base/index.ts";
 import type { ReplicaView, RunView, TraceEntry, TraceNodeId } from "../trace/index.ts";
 import { actingLeader } from "./recording/acting-leader.ts";
 import { holdersOf } from "./recording/entries.ts";
@@ -50,7 +52,7 @@ class Moment {
   }
 
   replica(id: TraceNodeId): ReplicaView {
-    return this.view.replicas[id] ?? { status: "up" };
+    return ownValue(this.view.replicas, id) ?? { status: "up" };
   }
 
   withRole(role: ReplicaView["role"]): readonly TraceNodeId[] {

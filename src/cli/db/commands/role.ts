@@ -1,5 +1,6 @@
 // `keelson role`: manages roles and their permissions.
 import { Command, InvalidArgumentError } from "commander";
+import { ownValue } from "../../../base/index.ts";
 import { keyRange } from "../../../client/index.ts";
 import {
   Auth,
@@ -134,7 +135,7 @@ function rangeOf(key: string, end: string | undefined, flags: RangeFlags): Retur
 }
 
 function typeOf(text: string): Permission_Type {
-  const type = TYPES[text.toLowerCase()];
+  const type = ownValue(TYPES, text.toLowerCase());
   if (type === undefined) throw new InvalidArgumentError(`Allowed: ${Object.keys(TYPES).join(", ")}.`);
   return type;
 }

@@ -62,11 +62,11 @@ export class ShivizExporter implements Exporter {
 
   /** Advances the host's vector clock, after merging the clock `heard` of a received message. */
   #advance(host: string, heard: Clock = {}): Clock {
-    const before = this.#clocks.get(host) ?? {};
-    const clock: Record<string, number> = { ...before };
-    for (const [other, count] of Object.entries(heard)) clock[other] = Math.max(count, clock[other] ?? 0);
+    const counts = new Map(Object.entries(this.#clocks.get(host) ?? {}));
     const own = this.#named(host);
-    clock[own] = (before[own] ?? 0) + 1;
+    const before = counts.get(own) ?? 0;
+    for (const [other, count] of Object.entries(heard)) counts.set(other, Math.max(count, counts.get(other) ?? 0));
+    const clock = Object.fromEntries(counts.set(own, before + 1));
     this.#clocks.set(host, clock);
     return clock;
   }

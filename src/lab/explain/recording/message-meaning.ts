@@ -1,4 +1,6 @@
 // The meaning of a single message between replicas, read from the names of its type and fields. dialect.ts corrects it by behaviour.
+
+import { ownValue } from "../../../base/index.ts";
 import type { JsonValue, SendEvent } from "../../trace/index.ts";
 
 export type MessageKind = "pre-vote" | "vote" | "append" | "snapshot" | "handover" | "read" | "other";
@@ -66,7 +68,7 @@ export function numberIn(fields: MessageFields, name: RegExp): number | undefine
 /** One field at the top of a message's body. */
 export function fieldOf(body: JsonValue | undefined, name: string): JsonValue | undefined {
   const isObject = typeof body === "object" && body !== null && !Array.isArray(body);
-  return isObject ? (body as Readonly<Record<string, JsonValue>>)[name] : undefined;
+  return isObject ? ownValue(body as Readonly<Record<string, JsonValue>>, name) : undefined;
 }
 
 /** `voteGranted: true`, `rejected: false`, `status: "denied"`. Fields that disagree give none: one of them is unused. */

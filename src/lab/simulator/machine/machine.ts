@@ -1,5 +1,6 @@
 // A simulated machine: a clock, and a process that starts, pauses and crashes. Subclasses define the process.
 
+import { ownValue } from "../../../base/index.ts";
 import type { PeerMessage } from "../../../db/replica/index.ts";
 import type { Recovered } from "../../../db/wal/index.ts";
 import type { LogIndex, Membership } from "../../../raft/index.ts";
@@ -95,7 +96,7 @@ export abstract class SimulatedMachine<Running extends Process = Process> implem
     this.world = world;
     this.membership = membership;
     this.tickMs = world.settings.raft.tickMs ?? 1;
-    this.#clock = world.settings.clocks[id] ?? TRUE_CLOCK;
+    this.#clock = ownValue(world.settings.clocks, id) ?? TRUE_CLOCK;
     this.durable = nothingSynced(membership);
     const { invariants } = world;
     this.nodeListener = {
