@@ -111,12 +111,14 @@ type LookupOptions = Pick<TcpNetConnectOpts, "lookup" | "autoSelectFamilyAttempt
 /** Calls `connect` with options for net.connect or tls.connect. The lookup is cancelled when the socket closes. */
 export function withLookup<Connecting extends Socket>(connect: (options: LookupOptions) => Connecting): Connecting {
   const closed = new AbortController();
-  const lookup: LookupFunction = (host, { all }, done) => {
+  const lookup: LookupFunction = (host, { all, family }, done) => {
     RESOLVER.addressesOf(host, closed.signal).then(
       (addresses) => {
         const found = addresses.map((address) => ({ address, family: isIP(address) }));
+        // A connection from a given local address gets one attempt, and needs an address of that family.
+        const single = addresses.find((address) => isIP(address) === family) ?? addresses[0];
         if (all === true) done(null, found);
-        else done(null, addresses[0], isIP(addresses[0]));
+        else done(null, single, isIP(single));
       },
       (error: Error) => done(error, []),
     );

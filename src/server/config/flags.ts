@@ -112,6 +112,12 @@ export const FLAGS = {
     "make this member the only one of its cluster, with all its data; for a cluster that lost its majority for good",
   ),
   "strict-reconfig-check": booleanFlag("cluster", "true", "reject member changes that could lose the quorum"),
+  "feature-gates": flag(
+    "cluster",
+    textValue(),
+    "",
+    "SetMemberLocalAddr=true: connect to peers from the advertised IP address",
+  ),
   "max-learners": flag("cluster", integerValue({ from: 0, to: 1000 }), "1", "maximum number of learners"),
   "corrupt-check-time": durationFlag("cluster", "1m", {
     help: "interval at which the leader compares the members' data; 0: only when a member starts",

@@ -5,6 +5,7 @@ import type { JwtOptions } from "../../db/api/index.ts";
 import type { AutoCompaction, MemberConfig } from "../../db/member/index.ts";
 import { jwtOf } from "./auth-flags.ts";
 import { ServerConfigError } from "./config-error.ts";
+import { readFeatureGates } from "./feature-gates.ts";
 import { FLAG_NAMES, FLAGS, type FlagName, type FlagValues } from "./flags.ts";
 import { type GatheredSettings, quoted, type Setting } from "./setting.ts";
 import { gatherSettings } from "./sources.ts";
@@ -21,6 +22,8 @@ export interface ServerConfig extends Omit<MemberConfig, "memory" | "replicaLimi
   readonly listenClientUrls: readonly ParsedUrl[];
   readonly listenMetricsUrls: readonly ParsedUrl[];
   readonly initialAdvertisePeerUrls: readonly string[];
+  /** The source address of connections to peers. If it is undefined, the system chooses. */
+  readonly peerLocalAddress?: string | undefined;
   readonly initialCluster: readonly InitialMember[];
   readonly initialClusterState: "new" | "existing" | "auto";
   readonly forceNewCluster: boolean;
@@ -74,9 +77,10 @@ export function loadConfig(
   const values = parseValues(gathered);
   requireAgreement(values);
   const warnings = values["pre-vote"] ? [] : ["--pre-vote=false is ignored: elections always begin with a pre-vote"];
+  const gates = readFeatureGates(values["feature-gates"], values["initial-advertise-peer-urls"]);
   return {
-    config: configOf(values, gathered),
-    warnings: [...gathered.warnings, ...suspiciousValues(gathered.settings, values), ...warnings],
+    config: { ...configOf(values, gathered), peerLocalAddress: gates.peerLocalAddress },
+    warnings: [...gathered.warnings, ...suspiciousValues(gathered.settings, values), ...warnings, ...gates.warnings],
   };
 }
 

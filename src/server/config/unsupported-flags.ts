@@ -100,7 +100,6 @@ export const UNSUPPORTED_FLAGS: ReadonlyMap<string, UnsupportedFlag> = new Map<s
       "experimental-snapshot-catch-up-entries", // in etcd's files
     ],
     "the cluster has one version, and no downgrades": ["downgrade-check-time", "experimental-downgrade-check-time"],
-    "there are no feature gates": ["feature-gates"],
   }),
   ...allIgnored(ignoredSwitch, {
     [DISCOVERY]: ["discovery-insecure-transport", "discovery-insecure-skip-tls-verify"],

@@ -114,3 +114,19 @@ test("callers that don't finish their handshake keep no member out", async (t) =
   assert.match(await call(t, `https://${LOCALHOST}:${b.port}`, ["--peer-auto-tls"]), /^connected to peer b/);
   await first;
 });
+
+test("connections come from the local address, with and without TLS", async (t) => {
+  const { config } = loadConfig([`--data-dir=${temporaryDirectory()}`], {});
+  const security = await Security.open({ ...config, peerLocalAddress: "127.0.0.2" }, pino({ enabled: false }));
+  t.after(() => security.close());
+  await using server = net.createServer().listen(0, LOCALHOST);
+  await once(server, "listening");
+  const { port } = server.address() as net.AddressInfo;
+  for (const isSecure of [false, true]) {
+    const socket = security.peers.sockets.connect({ host: "localhost", port, isSecure }, () => {});
+    const [accepted] = await once(server, "connection");
+    const { remoteAddress } = accepted;
+    for (const end of [socket, accepted]) end.destroy();
+    assert.equal(remoteAddress, "127.0.0.2");
+  }
+});

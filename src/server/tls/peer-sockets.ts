@@ -1,5 +1,5 @@
 // Connections between members, with TLS for https:// URLs.
-import type net from "node:net";
+import net from "node:net";
 import { ListenError, type PeerSockets, rejectConnection, TCP_SOCKETS } from "../../db/adapters/index.ts";
 import type { SecureSockets } from "./secure-sockets.ts";
 
@@ -12,12 +12,14 @@ const BAD_CERTIFICATE = "remote error: tls: bad certificate";
 export interface PeerSocketsOptions {
   /** Callers without TLS are accepted on https:// URLs, too. */
   readonly allowsInsecure: boolean;
+  /** The IP address to connect from. By default the system chooses. */
+  readonly localAddress?: string | undefined;
 }
 
-export function peerSockets(tls: SecureSockets, { allowsInsecure }: PeerSocketsOptions): PeerSockets {
+export function peerSockets(tls: SecureSockets, { allowsInsecure, localAddress }: PeerSocketsOptions): PeerSockets {
+  const source = localAddress === undefined ? undefined : { localAddress, family: net.isIP(localAddress) };
   return {
-    connect: (address, ready) =>
-      address.isSecure === true ? tls.connect(address, ready) : TCP_SOCKETS.connect(address, ready),
+    connect: (address, ready) => (address.isSecure === true ? tls : TCP_SOCKETS).connect({ ...address, source }, ready),
     async listen(address, accepted) {
       if (address.isSecure !== true) return await TCP_SOCKETS.listen(address, accepted);
       const pending = new PendingHandshakes();

@@ -2,7 +2,7 @@
 import net from "node:net";
 import tls, { type TLSSocket } from "node:tls";
 import { assert } from "../../base/index.ts";
-import { TCP_OPTIONS } from "../../db/adapters/index.ts";
+import { type Address, TCP_OPTIONS } from "../../db/adapters/index.ts";
 import { withLookup } from "../../platform/dns/index.ts";
 import { hostsIn, opensslErrorOn, presentedOn } from "../../platform/pki/index.ts";
 import { callerProblem } from "./caller-address.ts";
@@ -87,14 +87,14 @@ export class SecureSockets {
   }
 
   /** Starts a connection; `ready` is called when bytes can be sent. Fails like a socket: "error", then "close". */
-  connect({ host, port }: { readonly host: string; readonly port: number }, ready: () => void): TLSSocket {
+  connect({ host, port, source }: Address, ready: () => void): TLSSocket {
     const { calling: secureContext, checksCalled } = this.#context;
     // The policy takes the place of Node's checks. It runs in the same turn as they would, before anything is sent.
     const unchecked = { rejectUnauthorized: false, checkServerIdentity: () => undefined };
     const servername = net.isIP(host) === 0 ? host : ""; // RFC 6066: names only
     // TLS must own the TCP socket. Around a given one, Node crashes when it tries a name's second address.
     const secured = withLookup((lookup) =>
-      tls.connect({ ...unchecked, secureContext, host, port, servername, ...lookup }),
+      tls.connect({ ...unchecked, secureContext, host, port, servername, ...source, ...lookup }),
     );
     const { noDelay, keepAlive, keepAliveInitialDelay } = TCP_OPTIONS; // tls.connect ignores them
     secured.once("connect", () => secured.setNoDelay(noDelay).setKeepAlive(keepAlive, keepAliveInitialDelay));

@@ -38,7 +38,7 @@ export class Security {
   readonly #warnings: ExpiryWarnings;
   readonly #hangUp = (): void => void this.reload();
 
-  private constructor(parts: SecurityParts, { security }: ServerConfig, log: Logger) {
+  private constructor(parts: SecurityParts, { security, peerLocalAddress }: ServerConfig, log: Logger) {
     const { clients, peers, secret } = parts;
     this.#parts = parts;
     this.clients = clients.sockets;
@@ -46,7 +46,10 @@ export class Security {
       log.warn({ host, reason }, "cannot ask a peer about the cluster"),
     );
     this.peers = {
-      sockets: peerSockets(peers.sockets, { allowsInsecure: security.allowsInsecurePeers }),
+      sockets: peerSockets(peers.sockets, {
+        allowsInsecure: security.allowsInsecurePeers,
+        localAddress: peerLocalAddress,
+      }),
       secret: () => secret.value,
       refused: (host, reason) => refusals.refused(host, reason),
     };

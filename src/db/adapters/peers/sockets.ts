@@ -17,6 +17,8 @@ export interface Address {
   readonly isSecure?: boolean;
   /** The file of a Unix socket; host and port are then empty and 0. */
   readonly socketFile?: string | undefined;
+  /** The IP address to connect from, and its family, 4 or 6. By default the system chooses. */
+  readonly source?: { readonly localAddress: string; readonly family: number } | undefined;
 }
 
 /** Opens and accepts connections. */
@@ -33,10 +35,10 @@ export class ListenError extends Error {
 }
 
 export const TCP_SOCKETS: PeerSockets = {
-  connect({ host, port, isSecure, socketFile }, ready) {
+  connect({ host, port, isSecure, socketFile, source }, ready) {
     if (isSecure === true) return new net.Socket().destroy(new Error("TLS is not configured"));
     if (socketFile !== undefined) return net.connect({ path: socketFile }, ready);
-    return withLookup((lookup) => net.connect({ host, port, ...lookup, ...TCP_OPTIONS }, ready));
+    return withLookup((lookup) => net.connect({ host, port, ...source, ...lookup, ...TCP_OPTIONS }, ready));
   },
   listen: ({ host, port, ipv6Only, socketFile }, accepted) =>
     new Promise((resolve, reject) => {
