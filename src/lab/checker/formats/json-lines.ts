@@ -174,7 +174,8 @@ export function cellValueOfJson(value: unknown): CellValue {
   }
   if (Array.isArray(value)) return value.map(cellValueOfJson);
   if (typeof value !== "object") return undefined;
-  return Object.entries(value)
-    .sort(([left], [right]) => (left < right ? -1 : 1))
-    .map(([key, held]) => [key, cellValueOfJson(held)]);
+  const pairs = Object.entries(value).sort(([left], [right]) => (left < right ? -1 : 1));
+  // A callback would triple the frames on the stack, which then overflows below the limit of depth.
+  for (const pair of pairs) pair[1] = cellValueOfJson(pair[1]);
+  return pairs;
 }
