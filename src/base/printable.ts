@@ -23,7 +23,9 @@ export function printableCopy<Value>(value: Value, escapeText = printableLines):
     if (typeof part === "string") return escapeText(part);
     if (Array.isArray(part)) return part.map(copy);
     if (typeof part !== "object" || part === null) return part;
-    return Object.fromEntries(Object.entries(part).map(([name, field]) => [escapeText(name), copy(field)]));
+    const fields: [string, unknown][] = [];
+    for (const [name, field] of Object.entries(part)) fields.push([escapeText(name), copy(field)]);
+    return Object.fromEntries(fields);
   };
   return copy(value) as Value;
 }

@@ -151,3 +151,9 @@ test("a huge file and an endless device are refused with the limit", async () =>
     assert.equal(status, 2, command);
   }
 });
+
+test("a trace may come from a pipe that is named as a file", async () => {
+  writeChanged(SMALL, (text) => text);
+  const { status, stderr } = await runProgram("sh", ["-c", 'cat "$1" | "$0" trace stats /dev/stdin', KEELSON, file]);
+  assert.equal(status, 0, stderr);
+});

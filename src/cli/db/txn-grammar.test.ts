@@ -114,5 +114,6 @@ test("an error names its line, and no line is dropped", () => {
   assert.match(refusal(read, '\nget a\ndel "a b'), /^line 3: del "a b: invalid syntax/);
   assert.match(refusal(read, "\nput a 1\n\n\nput a 2"), /^line 5: put a 2: the third empty line/);
   assert.equal(refusal(read, "\nput a 1\n\n\n\n \n"), "accepted");
+  assert.match(refusal(read, "\rget a\r\rget b"), /not with CR alone/);
   assert.match(refusal(read, "\n".repeat(100_000)), /at most 100000 lines/);
 });

@@ -56,7 +56,9 @@ export class TxnReader {
     try {
       this.#add(trimmed(line));
     } catch (error) {
-      throw error instanceof ConfigError ? new ConfigError(`line ${this.#lines}: ${error.message}`) : error;
+      if (!(error instanceof ConfigError)) throw error;
+      const advice = trimmed(line).includes("\r") ? "; end lines with LF or CRLF, not with CR alone" : "";
+      throw new ConfigError(`line ${this.#lines}: ${error.message}${advice}`);
     }
     return this.#part === PROMPTS.length;
   }

@@ -44,7 +44,8 @@ export async function* readTrace(
       yield parser.first(seek.runLine);
       parser.continueAt(seek);
     }
-    const start = seek?.offset ?? 0;
+    // A pipe fails if it is given a position, even 0.
+    const start = seek?.offset;
     yield* parser.parse(textPieces(handle.createReadStream({ start, highWaterMark: CHUNK_BYTES, autoClose: false })));
   } finally {
     await handle.close();

@@ -20,6 +20,8 @@ const inflate = promisify(gunzip);
 /** An index of some thousand keyframes fits; with a longer one the trace is read from its start. */
 const TAIL_BYTES = 512 * 1024;
 const HEAD_BYTES = 1024 * 1024;
+/** If the head or the tail unpacks to more, the trace is read from its start, in chunks. */
+const UNPACKED_BYTES_MAX = 64 * HEAD_BYTES;
 
 const GZIP_MAGIC = Buffer.from([0x1f, 0x8b, 0x08]);
 const KEYFRAME_BEGIN = Buffer.from('{"type":"keyframe"');
@@ -58,7 +60,7 @@ async function gzippedIndex(tail: Buffer): Promise<TraceIndex | undefined> {
     start = start === 0 ? -1 : tail.lastIndexOf(GZIP_MAGIC, start - 1)
   ) {
     try {
-      return indexIn((await inflate(tail.subarray(start))).toString("utf8"));
+      return indexIn((await inflate(tail.subarray(start), { maxOutputLength: UNPACKED_BYTES_MAX })).toString("utf8"));
     } catch {
       // These three bytes were part of something else.
     }
@@ -72,9 +74,10 @@ function indexIn(text: string): TraceIndex | undefined {
   return parsed.kind === "index" ? parsed.index : undefined;
 }
 
+/** Empty if the head is damaged or too large. Reading from the start then reports any damage. */
 async function unpackedStart(head: Buffer): Promise<Buffer> {
   // Z_SYNC_FLUSH returns partial output, although the member continues beyond this chunk.
-  return inflate(head, { finishFlush: 2 });
+  return inflate(head, { finishFlush: 2, maxOutputLength: UNPACKED_BYTES_MAX }).catch(() => Buffer.alloc(0));
 }
 
 function firstLine(bytes: Buffer): string | undefined {
