@@ -56,7 +56,9 @@ test("a shard resumes after kill -9, and the merge has each run once, in every f
 });
 
 test("a shard beyond the last run has a report without runs", async () => {
-  const { status, stdout } = await keelson("course simple-1 --seed 1 --shard 2/2 --report json=empty.json");
+  const { status, stdout } = await keelson(
+    "course simple-1 --replica true --seed 1 --shard 2/2 --report json=empty.json",
+  );
   assert.deepEqual([status, stdout], [0, "This shard has no runs: there are more shards than runs.\n"]);
   assert.deepEqual((JSON.parse(read("empty.json")) as JsonReport).runs, []);
 });
