@@ -59,11 +59,16 @@ export function encodeDeleteRequest(request: MessageInitShape<typeof DeleteRange
 }
 
 export function encodeTxnRequest(request: MessageInitShape<typeof TxnRequestSchema>): Uint8Array {
-  const parts = [
-    ...(request.compare ?? []).map((comparison) => [1, encodeCompare(comparison)] as const),
-    ...(request.success ?? []).map((operation) => [2, encodeOperation(operation)] as const),
-    ...(request.failure ?? []).map((operation) => [3, encodeOperation(operation)] as const),
-  ];
+  const parts = (request.compare ?? []).map((comparison): Field => [1, encodeCompare(comparison)]);
+  // Loops take less of the stack than callbacks, which must hold NESTING_MAX levels (limits.ts).
+  for (const operation of request.success ?? []) parts.push([2, encodeOperation(operation)]);
+  for (const operation of request.failure ?? []) parts.push([3, encodeOperation(operation)]);
+  return joined(parts);
+}
+
+type Field = readonly [number: number, message: Uint8Array];
+
+function joined(parts: readonly Field[]): Uint8Array {
   const bytes = parts.reduce((sum, [, part]) => sum + MessageWriter.nestedLength(part.length), 0);
   const writer = new MessageWriter(Buffer.allocUnsafe(bytes));
   for (const [field, part] of parts) writer.explicitBytes(field, part);

@@ -9,6 +9,7 @@ import type {
 import type { CallOptions, Connection } from "../connection/connection.ts";
 import { decodeDeleteResponse, decodePutResponse, decodeRangeResponse, decodeTxnResponse } from "./decode.ts";
 import { encodeDeleteRequest, encodePutRequest, encodeRangeRequest, encodeTxnRequest } from "./encode.ts";
+import { explainLimit } from "./limits.ts";
 import type { DeleteResult, GetResult, PutResult, TxnResult } from "./results.ts";
 
 type Call = Pick<CallOptions, "signal" | "timeoutMs">;
@@ -19,7 +20,12 @@ export async function put(
   call: Call,
 ): Promise<PutResult> {
   const options = { ...call, kind: "write", key: request.key } as const;
-  return decodePutResponse(await connection.request("/etcdserverpb.KV/Put", encodePutRequest(request), options));
+  const message = encodePutRequest(request);
+  try {
+    return decodePutResponse(await connection.request("/etcdserverpb.KV/Put", message, options));
+  } catch (error) {
+    throw explainLimit(error, message.length);
+  }
 }
 
 export async function range(
@@ -37,9 +43,12 @@ export async function deleteRange(
   call: Call,
 ): Promise<DeleteResult> {
   const options = { ...call, kind: "write", key: request.key } as const;
-  return decodeDeleteResponse(
-    await connection.request("/etcdserverpb.KV/DeleteRange", encodeDeleteRequest(request), options),
-  );
+  const message = encodeDeleteRequest(request);
+  try {
+    return decodeDeleteResponse(await connection.request("/etcdserverpb.KV/DeleteRange", message, options));
+  } catch (error) {
+    throw explainLimit(error, message.length);
+  }
 }
 
 export async function commitTxn(
@@ -47,5 +56,10 @@ export async function commitTxn(
   request: MessageInitShape<typeof TxnRequestSchema>,
   call: Call & Pick<CallOptions, "kind">,
 ): Promise<TxnResult> {
-  return decodeTxnResponse(await connection.request("/etcdserverpb.KV/Txn", encodeTxnRequest(request), call));
+  const message = encodeTxnRequest(request);
+  try {
+    return decodeTxnResponse(await connection.request("/etcdserverpb.KV/Txn", message, call));
+  } catch (error) {
+    throw explainLimit(error, message.length, request);
+  }
 }

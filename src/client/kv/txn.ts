@@ -24,6 +24,7 @@ import {
 import type { Cancellable, Connection } from "../connection/connection.ts";
 import { commitTxn } from "./index.ts";
 import { type Bytes, KEY_SELECTION, type KeySelection, keyRange, toBytes } from "./key-value.ts";
+import { checkNesting } from "./limits.ts";
 import {
   checkKeyOptions,
   DELETE_RULES,
@@ -161,18 +162,21 @@ export class Txn {
   async commit(options: Cancellable = {}): Promise<TxnResult> {
     const signal = signalOf("txn.commit", options);
     const request = toTxnRequest({ when: this.#when, do: this.#do, otherwise: this.#otherwise });
+    checkNesting(request);
     return commitTxn(this.#connection, request, { kind: kindOf(request), signal });
   }
 }
 
 /** @internal Whether a transaction can change anything. */
 export function kindOf(request: MessageInitShape<typeof TxnRequestSchema>): "read" | "write" {
-  const operations = [...(request.success ?? []), ...(request.failure ?? [])];
-  const reads = operations.every(({ request: one }) => {
-    if (one?.case === "requestTxn") return one.value !== undefined && kindOf(one.value) === "read";
-    return one?.case === "requestRange";
-  });
-  return reads ? "read" : "write";
+  for (const { request: one } of [...(request.success ?? []), ...(request.failure ?? [])]) {
+    const reads =
+      one?.case === "requestTxn"
+        ? one.value !== undefined && kindOf(one.value) === "read"
+        : one?.case === "requestRange";
+    if (!reads) return "write";
+  }
+  return "read";
 }
 
 export function toTxnRequest({ when, do: then, otherwise }: TxnParts): MessageInitShape<typeof TxnRequestSchema> {

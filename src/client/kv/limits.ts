@@ -1,0 +1,71 @@
+// The limits of a KV request. Members enforce most, but etcd's refusals name no numbers, so the client adds them.
+import type { MessageInitShape } from "@bufbuild/protobuf";
+import { RpcError } from "../../protocol/etcd/index.ts";
+import type { TxnRequestSchema } from "../../protocol/etcd/proto/index.ts";
+
+type TxnRequest = MessageInitShape<typeof TxnRequestSchema>;
+
+/** The levels of `op.txn` that fit on the stack. It is far above a member's default, because etcd's can be raised. */
+const NESTING_MAX = 2000;
+
+/** etcd's text. */
+export const TOO_MANY_OPERATIONS = "etcdserver: too many operations in txn request";
+const TOO_LARGE = /^(etcdserver: request is too large|grpc: received message larger than max)/;
+/** A member of Keelson stops decoding such a request, so it hasn't applied it. */
+const TOO_DEEP = /^grpc: error unmarshalling request: .*nested too deeply$/;
+
+/** Throws RpcError "invalid-argument" if the transaction is nested deeper than NESTING_MAX. */
+export function checkNesting(request: TxnRequest): void {
+  if (measure(request).levels <= NESTING_MAX) return;
+  throw nestedTooDeeply(`more than ${NESTING_MAX} levels, the most that the client sends`);
+}
+
+/** Adds the request's size and a remedy to a refusal that a limit has caused. Returns other errors as they are. */
+export function explainLimit(error: unknown, bytes: number, txn: TxnRequest = {}): unknown {
+  if (!(error instanceof RpcError)) return error;
+  if (TOO_DEEP.test(error.message)) return nestedTooDeeply(`${measure(txn).levels} levels`);
+  if (TOO_LARGE.test(error.message)) {
+    const limit = "the members' --max-request-bytes (default: 1572864)";
+    return withDetail(error, `it has ${bytes} bytes; write less at once, or raise ${limit}`);
+  }
+  if (error.message !== TOO_MANY_OPERATIONS) return error;
+  const { levels, operations } = measure(txn);
+  const size =
+    levels === 0
+      ? `its longest list of conditions or operations has ${operations}`
+      : `it counts as ${operations} with op.txn nested ${levels} deep`;
+  return withDetail(error, `${size}; split it, or raise the members' --max-txn-ops (default: 128)`);
+}
+
+/** Appends to an error's message, also where its stack repeats that. */
+export function withDetail(error: RpcError, detail: string): RpcError {
+  const { message, stack = "" } = error;
+  error.message = `${message}; ${detail}`;
+  error.stack = stack.replace(message, () => error.message);
+  return error;
+}
+
+function nestedTooDeeply(levels: string): RpcError {
+  const remedy = "flatten it: each level counts towards the members' --max-txn-ops (default: 128)";
+  const message = `${TOO_MANY_OPERATIONS}; op.txn is nested ${levels}; ${remedy}`;
+  return Object.assign(new RpcError("invalid-argument", message), { call: "Txn" });
+}
+
+/**
+ * The levels of nesting, and the operations as members count them: a transaction's longest list, plus that of each
+ * transaction around it. Doesn't recurse, and stops beyond NESTING_MAX.
+ */
+function measure(request: TxnRequest): { readonly levels: number; readonly operations: number } {
+  const most = { levels: 0, operations: 0 };
+  const pending = [{ txn: request, ...most }];
+  for (let next = pending.pop(); next !== undefined && most.levels <= NESTING_MAX; next = pending.pop()) {
+    const { compare = [], success = [], failure = [] } = next.txn;
+    const operations = next.operations + Math.max(compare.length, success.length, failure.length);
+    most.levels = Math.max(most.levels, next.levels);
+    most.operations = Math.max(most.operations, operations);
+    for (const { request: inner } of [...success, ...failure]) {
+      if (inner?.case === "requestTxn") pending.push({ txn: inner.value, levels: next.levels + 1, operations });
+    }
+  }
+  return most;
+}
