@@ -7,7 +7,8 @@ import { type Bytes, type Header, type KeyValue, toText } from "../kv/key-value.
 import { compare, op, Txn } from "../kv/txn.ts";
 import type { KeptLease } from "../lease.ts";
 import { Watcher } from "../watch/watch.ts";
-import { type Acquisition, acquire, type Contender, firstInQueue, type QueueEntry, queuePrefix } from "./wait-queue.ts";
+import { QueueKeys } from "./queue-keys.ts";
+import { type Acquisition, acquire, type Contender, firstInQueue, type QueueEntry } from "./wait-queue.ts";
 
 /** The leadership that a campaign has won, until it is resigned or lost. */
 export class Leadership implements AsyncDisposable {
@@ -66,6 +67,7 @@ export async function* observeLeader(
   connection: Connection,
   { name, signal }: { readonly name: Bytes; readonly signal: AbortSignal },
 ): AsyncGenerator<KeyValue, void, undefined> {
+  const keys = new QueueKeys(name);
   let hasRead = false;
   let seenRevision = 0;
   while (!signal.aborted) {
@@ -76,16 +78,18 @@ export async function* observeLeader(
         seenRevision = leader.modRevision;
         yield leader;
       }
-      const key = leader?.key ?? queuePrefix(name);
+      const key = leader?.key ?? keys.start;
       await using watcher = new Watcher(connection, key, {
-        prefix: leader === undefined,
+        rangeEnd: leader === undefined ? keys.rangeEnd : undefined,
         startRevision: header.revision + 1,
         signal,
       });
       for await (const { events } of watcher) {
-        const last = events.at(-1);
+        const puts = events.filter(({ type, kv }) => type === "put" && keys.isContender(kv));
+        const hasLeaderChanged = leader === undefined ? puts.length > 0 : puts.length < events.length;
+        if (hasLeaderChanged) break;
+        const last = puts.at(-1);
         if (last === undefined) continue;
-        if (leader === undefined || last.type === "delete") break;
         seenRevision = last.kv.modRevision;
         yield last.kv;
       }

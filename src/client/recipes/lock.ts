@@ -51,11 +51,14 @@ export class Lock implements Turn, AsyncDisposable {
   /** The same as `lost`, under the name that `once`, `elect` and `fetch` use. */
   readonly signal: AbortSignal;
   readonly #lease: KeptLease;
+  /** The key as bytes: a name need not be UTF-8. */
+  readonly #key: Uint8Array;
   readonly #released = new AbortController();
 
   private constructor(connection: Connection, lease: KeptLease, acquisition: Acquisition) {
     const { entry, header } = acquisition;
     this.#lease = lease;
+    this.#key = entry.key;
     this.key = toText(entry.key);
     this.revision = entry.revision;
     this.header = header;
@@ -89,7 +92,7 @@ export class Lock implements Turn, AsyncDisposable {
 
   /** A condition that is true while the lock is held: `client.txn().when(lock.held).do(...)` writes nothing after a loss. */
   get held(): Comparison {
-    return compare.createRevision(this.key, "=", this.revision);
+    return compare.createRevision(this.#key, "=", this.revision);
   }
 
   async release(options: Cancellable = {}): Promise<void> {
@@ -147,7 +150,8 @@ function holderValue({ holderName }: Connection): string {
 function parseHolder(value: string): Pick<LockHolder, "holder" | "since"> {
   try {
     const { holder, since } = JSON.parse(value);
-    return { holder: String(holder), since: new Date(since) };
+    const date = new Date(since ?? Number.NaN);
+    return { holder: holder?.toString(), since: Number.isNaN(date.getTime()) ? undefined : date };
   } catch {
     return { holder: undefined, since: undefined };
   }

@@ -7,7 +7,7 @@
 //     backup/4f   created at revision 12   watches backup/9c
 //
 // If the lease of 9c expires, 4f wakes, reads the queue again, and watches 1a. etcd's clients and its Lock and Election services use the
-// same keys, so programs in any language can share a queue.
+// same keys, so programs in any language can share a queue. Other keys under the prefix are ignored (queue-keys.ts).
 
 import { assert } from "../../base/index.ts";
 import { RpcError } from "../../protocol/etcd/index.ts";
@@ -15,23 +15,22 @@ import { LinkedAbort } from "../abort.ts";
 import type { Cancellable, Connection } from "../connection/connection.ts";
 import { CompactedError, isOutage } from "../errors.ts";
 import { commitTxn, range } from "../kv/index.ts";
-import { type Bytes, type Header, type KeyValue, toBytes } from "../kv/key-value.ts";
+import type { Bytes, Header, KeyValue } from "../kv/key-value.ts";
 import { toRangeRequest } from "../kv/options.ts";
+import type { GetResult } from "../kv/results.ts";
 import { compare, op, toTxnRequest } from "../kv/txn.ts";
 import type { KeptLease } from "../lease.ts";
 import { Watcher } from "../watch/watch.ts";
+import { QueueKeys } from "./queue-keys.ts";
+import { PAGE_KEYS, type QueueSource, readQueue, scanQueue } from "./queue-scan.ts";
 
 /** A contender's key under the queue's prefix. */
 export interface QueueEntry {
   readonly key: Uint8Array;
+  readonly lease: bigint;
   /** The revision that created the key. It grows from holder to holder, so it is a fencing token. */
   readonly revision: number;
   readonly header: Header;
-}
-
-/** `name/`, the prefix of the queue. */
-export function queuePrefix(name: Bytes): Uint8Array {
-  return Buffer.concat([toBytes(name), toBytes("/")]);
 }
 
 export interface Contender {
@@ -75,8 +74,9 @@ async function contend(
   const cancelCleanup = lease.revokeAtClose();
   let acquisition: Acquisition | undefined;
   try {
-    const { entry, place } = await enqueue(connection, { name, value, lease: lease.id, signal: ended });
-    const header = await waitUntilFirst(connection, { name, entry, signal: ended, waits }, place);
+    const source = { connection, keys: new QueueKeys(name), signal: ended };
+    const { entry, place, search } = await enqueue(source, value, lease.id);
+    const header = await waitUntilFirst({ ...source, entry, search, waits }, place);
     if (header !== undefined) acquisition = { entry, header };
     return acquisition;
   } catch (error) {
@@ -89,76 +89,121 @@ async function contend(
 
 /** The place of an entry in the queue, as of the header's revision. */
 interface Place {
-  /** The key just before it. Undefined: it is at the head. */
-  readonly ahead: Uint8Array | undefined;
+  /** The contender just before it. Undefined: it is at the head. */
+  readonly ahead: KeyValue | undefined;
+  /** Set by a scan: the entry and all contenders before it. No other can get ahead, so later reads need only these. */
+  readonly remaining?: readonly KeyValue[];
   readonly header: Header;
 }
 
-/** The newest two keys of a queue: an entry, and the one before it. */
-const LAST_TWO = { prefix: true, limit: 2, sortBy: "create", order: "descend" } as const;
+/** The cheapest way to find an entry's place, judging by the range's first page. Any of them gives the right place. */
+type Search = keyof typeof NEWEST | "scan";
 
-/** Creates the lease's key, or finds it if an earlier attempt did. That makes the write idempotent. A free lock needs no other call. */
+const NEWEST = {
+  "newest keys": { limit: PAGE_KEYS.first, keysOnly: true, sortBy: "create", order: "descend" },
+  /** For a member that omits the leases along with the values (queue-scan.ts). */
+  "newest pairs": { limit: 2, sortBy: "create", order: "descend" },
+} as const;
+
+/**
+ * Creates the lease's key, or finds it if an earlier attempt did. That makes the write idempotent. A free lock needs no
+ * other call, unless data fills the first page. The page isn't sorted: other writes wait while members apply this one.
+ */
 async function enqueue(
-  connection: Connection,
-  {
-    name,
-    value,
-    lease,
-    signal,
-  }: { readonly name: Bytes; readonly value: Bytes; readonly lease: bigint; readonly signal: AbortSignal },
-): Promise<{ readonly entry: QueueEntry; readonly place: Place | undefined }> {
-  const key = Buffer.concat([queuePrefix(name), toBytes(lease.toString(16))]);
+  { connection, keys, signal }: QueueSource,
+  value: Bytes,
+  lease: bigint,
+): Promise<{ readonly entry: QueueEntry; readonly place: Place | undefined; readonly search: Search }> {
+  const key = keys.keyOf(lease);
+  const reads = [
+    op.get(key, { keysOnly: true }),
+    op.get(keys.start, { rangeEnd: keys.rangeEnd, limit: PAGE_KEYS.first, keysOnly: true }),
+  ];
   const request = toTxnRequest({
     when: [compare.createRevision(key, "=", 0)],
-    do: [op.put(key, value, { lease }), op.get(queuePrefix(name), LAST_TWO)],
-    otherwise: [op.get(key)],
+    do: [op.put(key, value, { lease }), ...reads],
+    otherwise: reads,
   });
-  const { succeeded, header, responses } = await commitTxn(connection, request, { kind: "idempotent write", signal });
-  const read = responses.at(-1);
-  const [own, before] = read?.type === "get" ? read.kvs : [];
-  if (own === undefined) throw new RpcError("internal", "a transaction answered without its operation's answer");
-  const entry = { key, revision: own.createRevision, header };
-  return { entry, place: succeeded ? { ahead: before?.key, header } : undefined };
+  const { header, responses } = await commitTxn(connection, request, { kind: "idempotent write", signal });
+  const [read, page] = responses.filter((response) => response.type === "get");
+  const own = read?.kvs[0];
+  if (own === undefined || page === undefined)
+    throw new RpcError("internal", "a transaction answered without its operation's answer");
+  const entry = { key, lease, revision: own.createRevision, header };
+  const place = page.more ? undefined : placeAmong(keys, entry, { ...page, header });
+  const isMostlyData = page.more && page.kvs.filter((kv) => keys.isContender(kv)).length < page.kvs.length / 2;
+  return { entry, place, search: own.lease === 0n ? "newest pairs" : isMostlyData ? "scan" : "newest keys" };
 }
 
-interface Wait {
-  readonly name: Bytes;
+interface Wait extends QueueSource {
   readonly entry: QueueEntry;
+  readonly search: Search;
   readonly signal: AbortSignal;
   readonly waits: boolean;
 }
 
 /**
- * Waits until no key of the queue is older than `entry`. Without `waits`, resolves with undefined if one is. The entry stays in the queue
- * during an outage for as long as its lease lasts.
+ * Waits until no contender is older than `entry`. Without `waits`, resolves with undefined if one is. The entry
+ * stays in the queue during an outage for as long as its lease lasts.
  */
-async function waitUntilFirst(
-  connection: Connection,
-  wait: Wait,
-  first: Place | undefined,
-): Promise<Header | undefined> {
-  const { signal, waits } = wait;
+async function waitUntilFirst(wait: Wait, first: Place | undefined): Promise<Header | undefined> {
+  const { connection, signal, waits } = wait;
+  let remaining: Place["remaining"];
   for (let known = first; ; known = undefined) {
     signal.throwIfAborted();
     try {
-      const { ahead, header } = known ?? (await placeOf(connection, wait));
+      const place = known ?? (await placeOf(wait, remaining));
+      const { ahead, header } = place;
+      remaining = place.remaining ?? remaining;
       if (ahead === undefined) return header;
       if (!waits) return undefined;
-      await awaitDeletion(connection, { key: ahead, startRevision: header.revision + 1, signal });
+      await awaitDeparture(connection, ahead, { startRevision: header.revision + 1, signal });
     } catch (error) {
       if (!isOutage(error) || !waits) throw error;
     }
   }
 }
 
-/** Rejects with RpcError "not-found" if the entry's key is gone: later contenders no longer wait for it, and one of them may hold the lock. */
-async function placeOf(connection: Connection, { name, entry, signal }: Wait): Promise<Place> {
-  const request = toRangeRequest(queuePrefix(name), { ...LAST_TWO, maxCreateRevision: entry.revision });
-  const { kvs, header } = await range(connection, request, { signal });
-  const [own, before] = kvs;
-  if (own?.createRevision !== entry.revision)
-    throw new RpcError("not-found", "the lease ended while waiting for the turn");
-  return { ahead: before?.key, header };
+/** Rejects as `placeAmong` throws. */
+async function placeOf(wait: Wait, remaining: Place["remaining"]): Promise<Place> {
+  const { keys, entry } = wait;
+  const newest = await readNewest(wait, remaining);
+  const found = newest && placeAmong(keys, entry, newest);
+  if (found !== undefined) return found;
+  const { contenders, header } = await scanQueue(wait);
+  const place = placeAmong(keys, entry, { kvs: contenders, more: false, header });
+  assert(place !== undefined, "a whole queue shows the place of each entry");
+  return { ...place, remaining: contenders.filter(({ createRevision }) => createRevision <= entry.revision) };
+}
+
+/** Keys of a queue's range. With `more`, it has the newest up to an entry, and lacks older ones. */
+type Listing = Omit<GetResult, "count">;
+
+/** One read that is likely to show the entry's place. Undefined if there is none. */
+async function readNewest(wait: Wait, remaining: Place["remaining"]): Promise<Listing | undefined> {
+  const { connection, entry, search, signal } = wait;
+  if (remaining === undefined)
+    return search === "scan" ? undefined : readQueue(wait, { ...NEWEST[search], maxCreateRevision: entry.revision });
+  const reads = remaining.slice(-PAGE_KEYS.first).map(({ key }) => op.get(key));
+  const { responses, header } = await commitTxn(connection, toTxnRequest({ do: reads }), { kind: "read", signal });
+  const kvs = responses.flatMap((response) => (response.type === "get" ? response.kvs : []));
+  return { kvs, more: remaining.length > reads.length, header };
+}
+
+/**
+ * The place that a listing shows, if it does. Throws RpcError "not-found" if the entry's key is gone: later
+ * contenders no longer wait for it, and one of them may hold the lock.
+ */
+function placeAmong(keys: QueueKeys, entry: QueueEntry, { kvs, more, header }: Listing): Place | undefined {
+  const own = kvs.find(({ createRevision }) => createRevision === entry.revision);
+  if (own === undefined) throw new RpcError("not-found", "the lease ended while waiting for the turn");
+  const older = kvs.filter(({ key, createRevision }) => createRevision < entry.revision && keys.endsInId(key));
+  // Either the listing omits leases, or a put has detached the entry. Neither matters for an unchanged, lone entry.
+  if (!keys.isContender(own) && (older.length > 0 || own.version > 1)) return undefined;
+  const ahead = older
+    .sort((one, other) => other.createRevision - one.createRevision)
+    .find((kv) => keys.isContender(kv));
+  return ahead === undefined && more ? undefined : { ahead, header };
 }
 
 /** A key of the queue, if there is one, as of the header's revision. */
@@ -167,26 +212,39 @@ interface Found {
   readonly header: Header;
 }
 
-/** The key at the head of the queue. */
+/** The contender at the head of the queue, with its value. */
 export async function firstInQueue(connection: Connection, name: Bytes, { signal }: Cancellable): Promise<Found> {
-  const request = toRangeRequest(queuePrefix(name), { prefix: true, limit: 1, sortBy: "create", order: "ascend" });
-  const { kvs, header } = await range(connection, request, { signal });
-  return { kv: kvs[0], header };
+  const source = { connection, keys: new QueueKeys(name), signal };
+  const oldest = await readQueue(source, { limit: 1, sortBy: "create" });
+  const kv = oldest.kvs.find((one) => source.keys.isContender(one));
+  if (kv !== undefined || !oldest.more) return { kv, header: oldest.header };
+  const { contenders, header } = await scanQueue(source);
+  if (contenders[0] === undefined) return { kv: undefined, header };
+  try {
+    const request = toRangeRequest(contenders[0].key, { revision: header.revision });
+    return { kv: (await range(connection, request, { signal })).kvs[0], header };
+  } catch (error) {
+    if (!(error instanceof RpcError) || error.code !== "out-of-range") throw error;
+    return firstInQueue(connection, name, { signal });
+  }
 }
 
-/** Resolves when the key of an entry is gone. Waits through outages. Rejects if the watch or a read is refused, or with the signal's reason. */
+/**
+ * Resolves when an entry has left the queue. Waits through outages. Rejects if the watch or a read is refused, or with
+ * the signal's reason.
+ */
 export async function awaitRemoval(
   connection: Connection,
   acquisition: Acquisition,
   signal: AbortSignal,
 ): Promise<void> {
-  const { key, revision } = acquisition.entry;
+  const { key, lease, revision } = acquisition.entry;
   let { header } = acquisition;
   while (!signal.aborted) {
     try {
-      if (await awaitDeletion(connection, { key, startRevision: header.revision + 1, signal })) break;
+      if (await awaitDeparture(connection, { key, lease }, { startRevision: header.revision + 1, signal })) break;
       const read = await range(connection, toRangeRequest(key, {}), { signal });
-      if (read.kvs[0]?.createRevision !== revision) break;
+      if (read.kvs[0]?.createRevision !== revision || read.kvs[0].lease !== lease) break;
       header = read.header;
     } catch (error) {
       if (!isOutage(error)) throw error;
@@ -195,14 +253,20 @@ export async function awaitRemoval(
   signal.throwIfAborted();
 }
 
-/** Resolves with true when the key is deleted, and with false when a compaction hides whether it was. */
-async function awaitDeletion(
+/**
+ * Resolves with true when a contender's key is deleted, or a put detaches it from its lease, which makes it data.
+ * Resolves with false when a compaction hides whether that has happened.
+ */
+async function awaitDeparture(
   connection: Connection,
-  { key, startRevision, signal }: { readonly key: Bytes; readonly startRevision: number; readonly signal: AbortSignal },
+  { key, lease }: Pick<KeyValue, "key" | "lease">,
+  { startRevision, signal }: { readonly startRevision: number; readonly signal: AbortSignal },
 ): Promise<boolean> {
-  await using watcher = new Watcher(connection, key, { startRevision, without: "puts", signal });
+  await using watcher = new Watcher(connection, key, { startRevision, signal });
   try {
-    for await (const { events } of watcher) if (events.length > 0) return true;
+    for await (const { events } of watcher) {
+      if (events.some(({ type, kv }) => type === "delete" || kv.lease !== lease)) return true;
+    }
   } catch (error) {
     if (!(error instanceof CompactedError)) throw error;
   }

@@ -5,7 +5,9 @@ import { setTimeout as delay } from "node:timers/promises";
 import { compare, op, RpcError } from "../../../src/client/index.ts";
 import { eventually } from "../../support/eventually.ts";
 import { portableElectTests } from "./elect.ts";
+import { portableLimitTests } from "./limits.ts";
 import { portableLiveTests } from "./live.ts";
+import { portableLockNameTests } from "./lock-names.ts";
 import { portableOnceTests } from "./once.ts";
 import type { Backend } from "./testbed.ts";
 
@@ -133,6 +135,8 @@ export function portableTests(start: () => Promise<Backend>): void {
     assert.equal(changes.at(-1)?.length, 5, "the events of one revision come together");
   });
 
+  portableLimitTests(start);
+  portableLockNameTests(start);
   portableOnceTests(start);
   portableElectTests(start);
   portableLiveTests(start);

@@ -58,7 +58,7 @@ test("an observer gets the leader of a restored cluster, though its revision is 
       const [value, modRevision] = isRestored ? ["new", 4n] : ["old", 25n];
       return {
         header: { revision: 25n },
-        kvs: [{ key: Buffer.from("name/1"), value: Buffer.from(value), modRevision }],
+        kvs: [{ key: Buffer.from("name/1"), value: Buffer.from(value), modRevision, lease: 1n }],
       };
     },
   });

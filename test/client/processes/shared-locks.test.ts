@@ -1,0 +1,88 @@
+// Our locks exclude those of other clients, and theirs ours, with data between the contenders.
+import assert from "node:assert/strict";
+import path from "node:path";
+import { after, before, describe, test } from "node:test";
+import { Etcd3 } from "etcd3";
+import { Client, op } from "../../../src/client/index.ts";
+import { checkOut, skipWithout as skipWithoutRelease } from "../../releases/releases.ts";
+import { Cluster } from "../../support/cluster/cluster.ts";
+import { PRODUCTS } from "../../support/cluster/member-process.ts";
+import { eventually } from "../../support/eventually.ts";
+import { RunningProgram, runKeelson } from "../../support/run-program.ts";
+import { skipWithout } from "../../support/system-programs.ts";
+
+/** etcd3 puts its elections under this prefix. */
+const NAME = "election/shared";
+/** The last release that took every key under the name for a contender. */
+const RELEASE = "59485f49";
+
+/** Each waits for the lock, and resolves with the function that releases it. */
+const RIVALS = [
+  { name: "etcdctl lock", skip: skipWithout("etcdctl"), acquire: byEtcdctl },
+  { name: "an election of etcd3", skip: false, acquire: byEtcd3 },
+  { name: `the client of ${RELEASE}`, skip: skipWithoutRelease(RELEASE), acquire: byRelease },
+];
+
+let released: Promise<{ readonly Client: typeof Client }> | undefined;
+
+for (const product of PRODUCTS) {
+  describe(`shared locks on ${product}`, { skip: product === "etcd" && skipWithout("etcd") }, () => {
+    let cluster: Cluster;
+    before(async () => {
+      cluster = await Cluster.start({ product, size: 1 });
+    });
+    after(() => cluster?.stop());
+
+    for (const { name, skip, acquire } of RIVALS) {
+      test(`${name} waits for our lock, and ours for it`, { skip }, async () => {
+        await using client = new Client({ endpoints: cluster.endpoints });
+        const awaitKeys = (count: number) =>
+          eventually(
+            `${count} keys exist`,
+            async () => (await client.get(`${NAME}/`, { prefix: true })).count === count,
+          );
+        await client.delete(NAME, { prefix: true });
+        const log: string[] = [];
+        const first = await client.lock(NAME);
+        const theirs = acquire(cluster).finally(() => log.push("they hold"));
+        await awaitKeys(2);
+        await client.txn({ do: Array.from({ length: 100 }, (_, at) => op.put(`${NAME}/0${at}`, "data")) }).commit();
+        const last = client.lock(NAME, () => log.push("we hold"));
+        await awaitKeys(103);
+        log.push("we release");
+        await first.release();
+        const release = await theirs;
+        assert.equal((await client.lockHolder(NAME))?.revision, first.revision + 1);
+        log.push("they release");
+        await Promise.all([release(), last]);
+        assert.deepEqual(log, ["we release", "they hold", "they release", "we hold"]);
+      });
+    }
+
+    test("keelson lock doesn't wait for data", async () => {
+      await using client = new Client({ endpoints: cluster.endpoints });
+      await client.put("users/1/address", "data");
+      const { stdout } = await runKeelson(["lock", "--endpoints", cluster.endpoints, "users/1", "echo", "held"]);
+      assert.equal(stdout, "held\n");
+    });
+  });
+}
+
+async function byEtcdctl({ endpoints }: Cluster): Promise<() => Promise<unknown>> {
+  const program = new RunningProgram("etcdctl", ["--endpoints", endpoints, "lock", NAME]);
+  await program.prints(NAME);
+  return () => program.stop("SIGINT");
+}
+
+async function byEtcd3({ clientUrls }: Cluster): Promise<() => Promise<unknown>> {
+  const client = new Etcd3({ hosts: [...clientUrls] });
+  const campaign = await client.election(path.basename(NAME)).campaign("value").wait();
+  return () => campaign.resign().finally(() => client.close());
+}
+
+async function byRelease({ endpoints }: Cluster): Promise<() => Promise<unknown>> {
+  released ??= import(path.join(checkOut(RELEASE), "src", "client", "index.ts"));
+  const client = new (await released).Client({ endpoints });
+  const lock = await client.lock(NAME);
+  return () => lock.release().finally(() => client.close());
+}
