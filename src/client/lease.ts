@@ -137,11 +137,12 @@ async function renewOnce(
   using slot = await connection.limiters.renewals.acquire({ deadlineMs: expiresMs, signals });
   if (slot === undefined || signals.some(({ aborted }) => aborted)) return undefined;
   const askedMs = performance.now();
+  const token = connection.token();
   try {
     const response = await within(renewLease(connection, id, { timeoutMs }), { timeMs: expiresMs, signals });
     return response && { response, askedMs };
   } catch (error) {
-    connection.refusesToken(error); // the next attempt signs in again
+    connection.refusesToken(error, token); // the next attempt signs in again
     if (error instanceof RpcError && error.code !== "not-found") return undefined;
     throw error;
   }
@@ -183,7 +184,7 @@ export async function requestLease(
   connection: Connection,
   { ttlSeconds, id: chosen = 0n, ...call }: GrantOptions,
 ): Promise<RenewedLease> {
-  const id = chosen === 0n ? randomId() : chosen;
+  const id = chosen === 0n ? randomLeaseId() : chosen;
   const askedMs = performance.now();
   const request = { TTL: BigInt(ttlSeconds), ID: id };
   try {
@@ -201,7 +202,7 @@ export async function requestLease(
 }
 
 /** Positive, like the ids that servers choose. */
-function randomId(): bigint {
+export function randomLeaseId(): bigint {
   const [random = 0n] = crypto.getRandomValues(new BigUint64Array(1));
   return (random >> 1n) | 1n;
 }
@@ -252,7 +253,8 @@ export class KeptLease implements AsyncDisposable {
     const signal = signalOf("lease.revoke", options);
     this.close();
     this.#expiry.release();
-    await revokeLease(this.#connection, this.id, { signal });
+    const cancelCleanup = this.revokeAtClose(); // closing the client ends the call in flight
+    await revokeLease(this.#connection, this.id, { signal }).finally(cancelCleanup);
   }
 
   /** Stops renewing. The lease expires after its TTL. */

@@ -88,13 +88,14 @@ export class MaintenanceCalls {
 
   async *#snapshot(signal: AbortSignal | undefined): AsyncGenerator<SnapshotResponse, void, undefined> {
     let hasBegun = false;
+    const token = this.#connection.token();
     try {
       for await (const response of this.#snapshotOnce(signal)) {
         hasBegun = true;
         yield response;
       }
     } catch (error) {
-      if (!this.#connection.refusesToken(error) || hasBegun) throw error;
+      if (!this.#connection.refusesToken(error, token) || hasBegun) throw error;
       yield* this.#snapshotOnce(signal); // with a new token
     }
   }

@@ -54,7 +54,7 @@ test("each kind of break is found in today's declarations", () => {
     ["readonly owesAnswer?: boolean | undefined;", "", "keelson Connection.duplex(parameter 2).owesAnswer is gone"],
     ["readValue(text: string)", "readValue()", "keelson/checker readValue(parameter 1) is gone"],
     ["readHistory(text: string", "readHistory(text: string, more: 1", "keelson/checker readHistory has another type"],
-    ["refusesToken(error: unknown)", "refusesToken(error: Error)", "keelson Connection.refusesToken has another type"],
+    ["refusesToken(error: unknown", "refusesToken(error: Error", "keelson Connection.refusesToken has another type"],
     ["(compactRevision: number,", "(compactRevision: 1,", "keelson CompactedError.new has another type"],
     ["readonly mustSync: boolean", "readonly mustSync?: boolean", "keelson/raft Ready.mustSync has another type"],
     ["readonly withOrders?:", "readonly withOrders:", "keelson/checker CheckRequest.withOrders is newly required"],

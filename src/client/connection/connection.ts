@@ -30,7 +30,7 @@ import { dialerNetwork, type Network, tcpNetwork } from "./network.ts";
 import { type CleanupRequest, PickFirst } from "./pick-first.ts";
 import { openStream, type Request, sendWithRetries } from "./request.ts";
 import { headersOf } from "./request-headers.ts";
-import { type Credentials, SignIn } from "./sign-in.ts";
+import { type Credentials, SignIn, type Token } from "./sign-in.ts";
 
 export interface Cancellable {
   /** Cancels the call. A read then rejects with "cancelled"; a write that was already sent rejects with IndeterminateError. */
@@ -99,7 +99,7 @@ export class Connection {
   readonly #streamFailures = new SpreadQueue();
   readonly #signIn: SignIn | undefined;
   readonly #end = new AbortController();
-  readonly #cleanups = new Set<CleanupRequest>();
+  readonly #cleanups = new Set<() => CleanupRequest>();
   readonly #versions = new WeakMap<StreamLink["channel"], Promise<string | undefined>>();
 
   /** Throws EndpointError for an invalid endpoint, and TlsOptionsError for unusable certificates. Connects with the first call. */
@@ -123,9 +123,17 @@ export class Connection {
     this.#bypass = new PickFirst(dialing);
   }
 
-  /** @internal Whether the error says that the token is invalid. If so, the next call signs in again. */
-  refusesToken(error: unknown): boolean {
-    return this.#signIn?.refuses(error) === true;
+  /** @internal The token of a stream that is opened now. Undefined without credentials. */
+  token(): Token | undefined {
+    return this.#signIn?.current();
+  }
+
+  /**
+   * @internal Whether the error says that `token` is invalid. If so, the next call signs in again, unless another has
+   * done so already. Default: the current token.
+   */
+  refusesToken(error: unknown, token?: Token): boolean {
+    return this.#signIn?.refuses(error, token) === true;
   }
 
   /** Aborted by `close()`. After a failure, the reason is an RpcError. */
@@ -136,7 +144,8 @@ export class Connection {
   /** Ends all pending calls. Writes that were sent reject with IndeterminateError, all others with "cancelled". */
   close(): void {
     this.#end.abort();
-    this.#members.close([...this.#cleanups]);
+    this.#members.close(Array.from(this.#cleanups, (encode) => encode()));
+    this.#cleanups.clear();
     this.#bypass.close([]);
   }
 
@@ -151,7 +160,11 @@ export class Connection {
    * Returns the function that unregisters it.
    */
   atClose<I extends DescMessage>(method: DescMethodUnary<I, DescMessage>, request: MessageInitShape<I>): () => void {
-    const cleanup = { path: pathOf(method), message: toBinary(method.input, create(method.input, request)) };
+    const cleanup = (): CleanupRequest => ({
+      path: pathOf(method),
+      message: toBinary(method.input, create(method.input, request)),
+      metadata: this.#signIn?.lastMetadata,
+    });
     this.#cleanups.add(cleanup);
     return () => void this.#cleanups.delete(cleanup);
   }
@@ -186,8 +199,7 @@ export class Connection {
     try {
       return await (this.#signIn?.withToken(options, call) ?? call(options.metadata));
     } catch (error) {
-      if (error instanceof RpcError) error.call = nameOf(path, options.key);
-      throw error;
+      throw error instanceof RpcError ? namedAfter(error, nameOf(path, options.key)) : error;
     }
   }
 
@@ -232,6 +244,7 @@ export class Connection {
 
   async #askVersion(link: StreamLink): Promise<string | undefined> {
     const { status } = Maintenance.method;
+    const token = this.token();
     const metadata = await this.#signIn?.metadata({});
     const request = this.#requestOf(pathOf(status), new Uint8Array(0), {
       kind: "read",
@@ -248,7 +261,7 @@ export class Connection {
     if (outcome === undefined) return undefined;
     if (outcome instanceof Uint8Array) return fromBinary(status.output, outcome).version;
     const refusal = rpcErrorOf(outcome);
-    this.refusesToken(refusal);
+    this.refusesToken(refusal, token);
     return refusal.code === "permission-denied" ? DENYING_VERSION : undefined;
   }
 
@@ -320,6 +333,13 @@ function checkRequest(method: DescMethodUnary, request: object): void {
 /** gRPC's name of a method. */
 function pathOf(method: { readonly name: string; readonly parent: { readonly typeName: string } }): string {
   return `/${method.parent.typeName}/${method.name}`;
+}
+
+/** Sets `call`. Calls that wait for one sign-in or connection fail with one error, so all but the first get a copy. */
+function namedAfter(error: RpcError, call: string): RpcError {
+  if (error.call === undefined) return Object.assign(error, { call });
+  const copy = Object.assign(new RpcError(error.code, error.message), error, { call });
+  return Object.setPrototypeOf(copy, Object.getPrototypeOf(error));
 }
 
 /** `Put "greeting"`. */

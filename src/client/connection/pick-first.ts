@@ -34,6 +34,7 @@ export interface CleanupRequest {
   /** "/package.Service/Method". */
   readonly path: string;
   readonly message: Uint8Array;
+  readonly metadata: Readonly<Record<string, string>> | undefined;
 }
 
 export class PickFirst {
@@ -96,8 +97,12 @@ export class PickFirst {
   close(cleanups: readonly CleanupRequest[]): void {
     let unsent = cleanups;
     for (const { channel, endpoint } of this.#links) {
-      const headersFor = (path: string) => headersOf({ path, endpoint, requireLeader: false });
-      const sent = channel.finish(unsent.map(({ path, message }) => ({ headers: headersFor(path), message })));
+      const sent = channel.finish(
+        unsent.map(({ message, ...call }) => ({
+          headers: headersOf({ ...call, endpoint, requireLeader: false }),
+          message,
+        })),
+      );
       unsent = unsent.slice(sent);
     }
     for (const channel of this.#left) channel.finish([]);

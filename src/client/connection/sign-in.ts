@@ -12,6 +12,9 @@ export interface Credentials {
   readonly password: string;
 }
 
+/** The outcome of one sign-in. Resolves with undefined if authentication is off. */
+export type Token = Promise<string | undefined>;
+
 type Metadata = Readonly<Record<string, string>> | undefined;
 
 interface CallContext {
@@ -32,10 +35,10 @@ const DENIED = "etcdserver: permission denied";
 
 export class SignIn {
   readonly #authenticate: () => Promise<string>;
-  /** Resolves with undefined if authentication is off. */
-  #token: Promise<string | undefined> | undefined;
+  #token: Token | undefined;
   /** The last sign-in that found authentication off. */
-  #absentToken: Promise<string | undefined> | undefined;
+  #absentToken: Token | undefined;
+  #lastMetadata: Metadata;
 
   constructor(authenticate: () => Promise<string>) {
     this.#authenticate = authenticate;
@@ -46,7 +49,7 @@ export class SignIn {
     context: CallContext,
     call: (metadata: Metadata, earlier?: IndeterminateError) => Promise<Answer>,
   ): Promise<Answer> {
-    const token = this.#current();
+    const token = this.current();
     try {
       return await call(await addToken(context, token));
     } catch (error) {
@@ -59,7 +62,7 @@ export class SignIn {
 
   /** The metadata with a token, for a stream. */
   metadata(context: CallContext): Promise<Metadata> {
-    return addToken(context, this.#current());
+    return addToken(context, this.current());
   }
 
   /** Whether the error says that `token` is invalid. If so, it is dropped, unless another call has replaced it already. */
@@ -71,20 +74,32 @@ export class SignIn {
     return true;
   }
 
-  #current(): Promise<string | undefined> {
-    this.#token ??= this.#authenticate().catch((error: unknown) => {
+  /** The metadata with the last token received, for requests that can't wait for a sign-in. */
+  get lastMetadata(): Metadata {
+    return this.#lastMetadata;
+  }
+
+  /** The token of calls that begin now. Signs in if there is none. */
+  current(): Token {
+    if (this.#token !== undefined) return this.#token;
+    const token: Token = this.#authenticate().catch((error: unknown) => {
       if (error instanceof RpcError && error.message === NOT_ENABLED) {
-        this.#absentToken = this.#token;
+        this.#absentToken = token;
         return undefined;
       }
-      this.#token = undefined;
+      if (this.#token === token) this.#token = undefined;
       throw error;
     });
-    return this.#token;
+    const remember = (text: string | undefined): void => {
+      this.#lastMetadata = text === undefined ? undefined : { token: text };
+    };
+    token.then(remember, () => undefined); // the calls that wait for it report the error
+    this.#token = token;
+    return token;
   }
 }
 
-async function addToken({ metadata, signal }: CallContext, pending: Promise<string | undefined>): Promise<Metadata> {
+async function addToken({ metadata, signal }: CallContext, pending: Token): Promise<Metadata> {
   const token = await (signal ? within(pending, { timeMs: Number.POSITIVE_INFINITY, signals: [signal] }) : pending);
   return token === undefined ? metadata : { ...metadata, token };
 }

@@ -2,10 +2,15 @@
 //
 // All reads of an attempt use one revision, and writes are buffered. The commit is one Txn, on the condition that no key that was read has
 // changed. If one has, the function runs again.
+//
+// Calls may overlap, as in `Promise.all([tx.get("a"), tx.get("b")])`. The first read's answer chooses the revision,
+// so the others wait for it, and are then sent together. Each call sees the writes that were made before it began.
 import { RpcError } from "../../protocol/etcd/index.ts";
 import { checkLeniently, type Identified } from "../arguments.ts";
 import type { Cancellable } from "../connection/connection.ts";
+import { isOutage } from "../errors.ts";
 import { type Bytes, type KeyValue, toBytes, toMapKey, toText } from "../kv/key-value.ts";
+import { TOO_MANY_OPERATIONS, withDetail } from "../kv/limits.ts";
 import { checkKeyOptions, PUT_RULES, refuseTtl } from "../kv/options.ts";
 import { compare, type Operation, op } from "../kv/txn.ts";
 import { performance } from "../real-time.ts";
@@ -18,7 +23,7 @@ export interface Transaction {
   get(key: Bytes): Promise<Uint8Array | undefined>;
   /** The same as text. */
   getText(key: Bytes): Promise<string | undefined>;
-  /** Buffered until the function returns. */
+  /** Buffered until the function returns. A later write is not applied, and causes a process warning. */
   put(key: Bytes, value: Bytes, options?: { readonly lease?: bigint | undefined }): void;
   delete(key: Bytes): void;
 }
@@ -41,28 +46,54 @@ export async function transaction<T>(
     const beganMs = performance.now();
     const attempt = new Attempt(client, signal);
     try {
-      const result = await action(attempt);
+      const result = await attempt.run(action);
       if (await attempt.commit()) return result;
     } catch (error) {
-      if (!isCompacted(error)) throw error; // its revision was compacted: retry as after a conflict
+      if (!attempt.isCompacted) throw error;
     }
     await backOff(client, { conflicts, beganMs, signal });
   }
+}
+
+interface BufferedWrite {
+  /** Undefined: a deletion. */
+  readonly value: Uint8Array | undefined;
+  readonly operation: Operation;
 }
 
 /** One run of the function. */
 class Attempt implements ClientTransaction {
   readonly #client: KvClient;
   readonly #signal: AbortSignal | undefined;
-  /** Both by `toMapKey`. */
+  /** All three by `toMapKey`. A key is read once: it moves from `#pending` to `#reads`, unless its read fails. */
+  readonly #pending = new Map<string, Promise<KeyValue | undefined>>();
   readonly #reads = new Map<string, { readonly key: Uint8Array; readonly kv: KeyValue | undefined }>();
-  readonly #writes = new Map<string, { readonly value: Uint8Array | undefined; readonly operation: Operation }>();
+  readonly #writes = new Map<string, BufferedWrite>();
   /** The revision of the first read, at which all others are made. */
   #revision = 0;
+  /** The read that chooses the revision, while it is in flight. */
+  #firstRead: Promise<unknown> | undefined;
+  #isCompacted = false;
+  #isFinished = false;
+  #hasWarned = false;
 
   constructor(client: KvClient, signal: AbortSignal | undefined) {
     this.#client = client;
     this.#signal = signal;
+  }
+
+  /** Whether a compaction has failed a read. The attempt is then void, even if the function has caught the error. */
+  get isCompacted(): boolean {
+    return this.#isCompacted;
+  }
+
+  /** Runs the function. No write is accepted afterwards. */
+  async run<T>(action: (tx: ClientTransaction) => Promise<T> | T): Promise<T> {
+    try {
+      return await action(this);
+    } finally {
+      this.#isFinished = true;
+    }
   }
 
   /** Options are only taken to warn of them: `prefix` must not go unnoticed. */
@@ -84,34 +115,78 @@ class Attempt implements ClientTransaction {
     refuseTtl("tx.put", options);
     checkLeniently("tx.put", options, { lease: PUT_RULES.lease });
     const { lease } = options;
-    this.#writes.set(toMapKey(key), { value: toBytes(value, "value"), operation: op.put(key, value, { lease }) });
+    this.#write("tx.put", key, { value: toBytes(value, "value"), operation: op.put(key, value, { lease }) });
   }
 
   delete(key: Bytes, options = {}): void {
     checkKeyOptions("tx.delete", options, {});
-    this.#writes.set(toMapKey(key), { value: undefined, operation: op.delete(key) });
+    this.#write("tx.delete", key, { value: undefined, operation: op.delete(key) });
   }
 
-  /** False if a key that was read has changed. */
+  /** False if a key that was read has changed, or the revision was compacted. */
   async commit(): Promise<boolean> {
+    // The function's result may hold the promise of a read, so a read that it hasn't awaited counts too.
+    await Promise.allSettled(this.#pending.values());
+    if (this.#isCompacted) return false;
     if (this.#writes.size === 0) return true; // all reads are of one revision
     const txn = this.#client.txn();
     // One by one: there may be more than a call takes as arguments.
     for (const { key, kv } of this.#reads.values()) txn.when(compare.modRevision(key, "=", kv?.modRevision ?? 0));
     for (const { operation } of this.#writes.values()) txn.do(operation);
-    const { succeeded } = await txn.commit({ signal: this.#signal });
-    return succeeded;
+    try {
+      return (await txn.commit({ signal: this.#signal })).succeeded;
+    } catch (error) {
+      if (!(error instanceof RpcError && error.message.startsWith(TOO_MANY_OPERATIONS))) throw error;
+      throw withDetail(error, `keys read by client.transaction: ${this.#reads.size}, written: ${this.#writes.size}`);
+    }
+  }
+
+  /** A late write comes from a callback that nothing awaits. An exception there would end the process. */
+  #write(method: string, key: Bytes, write: BufferedWrite): void {
+    if (!this.#isFinished) this.#writes.set(toMapKey(key), write);
+    else if (!this.#hasWarned && !this.#isCompacted) {
+      this.#hasWarned = true;
+      const subject = `${method}: the write of ${JSON.stringify(toText(toBytes(key)))} is not applied, nor any later one`;
+      process.emitWarning(
+        `${subject}: the transaction has finished; is an await missing in its function?`,
+        "KeelsonWarning",
+      );
+    }
   }
 
   async #read(name: string, key: Uint8Array): Promise<KeyValue | undefined> {
     const known = this.#reads.get(name);
     if (known !== undefined) return known.kv;
-    const { kvs, header } = await this.#client.get(key, { revision: this.#revision, signal: this.#signal });
-    if (this.#revision === 0) this.#revision = header.revision;
-    const [kv] = kvs;
-    this.#reads.set(name, { key, kv });
-    return kv;
+    const read = this.#pending.get(name) ?? this.#fetch(name, key).finally(() => this.#pending.delete(name));
+    this.#pending.set(name, read);
+    return await read;
   }
+
+  async #fetch(name: string, key: Uint8Array): Promise<KeyValue | undefined> {
+    while (this.#firstRead !== undefined) await this.#firstRead.catch(throwIfShared);
+    const read = this.#client.get(key, { revision: this.#revision, signal: this.#signal });
+    if (this.#revision === 0) this.#firstRead = read;
+    try {
+      const { kvs, header } = await read;
+      if (this.#revision === 0) this.#revision = header.revision;
+      const [kv] = kvs;
+      this.#reads.set(name, { key, kv });
+      return kv;
+    } catch (error) {
+      this.#isCompacted ||= isCompacted(error);
+      throw error;
+    } finally {
+      this.#firstRead = undefined;
+    }
+  }
+}
+
+/**
+ * A refusal of the first read may concern only its key, so the next read takes its place. An outage or a cancellation
+ * fails all that wait: they would otherwise time out one after another.
+ */
+function throwIfShared(error: unknown): void {
+  if (isOutage(error) || (error instanceof RpcError && error.code === "cancelled")) throw error;
 }
 
 function isCompacted(error: unknown): boolean {

@@ -14,6 +14,7 @@ import {
 import { LinkedAbort, onAbort } from "../abort.ts";
 import type { Connection } from "../connection/connection.ts";
 import { timeFor } from "../connection/request.ts";
+import type { Token } from "../connection/sign-in.ts";
 import { CompactedError, closedError, leavesMember, rpcErrorOf, UnreachableError } from "../errors.ts";
 import { etcdCodeOf } from "../etcd-codes.ts";
 import { StreamError } from "../grpc/call-stream.ts";
@@ -78,11 +79,13 @@ export async function* watchMessages(
   let isLost = false;
   for (let losses = 0; !signal.aborted; losses += 1) {
     let reason = "the member closed the connection";
+    let token: Token | undefined;
     try {
       // A new watcher that gets no slot in its time tries without one, and so learns why the others fail.
       const deadlineMs = position.isCreated ? Number.POSITIVE_INFINITY : createDeadlineMs;
       using slot = await connection.limiters.watches.acquire({ deadlineMs, signals: [signal] });
       if (signal.aborted) break;
+      token = connection.token();
       for await (const response of oneStream(connection, position.continued(request), { ...options, signal })) {
         slot?.[Symbol.dispose]();
         const isFirst = !position.isCreated;
@@ -100,7 +103,7 @@ export async function* watchMessages(
     } catch (error) {
       if (signal.aborted) break;
       if (!(error instanceof RpcError)) throw error;
-      if (FINAL_CODES.includes(error.code) && !connection.refusesToken(error)) throw error;
+      if (FINAL_CODES.includes(error.code) && !connection.refusesToken(error, token)) throw error;
       const mayRetry = performance.now() < createDeadlineMs && !(error instanceof UnreachableError);
       if (!position.isCreated && !mayRetry) throw error;
       reason = error.message;

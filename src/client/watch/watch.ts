@@ -9,7 +9,7 @@ import {
   type WatchResponse,
 } from "../../protocol/etcd/proto/index.ts";
 import { LinkedAbort, UNNEEDED } from "../abort.ts";
-import { is, isOn, type OptionRules, orNone, rule } from "../arguments.ts";
+import { is, isOn, type OptionRules, orNone, rule, warnOnce } from "../arguments.ts";
 import type { Connection } from "../connection/connection.ts";
 import {
   type Bytes,
@@ -68,6 +68,7 @@ export class Watcher implements AsyncIterable<WatchedChange>, AsyncDisposable {
   readonly #created: Promise<IteratorResult<WatchResponse, void>>;
   readonly #end: LinkedAbort;
   #isInterrupted = false;
+  #isIterated = false;
 
   /** @internal */
   constructor(connection: Connection, key: Bytes, options: WatchOptions) {
@@ -100,6 +101,13 @@ export class Watcher implements AsyncIterable<WatchedChange>, AsyncDisposable {
   }
 
   async *[Symbol.asyncIterator](): AsyncGenerator<WatchedChange, void, undefined> {
+    if (this.#isIterated && !this.#end.signal.aborted) {
+      warnOnce(
+        "client.watch: two loops iterate over one watcher, so each receives only some changes",
+        () => "; give each its own watcher",
+      );
+    }
+    this.#isIterated = true;
     try {
       await this.#created;
       for await (const message of this.#messages) {
