@@ -43,3 +43,26 @@ export function expectAnswer(timeoutMs: number, late: () => void): () => void {
     clearTimeout(timer);
   };
 }
+
+/** A signal for work that outlasts a cancellation. It aborts `delayMs` after its source, and never after disposal. */
+export class DelayedAbort implements Disposable {
+  /** Undefined without a source. */
+  readonly signal: AbortSignal | undefined;
+  #cancel: (() => void) | undefined;
+
+  /** If `source` is aborted already, the delay counts from now. */
+  constructor(source: AbortSignal | undefined, delayMs: number) {
+    if (!source) return;
+    const controller = new AbortController();
+    this.signal = controller.signal;
+    const start = (): void => {
+      this.#cancel = expectAnswer(delayMs, () => controller.abort(source.reason));
+    };
+    if (source.aborted) start();
+    else this.#cancel = onAbort(source, start);
+  }
+
+  [Symbol.dispose](): void {
+    this.#cancel?.();
+  }
+}

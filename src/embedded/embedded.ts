@@ -1,5 +1,5 @@
 // `open`, and the client that owns its member.
-import { connect } from "node:net";
+import { connect, type Socket } from "node:net";
 import { type Cancellable, Client, type Credentials } from "../client/index.ts";
 import { checkOptions, is, requireNode } from "../client/internal/index.ts";
 import { MemberProcess } from "./member-process.ts";
@@ -29,12 +29,14 @@ export class Embedded extends Client {
   /** Aborted if the member fails, or exits without `stop`. The reason is an Error. The client is closed then, and nothing restarts. */
   readonly failed: AbortSignal;
   readonly #member: MemberProcess;
+  /** For each open connection: resolves when it is closed. */
+  readonly #connections = new Set<Promise<unknown>>();
 
   /** Programs call `open` instead. */
   constructor(member: MemberProcess, credentials: Credentials | undefined) {
     super({
       endpoints: ["embedded:2379"], // only a name, for error messages
-      dialer: () => connect(member.socket),
+      dialer: () => this.#connect(),
       credentials,
       dialTimeoutMs: SLOW_MEMBER_MS,
       dialKeepAliveTimeoutMs: SLOW_MEMBER_MS,
@@ -53,7 +55,8 @@ export class Embedded extends Client {
   /** Closes the client, and resolves when the member has transferred its leadership and exited. Never rejects: see `failed`. */
   stop(): Promise<void> {
     super.close();
-    return this.#member.stop();
+    // A connection closes when the client's last requests, such as a lock's release, are answered.
+    return this.#member.stop(Promise.all(this.#connections));
   }
 
   /** Like `stop`, without waiting. */
@@ -63,5 +66,13 @@ export class Embedded extends Client {
 
   override [Symbol.asyncDispose](): Promise<void> {
     return this.stop();
+  }
+
+  #connect(): Socket {
+    const socket = connect(this.#member.socket);
+    const closed = new Promise((resolve) => socket.once("close", resolve));
+    this.#connections.add(closed);
+    void closed.then(() => this.#connections.delete(closed));
+    return socket;
   }
 }

@@ -50,10 +50,12 @@ export class MemberProcess {
     return this.#until(() => this.#isReady, signal);
   }
 
-  async stop(): Promise<void> {
+  /** The member serves until `drained` has resolved. */
+  async stop(drained?: Promise<unknown>): Promise<void> {
     this.#end(new Error("the embedded member was stopped"));
-    if (this.#child.connected) this.#child.disconnect();
     const deadline = setTimeout(() => this.#child.kill("SIGKILL"), STOP_MS_MAX);
+    await Promise.race([drained, this.#gone]);
+    if (this.#child.connected) this.#child.disconnect();
     await this.#gone;
     clearTimeout(deadline);
   }

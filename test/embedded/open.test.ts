@@ -314,3 +314,14 @@ test("the member ignores signals, and gets none of the program's settings", linu
   assert.equal(program.stdout, "open\ndefault\n");
   assert.ok(hasExited(member));
 });
+
+test("overlapping stops complete a release, and the record of a finished job, that are in flight", async () => {
+  const dir = temporaryDirectory();
+  await using db = await open({ dir });
+  const lock = await db.lock("lock");
+  const stop = () => Promise.allSettled([lock.release(), db.stop(), db.stop()]);
+  await Promise.allSettled([db.once("job", () => void setImmediate(stop), { ifInterrupted: "rerun" })]);
+  await db.stop();
+  await using again = await open({ dir });
+  assert.deepEqual([await again.lockHolder("lock"), (await again.get("job")).count], [undefined, 1]);
+});

@@ -1,5 +1,5 @@
 // The part of the public Client that recipes use. `Client` satisfies it; naming that class here would be an import cycle.
-import type { Cancellable } from "../connection/connection.ts";
+import type { Cancellable, Connection } from "../connection/connection.ts";
 import type { Bytes } from "../kv/key-value.ts";
 import type { GetOptions } from "../kv/options.ts";
 import type { GetResult } from "../kv/results.ts";
@@ -9,7 +9,7 @@ import type { Lock, LockOptions } from "./lock.ts";
 
 export interface RecipeClient {
   /** `ended` is aborted when the client is closed. */
-  readonly connection: { readonly ended: AbortSignal };
+  readonly connection: Pick<Connection, "ended" | "requestTimeoutMs" | "atClose">;
   get(key: Bytes, options: GetOptions & Cancellable): Promise<GetResult>;
   txn(): Txn;
   watch(key: Bytes, options: WatchOptions): Watcher;

@@ -128,7 +128,7 @@ export function onceTests(transport: Transport): void {
     assert.equal((await client.leaseTime((await client.getKey("k"))?.lease ?? 0n)).grantedTtlSeconds, 60);
   });
 
-  test("rerun: a job that returns after its lock was lost is done; after a cancellation it isn't", async () => {
+  test("rerun: a job that returns after its lock was lost, or after a cancellation, is done", async () => {
     await using testbed = await Testbed.start(transport);
     const client = testbed.client();
     const cancel = new AbortController();
@@ -146,7 +146,7 @@ export function onceTests(transport: Transport): void {
     const { kvs } = await client.get("", { prefix: true });
     assert.deepEqual(
       kvs.map(({ keyText }) => keyText),
-      ["lost"],
+      ["cancelled", "lost"],
     );
   });
 

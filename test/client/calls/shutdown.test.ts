@@ -1,0 +1,67 @@
+// A cancellation, or the closing of a client, skips no bookkeeping.
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { eventually } from "../../support/eventually.ts";
+import { Testbed } from "../suite/testbed.ts";
+import { inMemory } from "../suite/transports.ts";
+
+for (const keepSeconds of [60, Number.POSITIVE_INFINITY]) {
+  for (const how of ["cancelled", "closed"]) {
+    test(`once, ${how} at any of its calls: the key exists exactly if the job ran (keepSeconds ${keepSeconds})`, async (t) => {
+      await using testbed = await Testbed.start(inMemory);
+      const other = testbed.client();
+      for (const ifInterrupted of ["skip", "rerun"] as const) {
+        for (let step = 1, isStopped = true; isStopped; step++) {
+          await using client = testbed.client();
+          const [key, cancel] = [`${ifInterrupted}-${step}`, new AbortController()];
+          let [stepsLeft, runs] = [step, 0];
+          const count = (): void => {
+            if (--stepsLeft !== 0) return;
+            if (how === "closed") client.close();
+            else cancel.abort();
+          };
+          const request = client.connection.request.bind(client.connection);
+          t.mock.method(client.connection, "request", (...call: Parameters<typeof request>) => {
+            queueMicrotask(count);
+            return request(...call).finally(count);
+          });
+          await Promise.allSettled([
+            client.once(key, () => runs++, { ifInterrupted, keepSeconds, signal: cancel.signal }),
+          ]);
+          isStopped = stepsLeft <= 0;
+          await eventually(`${key} is recorded ${runs} times`, async () => (await other.get(key)).count === runs);
+        }
+      }
+    });
+  }
+}
+
+test("a cancelled once gives up the record of its job after the request timeout", async () => {
+  await using testbed = await Testbed.start(inMemory);
+  const [client, cancel] = [testbed.client(), new AbortController()];
+  const job = (): void => {
+    Object.assign(client.connection, { requestTimeoutMs: 10 });
+    testbed.route.hold();
+    cancel.abort(new Error("enough"));
+  };
+  await assert.rejects(client.once("k", job, { ifInterrupted: "rerun", signal: cancel.signal }), /enough/);
+  testbed.route.release();
+});
+
+test("closing completes a release that has begun, and removes a waiter, also for a user with a password", async () => {
+  await using testbed = await Testbed.start(inMemory);
+  const { auth } = testbed.client();
+  await auth.addUser("root", "secret");
+  await auth.grantRole("root", "root");
+  await auth.enable();
+  const credentials = { user: "root", password: "secret" };
+  const [client, other] = [testbed.client({ credentials }), testbed.client({ credentials })];
+  const queued = async () => (await other.get("name/", { prefix: true })).count;
+  const lock = await client.lock("name", { ttlSeconds: 900 });
+  const waiting = client.lock("name", { ttlSeconds: 900 });
+  await eventually("both are queued", async () => (await queued()) === 2);
+  const ended = Promise.allSettled([lock.release(), waiting]);
+  client.close();
+  await ended;
+  await eventually("the queue is empty", async () => (await queued()) === 0);
+});
