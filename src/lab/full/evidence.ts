@@ -61,6 +61,8 @@ export interface RangeReading {
   readonly revision: number | undefined;
   /** The revision is at least this one. For a linearizable read: the newest that was known when the read began. */
   readonly notBefore?: number;
+  /** Only contenders count among the keys under the query's prefix. */
+  readonly isOfQueue?: boolean;
   /** Only the fields that the answer has are judged. */
   readonly kvs: readonly Partial<SeenKey>[];
   readonly count?: number;
@@ -121,6 +123,25 @@ export interface Trespass {
   readonly at: number;
 }
 
+/** The balances of all accounts, as one transaction or one state of a live map showed them. */
+export interface AccountAudit {
+  readonly reader: string;
+  readonly balances: readonly number[];
+  readonly at: number;
+}
+
+/** One call of `once`. */
+export interface JobCall {
+  readonly key: string;
+  readonly mode: "skip" | "rerun";
+  /** How often it has started the job. */
+  runs: number;
+  /** It has settled in a run without faults, and its client stayed open. A cancellation is no disturbance. */
+  isUndisturbed: boolean;
+  /** It has settled in a way which promises that the job's key exists. */
+  owesRecord: boolean;
+}
+
 export class RunEvidence {
   /** The store's whole history, as the witness received it. The judges check it against all other evidence. */
   readonly log: (SeenEvent & { readonly lease?: bigint })[] = [];
@@ -133,6 +154,8 @@ export class RunEvidence {
   /** In order of time. */
   readonly fences: FenceSighting[] = [];
   readonly leasedKeys: LeasedKey[] = [];
+  readonly audits: AccountAudit[] = [];
+  readonly jobs: JobCall[] = [];
   readonly predictions: Prediction[] = [];
   readonly strayErrors: StrayError[] = [];
   readonly loans: RoleLoan[] = [];

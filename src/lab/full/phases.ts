@@ -1,9 +1,9 @@
 // The phases of a run, and the bounds on its liveness:
-//     setup      a secret is written; in some seeds, users are created and authentication is turned on
+//     setup      a secret is written; in some seeds, data is put under the lock's name, and authentication is turned on
 //     faults     the apps and the operator work while apps and members pause, crash and lose their links
 //     recovery   after the last fault, every app must be served again; in some seeds once more, while one member hangs
 //     end        the apps stop, all leases must end, every member's store is read, and authentication is turned off
-import { valuesAfter } from "./judges/events.ts";
+import type { RunEvidence } from "./evidence.ts";
 import type { RunStage } from "./stage.ts";
 import { enableUsers, LEASED_PREFIX, SECRET_KEY } from "./users.ts";
 import { administer } from "./workloads/admin.ts";
@@ -11,7 +11,7 @@ import { noteRange } from "./workloads/answers.ts";
 import { startApp } from "./workloads/app.ts";
 import { inflictFaults } from "./workloads/faults.ts";
 import { readFreshly } from "./workloads/fresh-reads.ts";
-import { DRAWN_TTL_SECONDS_MAX } from "./workloads/leases.ts";
+import { DRAWN_TTL_SECONDS_MAX, putDataUnderNames } from "./workloads/leases.ts";
 import { operate } from "./workloads/operator.ts";
 import { replaceMembers } from "./workloads/replacements.ts";
 import { trespassByRpcs, trespassOnAll, useExpiredToken } from "./workloads/trespasser.ts";
@@ -45,6 +45,7 @@ export async function runPhases(stage: RunStage): Promise<void> {
 
 async function setUp(stage: RunStage): Promise<void> {
   await using client = stage.connect("root");
+  await putDataUnderNames(stage, client);
   const { header } = await client.put(SECRET_KEY, SECRET);
   if (!stage.plan.hasAuth) return;
   await enableUsers(client);
@@ -96,7 +97,7 @@ async function end(stage: RunStage): Promise<void> {
   await requireWithin(stage, {
     rule: "a lease that isn't renewed ends",
     ms: DRAWN_TTL_SECONDS_MAX * 1000 + SERVICE_MS,
-    pending: () => [...valuesAfter(evidence.log).keys()].filter((key) => key.startsWith(LEASED_PREFIX)),
+    pending: () => keysWithLease(evidence.log).filter((key) => key.startsWith(LEASED_PREFIX)),
   });
   const revision = Math.max(...(await Promise.all(run.members.map((member) => readStore(stage, member)))));
   await requireWithin(stage, {
@@ -105,6 +106,11 @@ async function end(stage: RunStage): Promise<void> {
     pending: () => (evidence.revision < revision ? [`revision ${revision}, at the witness`] : []),
   });
   if (stage.plan.hasAuth) await stage.unlessFailed(endAuth(stage));
+}
+
+function keysWithLease(log: RunEvidence["log"]): readonly string[] {
+  const lastEvents = new Map(log.map((event) => [event.key, event]));
+  return [...lastEvents.values()].filter(({ type, lease }) => type === "put" && lease !== 0n).map(({ key }) => key);
 }
 
 /** Resolves with the store's revision. */

@@ -5,7 +5,16 @@ import type { SeedOptions } from "../../testing/engine/index.ts";
 import type { RunUser } from "./users.ts";
 
 /** The activities beside an app's key-value calls, and the chance that an app has each. */
-const CHANCES = { watch: 0.55, batch: 0.15, lease: 0.3, lock: 0.45, campaign: 0.3, observe: 0.25 };
+const CHANCES = {
+  watch: 0.55,
+  batch: 0.15,
+  lease: 0.3,
+  lock: 0.45,
+  campaign: 0.3,
+  observe: 0.25,
+  overlap: 0.4,
+  job: 0.25,
+};
 export type SideActivity = keyof typeof CHANCES;
 const SIDE_ACTIVITIES = Object.keys(CHANCES) as readonly SideActivity[];
 
@@ -31,6 +40,8 @@ export interface RunPlan {
   readonly compacts: boolean;
   readonly hasAdmin: boolean;
   readonly hasFreshReads: boolean;
+  /** The number of permanent keys under the name of the lock, and under that of the election. */
+  readonly dataUnderNames: number;
   /** Clients' connections are reset now and then. */
   readonly hasResets: boolean;
   /** One member hangs after the recovery. */
@@ -80,6 +91,8 @@ export function drawPlan(seed: string, size: number | undefined): RunPlan {
     compacts: random.chance(0.5),
     hasAdmin: random.chance(isCalm ? 0.8 : 0.25),
     hasFreshReads: new Prng(`${seed}/plan/fresh reads`).chance(0.25),
+    // 40 keys exceed the first page that a contender reads.
+    dataUnderNames: new Prng(`${seed}/plan/data`).pick([0, 0, 0, 1, 3, 40]),
     hasResets: !isCalm && new Prng(`${seed}/plan/resets`).chance(0.35),
     hasHang: !isCalm && random.chance(0.25),
     largeBatches: isLarge ? 2 : 0,

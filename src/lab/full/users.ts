@@ -11,6 +11,10 @@ export const ELECTION_NAME = "leased/election";
 export const LEASED_PREFIX = "leased/";
 /** Each key below it is changed by one caller only. */
 export const PRIVATE_PREFIX = "private/";
+/** The keys of transactions and jobs, which all apps change. */
+export const SHARED_PREFIX = "shared/";
+export const COUNTER_KEY = `${SHARED_PREFIX}counter`;
+export const ACCOUNT_PREFIX = `${SHARED_PREFIX}account/`;
 /** Written under the lock. The value is the holder's key and its fence, joined by "@". */
 export const FENCED_KEY = "fenced";
 /** Only root may access it. It is written before the first user exists. */
@@ -46,7 +50,7 @@ export function credentialsFor(user: RunUser): Credentials {
 export async function enableUsers({ auth }: Client): Promise<void> {
   const create = async (user: RunUser): Promise<void> => {
     await Promise.all([auth.addUser(user, credentialsFor(user).password), auth.addRole(user)]);
-    const prefixes = user === "root" ? [] : [`${user}/`, LEASED_PREFIX, PRIVATE_PREFIX, FENCED_KEY];
+    const prefixes = user === "root" ? [] : [`${user}/`, LEASED_PREFIX, PRIVATE_PREFIX, SHARED_PREFIX, FENCED_KEY];
     await Promise.all([
       auth.grantRole(user, user),
       ...prefixes.map((prefix) => auth.grant(user, "readwrite", prefix, { prefix: true })),

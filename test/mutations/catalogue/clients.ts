@@ -1,7 +1,15 @@
-// Bugs of the client and the API, which only the system `full` runs. Those up to 303 resemble faults that Keelson had.
+// Bugs of the client and the API, which only the system `full` runs. Those up to 303, and from 319 on, resemble
+// faults that Keelson had.
 import type { Patch, PlantedBug } from "../planted-bug.ts";
 
 const REQUEST = "src/client/connection/request.ts";
+const TRANSACTION = "src/client/recipes/transaction.ts";
+const ONCE_MARK = "src/client/recipes/once-mark.ts";
+const READS_DONT_WAIT: Patch = {
+  file: TRANSACTION,
+  find: "if (this.#revision === 0) this.#firstRead = read;",
+  replace: "",
+};
 
 function bug(
   facts: Pick<PlantedBug, "number" | "name" | "kind" | "does"> & { ceiling?: number },
@@ -95,7 +103,7 @@ export const clientAndApiBugs: readonly PlantedBug[] = [
       does: "A transaction commits although a key that it only read has changed.",
     },
     {
-      file: "src/client/recipes/transaction.ts",
+      file: TRANSACTION,
       find: "of this.#reads.values()) txn.when",
       replace: "of this.#reads.values()) if (this.#writes.has(toMapKey(key))) txn.when",
     },
@@ -233,5 +241,42 @@ export const clientAndApiBugs: readonly PlantedBug[] = [
       find: "this.port.windowUpdate(this.id, this.windowBytes - this.receiveWindow);",
       replace: ";",
     },
+  ),
+  bug(
+    {
+      number: 319,
+      name: "overlapping-reads-mix-revisions",
+      kind: "S",
+      does: "Reads that begin before a transaction's first answer each see the newest revision.",
+    },
+    READS_DONT_WAIT,
+  ),
+  bug(
+    {
+      number: 320,
+      name: "overlapping-reads-lose-update",
+      kind: "S",
+      does: "Overlapping reads of one key see different revisions, and the commit checks only the last.",
+    },
+    READS_DONT_WAIT,
+    { file: TRANSACTION, find: "this.#pending.get(name) ?? ", replace: "" },
+  ),
+  bug(
+    {
+      number: 321,
+      name: "lock-waits-for-data",
+      kind: "L",
+      does: "A key under a lock's name that ends in a number counts as a contender, whatever its lease.",
+    },
+    { file: "src/client/recipes/queue-keys.ts", find: "if (lease === 0n) return false;", replace: "return true;" },
+  ),
+  bug(
+    {
+      number: 322,
+      name: "cancelled-job-not-recorded",
+      kind: "S",
+      does: "A job that finishes after its call was cancelled isn't recorded, so it runs again.",
+    },
+    { file: ONCE_MARK, find: "signal, client.connection.requestTimeoutMs", replace: "signal, 0" },
   ),
 ];

@@ -10,9 +10,10 @@ import {
   wrongPredictions,
 } from "./calls.ts";
 import { fencesOutOfOrder } from "./fences.ts";
-import { earlyDeletions, writesWithoutLock } from "./leases.ts";
+import { earlyDeletions, isQueued, writesWithoutLock } from "./leases.ts";
 import { deniedDespitePermission, servedWithoutPermission } from "./permissions.ts";
 import { wrongReadings } from "./readings.ts";
+import { lostUpdates, sumsThatNeverExisted, wrongJobRuns } from "./recipes.ts";
 import { brokenHistory, falseCompactions, wrongEvents } from "./watches.ts";
 
 /** In the order in which they are asked. The history comes first, because the others rely on it. */
@@ -25,13 +26,15 @@ const JUDGES = {
   "an acknowledged write is applied": lostWrites,
   "a read shows its revision": wrongReadings,
   "calls are linearizable": notLinearizable,
+  "no update is lost": lostUpdates,
+  "overlapping reads see one revision": sumsThatNeverExisted,
+  "a job runs once unless it is interrupted": wrongJobRuns,
   "a caller finds the state that it made": wrongPredictions,
   "every error has a cause": errorsWithoutCause,
   "every event arrives once and in order": wrongEvents,
   "only a compaction ends a watch": falseCompactions,
   "fences only grow": fencesOutOfOrder,
-  "only the holder writes under a lock": ({ log }) =>
-    writesWithoutLock(log, { queuePrefix: `${LOCK_NAME}/`, guardedKey: FENCED_KEY }),
+  "only the holder writes under a lock": unfencedWrites,
   "a lease lasts until it is reported lost": ({ leasedKeys, log, seenAt }) => earlyDeletions(leasedKeys, log, seenAt),
 } satisfies Record<string, (evidence: RunEvidence) => readonly string[]>;
 
@@ -52,4 +55,12 @@ export function judgeEvidence(
     return { rule, detail: [...findings.slice(0, FINDINGS_SHOWN), ...more].join("\n") };
   }
   return undefined;
+}
+
+function unfencedWrites({ log }: RunEvidence): readonly string[] {
+  const queuePrefix = `${LOCK_NAME}/`;
+  const withoutData = log.filter(
+    (event) => event.type === "delete" || event.key === FENCED_KEY || isQueued(event, queuePrefix),
+  );
+  return writesWithoutLock(withoutData, { queuePrefix, guardedKey: FENCED_KEY });
 }

@@ -14,6 +14,7 @@ const answered = (at: number, revision: number, ...output: string[]) =>
   ({ type: "answered", at, revision, output }) as const;
 const AREA = { key: "ann/", prefix: true };
 const NEWEST_CONTENDER = { key: "leased/", prefix: true, sortBy: "create", order: "descend", limit: 1 } as const;
+const JOB = { key: "job", mode: "rerun", runs: 2, isUndisturbed: false, owesRecord: false } as const;
 const DENIED = {
   type: "refused",
   at: 90,
@@ -44,8 +45,9 @@ function soundEvidence(): RunEvidence {
   evidence.log.push(
     FIRST,
     SECOND,
-    put(4, "leased/lock/a", ""),
-    put(5, "leased/lock/b", ""),
+    put(4, "leased/lock/0", "data"),
+    { ...put(4, "leased/lock/a", ""), lease: 0xan },
+    { ...put(5, "leased/lock/b", ""), lease: 0xbn },
     put(6, "fenced", "leased/lock/a@4"),
   );
   evidence.log.push({ revision: 7, type: "delete", key: "leased/lock/a", value: "" });
@@ -61,7 +63,7 @@ function soundEvidence(): RunEvidence {
     query: NEWEST_CONTENDER,
     revision: undefined,
     kvs: [{ createRevision: 5 }],
-    count: 2,
+    count: 3,
     more: true,
   });
   evidence.predictions.push({ subject: "a list", actual: [1], expected: [1], at: 0 });
@@ -74,6 +76,8 @@ function soundEvidence(): RunEvidence {
     { series: "lock", app: "app2", fence: 5, at: 510 },
   );
   evidence.leasedKeys.push({ key: "leased/lock/a", lastsUntil: 400 });
+  evidence.audits.push({ reader: "app1", balances: [5, -5], at: 0 });
+  evidence.jobs.push({ ...JOB, key: "interrupted" });
   return evidence;
 }
 
@@ -125,6 +129,22 @@ const MISTAKES: Readonly<Record<ClientRule, readonly Mistake[]>> = {
     [/after revision 4 was known/, read({ notBefore: 4 })],
     [/the history ends at 7/, read({ revision: 8 })],
     [/no revision from 3 on has/, read({ revision: undefined, notBefore: 3, kvs: [{ value: "v1" }] })],
+  ],
+  "no update is lost": [
+    [/increment of 1 gave 1/, ({ log }) => log.push(put(8, "shared/counter", "1"), put(9, "shared/counter", "1"))],
+    [
+      /^the accounts add up to 1 /,
+      ({ log }) => log.push(put(8, "shared/account/a", "5"), put(8, "shared/account/b", "-4")),
+    ],
+  ],
+  "overlapping reads see one revision": [
+    [/balances 5, 0 /, ({ audits }) => audits.push({ reader: "r", balances: [5, 0], at: 0 })],
+  ],
+  "a job runs once unless it is interrupted": [
+    [/ran 2 times/, ({ jobs }) => jobs.push({ ...JOB, mode: "skip" })],
+    [/ran 2 times/, ({ jobs }) => jobs.push({ ...JOB, isUndisturbed: true })],
+    [/isn't recorded/, ({ jobs }) => jobs.push({ ...JOB, owesRecord: true })],
+    [/never ran/, ({ jobs }) => jobs.push({ ...JOB, key: "fenced", runs: 0, isUndisturbed: true })],
   ],
   "a caller finds the state that it made": [
     [

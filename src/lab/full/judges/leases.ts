@@ -27,6 +27,14 @@ export function earlyDeletions(
   });
 }
 
+/** Whether a key is a contender that the client has put into the queue with this prefix. */
+export function isQueued(
+  { key, lease = 0n }: { readonly key: string; readonly lease?: bigint },
+  queuePrefix: string,
+): boolean {
+  return lease !== 0n && key === queuePrefix + lease.toString(16);
+}
+
 /** The writes of `guardedKey` that didn't come from the oldest key of the lock's queue. Their value is `key@createRevision`. */
 export function writesWithoutLock(
   log: readonly SeenEvent[],

@@ -2,6 +2,7 @@
 import { isDeepStrictEqual } from "node:util";
 import type { RangeQuery, RangeReading, RunEvidence, SeenKey } from "../evidence.ts";
 import { inspected } from "./calls.ts";
+import { isQueued } from "./leases.ts";
 
 /** For each key, in the order of keys: its state after each of its changes. Undefined: deleted. */
 type KeyHistories = readonly (readonly [key: string, changes: readonly KeyChange[]])[];
@@ -36,7 +37,8 @@ export function isSelected(candidate: string, { key, prefix, rangeEnd }: RangeQu
 function faultOf(reading: RangeReading, histories: KeyHistories, newest: number): string | undefined {
   const { revision, notBefore = 0, query } = reading;
   const selected = histories.filter(([key]) => isSelected(key, query));
-  const differenceAt = (at: number) => differenceFrom(answerTo(query, keysAt(selected, at)), reading);
+  const counts = (kv: SeenKey): boolean => reading.isOfQueue !== true || isQueued(kv, query.key);
+  const differenceAt = (at: number) => differenceFrom(answerTo(query, keysAt(selected, at).filter(counts)), reading);
   if (revision === undefined) {
     for (let at = notBefore; at <= newest; at++) if (differenceAt(at) === undefined) return undefined;
     return `as ${inspected(reading.kvs)}, which no revision from ${notBefore} on has`;

@@ -29,6 +29,20 @@ export function rest({ stage, random }: Actor): Promise<void> {
   return stage.run.sleep(random.integer({ from: 1, to: random.chance(0.4) ? 5 : longMs }));
 }
 
+/** Starts a drawn number of calls at once. */
+export function overlapping<T>(
+  { random }: Actor,
+  count: { readonly from: number; readonly to: number },
+  call: () => Promise<T>,
+): Promise<T[]> {
+  return Promise.all(Array.from({ length: random.integer(count) }, call));
+}
+
+/** No pause, or one of up to a few round trips, so that a call begins at any stage of those that it overlaps. */
+export async function stagger({ stage, random }: Actor): Promise<void> {
+  if (random.chance(0.7)) await stage.run.sleep(random.integer({ from: 1, to: random.pick([4, 16]) }));
+}
+
 /** The area in which the app's user may always read and write. */
 export function homeArea({ app: { user } }: Actor): Area {
   return user === "bob" ? "bob/" : "ann/";

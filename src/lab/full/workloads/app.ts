@@ -4,8 +4,10 @@ import type { RunStage } from "../stage.ts";
 import { ELECTION_NAME, LOCK_NAME } from "../users.ts";
 import { type Actor, repeat } from "./actor.ts";
 import { batchOnce } from "./batches.ts";
+import { jobOnce } from "./jobs.ts";
 import { callOnce } from "./key-values.ts";
 import { campaignOnce, leaseOnce, lockOnce, observeOnce } from "./leases.ts";
+import { overlapOnce } from "./overlaps.ts";
 import { watchOnce } from "./watches.ts";
 
 interface Activity {
@@ -20,6 +22,8 @@ const ACTIVITIES: Readonly<Record<SideActivity | "calls", Activity>> = {
   calls: { step: callOnce, writes: true, servedAs: (name) => name },
   watch: { step: watchOnce, writes: false, servedAs: (name) => name },
   batch: { step: batchOnce, writes: true, servedAs: () => undefined },
+  overlap: { step: overlapOnce, writes: true, servedAs: () => undefined },
+  job: { step: jobOnce, writes: true, servedAs: () => undefined },
   lease: { step: leaseOnce, writes: true, servedAs: (name) => name },
   lock: { step: lockOnce, writes: true, servedAs: () => LOCK_NAME },
   campaign: { step: campaignOnce, writes: true, servedAs: () => ELECTION_NAME },

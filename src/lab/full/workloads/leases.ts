@@ -1,12 +1,31 @@
 // The workloads with leases: a kept lease, the lock, the election, and its observer.
-import { type Leadership, type Lock, op, type RpcCode } from "../../../client/index.ts";
+import { type Client, type Leadership, type Lock, op, type RpcCode } from "../../../client/index.ts";
+import type { RunStage } from "../stage.ts";
 import { ELECTION_NAME, FENCED_KEY, LEASED_PREFIX, LOCK_NAME } from "../users.ts";
-import { type Actor, rest } from "./actor.ts";
+import { type Actor, overlapping, rest } from "./actor.ts";
 import { noteKeys } from "./answers.ts";
 
-const LEADER = { key: `${ELECTION_NAME}/`, prefix: true, sortBy: "create", limit: 1 } as const;
+const LEADER = {
+  query: { key: `${ELECTION_NAME}/`, prefix: true, sortBy: "create", limit: 1 },
+  isOfQueue: true,
+  revision: undefined,
+} as const;
+const NAMES = [LOCK_NAME, ELECTION_NAME];
+const ONCE_OR_TWICE = { from: 1, to: 2 };
 
 export const DRAWN_TTL_SECONDS_MAX = 3;
+
+/** Puts keys that no contender may wait for. Some look like a contender's, or sort among them. */
+export async function putDataUnderNames({ run, plan }: RunStage, client: Client): Promise<void> {
+  if (plan.dataUnderNames === 0) return;
+  const random = run.random("data under names");
+  const suffixes = Array.from({ length: plan.dataUnderNames }, (_, at) =>
+    random.pick([`${at}`, `${at}/name`, `data/${at}`]),
+  );
+  await client
+    .txn({ do: NAMES.flatMap((name) => suffixes.map((suffix) => op.put(`${name}/${suffix}`, "data"))) })
+    .commit();
+}
 
 /** Keeps a key alive for a while. Then it revokes the lease, or leaves it to expire. */
 export async function leaseOnce(actor: Actor): Promise<void> {
@@ -15,17 +34,32 @@ export async function leaseOnce(actor: Actor): Promise<void> {
   const lease = await stage.unlessFailed(client.lease(ttlSeconds));
   if (lease === undefined) return;
   stage.predict("the TTL of a new lease", lease.ttlSeconds, ttlSeconds);
-  const key = `${LEASED_PREFIX}key/${lease.id}`;
+  // Under the name of a lock, a key with another id than that of its lease is data.
+  const key = `${random.pick([`${LEASED_PREFIX}key`, ...NAMES])}/${lease.id - 1n}`;
   if (await stage.unlessFailed(client.put(key, "alive", { lease: lease.id }), ...lossCodes(actor))) {
     stage.served(actor.name, beganAt);
     stage.counts["leases kept"]++;
     await rely(actor, { key, lost: lease.lost, rounds: 30 });
   }
   if (stage.phase === "faults" && random.chance(0.5)) lease.close();
-  else await stage.unlessFailed(lease.revoke());
+  else await overlapping(actor, ONCE_OR_TWICE, () => stage.unlessFailed(lease.revoke()));
 }
 
+/** Contends for the lock: mostly once, sometimes twice on one client, or while it holds a lock under the same name. */
 export async function lockOnce(actor: Actor): Promise<void> {
+  const { stage, app, client, random } = actor;
+  if (stage.phase !== "faults" || random.chance(0.7)) await contend(actor);
+  else if (random.chance(0.5)) await Promise.all([contend(actor), contend(actor)]);
+  else {
+    const nested = client.lock(`${LOCK_NAME}/${app.name}`, { ttlSeconds: drawTtl(actor) }, () => {
+      stage.counts["nested locks acquired"]++;
+      return contend(actor);
+    });
+    await stage.unlessFailed(nested, ...lossCodes(actor));
+  }
+}
+
+async function contend(actor: Actor): Promise<void> {
   const { stage, client, random } = actor;
   const signal = random.chance(0.2) ? AbortSignal.timeout(random.integer({ from: 1, to: 500 })) : undefined;
   const options = { ttlSeconds: drawTtl(actor), signal };
@@ -38,7 +72,7 @@ export async function lockOnce(actor: Actor): Promise<void> {
   stage.counts["locks acquired"]++;
   await hold(actor, { series: LOCK_NAME, held: lock, work: () => writeFenced(actor, lock) });
   await writeFenced(actor, lock); // also after a loss, as a careless program would
-  await stage.unlessFailed(lock.release());
+  await overlapping(actor, ONCE_OR_TWICE, () => stage.unlessFailed(lock.release()));
 }
 
 export async function campaignOnce(actor: Actor): Promise<void> {
@@ -54,7 +88,7 @@ export async function campaignOnce(actor: Actor): Promise<void> {
     held: leadership,
     work: () => stage.unlessFailed(proclaim(actor, leadership), "failed-precondition", ...lossCodes(actor)),
   });
-  await stage.unlessFailed(leadership.resign());
+  await overlapping(actor, ONCE_OR_TWICE, () => stage.unlessFailed(leadership.resign()));
 }
 
 async function proclaim({ stage, app, client }: Actor, leadership: Leadership): Promise<void> {
@@ -62,7 +96,7 @@ async function proclaim({ stage, app, client }: Actor, leadership: Leadership): 
   await leadership.proclaim(value);
   const notBefore = stage.evidence.known;
   const leader = await client.leader(ELECTION_NAME);
-  noteKeys(stage, { reader: app.name, query: LEADER, revision: undefined, notBefore }, [leader]);
+  noteKeys(stage, { reader: app.name, ...LEADER, notBefore }, [leader]);
   // An earlier proclamation of unknown outcome may be applied after this one.
   if (stage.plan.isCalm) stage.predict("the leader's value", leader?.text, value);
 }
@@ -73,7 +107,7 @@ export async function observeOnce({ stage, app, name, client }: Actor): Promise<
   const follow = async (): Promise<void> => {
     for await (const leader of client.observe(ELECTION_NAME, { signal: client.connection.ended })) {
       stage.evidence.fences.push({ series, app: app.name, fence: leader.createRevision, at: stage.run.nowMs });
-      noteKeys(stage, { reader: name, query: LEADER, revision: undefined, notBefore: leader.modRevision }, [leader]);
+      noteKeys(stage, { reader: name, ...LEADER, notBefore: leader.modRevision }, [leader]);
       stage.served(name, stage.run.nowMs);
       stage.counts["leaders observed"]++;
     }

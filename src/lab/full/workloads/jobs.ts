@@ -1,0 +1,55 @@
+// The workload of `once`: callers race for the job of the current period, and some are shut down at a drawn moment.
+import type { JobCall } from "../evidence.ts";
+import { SHARED_PREFIX } from "../users.ts";
+import { type Actor, overlapping, stagger } from "./actor.ts";
+import { DRAWN_TTL_SECONDS_MAX } from "./leases.ts";
+
+const PERIOD_MS = 700;
+/** Both are longer than any run. */
+const KEEP_SECONDS = [1000, Number.POSITIVE_INFINITY];
+/** About the duration of a call. */
+const SHUTDOWN_MS_MAX = 60;
+
+export async function jobOnce(actor: Actor): Promise<void> {
+  const { stage, random } = actor;
+  if (stage.phase !== "faults") return;
+  const mode = random.pick(["skip", "rerun"] as const);
+  const key = `${SHARED_PREFIX}job/${mode}/${Math.floor(stage.run.nowMs / PERIOD_MS)}`;
+  await overlapping(actor, { from: 1, to: 2 }, () => callJob(actor, key, mode));
+}
+
+async function callJob(actor: Actor, key: string, mode: JobCall["mode"]): Promise<void> {
+  const { stage, app, random } = actor;
+  const { run, plan, counts } = stage;
+  const call: JobCall = { key, mode, runs: 0, isUndisturbed: false, owesRecord: false };
+  stage.evidence.jobs.push(call);
+  await using closing = random.chance(0.15) ? stage.connect(app.user) : undefined;
+  const client = closing ?? actor.client;
+  const cancel = new AbortController();
+  const { signal } = cancel;
+  const shutDown = (): void => (closing === undefined ? cancel.abort() : closing.close());
+  const when = random.pick(["never", "in the job", "at any time"] as const);
+  if (when === "at any time") void run.sleep(random.integer({ from: 0, to: SHUTDOWN_MS_MAX })).then(shutDown);
+  let finishedAt = Number.NEGATIVE_INFINITY;
+  const job = async (): Promise<void> => {
+    call.runs++;
+    if (when === "in the job") shutDown();
+    await stagger(actor);
+    finishedAt = run.nowMs;
+    counts[signal.aborted ? "jobs finished during a shutdown" : "jobs finished"]++;
+  };
+  const options = {
+    ifInterrupted: mode,
+    keepSeconds: random.pick(KEEP_SECONDS),
+    ttlSeconds: DRAWN_TTL_SECONDS_MAX,
+    signal,
+  };
+  try {
+    call.owesRecord = (await client.once(key, job, options)).ran;
+  } catch (error) {
+    // A cancelled call may give up the record only after its request timeout.
+    if (error === signal.reason) call.owesRecord = run.nowMs - finishedAt < app.requestTimeoutMs;
+    else stage.noteError(error, ...(closing ? (["cancelled"] as const) : []));
+  }
+  call.isUndisturbed = plan.isCalm && closing === undefined;
+}
