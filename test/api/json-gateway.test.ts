@@ -281,3 +281,19 @@ test("an observer receives every call, on any transport", async () => {
     ["Range", 3],
   ]);
 });
+
+test("transactions nest as deep as in etcd, and deeper ones are refused with a reason", async () => {
+  await using served = await serveMember();
+  const answers = [
+    [127, /"response_put"/],
+    [128, /too many operations/],
+    [230, /too many operations/],
+    [5000, /nested deeper than 700/],
+  ] as const;
+  for (const [depth, answer] of answers) {
+    const put = '{"success":[{"request_put":{"key":"YQ=="}}]}';
+    const body = '{"success":[{"request_txn":'.repeat(depth) + put + "}]}".repeat(depth);
+    const response = await fetch(`http://${served.address}/v3/kv/txn`, { method: "POST", body });
+    assert.match(await response.text(), answer);
+  }
+});

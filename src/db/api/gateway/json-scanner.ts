@@ -6,7 +6,8 @@ const [QUOTE, BACKSLASH, COMMA, OPEN_BRACE, CLOSE_BRACE, OPEN_BRACKET, CLOSE_BRA
 class Scanner {
   /** Opened objects and lists, and commas: about one for each value. */
   values = 0;
-  private depth = 0;
+  /** Objects and lists that are open. */
+  depth = 0;
   private isInString = false;
   private isEscaped = false;
 
@@ -31,6 +32,14 @@ export function hasMoreValues(text: string, valuesMax: number): boolean {
   const scanner = new Scanner();
   for (let at = 0; at < text.length && scanner.values <= valuesMax; at++) scanner.read(text.charCodeAt(at));
   return scanner.values > valuesMax;
+}
+
+/** Whether objects and lists are nested more than `depthMax` deep. */
+export function isDeeper(text: string, depthMax: number): boolean {
+  if (text.length <= depthMax) return false;
+  const scanner = new Scanner();
+  for (let at = 0; at < text.length && scanner.depth <= depthMax; at++) scanner.read(text.charCodeAt(at));
+  return scanner.depth > depthMax;
 }
 
 /** Splits a stream of concatenated JSON objects. */

@@ -12,17 +12,21 @@ import {
 import { isReflectList, isReflectMessage, type ReflectMessage, reflect } from "@bufbuild/protobuf/reflect";
 import { messageOf } from "../../../base/index.ts";
 import { RpcError } from "../../../protocol/etcd/index.ts";
+import { isDeeper } from "./json-scanner.ts";
 
 /** A number with so many digits may not fit into a double. */
 const LONG_NUMBER = /(?<!\d)\d{16}/;
 /** A 64-bit number has 20 digits. The library converts a string before it checks the range, which takes a second for a few megabytes. */
 const NUMBER_CHARACTERS_MAX = 1000;
+/** Deeper than any valid transaction; each nested transaction takes three levels. */
+const DEPTH_MAX = 700;
 
 /** An empty text or `null` is an empty message. Unknown fields are ignored; unknown enum names are refused. Throws RpcError. */
 export function fromJsonText<Schema extends DescMessage>(schema: Schema, text: string): MessageShape<Schema> {
+  if (isDeeper(text, DEPTH_MAX)) throw new RpcError("invalid-argument", `the JSON is nested deeper than ${DEPTH_MAX}`);
   try {
     const value = text.trim() === "" ? {} : (parsed(text) ?? {});
-    return fromJson(schema, withKnownFields(schema, value));
+    return fromJson(schema, withKnownFields(schema, value), { recursionLimit: DEPTH_MAX });
   } catch (error) {
     throw new RpcError("invalid-argument", messageOf(error));
   }
