@@ -135,3 +135,16 @@ test("a member that loses power between two steps applies the whole command afte
   requireSameStores(cluster);
   assert.deepEqual(cluster.up.map(keysAt), [0, 0, 0]);
 });
+
+test("a watcher whose client stops reading delays a compaction for three seconds", () => {
+  const cluster = started({ voters: 1, limits: { announcedEventsMax: 0, watchStreamBytesMax: 1 } });
+  const leader = leaderOf(cluster);
+  const { watchable } = leader.replica;
+  watchable.openStream().watch({ key: bytes("k") });
+  for (const value of ["1", "2", "3"]) cluster.propose(leader, put("k", value));
+  cluster.propose(leader, { type: "compact", revision: watchable.store.revision });
+  cluster.run(2800);
+  assert.equal(watchable.store.isCompacting, true);
+  cluster.run(400);
+  assert.equal(watchable.store.isCompacting, false);
+});
