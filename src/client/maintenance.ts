@@ -1,10 +1,8 @@
 // Maintenance calls. Each concerns the member in use; to choose the member, give the client a single endpoint.
 import { Maintenance, type SnapshotResponse } from "../protocol/etcd/proto/index.ts";
-import { onAbort } from "./abort.ts";
 import { checkValue, type Identified, idOf, is, signalOf } from "./arguments.ts";
 import type { Cancellable, Connection } from "./connection/connection.ts";
-import { rpcErrorOf } from "./errors.ts";
-import { StreamError } from "./grpc/call-stream.ts";
+import { responsesOf } from "./connection/server-stream.ts";
 import { type Header, toHeader } from "./kv/key-value.ts";
 
 /** A member's state. Sizes in bytes. */
@@ -102,15 +100,6 @@ export class MaintenanceCalls {
 
   async *#snapshotOnce(signal: AbortSignal | undefined): AsyncGenerator<SnapshotResponse, void, undefined> {
     const stream = await this.#connection.answers(Maintenance.method.snapshot, {}, { signal });
-    stream.on("error", () => {}); // the iteration reports errors
-    const stopListening = signal && onAbort(signal, () => stream.cancel());
-    try {
-      for await (const response of stream as AsyncIterable<SnapshotResponse>) yield response;
-    } catch (error) {
-      throw error instanceof StreamError ? rpcErrorOf(error) : error;
-    } finally {
-      stopListening?.();
-      stream.cancel();
-    }
+    yield* responsesOf(stream, signal);
   }
 }

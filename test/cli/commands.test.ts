@@ -44,6 +44,17 @@ describe("commands on a database", () => {
     await ok("put", "accepted", "v");
   });
 
+  test("get filters by revisions, and --stream prints the same keys", async () => {
+    const put = async (key: string): Promise<number> =>
+      JSON.parse((await run(["put", key, "-w", "json"], "v".repeat(700_000))).stdout).header.revision;
+    const [first, second, third] = [await put("f/a"), await put("f/b"), await put("f/a"), await put("f/c")];
+    const get = (...flags: readonly string[]) => ok("get", "f/", "--prefix", ...flags);
+    assert.equal(await get("--keys-only", `--min-mod-rev=${third}`, `--max-mod-rev=${third}`), "f/a\n\n");
+    assert.equal(await get("--keys-only", `--min-create-rev=${first + 1}`, `--max-create-rev=${second}`), "f/b\n\n");
+    assert.ok((await get("-w", "json", "--stream")) === (await get("-w", "json")));
+    assert.match((await run(["get", "f/", "--stream", "--order=DESCEND"])).stderr, /^Error: sorting and filters/);
+  });
+
   test("watch prints events as they happen, and ends with Ctrl-C", async () => {
     await ok("put", "w/1", "before");
     const watch = start("watch", "w/", "--prefix", "--rev", "1", "--prev-kv");

@@ -22,6 +22,10 @@ export interface GetFlags extends SelectionFlags {
   readonly order?: keyof typeof ORDERS;
   readonly sortBy?: keyof typeof TARGETS;
   readonly rev: number;
+  readonly minModRev: number;
+  readonly maxModRev: number;
+  readonly minCreateRev: number;
+  readonly maxCreateRev: number;
   readonly keysOnly?: boolean;
   readonly countOnly?: boolean;
   readonly printValueOnly?: boolean;
@@ -63,6 +67,10 @@ export function getWords(): Command {
       oneOf("CREATE", "KEY", "MODIFY", "VALUE", "VERSION"),
     )
     .option("--rev <revision>", "read at this revision; 0: latest", integer(REVISION), 0)
+    .option("--min-mod-rev <revision>", "omit keys last changed before this revision; 0: none", integer(REVISION), 0)
+    .option("--max-mod-rev <revision>", "omit keys last changed after this revision; 0: none", integer(REVISION), 0)
+    .option("--min-create-rev <revision>", "omit keys created before this revision; 0: none", integer(REVISION), 0)
+    .option("--max-create-rev <revision>", "omit keys created after this revision; 0: none", integer(REVISION), 0)
     .option("--keys-only", "print keys only")
     .option("--count-only", "print the number of keys only")
     .option("--print-value-only", "print values only; needs --write-out=simple")
@@ -99,6 +107,10 @@ export function rangeRequestOf(
     ...keyRange(key, selectionOf(rangeEnd, flags)),
     limit: BigInt(flags.limit),
     revision: BigInt(flags.rev),
+    minModRevision: BigInt(flags.minModRev),
+    maxModRevision: BigInt(flags.maxModRev),
+    minCreateRevision: BigInt(flags.minCreateRev),
+    maxCreateRevision: BigInt(flags.maxCreateRev),
     // Without --order, the server's rule for an unordered answer holds, as with etcdctl.
     sortOrder: flags.order === undefined ? RangeRequest_SortOrder.NONE : ORDERS[flags.order],
     sortTarget: TARGETS[flags.sortBy ?? "KEY"],

@@ -1,12 +1,15 @@
 // The calls of the KV service, with hand-written encoding and decoding.
 import type { MessageInitShape } from "@bufbuild/protobuf";
-import type {
-  DeleteRangeRequestSchema,
-  PutRequestSchema,
-  RangeRequestSchema,
-  TxnRequestSchema,
+import {
+  type DeleteRangeRequestSchema,
+  KV,
+  type PutRequestSchema,
+  type RangeRequestSchema,
+  type RangeResponse,
+  type TxnRequestSchema,
 } from "../../protocol/etcd/proto/index.ts";
 import type { CallOptions, Connection } from "../connection/connection.ts";
+import { responsesOf } from "../connection/server-stream.ts";
 import { decodeDeleteResponse, decodePutResponse, decodeRangeResponse, decodeTxnResponse } from "./decode.ts";
 import { encodeDeleteRequest, encodePutRequest, encodeRangeRequest, encodeTxnRequest } from "./encode.ts";
 import { explainLimit } from "./limits.ts";
@@ -35,6 +38,17 @@ export async function range(
 ): Promise<GetResult> {
   const options = { ...call, kind: "read", key: request.key, requireLeader: request.serializable !== true } as const;
   return decodeRangeResponse(await connection.request("/etcdserverpb.KV/Range", encodeRangeRequest(request), options));
+}
+
+/** Reads a range in chunks, all at one revision. The last one has the header and the count. It is not retried. */
+export async function* rangeChunks(
+  connection: Connection,
+  request: MessageInitShape<typeof RangeRequestSchema>,
+  signal: AbortSignal,
+): AsyncGenerator<RangeResponse, void, undefined> {
+  const stream = await connection.answers(KV.method.rangeStream, request, { signal });
+  for await (const { rangeResponse } of responsesOf(stream, signal))
+    if (rangeResponse !== undefined) yield rangeResponse;
 }
 
 export async function deleteRange(

@@ -1,10 +1,11 @@
 // `keelson get`: reads keys.
 import type { Command } from "commander";
-import { range } from "../../../client/kv/index.ts";
+import { range, rangeChunks } from "../../../client/kv/index.ts";
+import type { RangeResponse } from "../../../protocol/etcd/proto/index.ts";
 import { ConfigError } from "../../flags.ts";
 import { type GetFlags, getWords, rangeRequestOf } from "../kv-requests.ts";
 import { rangeRendering } from "../output/kv-renderings.ts";
-import { type DatabaseFlags, inSession, withDatabaseFlags } from "../session.ts";
+import { CommandFailure, type DatabaseFlags, inSession, type Session, withDatabaseFlags } from "../session.ts";
 
 const HELP = `
 Examples:
@@ -16,21 +17,53 @@ Examples:
 
 A key that does not exist prints nothing; the exit status is still 0.`;
 
+/** Node's timers fire immediately if their delay is longer. */
+const TIMER_MS_MAX = 2 ** 31 - 1;
+
 export function getCommand(): Command {
   return withDatabaseFlags(getWords())
     .description("Reads a key or a range of keys. Prints each key and its value on separate lines.")
+    .option("--stream", "receive a large range in chunks; excludes sorting and revision filters")
     .addHelpText("after", HELP)
-    .action(async (key: string, rangeEnd: string | undefined, flags: GetFlags & DatabaseFlags) => {
-      if (flags.printValueOnly === true && flags.writeOut !== "simple") {
-        throw new ConfigError("--print-value-only is for --write-out=simple only");
-      }
-      const request = rangeRequestOf(Buffer.from(key), bytesOrNone(rangeEnd), flags);
-      await inSession(flags, async ({ connection, read, print }) => {
-        const response = await range(connection, request, read);
-        const { printValueOnly: valuesOnly = false, countOnly = false } = flags;
-        print(rangeRendering(response, { valuesOnly, countOnly }));
-      });
-    });
+    .action(
+      async (
+        key: string,
+        rangeEnd: string | undefined,
+        flags: GetFlags & DatabaseFlags & { readonly stream?: boolean },
+      ) => {
+        if (flags.printValueOnly === true && flags.writeOut !== "simple") {
+          throw new ConfigError("--print-value-only is for --write-out=simple only");
+        }
+        const request = rangeRequestOf(Buffer.from(key), bytesOrNone(rangeEnd), flags);
+        await inSession(flags, async (session) => {
+          const { connection, read, print } = session;
+          const response = await (flags.stream === true
+            ? streamedRange(session, request)
+            : range(connection, request, read));
+          const { printValueOnly: valuesOnly = false, countOnly = false } = flags;
+          print(rangeRendering(response, { valuesOnly, countOnly }));
+        });
+      },
+    );
+}
+
+/** Joins the chunks, so that every format prints what it prints without --stream, and a failure prints no keys. */
+async function streamedRange(
+  { connection, flags }: Session,
+  request: ReturnType<typeof rangeRequestOf>,
+): Promise<RangeResponse> {
+  const signal = AbortSignal.timeout(Math.min(Math.ceil(flags.commandTimeout), TIMER_MS_MAX));
+  try {
+    const chunks: RangeResponse[] = [];
+    for await (const chunk of rangeChunks(connection, request, signal)) chunks.push(chunk);
+    const last = chunks.at(-1);
+    if (last?.header === undefined) throw new CommandFailure("the stream ended before its last chunk");
+    return { ...last, kvs: chunks.flatMap(({ kvs }) => kvs) };
+  } catch (error) {
+    throw signal.aborted
+      ? new CommandFailure("context deadline exceeded; a large range needs a longer --command-timeout")
+      : error;
+  }
 }
 
 function bytesOrNone(text: string | undefined): Uint8Array | undefined {
