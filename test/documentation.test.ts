@@ -66,7 +66,7 @@ test("every link between the pages leads to a file, and to a heading of it", () 
 });
 
 test("every source file that a page names exists", () => {
-  const files = globSync(["src/**/*.ts", "test/**/*.ts", "scripts/*", "examples/**"], { cwd: root });
+  const files = globSync(["src/**/*.ts", "test/**/*.ts", "scripts/**", "examples/**"], { cwd: root });
   for (const page of pages.filter((name) => name !== "CHANGELOG.md")) {
     const named = read(page)
       .replaceAll(/```.*?```/gs, "")
