@@ -168,7 +168,18 @@ const SPARES = 6;
 
 function drawMembers(prng: Prng, seed: string): RunSettings {
   const settings = drawDatabase(prng);
-  return withCoincidences(new Prng(`${seed}/coincidences`), prng.chance(0.5) ? outOfStep(prng, settings) : settings);
+  const paced = prng.chance(0.5) ? outOfStep(prng, settings) : settings;
+  return withCoincidences(new Prng(`${seed}/coincidences`), withLargeRevisions(new Prng(`${seed}/revisions`), paced));
+}
+
+/** No simulated revision has a thousand events. In some seeds, watchers treat small ones as they treat those. */
+function withLargeRevisions(prng: Prng, settings: RunSettings): RunSettings {
+  const { database } = settings;
+  if (database === undefined || prng.chance(0.7)) return settings;
+  return {
+    ...settings,
+    database: { ...database, limits: { ...database.limits, announcedEventsMax: prng.pick([0, 1]) } },
+  };
 }
 
 /** Provokes logs that are compacted while a follower needs them, full queues, and very late messages. */

@@ -53,4 +53,20 @@ export const callBugs: readonly PlantedBug[] = [
     ' || command.type === "member-update" || command.type === "alarm"',
     ' || command.type === "alarm"',
   ]),
+  callBug(
+    339,
+    "failure-branch-keeps-deleted-key",
+    "a failure branch may keep the value of a key that was just deleted",
+    ["db/mvcc/check-request.ts", "mayKeepDeleted(failure, deleted)", "mayKeepDeleted(failure, [])"],
+  ),
+  callBug(340, "users-applied-before-commit-is-durable", "a crash takes a member back to older permissions", [
+    "db/replica/ready-pipeline.ts",
+    "return index <= this.recoveredCommitIndex || index <= this.wal.durableCommitIndex;",
+    "return true;",
+  ]),
+  callBug(341, "large-revision-holds-no-history", "a compaction after a large revision ends watchers that kept up", [
+    "db/mvcc/watch/watchable-store.ts",
+    "    for (const watcher of watchers) this.hold.add(watcher);\n",
+    "",
+  ]),
 ];

@@ -8,7 +8,7 @@ import type { CallPorts, DatabaseObserver } from "../database/observer.ts";
 import { violated } from "../invariants/ground-truth.ts";
 import { requireAnswer } from "../invariants/model-difference.ts";
 import type { ModelLog, ReplayedEntry } from "../model/model-log.ts";
-import { conflictIn } from "../model/txn-conflicts.ts";
+import { conflictIn, deletesOwnPut } from "../model/txn-conflicts.ts";
 import { electionMs } from "../settings.ts";
 import { type CalledCommand, type CallRequest, callOf, type MemberCall, type Query } from "./call.ts";
 import { type CallSituation, situationsOf, situationsOfRefusal } from "./call-coverage.ts";
@@ -71,7 +71,9 @@ export class CallRunner {
         const conflict = conflictIn(call.request);
         const expected = conflict === "refused" ? { refused: "duplicate-key" } : undefined;
         if (conflict !== "tolerated") requireAnswer("the check of a txn", checkTxn(call.request), expected);
-        return conflict === "none";
+        // A compaction drops a put that its own revision deletes, which the ledger would take for a lost event.
+        if (conflict === "tolerated" && deletesOwnPut(call.request)) return false;
+        return checkTxn(call.request) === undefined;
       }
       default:
         return true;

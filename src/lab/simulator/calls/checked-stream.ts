@@ -102,8 +102,12 @@ export class CheckedStream {
       .map(({ main, event }, at) => {
         // The previous version may have been compacted before the response was made.
         const isGone = main - 1 < compactRevision && found[at]?.prevKv === undefined;
+        // As in etcd, a key that one transaction deletes and creates again has no previous version.
+        const isCreated = event.kv.createRevision === main;
         const [prevKv] =
-          request.prevKv === true && !isGone ? this.#log.history.seenAt(main - 1, { key: event.kv.key }) : [];
+          request.prevKv === true && !isGone && !isCreated
+            ? this.#log.history.seenAt(main - 1, { key: event.kv.key })
+            : [];
         return { ...event, prevKv };
       });
     requireAnswer(

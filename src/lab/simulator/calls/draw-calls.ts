@@ -10,6 +10,7 @@ import {
   drawFilling,
   drawLease,
   drawLeaseId,
+  drawOverlapping,
   drawPut,
   drawRange,
   drawRevision,
@@ -30,18 +31,18 @@ type Draw<Type> = readonly [weight: number, draw: (drawing: CallDrawing) => Plai
 const STRANGER = "ff";
 export const ALARM_TYPES: Record<AlarmType, null> = { nospace: null, corrupt: null };
 
+const TRANSACTIONS = [
+  [4, drawFilling],
+  [3, drawOverlapping],
+  [13, (drawing: Drawing) => drawTxn(drawing, { depth: 2, isReadOnly: false })],
+] as const;
+
 export const COMMANDS: {
   readonly [Type in MemberCommand["type"]]: Type extends OwnCommandType ? "proposed by replicas" : Draw<Type>;
 } = {
   put: [12, (drawing) => ({ type: "put", request: drawPut(drawing) })],
   "delete-range": [4, (drawing) => ({ type: "delete-range", request: drawDelete(drawing) })],
-  txn: [
-    20,
-    (drawing) => ({
-      type: "txn",
-      request: drawing.prng.chance(0.2) ? drawFilling(drawing) : drawTxn(drawing, { depth: 2, isReadOnly: false }),
-    }),
-  ],
+  txn: [20, (drawing) => ({ type: "txn", request: weighted(drawing.prng, TRANSACTIONS)[1](drawing) })],
   compact: [1, (drawing) => ({ type: "compact", revision: drawRevision(drawing) })],
   "lease-grant": [
     4,

@@ -157,6 +157,25 @@ export function drawFilling(drawing: Drawing): Plain<TxnRequest> {
   return { compare: [], success, failure: [] };
 }
 
+/** A transaction whose puts and deletions meet at one key, in any order and in any branch. */
+export function drawOverlapping(drawing: Drawing): Plain<TxnRequest> {
+  const { prng } = drawing;
+  const key = prng.pick(WRITTEN_KEYS);
+  const put = (): Plain<RequestOp> => {
+    const keeping = prng.pick([{}, {}, { ignoreValue: true }, { ignoreLease: true }]);
+    return { type: "put", request: { key, value: "", ...keeping } };
+  };
+  const deletion = (): Plain<RequestOp> => {
+    return { type: "delete-range", request: { key, rangeEnd: prng.chance(0.7) ? "\0" : drawEnd(drawing, key) } };
+  };
+  const nested = (write: () => Plain<RequestOp>, depth: number): Plain<RequestOp> => {
+    if (depth === 0 || prng.chance(0.4)) return write();
+    const branch = () => (prng.chance(0.8) ? [nested(write, depth - 1)] : []);
+    return { type: "txn", request: { compare: [drawCompare(drawing)], success: branch(), failure: branch() } };
+  };
+  return { compare: [], success: prng.shuffle([nested(deletion, 1), nested(put, 2)]), failure: [] };
+}
+
 function drawCompare(drawing: Drawing): Plain<Compare> {
   const { prng } = drawing;
   const key = prng.pick(WRITTEN_KEYS);

@@ -1,7 +1,14 @@
 // A simulated watcher. It watches at one member and resumes at another after a crash. It checks that no event is missing, duplicated or
 // out of order.
 import { decodeText, encodeText } from "../../../base/index.ts";
-import type { KeyEvent, StoredKeyValue, WatcherEvent, WatchRequest, WatchStream } from "../../../db/mvcc/index.ts";
+import type {
+  KeyEvent,
+  Store,
+  StoredKeyValue,
+  WatcherEvent,
+  WatchRequest,
+  WatchStream,
+} from "../../../db/mvcc/index.ts";
 import type { CoverageCounter } from "../coverage.ts";
 import type { MemberIncarnation, SimulatedMember } from "../database/member.ts";
 import { violated } from "../invariants/ground-truth.ts";
@@ -31,6 +38,8 @@ export class SimulatedWatcher {
   /** Revisions that were compacted before it saw them. */
   readonly #gaps: { readonly from: number; readonly to: number }[] = [];
   #stream: WatchStream | undefined;
+  /** The store with which it was synced, unless its stream has been full since. */
+  #keptUpWith: Store | undefined;
   #member: SimulatedMember | undefined;
   #process: MemberIncarnation | undefined;
 
@@ -62,6 +71,7 @@ export class SimulatedWatcher {
     if (running === undefined) return;
     if (this.#process !== undefined) this.#coverage.note("watcher resumed at another member");
     this.#stream?.close();
+    this.#keptUpWith = undefined;
     this.#member = member;
     this.#process = running;
     this.#stream = running.replica.watchable.openStream();
@@ -72,11 +82,15 @@ export class SimulatedWatcher {
   take(): void {
     const [stream, running] = [this.#stream, this.#process];
     if (stream === undefined || running === undefined || !this.isConnected) return;
+    const { store } = running.replica.watchable;
     // Requested first: a progress notification must follow all events that it covers.
-    stream.progress();
-    const { compactRevision } = running.replica.watchable.store;
+    if (stream.progress()) this.#keptUpWith = store;
+    if (!stream.writable) this.#keptUpWith = undefined;
+    const { compactRevision } = store;
     for (const response of stream.take()) {
       if (response.type === "compacted") {
+        if (this.#keptUpWith === store)
+          violated("compaction ends no watcher that keeps up", `${this.#name} needs revision ${this.#next}`);
         this.#skip(response.compactRevision);
         return;
       }
@@ -128,7 +142,9 @@ export class SimulatedWatcher {
     readonly event: WatcherEvent;
     readonly isGone: boolean;
   }): void {
-    const before = this.#ledger.versionOf(decodeText(kv.key), kv.modRevision - 1);
+    // As in etcd, a key that one transaction deletes and creates again has no previous version.
+    const isCreated = kv.createRevision === kv.modRevision;
+    const before = isCreated ? undefined : this.#ledger.versionOf(decodeText(kv.key), kv.modRevision - 1);
     if (prevKv === undefined ? before === undefined || isGone : before !== undefined && isSameKv(before, prevKv))
       return;
     const [expected, found] = [before, prevKv].map((version) => version && lineOfKv(version));

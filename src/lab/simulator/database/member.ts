@@ -67,6 +67,8 @@ export interface MemberListener {
 
 /** The events of a member that a DatabaseObserver gets. */
 export interface ProcessObserver {
+  /** The member has opened its disk. Its last process with this disk had served clients at `appliedBefore`. */
+  recovered(member: SimulatedMember, replica: Replica, appliedBefore: LogIndex): void;
   ticked(member: SimulatedMember): void;
   received(member: SimulatedMember, message: PeerMessage): void;
   /** The member's Raft node has appended a command at `index`; undefined: it has refused the command. */
@@ -104,6 +106,8 @@ export class SimulatedMember extends SimulatedMachine<MemberIncarnation> {
   readonly #settings: DatabaseSettings;
   readonly #disk = new MachineDisk();
   #engines = new MemoryEngines();
+  /** The applied index at the end of the last turn. It survives a crash, but not the loss of the disk. */
+  #servedIndex: LogIndex = 0;
   readonly #counts: Record<TimedStep | "start", number> = { sync: 0, apply: 0, background: 0, flush: 0, start: 0 };
   /** The duration and outcome of the next or the pending append. */
   #nextSync: { readonly ms: number; readonly failure: Death | undefined } | undefined;
@@ -224,6 +228,7 @@ export class SimulatedMember extends SimulatedMachine<MemberIncarnation> {
     const past = { wal, recovered, firstMembers: this.#firstMembers, engines: this.#engines };
     const replica = new Replica(options, past, this.clock);
     if (node === undefined) throw new AssertionError("a replica makes its node at once");
+    this.#observer?.recovered(this, replica, this.#servedIndex);
     const peers = this.#settings.knowsVersions === true ? this.world.settings.nodes.filter((id) => id !== this.id) : [];
     for (const id of peers) replica.peerConnected(memberIdOf(id), this.#settings.version, this.clock);
     const { coverage } = this.world;
@@ -258,6 +263,7 @@ export class SimulatedMember extends SimulatedMachine<MemberIncarnation> {
 
   protected loseDisk(): void {
     this.#disk.wipe();
+    this.#servedIndex = 0;
     this.#engines = new MemoryEngines();
   }
 
@@ -323,6 +329,7 @@ export class SimulatedMember extends SimulatedMachine<MemberIncarnation> {
   #deliver(running: MemberIncarnation, effects: Effects): void {
     this.#observer?.turned(this, effects);
     const { appliedIndex } = running.replica;
+    this.#servedIndex = appliedIndex;
     if (effects.storeReplaced) running.storeFrom = appliedIndex;
     if (appliedIndex > running.storeFrom) this.world.invariants.storeReached(this, appliedIndex);
     const { proposals, reads, leases } = running.waiting;

@@ -7,7 +7,7 @@
 // with the ledger, and the ledger with the model, so every watch event is the model's.
 import { decodeText } from "../../../base/index.ts";
 import type { RangeRequest, StoreRangeResult } from "../../../db/mvcc/index.ts";
-import { type Effects, limitsOf, type PeerMessage, type RequestId } from "../../../db/replica/index.ts";
+import { type Effects, limitsOf, type PeerMessage, type Replica, type RequestId } from "../../../db/replica/index.ts";
 import type { Entry, LogIndex } from "../../../raft/index.ts";
 import { CallChaos } from "../calls/call-chaos.ts";
 import { CallRunner } from "../calls/call-runner.ts";
@@ -19,6 +19,7 @@ import { violated } from "./ground-truth.ts";
 import { LeaseDeadlines } from "./lease-deadlines.ts";
 import { ALL_KEYS, type Ledger } from "./ledger.ts";
 import { differenceOf, requireAnswer, requireState, requireStore } from "./model-difference.ts";
+import { requirePermissionsKept } from "./permission-rules.ts";
 import { ProposalRules } from "./proposal-rules.ts";
 import type { LiveMember } from "./store-rules.ts";
 
@@ -64,6 +65,10 @@ export class ModelOracle implements DatabaseObserver {
     const replayed = this.#log.append(entry);
     this.#proposals.committed(entry);
     this.#calls?.committed(replayed);
+  }
+
+  recovered({ id }: SimulatedMember, replica: Replica, appliedBefore: LogIndex): void {
+    requirePermissionsKept({ id, replica }, { log: this.#log, appliedBefore });
   }
 
   ticked(member: SimulatedMember): void {

@@ -1,4 +1,7 @@
-// The invariant of permissions: once a change is acknowledged, no member applies the old permission.
+// The invariants of permissions: once a change is acknowledged, no member applies the old permission.
+import type { Replica } from "../../../db/replica/index.ts";
+import type { LogIndex } from "../../../raft/index.ts";
+import type { ModelLog } from "../model/model-log.ts";
 import { violated } from "./ground-truth.ts";
 
 /** Times in virtual ms. Undefined: it was never answered, and may happen at any later time. */
@@ -39,5 +42,21 @@ export class Permissions {
     if (mayHold) return;
     const what = isAllowed ? "carried out, though the permission was revoked" : "refused, though it was permitted";
     violated("a change of permissions counts everywhere", `a write asked for at ${from} was ${what} before`);
+  }
+}
+
+/**
+ * Without any peer, a restarted member gets back to every change of users that it had applied, up to `appliedBefore`.
+ * Throws RuleBroken.
+ */
+export function requirePermissionsKept(
+  { id, replica }: { readonly id: string; readonly replica: Replica },
+  { log, appliedBefore }: { readonly log: ModelLog; readonly appliedBefore: LogIndex },
+): void {
+  const recovered = Math.max(replica.commitIndex, replica.appliedIndex);
+  for (let index = appliedBefore; index > recovered; index--) {
+    if (log.at(index).command?.type !== "auth") continue;
+    const detail = `${id} had applied the change of users at index ${index}, and recovers only ${recovered}`;
+    violated("a restart brings no permission back", detail);
   }
 }
