@@ -1,3 +1,4 @@
+// The client's option `tls`: trusted CAs, and the client's own certificate.
 import type { SecureContext } from "node:tls";
 import { messageOf } from "../../base/index.ts";
 import { readCredentialFileSync } from "../../platform/input/index.ts";

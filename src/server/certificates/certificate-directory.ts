@@ -1,3 +1,4 @@
+// A directory of certificates and keys: NAME.crt and NAME.key for each member and client, and the CA's ca.crt and ca.key.
 import path from "node:path";
 import { inputErrorOf, readBytes, SETTINGS_BYTES_MAX } from "../../platform/input/index.ts";
 import { ServerConfigError } from "../config/config-error.ts";

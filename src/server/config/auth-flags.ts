@@ -1,3 +1,4 @@
+// The flags for users' passwords and tokens: etcd's names and meanings.
 import { messageOf, parseDurationMs } from "../../base/index.ts";
 import { JWT_ALGORITHMS, type JwtOptions, jwtKeys } from "../../db/api/index.ts";
 import { readCredentialFileSync } from "../../platform/input/index.ts";

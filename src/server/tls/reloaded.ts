@@ -1,3 +1,5 @@
+// A value built from files, and rebuilt when they change. The files are polled every few seconds: watching them fails for links that are
+// replaced, as those of a Kubernetes secret, and on network file systems.
 import { asError } from "../../base/index.ts";
 import { readCredentialFile } from "../../platform/input/index.ts";
 import type { Logger } from "../log/log.ts";

@@ -1,3 +1,4 @@
+// `keelson trace html`: saves a trace with its viewer as one HTML file.
 import path from "node:path";
 import { Command } from "commander";
 import { messageOf } from "../../../base/index.ts";
