@@ -17,4 +17,5 @@ export type { Member, MemberStatus } from "./member.ts";
 export { METHODS, type Method } from "./methods.ts";
 export { type ApiOptions, apiOptions } from "./options.ts";
 export { Scheduler } from "./scheduler.ts";
+export { linearizeStore } from "./services/read-store.ts";
 export { CLUSTER_VERSION, ETCD_VERSION } from "./versions.ts";

@@ -12,6 +12,7 @@ function member(
     alarms: { list: () => alarms },
     linearize: () =>
       reads ? Promise.resolve() : Promise.reject(new RpcError("unavailable", "etcdserver: request timed out")),
+    memberId: 2n,
     leader,
     isLearner,
     isCatchingUp,
@@ -84,4 +85,10 @@ test("a member that the cluster doesn't list with its client URLs is alive, but 
   assert.match((await health(nameless, query(""))).body, /"false".*has not published its name and client URLs/);
   assert.equal((await probe(nameless, { path: "/readyz", query: query("") }))?.status, 503);
   assert.equal((await probe(nameless, { path: "/livez", query: query("") }))?.status, 200);
+});
+
+test("with CORRUPT excluded, only the member that the alarm names is unhealthy", async () => {
+  const statusIfNamed = async (memberId: bigint) =>
+    (await health(member({ alarms: [{ memberId, type: "corrupt" }] }), query("exclude=CORRUPT"))).status;
+  assert.deepEqual(await Promise.all([0n, 1n, 2n].map(statusIfNamed)), [200, 200, 503]);
 });

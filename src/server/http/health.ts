@@ -1,11 +1,14 @@
 // A member's health, with etcd's endpoints: /health for load balancers and etcdctl, /livez and /readyz for Kubernetes.
 
 import { messageOf } from "../../base/index.ts";
-import type { Member } from "../../db/api/index.ts";
+import { linearizeStore, type Member } from "../../db/api/index.ts";
 import type { AlarmType } from "../../db/replica/index.ts";
 
 /** The part of a member that the checks use. */
-export type CheckedMember = Pick<Member, "leader" | "isLearner" | "isCatchingUp" | "awaitCatchUp" | "linearize"> & {
+export type CheckedMember = Pick<
+  Member,
+  "memberId" | "leader" | "isLearner" | "isCatchingUp" | "awaitCatchUp" | "linearize"
+> & {
   readonly alarms: Pick<Member["alarms"], "list">;
   /** See ReplicatedMember.isPublishing. */
   readonly isPublishing: boolean;
@@ -122,7 +125,7 @@ function check(
 
 /** Rejects if a client's linearizable read would, or if a client wouldn't find this member in the member list. */
 async function readLinearizably(member: CheckedMember): Promise<void> {
-  await member.linearize();
+  await linearizeStore(member);
   await member.awaitCatchUp();
   if (member.isCatchingUp) throw new Error("the member has not caught up with the cluster yet");
   if (member.isPublishing) throw new Error("the member has not published its name and client URLs yet");

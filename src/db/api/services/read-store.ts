@@ -11,7 +11,9 @@ import type { Call } from "../service.ts";
  * member: its data differs from the majority's. The alarm for member 0 names none. Reads of users, members and alarms
  * use `Member.linearize`, because the operator needs them for the repair.
  */
-export async function linearizeStore(member: Member): Promise<void> {
+export async function linearizeStore(
+  member: Pick<Member, "memberId" | "linearize"> & { readonly alarms: Pick<Member["alarms"], "list"> },
+): Promise<void> {
   await member.linearize();
   if (member.alarms.list().some(({ type, memberId }) => type === "corrupt" && memberId === member.memberId))
     throw new RpcError("data-loss", "etcdserver: corrupt cluster");
