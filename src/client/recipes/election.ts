@@ -1,5 +1,6 @@
 // Leader election: the first candidate in a wait queue leads, and its value is visible to observers.
 import { RpcError } from "../../protocol/etcd/index.ts";
+import { UNNEEDED } from "../abort.ts";
 import { signalOf } from "../arguments.ts";
 import type { Cancellable, Connection } from "../connection/connection.ts";
 import { CompactedError, isOutage } from "../errors.ts";
@@ -8,7 +9,14 @@ import { compare, op, Txn } from "../kv/txn.ts";
 import type { KeptLease } from "../lease.ts";
 import { Watcher } from "../watch/watch.ts";
 import { QueueKeys } from "./queue-keys.ts";
-import { type Acquisition, acquire, type Contender, firstInQueue, type QueueEntry } from "./wait-queue.ts";
+import {
+  type Acquisition,
+  acquire,
+  awaitRemoval,
+  type Contender,
+  firstInQueue,
+  type QueueEntry,
+} from "./wait-queue.ts";
 
 /** The leadership that a campaign has won, until it is resigned or lost. */
 export class Leadership implements AsyncDisposable {
@@ -19,14 +27,21 @@ export class Leadership implements AsyncDisposable {
   readonly #connection: Connection;
   readonly #lease: KeptLease;
   readonly #entry: QueueEntry;
+  readonly #resigned = new AbortController();
 
-  private constructor(connection: Connection, lease: KeptLease, { entry, header }: Acquisition) {
+  private constructor(connection: Connection, lease: KeptLease, acquisition: Acquisition) {
+    const { entry, header } = acquisition;
     this.#connection = connection;
     this.#lease = lease;
     this.#entry = entry;
     this.key = toText(entry.key);
     this.revision = entry.revision;
     this.header = header;
+    // The next candidate leads as soon as the key leaves the queue, even though the lease is still alive.
+    awaitRemoval(connection, acquisition, this.#resigned.signal).then(
+      () => lease.lose(new RpcError("not-found", "the leader's key was deleted, or put without its lease")),
+      () => undefined, // if the watch is refused, the lease's expiry still reports a loss
+    );
   }
 
   /** @internal Waits to become leader. The leadership owns the contender's lease. */
@@ -44,14 +59,16 @@ export class Leadership implements AsyncDisposable {
     const signal = signalOf("leadership.proclaim", options);
     const { key, revision } = this.#entry;
     const { succeeded } = await new Txn(this.#connection)
-      .when(compare.createRevision(key, "=", revision))
+      .when(compare.createRevision(key, "=", revision), compare.lease(key, "=", this.#lease.id))
       .do(op.put(key, value, { lease: this.#lease.id }))
       .commit({ signal });
     if (!succeeded) throw new RpcError("failed-precondition", "election: session expired");
   }
 
   async resign(options: Cancellable = {}): Promise<void> {
-    await this.#lease.revoke({ signal: signalOf("leadership.resign", options) }); // deletes the key, too
+    const signal = signalOf("leadership.resign", options);
+    this.#resigned.abort(UNNEEDED);
+    await this.#lease.revoke({ signal }); // deletes the key, too
   }
 
   async [Symbol.asyncDispose](): Promise<void> {

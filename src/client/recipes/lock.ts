@@ -92,7 +92,8 @@ export class Lock implements Turn, AsyncDisposable {
 
   /** A condition that is true while the lock is held: `client.txn().when(lock.held).do(...)` writes nothing after a loss. */
   get held(): Comparison {
-    return compare.createRevision(this.#key, "=", this.revision);
+    // A put without the lease ends the lock, but keeps the key's create revision. No other holder has this lease.
+    return compare.lease(this.#key, "=", this.#lease.id);
   }
 
   async release(options: Cancellable = {}): Promise<void> {

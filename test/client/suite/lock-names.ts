@@ -59,6 +59,19 @@ export function portableLockNameTests(start: () => Promise<Backend>): void {
     await client.put(lock.key, "data");
     assert.equal(await next, "granted");
     await eventually("the lock is lost", () => lock.lost.aborted);
+    assert.equal((await client.txn().when(lock.held).commit()).succeeded, false);
+  });
+
+  test("a leader whose key is detached or deleted learns of its loss, and can't proclaim", async () => {
+    await using backend = await start();
+    const client = backend.client();
+    for (const depose of [(key: string) => client.put(key, "data"), (key: string) => client.delete(key)]) {
+      await using first = await client.campaign("names/deposed", "first");
+      await depose(first.key);
+      await using _second = await client.campaign("names/deposed", "second");
+      await assert.rejects(first.proclaim("again"), { code: "failed-precondition" });
+      await eventually("the leadership is lost", () => first.lost.aborted);
+    }
   });
 
   test("`held` is true for a name that isn't UTF-8", async () => {
