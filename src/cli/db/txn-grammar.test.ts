@@ -117,3 +117,7 @@ test("an error names its line, and no line is dropped", () => {
   assert.match(refusal(read, "\rget a\r\rget b"), /not with CR alone/);
   assert.match(refusal(read, "\n".repeat(100_000)), /at most 100000 lines/);
 });
+
+test("a comment may follow a closing quote directly", () => {
+  assert.deepEqual(operation('del "a b"# why'), operation('del "a b"'));
+});

@@ -28,7 +28,7 @@ export function splitWords(line: string): readonly Word[] {
   for (let rest = trimmed(line); rest !== "" && !isComment(rest, words); ) {
     const next = firstWord(rest);
     words.push({ latin1: Buffer.from(next.bytes).toString("latin1"), isDoubtful: next.isDoubtful ?? false });
-    if (UNQUOTED.test(next.rest))
+    if (UNQUOTED.test(next.rest) && !next.rest.startsWith("# "))
       throw new ConfigError(
         'invalid syntax: text follows a closing quote; add a space, or write \\" within double quotes',
       );

@@ -65,6 +65,7 @@ test("other mistakes name their line", () => {
     ["  ann: { passwordEnv: toString }", "the password of ann is missing"],
     ["  ann: { passwordEnv: }", "users.ann.passwordEnv has no value"],
     ["  ann: &a { <<: *a }", "refer to an earlier value"],
+    ["alice: { roles: &dev [] }", 'Unrecognized key: "alice"'],
     ["role: &r {}", 'Unrecognized key: "role"'],
     ["---\nroles:", "a second YAML document"],
     [`roles: ${"[".repeat(20_000)}`, "nested deeper than 100"],

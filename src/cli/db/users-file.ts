@@ -53,7 +53,7 @@ function declarationsIn(entries: readonly YamlEntry[], environment: NodeJS.Proce
 
 /** Whether the entry only holds values for aliases, as `defaults: &defaults` does. A misspelt section doesn't count. */
 function isTemplate({ key, hasAnchor }: YamlEntry): boolean {
-  return hasAnchor && (key.startsWith("x-") || (!SECTIONS.includes(key) && similarNames(key, SECTIONS).length === 0));
+  return key.startsWith("x-") || (hasAnchor && !SECTIONS.includes(key) && similarNames(key, SECTIONS).length === 0);
 }
 
 function userOf(

@@ -13,7 +13,8 @@ const HELP = `
 NOSPACE  a member's store reached its quota. The cluster rejects writes that need
          space. Delete keys, compact, defrag, then disarm the alarm.
 CORRUPT  a member's data differs from that of the other members. The cluster
-         rejects writes. Replace the member, then disarm the alarm.`;
+         rejects writes, and that member rejects linearizable reads. Replace
+         the member, then disarm the alarm.`;
 
 export function alarmCommand(): Command {
   return new Command("alarm")

@@ -31,7 +31,6 @@ export class NodeReader {
         throw new YamlError(name.line, "a key must be text; put it in quotes");
       const { written: key, line, isQuoted } = name;
       if (!isQuoted && key.includes(NO_BREAK_SPACE)) throw new YamlError(line, NO_BREAK_ADVICE);
-      const anchorsBefore = this.#anchors.size;
       const value = this.#read(pair.value, line);
       const earlier = own.get(key);
       if (earlier !== undefined)
@@ -41,7 +40,7 @@ export class NodeReader {
           effect: `line ${earlier.line} is ignored`,
         });
       if (key === MERGE_KEY && !isQuoted) for (const entry of entriesToMerge(value, line)) merged.set(entry.key, entry);
-      else own.set(key, { key, line, value, hasAnchor: this.#anchors.size > anchorsBefore });
+      else own.set(key, { key, line, value, hasAnchor: isNode(pair.value) && pair.value.anchor !== undefined });
     }
     return [...Array.from(merged.values()).filter(({ key }) => !own.has(key)), ...own.values()];
   }

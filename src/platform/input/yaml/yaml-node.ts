@@ -23,7 +23,7 @@ export interface YamlEntry {
   readonly key: string;
   readonly line: number;
   readonly value: YamlNode;
-  /** The value is or contains an anchor. */
+  /** The value itself has an anchor. */
   readonly hasAnchor: boolean;
 }
 
