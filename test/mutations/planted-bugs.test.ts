@@ -4,7 +4,7 @@
 //
 //   KEELSON_SEED=17   hunts with this seed instead (most bugs survive a single seed); replay: npm run mutate -- NAME --from 17
 import assert from "node:assert/strict";
-import test from "node:test";
+import { describe, test } from "node:test";
 import { controls, plantedBugs } from "./catalogue/index.ts";
 import { inParallel } from "./hunt.ts";
 import knownSeeds from "./known-seeds.json" with { type: "json" };
@@ -48,14 +48,12 @@ for (let from = 0; from < tasks.length; from += GROUP_SIZE) {
   });
 }
 
-test("the source as it is, and changes that are no bugs, raise nothing over the same seeds", async () => {
-  const alarms: string[] = [];
-  await inParallel(JOBS, controls, async (control) => {
-    const { found } = await runSeeds(control, seedsFor(control));
-    if (found !== undefined)
-      alarms.push(`${control.name}, seed ${found.seed}: ${found.oracle}: ${found.rule}: ${found.detail}`);
-  });
-  assert.deepEqual(alarms, []);
+describe("the source as it is, and changes that are no bugs", { concurrency: JOBS }, () => {
+  for (const control of controls) {
+    test(`${control.name} raises nothing over the same seeds`, async () => {
+      assert.equal((await runSeeds(control, seedsFor(control))).found, undefined);
+    });
+  }
 });
 
 /** The seeds that find the bugs of its system; for changes of whole members, whose seeds take longer, a few of them. */
