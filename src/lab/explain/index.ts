@@ -1,5 +1,6 @@
 // Explanations of any trace: a model of the whole run (`Recording`), and sentences on what happens in it and why.
 export { changesAt } from "./changes.ts";
+export type { BusyMachine } from "./course/busy-machine.ts";
 export type { Cause, Diagnosis } from "./course/diagnosis.ts";
 export { diagnose, diagnosing } from "./course/index.ts";
 export type { CauseKind } from "./course/mistakes.ts";

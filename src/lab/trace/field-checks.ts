@@ -150,7 +150,15 @@ const FIELD_TYPES: { readonly [Type in TraceEventType | OtherLineType]: FieldTyp
   partition: { groups: GROUPS, oneWay: optional(CUTS) },
   heal: {},
   "replica-output": { ...REPLICA, stream: oneOf("stdout", "stderr"), text: STRING },
-  annotation: { text: STRING, replica: optional(STRING), detail: optional(STRING), topic: optional(STRING) },
+  annotation: {
+    text: STRING,
+    replica: optional(STRING),
+    detail: optional(STRING),
+    topic: optional(STRING),
+    lateness: optional(
+      recordOf({ totalMs: WHOLE, longestMs: WHOLE }, "an object with whole numbers totalMs and longestMs"),
+    ),
+  },
   violation: {
     rule: STRING,
     detail: STRING,

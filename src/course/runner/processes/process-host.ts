@@ -15,6 +15,7 @@ import { runEventOf } from "../run-event.ts";
 import type { Effect, HostedMachine } from "../world/effects.ts";
 import { CourseWorld, type RunProgress } from "../world/world.ts";
 import { Arrivals } from "./arrivals.ts";
+import { traceLateness } from "./lateness.ts";
 import { killMarked, MARK_VARIABLE, runMark } from "./leftovers.ts";
 import { ProjectCopy } from "./project-copy.ts";
 import type { ReplicaCommand } from "./replica-command.ts";
@@ -109,7 +110,12 @@ export class ProcessRun {
     const tidy = await this.#prepareDirectory().catch(throwAsDirectoryError);
     const finished = this.#nextFinish();
     await this.#start();
+    const stopTracingLateness = traceLateness(
+      () => this.#now(),
+      (event) => this.#recorder.message(event),
+    );
     await finished;
+    stopTracingLateness();
     const durationMs = this.#now();
     this.#reportSocketLosses(durationMs);
     await this.#probe();
@@ -332,12 +338,13 @@ export class ProcessRun {
     const steps = diagnosing(this.#recording);
     let step = steps.next();
     for (; step.done !== true; step = steps.next()) await nextTurn();
-    const { failures, causes } = step.value;
+    const { busyMachine, failures, causes } = step.value;
     return {
       config: config.name,
       configPath,
       seed,
       replica: command.text,
+      ...(busyMachine && { busyMachine }),
       ...judgement,
       failures,
       causes: causes.map((cause) => reported(cause, logCommand)),

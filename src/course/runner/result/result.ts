@@ -1,5 +1,5 @@
 // The result of a run: statistics, checks, scores and the clients' history. It holds plain JSON values only.
-import type { CauseKind } from "../../../lab/explain/index.ts";
+import type { BusyMachine, CauseKind } from "../../../lab/explain/index.ts";
 import type { CourseAddress } from "../../protocol.ts";
 
 /** Everything known about one finished run of one config with one seed. */
@@ -24,6 +24,8 @@ export interface RunResult {
   readonly durationMs: number;
   /** Where log, trace and results were written, if anywhere. */
   readonly directory?: string;
+  /** Present if the runner could not keep time. Reports show it first. */
+  readonly busyMachine?: BusyMachine;
   /** The facts that failed the run, one sentence each, from the diagnosis. Reports show them before any cause. */
   readonly failures?: readonly string[];
   /** The known causes of its failure or of a lost tier, the most important first. */

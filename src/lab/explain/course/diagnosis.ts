@@ -1,10 +1,13 @@
 // The diagnosis of a course run. It has three levels that are never mixed: the failed checks, the facts that the trace proves, and a guess.
 import type { StoryStep } from "../story-parts.ts";
+import type { BusyMachine } from "./busy-machine.ts";
 import type { CauseKind } from "./mistakes.ts";
 
 export interface Diagnosis {
   /** "not recorded": the trace has no verdict, and nothing in it fails a run by itself. */
   readonly verdict: "passed" | "failed" | "not recorded";
+  /** Present if the runner could not keep time. */
+  readonly busyMachine?: BusyMachine;
   /** The facts that failed the run, one sentence each. Empty unless it failed. */
   readonly failures: readonly string[];
   /** The most important first. A failed run has at least one; a passed run has no guesses. */

@@ -3,6 +3,7 @@
 import { finish, type Steps } from "../../../base/index.ts";
 import type { Recording } from "../recording/recording.ts";
 import { count } from "../text/words.ts";
+import { busyMachineOf } from "./busy-machine.ts";
 import type { Diagnosis } from "./diagnosis.ts";
 import { doubleVote, minorityLeader, noStepDown, olderTerm, outdatedLeader, twoLeaders } from "./elections.ts";
 import { causeOf, type RuleFinding } from "./finding.ts";
@@ -49,7 +50,13 @@ export function* diagnosing(recording: Recording): Steps<Diagnosis> {
     : violations.slice(0, 1).map(({ violation }) => `Broke the rule “${violation.rule}”: ${violation.detail}.`);
   const verdict = recorded?.passed ? "passed" : recorded || failures.length > 0 ? "failed" : "not recorded";
   const findings = recording.isOfCourse ? yield* findingsOf(recording, verdict) : [];
-  const diagnosis = { verdict, failures, causes: findings.map((finding) => causeOf(recording, finding)) } as const;
+  const busyMachine = busyMachineOf(recording);
+  const diagnosis = {
+    verdict,
+    ...(busyMachine && { busyMachine }),
+    failures,
+    causes: findings.map((finding) => causeOf(recording, finding)),
+  } as const;
   diagnoses.set(recording, { eventCount, diagnosis });
   return diagnosis;
 }
