@@ -13,7 +13,7 @@ Usage: designs.py OPTION[,OPTION...] <port> <id> <other ids...>
   compressed  messages between replicas have one type, and a payload in zlib and Base64
 
 The leader that commits a put acknowledges it, because the course forbids reading an unacknowledged put. An `ok` is
-repeated only if the replica that sent it is cut off before the others learn of it.
+repeated only if the replica that sent it is cut off or deposed before the others learn of it.
 
 The replica keeps nothing on disk, so it must not be restarted. It campaigns soon after its hello, so it needs --lenient.
 """
@@ -37,6 +37,7 @@ ELECTION_TIMEOUT_MAX_S = 0.3
 TICK_S = 0.05  # The interval of heartbeats, retransmissions and batches.
 LEASE_S = 0.8 * ELECTION_TIMEOUT_MIN_S
 RELAY_TICKS_MAX = 8
+FORWARDS_IN_FLIGHT_MAX = 4
 APPEND_ENTRIES_MAX = 64
 APPEND_BYTES_MAX = 16_000
 
@@ -47,8 +48,8 @@ class Progress:
 
     next_index: int
     match_index: int = 0
-    sent_index: int = 0  # The end of the latest append.
     commit_index: int = 0
+    sent_at: float = -math.inf  # When the leader sent the latest append.
     confirmed_at: float = -math.inf  # When the leader sent the latest append that the follower answered.
 
 
@@ -110,10 +111,10 @@ class Replica:
         self.reset_election_timer()
         while True:
             self.check_timers()
+            self.serve_waiting()
             timeout_s = max(0, min(self.election_at, self.tick_at) - monotonic())
             if select.select([self.socket], [], [], timeout_s)[0]:
                 self.receive(json.loads(self.socket.recv(65535)))
-            self.serve_waiting()
 
     def check_timers(self):
         if monotonic() >= self.election_at:
@@ -138,7 +139,7 @@ class Replica:
     def receive(self, message):
         if message["type"] in ("get", "put"):
             self.waiting.append({name: value for name, value in message.items() if name not in ("dst", "leader")})
-            if not self.has_live_leader():
+            if not self.has_live_leader() and len(self.waiting) == 1:
                 self.probe_quiet_leader()
             return
         if "payload" in message:
@@ -258,11 +259,14 @@ class Replica:
         return len(self.log) - 1
 
     def needs_append(self, progress):
-        return bool(self.reads) or progress.commit_index < self.last_index
+        lags = progress.match_index < self.last_index or progress.commit_index < self.commit_index
+        return lags or any(read.arrived_at >= progress.confirmed_at for read in self.reads.values())
 
     def send_appends(self):
-        for follower in self.others:
-            self.send_append(follower)
+        """Between ticks, each follower has one append in flight, so a burst of requests cannot flood it."""
+        for follower, progress in self.progress.items():
+            if progress.confirmed_at == progress.sent_at and self.needs_append(progress):
+                self.send_append(follower)
 
     def send_append(self, follower):
         progress = self.progress[follower]
@@ -270,7 +274,7 @@ class Replica:
         entries = self.log[progress.next_index : progress.next_index + APPEND_ENTRIES_MAX]
         while len(entries) > 1 and len(json.dumps(entries)) > APPEND_BYTES_MAX:
             entries = entries[: len(entries) // 2]
-        progress.sent_index = previous + len(entries)
+        progress.sent_at = monotonic()
         self.send_to_peer(
             follower,
             "append_entries",
@@ -278,7 +282,7 @@ class Replica:
             prev_log_term=self.log[previous]["term"],
             entries=entries,
             leader_commit=self.commit_index,
-            sent_at=monotonic(),
+            sent_at=progress.sent_at,
         )
 
     def on_append_entries(self, message):
@@ -317,12 +321,11 @@ class Replica:
         progress.commit_index = max(progress.commit_index, message["commit_index"])
         # Committed entries match in every log, so one rejection is enough to find a common prefix.
         progress.match_index = max(progress.match_index, message["match_index"], message["commit_index"])
-        moved = progress.next_index != progress.match_index + 1
         progress.next_index = progress.match_index + 1
-        if moved and (not message["success"] or progress.sent_index < self.last_index):
-            self.send_append(message["src"])
         self.advance_commit()
         self.serve_reads()
+        # This also spreads a new commit index, so that a successor doesn't acknowledge the same puts again.
+        self.send_appends()
 
     def reached_by_majority(self, follower_values):
         """The highest value that a majority has reached. The leader is ahead of all its followers."""
@@ -333,8 +336,6 @@ class Replica:
         # §5.4.2: only an entry of the current term commits by counting replicas.
         if index > self.commit_index and self.log[index]["term"] == self.term:
             self.commit(index)
-            # A successor that knows the commit index doesn't acknowledge these puts again.
-            self.send_appends()
 
     def commit(self, index):
         while self.commit_index < index:
@@ -386,8 +387,7 @@ class Replica:
     def read(self, get):
         self.reads.setdefault(get["MID"], Read(get, arrived_at=monotonic()))
         self.serve_reads()
-        if get["MID"] in self.reads:
-            self.send_appends()
+        self.send_appends()
 
     def serve_reads(self):
         """Dissertation §6.4. The store is always at the commit index, so it has reached every read index."""
@@ -418,7 +418,7 @@ class ForwardingReplica(Replica):
     def tick(self):
         super().tick()
         if self.role == "leader" or self.has_live_leader():
-            self.waiting += self.forwarded.values()
+            self.waiting += self.forwards_in_flight()
         elif self.forwarded:
             self.probe_quiet_leader()
         for queue in self.answers.values():
@@ -431,7 +431,11 @@ class ForwardingReplica(Replica):
         # Another follower's request is dropped here, because that follower retries it.
         if request["via"] == self.id and request["MID"] not in self.answered:
             self.forwarded[request["MID"]] = request
-            self.send_to_peer(self.leader, "forward", request=request)
+            if request in self.forwards_in_flight():
+                self.send_to_peer(self.leader, "forward", request=request)
+
+    def forwards_in_flight(self):
+        return list(self.forwarded.values())[:FORWARDS_IN_FLIGHT_MAX]
 
     def on_forward(self, message):
         if message["request"]["MID"] in self.answered:
@@ -470,7 +474,8 @@ class ForwardingReplica(Replica):
 
     def note_answered(self, mid):
         self.answered.add(mid)
-        self.forwarded.pop(mid, None)
+        if self.forwarded.pop(mid, None):
+            self.waiting += self.forwards_in_flight()[FORWARDS_IN_FLIGHT_MAX - 1 :]
 
     def on_relay(self, message):
         self.answer_once(message["request"], message["fields"])
