@@ -4,6 +4,7 @@ import { test } from "node:test";
 import { headline, plainText, Recording } from "../../src/lab/explain/index.ts";
 import { defaultSettings, SteppedRun } from "../../src/lab/simulator/index.ts";
 import { actsFrom } from "../../web/playground/acts.ts";
+import { lessons } from "../../web/playground/lessons/index.ts";
 import { answersAt } from "../../web/playground/linearizability.ts";
 import { type Plan, scenarioFor } from "../../web/playground/plan.ts";
 import { columnsFor, numbersOf } from "../../web/playground/stage/log-columns.ts";
@@ -26,13 +27,31 @@ function shown(plan: Plan, at: number): { readonly recording: Recording; readonl
   return { recording, moment: momentAt(recording, at, readings) };
 }
 
-test("housekeeping entries have no column, and the others keep their indexes", () => {
+test("housekeeping entries share a folded column, and the others keep their indexes", () => {
   const { view } = shown(planOf("put:a3:k0:fig@1500 put:a3:k0:kiwi@1600 put:a3:k0:lime@1700"), 1900).moment;
   const numbers = (width: number) =>
     columnsFor(Object.values(view.replicas), { width, isNarrow: false }).map(numbersOf);
   assert.equal(view.replicas["a3"]?.log?.entries.find(({ text }) => text === "put k0=fig")?.index, 9);
-  assert.deepEqual(numbers(1000), ["1", "9", "10", "11"]);
+  assert.deepEqual(numbers(1000), ["1", "2–8", "9", "10", "11"]);
+  assert.deepEqual(numbers(290), ["1–8", "9", "10", "11"]);
   assert.deepEqual(numbers(200), ["1–9", "10", "11"]);
+});
+
+test("every entry that a sentence can count is in one column, in every lesson and at every width", () => {
+  for (const { name, plan, questions } of lessons) {
+    const until = questions.at(-1)?.until ?? 0;
+    const { recording, moment } = shown(plan, until);
+    for (let at = 0; at <= until; at += 100) {
+      const views = Object.values(momentAt(recording, at, moment.readings).view.replicas);
+      for (const width of [100, 200, 300, 1000]) {
+        const columns = columnsFor(views, { width, isNarrow: false });
+        for (const { index } of views.flatMap(({ log }) => log?.entries ?? [])) {
+          const holding = columns.filter(({ from, to }) => from <= index && index <= to);
+          assert.equal(holding.length, 1, `${name} at ${at} ms in ${width} px: entry ${index}`);
+        }
+      }
+    }
+  }
 });
 
 test("a spare machine is drawn only once it is a member", () => {

@@ -1,4 +1,4 @@
-// The columns of the logs: the newest entries in full, older ones folded into slivers, and none for housekeeping. Indexes stay the true ones.
+// The columns of the logs: the newest entries in full, older ones and housekeeping folded into slivers. Every entry is in a column.
 import type { Headline, PhrasePart } from "../../../src/lab/explain/index.ts";
 import type { ReplicaView, TraceEntry } from "../../../src/lab/trace/index.ts";
 import { textOfEntry } from "../../shared/log-entry.ts";
@@ -38,26 +38,47 @@ export function columnsFor(
   views: readonly ReplicaView[],
   { width, isNarrow }: { readonly width: number; readonly isNarrow: boolean },
 ): readonly LogColumn[] {
+  const all = allColumns(views, { isNarrow });
+  const from = all[0]?.from ?? 0;
+  const columns: LogColumn[] = [];
+  let room = width;
+  for (const column of all.toReversed()) {
+    if (room < column.width + (column.from === from ? 0 : GAP + FOLD_WIDTH)) {
+      const next = columns.at(-1)?.isFolded ? columns.pop() : undefined;
+      columns.push(folded({ from, to: (next ?? column).to }));
+      break;
+    }
+    columns.push(column);
+    room -= column.width + GAP;
+  }
+  return columns.reverse();
+}
+
+/** The columns at unlimited width. Consecutive indexes that hold only housekeeping share one. */
+function allColumns(views: readonly ReplicaView[], { isNarrow }: { readonly isNarrow: boolean }): readonly LogColumn[] {
+  const entries = views.flatMap(({ log }) => log?.entries ?? []);
   const widths = new Map<number, number>();
-  for (const entry of views.flatMap(({ log }) => log?.entries ?? [])) {
+  for (const entry of entries) {
     if (isHousekeeping(entry)) continue;
     const needed = Math.ceil(textOfEntry(entry).length * CHARACTER_WIDTH + EDGES);
     const fitting = Math.min(ENTRY_WIDTH_MAX, Math.max(widths.get(entry.index) ?? ENTRY_WIDTH, needed));
     widths.set(entry.index, isNarrow ? ENTRY_WIDTH_NARROW : fitting);
   }
-  const newestFirst = [...widths].toSorted(([one], [other]) => other - one);
-  const [from = 0] = newestFirst.at(-1) ?? [];
   const columns: LogColumn[] = [];
-  let room = width;
-  for (const [index, entryWidth] of newestFirst) {
-    if (room < entryWidth + (index === from ? 0 : GAP + FOLD_WIDTH)) {
-      columns.push({ from, to: index, isFolded: true, width: FOLD_WIDTH });
-      break;
+  for (const index of [...new Set(entries.map((entry) => entry.index))].sort((one, other) => one - other)) {
+    const width = widths.get(index);
+    if (width === undefined) {
+      const previous = columns.at(-1)?.isFolded ? columns.pop() : undefined;
+      columns.push(folded({ from: previous?.from ?? index, to: index }));
+    } else {
+      columns.push({ from: index, to: index, isFolded: false, width });
     }
-    columns.push({ from: index, to: index, isFolded: false, width: entryWidth });
-    room -= entryWidth + GAP;
   }
-  return columns.reverse();
+  return columns;
+}
+
+function folded(indexes: Pick<LogColumn, "from" | "to">): LogColumn {
+  return { ...indexes, isFolded: true, width: FOLD_WIDTH };
 }
 
 /** "2–8", "9". */

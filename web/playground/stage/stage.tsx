@@ -2,7 +2,7 @@
 import type { JSX } from "preact";
 import { useLayoutEffect, useRef, useState } from "preact/hooks";
 import type { GaugeReading } from "../../../src/lab/simulator/index.ts";
-import type { TraceEntry } from "../../../src/lab/trace/index.ts";
+import type { ReplicaView, TraceEntry } from "../../../src/lab/trace/index.ts";
 import { entryStatusOf } from "../../shared/log-entry.ts";
 import { Entry } from "../../shared/log-row.tsx";
 import { MemberLabel } from "../../shared/member-label.tsx";
@@ -171,7 +171,7 @@ function Log({ id, columns, moment, harms, hidesVerdicts, select }: RowProps): J
         const within = replica?.log?.entries.filter(({ index }) => index >= column.from && index <= column.to) ?? [];
         const [entry] = within;
         if (replica === undefined || entry === undefined) return null;
-        if (column.isFolded) return <Slivers terms={within.map(({ term }) => term)} />;
+        if (column.isFolded) return <Slivers entries={within} replica={replica} />;
         const isIneffective = readings.isIneffective(entry, at);
         return (
           <button
@@ -195,12 +195,25 @@ function Log({ id, columns, moment, harms, hidesVerdicts, select }: RowProps): J
 }
 
 /** Up to four thin bars for entries that are folded. */
-function Slivers({ terms }: { readonly terms: readonly number[] }): JSX.Element {
-  const shown = terms.length <= 4 ? terms : [0, 1, 2, 3].map((at) => terms[Math.floor((at * (terms.length - 1)) / 3)]);
+function Slivers({
+  entries,
+  replica,
+}: {
+  readonly entries: readonly TraceEntry[];
+  readonly replica: ReplicaView;
+}): JSX.Element {
+  const { length } = entries;
+  const count = length === 1 ? "1 entry" : `${length} entries`;
+  const shown =
+    length <= 4 ? entries : [0, 1, 2, 3].flatMap((at) => entries[Math.floor((at * (length - 1)) / 3)] ?? []);
   return (
-    <span class="slivers" title={terms.length === 1 ? "1 entry" : `${terms.length} entries`}>
-      {shown.map((term, at) => (
-        <i key={at} data-colour={termColour(term)} />
+    <span class="slivers" title={entries.every(isHousekeeping) ? `${count} of the database itself` : count}>
+      {shown.map((entry) => (
+        <i
+          key={entry.index}
+          data-colour={termColour(entry.term)}
+          data-is-uncommitted={!entryStatusOf(entry, replica).isCommitted || undefined}
+        />
       ))}
     </span>
   );
