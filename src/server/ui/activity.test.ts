@@ -1,5 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
+import { METHODS } from "../../db/api/index.ts";
 import { Activity } from "./activity.ts";
 
 const put = { path: "/etcdserverpb.KV/Put" };
@@ -21,6 +22,34 @@ test("requests of a second are counted by kind, and their times by bucket", () =
     [1020, 1],
   ]);
   assert.deepEqual([second?.writes, second?.latencies, second?.syncMs], [0, [], undefined]);
+});
+
+/** The counts of a second with one call. */
+function countsOf(path: string): { reads: number; writes: number; timed: number } {
+  const activity = new Activity();
+  activity.handled({ path }, 1);
+  activity.endSecond([]);
+  const [second] = activity.seconds(1);
+  assert.ok(second);
+  return { reads: second.reads, writes: second.writes, timed: second.latencies.length };
+}
+
+test("every call is counted, except administration and streams that stay open", () => {
+  const uncounted = METHODS.filter(({ service, path }) => {
+    const { reads, writes } = countsOf(path);
+    return reads + writes === 0 && !/\.(Cluster|Maintenance|Auth|Tokens|Health)$/.test(service);
+  });
+  assert.deepEqual(
+    uncounted.map(({ name }) => name),
+    ["Watch", "LeaseKeepAlive", "Observe"],
+  );
+  assert.deepEqual(countsOf("/etcdserverpb.Lease/LeaseGrant"), { reads: 0, writes: 1, timed: 1 });
+  assert.deepEqual(countsOf("/etcdserverpb.Lease/LeaseTimeToLive"), { reads: 1, writes: 0, timed: 1 });
+});
+
+test("the wait for a lock or an election is not latency", () => {
+  for (const path of ["/v3lockpb.Lock/Lock", "/v3electionpb.Election/Campaign"])
+    assert.deepEqual(countsOf(path), { reads: 0, writes: 1, timed: 0 });
 });
 
 test("roleChanges and links are kept when they change", () => {

@@ -2,6 +2,7 @@
 
 import { monotonicMs } from "../../db/adapters/index.ts";
 import type { Method } from "../../db/api/index.ts";
+import { COUNTED_CALLS } from "./counted-calls.ts";
 import type { LinkChange, RoleChange, Second } from "./status.ts";
 
 /** A little more than the page's window. */
@@ -9,14 +10,6 @@ const KEPT_MS = 310_000;
 const ROLE_CHANGES_MAX = 1000;
 /** Four buckets for each doubling, from 1/16 ms to over an hour: the error is at most 19 %. */
 const BUCKETS = 104;
-
-const KINDS: ReadonlyMap<string, "reads" | "writes"> = new Map([
-  ["/etcdserverpb.KV/Range", "reads"],
-  ["/etcdserverpb.KV/RangeStream", "reads"],
-  ["/etcdserverpb.KV/Put", "writes"],
-  ["/etcdserverpb.KV/DeleteRange", "writes"],
-  ["/etcdserverpb.KV/Txn", "writes"],
-]);
 
 /** The part of a replica that is observed. */
 export interface ObservedReplica {
@@ -37,9 +30,10 @@ export class Activity {
 
   /** A call has succeeded. */
   handled({ path }: Pick<Method, "path">, ms: number): void {
-    const kind = KINDS.get(path);
-    if (kind === undefined) return;
-    this.#counts[kind]++;
+    const call = COUNTED_CALLS.get(path);
+    if (call === undefined) return;
+    this.#counts[call.kind]++;
+    if (!call.isTimed) return;
     const bucket = Math.min(BUCKETS - 1, Math.max(0, Math.floor(4 * Math.log2(ms * 16))));
     this.#latencies[bucket] = (this.#latencies[bucket] ?? 0) + 1;
   }

@@ -76,7 +76,7 @@ export interface Second {
   readonly at: number;
   readonly reads: number;
   readonly writes: number;
-  /** A histogram of the reads and writes, by the upper bound of their latency. */
+  /** A histogram of the reads and writes, by the upper bound of their latency. It omits calls that wait by design. */
   readonly latencies: readonly (readonly [ms: number, count: number])[];
   /** The average sync of the log; absent if there was none. */
   readonly syncMs?: number;
