@@ -2,6 +2,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { diagnose, Recording } from "../../../src/lab/explain/index.ts";
+import type { JsonValue } from "../../../src/lab/trace/index.ts";
 import { diagnosisOf, kindsOf, led, OTHERS, REPLICAS, Run, recorded, storedPut } from "./events.ts";
 
 const WRONG = "incorrect answers";
@@ -164,54 +165,42 @@ test("voters whose answer has an unknown name and no boolean are not called cand
   assert.deepEqual([roles("0000"), roles("0001")], [new Set(["follower", "candidate"]), new Set(["follower"])]);
 });
 
-test("needless elections: a timer that appends don't reset, no heartbeats, or a short timeout", () => {
-  const churn = (heartbeats: readonly number[], electionAfter: number): string | undefined => {
-    const run = new Run();
-    for (let term = 1; term <= 10; term++) {
-      const [leader = "", at] = [REPLICAS[term % 5], 4 + term * electionAfter];
-      const followers = REPLICAS.filter((id) => id !== leader);
-      run.elect(at, leader, followers, { term });
-      for (const after of heartbeats) run.replicate(at + after, leader, followers, { term });
-    }
-    run.ask(20, "put", { to: "0000", value: "v" });
-    return kindsOf(diagnosisOf(run, STALLED))[0];
-  };
-  assert.equal(churn([0.1, 0.2, 0.3], 0.32), "timer-not-reset?");
-  assert.equal(churn([], 0.32), "no-heartbeats?");
-  assert.equal(churn([], 0.04), "timeout-too-short?");
+test("every guess and every other possibility names the step that decides it", () => {
+  const [cause] = diagnosisOf(missedByNewLeader({ heartbeats: 0 }), WRONG).causes;
+  assert.deepEqual(cause?.text.match(/(?<=keelson course steps )[\w-]+/g), ["read-new-leader", "survive"]);
 });
 
-test("an entry that was lost and never sent again is named; one that was sent again is not", () => {
-  const lose = ({ resends }: { readonly resends: boolean }): boolean => {
+test("values that were never sent are not blamed on the followers, and encoded ones are not called missing", () => {
+  const missed = (command: JsonValue) => {
     const run = led();
-    run.ask(5, "put", { to: "0000", value: "v" });
-    run.peer(5.001, "0000", "0001", { lost: true, more: { entries: [{ value: "v" }] } });
-    for (let beat = 1; beat <= 30; beat++)
-      run.replicate(5 + beat / 10, "0000", OTHERS, { value: resends && beat === 2 ? "v" : "" });
-    return kindsOf(diagnosisOf(run, STALLED))[0] === "no-retransmission?";
+    const answer = run.ask(5, "put", { to: "0000", value: "0123456789ABCDEF".repeat(2) });
+    for (const to of OTHERS) run.peer(5, "0000", to, { more: { entries: [{ command }] } });
+    run.replicate(5.001, "0000", OTHERS);
+    answer(5.002);
+    run.event({ type: "kill", at: 7, replica: "0000" }).elect(7.5, "0001", ["0002", "0003"], { term: 2 });
+    run.ask(8, "get", { to: "0001" })(8.1, { isWrong: true });
+    return diagnosisOf(run, WRONG);
   };
-  assert.deepEqual([lose({ resends: false }), lose({ resends: true })], [true, false]);
+  assert.deepEqual(kindsOf(missed({})), ["no-replication"]);
+  assert.match(missed({}).causes[0]?.text ?? "", /^No message between replicas contained the value.*"command":\{\}/);
+  assert.deepEqual(kindsOf(missed("ASNFZ4mrze8BI0VniavN7w==")), ["unknown"]);
 });
 
-test("a follower that refuses for seconds is named, unless the leader is still going back", () => {
-  const refuse = (step: number): boolean => {
+test("a leader that grants a vote and leads on is not quoted with a term that its appends lack", () => {
+  for (const term of [null, 2]) {
     const run = led();
-    for (let beat = 0; beat < 40; beat++) {
-      run.peer(5 + beat / 10, "0000", "0003", { more: { prevLogIndex: 50 - beat * step } });
-      run.peer(5 + beat / 10, "0003", "0000", { type: "appended", leader: "0000", more: { success: false } });
-    }
-    return kindsOf(diagnosisOf(run, STALLED)).includes("no-backtracking?");
-  };
-  assert.deepEqual([refuse(0), refuse(1)], [true, false]);
-});
-
-test("refusals that go on after the leader has gone back point to the follower's log", () => {
-  const run = led();
-  for (let beat = 0; beat < 40; beat++) {
-    run.peer(5 + beat / 10, "0000", "0003", { more: { prevLogIndex: Math.max(0, 5 - beat) } });
-    run.peer(5 + beat / 10, "0003", "0000", { type: "appended", leader: "0000", more: { success: false } });
+    run.peer(4, "0001", "0000", {
+      type: "RequestVote",
+      leader: "FFFF",
+      term: 2,
+      more: { lastLogTerm: 1, lastLogIndex: 5 },
+    });
+    run.peer(4.001, "0000", "0001", { type: "RequestVoteResponse", more: { term, voteGranted: true } });
+    for (const at of [5, 6]) for (const to of OTHERS) run.peer(at, "0000", to, { more: { term: null } });
+    const diagnosis = diagnosisOf(run);
+    assert.deepEqual(kindsOf(diagnosis), ["no-step-down"]);
+    assert.match(diagnosis.causes[0]?.proof ?? "", /granted its vote\. 0000 still sent appends at 6\.000 s\.$/);
   }
-  assert.deepEqual(kindsOf(diagnosisOf(run, STALLED)), ["no-truncation?"]);
 });
 
 test("a crash is named with its exception and place; a message that is too long has a kind of its own", () => {

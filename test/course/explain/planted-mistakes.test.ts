@@ -67,7 +67,7 @@ describe("a replica in Python with a planted mistake", { skip: skipWithout("pyth
       const { failed, result } = outcomes.get(name) ?? assert.fail(`${name} has not run`);
       assert.deepEqual(failed, []);
       for (const { kind = "", text } of result.causes ?? [])
-        assert.match(kind, /^(?:unknown|duplicate|too-many)/, text);
+        assert.match(kind, /^(?:unknown|duplicate|too-many|requests-dropped|protocol)/, text);
     });
   }
 });

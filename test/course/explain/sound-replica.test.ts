@@ -37,6 +37,8 @@ function accusations(config: CourseConfig, seed: string): readonly string[] {
   recording.add(runEventOf(config, { seed, producer: "test" }));
   runOwnReplica(config, { seed, observe: (event) => recording.add(event) });
   return diagnose(recording)
-    .causes.filter(({ certainty, kind }) => certainty === "proven" && !/^(?:too-many|duplicate)/.test(kind))
+    .causes.filter(
+      ({ certainty, kind }) => certainty === "proven" && !/^(?:too-many|requests-dropped|duplicate)/.test(kind),
+    )
     .map(({ text }) => text);
 }

@@ -15,7 +15,7 @@ const SEEDS = Array.from({ length: 12 }, (_, at) => String(at + 1));
 const FAILED_RUNS = 2;
 
 /** Kinds that report a lost tier or too little evidence, and no broken rule. */
-const NO_ACCUSATION: readonly CauseKind[] = ["too-many-messages", "unknown"];
+const NO_ACCUSATION: readonly CauseKind[] = ["too-many-messages", "requests-dropped", "unknown"];
 
 const checkedClaims = new Set<string>();
 

@@ -2,7 +2,7 @@
 // the clock and moves the bytes. All decisions about a run are made in this folder.
 import { unreachable } from "../../../base/index.ts";
 import type { TraceEvent } from "../../../lab/trace/index.ts";
-import { type CourseAddress, isClientId, NO_LEADER } from "../../protocol.ts";
+import { type CourseAddress, NO_LEADER } from "../../protocol.ts";
 import type { CourseConfig } from "../config/config.ts";
 import { makeSchedule, type Schedule } from "../config/schedule.ts";
 import { countKeylessGets } from "../config/starved-gets.ts";
@@ -285,22 +285,19 @@ export class CourseWorld<Packet> implements Stage<Packet>, HostedMachine<Packet>
 
   /** The original counts a replica as dead if its port is still unknown. In lenient mode the message is held, with a warning. */
   #judgeEarly({ from, to, now }: Sending): "held" | "lost" {
-    const advice = isClientId(from, this.config.replicas)
-      ? "say hello as soon as the replica starts"
-      : "send nothing but hello in the first 3 s, because others may start later";
     const event = `was sent a message by ${from} before it had said hello`;
     const remark = { code: "message-before-hello", replica: to, at: now } as const;
     if (!this.#strict) {
       this.remark({
         ...remark,
         severity: "warning",
-        text: `${event}; without --lenient it would count as died: ${advice}`,
+        text: `${event}; without --lenient it would count as died`,
       });
       return "held";
     }
     this.#countDeath(to);
     this.fleet.giveUp(to);
-    this.remark({ ...remark, severity: "failure", text: `${event}, so it counts as died: ${advice}` });
+    this.remark({ ...remark, severity: "failure", text: `${event}, so it counts as died` });
     this.#finishWithoutReplicas(now);
     return "lost";
   }

@@ -3,7 +3,7 @@ import { isAppend, isVoteRequest, mayCarry, type RecordedPeerMessage } from "../
 import { majoritySize } from "../recording/reach.ts";
 import type { Recording } from "../recording/recording.ts";
 import { listText, seconds } from "../text/words.ts";
-import type { RuleFinding } from "./finding.ts";
+import type { RuleFinding, StallFinding } from "./finding.ts";
 import {
   campaignsOf,
   inTerm,
@@ -40,10 +40,15 @@ export function minorityLeader(recording: Recording, leaderships: readonly Leade
 export function doubleVote(recording: Recording): RuleFinding | undefined {
   const firsts = new Map<string, RecordedPeerMessage>();
   const votes = recording.peers.filter(
-    (one) => one.kind === "vote" && one.isYes && one.term === one.request?.term && one.fields.get("dst") === one.to,
+    (one) =>
+      one.kind === "vote" &&
+      one.isYes &&
+      (one.term === undefined || one.term === one.request?.term) &&
+      one.fields.get("dst") === one.to,
   );
   for (const vote of votes) {
-    const { from: voter, term, event } = vote;
+    const { from: voter, event } = vote;
+    const term = vote.request?.term;
     const first = firsts.get(`${voter}/${term}`) ?? vote;
     firsts.set(`${voter}/${term}`, first);
     if (term === undefined || first.to === vote.to) continue;
@@ -64,14 +69,14 @@ export function doubleVote(recording: Recording): RuleFinding | undefined {
 
 /** Two replicas that asked for votes in the same term, and both led it. */
 export function twoLeaders(leaderships: readonly LeadershipSpan[]): RuleFinding | undefined {
-  const elected = leaderships.filter(({ campaign }) => campaign !== undefined);
+  const elected = leaderships.filter(({ campaign, event }) => campaign !== undefined && campaign.event < event);
   for (const [first, ...others] of Map.groupBy(elected, ({ term }) => term).values()) {
     const second = others.find(({ leader }) => leader !== first?.leader);
     if (first === undefined || second === undefined) continue;
     return {
       kind: "double-vote",
       title: `Term ${first.term} had two leaders`,
-      proof: `${first.leader} sent appends in it from ${seconds(first.from)} on, and ${second.leader} from ${seconds(second.from)} on.`,
+      proof: `Both had asked for votes in it. ${first.leader} sent appends from ${seconds(first.from)} on, and ${second.leader} from ${seconds(second.from)} on.`,
       steps: [leadershipMoment(first), { ...leadershipMoment(second), isBroken: true }],
       evidence: "Each needed a majority, and two majorities share a replica.",
       candidates: ["election-quorum"],
@@ -118,7 +123,7 @@ export function noStepDown(
   recording: Recording,
   leaderships: readonly LeadershipSpan[],
   suspects = leaderships,
-): RuleFinding | undefined {
+): StallFinding | undefined {
   const campaigns = campaignsOf(recording);
   for (const leadership of suspects) {
     const { leader, term, event, to: end } = leadership;
@@ -132,16 +137,20 @@ export function noStepDown(
         title: `${leader} led a term for which it was not elected`,
         proof: `${text} It had been the leader of term ${before.term}.`,
         steps: [leadershipMoment(before), { event, name: "Still leading", text, isBroken: true }],
+        explains: ({ last }) => last.event > event && last.at <= end,
       };
     }
     const during = recording.peersBetween(event, recording.eventAt(end));
-    const news = during.find(
-      (one) => one.to === leader && one.kind === "append" && (one.term ?? 0) > term && one.arrivedAt < end,
+    const vote = during.find(
+      (one) => one.from === leader && one.kind === "vote" && one.isYes && (one.request?.term ?? 0) > term,
     );
+    const news =
+      vote?.request ??
+      during.find((one) => one.to === leader && one.kind === "append" && (one.term ?? 0) > term && one.arrivedAt < end);
     const last = during.findLast((one) => one.from === leader && isAppend(one));
-    if (news === undefined || last === undefined || last.at - news.arrivedAt < BACKLOG_MS) continue;
-    const heard = `A message of term ${news.term} from ${news.from} reached ${leader} at ${seconds(news.arrivedAt)}.`;
-    const text = `${leader} still sent appends in term ${term} at ${seconds(last.at)}.`;
+    if (news === undefined || last === undefined || last.at - (vote?.at ?? news.arrivedAt) < BACKLOG_MS) continue;
+    const heard = `A message of term ${news.term} from ${news.from} reached ${leader} at ${seconds(news.arrivedAt)}${vote ? ", and it granted its vote" : ""}.`;
+    const text = `${leader} still sent appends${inTerm(last)} at ${seconds(last.at)}.`;
     return {
       kind: "no-step-down",
       title: `${leader} kept leading after a higher term had reached it`,
@@ -150,7 +159,8 @@ export function noStepDown(
         { event: news.arrived, name: "Higher term", text: heard, isBroken: true },
         { event: last.event, name: "Still leading", text },
       ],
-      evidence: "Only a long queue of unread messages would explain that otherwise.",
+      ...(!vote && { evidence: "Only a long queue of unread messages would explain that otherwise." }),
+      explains: ({ last: attempt }) => attempt.to === leader && attempt.event > event && attempt.at <= end,
       replicas: [leader, news.from],
     };
   }
@@ -195,17 +205,18 @@ export function outdatedLeader(
   return undefined;
 }
 
-/** Whether no message brought a put to a candidate, except appends that it had to reject for their older term. */
+/** Whether no message brought a put to a replica before an event, except appends that it had to reject for their older term. */
 export function lacks(
   recording: Recording,
   put: AnsweredOperation,
-  { from: candidate, event }: RecordedPeerMessage,
+  { from: replica, event }: Pick<RecordedPeerMessage, "from" | "event">,
 ): boolean {
-  if (put.attempts.some(({ to, answers }) => to === candidate && answers[0]?.type !== "redirect")) return false;
+  if (put.attempts.some(({ to, answers }) => to === replica && answers[0]?.type !== "redirect")) return false;
   return !recording.peersBetween(put.event, event).some((message) => {
     const { to, arrived, arrivedAt, term = Infinity } = message;
+    if (to !== replica || arrived >= event || !mayCarry(message, put)) return false;
     const isStale = term < termAt(recording, { from: to, at: arrivedAt }, 0);
-    return to === candidate && arrived < event && mayCarry(message, put) && !isStale && !isVoteRequest(message);
+    return !isStale && !isVoteRequest(message);
   });
 }
 

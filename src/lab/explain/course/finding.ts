@@ -1,10 +1,11 @@
 // The result of one rule of the diagnosis, and its form as a cause.
 
+import type { RequestAttempt, TracedOperation } from "../recording/operations.ts";
 import type { Recording } from "../recording/recording.ts";
 import type { StoryStep } from "../story-parts.ts";
 import { say } from "../text/phrase.ts";
 import type { Cause } from "./diagnosis.ts";
-import { type CauseKind, isMistake, MISTAKES, type MistakeKind } from "./mistakes.ts";
+import { type CauseKind, isMistake, type MistakeKind, mistakeOf } from "./mistakes.ts";
 
 /** `title`, `proof` and `steps` must hold for every replica that can have produced the trace. All else goes into `evidence`. */
 export interface RuleFinding {
@@ -17,6 +18,29 @@ export interface RuleFinding {
   readonly candidates?: readonly MistakeKind[];
   /** The replicas whose log shows it; all, if absent. */
   readonly replicas?: readonly string[];
+  /** Advice about timing, for a kind that is no mistake of the catalogue. */
+  readonly timingAdvice?: string | undefined;
+}
+
+/** A request that never got an `ok`, and its last attempt. */
+export interface Unanswered {
+  readonly request: TracedOperation;
+  readonly last: RequestAttempt;
+}
+
+/** A finding that can leave requests unanswered. */
+export interface StallFinding extends RuleFinding {
+  readonly explains: (unanswered: Unanswered) => boolean;
+}
+
+/** A finding with the requests that it explains. */
+export interface ClaimingFinding extends RuleFinding {
+  readonly requests: readonly Unanswered[];
+}
+
+export interface RankedFinding extends RuleFinding {
+  /** The number of wrong or missing answers that it explains. */
+  readonly failedRequests: number;
 }
 
 export interface Moment {
@@ -40,11 +64,15 @@ export function causeOf(recording: Recording, finding: RuleFinding): Cause {
     .filter(({ event }, place, all) => event !== all[place + 1]?.event)
     .slice(-STEPS_MAX)
     .map((moment) => stepOf(recording, moment));
-  const known = isMistake(kind) ? MISTAKES[kind] : undefined;
-  const guess = known && evidence !== undefined ? { mistake: known.mistake, evidence, check: known.check } : undefined;
-  const candidates = (finding.candidates ?? []).map((each) => ({ kind: each, ...MISTAKES[each] }));
-  const [, text, section] = /^(.*?)(?: \(([^()]+)\))?\.$/.exec(known?.advice ?? "") ?? [];
-  const advice = known && { text: `${text}.`, ...(section && { rule: `Raft ${section}` }) };
+  const known = isMistake(kind) ? mistakeOf(kind) : undefined;
+  const guess = isMistake(kind) && evidence !== undefined ? { ...suspicionOf(kind), evidence } : undefined;
+  const candidates = (finding.candidates ?? []).map((each) => ({
+    kind: each,
+    ...mistakeOf(each),
+    ...suspicionOf(each),
+  }));
+  const [, text, section] = /^(.*?)(?: \(([^()]+)\))?\.$/.exec(known?.advice ?? finding.timingAdvice ?? "") ?? [];
+  const advice = text === undefined ? undefined : { text: `${text}.`, ...(section && { rule: `Raft ${section}` }) };
   const [other, change] = guess ? ["Also possible", "If the guess is right"] : ["Possible", "To change"];
   const lines = [
     `${title}. ${proof}`,
@@ -68,12 +96,25 @@ export function causeOf(recording: Recording, finding: RuleFinding): Cause {
   };
 }
 
+/** A mistake that is not proven, with the ways to decide it. */
+function suspicionOf(kind: MistakeKind): { readonly mistake: string; readonly check: string } {
+  const { mistake, step, check } = mistakeOf(kind);
+  return { mistake, check: step === undefined ? check : `run “keelson course steps ${step}”, or ${check}` };
+}
+
 function stepOf(recording: Recording, { text, ...moment }: Moment): StoryStep {
   const event = recording.event(moment.event);
   const { at } = event;
   const row = "id" in event ? recording.messages.rowOf(event.id) : undefined;
   const shown = { at, from: Math.max(0, at - STEP_MS), to: at + STEP_MS };
   return { ...moment, ...shown, ...(row !== undefined && { messages: [row] }), text: say`${text}` };
+}
+
+/** The first finding of each kind. Findings of unknown kind differ by their titles. */
+export function distinct<Finding extends RuleFinding>(findings: readonly (Finding | undefined)[]): readonly Finding[] {
+  const found = findings.filter((finding) => finding !== undefined);
+  const groups = Map.groupBy(found, ({ kind, title }) => (kind === "unknown" ? title : kind));
+  return [...groups.values()].flatMap((same) => same.slice(0, 1));
 }
 
 /** The largest group of items with the same key; of equal ones the first. */

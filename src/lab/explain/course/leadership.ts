@@ -1,10 +1,11 @@
 // Campaigns and leaderships, inferred from the messages of a recording.
+import type { LaneSpan } from "../recording/lanes.ts";
 import { isAppend, isVoteRequest, type RecordedPeerMessage } from "../recording/peer-messages.ts";
 import { majoritySize, sideOf } from "../recording/reach.ts";
 import type { Recording } from "../recording/recording.ts";
 import type { Moment } from "./finding.ts";
 
-/** A time in which a replica sent appends in one term, and nothing that shows another role. */
+/** A time in which a replica sent appends in one term. */
 export interface LeadershipSpan {
   readonly leader: string;
   readonly term: number | undefined;
@@ -20,13 +21,26 @@ export interface LeadershipSpan {
 export function leadershipsOf(recording: Recording): readonly LeadershipSpan[] {
   const campaigns = new Map(campaignsOf(recording).map((request) => [`${request.from}/${request.term}`, request]));
   const leaderships = recording.replicas.flatMap((leader) =>
-    recording.inferredLane(leader).spans.flatMap(({ role, term, event, from, to }) => {
+    withoutInterruptions(recording.inferredLane(leader).spans).flatMap(({ role, term, event, from, to }) => {
       const campaign = term === undefined ? undefined : campaigns.get(`${leader}/${term}`);
       const isNew = role === "leader" && recording.event(event).type === "send";
       return isNew ? [{ leader, term, event, from, to, campaign }] : [];
     }),
   );
   return leaderships.toSorted((one, other) => one.event - other.event);
+}
+
+/** A leader that answers like a follower and then sends appends in its old term has led all along. */
+function withoutInterruptions(spans: readonly LaneSpan[]): readonly LaneSpan[] {
+  const joined: LaneSpan[] = [];
+  for (const span of spans.filter(({ role }) => role !== "follower")) {
+    const last = joined.at(-1);
+    const continues =
+      last?.role === "leader" && span.role === "leader" && span.term !== undefined && span.term === last.term;
+    if (continues) joined[joined.length - 1] = { ...last, to: span.to };
+    else joined.push(span);
+  }
+  return joined;
 }
 
 /** The first vote request of each candidate in each term. */

@@ -1,63 +1,84 @@
 // The catalogue of mistakes that a diagnosis can name. The keys appear in reports, so they never change.
 
-/** The mistake as a clause, how to check a replica for it, and advice that ends with the Raft paper's section if there is one. */
-type Mistake = Readonly<Record<"mistake" | "check" | "advice", string>>;
+export interface Mistake {
+  /** The mistake as a clause. */
+  readonly mistake: string;
+  /** The step of `keelson course steps` that stages the situation in which it shows. */
+  readonly step?: string;
+  /** How to check a replica for it by hand. */
+  readonly check: string;
+  /** Ends with the Raft paper's section, if there is one. */
+  readonly advice: string;
+  /** A busy machine can produce the same symptoms. */
+  readonly isTiming?: true;
+}
 
 export const MISTAKES = {
   "vote-without-log-check": {
     mistake: "voters don't compare the candidate's log with their own",
+    step: "shorter-log",
     check: "print both last terms and last indexes at every vote",
     advice:
       "Vote only for a candidate whose last entry has a higher term, or the same term and at least your last index (§5.4.1).",
   },
   "double-vote": {
     mistake: "a replica votes more than once in a term",
+    step: "one-vote",
     check: "print the term and the candidate at every vote",
     advice: "Remember the vote, a candidate's own too, and clear it only when the term grows (§5.2).",
   },
   "election-quorum": {
     mistake: "a candidate leads with the votes of a minority",
+    step: "minority-loses",
     check: "print the voters when a candidate wins",
     advice: "Lead only with granted votes of this term from a majority of all replicas, each counted once (§5.2).",
   },
   "commit-quorum": {
     mistake: "the leader commits an entry that only a minority has confirmed",
+    step: "minority-waits",
     check: "print every match index when the commit index advances",
     advice: "Commit an entry only when a majority of all replicas has confirmed that very entry (§5.3).",
   },
   "answer-before-commit": {
     mistake: "the leader answers a put before it is committed",
+    step: "minority-waits",
     check: "print the entry's index and the commit index at every ok",
     advice: "Answer a put once it is committed and applied (§5.3).",
   },
   "apply-before-commit": {
     mistake: "a put is applied to the store before it is committed",
+    step: "conflict",
     check: "print the entry's index and the commit index whenever the store changes",
     advice: "Apply a put to the store only once it is committed (§5.3).",
   },
   "entries-not-applied": {
     mistake: "followers don't apply committed entries, so a new leader's store lacks them",
+    step: "survive",
     check: "print the commit index and the size of the store on a follower: both must grow",
     advice:
       "On every replica, advance the commit index with the leader's and apply each committed entry in order (§5.3).",
   },
   "read-before-commit-in-term": {
     mistake: "a new leader answers gets before it has committed an entry of its own term",
+    step: "read-new-leader",
     check: "print the commit index and the last index at that get: they differ",
     advice: "Append an empty entry after winning an election, and hold gets until it is committed and applied (§8).",
   },
   "read-at-follower": {
     mistake: "a replica that does not lead answers gets from its own store",
+    step: "read-old-leader",
     check: "print the role at every get",
     advice: "Answer gets only on the leader; redirect them elsewhere (§8).",
   },
   "read-at-deposed-leader": {
     mistake: "a leader answers gets without checking that it still leads",
+    step: "read-old-leader",
     check: "cut the leader off: it must stop answering gets",
     advice: "Before answering a get, hear from a majority in the current term (§8).",
   },
   "wrong-store": {
     mistake: "the store does not hold what the committed puts wrote",
+    step: "store",
     check: "print each entry as it is applied, and the key and value of each get",
     advice: "Apply every committed entry once, in log order, and read the key that the get names (§5.3).",
   },
@@ -78,96 +99,134 @@ export const MISTAKES = {
   },
   "timer-not-reset": {
     mistake: "appends don't reset the election timer",
+    step: "stable-leader",
     check: "when an election starts, print the time since the last append: it is less than the timeout",
     advice: "Reset the election timer at every append or heartbeat of the current leader (§5.2).",
+    isTiming: true,
   },
   "timeout-too-short": {
     mistake: "the election timeout is too short for the interval between the leader's messages",
+    step: "stable-leader",
     check: "compare the shortest election timeout with the heartbeat interval",
     advice: "Make the shortest election timeout several times as long as the heartbeat interval (§5.6).",
+    isTiming: true,
   },
   "fixed-timeout": {
-    mistake: "all replicas use the same election timeout",
+    mistake: "replicas use the same election timeout, or nearly so",
+    step: "re-elect",
     check: "print each election timeout: they must differ",
     advice: "Draw a new random timeout for each election, from a range much wider than a round trip (§5.2).",
+    isTiming: true,
   },
   "no-heartbeats": {
     mistake: "an idle leader sends no heartbeats",
+    step: "heartbeat",
     check: "print each heartbeat, and check that waiting for a datagram has a timeout",
     advice: "Send every follower an append several times per election timeout, even without new entries (§5.2).",
+    isTiming: true,
+  },
+  "blocking-receive": {
+    mistake: "the replica waits for a datagram without a timeout, so its timers fire only when a message arrives",
+    step: "heartbeat",
+    check: "print the time in each round of the main loop while no client sends",
+    advice: "Wait for a datagram only until the next timer is due, as with a timeout for select (§5.2).",
   },
   "no-election": {
     mistake: "the election timer does not fire, or fires too late",
+    step: "re-elect",
     check: "print each timeout: waiting for a datagram must not block it, and a refused vote must not postpone it",
     advice:
       "Start an election when no leader was heard for an election timeout, and another if it has no winner (§5.2).",
+    isTiming: true,
   },
   "votes-not-counted": {
     mistake: "the candidate does not recognize the votes, or waits for more than a majority",
+    step: "re-elect",
     check: "print each vote that the candidate counts, and the number that it needs",
     advice:
       "Handle the type that voters send, and lead as soon as a majority has voted, the candidate included (§5.2).",
   },
   "votes-withheld": {
     mistake: "voters withhold votes that they should grant",
+    step: "re-elect",
     check: "print the reason for each refusal",
     advice: "Clear the vote when the term grows, and grant it to the first candidate whose log is up-to-date (§5.2).",
   },
   "no-step-down": {
     mistake: "a leader does not step down when it sees a higher term",
+    step: "step-down",
     check: "print the role after each message with a higher term",
     advice: "On any message with a higher term, adopt that term and become a follower (§5.1).",
   },
   "stale-term-accepted": {
     mistake: "a replica accepts messages of an older term",
+    step: "step-down",
     check: "print both terms at every append",
     advice: "Reject every message whose term is lower than the current one (§5.1).",
   },
   "no-backtracking": {
     mistake: "the leader does not go back in its log after a refusal",
+    step: "catch-up",
     check: "print the follower's next index at every refusal: it must fall",
     advice: "After a refusal, lower the follower's next index and send the entries from there (§5.3).",
   },
+  "slow-repair": {
+    mistake: "the leader repairs a follower's log too slowly",
+    step: "long-catch-up",
+    check: "print the follower's next index at every append",
+    advice: "Retry immediately after a refusal, go back by many entries at a time, and send many in one append (§5.3).",
+  },
   "no-truncation": {
     mistake: "a follower keeps entries that conflict with the leader's",
+    step: "conflict",
     check: "print the logs after a change of leader: they must become equal",
     advice: "When an entry conflicts with the leader's, delete it and all that follow (§5.3).",
   },
   "no-retransmission": {
     mistake: "the leader sends each entry only once",
+    step: "lost-messages",
     check: "print the entries of each append to a follower that missed one",
     advice: "Send entries again until the follower confirms them (§5.3).",
   },
   "commit-stalled": {
     mistake: "the leader does not commit or answer what a majority has confirmed",
+    step: "majority-suffices",
     check: "print every match index and the commit index at each confirmation",
     advice:
       "Commit as soon as a majority has an entry of the current term, the leader included, and answer its put (§5.3).",
   },
   "no-replication": {
     mistake: "the leader does not send puts to the other replicas",
+    step: "survive",
     check: "print the entries of each append",
-    advice: "Send every put to the other replicas (§5.3).",
+    advice:
+      "Send every put to the other replicas, and check that its key and value survive the encoding as JSON (§5.3).",
   },
   "oversized-datagram": {
     mistake: "a message outgrows a datagram or the receiver's buffer",
+    step: "long-catch-up",
     check: "print the size of each message",
     advice: "Limit the entries per append, and receive with a buffer of 65,535 bytes.",
   },
   "wrong-redirect": {
     mistake: "redirects don't name the leader",
+    step: "redirect",
     check: "print the leader field of each redirect",
-    advice: "Put the current leader's id into the leader field of a redirect. Hold requests while no leader is known.",
+    advice:
+      "Serve requests on the leader. Elsewhere, put its id into the leader field of a redirect. Hold requests while no leader is known.",
   },
   "requests-dropped": {
-    mistake: "a replica drops requests that it cannot serve",
+    mistake: "a replica never answers requests that it cannot serve",
+    step: "held-requests",
     check: "print the pending requests whenever the leader changes",
-    advice: "Clients never retry by themselves. Keep each request, and answer or redirect it once a leader is known.",
+    advice:
+      "Step down when no majority has answered for an election timeout. Hold each request, and answer or redirect it once a leader is known: clients never retry by themselves.",
   },
   "too-many-messages": {
     mistake: "the replicas send more messages than the config allows",
     check: "count the messages by type with keelson trace stats",
     advice: "Send heartbeats less often, and several entries in one append.",
+    isTiming: true,
   },
 } as const satisfies Record<string, Mistake>;
 
@@ -178,4 +237,8 @@ export type CauseKind = MistakeKind | "crash" | "silent-replica" | "protocol" | 
 
 export function isMistake(kind: CauseKind): kind is MistakeKind {
   return kind in MISTAKES;
+}
+
+export function mistakeOf(kind: MistakeKind): Mistake {
+  return MISTAKES[kind];
 }

@@ -3,11 +3,13 @@ import { ATTEMPTS_MAX } from "../recording/operations.ts";
 import type { Recording } from "../recording/recording.ts";
 import { listText, seconds } from "../text/words.ts";
 import { Exceptions, type PrintedException } from "./exceptions.ts";
-import { mostCommon, type RuleFinding } from "./finding.ts";
+import { mostCommon, type RuleFinding, type StallFinding } from "./finding.ts";
 import { isRunning } from "./leadership.ts";
 
 const TOO_LONG = /message too long|EMSGSIZE|message too large/i;
 const BAD_JSON = /JSON|unterminated string|unexpected end/i;
+
+const EARLY = "message-before-hello";
 
 /** The smallest receive buffer in common use. */
 const BUFFER_BYTES = 1024;
@@ -45,7 +47,7 @@ export function crashes(recording: Recording): readonly RuleFinding[] {
 }
 
 /** A replica printed that a message was too long. */
-export function oversizedMessages(recording: Recording): RuleFinding | undefined {
+export function oversizedMessages(recording: Recording): StallFinding | undefined {
   const place = recording.events.findIndex((each) => each.type === "replica-output" && TOO_LONG.test(each.text));
   const printed = recording.events[place];
   if (printed?.type !== "replica-output") return undefined;
@@ -55,13 +57,20 @@ export function oversizedMessages(recording: Recording): RuleFinding | undefined
     `${printed.replica} reported a long message`,
     "A socket refuses a datagram in such words.",
   ];
-  return { kind: "oversized-datagram", title, proof: text, steps, evidence };
+  return {
+    kind: "oversized-datagram",
+    title,
+    proof: text,
+    steps,
+    evidence,
+    explains: ({ last }) => last.to === printed.replica && last.at >= printed.at,
+  };
 }
 
 /** The first replica that kept running, but sent nothing until the end. */
-export function silentReplica(recording: Recording): RuleFinding | undefined {
+export function silentReplica(recording: Recording): StallFinding | undefined {
   const { events, replicas, operations } = recording;
-  const end = recording.verdict?.endedAt ?? recording.endMs;
+  const end = recording.endedAt;
   for (const replica of replicas.filter((id) => isRunning(recording, id, end))) {
     const last = events.findLastIndex((each) => each.type === "send" && each.from === replica) + 1;
     const ignored = events.slice(last).flatMap((each) => (each.type === "deliver" && each.to === replica ? each : []));
@@ -71,13 +80,16 @@ export function silentReplica(recording: Recording): RuleFinding | undefined {
     // A recording may skip the answers in a redirect loop.
     if (operations.all.some(({ attempts }) => (attempts[ATTEMPTS_MAX - 1]?.at ?? 0) > at)) continue;
     const exception = exceptionsOf(recording).near({ replica, at });
-    if (ignored.length < IGNORED_MIN || end - at < SILENT_MS || (asked.length === 0 && !exception)) continue;
+    // A follower need not answer heartbeats, and it may hold requests while it hears no leader.
+    const hasExcuse = !exception && (asked.length === 0 || asked.length === ignored.length);
+    if (ignored.length < IGNORED_MIN || end - at < SILENT_MS || hasExcuse) continue;
     const text = `${replica} sent nothing after ${last ? seconds(at) : "its hello"}, although ${ignored.length} messages reached it.`;
     return {
       kind: "silent-replica",
       title: `${replica} kept running, but fell silent`,
       proof: exception ? `${text} It had printed ${describe(exception)}.` : text,
       steps: [{ event: Math.max(last, 1), name: "Last message", text, isBroken: true }],
+      explains: ({ last: attempt }) => attempt.to === replica && attempt.at >= at,
       replicas: [replica],
     };
   }
@@ -88,7 +100,7 @@ export function silentReplica(recording: Recording): RuleFinding | undefined {
 export function protocolViolations(recording: Recording): readonly RuleFinding[] {
   const violations = recording.violations.filter(
     ({ event, violation }) =>
-      !["died", "no-replica-left", "redirect-storm"].includes(violation.rule) &&
+      !["died", "no-replica-left", "redirect-storm", EARLY].includes(violation.rule) &&
       !(violation.rule === "correct answers" && recording.event(event - 1).type === "client-return"),
   );
   return [...Map.groupBy(violations, ({ violation }) => violation.rule).values()].flatMap(([first]) => {
@@ -98,6 +110,25 @@ export function protocolViolations(recording: Recording): readonly RuleFinding[]
     const steps = [{ event: first.event, name: "Rule broken", text, isBroken: true }];
     return { kind: "protocol", title: `The rule “${rule}” was broken`, proof: text, steps };
   });
+}
+
+/** The first message to a replica that had not said hello. With --lenient, the runner records it as a warning. */
+export function earlyMessage({ events }: Recording): RuleFinding | undefined {
+  const place = events.findIndex(
+    (each) =>
+      (each.type === "violation" && each.rule === EARLY) || (each.type === "annotation" && each.topic === EARLY),
+  );
+  const remark = events[place];
+  if (remark?.type !== "violation" && remark?.type !== "annotation") return undefined;
+  const text = `At ${seconds(remark.at)}, ${remark.replica}: ${remark.type === "violation" ? remark.detail : remark.text}.`;
+  return {
+    kind: "protocol",
+    title: `The rule “${EARLY}” was broken`,
+    proof: text,
+    steps: [{ event: place + 1, name: "Rule broken", text, isBroken: true }],
+    timingAdvice:
+      "Say hello as soon as the replica starts, and send nothing else for 2 s, because others may start later.",
+  };
 }
 
 /** The most frequent type of message between replicas. */

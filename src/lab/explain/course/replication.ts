@@ -5,10 +5,10 @@
 //   client → 0000 → 0001 → 0000 → ok     0000 and 0001 can have confirmed the put; 0002 cannot.
 // The bound is never too low, so "fewer than a majority" is a proof.
 import { ATTEMPTS_MAX, type RecordedAnswer, type TracedOperation } from "../recording/operations.ts";
-import { mayCarry } from "../recording/peer-messages.ts";
+import { isAppend, mayCarry } from "../recording/peer-messages.ts";
 import { majoritySize } from "../recording/reach.ts";
 import type { Recording } from "../recording/recording.ts";
-import { listText, seconds } from "../text/words.ts";
+import { count, listText, seconds } from "../text/words.ts";
 import type { Moment, RuleFinding } from "./finding.ts";
 import { partitionMoment } from "./leadership.ts";
 
@@ -64,21 +64,47 @@ export function earlyAnswers(recording: Recording, example?: AnsweredOperation):
     proof: `${text} ${early.length} of ${puts.length} acknowledged puts had fewer than ${majoritySize(recording.replicas.length)} confirmations, the leader's included.`,
     steps: [partitionMoment(recording, from, at), { event, name: "Too early", text, isBroken: true }],
     ...(!isUnasked && {
-      evidence: "Another replica answered during most puts, so the leader seems to wait for some.",
+      evidence: `Another replica can have confirmed ${puts.length - alone} of the puts, so the leader seems to wait for some.`,
       candidates: ["answer-before-commit"],
     }),
   };
 }
 
-/** A run that failed the message floor, in which no message shows a put. */
+/** A message is quoted up to this many characters. */
+const QUOTED_MAX = 240;
+
+/** Puts were acknowledged, but no message shows a value, and none can hide the first one. */
 export function noReplication(recording: Recording): RuleFinding | undefined {
-  const { peers, verdict } = recording;
-  const [put] = answered(recording, "put");
-  if (!put || !verdict?.failed.some(({ name }) => name === "message floor")) return undefined;
-  if (peers.some(({ puts }) => puts.length > 0)) return undefined;
-  const title = "No message between replicas shows the value of a put";
-  const proof = `The replicas sent each other ${peers.length} messages.`;
-  return { kind: "no-replication", title, proof, steps: [putMoment(put)], evidence: "That is too few for all puts." };
+  const { peers } = recording;
+  const puts = answered(recording, "put");
+  const [put] = puts;
+  if (put === undefined || peers.some((message) => message.puts.length > 0)) return undefined;
+  const unreadable = peers.filter(({ isOpaque }) => isOpaque).length;
+  if (unreadable > 0 && !isUnsent(recording, put)) return undefined;
+  const next = peers.filter((one) => one.from === put.ok.from && one.event > lastSent(put) && !one.isOpaque);
+  const example = next.find(isAppend) ?? next[0];
+  const send = example && recording.event(example.event);
+  const json = send?.type === "send" ? JSON.stringify(send.body) : "";
+  const quoted = json.length > QUOTED_MAX ? `${json.slice(0, QUOTED_MAX)}…` : json;
+  const text = `After the put ${markOf(put)}, ${put.ok.from} sent ${quoted}.`;
+  return {
+    kind: "no-replication",
+    title: `No message between replicas ${unreadable === 0 ? "contained" : "shows"} the value of a put`,
+    proof: `The replicas acknowledged ${count(puts.length, "put")}, and sent each other ${count(peers.length, "message")}.${example ? ` ${text}` : ""}`,
+    steps: [putMoment(put), example && { event: example.event, name: "No value", text, isBroken: true }],
+    ...(unreadable > 0 && {
+      evidence: `The trace has ${count(unreadable, "encoded or abridged message")}, but none within a second of that put.`,
+    }),
+  };
+}
+
+/** A leader that sends puts in batches has sent one within this time. */
+const BATCH_MS = 1000;
+
+function isUnsent({ peers }: Recording, put: AnsweredOperation): boolean {
+  return !peers.some(
+    (one) => one.at > put.invoked.at - BATCH_MS && one.at < put.ok.at + BATCH_MS && mayCarry(one, put),
+  );
 }
 
 export function putMoment(put: AnsweredOperation): Moment {

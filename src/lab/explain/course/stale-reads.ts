@@ -1,11 +1,18 @@
 // Diagnosis rules for a get that missed an acknowledged put. The put need not be lost: it may be in a log, but not yet in the store.
-import { isAppend, mayCarry, type RecordedPeerMessage } from "../recording/peer-messages.ts";
+import { isAppend, mayCarry } from "../recording/peer-messages.ts";
 import type { Recording } from "../recording/recording.ts";
 import { seconds } from "../text/words.ts";
 import { doubleVote, minorityLeader, noStepDown, outdatedLeader, twoLeaders } from "./elections.ts";
 import type { RuleFinding } from "./finding.ts";
 import { inTerm, type LeadershipSpan, leadershipMoment, partitionMoment } from "./leadership.ts";
-import { type AnsweredOperation, answered, earlyAnswers, isUnconfirmed, lastSent } from "./replication.ts";
+import {
+  type AnsweredOperation,
+  answered,
+  earlyAnswers,
+  isUnconfirmed,
+  lastSent,
+  noReplication,
+} from "./replication.ts";
 
 /** A finding that continues the description of the get. */
 export type Reason = Omit<RuleFinding, "title"> & { readonly title?: string };
@@ -28,12 +35,14 @@ export function staleReason(
     const proof = `${replica} was not acting as the leader, and asked no other replica during the get.`;
     return { kind: "read-at-follower", proof, steps: [] };
   }
+  const unsent = noReplication(recording);
+  if (unsent !== undefined) return unsent;
   const restarts = recording.lifeEvents.filter(({ type, event }) => type === "restart" && event > put.ok.event);
   const restart = restarts.find((each) => each.replica === replica && each.event < answer);
   if (restart !== undefined && laterRead(recording, { get, put })?.isBack !== true) {
     const proof = `${replica} was restarted in between, at ${seconds(restart.at)}.`;
     const steps = [{ event: restart.event, name: "Restart", text: proof }];
-    const evidence = "No later read returned the value.";
+    const evidence = "A restart clears everything that a replica has not written to disk.";
     return { kind: "state-lost-in-restart", proof, steps, evidence, candidates: ["entries-not-applied"] };
   }
   // A new leader may answer a get before it sends its first append.
@@ -56,7 +65,13 @@ export function staleReason(
     if (named === replica && isUnconfirmed(recording, get, get.ok)) {
       return { kind, proof: `${proof} No majority answered ${replica} during the get.`, steps };
     }
-    return { kind, proof, steps, evidence: "A majority would have refused it.", candidates: ["no-step-down"] };
+    return {
+      kind,
+      proof,
+      steps,
+      evidence: "A leader that asks a majority learns that it was replaced.",
+      candidates: ["no-step-down"],
+    };
   }
   if (writer !== reader)
     return outdatedLeader(recording, since, [put]) ?? newLeaderReason(recording, reader, { get, put });
@@ -80,6 +95,9 @@ function newLeaderReason(recording: Recording, leadership: LeadershipSpan, { get
   const state = `${leader} was the new leader${inTerm(leadership)}${hasCommitted ? "" : ", and had acknowledged no new put yet"}.`;
   const steps = [carrier && { event: carrier.arrived, name: "Received", text: reached }, leadershipMoment(leadership)];
   const facts = { proof: `${reached} ${state}`.trim(), steps };
+  if (!recording.peers.some((one) => one.puts.length > 0)) {
+    return { ...UNKNOWN, ...facts, candidates: ["no-replication", "entries-not-applied", ...CANDIDATES] };
+  }
 
   // Appends that follow the acknowledgement announce the commit. Some followers ignore it in heartbeats.
   const later = received.filter(({ event }) => event > put.ok.event);
@@ -89,14 +107,7 @@ function newLeaderReason(recording: Recording, leadership: LeadershipSpan, { get
     const evidence = `A follower learns of a commit from later appends, and ${news}`;
     return { ...facts, kind: "read-before-commit-in-term", evidence, candidates: ["entries-not-applied"] };
   }
-  const refuses = ({ from, isYes, request }: RecordedPeerMessage): boolean | undefined =>
-    from === leader && request !== undefined && isAppend(request) && mayCarry(request, put)
-      ? isYes === false
-      : undefined;
-  if (before.map(refuses).findLast((refused) => refused !== undefined) === true) {
-    const evidence = `${leader} had refused the last append that can have carried the put, and was elected anyway.`;
-    return { ...facts, kind: "vote-without-log-check", evidence, candidates: ["commit-quorum", "entries-not-applied"] };
-  }
+  const isRefused = before.some(({ from, isYes, kind }) => from === leader && kind === "append" && isYes === false);
   // A store that serves most inherited values has applied them.
   const inherited = new Set(puts.filter(({ ok }) => ok.event < leadership.event).map(({ invoked }) => invoked.value));
   const right = answered(recording, "get").filter(({ ok, returned, returnedEvent = 0 }) => {
@@ -108,13 +119,13 @@ function newLeaderReason(recording: Recording, leadership: LeadershipSpan, { get
       ok.event > firstCommit === hasCommitted;
     return isAlike && !isRejected && inherited.has(returned?.value);
   });
-  if (right.length <= 2 * recording.violations.length) {
+  if (!isRefused && right.length <= 2 * recording.violations.length) {
     const evidence = hasCommitted
-      ? `${leader} had committed a put of its own, which commits all earlier entries.`
+      ? `${leader} had acknowledged a put of its own. Committing that put would commit all earlier entries.`
       : news;
     return { ...facts, kind: "entries-not-applied", evidence, candidates: CANDIDATES.slice(hasCommitted ? 1 : 0) };
   }
-  return { ...UNKNOWN, ...facts };
+  return { ...UNKNOWN, ...facts, candidates: [...CANDIDATES, "entries-not-applied"] };
 }
 
 /** The result of reading the key again, by a later get or by a probe. A value that does not come back may still be in a log. */

@@ -1,143 +1,111 @@
-// Diagnosis rules for stalled replication and wrong redirects.
-import { numberIn } from "../recording/message-meaning.ts";
-import { ATTEMPTS_MAX } from "../recording/operations.ts";
-import { isAppend, type RecordedPeerMessage } from "../recording/peer-messages.ts";
+// The causes of unanswered requests, ranked by the number of requests that each explains.
+//
+// A run often has several stalls. Say an election takes 4 s and loses 2 requests, and its winner then commits nothing and loses 116.
+// Each rule claims only the requests within its reach, and the others are grouped by their circumstances, so the winner comes first.
 import type { Recording } from "../recording/recording.ts";
 import { count, seconds } from "../text/words.ts";
-import { mostCommon, type RuleFinding } from "./finding.ts";
-import { type LeadershipSpan, leaderAt } from "./leadership.ts";
-import { markOf } from "./replication.ts";
+import { noStepDown } from "./elections.ts";
+import { type ClaimingFinding, distinct, type RankedFinding, type StallFinding, type Unanswered } from "./finding.ts";
+import type { LeadershipSpan } from "./leadership.ts";
+import { oversizedMessages, silentReplica } from "./processes.ts";
+import { wrongRedirects } from "./redirects.ts";
+import { answered } from "./replication.ts";
+import { leaderlessPeriods, needlessElections } from "./timers.ts";
+import { byCircumstance, unansweredOf } from "./unanswered.ts";
 
-/** A repair takes less time and fewer appends. */
-const STUCK_MS = 2000;
-const STUCK_APPENDS = 10;
-const FLOOD_APPENDS = 300;
+const CAUSES_MAX = 3;
 
-/** A put that never reached a follower, although a leader kept sending it appends. */
-export function unrepairedGap(recording: Recording, leaderships: readonly LeadershipSpan[]): RuleFinding | undefined {
-  const puts = recording.operations.all.filter(({ invoked }) => invoked.name === "put");
-  for (const { leader, event, to: end } of leaderships) {
-    const until = recording.eventAt(end);
-    const appends = recording.peersBetween(event - 1, until).filter((one) => one.from === leader && isAppend(one));
-    for (const [follower, sent] of Map.groupBy(appends, ({ to }) => to)) {
-      if (sent.length < STUCK_APPENDS) continue;
-      const heard = recording.peersBetween(0, until).filter(({ to, arrived }) => to === follower && arrived < Infinity);
-      // A snapshot brings only the last value of a key.
-      const updated = new Map(heard.flatMap(({ puts, event }) => puts.map(({ invoked }) => [invoked.key, event])));
-      const opaque = heard.findLast(({ isOpaque, kind }) => isOpaque || kind === "snapshot")?.event ?? 0;
-      const missing = puts.filter(
-        ({ event, invoked, attempts }) =>
-          event > Math.max(opaque, updated.get(invoked.key) ?? 0) && !attempts.some(({ to }) => to === follower),
-      );
-      const lost = sent.find((one) => one.puts.some((put) => missing.includes(put)));
-      const put = missing.find((each) => (lost ? lost.puts.includes(each) : (each.ok?.event ?? Infinity) < event));
-      const later = sent.filter((one) => one.arrived < Infinity && one.event > (lost?.event ?? 0));
-      const [first, last] = [later[0], later.at(-1)];
-      if (!put || !first || !last || later.length < STUCK_APPENDS || last.at - first.at < STUCK_MS) continue;
-      const text = lost
-        ? `An append of ${leader} with the put ${markOf(put)} did not reach ${follower} at ${seconds(lost.at)}.`
-        : `The put ${markOf(put)} was acknowledged before ${leader} led, and had not reached ${follower}.`;
-      const after = `${count(later.length, "later append")} of ${leader} reached it until ${seconds(last.at)}, none with that put.`;
-      return {
-        kind: lost ? "no-retransmission" : "no-backtracking",
-        title: `${leader} did not repair a gap in the log of ${follower}`,
-        proof: `${text} ${after}`,
-        steps: [
-          { event: lost?.event ?? event, name: "Gap", text, isBroken: true },
-          { event: last.event, name: "Still missing", text: after },
-        ],
-        evidence: lost
-          ? "The leader had the entry and went on without it."
-          : "A new leader finds such a gap only by going back.",
-        candidates: [lost ? "no-backtracking" : "vote-without-log-check"],
-        replicas: [leader, follower],
-      };
-    }
-  }
-  return undefined;
+/** A cause is left out if it explains less than this share of what the first one does. */
+const MINOR_SHARE = 0.25;
+
+/** A shorter time without an acknowledged put is an ordinary change of leader. */
+const OUTAGE_MS = 2000;
+
+/** Whether a run failed because its requests were answered late or never. */
+export function lacksProgress(recording: Recording): boolean {
+  return lacksAnswers(recording) || hasFailed(recording, /^(?:gets generated|message floor)/);
 }
 
-/** The longest series of refusals of one follower to one leader. */
-export function endlessRefusals({ peers }: Recording): RuleFinding | undefined {
-  const series: RecordedPeerMessage[][] = [];
-  const open = new Map<string, RecordedPeerMessage[]>();
-  for (const answer of peers) {
-    const { kind, isYes, from, to, request, term } = answer;
-    if (kind !== "append" || request === undefined || (term ?? 0) > (request.term ?? Infinity)) continue;
-    const link = `${from}/${to}/${request.term}`;
-    // Many followers accept every heartbeat without looking at their log.
-    if (isYes === true && (request.puts.length > 0 || request.isOpaque)) open.delete(link);
-    if (isYes !== false) continue;
-    if (!open.has(link)) open.set(link, series[series.push([]) - 1] ?? []);
-    open.get(link)?.push(answer);
-  }
-  const stuck = series.filter((refusals) => {
-    const isLong = (refusals.at(-1)?.at ?? 0) - (refusals[0]?.at ?? 0) >= STUCK_MS;
-    const repeated = mostCommon(refusals, previousIndexOf).length;
-    const goesBack =
-      (previousIndexOf(refusals.at(-1)) ?? 0) < (previousIndexOf(refusals[0]) ?? 0) && repeated < STUCK_APPENDS;
-    return !goesBack && refusals.length >= (isLong ? STUCK_APPENDS : FLOOD_APPENDS);
+/** The stalls of a failed run. Requests count towards a stall's rank only if they made a check fail. */
+export function stallsOf(recording: Recording, leaderships: readonly LeadershipSpan[]): readonly RankedFinding[] {
+  const lasting = leaderships.filter(({ from, to }) => to - from > OUTAGE_MS);
+  const rules = [
+    noStepDown(recording, leaderships, lasting),
+    oversizedMessages(recording),
+    wrongRedirects(recording),
+    ...leaderlessPeriods(recording),
+    silentReplica(recording),
+    needlessElections(recording, leaderships),
+  ].filter((rule) => rule !== undefined);
+  const ranked = rankStalls(recording, rules);
+  if (lacksAnswers(recording) && ranked.length > 0) return ranked;
+  const slow = hasFailed(recording, /^gets generated/) ? slowPuts(recording) : [];
+  const delays = mostCostly(
+    recording,
+    rules.map((rule) => ({ ...rule, requests: slow.filter(rule.explains) })),
+  );
+  if (delays.length > 0) return delays;
+  return (ranked.length > 0 ? ranked : rules).map((stall) => ({ ...stall, failedRequests: 0 }));
+}
+
+/** Of rules that explain equally many requests, the earlier one comes first. */
+export function rankStalls(recording: Recording, rules: readonly StallFinding[]): readonly RankedFinding[] {
+  const unanswered = unansweredOf(recording);
+  const unclaimed = unanswered.filter((request) => !rules.some(({ explains }) => explains(request)));
+  const claimed = rules.map((rule) => {
+    const requests = unanswered.filter(rule.explains);
+    const share = `This concerns ${requests.length} of ${count(unanswered.length, "unanswered request")}.`;
+    return { ...rule, proof: `${rule.proof} ${share}`, requests };
   });
-  const [refusals = []] = stuck.toSorted((one, other) => other.length - one.length);
-  const [first, last] = [refusals[0], refusals.at(-1)];
-  if (first === undefined || last === undefined) return undefined;
-  const { from: follower, to: leader } = first;
-  const start = previousIndexOf(first);
-  const lowest = refusals.reduce((least, each) => Math.min(least, previousIndexOf(each) ?? least), start ?? 0);
-  const wentBack = start !== undefined && lowest < start;
-  return {
-    kind: wentBack ? "no-truncation" : "no-backtracking",
-    title: `${follower} kept refusing the appends of ${leader}`,
-    proof: `It refused ${refusals.length} of them from ${seconds(first.at)} to ${seconds(last.at)}.`,
-    steps: [
-      { event: first.event, name: "Refusal", text: `${follower} refused an append of ${leader}.`, isBroken: true },
-      { event: last.event, name: "Still refusing", text: `${follower} still refused them.` },
-    ],
-    evidence: wentBack
-      ? `The leader went back from index ${start} to ${lowest}, and the refusals went on.`
-      : start === undefined
-        ? "A leader that goes back soon reaches an entry that both logs have."
-        : `The previous index in these appends never fell below ${start}.`,
-    candidates: [wentBack ? "no-backtracking" : "no-truncation"],
-    replicas: [leader, follower],
-  };
+  return mostCostly(recording, [...claimed, ...byCircumstance(recording, unclaimed, unanswered.length)]);
 }
 
-function previousIndexOf(answer: RecordedPeerMessage | undefined): number | undefined {
-  return answer?.request && numberIn(answer.request.fields, /prev.*(?:index|idx)/i);
+/** The findings with the most requests. Each outage is stated once. */
+function mostCostly(recording: Recording, findings: readonly ClaimingFinding[]): readonly RankedFinding[] {
+  const ranked = findings
+    .filter(({ requests }) => requests.length > 0)
+    .toSorted((one, other) => other.requests.length - one.requests.length);
+  const major = ranked.filter(({ requests }) => requests.length >= MINOR_SHARE * (ranked[0]?.requests.length ?? 0));
+  const shown = distinct(major).slice(0, CAUSES_MAX);
+  const outages = shown.map(({ requests }) => outageAround(recording, requests));
+  return shown.map(({ requests, ...finding }, place) => {
+    const outage = outages[place];
+    const isNew = outage !== undefined && outages.indexOf(outage) === place;
+    return { ...finding, proof: isNew ? `${finding.proof} ${outage}` : finding.proof, failedRequests: requests.length };
+  });
 }
 
-/** A follower that has heard from the same leader for this long knows it. */
-const SETTLED_MS = 500;
-const REDIRECTS_MIN = 10;
+/** Without a verdict, a run counts as stalled when a quarter of its requests have no answer. */
+function lacksAnswers(recording: Recording): boolean {
+  const { verdict, violations, operations } = recording;
+  if (violations.some(({ violation }) => violation.rule === "redirect-storm")) return true;
+  if (verdict !== undefined) return hasFailed(recording, /^(?:unanswered|state stored)/);
+  return unansweredOf(recording).length * 4 > operations.all.length;
+}
 
-/** Followers that confirm their leader's appends and send clients elsewhere. */
-export function wrongRedirects(recording: Recording): RuleFinding | undefined {
-  const redirects = recording.operations.all
-    .flatMap(({ attempts }) => attempts.flatMap(({ answers }) => answers))
-    .flatMap((answer) => {
-      const { type, at, from, event } = answer;
-      const leader = type === "redirect" ? leaderAt(recording, at) : undefined;
-      const since = leader === undefined ? at : (recording.inferredLane(leader).at(at)?.from ?? at);
-      if (leader === undefined || at - since < SETTLED_MS) return [];
-      const span = recording.inferredLane(from).at(at);
-      const follows = span?.role === "follower" && span.term === recording.inferredLane(leader).at(at)?.term;
-      const recent = follows ? recording.peersBetween(recording.eventAt(at - SETTLED_MS), event) : [];
-      return recent.some((one) => one.from === leader && one.to === from && one.arrived < event && isAppend(one))
-        ? [{ answer, leader }]
-        : [];
-    });
-  const wrong = redirects.filter(({ answer, leader }) => answer.leader !== leader);
-  const [first] = wrong;
-  if (first === undefined || wrong.length < REDIRECTS_MIN || wrong.length * 2 < redirects.length) return undefined;
-  const { answer, leader } = first;
-  const text = `${answer.from} redirected a client to ${answer.leader} at ${seconds(answer.at)}, although it was receiving the appends of ${leader}.`;
-  const isEndless = recording.operations.all.some(({ attempts }) => attempts.length === ATTEMPTS_MAX);
-  return {
-    kind: "wrong-redirect",
-    title: "Followers redirected clients to the wrong address",
-    proof: `${text} At least ${wrong.length} redirects were like this.${isEndless ? ` Some requests were sent ${ATTEMPTS_MAX} times or more.` : ""}`,
-    steps: [{ event: answer.event, name: "Redirect", text, isBroken: true }],
-    replicas: [answer.from, leader],
-  };
+function hasFailed({ verdict }: Recording, check: RegExp): boolean {
+  return verdict?.failed.some(({ name }) => check.test(name)) ?? false;
+}
+
+/** The puts that waited long for the run's first `ok`, each with its first attempt. Until then, gets have no key to read. */
+function slowPuts(recording: Recording): readonly Unanswered[] {
+  const firstOkAt = answered(recording, "put").reduce((first, { ok }) => Math.min(first, ok.at), Infinity);
+  return recording.operations.all.flatMap((request) => {
+    const [last] = request.attempts;
+    return last && firstOkAt - last.at > OUTAGE_MS ? [{ request, last }] : [];
+  });
+}
+
+/** The whole time without an acknowledged put around the middle one of the requests, as a sentence. */
+function outageAround(recording: Recording, requests: readonly Unanswered[]): string | undefined {
+  const at = requests[requests.length >> 1]?.last.at ?? 0;
+  const times = answered(recording, "put")
+    .map(({ ok }) => ok.at)
+    .toSorted((one, other) => one - other);
+  const [before, after] = [times.findLast((time) => time <= at), times.find((time) => time > at)];
+  if (before === undefined)
+    return `No put was acknowledged ${after === undefined ? "in the whole run" : `before ${seconds(after)}`}.`;
+  if ((after ?? recording.endedAt) - before < OUTAGE_MS) return undefined;
+  const end = after === undefined ? `the end of the run at ${seconds(recording.endedAt)}` : seconds(after);
+  return `No put was acknowledged between ${seconds(before)} and ${end}.`;
 }

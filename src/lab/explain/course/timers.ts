@@ -4,7 +4,7 @@ import { majoritySize } from "../recording/reach.ts";
 import type { Recording } from "../recording/recording.ts";
 import { count, durationText, listText, seconds } from "../text/words.ts";
 import { lacks } from "./elections.ts";
-import type { RuleFinding } from "./finding.ts";
+import type { RuleFinding, StallFinding } from "./finding.ts";
 import {
   campaignsOf,
   hasMajority,
@@ -22,21 +22,22 @@ const NEEDLESS_MIN = 4;
 /** Election timeouts below this compete with the scheduling of processes. */
 const SHORT_MS = 100;
 
+/** An election can cost the requests that are sent this close to it. */
+const DISRUPTED_MS = 500;
+
 /** An election that a follower started while its leader ran and no message between them was lost. */
 interface Needless {
   readonly campaign: RecordedPeerMessage;
   /** The last append that it had received. */
   readonly last: RecordedPeerMessage;
   readonly silenceMs: number;
-  /** The longest earlier silence of that leader, which started no election. */
-  readonly toleratedMs: number;
 }
 
 export function needlessElections(
   recording: Recording,
   leaderships: readonly LeadershipSpan[],
   min = NEEDLESS_MIN,
-): RuleFinding | undefined {
+): StallFinding | undefined {
   const seen = new Set<LeadershipSpan>();
   const needless = campaignsOf(recording).flatMap((campaign) => {
     const leadership = leaderships.findLast(({ event }) => event < campaign.event);
@@ -48,7 +49,8 @@ export function needlessElections(
   if (typical === undefined || needless.length < min) return undefined;
   const { campaign, last, silenceMs } = typical;
   const text = `${campaign.from} asked for votes at ${seconds(campaign.at)}, ${durationText(silenceMs)} after an append of ${last.from} had reached it.`;
-  const facts = {
+  return {
+    kind: "unknown",
     title: `Followers started ${needless.length} elections while their leader was running`,
     proof: `No lost append explains them. A typical case: ${text}`,
     steps: [
@@ -56,19 +58,9 @@ export function needlessElections(
       { event: campaign.event, name: "Election", text, isBroken: true },
     ],
     replicas: [campaign.from, last.from],
+    candidates: ["timer-not-reset", "timeout-too-short", "no-heartbeats"],
+    explains: ({ last: { at } }) => needless.some((each) => Math.abs(each.campaign.at - at) < DISRUPTED_MS),
   };
-  // A timer that every append resets fires only after a silence about as long as the longest one so far.
-  const sooner = needless.filter((each) => each.silenceMs < each.toleratedMs / 2).length;
-  if (sooner >= needless.length / 4) {
-    const evidence = `In ${sooner} of these cases, the follower had just sat through a silence more than twice as long.`;
-    return { ...facts, kind: "timer-not-reset", evidence, candidates: ["timeout-too-short"] };
-  }
-  if (silenceMs > SHORT_MS && !sendsHeartbeats(recording)) {
-    const evidence = "No leader sent an empty append after a pause.";
-    return { ...facts, kind: "no-heartbeats", evidence, candidates: ["timeout-too-short"] };
-  }
-  const evidence = `The leader had typically been silent for only ${durationText(silenceMs)}.`;
-  return { ...facts, kind: "timeout-too-short", evidence, candidates: ["no-heartbeats", "timer-not-reset"] };
 }
 
 function needlessOf(
@@ -88,56 +80,79 @@ function needlessOf(
     since.some((one) => isVoteRequest(one) && (one.term ?? Infinity) > (term ?? 0) && involves(one));
   const wasCandidate = recording.inferredLane(follower).at(at - 0.001)?.role === "candidate";
   if (isDisturbed || wasCandidate || !isRunning(recording, leader, at)) return undefined;
-  const times = appends.filter(({ arrived }) => arrived < campaign.event).map(({ arrivedAt }) => arrivedAt);
-  const toleratedMs = times.reduce((most, time, place) => Math.max(most, time - (times[place - 1] ?? time)), 0);
-  return { campaign, last, silenceMs: at - last.arrivedAt, toleratedMs };
+  return { campaign, last, silenceMs: at - last.arrivedAt };
 }
 
-/** Whether leaders send empty appends that neither a message nor a request can have prompted. */
-function sendsHeartbeats(recording: Recording): boolean {
-  return recording.peers.some((message) => {
-    if (!isAppend(message) || message.puts.length > 0) return false;
-    const first = recording.eventAt(message.at - SHORT_MS / 4);
-    for (let number = message.event; number > first; number--) {
-      const event = recording.event(number);
-      if (event.type === "deliver" && event.to === message.from) return false;
-    }
-    return recording.inferredLane(message.from).at(message.at - SHORT_MS / 2)?.role === "leader";
-  });
+/** A replica may start an election before it first waits for a datagram. */
+const STARTUP_MS = 1000;
+
+/** Timers would have broken a silence of this length. */
+const IDLE_MS = 3000;
+
+/** Replicas that hold elections, but only ever send right after a datagram has reached them. */
+export function blockingReceive(recording: Recording): RuleFinding | undefined {
+  const { events, peers } = recording;
+  const woken = peers.find(({ at }, place) => at - (peers[place - 1]?.at ?? 0) > IDLE_MS);
+  if (woken === undefined || !peers.some(isVoteRequest)) return undefined;
+  const heardAt = new Map<string, number>();
+  const replicas = new Set(recording.replicas);
+  for (const event of events) {
+    if (event.type === "deliver") heardAt.set(event.to, event.at);
+    if (event.type !== "send" || event.at < STARTUP_MS || !replicas.has(event.from) || !replicas.has(event.to))
+      continue;
+    if (event.at - (heardAt.get(event.from) ?? 0) > SHORT_MS) return undefined;
+  }
+  const silentFrom = peers[peers.indexOf(woken) - 1]?.at ?? 0;
+  const text = `The replicas sent each other nothing between ${seconds(silentFrom)} and ${seconds(woken.at)}, when a datagram had just reached ${woken.from}.`;
+  return {
+    kind: "blocking-receive",
+    title: "The replicas sent messages only after receiving one",
+    proof: `${text} After the first second, each message between them left within ${durationText(SHORT_MS)} of one that its sender received.`,
+    steps: [{ event: woken.event, name: "Woken", text, isBroken: true }],
+    evidence: "Heartbeats and elections are also due while nothing arrives.",
+  };
 }
 
 /** An election with timeouts of a second and two split votes takes less than this. */
 const LEADERLESS_MS = 3000;
 const SAMPLE_MS = 50;
 
-/** The longest time without a leader in which clients asked and a majority was connected. */
-export function leaderlessPeriod(recording: Recording): RuleFinding | undefined {
-  let longest = { from: 0, to: 0 };
+type Period = Readonly<Record<"from" | "to", number>>;
+
+/** The long times without a leader in which clients asked and a majority was connected. */
+export function leaderlessPeriods(recording: Recording): readonly StallFinding[] {
+  const ends = new Map<number, number>();
   let from = recording.operations.all[0]?.invoked.at ?? Infinity;
-  for (let at = from; at < (recording.verdict?.endedAt ?? recording.endMs); at += SAMPLE_MS) {
+  for (let at = from; at < recording.endedAt; at += SAMPLE_MS) {
     const canElect = recording.replicas.some((replica) => hasMajority(recording, replica, at));
     if (!canElect || leaderAt(recording, at) !== undefined) from = at + SAMPLE_MS;
-    else if (at - from > longest.to - longest.from) longest = { from, to: at };
+    else ends.set(from, at + SAMPLE_MS < recording.endedAt ? at : recording.endedAt);
   }
-  const isWithin = ({ at }: { at: number }): boolean => at >= longest.from && at <= longest.to;
-  const isServed = recording.operations.all.some(({ invoked, ok }) => invoked.name === "put" && ok && isWithin(ok));
-  if (longest.to - longest.from < LEADERLESS_MS || isServed) return undefined;
-  const title = `No put was acknowledged from ${seconds(longest.from)} to ${seconds(longest.to)}`;
-  const proof = "A majority was running and connected, but no lasting leader appears in its messages.";
+  const puts = answered(recording, "put");
+  return [...ends]
+    .map(([from, to]) => ({ from, to }))
+    .filter((period) => period.to - period.from >= LEADERLESS_MS && !puts.some(({ ok }) => isWithin(period, ok)))
+    .map((period) => ({ ...leaderless(recording, period), explains: ({ last }) => isWithin(period, last) }));
+}
+
+function isWithin({ from, to }: Period, { at }: { readonly at: number }): boolean {
+  return at >= from && at <= to;
+}
+
+function leaderless(recording: Recording, period: Period): RuleFinding {
+  const title = `The majority's messages show no lasting leader from ${seconds(period.from)} to ${seconds(period.to)}`;
+  const proof = "Its replicas were running and connected.";
   const campaigns = campaignsOf(recording).filter(
-    (each) => isWithin(each) && hasMajority(recording, each.from, each.at),
+    (each) => each.term !== undefined && isWithin(period, each) && hasMajority(recording, each.from, each.at),
   );
   if (campaigns.length > 1) return failedCampaigns(recording, campaigns, { title, proof });
-  const steps = [{ event: recording.eventAt(longest.from), name: "No leader", text: `${title}.`, isBroken: true }];
-  const sent = recording.peers.filter(isWithin);
-  if (
-    sent.some(
-      (one) => one.kind === "other" || one.kind === "pre-vote" || (isVoteRequest(one) && one.term === undefined),
-    )
-  )
+  const steps = [{ event: recording.eventAt(period.from), name: "No leader", text: `${title}.`, isBroken: true }];
+  const mayCampaign = (one: RecordedPeerMessage): boolean =>
+    one.kind === "other" || one.kind === "pre-vote" || (isVoteRequest(one) && one.term === undefined);
+  if (recording.peers.some((one) => isWithin(period, one) && mayCampaign(one)))
     return { kind: "unknown", title, proof, steps, candidates: ["votes-not-counted", "votes-withheld"] };
-  const evidence = `The majority started ${campaigns.length === 0 ? "no" : "only one"} election in that time.`;
-  return { kind: "no-election", title, proof, steps, evidence, candidates: ["no-heartbeats"] };
+  const evidence = `The majority asked for votes in ${campaigns.length === 0 ? "no" : "only one"} new term in that time.`;
+  return { kind: "no-election", title, proof, steps, evidence, candidates: ["blocking-receive"] };
 }
 
 function failedCampaigns(
@@ -155,26 +170,33 @@ function failedCampaigns(
   const steps = (isWon ? won : results).slice(0, 3).map(({ campaign: { from, event, term }, voters }) => {
     const others = voters.filter((id) => id !== from);
     const answers =
-      others.length === 0 ? "No vote reached it" : `${listText(others)} sent it an answer that shows no refusal`;
+      others.length === 0
+        ? "No vote reached it during that election"
+        : `${listText(others)} sent it an answer that shows no refusal`;
     return { event, name: "Election", text: `${from} asked for votes${inTerm({ term })}. ${answers}.` };
   });
-  const found = { ...facts, proof: `${facts.proof} Candidates asked for votes ${campaigns.length} times.`, steps };
+  const found = { ...facts, proof: `${facts.proof} They started ${campaigns.length} elections.`, steps };
   const spanMs = (campaigns.at(-1)?.at ?? 0) - (campaigns[0]?.at ?? 0);
   const intervalMs = (spanMs * new Set(campaigns.map(({ from }) => from)).size) / campaigns.length;
   if (intervalMs < SHORT_MS / 2) {
-    const evidence = `Each candidate started a new election about every ${durationText(intervalMs)}.`;
+    const evidence = `On average, a candidate started a new election every ${durationText(intervalMs)}.`;
     return { ...found, kind: "timeout-too-short", evidence, candidates: ["votes-not-counted"] };
   }
-  const crowds = [...Map.groupBy(campaigns, ({ term }) => term).values()].filter(
-    (rivals) => (rivals[needed - 1]?.at ?? Infinity) - (rivals[0]?.at ?? 0) < SHORT_MS / 2,
-  );
-  const isGranted = isWon && recording.peers.some(({ kind, isYes }) => kind === "vote" && isYes === true);
-  if (crowds.flat().length > 0.7 * campaigns.length && !isGranted) {
-    const evidence = `In ${count(crowds.length, "term")}, most replicas asked within ${durationText(SHORT_MS / 2)}.`;
-    return { ...found, kind: "fixed-timeout", evidence, candidates: ["votes-withheld", "votes-not-counted"] };
+  const terms = [...Map.groupBy(campaigns, ({ term }) => term).values()];
+  const gapsMs = terms.flatMap(([first, second]) => (first && second ? second.at - first.at : []));
+  const closeMs = gapsMs.filter((gapMs) => gapMs < SHORT_MS);
+  const isGranted =
+    isWon &&
+    won.length * 2 >= terms.length &&
+    recording.peers.some(({ kind, isYes }) => kind === "vote" && isYes === true);
+  const ofTerms = `of ${count(terms.length, "term")}`;
+  if (closeMs.length * 2 >= terms.length && !isGranted) {
+    const proof = `${found.proof} In ${closeMs.length} ${ofTerms} the vote was split: two or more candidates asked within ${durationText(Math.floor(Math.max(...closeMs)) + 1)}.`;
+    const evidence = "Random timeouts from a wide range rarely expire together.";
+    return { ...found, proof, kind: "fixed-timeout", evidence, candidates: ["votes-withheld", "votes-not-counted"] };
   }
   if (isWon) {
-    const evidence = `In ${won.length} elections, enough answers for a majority reached the candidate.`;
+    const evidence = `In ${won.length} elections, the answers that show no refusal were enough for a majority.`;
     return { ...found, kind: "votes-not-counted", evidence, candidates: ["no-heartbeats", "votes-withheld"] };
   }
   if (won.length * 10 > results.length) return { ...found, kind: "unknown", candidates: ["votes-not-counted"] };
@@ -183,6 +205,9 @@ function failedCampaigns(
     const evidence = `Only replicas without the acknowledged put ${markOf(put)} asked, and voters must refuse those.`;
     return { ...found, kind: "no-election", evidence, candidates: ["votes-withheld"] };
   }
-  const evidence = "The candidates mostly asked at different times, and still got too few votes.";
-  return { ...found, kind: "votes-withheld", evidence, candidates: ["fixed-timeout"] };
+  const lone = terms.filter((rivals) => rivals.length === 1 && !won.some(({ campaign }) => campaign === rivals[0]));
+  if (lone.length * 2 < terms.length)
+    return { ...found, kind: "unknown", candidates: ["votes-withheld", "fixed-timeout"] };
+  const evidence = `In ${lone.length} ${ofTerms} only one of them asked, and too few votes reached it.`;
+  return { ...found, kind: "votes-withheld", evidence };
 }

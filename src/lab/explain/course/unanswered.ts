@@ -1,87 +1,177 @@
 // Requests that were never answered, grouped by the state of the replica that got them.
-import { ATTEMPTS_MAX, type RequestAttempt, type TracedOperation } from "../recording/operations.ts";
-import { mayCarry } from "../recording/peer-messages.ts";
+import type { LaneSpan } from "../recording/lanes.ts";
+import { numberIn } from "../recording/message-meaning.ts";
+import { ATTEMPTS_MAX } from "../recording/operations.ts";
+import { isAppend, mayCarry, type RecordedPeerMessage } from "../recording/peer-messages.ts";
 import { majoritySize } from "../recording/reach.ts";
 import type { Recording } from "../recording/recording.ts";
-import { count, seconds } from "../text/words.ts";
-import { mostCommon, type RuleFinding } from "./finding.ts";
+import { count, listText, seconds } from "../text/words.ts";
+import { lacks } from "./elections.ts";
+import type { ClaimingFinding, RuleFinding, Unanswered } from "./finding.ts";
 import { hasMajority, isRunning, leaderAt, partitionMoment } from "./leadership.ts";
-import { markOf } from "./replication.ts";
+import { answered, markOf } from "./replication.ts";
 
 /** A replica that stays in one state for this long has had time to answer. */
 const ENOUGH_MS = 1000;
+
+/** A leader's messages are examined for this long after a put. */
+const EXAMINED_MS = 3000;
+
+/** A repair that takes this many rounds is stuck or slow. */
+const ROUNDS_MIN = 3;
 
 type Circumstance = Pick<RuleFinding, "kind" | "evidence" | "candidates"> & {
   /** Follows "7 of 9 unanswered requests". */
   readonly words: string;
 };
 
-/** The most frequent circumstance. Gets may wait for stalled puts, so a circumstance that suggests a mistake takes precedence. */
-export function unansweredRequests(recording: Recording): RuleFinding | undefined {
-  const unanswered = recording.operations.all.flatMap((request) => {
+const AT_LEADER: Circumstance = {
+  kind: "unknown",
+  words: "went to a leader that was connected to a majority",
+  candidates: ["commit-stalled", "no-backtracking", "requests-dropped"],
+};
+
+/** In the order of their last attempts. */
+export function unansweredOf({ operations }: Recording): readonly Unanswered[] {
+  const unanswered = operations.all.flatMap((request) => {
     const last = request.returned === undefined ? request.attempts.at(-1) : undefined;
-    return last === undefined || last.answers[0]?.type === "ok"
-      ? []
-      : [{ request, last, circumstance: circumstanceOf(recording, request, last) }];
+    return last === undefined || last.answers[0]?.type === "ok" ? [] : [{ request, last }];
   });
-  const telling = unanswered.filter(({ circumstance }) => circumstance.kind !== "unknown");
-  const same = mostCommon(
-    telling.length * 4 > unanswered.length ? telling : unanswered,
-    ({ circumstance }) => circumstance.words,
-  );
-  if (same[0] === undefined) return undefined;
-  const { request, last, circumstance } = same[0];
-  const text = `The ${request.invoked.name} ${markOf(request)} was last sent at ${seconds(last.at)}, to ${last.to}, and got no ok.`;
-  const steps = [
-    partitionMoment(recording, last.to, last.at),
-    { event: last.event, name: "No answer", text, isBroken: true },
-  ];
-  const title = `${same.length} of ${count(unanswered.length, "unanswered request")} ${circumstance.words}`;
-  return { ...circumstance, title, proof: text, steps };
+  return unanswered.toSorted((one, other) => one.last.at - other.last.at);
 }
 
-function circumstanceOf(
+/** One finding per suspected mistake, or per circumstance that suggests none. `total` counts all unanswered requests of the run. */
+export function byCircumstance(
   recording: Recording,
-  request: TracedOperation,
-  { at, to: replica, event, answers }: RequestAttempt,
-): Circumstance {
+  unanswered: readonly Unanswered[],
+  total: number,
+): readonly ClaimingFinding[] {
+  // Requests queue behind a stalled put, so they share the circumstance of the last one that was examined at their leader.
+  const examined = new Map<LaneSpan | undefined, { readonly at: number; readonly circumstance: Circumstance }>();
+  const atLeader = ({ request, last }: Unanswered): Circumstance => {
+    const leadership = recording.inferredLane(last.to).at(last.at);
+    if (request.invoked.name === "put" && last.at > (examined.get(leadership)?.at ?? -Infinity) + ENOUGH_MS) {
+      examined.set(leadership, { at: last.at, circumstance: putAtLeader(recording, { request, last }) });
+    }
+    return examined.get(leadership)?.circumstance ?? AT_LEADER;
+  };
+  const judged = unanswered.map((each) => ({
+    ...each,
+    circumstance: awayFromLeader(recording, each) ?? atLeader(each),
+  }));
+  const groups = Map.groupBy(judged, ({ circumstance: { kind, words } }) => (kind === "unknown" ? words : kind));
+  return [...groups.values()].flatMap((requests) => {
+    const [most = [], ...others] = [
+      ...Map.groupBy(requests, ({ circumstance }) => circumstance.words).values(),
+    ].toSorted((one, other) => other.length - one.length);
+    if (most[0] === undefined) return [];
+    const { request, last, circumstance } = most[0];
+    const text = `The ${request.invoked.name} ${markOf(request)} was last sent at ${seconds(last.at)}, to ${last.to}, and got no ${last.answers.length === 0 ? "answer" : "ok"}.`;
+    const steps = [
+      partitionMoment(recording, last.to, last.at),
+      { event: last.event, name: "No answer", text, isBroken: true },
+    ];
+    const title = `${most.length} of ${count(total, "unanswered request")} ${circumstance.words}`;
+    const more = others.map((same) => `Another ${same.length} ${same[0]?.circumstance.words}.`);
+    return { ...circumstance, title, proof: [text, ...more].join(" "), steps, requests };
+  });
+}
+
+/** Undefined if the request stayed with a leader that had the time and the majority to serve it. */
+function awayFromLeader(recording: Recording, { request, last }: Unanswered): Circumstance | undefined {
+  const { at, to: replica, answers } = last;
   const unknown = (words: string): Circumstance => ({ kind: "unknown", words });
   const later = at + ENOUGH_MS;
-  if (request.attempts.length === ATTEMPTS_MAX) return unknown("were redirected or failed again and again");
-  if (later > (recording.verdict?.endedAt ?? recording.endMs))
-    return unknown("were last sent in the run's last second");
+  if (later > recording.endedAt) {
+    if (request.attempts.length < ATTEMPTS_MAX) return unknown("were last sent in the run's last second");
+    return { ...unknown("were redirected or failed again and again"), candidates: ["wrong-redirect"] };
+  }
   if (answers.length > 0) return unknown("got an answer other than ok");
   if (!isRunning(recording, replica, at) || !isRunning(recording, replica, later)) {
     return unknown("went to a replica that was down or paused within a second");
   }
+  const kind = "requests-dropped";
+  if (!hasMajority(recording, replica, at) || !hasMajority(recording, replica, later)) {
+    const canOthersServe = recording.replicas.some((other) => hasMajority(recording, other, later));
+    if (!canOthersServe) return unknown("were last sent when no majority remained connected");
+    return { kind, words: "went to a replica that could not reach a majority" };
+  }
   const span = recording.inferredLane(replica).at(at);
-  const isLeading =
-    leaderAt(recording, at) === replica && leaderAt(recording, later) === replica && (span?.to ?? 0) > later;
-  if (!isLeading) {
-    const isCutOff = !hasMajority(recording, replica, at) || !hasMajority(recording, replica, later);
-    const role = span?.role === "leader" ? "did not stay the latest leader for a second" : "did not appear to lead";
-    const words = `went to a replica that ${isCutOff ? "could not reach a majority" : role}`;
-    return { kind: "requests-dropped", words, evidence: "It sent neither a redirect nor a fail for them." };
+  if (span?.role !== "leader") {
+    const words = "went to a replica that did not appear to lead";
+    const wasLed = recording.operations.all.some(({ ok }) => ok && ok.at > later && ok.from !== replica);
+    return wasLed ? { kind, words } : { kind, words, evidence: "It sent neither a redirect nor a fail for them." };
   }
-  if (request.invoked.name === "get") {
-    const words = "were gets at a leader that was connected to a majority";
-    return { kind: "unknown", words, candidates: ["commit-stalled", "requests-dropped"] };
+  const isLasting = span.to > later && leaderAt(recording, at) === replica && leaderAt(recording, later) === replica;
+  return isLasting ? undefined : { kind, words: "went to a replica that did not stay the latest leader for a second" };
+}
+
+/** How far a put got. The evidence is about that one put. */
+function putAtLeader(recording: Recording, { request, last: { at, to: leader, event } }: Unanswered): Circumstance {
+  const until = Math.min(recording.inferredLane(leader).at(at)?.to ?? at, at + EXAMINED_MS, recording.endedAt);
+  const messages = recording.peersBetween(event, recording.eventAt(until));
+  const sent = messages.filter(({ from }) => from === leader);
+  const carriers = sent.filter((one) => mayCarry(one, request));
+  const refusals = Map.groupBy(
+    messages.filter(({ to, kind, isYes }) => to === leader && kind === "append" && isYes === false),
+    ({ from }) => from,
+  );
+  const refusers = [...refusals].filter(([, { length }]) => length >= ROUNDS_MIN);
+  const reached = [...new Set(carriers.filter(({ arrived }) => arrived < Infinity).map(({ to }) => to))].sort();
+  const previous = answered(recording, "put").findLast(({ ok }) => ok.event < event);
+  const behind = reached.filter(
+    (from) => previous && lacks(recording, previous, { from, event: recording.eventAt(until) }),
+  );
+  const holders = reached.filter((id) => !behind.includes(id) && !refusers.some(([refuser]) => refuser === id));
+  const by = `By ${seconds(until)}`;
+  if (holders.length + 1 >= majoritySize(recording.replicas.length)) {
+    if (!carriers.some(({ puts }) => puts.includes(request))) return AT_LEADER;
+    const words = "went to a leader that sent puts on, but did not acknowledge them";
+    const evidence = `${by}, messages that can have carried that put had reached ${listText(holders)}. With the leader, that is a majority.`;
+    return { kind: "commit-stalled", words, evidence, candidates: ["no-backtracking", "no-retransmission"] };
   }
-  const carriers = recording
-    .peersBetween(event, recording.eventAt(Math.min(span?.to ?? at, at + 5 * ENOUGH_MS)))
-    .filter((one) => one.from === replica && mayCarry(one, request));
-  if (carriers.length === 0) {
-    const words = "were puts that the leader did not send on within a second";
-    const evidence = "No append carried them, although the leader was connected to a majority.";
-    return { kind: "no-replication", words, evidence, candidates: ["oversized-datagram", "no-backtracking"] };
+  const repair = [
+    ...Map.groupBy(
+      sent.filter((one) => isAppend(one) && one.arrived < Infinity),
+      ({ to }) => to,
+    ),
+  ].find(([follower, appends]) => !holders.includes(follower) && isCreeping(appends, event));
+  if (repair !== undefined) {
+    const evidence = `${by}, ${repair[1].length} further appends had reached ${repair[0]}, and they were still moving through older entries.`;
+    return {
+      kind: "slow-repair",
+      words: "went to a leader that was busy with older entries",
+      evidence,
+      candidates: ["no-backtracking"],
+    };
   }
-  const reached = new Set(carriers.filter(({ arrived }) => arrived < Infinity).map(({ to }) => to));
-  if (reached.size + 1 < majoritySize(recording.replicas.length)) {
-    const words = "were puts that did not reach a majority within a second";
-    const evidence = "The leader stayed connected to a majority, so another append would have arrived.";
-    return { kind: "no-retransmission", words, evidence, candidates: ["no-backtracking"] };
+  const [refuser] = refusers;
+  if (refuser !== undefined) {
+    const words = "went to a leader whose appends were refused";
+    const evidence = `${by}, ${refuser[0]} had refused ${refuser[1].length} further appends.`;
+    return { kind: "no-backtracking", words, evidence, candidates: ["no-truncation", "slow-repair"] };
   }
-  const words = "were puts at a leader that was connected to a majority";
-  const evidence = "Appends that can have carried them reached a majority.";
-  return { kind: "commit-stalled", words, evidence, candidates: ["no-backtracking", "no-retransmission"] };
+  if (previous !== undefined && behind.length > 0) {
+    const evidence = `${by}, the earlier put ${markOf(previous)} had not reached ${listText(behind)} in a current term.`;
+    return {
+      kind: "no-backtracking",
+      words: "went to a leader whose followers had missed an earlier put",
+      evidence,
+      candidates: ["no-retransmission", "slow-repair"],
+    };
+  }
+  const words = "went to a leader whose puts did not reach a majority within a second";
+  if (carriers.length > 0)
+    return { kind: "unknown", words, candidates: ["no-retransmission", "no-backtracking", "oversized-datagram"] };
+  const candidates = ["no-replication", "commit-stalled", "no-retransmission", "oversized-datagram"] as const;
+  return { kind: "unknown", words: "went to a leader that did not send puts on within a second", candidates };
+}
+
+/** Whether the later half of the appends to a follower still goes back in the log, or forward through puts from before an event. */
+function isCreeping(appends: readonly RecordedPeerMessage[], event: number): boolean {
+  const late = appends.slice(appends.length >> 1);
+  const indexes = late.flatMap(({ fields }) => numberIn(fields, /prev.*(?:index|idx)/i) ?? []);
+  const goesBack = new Set(indexes).size >= ROUNDS_MIN && (indexes.at(-1) ?? 0) < (indexes[0] ?? 0);
+  const oldest = late.map(({ puts }) => Math.min(...puts.map((put) => put.event)));
+  return goesBack || new Set(oldest.filter((put) => put < event)).size >= ROUNDS_MIN;
 }

@@ -2,7 +2,7 @@
 import type { TracedOperation } from "../recording/operations.ts";
 import type { Recording } from "../recording/recording.ts";
 import { seconds } from "../text/words.ts";
-import { mostCommon, type RuleFinding } from "./finding.ts";
+import { mostCommon, type RankedFinding, type RuleFinding } from "./finding.ts";
 import type { LeadershipSpan } from "./leadership.ts";
 import { type AnsweredOperation, answered, isUnconfirmed, lastSent, markOf, putMoment } from "./replication.ts";
 import { laterRead, type Reason, staleReason } from "./stale-reads.ts";
@@ -46,12 +46,13 @@ export function wrongGetsOf(recording: Recording): readonly WrongGet[] {
 export function explainWrongGets(
   recording: Recording,
   leaderships: readonly LeadershipSpan[],
-): RuleFinding | undefined {
-  const wrong = wrongGetsOf(recording).slice(0, EXAMINED_MAX);
-  const findings = wrong.map((each) => findingOf(recording, leaderships, each));
+): RankedFinding | undefined {
+  const wrong = wrongGetsOf(recording);
+  const findings = wrong.slice(0, EXAMINED_MAX).map((each) => findingOf(recording, leaderships, each));
   const explained = findings.filter(({ kind }) => kind !== "unknown");
   const same = mostCommon(explained.length > 0 ? explained : findings, ({ kind }) => kind);
-  return same.find(({ evidence }) => evidence === undefined) ?? same[0];
+  const example = same.find(({ evidence }) => evidence === undefined) ?? same[0];
+  return example && { ...example, failedRequests: (wrong.length * same.length) / findings.length };
 }
 
 function findingOf(
@@ -89,7 +90,7 @@ function newerReason(recording: Recording, { ok: answer }: AnsweredOperation, so
   const steps = [{ event: lastSent(source), name: "Put", text: `${name} went to ${attempts.at(-1)?.to}.` }];
   if (ok !== undefined && ok.event < answer.event) {
     const proof = `${name} was sent later than that one, but acknowledged earlier.`;
-    return { kind: "answers-out-of-order", proof, steps, evidence: "The store has the value that was sent last." };
+    return { kind: "answers-out-of-order", proof, steps, evidence: "The get returned the value that was sent later." };
   }
   if (isUnconfirmed(recording, source, answer)) {
     const title = `${answer.from} returned a value that it did not know to be committed`;
@@ -99,7 +100,7 @@ function newerReason(recording: Recording, { ok: answer }: AnsweredOperation, so
   const fate = ok ? `was acknowledged only afterwards, at ${seconds(ok.at)}` : "was never acknowledged";
   const proof = `${name} ${fate}. Raft allows such an answer if the put is committed, but the course does not.`;
   if ((ok?.from ?? attempts.at(-1)?.to) === answer.from) {
-    const evidence = "The same replica took the put, and would acknowledge it on commit.";
+    const evidence = "The same replica took or acknowledged the put, and a leader acknowledges a put when it commits.";
     return { kind: "apply-before-commit", proof, steps, evidence, candidates: ["commit-stalled"] };
   }
   const evidence = "A majority can have stored the put, so it may be committed.";

@@ -75,9 +75,7 @@ export function* learnDialect(
   }
   for (const message of open) {
     const request = (message.kind === "vote" ? votes : replies).get(message)?.request;
-    if (!message.isAnswer || request === undefined) continue;
-    message.request = request;
-    if (message.kind === "vote") message.term ??= request.term;
+    if (message.isAnswer && request !== undefined) message.request = request;
   }
   learnVerdicts(open, operations);
 }

@@ -32,6 +32,8 @@ export function inferLanes(
   ];
   const lanes = new Map(replicas.map((replica) => [replica, new Lane()]));
   for (const lane of lanes.values()) lane.set({ event: 1, at: 0, role: "follower", term: undefined });
+  // An append without a term belongs to the last term that its sender claimed, whatever it has voted for since.
+  const claimed = new Map<string, number | undefined>();
   for (const { event, at, replica, role, term } of signs.toSorted((one, other) => one.event - other.event)) {
     const lane = lanes.get(replica);
     const last = lane?.spans.at(-1);
@@ -41,7 +43,9 @@ export function inferLanes(
     if (role === "resumed" && last.role !== "paused") continue;
     const isNewTerm = (term ?? -1) > (last.term ?? Number.POSITIVE_INFINITY);
     const kept = role === "resumed" ? lane.spans.at(-2)?.role : isNewTerm ? "follower" : last.role;
-    const known = last.role === "dead" ? undefined : last.term;
+    const isClaim = role === "leader" || role === "candidate";
+    if (role === "dead" || role === "candidate" || (isClaim && term !== undefined)) claimed.set(replica, term);
+    const known = isClaim || last.role === "dead" ? claimed.get(replica) : last.term;
     lane.set({ event, at, role: role === undefined || role === "resumed" ? kept : role, term: term ?? known });
   }
   return lanes;

@@ -42,6 +42,10 @@ const WORD = /^(?!FFFF)[a-z_.-]{1,24}$/i;
 /** A text or a list of numbers of this length may be an encoding of puts, or a chunk of one. */
 const ENCODED_LENGTH = 44;
 
+/** A put's value has 32 hex digits. */
+const VALUE_BYTES = 16;
+const NAME_OR_UUID = /^(?:[a-z_. -]+|[\da-f]{8}(?:-[\da-f]{4}){3}-[\da-f]{12})$/i;
+
 /** A trace may omit the lists of a longer message. */
 const COMPLETE_BYTES = 2000;
 
@@ -71,8 +75,22 @@ export function* peerMessagesOf(recording: Source): Steps<readonly RecordedPeerM
     found.set(event, { event, at, from, to, type, bytes, ...arrival, ...content });
   }
   const peers = [...found.values()];
-  if (!peers.some(({ puts }) => puts.length > 0)) for (const message of peers) message.isOpaque = true;
+  if (peers.some(({ puts }) => puts.length > 0)) return peers;
+  // No value travels as plain text, so a shorter encoding may be in use.
+  const keys = new Set(written.map(({ invoked }) => invoked.key));
+  for (const message of peers) {
+    const send = recording.event(message.event);
+    message.isOpaque ||= send.type !== "send" || send.body === undefined || hasRoomForValue(send.body, keys);
+  }
   return peers;
+}
+
+/** Whether a part of a message can hold a value: a long list of bytes, or a long text that is no key, name or id. */
+function hasRoomForValue(part: JsonValue | undefined, keys: ReadonlySet<string>): boolean {
+  if (typeof part === "string") return part.length > VALUE_BYTES && !keys.has(part) && !NAME_OR_UUID.test(part);
+  if (typeof part !== "object" || part === null) return false;
+  if (Array.isArray(part) && part.length >= VALUE_BYTES && part.every(Number.isInteger)) return true;
+  return Object.entries(part).some(([name, value]) => !ENVELOPE.test(name) && hasRoomForValue(value, keys));
 }
 
 /** Whether a message can have brought a put to its receiver. */

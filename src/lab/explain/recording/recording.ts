@@ -90,6 +90,11 @@ export class Recording {
     return this.#events.at(-1)?.at ?? 0;
   }
 
+  /** The time at which the run ended, before any probes and the replicas' shutdown. */
+  get endedAt(): number {
+    return this.#verdict?.endedAt ?? this.endMs;
+  }
+
   /** Replicas in the order of the run event, then any that appeared later. */
   get replicas(): readonly TraceNodeId[] {
     return [...this.#lanes.keys()];

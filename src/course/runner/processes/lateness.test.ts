@@ -1,0 +1,28 @@
+// The runner's lateness: how it is measured, and how little of a trace it takes.
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { StallAnnotator, watchLateness } from "./lateness.ts";
+
+test("a time without the processor counts as starved, and a time of computing only as late", () => {
+  const delays: { starvedMs: number; computedMs: number }[] = [];
+  const stop = watchLateness((lateMs, starvedMs) => delays.push({ starvedMs, computedMs: lateMs - starvedMs }));
+  const start = process.cpuUsage();
+  while (process.cpuUsage(start).user < 30_000);
+  Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 300);
+  stop();
+  assert.ok(
+    delays.some(({ starvedMs, computedMs }) => starvedMs > 100 && computedMs > 29),
+    JSON.stringify(delays),
+  );
+});
+
+test("short stalls are summed up once per second, and a long one is annotated immediately", () => {
+  const annotated: unknown[] = [];
+  const stalls = new StallAnnotator(({ at, lateness }) => annotated.push({ at, ...lateness }));
+  for (let at = 20; at <= 1020; at += 20) stalls.add({ at, starvedMs: 5 });
+  stalls.add({ at: 1400, starvedMs: 300 });
+  assert.deepEqual(annotated, [
+    { at: 1000, totalMs: 250, longestMs: 5 },
+    { at: 1400, totalMs: 305, longestMs: 300 },
+  ]);
+});

@@ -1,0 +1,50 @@
+// The diagnosis rule for redirects that don't lead to the leader.
+import { ATTEMPTS_MAX, type RecordedAnswer } from "../recording/operations.ts";
+import { isAppend } from "../recording/peer-messages.ts";
+import type { Recording } from "../recording/recording.ts";
+import { seconds } from "../text/words.ts";
+import type { StallFinding } from "./finding.ts";
+import { leaderAt } from "./leadership.ts";
+
+/** A follower that has heard from the same leader for this long knows it. */
+const SETTLED_MS = 500;
+const REDIRECTS_MIN = 10;
+
+/** Replicas that send clients back to themselves, or away from the leader whose appends they receive. */
+export function wrongRedirects(recording: Recording): StallFinding | undefined {
+  const { all } = recording.operations;
+  const wrong = all
+    .flatMap(({ attempts }) => attempts.flatMap(({ answers }) => answers))
+    .filter(({ type }) => type === "redirect")
+    .filter((one) => one.leader === one.from || one.leader !== (settledLeader(recording, one) ?? one.leader));
+  const [first] = wrong;
+  if (first === undefined || wrong.length < REDIRECTS_MIN) return undefined;
+  const { from, leader, at, event } = first;
+  const isToItself = leader === from;
+  const text = isToItself
+    ? `${from} answered a client at ${seconds(at)} with a redirect to ${from}.`
+    : `${from} redirected a client to ${leader} at ${seconds(at)}, although it was receiving the appends of ${settledLeader(recording, first)}.`;
+  const isEndless = all.some(({ attempts }) => attempts.length === ATTEMPTS_MAX);
+  const misleading = new Set(wrong);
+  return {
+    kind: "wrong-redirect",
+    title: `${from} redirected clients to ${isToItself ? "itself" : "the wrong address"}`,
+    proof: `${text} At least ${wrong.length} redirects were wrong.${isEndless ? ` Some requests were sent ${ATTEMPTS_MAX} times or more.` : ""}`,
+    steps: [{ event, name: "Redirect", text, isBroken: true }],
+    replicas: [from],
+    explains: ({ request }) =>
+      request.ok === undefined &&
+      request.attempts.slice(-2).some(({ answers }) => answers.some((one) => misleading.has(one))),
+  };
+}
+
+/** The lasting leader whose appends the sender of an answer was receiving. */
+function settledLeader(recording: Recording, { at, from, event }: RecordedAnswer): string | undefined {
+  const leader = leaderAt(recording, at);
+  const leading = leader === undefined ? undefined : recording.inferredLane(leader).at(at);
+  const own = recording.inferredLane(from).at(at);
+  if (!leading || at - leading.from < SETTLED_MS || own?.role !== "follower" || own.term !== leading.term)
+    return undefined;
+  const recent = recording.peersBetween(recording.eventAt(at - SETTLED_MS), event);
+  return recent.find((one) => one.from === leader && one.to === from && one.arrived < event && isAppend(one))?.from;
+}

@@ -1,0 +1,136 @@
+// The diagnosis of hand-written runs that leave requests unanswered, on a quiet machine and on a busy one.
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { diagnose } from "../../../src/lab/explain/index.ts";
+import { diagnosisOf, kindsOf, led, OTHERS, REPLICAS, Run, recorded, storedPut } from "./events.ts";
+
+const STALLED = "unanswered puts";
+
+test("the stall that cost more requests comes first, with the whole outage", () => {
+  const stall = (puts: { readonly leaderless: number; readonly uncommitted: number }) => {
+    const run = led();
+    storedPut(run, 4, { followers: OTHERS });
+    run.event({ type: "kill", at: 5, replica: "0000" });
+    for (let put = 0; put < puts.leaderless; put++) run.ask(6, "put", { to: "0001", value: `a${put}` });
+    run.elect(9, "0001", ["0002", "0003"], { term: 2 });
+    for (let put = 0; put < puts.uncommitted; put++) {
+      run.ask(10, "put", { to: "0001", value: `b${put}` });
+      run.replicate(10, "0001", ["0002", "0003"], { term: 2, value: `b${put}` });
+    }
+    return diagnosisOf(run.event({ type: "heal", at: 20 }), STALLED);
+  };
+  const late = stall({ leaderless: 4, uncommitted: 9 });
+  assert.deepEqual(kindsOf(late), ["commit-stalled?", "no-election?"]);
+  assert.match(late.causes[0]?.proof ?? "", /between 4\.002 s and the end of the run at 20\.000 s\.$/);
+  assert.deepEqual(kindsOf(stall({ leaderless: 9, uncommitted: 4 })), ["no-election?", "commit-stalled?"]);
+});
+
+test("a leader that goes back by one entry per heartbeat is slow, and one that never does is stuck", () => {
+  const refuse = (step: number): readonly string[] => {
+    const run = led();
+    run.ask(5, "put", { to: "0000", value: "v" });
+    for (let beat = 0; beat < 40; beat++) {
+      run.peer(5 + beat / 10, "0000", "0003", { more: { prevLogIndex: 50 - beat * step } });
+      run.peer(5 + beat / 10, "0003", "0000", { type: "appended", leader: "0000", more: { success: false } });
+    }
+    return kindsOf(diagnosisOf(run, STALLED));
+  };
+  assert.deepEqual([refuse(1), refuse(0)], [["slow-repair?"], ["no-backtracking?"]]);
+});
+
+test("two candidates that ask together split the vote", () => {
+  const run = new Run();
+  run.ask(0.5, "put", { to: "0000", value: "v" });
+  for (let term = 1; term <= 6; term++)
+    run.elect(term, "0000", ["0002"], { term }).elect(term + 0.0015, "0001", [], { term });
+  const diagnosis = diagnosisOf(run, STALLED);
+  assert.deepEqual(kindsOf(diagnosis), ["fixed-timeout?"]);
+  assert.match(diagnosis.causes[0]?.proof ?? "", /In 6 of 6 terms the vote was split: .* within 2 ms\./);
+});
+
+test("a passed run that lost points to a cut-off leader gets advice", () => {
+  const run = led().event({ type: "partition", at: 4, groups: [["0000"], OTHERS] });
+  run.ask(5, "put", { to: "0000", value: "v" });
+  run.event({ type: "heal", at: 8 });
+  const diagnosis = diagnose(
+    recorded(run.events, { passed: true, failed: [], scores: [{ metric: "failures", tier: "none" }] }),
+  );
+  assert.deepEqual(kindsOf(diagnosis), ["requests-dropped"]);
+  assert.match(diagnosis.causes[0]?.advice?.text ?? "", /^Step down/);
+});
+
+test("a winner that redirects to itself is named, whether or not it sends appends", () => {
+  for (const leads of [true, false]) {
+    const run = new Run().elect(3, "0000", OTHERS, { term: 1, leads });
+    run.ask(5, "put", { to: "0000", value: "v" });
+    for (let hop = 1; hop <= 30; hop++) {
+      const at = 5 + hop / 5;
+      const body = { leader: "0000", MID: hop === 1 ? "M001" : `R${hop - 1}` };
+      run.event({ type: "send", at, id: 1e5 + hop, from: "0000", to: "0015", message: "redirect", body });
+      run.event({
+        type: "send",
+        at,
+        id: 2e5 + hop,
+        from: "0015",
+        to: "0000",
+        message: "put",
+        body: { MID: `R${hop}` },
+      });
+    }
+    assert.equal(diagnosisOf(run, STALLED).causes[0]?.title, "0000 redirected clients to itself");
+  }
+});
+
+test("replicas that only a datagram wakes are suspected of waiting without a timeout", () => {
+  const isSuspected = (electionAt: number): boolean => {
+    const run = new Run();
+    run.ask(5, "put", { to: "0000", value: "v" });
+    return kindsOf(diagnosisOf(run.elect(electionAt, "0000", OTHERS, { term: 1 }), STALLED)).includes(
+      "blocking-receive?",
+    );
+  };
+  assert.deepEqual([isSuspected(5.001), isSuspected(5.3)], [true, false]);
+});
+
+/** An early message, and an election every second for 20 s, during the first `seconds` of which the runner is late. */
+function churning({ seconds, ...lateness }: Readonly<Record<"seconds" | "totalMs" | "longestMs", number>>): Run {
+  const run = new Run().event({
+    type: "annotation",
+    at: 0,
+    replica: "0001",
+    topic: "message-before-hello",
+    text: "early",
+  });
+  for (let term = 1; term <= 20; term++) {
+    const leader = REPLICAS[term % 5] ?? "";
+    if (term <= seconds) run.event({ type: "annotation", at: term, text: "late", lateness });
+    run.elect(
+      term,
+      leader,
+      REPLICAS.filter((id) => id !== leader),
+      { term },
+    );
+  }
+  run.ask(20.002, "put", { to: "0000", value: "v" });
+  return run;
+}
+
+test("a single short stall does not make the machine busy", () => {
+  const { busyMachine, causes } = diagnosisOf(churning({ seconds: 1, totalMs: 400, longestMs: 150 }), STALLED);
+  assert.equal(busyMachine, undefined);
+  assert.match(causes[0]?.text ?? "", /^Followers started 19 elections.*steps stable-leader/s);
+  assert.match(causes[1]?.advice?.text ?? "", /send nothing else for 2 s/);
+});
+
+for (const [load, lateness] of Object.entries({
+  "long stalls": { seconds: 2, totalMs: 200, longestMs: 200 },
+  "steady load": { seconds: 20, totalMs: 100, longestMs: 8 },
+})) {
+  test(`under ${load} the facts stay, without advice about timing`, () => {
+    const { busyMachine, causes } = diagnosisOf(churning(lateness), STALLED);
+    assert.equal(busyMachine?.totalMs, lateness.seconds * lateness.totalMs);
+    assert.equal(causes.length, 2);
+    for (const { text } of causes) assert.doesNotMatch(text, /Guess|ossible|To change/);
+    assert.deepEqual(diagnosisOf(churning(lateness)).causes, []);
+  });
+}
