@@ -4,12 +4,28 @@ import { escapeControls } from "../log/index.ts";
 import type { RunResult } from "../runner/result/result.ts";
 
 /** The parts of a result that the diagnosis gave. */
-export type Diagnosed = Pick<RunResult, "passed" | "failures" | "causes">;
+export type Diagnosed = Pick<RunResult, "passed" | "busyMachine" | "failures" | "causes">;
 
-/** For a terminal: all failures, the numbered causes, and the command that shows the first. */
-export function diagnosisLines({ passed, failures = [], causes = [] }: Diagnosed, paint: Paint): readonly string[] {
+/** The notice of a busy machine, which every report shows before the rest of the diagnosis. */
+export function busyLines({ busyMachine }: Pick<Diagnosed, "busyMachine">, indent = ""): readonly string[] {
+  return busyMachine === undefined ? [] : [hanging(indent, busyMachine.text)];
+}
+
+/** The same notice for several runs. */
+export function busyRunsLines(runs: readonly Diagnosed[]): readonly string[] {
+  const busy = runs.filter(({ busyMachine }) => busyMachine !== undefined).length;
+  if (busy === 0) return [];
+  return [
+    `The machine was busy in ${busy} of ${runs.length} runs. Load can cause elections, slow answers and messages before a hello.`,
+  ];
+}
+
+/** For a terminal: a busy machine, all failures, the numbered causes, and the command that shows the first. */
+export function diagnosisLines(run: Diagnosed, paint: Paint): readonly string[] {
+  const { passed, failures = [], causes = [] } = run;
   const command = causes[0]?.command;
   return [
+    ...busyLines(run).map((line) => paint("fair", line)),
     ...(failures.length === 0 ? [] : [paint("strong", "what failed:")]),
     ...failures.map((failure) => hanging("- ", failure)),
     ...(causes.length === 0 ? [] : [paint("strong", passed ? "to improve:" : "why:")]),

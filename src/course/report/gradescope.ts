@@ -1,7 +1,7 @@
 // The report for Gradescope's autograder: results.json.
 
 import type { Metric, ReportedRun, Tier } from "../runner/result/result.ts";
-import { labelledLines } from "./diagnosis-lines.ts";
+import { busyLines, busyRunsLines, labelledLines } from "./diagnosis-lines.ts";
 import { formatMetric, METRIC_NAMES } from "./number-format.ts";
 import { failureReason } from "./summary.ts";
 
@@ -28,7 +28,7 @@ export function formatGradescope(results: readonly ReportedRun[]): string {
   const configs = [...new Set(results.map(({ config }) => config))];
   const passes = results.filter(({ passed }) => passed).length;
   const report = {
-    output: `${passes} of ${results.length} runs passed.`,
+    output: [...busyRunsLines(results), `${passes} of ${results.length} runs passed.`].join("\n"),
     execution_time: Math.round(results.reduce((sum, { durationMs }) => sum + durationMs, 0) / 1000),
     visibility: "visible",
     stdout_visibility: "visible",
@@ -49,6 +49,7 @@ function correctnessTest(runs: readonly ReportedRun[]): GradescopeTest {
     maximum: CORRECTNESS_POINTS,
     lines: runs.flatMap((run) => [
       `seed ${run.seed}: ${run.passed ? "passed" : `failed, ${failureReason(run)}`}`,
+      ...busyLines(run, "  "),
       ...labelledLines(run, "  "),
     ]),
   });

@@ -46,6 +46,7 @@ const run = z.object({
   }),
   durationMs: z.number(),
   directory: z.string().optional(),
+  busyMachine: z.object({ totalMs: count, longestMs: count, text: z.string() }).optional(),
   failures: z.array(z.string()).optional(),
   causes: z.array(z.object({ text: z.string() })).optional(),
 });

@@ -1,7 +1,7 @@
 // The report for continuous integration: JUnit XML, a test suite for each config, a test case for each check and each metric.
 
 import type { Check, ReportedRun, Score } from "../runner/result/result.ts";
-import { labelledLines } from "./diagnosis-lines.ts";
+import { busyLines, labelledLines } from "./diagnosis-lines.ts";
 import { formatMetric, formatThreshold, METRIC_NAMES } from "./number-format.ts";
 
 /**
@@ -32,9 +32,12 @@ function testCases(run: ReportedRun): readonly string[] {
 function checkCase(run: ReportedRun, { name, passed, detail }: Check): string {
   const head = caseAttributes(run, name);
   if (passed) return `    <testcase${head}>${output(detail)}</testcase>`;
-  const text = [detail, ...labelledLines(run), ...(run.replay === undefined ? [] : [`again: ${run.replay}`])].join(
-    "\n",
-  );
+  const text = [
+    ...busyLines(run),
+    detail,
+    ...labelledLines(run),
+    ...(run.replay === undefined ? [] : [`again: ${run.replay}`]),
+  ].join("\n");
   const failure = attributes({ message: detail.split("\n")[0] ?? "", type: "check" });
   return `    <testcase${head}><failure${failure}>${escapeXml(text)}</failure></testcase>`;
 }
@@ -43,7 +46,7 @@ function scoreCase(run: ReportedRun, { metric, value, tier, thresholds }: Score)
   const bounds = [thresholds.bonus, thresholds.full, thresholds.partial].map((bound) => formatThreshold(metric, bound));
   const text = `${METRIC_NAMES[metric]} ${formatMetric(metric, value)}: ${tier} (bonus/full/partial below ${bounds.join("/")})`;
   const skipped = tier === "none" ? `<skipped${attributes({ message: text })}/>` : "";
-  return `    <testcase${caseAttributes(run, metric)}>${skipped}${output(text)}</testcase>`;
+  return `    <testcase${caseAttributes(run, metric)}>${skipped}${output([...busyLines(run), text].join("\n"))}</testcase>`;
 }
 
 function caseAttributes(run: ReportedRun, name: string): string {

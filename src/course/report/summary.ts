@@ -19,7 +19,7 @@ export interface MetricSummary {
 }
 
 /** A run that did not pass, and how to see it again. */
-export interface FailedRun {
+export interface FailedRun extends Pick<ReportedRun, "busyMachine"> {
   readonly seed: string;
   /** The first check that failed, in one line. */
   readonly reason: string;
@@ -101,8 +101,15 @@ function summarizeWarnings(runs: readonly ReportedRun[]): WarningSummary[] {
 }
 
 function failedRun(run: ReportedRun): FailedRun {
-  const { seed, failures = [], causes, replay } = run;
-  return { seed, reason: failureReason(run), failures, cause: causes?.[0]?.text, replay };
+  const { seed, busyMachine, failures = [], causes, replay } = run;
+  return {
+    seed,
+    ...(busyMachine && { busyMachine }),
+    reason: failureReason(run),
+    failures,
+    cause: causes?.[0]?.text,
+    replay,
+  };
 }
 
 /** Why a run failed, in one line: its first failed check, and how many more there are. */

@@ -3,7 +3,7 @@
 import Table from "cli-table3";
 import { type Paint, paintFor } from "../../platform/terminal/index.ts";
 import { METRICS, type Metric, type ReportedRun, type Score, type Statistics } from "../runner/result/result.ts";
-import { diagnosisLines, hanging } from "./diagnosis-lines.ts";
+import { busyLines, busyRunsLines, diagnosisLines, hanging } from "./diagnosis-lines.ts";
 import {
   formatCount,
   formatMetric,
@@ -34,6 +34,7 @@ export function formatRun(run: ReportedRun, { colors }: TableOptions): string {
   const seconds = (run.durationMs / 1000).toFixed(1);
   return [
     `${paint("strong", run.config)}  seed ${run.seed}  ${outcome}  ${seconds} s  ${run.replica}`,
+    ...(run.busyMachine === undefined ? [] : [paint("fair", "The machine was busy, which distorts the times below.")]),
     statisticsTable(run.statistics),
     scoresTable(run.scores, paint),
     checksTable(run, paint),
@@ -59,6 +60,7 @@ export function formatSummary(results: readonly ReportedRun[], { colors }: Table
   for (const summary of summaries) table.push(summaryRow(summary, metrics, paint));
   const passes = results.filter(({ passed }) => passed).length;
   return [
+    ...busyRunsLines(results).map((line) => paint("fair", line)),
     table.toString(),
     `${passes} of ${results.length} runs passed. Counts are means, latencies medians, tiers the worst of all runs.`,
     ...summaries.flatMap((summary) => [...failureLines(summary, paint), ...warningLines(summary, paint)]),
@@ -81,8 +83,9 @@ function summaryRow(summary: ConfigSummary, metrics: readonly Metric[], paint: P
 }
 
 function failureLines({ config, failed }: ConfigSummary, paint: Paint): readonly string[] {
-  return failed.flatMap(({ seed, reason, failures, cause, replay }) => [
+  return failed.flatMap(({ seed, reason, failures, cause, replay, ...run }) => [
     `${paint("bad", "failed")} ${config} seed ${seed}${failures.length === 0 ? `: ${printable(reason)}` : ""}`,
+    ...busyLines(run, "  "),
     ...failures.map((failure) => hanging("  - ", failure)),
     ...(cause === undefined ? [] : [hanging("  why: ", cause)]),
     ...(replay === undefined ? [] : [`  again: ${replay}`]),

@@ -45,6 +45,7 @@ export function HeadlineBar({
   return (
     <div class="headline">
       <div>
+        {diagnosis?.busyMachine !== undefined && <p class="busy-machine">{diagnosis.busyMachine.text}</p>}
         {diagnosis !== undefined && (
           <p class="failures">
             <VerdictBadge verdict={diagnosis.verdict} /> {factsOf(diagnosis, told)}{" "}

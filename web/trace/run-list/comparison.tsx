@@ -157,6 +157,7 @@ function Half({
         <div class="explanations">
           <section>
             <h2>{name}</h2>
+            {diagnosis?.busyMachine !== undefined && <p>The machine was busy.</p>}
             {diagnosis !== undefined && (
               <p>
                 <VerdictBadge verdict={diagnosis.verdict} />{" "}

@@ -57,13 +57,14 @@ function Findings({ summary }: { readonly summary: Summary | undefined }): JSX.E
       </td>
     );
   }
-  const { verdict, failures, cause, problem } = summary;
+  const { verdict, failures, cause, problem, wasMachineBusy } = summary;
   return (
     <>
       <td>
         <VerdictBadge verdict={verdict} />
       </td>
       <td>
+        {wasMachineBusy && <p>The machine was busy.</p>}
         {[...failures.map(besideBadge), ...(problem === undefined ? [] : [problem])].map((text) => (
           <p key={text}>{text}</p>
         ))}

@@ -7,6 +7,7 @@ import type { Source } from "../read/source.ts";
 
 export interface Summary extends Pick<Diagnosis, "verdict" | "failures"> {
   readonly name: string;
+  readonly wasMachineBusy: boolean;
   /** The first cause, as the run's own page has it. */
   readonly cause: Pick<Cause, "title" | "guess"> | undefined;
   /** Why the file could not be read to its end. */
@@ -43,10 +44,17 @@ function read(source: Source, signal: AbortSignal): Promise<{ recording: Recordi
 }
 
 function summaryOf(recording: Recording, progress: Progress, source: Source): Summary {
-  const { verdict = "not recorded", failures = [], causes = [] } = diagnosisOf(recording, progress) ?? {};
+  const { verdict = "not recorded", failures = [], causes = [], busyMachine } = diagnosisOf(recording, progress) ?? {};
   const told = verdict !== "passed" && causes.length === 0 ? story(recording) : undefined;
   const { damage, problem = damage && `Damaged at line ${damage.line.toLocaleString("en")}: ${damage.reason}.` } =
     progress;
   const cause = causes[0] ?? (told && { title: plainText(told.title) });
-  return { name: nameOf(recording, source), verdict, failures, cause, problem };
+  return {
+    name: nameOf(recording, source),
+    wasMachineBusy: busyMachine !== undefined,
+    verdict,
+    failures,
+    cause,
+    problem,
+  };
 }

@@ -73,9 +73,10 @@ export function momentText(
 
 /** A whole run: its name and verdict, then its diagnosis, or the story of its broken rule, or how it ends. */
 export function runText(recording: Recording): string {
-  const { verdict, failures, causes } = diagnose(recording);
+  const diagnosis = diagnose(recording);
+  const { verdict, causes } = diagnosis;
   const heading = printable(`${recording.run?.name}, seed ${recording.run?.seed}: ${VERDICTS[verdict]}`);
-  const diagnosed = { passed: verdict === "passed", failures, causes };
+  const diagnosed = { ...diagnosis, passed: verdict === "passed" };
   const lines = [heading, ...diagnosisLines(diagnosed, paintFor({ colors: false }))];
   const found = story(recording);
   const [cause] = causes;

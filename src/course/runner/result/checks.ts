@@ -78,13 +78,16 @@ function unansweredCheck(
   const { statistics, scheduled } = outcome;
   const isGet = type === "get";
   const unanswered = isGet ? statistics.unansweredGets : statistics.unansweredPuts;
-  // Gets that have no key to ask for become puts, so there can be more unanswered puts than planned ones.
+  const sent = isGet ? statistics.gets : statistics.puts;
+  const { getsNotGenerated } = statistics;
+  const replaced =
+    isGet || getsNotGenerated === 0 ? "" : ` (${getsNotGenerated} in place of gets without a key to read)`;
   const all = isGet ? scheduled.gets : scheduled.puts;
   const fraction = isGet ? config.tests.maximumGetFailFraction : config.tests.maximumPutFailFraction;
   return {
     name: `unanswered ${type}s`,
     passed: unanswered <= fraction * all,
-    detail: `${unanswered}; allowed ${percent(fraction)} of the ${all} planned ${type}s`,
+    detail: `${unanswered} of ${sent} sent${replaced}; allowed ${Math.floor(fraction * all)}, which is ${percent(fraction)} of the ${all} planned ${type}s`,
   };
 }
 

@@ -1,0 +1,28 @@
+// The notice of a busy machine in every report.
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { FAILED, PASSED } from "../../../test/course/report/results.ts";
+import type { RunResult } from "../runner/result/result.ts";
+import { formatGradescope } from "./gradescope.ts";
+import { formatJson } from "./json.ts";
+import { formatJUnit } from "./junit.ts";
+import { formatOriginalRun } from "./original.ts";
+import { formatRun, formatSummary } from "./tables.ts";
+
+const REPORTS: Readonly<Record<string, (run: RunResult) => string>> = {
+  terminal: (run) => formatRun(run, { colors: false }),
+  summary: (run) => formatSummary([run], { colors: false }),
+  "./run": (run) => formatOriginalRun(run, { colors: false }),
+  json: (run) => formatJson([run]),
+  junit: (run) => formatJUnit([run]),
+  gradescope: (run) => formatGradescope([run]),
+};
+
+for (const [name, format] of Object.entries(REPORTS)) {
+  test(`${name}: a busy machine comes before any cause, and is named in a passed run too`, () => {
+    const busyMachine = { totalMs: 900, longestMs: 400, text: "The machine was busy." };
+    assert.equal(format({ ...FAILED, busyMachine }).match(/machine was busy|Guess/)?.[0], "machine was busy");
+    assert.match(format({ ...PASSED, busyMachine }), /machine was busy/);
+    assert.doesNotMatch(format(FAILED), /busy/);
+  });
+}
