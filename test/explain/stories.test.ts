@@ -62,7 +62,7 @@ test("the story of a course run is its first cause, and marks advice that rests 
 test("a run without a violation has no story", () => {
   const run = new Run().elect(1, "0000", ["0001", "0002"], { term: 1 });
   const answer = run.ask(2, "put", { to: "0000", value: "v" });
-  run.replicate(2.001, "0000", ["0001", "0002"]);
+  run.replicate(2.001, "0000", ["0001", "0002"], { value: "v" });
   answer(2.002);
   assert.equal(storyOf(run), undefined);
 });

@@ -345,6 +345,14 @@ test("a student's failed run opens with the diagnosis that the terminal prints",
   assert.deepEqual(errors, []);
 });
 
+test("a busy machine is named above the verdict", { skip }, async () => {
+  const run = elected().event({ type: "annotation", at: 3, text: "late", lateness: { totalMs: 900, longestMs: 900 } });
+  const { page } = await open([courseTrace("busy.jsonl", judged(run, UNANSWERED))]);
+  await page.locator(".failures").waitFor();
+  assert.match((await page.locator(".headline").textContent()) ?? "", /^The machine was busy/);
+  await keepPicture(page, "trace-busy");
+});
+
 test("arrows are labelled, a click shows a message's fields, and lanes follow the messages", { skip }, async () => {
   const run = elected().event({ type: "partition", at: 2, groups: [REPLICAS.slice(0, 2), REPLICAS.slice(2)] });
   run.replicate(3, "0002", ["0003", "0004"], { term: 2 });

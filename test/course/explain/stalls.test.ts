@@ -46,6 +46,7 @@ test("two candidates that ask together split the vote", () => {
   const diagnosis = diagnosisOf(run, STALLED);
   assert.deepEqual(kindsOf(diagnosis), ["fixed-timeout?"]);
   assert.match(diagnosis.causes[0]?.proof ?? "", /In 6 of 6 terms the vote was split: .* within 2 ms\./);
+  assert.match(diagnosis.causes[0]?.guess?.check ?? "", /steps elect/);
 });
 
 test("a passed run that lost points to a cut-off leader gets advice", () => {

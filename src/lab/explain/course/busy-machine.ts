@@ -31,7 +31,7 @@ export function busyMachineOf({ events, endedAt }: Recording): BusyMachine | und
   const text = [
     `The machine was busy: the runner was held up for ${durationText(totalMs)} of ${durationText(endedAt)}, and for up to ${durationText(longestMs)} at a time.`,
     "Load can cause elections, slow answers and messages before a hello, so this run gets no advice about timing.",
-    "Repeat it with less load. Parallel runs add load, and so do replicas that poll in a loop.",
+    "Repeat it with less load, or run “keelson course steps”. Parallel runs and replicas that poll in a loop add load.",
   ].join("\n");
   return { totalMs, longestMs, text };
 }

@@ -1,6 +1,7 @@
 // The result of one rule of the diagnosis, and its form as a cause.
 
 import type { RequestAttempt, TracedOperation } from "../recording/operations.ts";
+import { isAppend } from "../recording/peer-messages.ts";
 import type { Recording } from "../recording/recording.ts";
 import type { StoryStep } from "../story-parts.ts";
 import { say } from "../text/phrase.ts";
@@ -65,12 +66,8 @@ export function causeOf(recording: Recording, finding: RuleFinding): Cause {
     .slice(-STEPS_MAX)
     .map((moment) => stepOf(recording, moment));
   const known = isMistake(kind) ? mistakeOf(kind) : undefined;
-  const guess = isMistake(kind) && evidence !== undefined ? { ...suspicionOf(kind), evidence } : undefined;
-  const candidates = (finding.candidates ?? []).map((each) => ({
-    kind: each,
-    ...mistakeOf(each),
-    ...suspicionOf(each),
-  }));
+  const guess = isMistake(kind) && evidence !== undefined ? { ...suspicionOf(recording, kind), evidence } : undefined;
+  const candidates = (finding.candidates ?? []).map((each) => ({ kind: each, ...suspicionOf(recording, each) }));
   const [, text, section] = /^(.*?)(?: \(([^()]+)\))?\.$/.exec(known?.advice ?? finding.timingAdvice ?? "") ?? [];
   const advice = text === undefined ? undefined : { text: `${text}.`, ...(section && { rule: `Raft ${section}` }) };
   const [other, change] = guess ? ["Also possible", "If the guess is right"] : ["Possible", "To change"];
@@ -97,8 +94,10 @@ export function causeOf(recording: Recording, finding: RuleFinding): Cause {
 }
 
 /** A mistake that is not proven, with the ways to decide it. */
-function suspicionOf(kind: MistakeKind): { readonly mistake: string; readonly check: string } {
-  const { mistake, step, check } = mistakeOf(kind);
+function suspicionOf({ peers }: Recording, kind: MistakeKind): { readonly mistake: string; readonly check: string } {
+  const { mistake, step: usual, check } = mistakeOf(kind);
+  // A second election cannot be staged without a first.
+  const step = usual === "re-elect" && !peers.some(isAppend) ? "elect" : usual;
   return { mistake, check: step === undefined ? check : `run “keelson course steps ${step}”, or ${check}` };
 }
 

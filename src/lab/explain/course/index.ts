@@ -141,6 +141,7 @@ function withoutTiming(finding: RuleFinding): RuleFinding {
 function unexplained(recording: Recording): RuleFinding {
   const { peers, operations } = recording;
   const proof = `It has ${count(operations.all.length, "request")} and ${count(peers.length, "message")} between replicas.`;
-  const steps = [{ event: 1, name: "Start", text: "The run begins." }];
+  const [first] = operations.all;
+  const steps = [{ event: first?.event ?? 1, name: "Start", text: first ? "The requests begin." : "The run begins." }];
   return { kind: "unknown", title: "No rule of the diagnosis explains this run", proof, steps };
 }
