@@ -4,7 +4,7 @@ import path from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 import type { TraceEvent } from "../../lab/trace/index.ts";
 import type { CourseConfig } from "./config/config.ts";
-import { ProcessRun } from "./processes/process-host.ts";
+import { ProcessRun } from "./processes/process-run.ts";
 import type { ReplicaCommand } from "./processes/replica-command.ts";
 import { RESULT_FILE } from "./processes/run-directory.ts";
 import type { RunResult } from "./result/result.ts";

@@ -2,7 +2,7 @@
 import { type DisplayStream, progressBar, StatusLines } from "../../platform/terminal/index.ts";
 import { NO_LEADER } from "../protocol.ts";
 import type { CourseDisplay, PlannedRun } from "./campaign.ts";
-import type { ProcessRun } from "./processes/process-host.ts";
+import type { ProcessRun } from "./processes/process-run.ts";
 import type { RunResult } from "./result/result.ts";
 
 const BAR_WIDTH = 20;

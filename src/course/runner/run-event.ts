@@ -3,14 +3,10 @@ import { type RunEvent, TRACE_FORMAT, TRACE_VERSION } from "../../lab/trace/inde
 import { clientIds, replicaIds } from "../protocol.ts";
 import type { CourseConfig } from "./config/config.ts";
 
-/** `startedAt` and `replay` as in the trace format; `producer` is the program and its version. */
+/** `config` is recorded whole. `replay` is as in the trace format; `producer` is the program and its version. */
 export function runEventOf(
-  config: CourseConfig,
-  {
-    seed,
-    producer,
-    ...rest
-  }: { readonly seed: string; readonly producer: string; readonly startedAt?: string; readonly replay?: string },
+  config: Pick<CourseConfig, "name" | "replicas">,
+  { seed, producer, ...rest }: { readonly seed: string; readonly producer: string; readonly replay?: string },
 ): RunEvent {
   return {
     type: "run",

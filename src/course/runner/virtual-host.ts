@@ -7,6 +7,7 @@ import type { CourseConfig } from "./config/config.ts";
 import { judgeRun, verdictEventOf } from "./result/judgement.ts";
 import type { RunResult } from "./result/result.ts";
 import type { Effect, HostedMachine } from "./world/effects.ts";
+import type { HostedWorld } from "./world/hosted-world.ts";
 import { TimedQueue } from "./world/timed-queue.ts";
 import { CourseWorld } from "./world/world.ts";
 
@@ -29,22 +30,41 @@ export type VirtualReplicaFactory = (options: {
   readonly incarnation: number;
 }) => VirtualReplica;
 
-/** A virtual run. */
-export interface VirtualRunOptions {
-  readonly config: CourseConfig;
+/** The replicas of a virtual host, and their timing. */
+export interface VirtualHostOptions {
   readonly seed: string;
   readonly makeReplica: VirtualReplicaFactory;
   /** One hop, from a replica to the simulator or back, takes `base` ms and up to `jitter` ms more. Default 0.1 and 0.02. */
   readonly hop?: { readonly base: number; readonly jitter: number };
   /** How often replicas tick, in ms. Default 5. */
   readonly tickMs?: number;
+}
+
+/** A virtual run. */
+export interface VirtualRunOptions extends VirtualHostOptions {
+  readonly config: CourseConfig;
   /** Receives every event, messages and operations included. */
   readonly observe?: (event: TraceEvent) => void;
 }
 
 /** Runs a config from start to end and judges it. */
 export function runVirtually(options: VirtualRunOptions): RunResult {
-  return new VirtualRun(options).run();
+  const { config, seed, observe } = options;
+  const world = new CourseWorld<string>({ config, seed, observe, observeMessage: observe });
+  const host = new VirtualHost(world, options);
+  const endedAt = host.drive(world);
+  const probes = world.probe(endedAt);
+  const at = probes === undefined ? endedAt : host.drive(probes);
+  const judgement = judgeRun(config, world.outcome());
+  observe?.(verdictEventOf(judgement, { at, endedAt }));
+  return {
+    config: config.name,
+    configPath: config.name,
+    seed,
+    replica: "in memory",
+    ...judgement,
+    durationMs: endedAt,
+  };
 }
 
 type VirtualEvent =
@@ -64,9 +84,10 @@ interface Slot {
   lastReceivedDue: number;
 }
 
-class VirtualRun {
-  readonly #options: VirtualRunOptions;
-  readonly #world: CourseWorld<string>;
+/** The replicas of one world. They start at time 0. */
+export class VirtualHost {
+  readonly #options: VirtualHostOptions;
+  readonly #world: HostedWorld<string>;
   readonly #queue = new TimedQueue<VirtualEvent>();
   readonly #slots = new Map<CourseAddress, Slot>();
   readonly #hops: Prng;
@@ -76,34 +97,28 @@ class VirtualRun {
   #now = 0;
   #finished = false;
 
-  constructor(options: VirtualRunOptions) {
+  constructor(world: HostedWorld<string>, options: VirtualHostOptions) {
+    const { seed, hop, tickMs } = options;
     this.#options = options;
-    const { config, seed, observe, hop, tickMs } = options;
-    this.#world = new CourseWorld({ config, seed, observe, observeMessage: observe });
-    this.#machine = this.#world;
+    this.#world = world;
+    this.#machine = world;
     this.#hops = new Prng(`${seed}/hops`);
     this.#hop = hop ?? { base: 0.1, jitter: 0.02 };
     this.#tickMs = tickMs ?? 5;
-  }
-
-  run(): RunResult {
     for (const id of this.#world.fleet.ids) this.#start(id, 0);
     this.#queue.add({ due: this.#tickMs, item: { type: "tick" } });
-    this.#drive(this.#world);
-    const endedAt = this.#now;
-    const probes = this.#world.probe(endedAt);
-    if (probes !== undefined) this.#drive(probes);
-    return this.#result(endedAt);
   }
 
-  #drive(machine: HostedMachine<string>): void {
+  /** Runs the world, or a machine after it, until that finishes. Returns the time. */
+  drive(machine: HostedMachine<string>): number {
     this.#machine = machine;
     this.#finished = false;
     for (this.#act(); !this.#finished; this.#act()) this.#step();
+    return this.#now;
   }
 
   #act(): void {
-    for (const effect of this.#world.takeEffects()) this.#apply(effect);
+    for (const effect of this.#world.fleet.takeEffects()) this.#apply(effect);
   }
 
   #step(): void {
@@ -136,7 +151,7 @@ class VirtualRun {
 
   #receiveFrom(from: CourseAddress, { text, incarnation }: { text: string; incarnation: number }): void {
     if (this.#slots.get(from)?.incarnation !== incarnation) return;
-    const { replicas } = this.#world.config;
+    const replicas = this.#world.fleet.ids.length;
     const parsed = parseMessage(JSON.parse(text), { from, replicas });
     this.#machine.receive(from, { parsed, packet: text, bytes: text.length, now: this.#now });
   }
@@ -219,19 +234,5 @@ class VirtualRun {
 
   #hopTime(): number {
     return this.#hop.base + this.#hops.float() * this.#hop.jitter;
-  }
-
-  #result(endedAt: number): RunResult {
-    const { config, seed, observe } = this.#options;
-    const judgement = judgeRun(config, this.#world.outcome());
-    observe?.(verdictEventOf(judgement, { at: this.#now, endedAt }));
-    return {
-      config: config.name,
-      configPath: config.name,
-      seed,
-      replica: "in memory",
-      ...judgement,
-      durationMs: endedAt,
-    };
   }
 }

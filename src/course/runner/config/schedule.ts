@@ -121,8 +121,9 @@ function makeEvents(config: CourseConfig, seed: string): ScheduledEvent[] {
   }));
 }
 
-function randomKey(random: Prng): string {
-  return randomText(random, { length: 32, alphabet: ALPHANUMERIC });
+/** A key or a value, by default as long as the course's. */
+export function randomKey(random: Prng, length = 32): string {
+  return randomText(random, { length, alphabet: ALPHANUMERIC });
 }
 
 function randomText(random: Prng, { length, alphabet }: { length: number; alphabet: string }): string {

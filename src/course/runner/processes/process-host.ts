@@ -2,18 +2,12 @@
 import { isUtf8 } from "node:buffer";
 import { mkdirSync, readdirSync } from "node:fs";
 import path from "node:path";
-import { setImmediate as nextTurn } from "node:timers/promises";
 import { Prng } from "../../../base/index.ts";
-import { type Cause, diagnosing, Recording } from "../../../lab/explain/index.ts";
-import type { TraceEvent } from "../../../lab/trace/index.ts";
+import type { RunEvent, TraceEvent, VerdictEvent } from "../../../lab/trace/index.ts";
 import type { LogRole } from "../../log/index.ts";
 import { type CourseAddress, parseDatagram } from "../../protocol.ts";
-import type { CourseConfig } from "../config/config.ts";
-import { judgeRun, type RunJudgement, verdictEventOf } from "../result/judgement.ts";
-import type { RunResult } from "../result/result.ts";
-import { runEventOf } from "../run-event.ts";
 import type { Effect, HostedMachine } from "../world/effects.ts";
-import { CourseWorld, type RunProgress } from "../world/world.ts";
+import type { HostedWorld, WorldObservers } from "../world/hosted-world.ts";
 import { Arrivals } from "./arrivals.ts";
 import { traceLateness } from "./lateness.ts";
 import { killMarked, MARK_VARIABLE, runMark } from "./leftovers.ts";
@@ -31,24 +25,17 @@ import {
 import { RunRecorder } from "./run-recorder.ts";
 import { readSocketLosses } from "./socket-losses.ts";
 
-/** One run to be made. */
-export interface ProcessRunOptions {
-  readonly config: CourseConfig;
-  readonly configPath: string;
+/** The replicas of one run, and its files. */
+export interface ProcessHostOptions {
   readonly seed: string;
   readonly command: ReplicaCommand;
   /** Where log and state go, and the replicas' working directory; made if missing. */
   readonly directory: string;
   readonly traceFile?: string | undefined;
-  readonly strict?: boolean | undefined;
-  /** The command that makes this run again. */
-  readonly replay: string;
-  /** The command that shows the run's log, without its filters. */
-  readonly logCommand: string;
-  /** The program and its version, for traces. */
-  readonly producer: string;
   /** Receives every event, the replicas' output included. */
   readonly observe: (event: TraceEvent) => void;
+  /** Receives the events as the trace file has them. */
+  readonly traced?: (event: TraceEvent) => void;
 }
 
 interface Datagram {
@@ -59,13 +46,11 @@ interface Datagram {
 /** A slower exit gets a warning, because the original simulator stalls meanwhile. */
 const SLOW_TERMINATION_MS = 300;
 
-/** A run in progress. */
-export class ProcessRun {
-  readonly #options: ProcessRunOptions;
-  readonly #world: CourseWorld<Buffer>;
+/** The processes of one world. Call `run`, `stop` and `close`, in this order. */
+export class ProcessHost<World extends HostedWorld<Buffer>> {
+  readonly world: World;
+  readonly #options: ProcessHostOptions;
   readonly #recorder: RunRecorder;
-  /** The events of the trace file, so that a reader of the file comes to the same diagnosis. */
-  readonly #recording = new Recording({ skipsRetries: true });
   readonly #replicas = new Map<CourseAddress, ReplicaProcess>();
   readonly #terminations: Promise<void>[] = [];
   readonly #arrivals = new Arrivals<Datagram>();
@@ -77,65 +62,76 @@ export class ProcessRun {
   /** What the timer is set for. */
   #timerDue = Number.POSITIVE_INFINITY;
   #finish: () => void = () => {};
+  #tidyDirectory: () => Promise<void> = async () => {};
 
   /** Throws RunDirectoryError when the run's directory or its files cannot be had. */
-  constructor(options: ProcessRunOptions) {
+  constructor(options: ProcessHostOptions, makeWorld: (observers: WorldObservers) => World) {
     this.#options = options;
-    const { config, seed, strict, directory, traceFile } = options;
+    const { directory, traceFile, observe: notify, traced = () => {} } = options;
     this.#mark = runMark(path.resolve(directory));
     claimRunDirectory(directory);
     const roleOf = (id: CourseAddress): LogRole => this.#roleOf(id);
-    const traced = (event: TraceEvent): void => this.#recording.add(event);
-    const recorder = inDirectory(
-      () => new RunRecorder({ directory, traceFile, roleOf, notify: options.observe, traced }),
-    );
+    const recorder = inDirectory(() => new RunRecorder({ directory, traceFile, roleOf, notify, traced }));
     this.#recorder = recorder;
-    this.#world = new CourseWorld({
-      config,
-      seed,
-      strict,
+    this.world = makeWorld({
       observe: (event) => recorder.event(event),
       observeMessage: (event) => recorder.message(event),
     });
-    this.#machine = this.#world;
+    this.#machine = this.world;
   }
 
-  /** The run's progress. */
-  get progress(): RunProgress & { readonly now: number; readonly endsAt: number } {
-    return { ...this.#world.progress, now: this.#now(), endsAt: this.#world.endsAt };
+  /** The time in ms since the replicas started. */
+  now(): number {
+    return performance.now() - this.#startedAt;
   }
 
-  /** Runs from start to end. Ends whatever the replicas do, at most some seconds after the config's time. */
-  async run(): Promise<RunResult> {
-    const tidy = await this.#prepareDirectory().catch(throwAsDirectoryError);
+  /** Begins the trace with `runEvent`, starts the replicas, and runs the world until it finishes. Returns the time. */
+  async run(runEvent: RunEvent): Promise<number> {
+    this.#tidyDirectory = await this.#prepareDirectory().catch(throwAsDirectoryError);
     const finished = this.#nextFinish();
+    this.#recorder.message({ ...runEvent, startedAt: new Date().toISOString() });
     await this.#start();
     const stopTracingLateness = traceLateness(
-      () => this.#now(),
+      () => this.now(),
       (event) => this.#recorder.message(event),
     );
     await finished;
     stopTracingLateness();
-    const durationMs = this.#now();
-    this.#reportSocketLosses(durationMs);
-    await this.#probe();
-    for (const id of this.#world.fleet.ids) this.#end(id);
+    const endedAt = this.now();
+    this.#reportSocketLosses(endedAt);
+    return endedAt;
+  }
+
+  /** Runs probes on the replicas of the finished world. */
+  async probe(probes: HostedMachine<Buffer>): Promise<void> {
+    const finished = this.#nextFinish();
+    this.#recorder.beginProbes();
+    this.#machine = probes;
+    this.#act();
+    await finished;
+  }
+
+  /** Ends all processes, within seconds whatever they do. */
+  async stop(): Promise<void> {
+    for (const id of this.world.fleet.ids) this.#end(id);
     await Promise.all(this.#terminations);
     killMarked(this.#mark);
     for (const replica of this.#replicas.values()) replica.close();
-    await tidy();
-    const judgement = judgeRun(this.#options.config, this.#world.outcome());
-    this.#recorder.close(verdictEventOf(judgement, { at: this.#now(), endedAt: durationMs }));
+    await this.#tidyDirectory();
+  }
+
+  /** Ends the trace, with a verdict if the run has one, and releases the directory. */
+  close(verdict: VerdictEvent | undefined): void {
+    this.#recorder.close(verdict);
     releaseDirectory(this.#options.directory);
-    this.#reportRecorderFailure(durationMs);
-    return this.#result({ ...judgement, verdicts: this.#world.verdicts.list() }, durationMs);
+    this.#reportRecorderFailure(verdict?.endedAt ?? this.now());
   }
 
   /** Prepares the run's directory for the replicas. Returns the function that cleans it up after them. */
   async #prepareDirectory(): Promise<() => Promise<void>> {
     const { directory, command } = this.#options;
     const { project } = command;
-    const replicas = this.#world.fleet.ids;
+    const replicas = this.world.fleet.ids;
     for (const id of replicas) mkdirSync(this.#stateDirectory(id), { recursive: true });
     const before = readdirSync(directory);
     const copy = project === undefined ? undefined : new ProjectCopy({ project, directory, replicas });
@@ -154,20 +150,9 @@ export class ProcessRun {
     });
   }
 
-  async #probe(): Promise<void> {
-    const probes = this.#world.probe(this.#now());
-    if (probes === undefined) return;
-    const finished = this.#nextFinish();
-    this.#recorder.beginProbes();
-    this.#machine = probes;
-    this.#act();
-    await finished;
-  }
-
   async #start(): Promise<void> {
-    const { ids } = this.#world.fleet;
+    const { ids } = this.world.fleet;
     for (const id of ids) this.#replicas.set(id, await this.#open(id));
-    this.#traceStart();
     for (const replica of this.#replicas.values()) await replica.start();
     for (const replica of this.#replicas.values()) replica.release();
     // As in the original, the time until clients ask begins when all processes do. None of them has been heard yet.
@@ -183,7 +168,7 @@ export class ProcessRun {
 
   #open(id: CourseAddress): Promise<ReplicaProcess> {
     const { seed, directory, command } = this.#options;
-    const others = this.#world.fleet.ids.filter((other) => other !== id);
+    const others = this.world.fleet.ids.filter((other) => other !== id);
     const environment = {
       KEELSON_STATE_DIR: this.#stateDirectory(id),
       [MARK_VARIABLE]: this.#mark,
@@ -197,9 +182,9 @@ export class ProcessRun {
       environment,
       listener: {
         datagram: (bytes, port) => this.#arrived(id, { bytes, port }),
-        output: (stream, text) => this.#recorder.output({ replica: id, stream, text, at: this.#now() }),
+        output: (stream, text) => this.#recorder.output({ replica: id, stream, text, at: this.now() }),
         died: (how) => {
-          this.#machine.exited(id, how, this.#now());
+          this.#machine.exited(id, how, this.now());
           this.#act();
         },
       },
@@ -217,12 +202,12 @@ export class ProcessRun {
   }
 
   #receive(from: CourseAddress, { bytes, port }: Datagram): void {
-    const now = this.#now();
+    const now = this.now();
     const text = utf8Text(bytes);
     if (text === undefined) {
       this.#machine.receiveNotUtf8(from, now);
     } else {
-      const parsed = parseDatagram(text, { from, replicas: this.#options.config.replicas });
+      const parsed = parseDatagram(text, { from, replicas: this.world.fleet.ids.length });
       if (parsed.kind === "hello") this.#replicas.get(from)?.learnPort(port);
       this.#machine.receive(from, { parsed, packet: bytes, bytes: bytes.length, now });
     }
@@ -231,18 +216,18 @@ export class ProcessRun {
 
   /** Runs the world's effects and sets the timer for its next deadline. */
   #act(): void {
-    for (const effect of this.#world.takeEffects()) this.#apply(effect);
+    for (const effect of this.world.fleet.takeEffects()) this.#apply(effect);
     const due = this.#machine.nextDeadline();
     if (due === this.#timerDue) return;
     clearTimeout(this.#timer);
     this.#timerDue = due;
     if (due === Number.POSITIVE_INFINITY) return;
-    this.#timer = setTimeout(() => this.#wake(), Math.max(0, Math.ceil(due - this.#now())));
+    this.#timer = setTimeout(() => this.#wake(), Math.max(0, Math.ceil(due - this.now())));
   }
 
   #wake(): void {
     this.#timerDue = Number.POSITIVE_INFINITY;
-    this.#machine.advance(this.#now());
+    this.#machine.advance(this.now());
     this.#act();
   }
 
@@ -273,7 +258,7 @@ export class ProcessRun {
     const text =
       "was restarted with an empty KEELSON_STATE_DIR: unless it keeps its term, vote and log elsewhere, it votes again in a term " +
       "and lacks what it acknowledged (Figure 2)";
-    this.#world.remark({ severity: "warning", code: "empty-state", replica, at: this.#now(), text });
+    this.world.remark({ severity: "warning", code: "empty-state", replica, at: this.now(), text });
   }
 
   #stateDirectory(replica: CourseAddress): string {
@@ -286,13 +271,13 @@ export class ProcessRun {
   }
 
   #remarkTermination(replica: CourseAddress, { tookMs, ignoredSigterm }: ExitReport): void {
-    const at = this.#now();
+    const at = this.now();
     if (ignoredSigterm) {
       const text = "ignored SIGTERM for 2 s and was killed with SIGKILL; the original simulator would wait forever";
-      this.#world.remark({ severity: "failure", code: "ignored-sigterm", replica, at, text });
+      this.world.remark({ severity: "failure", code: "ignored-sigterm", replica, at, text });
     } else if (tookMs > SLOW_TERMINATION_MS) {
       const text = `took ${Math.round(tookMs)} ms to end after SIGTERM; the original simulator stands still meanwhile`;
-      this.#world.remark({ severity: "warning", code: "slow-sigterm", replica, at, text });
+      this.world.remark({ severity: "warning", code: "slow-sigterm", replica, at, text });
     }
   }
 
@@ -302,9 +287,9 @@ export class ProcessRun {
       const fromReplica = losses.get(localPort) ?? 0;
       const toReplica = replicaPort === undefined ? 0 : (losses.get(replicaPort) ?? 0);
       if (fromReplica + toReplica === 0) continue;
-      this.#world.counts.blockedMessages += fromReplica + toReplica;
+      this.world.counts.blockedMessages += fromReplica + toReplica;
       const text = `full sockets lost ${toReplica} datagrams to it and ${fromReplica} from it`;
-      this.#world.remark({ severity: "warning", code: "datagrams-lost", replica, at, text });
+      this.world.remark({ severity: "warning", code: "datagrams-lost", replica, at, text });
     }
   }
 
@@ -312,57 +297,15 @@ export class ProcessRun {
     const { failure } = this.#recorder;
     if (failure === undefined) return;
     const text = `logs or trace are incomplete: ${failure}`;
-    this.#world.verdicts.add({ severity: "warning", code: "log-incomplete", at, text });
-  }
-
-  #traceStart(): void {
-    const { config, seed, producer, replay } = this.#options;
-    const startedAt = new Date().toISOString();
-    this.#recorder.message(runEventOf(config, { seed, producer, startedAt, replay }));
+    this.world.verdicts.add({ severity: "warning", code: "log-incomplete", at, text });
   }
 
   #roleOf(replica: CourseAddress): LogRole {
-    const { fleet, leader } = this.#world;
+    const { fleet, leader } = this.world;
     if (!fleet.isLiving(replica)) return "dead";
     if (fleet.isPaused(replica)) return "paused";
     return replica === leader ? "leader" : "follower";
   }
-
-  #now(): number {
-    return performance.now() - this.#startedAt;
-  }
-
-  async #result(judgement: RunJudgement, durationMs: number): Promise<RunResult> {
-    const { config, configPath, seed, command, directory, replay, logCommand } = this.#options;
-    // Other runs share the event loop, and a stall there would look like a lost heartbeat.
-    const steps = diagnosing(this.#recording);
-    let step = steps.next();
-    for (; step.done !== true; step = steps.next()) await nextTurn();
-    const { busyMachine, failures, causes } = step.value;
-    return {
-      config: config.name,
-      configPath,
-      seed,
-      replica: command.text,
-      ...(busyMachine && { busyMachine }),
-      ...judgement,
-      failures,
-      causes: causes.map((cause) => reported(cause, logCommand)),
-      durationMs,
-      directory,
-      replay,
-    };
-  }
-}
-
-/** A cause as results hold it, with the command that shows it in the run's log. */
-function reported(
-  { kind, certainty, text, show }: Cause,
-  logCommand: string,
-): NonNullable<RunResult["causes"]>[number] {
-  const replicas = show.replicas.length === 0 ? "" : ` --replica ${show.replicas.join()}`;
-  const range = `--from ${Math.floor(show.from / 100) / 10} --to ${Math.ceil(show.to / 100) / 10}`;
-  return { kind, certainty, text, command: `${logCommand} ${range}${replicas}` };
 }
 
 function utf8Text(bytes: Buffer): string | undefined {

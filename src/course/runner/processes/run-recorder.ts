@@ -106,12 +106,12 @@ export class RunRecorder {
     this.#isProbing = true;
   }
 
-  /** Writes what is left, ends the trace with the verdict, and closes the files. */
-  close(verdict: VerdictEvent): void {
-    this.#log.event({ type: "verdict", at: verdict.at, text: verdictText(verdict) });
+  /** Writes what is left, ends the trace with the verdict if there is one, and closes the files. */
+  close(verdict: VerdictEvent | undefined): void {
+    if (verdict !== undefined) this.#log.event({ type: "verdict", at: verdict.at, text: verdictText(verdict) });
     // Closing the log can still put a replica's unfinished line into the trace.
     this.#log.close();
-    this.message(verdict);
+    if (verdict !== undefined) this.message(verdict);
     this.#trace.close();
   }
 

@@ -6,23 +6,23 @@ import type { CourseConfig } from "../config/config.ts";
 import { randomMid, type ScheduledRequest } from "../config/schedule.ts";
 import type { CourseOperation } from "../result/result.ts";
 import { Acknowledged } from "./acknowledged.ts";
-import type { Fleet } from "./fleet.ts";
-import type { MessageNumbers } from "./network.ts";
-import type { Counts } from "./statistics.ts";
+import {
+  type AttemptState,
+  answerFault,
+  type ClientLink,
+  STATE_AFTER,
+  sendRequest,
+  traceAnswer,
+} from "./client-link.ts";
 import type { Verdicts } from "./verdicts.ts";
 
 /** What the clients need of the world around them. */
-export interface ClientParts<Packet> {
+export interface ClientParts<Packet> extends ClientLink<Packet> {
   readonly config: CourseConfig;
   readonly seed: string;
-  readonly fleet: Fleet<Packet>;
-  readonly counts: Counts;
   readonly verdicts: Verdicts;
-  readonly numbers: MessageNumbers;
   /** Receives violations. */
   readonly observe: ((event: TraceEvent) => void) | undefined;
-  /** Receives each operation and each message. */
-  readonly observeMessage: ((event: TraceEvent) => void) | undefined;
 }
 
 /** A logical request, from its first sending to its final answer. */
@@ -45,7 +45,7 @@ interface Request {
 interface Attempt {
   readonly request: Request;
   readonly sentAt: number;
-  state: "waiting" | "done" | "redirected" | "failed";
+  state: AttemptState;
 }
 
 /** All clients of a run. */
@@ -106,23 +106,21 @@ export class Clients<Packet> {
   /** Takes an answer of the replica `from`. `bytes` is the datagram's size, for the trace. */
   answer(from: CourseAddress, message: AnswerDatagram, { now, bytes }: { now: number; bytes: number }): void {
     const attempt = this.#attempts.get(message.MID);
-    this.#observeAnswer(from, message, { now, bytes });
+    traceAnswer(this.#parts, { from, message, bytes, now });
     const fault = answerFault(message, attempt);
     if (fault !== undefined) return this.#incorrect(from, fault, now);
     if (attempt === undefined) return;
     if (attempt.state === "done") return this.#duplicate(from, attempt, now);
     this.#beliefs.set(message.dst, message.leader);
     this.#parts.counts.hopLatenciesMs.push(now - attempt.sentAt);
+    attempt.state = STATE_AFTER[message.type];
     switch (message.type) {
       case "ok":
-        attempt.state = "done";
         return this.#complete(attempt.request, { from, message, now });
       case "redirect":
-        attempt.state = "redirected";
         this.#parts.counts.redirects++;
         return this.#send(attempt.request, now);
       case "fail":
-        attempt.state = "failed";
         if (attempt.request.type === "get") this.#parts.counts.getFailures++;
         else this.#parts.counts.putFailures++;
         return this.#send(attempt.request, now);
@@ -155,7 +153,7 @@ export class Clients<Packet> {
   }
 
   #send(request: Request, now: number): void {
-    const { fleet, counts, numbers, observeMessage } = this.#parts;
+    const { fleet } = this.#parts;
     const { client, type, key, random } = request;
     const MID = randomMid(random);
     const stranger = random.shuffle(fleet.ids).find((id) => fleet.isLiving(id));
@@ -163,18 +161,13 @@ export class Clients<Packet> {
     const to = leader === NO_LEADER ? stranger : leader;
     if (to === undefined) return;
     request.attempts++;
-    const traceId = numbers.next();
     this.#attempts.set(MID, { request, sentAt: now, state: "waiting" });
     const envelope = { src: client, dst: to, leader };
     const message: RequestDatagram =
       type === "get"
         ? { ...envelope, type: "get", MID, key }
         : { ...envelope, type: "put", MID, key, value: request.value ?? "" };
-    const lost = fleet.hand({ type: "request", to, message }, { from: client, to, now });
-    if (lost === "overflow") counts.blockedMessages++;
-    const trace = { at: now, id: traceId, from: client, to, message: type };
-    observeMessage?.({ ...trace, type: "send", bytes: JSON.stringify(message).length, body: { ...message } });
-    observeMessage?.(lost === undefined ? { ...trace, type: "deliver" } : { ...trace, type: "drop", reason: lost });
+    sendRequest(this.#parts, message, now);
   }
 
   /** A client's leader. It forgets a dead one when it next needs it. */
@@ -232,27 +225,4 @@ export class Clients<Packet> {
     verdicts.add({ severity: "failure", code: "incorrect-answer", replica: from, at: now, text });
     observe?.({ type: "violation", at: now, rule: "correct answers", detail: text, replica: from });
   }
-
-  #observeAnswer(from: CourseAddress, message: AnswerDatagram, { now, bytes }: { now: number; bytes: number }): void {
-    const { observeMessage, numbers } = this.#parts;
-    const id = numbers.next();
-    const { dst: to, type } = message;
-    observeMessage?.({ type: "send", at: now, id, from, to, message: type, bytes, body: { ...message } });
-    observeMessage?.({ type: "deliver", at: now, id, from, to, message: type });
-  }
-}
-
-/** What is wrong with an answer by itself, whatever value it carries; undefined: nothing. */
-function answerFault(message: AnswerDatagram, attempt: Attempt | undefined): string | undefined {
-  const { MID, type, dst } = message;
-  if (attempt === undefined) return `answered MID "${MID}", which no client ever used`;
-  const { request, state } = attempt;
-  if (dst !== request.client) return `answered MID "${MID}" to ${dst}, but ${request.client} had asked`;
-  if (state === "redirected" || state === "failed") {
-    return `answered MID "${MID}" (${type}) after it had been ${state}: its client has forgotten it and retried with a new one`;
-  }
-  if (state === "waiting" && type === "ok" && request.type === "get" && message.value === undefined) {
-    return `answered the get with MID "${MID}" with ok, but without a "value"`;
-  }
-  return undefined;
 }

@@ -105,6 +105,12 @@ export class Fleet<Packet> {
     replica.held = [];
   }
 
+  /** Has the host end its process. */
+  kill(id: CourseAddress): void {
+    this.end(id, "killed");
+    this.emit({ type: "kill", replica: id });
+  }
+
   /** Counts it as dead, although it keeps running. */
   giveUp(id: CourseAddress): void {
     const replica = this.#replicas.get(id);

@@ -1,5 +1,5 @@
 // The network between replicas: partitions, one-way cuts, loss, delay, reordering, duplication. Clients are not on it.
-import type { DropReason, TraceEvent } from "../../../lab/trace/index.ts";
+import type { CutLink, DropReason, TraceEvent } from "../../../lab/trace/index.ts";
 import { BROADCAST, type CourseAddress, type PeerDatagram } from "../../protocol.ts";
 import type { CourseConfig } from "../config/config.ts";
 import { FaultInjector } from "./fault-injector.ts";
@@ -23,6 +23,13 @@ interface Transmission<Packet> {
   readonly packet: Packet;
 }
 
+/** Decides the fate of a message between two connected replicas. */
+export type Interceptor = (sent: {
+  readonly from: CourseAddress;
+  readonly to: CourseAddress;
+  readonly message: PeerDatagram;
+}) => "pass" | "hold" | "lose";
+
 /** Numbers the messages of a run for its trace, those of clients included. */
 export interface MessageNumbers {
   next(): number;
@@ -30,7 +37,7 @@ export interface MessageNumbers {
 
 /** What the network needs of the world around it. */
 export interface NetworkParts<Packet> {
-  readonly config: CourseConfig;
+  readonly config: Pick<CourseConfig, "drops" | "faults">;
   readonly seed: string;
   readonly fleet: Fleet<Packet>;
   readonly counts: Counts;
@@ -43,26 +50,54 @@ export interface NetworkParts<Packet> {
 
 /** Carries messages between replicas, or loses them. */
 export class CourseNetwork<Packet> {
+  /** A step sets this to aim at single messages. */
+  interceptor: Interceptor | undefined;
   readonly #parts: NetworkParts<Packet>;
   readonly #injector: FaultInjector;
   readonly #inFlight = new TimedQueue<Transmission<Packet>>();
+  /** The messages that the interceptor has held, by the time at which they were sent. */
+  readonly #held = new TimedQueue<Transmission<Packet>>();
   /** When the last message that may not be overtaken is due, by link. */
   readonly #lastDue = new Map<string, number>();
-  /** One side of the partition, the one that the simulator listens to; undefined: no partition. */
-  #majority: ReadonlySet<CourseAddress> | undefined;
+  /** The sides of the partition, with every replica on one. The simulator listens to the first. */
+  #sides: readonly (readonly CourseAddress[])[];
   /** Links cut in one direction, as "from/to". */
   readonly #cuts = new Set<string>();
 
   constructor(parts: NetworkParts<Packet>) {
     this.#parts = parts;
+    this.#sides = [parts.fleet.ids];
     const { seed, config } = parts;
     this.#injector = new FaultInjector({ seed, drops: config.drops, faults: config.faults });
   }
 
   /** Splits the replicas: `majority` on one side, all others on the other. Replaces an earlier split. */
   partition(majority: readonly CourseAddress[], now: number): void {
-    this.#majority = new Set(majority);
+    const { ids } = this.#parts.fleet;
+    this.#sides = [ids.filter((id) => majority.includes(id)), ids.filter((id) => !majority.includes(id))];
     this.#observePartition(now);
+  }
+
+  /** Replaces the partition and all cuts: two replicas are linked only if one of the groups has both. */
+  connect(groups: readonly (readonly CourseAddress[])[], now: number): void {
+    this.#sides = this.#parts.fleet.ids.map((id) => [id]);
+    for (const group of groups.toReversed()) {
+      const joined = this.#sides.filter((side) => side.some((id) => group.includes(id)));
+      this.#sides = [joined.flat().sort(), ...this.#sides.filter((side) => !joined.includes(side))];
+    }
+    const links = this.#sides.flatMap((side) => side.flatMap((from) => side.map((to) => ({ from, to }))));
+    const isMissing = ({ from, to }: CutLink) =>
+      from !== to && !groups.some((ids) => ids.includes(from) && ids.includes(to));
+    this.#cuts.clear();
+    this.cut(links.filter(isMissing), now);
+  }
+
+  /** Delivers the held messages that were sent by that time, unless their link has been cut since. */
+  release({ sentBy }: { readonly sentBy: number }, now: number): void {
+    for (let held = this.#held.takeDue(sentBy); held !== undefined; held = this.#held.takeDue(sentBy)) {
+      if (this.#isSeparated(held.item.from, held.item.to)) this.#drop(held.item, "partition", now);
+      else this.#arrive(held.item, now);
+    }
   }
 
   /** Cuts links in one direction, beside those that are cut already. */
@@ -73,14 +108,14 @@ export class CourseNetwork<Packet> {
 
   /** Ends the partition and all cuts. */
   heal(now: number): void {
-    this.#majority = undefined;
+    this.#sides = [this.#parts.fleet.ids];
     this.#cuts.clear();
     this.#parts.observe?.({ type: "heal", at: now });
   }
 
   /** Whether the simulator learns about leaders from this replica: always, but for the minority of a partition. */
   isHeard(id: CourseAddress): boolean {
-    return this.#majority === undefined || this.#majority.has(id);
+    return this.#sides[0]?.includes(id) ?? false;
   }
 
   /** Carries a message of the replica `from` to its receiver, or to all others. */
@@ -124,6 +159,9 @@ export class CourseNetwork<Packet> {
     if (!fleet.isRunning(to)) return this.#drop(transmission, "dead", now);
     if (this.#isSeparated(from, to)) return this.#drop(transmission, "partition", now);
     if (injected.lost) return this.#drop(transmission, "loss", now);
+    const fate = this.interceptor?.({ from, to, message: sent.message });
+    if (fate === "lose") return this.#drop(transmission, "aimed", now);
+    if (fate === "hold") return this.#held.add({ due: now, item: transmission });
     if (injected.mayBeOvertaken) counts.messagesReordered++;
     if (injected.delaysMs.length > 1) counts.messagesDuplicated++;
     for (const delay of injected.delaysMs)
@@ -163,17 +201,11 @@ export class CourseNetwork<Packet> {
 
   #isSeparated(from: CourseAddress, to: CourseAddress): boolean {
     if (this.#cuts.has(`${from}/${to}`)) return true;
-    return this.#majority !== undefined && this.#majority.has(from) !== this.#majority.has(to);
+    return !this.#sides.some((side) => side.includes(from) && side.includes(to));
   }
 
   #observePartition(now: number): void {
-    const { fleet, observe } = this.#parts;
-    const majority = this.#majority;
-    const groups =
-      majority === undefined
-        ? [fleet.ids]
-        : [fleet.ids.filter((id) => majority.has(id)), fleet.ids.filter((id) => !majority.has(id))];
     const oneWay = [...this.#cuts].map((link) => ({ from: link.slice(0, 4), to: link.slice(5) }));
-    observe?.({ type: "partition", at: now, groups, ...(oneWay.length > 0 && { oneWay }) });
+    this.#parts.observe?.({ type: "partition", at: now, groups: this.#sides, ...(oneWay.length > 0 && { oneWay }) });
   }
 }

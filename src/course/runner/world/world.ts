@@ -9,8 +9,9 @@ import { countKeylessGets } from "../config/starved-gets.ts";
 import { nonLinearizableGets } from "../result/history.ts";
 import type { CourseOperation, RunVerdict, Statistics } from "../result/result.ts";
 import { Clients } from "./clients.ts";
-import type { Effect, HostedMachine, ReceivedDatagram } from "./effects.ts";
+import type { Effect, ReceivedDatagram } from "./effects.ts";
 import { Fleet, type Sending } from "./fleet.ts";
+import type { HostedWorld, WorldObservers } from "./hosted-world.ts";
 import { CourseNetwork } from "./network.ts";
 import { Probes } from "./probes.ts";
 import { Counts } from "./statistics.ts";
@@ -18,15 +19,11 @@ import { type Remark, Verdicts } from "./verdicts.ts";
 import { applyEvent, type Stage } from "./world-events.ts";
 
 /** What makes a world. */
-export interface CourseWorldOptions {
+export interface CourseWorldOptions extends WorldObservers {
   readonly config: CourseConfig;
   readonly seed: string;
   /** The original's rule, and the default: a replica that is sent something before its hello counts as died. Otherwise it gets it then. */
   readonly strict?: boolean | undefined;
-  /** Receives all events except messages and operations, in order. */
-  readonly observe?: ((event: TraceEvent) => void) | undefined;
-  /** Receives messages and operations. Omit it if they aren't needed: it costs time on every message. */
-  readonly observeMessage?: ((event: TraceEvent) => void) | undefined;
 }
 
 /** A run's progress, for a display. */
@@ -60,7 +57,7 @@ const ANSWERS_PER_PACKET_MAX = 50;
 const QUIET_TURN_MS = 100;
 
 /** One run's world. All times are in ms since the run began; calls must not go back in time. */
-export class CourseWorld<Packet> implements Stage<Packet>, HostedMachine<Packet> {
+export class CourseWorld<Packet> implements Stage<Packet>, HostedWorld<Packet> {
   readonly config: CourseConfig;
   readonly fleet: Fleet<Packet>;
   readonly network: CourseNetwork<Packet>;
@@ -161,8 +158,7 @@ export class CourseWorld<Packet> implements Stage<Packet>, HostedMachine<Packet>
 
   /** Kills a replica, as an event or for what it did. */
   kill(replica: CourseAddress, now: number): void {
-    this.fleet.end(replica, "killed");
-    this.fleet.emit({ type: "kill", replica });
+    this.fleet.kill(replica);
     this.observe?.({ type: "kill", at: now, replica });
   }
 

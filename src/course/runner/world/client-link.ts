@@ -1,0 +1,63 @@
+// The link between clients and replicas: it delivers requests, traces both directions, and knows the rules for answers.
+import type { TraceEvent } from "../../../lab/trace/index.ts";
+import type { AnswerDatagram, CourseAddress, RequestDatagram } from "../../protocol.ts";
+import type { Fleet } from "./fleet.ts";
+import type { MessageNumbers } from "./network.ts";
+import type { Counts } from "./statistics.ts";
+
+/** The parts of a world that carry requests and answers. */
+export interface ClientLink<Packet> {
+  readonly fleet: Fleet<Packet>;
+  readonly counts: Counts;
+  readonly numbers: MessageNumbers;
+  /** Receives each operation and each message. */
+  readonly observeMessage: ((event: TraceEvent) => void) | undefined;
+}
+
+/** The state of one MID. */
+export type AttemptState = "waiting" | "done" | "redirected" | "failed";
+
+/** The state of a MID after its first answer. */
+export const STATE_AFTER = { ok: "done", redirect: "redirected", fail: "failed" } as const;
+
+interface KnownAttempt {
+  readonly request: { readonly client: CourseAddress; readonly type: "get" | "put" };
+  readonly state: AttemptState;
+}
+
+/** Delivers a request to the replica that it addresses. */
+export function sendRequest<Packet>(link: ClientLink<Packet>, message: RequestDatagram, now: number): void {
+  const { fleet, counts, numbers, observeMessage } = link;
+  const { src: from, dst: to } = message;
+  const trace = { at: now, id: numbers.next(), from, to, message: message.type };
+  const lost = fleet.hand({ type: "request", to, message }, { from, to, now });
+  if (lost === "overflow") counts.blockedMessages++;
+  observeMessage?.({ ...trace, type: "send", bytes: JSON.stringify(message).length, body: { ...message } });
+  observeMessage?.(lost === undefined ? { ...trace, type: "deliver" } : { ...trace, type: "drop", reason: lost });
+}
+
+/** Traces an answer of the replica `from`. `bytes` is the datagram's size. */
+export function traceAnswer<Packet>(
+  { numbers, observeMessage }: ClientLink<Packet>,
+  { from, message, bytes, now }: { from: CourseAddress; message: AnswerDatagram; bytes: number; now: number },
+): void {
+  const id = numbers.next();
+  const { dst: to, type } = message;
+  observeMessage?.({ type: "send", at: now, id, from, to, message: type, bytes, body: { ...message } });
+  observeMessage?.({ type: "deliver", at: now, id, from, to, message: type });
+}
+
+/** What is wrong with an answer by itself, whatever value it carries; undefined: nothing. */
+export function answerFault(message: AnswerDatagram, attempt: KnownAttempt | undefined): string | undefined {
+  const { MID, type, dst } = message;
+  if (attempt === undefined) return `answered MID "${MID}", which no client ever used`;
+  const { request, state } = attempt;
+  if (dst !== request.client) return `answered MID "${MID}" to ${dst}, but ${request.client} had asked`;
+  if (state === "redirected" || state === "failed") {
+    return `answered MID "${MID}" (${type}) after it had been ${state}: its client has forgotten it and retried with a new one`;
+  }
+  if (state === "waiting" && type === "ok" && request.type === "get" && message.value === undefined) {
+    return `answered the get with MID "${MID}" with ok, but without a "value"`;
+  }
+  return undefined;
+}
