@@ -17,7 +17,7 @@ const PATTERNS: Readonly<Record<Tier, readonly string[]>> = {
     "test/torture/{network/network,torture,soak/soak}.test.ts",
     "test/client/{processes/*,connection/{tls,hanging},event-loop/event-loop-stall}.test.ts",
     "src/course/replica/main.test.ts",
-    "test/course/{command,shards,replicas,planted/diagnosis,projects,explain/planted-mistakes}.test.ts",
+    "test/course/{command,steps/command,shards,replicas,planted/diagnosis,projects,explain/planted-mistakes}.test.ts",
     "test/trace/course-trace.test.ts",
     "src/server/tls/{peer-sockets,secure-sockets,security}.test.ts",
     "src/platform/pki/revocation-list.test.ts",
@@ -32,7 +32,7 @@ const PATTERNS: Readonly<Record<Tier, readonly string[]>> = {
   // Many seeds, thousands of generated cases, or every crash point.
   sim: [
     "test/{mutations,simulate,simulation,replay,testing}/**",
-    "test/course/{replica-in-virtual-time,explain/sound-replica}.test.ts",
+    "test/course/{replica-in-virtual-time,steps/planted,explain/sound-replica}.test.ts",
     "test/client/javascript.test.ts",
     "test/explain/any-trace.test.ts",
     "test/replica/{long-commands,crash-points,memory,leases}.test.ts",

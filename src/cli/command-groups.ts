@@ -97,6 +97,11 @@ const COURSE_COMMANDS: readonly CommandEntry[] = [
     load: async () => (await import("./course/course.ts")).courseCommand(),
     subcommands: [
       {
+        name: "steps",
+        summary: "build a replica step by step: test one rule of Raft at a time",
+        load: async () => (await import("./course/course-steps.ts")).courseStepsCommand(),
+      },
+      {
         name: "run",
         summary: "run a config and print what the course's own simulator prints",
         load: async () => (await import("./course/course-run.ts")).courseRunCommand(),

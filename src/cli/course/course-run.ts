@@ -26,7 +26,7 @@ export function courseRunCommand(): Command {
   return new Command("run")
     .description(
       "Runs one config, or all of the course's, and prints what the course's own simulator prints: the output of the\n" +
-        "replicas while it runs, then statistics, checks and tiers. If the run failed, its diagnosis follows.",
+        "replicas while it runs, then statistics, checks and tiers. The diagnosis follows.",
     )
     .argument("<test>", "path of a config, or all")
     .option("-r, --replica <path>", `path of the replica for CS 3700 or CS 4730 (default: ${DEFAULT_REPLICAS})`)

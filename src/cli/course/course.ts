@@ -24,8 +24,8 @@ import { shellWords } from "../shell-words.ts";
 import { showSite, tracesIn } from "../site/index.ts";
 import { loadConfigs } from "./course-configs.ts";
 import { type CourseShardFlags, keepResult, openShard, requireShardable } from "./course-shard.ts";
-import { DEFAULT_REPLICAS, findReplica } from "./find-replica.ts";
-import { addReport, requireDirectory, requireWritable } from "./report-flag.ts";
+import { findReplica, replicaOption } from "./find-replica.ts";
+import { reportOption, requireDirectory, requireWritable } from "./report-flag.ts";
 
 interface CourseOptions extends CourseShardFlags {
   readonly replica?: string;
@@ -39,6 +39,8 @@ interface RunOptions extends Partial<CourseOptions>, Pick<CourseCampaignOptions,
   readonly out: string;
 }
 
+type ViewedRun = Pick<ReportedRun, "passed" | "directory">;
+
 /** The command `keelson course`. */
 export function courseCommand(): Command {
   return new Command("course")
@@ -47,14 +49,11 @@ export function courseCommand(): Command {
         "A config is a file, the name of one of the course's 17 configs (crash-3), or `all`.",
     )
     .argument("<configs...>", "configs to run: files, names, or all")
-    .option(
-      "--replica <command>",
-      `command that starts a replica, such as "python3 kv.py" (default: ${DEFAULT_REPLICAS})`,
-    )
+    .addOption(replicaOption())
     .option("--seed <number>", "seed of the first run (default: from the config, else random)", integer(SEEDS))
     .option("--repeat <count>", "runs per config, with consecutive seeds", integer({ from: 1, to: 10_000 }), 1)
     .option("--jobs <count>", "parallel runs; use 1 to measure latency", integer({ from: 1, to: 64 }), 1)
-    .option("--report <format=file>", "write json=FILE, junit=FILE or gradescope=FILE; repeatable", addReport)
+    .addOption(reportOption())
     .option("--resume", "with --report json=FILE: continue that report and skip its finished runs")
     .addOption(shardOption("runs"))
     .addOption(shardBaseOption())
@@ -67,11 +66,13 @@ export function courseCommand(): Command {
     .action(async (configs: readonly string[], options: CourseOptions) => runCourse(configs, options));
 }
 
-const SEEDS = { from: 0, to: 999_999_999_999 };
+/** The range of --seed. */
+export const SEEDS = { from: 0, to: 999_999_999_999 };
 
 const HELP = `
 The course is Northeastern's CS 3700 or CS 4730. In a directory without a replica, this
 command tests Keelson's own and says so. With --report or --shard, it refuses instead.
+While your replica is unfinished, \`keelson course steps\` tests one rule at a time.
 
 Each run creates a directory runs/CONFIG-SEED with result.json, one log per replica,
 and run.log, the merged output of all replicas. \`keelson course log DIRECTORY\` prints
@@ -122,10 +123,10 @@ export function printResults(results: readonly ReportedRun[]): void {
 }
 
 /** Sets the exit status. Shows the runs in the browser, or after a failure offers to. */
-export async function conclude(results: readonly ReportedRun[], { view }: Pick<CourseOptions, "view">): Promise<void> {
+export async function conclude(results: readonly ViewedRun[], { view }: Pick<CourseOptions, "view">): Promise<void> {
   const failed = results.filter(({ passed }) => !passed);
   if (failed.length > 0) process.exitCode = 1;
-  const traces = (runs: readonly ReportedRun[]) => tracesIn(runs.map(({ directory }) => directory));
+  const traces = (runs: readonly ViewedRun[]) => tracesIn(runs.map(({ directory }) => directory));
   const failedFirst = [...failed, ...results.filter(({ passed }) => passed)];
   if (view === true) return showSite({ page: "trace.html", files: traces(failedFirst), open: true });
   const [first] = traces(failed);
@@ -159,8 +160,13 @@ export async function makeRuns(
       onResult,
     });
   } catch (error) {
-    throw error instanceof RunDirectoryError ? new ConfigError(error.message) : error;
+    return throwAsConfigError(error);
   }
+}
+
+/** Rethrows an error. An unusable directory becomes a ConfigError. */
+export function throwAsConfigError(error: unknown): never {
+  throw error instanceof RunDirectoryError ? new ConfigError(error.message) : error;
 }
 
 /** Kills all replicas when this process exits or is interrupted. */

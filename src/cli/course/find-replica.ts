@@ -1,6 +1,7 @@
 // The choice of the replica under test: the one of --replica, or the program that the course expects in the project.
 import { existsSync, lstatSync, readdirSync, readlinkSync, realpathSync } from "node:fs";
 import path from "node:path";
+import { Option } from "commander";
 import { buildReplica, type ReplicaCommand, resolveReplica } from "../../course/runner/index.ts";
 import { ConfigError } from "../flags.ts";
 import { PACKAGE_ROOT } from "../package.ts";
@@ -13,6 +14,12 @@ const OWN_REPLICA = path.join(PACKAGE_ROOT, "3700kvstore");
 
 /** The default of --replica, for help texts and errors. */
 export const DEFAULT_REPLICAS = PROGRAMS.join(" or ");
+
+/** The flag --replica. */
+export function replicaOption(): Option {
+  const help = `command that starts a replica, such as "python3 kv.py" (default: ${DEFAULT_REPLICAS})`;
+  return new Option("--replica <command>", help);
+}
 
 /** The replica under test. */
 export interface FoundReplica {

@@ -1,7 +1,7 @@
 // The flag --report FORMAT=FILE, and the checks of the paths that a command will write to.
 import { accessSync, constants, existsSync, mkdirSync, statSync } from "node:fs";
 import path from "node:path";
-import { InvalidArgumentError } from "commander";
+import { InvalidArgumentError, Option } from "commander";
 import { messageOf } from "../../base/index.ts";
 import { REPORT_FORMATS, type ReportFormat } from "../../course/report/index.ts";
 import { ConfigError } from "../flags.ts";
@@ -9,6 +9,12 @@ import { ConfigError } from "../flags.ts";
 export interface ReportRequest {
   readonly format: ReportFormat;
   readonly file: string;
+}
+
+/** The flag --report. */
+export function reportOption(): Option {
+  const help = "write json=FILE, junit=FILE or gradescope=FILE; repeatable";
+  return new Option("--report <format=file>", help).argParser(addReport);
 }
 
 /** Parses one more --report. */

@@ -15,7 +15,7 @@ interface GradescopeTest {
   readonly name: string;
   readonly score: number;
   readonly max_score: number;
-  readonly status: "passed" | "failed";
+  readonly status: "passed" | "failed" | undefined;
   readonly output: string;
   readonly visibility: "visible";
 }
@@ -27,12 +27,25 @@ interface GradescopeTest {
 export function formatGradescope(results: readonly ReportedRun[]): string {
   const configs = [...new Set(results.map(({ config }) => config))];
   const passes = results.filter(({ passed }) => passed).length;
-  const report = {
+  return gradescopeDocument({
     output: [...busyRunsLines(results), `${passes} of ${results.length} runs passed.`].join("\n"),
-    execution_time: Math.round(results.reduce((sum, { durationMs }) => sum + durationMs, 0) / 1000),
+    durationMs: results.reduce((sum, { durationMs }) => sum + durationMs, 0),
+    tests: configs.flatMap((config) => configTests(results.filter((run) => run.config === config))),
+  });
+}
+
+/** A whole results.json. */
+export function gradescopeDocument(of: {
+  readonly output: string;
+  readonly durationMs: number;
+  readonly tests: readonly GradescopeTest[];
+}): string {
+  const report = {
+    output: of.output,
+    execution_time: Math.round(of.durationMs / 1000),
     visibility: "visible",
     stdout_visibility: "visible",
-    tests: configs.flatMap((config) => configTests(results.filter((run) => run.config === config))),
+    tests: of.tests,
   };
   return `${JSON.stringify(report, null, 2)}\n`;
 }
@@ -43,7 +56,7 @@ function configTests(runs: readonly ReportedRun[]): readonly GradescopeTest[] {
 }
 
 function correctnessTest(runs: readonly ReportedRun[]): GradescopeTest {
-  return test({
+  return gradescopeTest({
     name: `${nameOf(runs)}: correctness`,
     points: runs.map(({ passed }) => (passed ? CORRECTNESS_POINTS : 0)),
     maximum: CORRECTNESS_POINTS,
@@ -57,7 +70,7 @@ function correctnessTest(runs: readonly ReportedRun[]): GradescopeTest {
 
 function metricTest(metric: Metric, runs: readonly ReportedRun[]): GradescopeTest {
   const scored = runs.map((run) => ({ run, score: run.scores.find((score) => score.metric === metric) }));
-  return test({
+  return gradescopeTest({
     name: `${nameOf(runs)}: ${METRIC_NAMES[metric]}`,
     points: scored.map(({ run, score }) => (run.passed ? TIER_POINTS[score?.tier ?? "none"] : 0)),
     maximum: TIER_POINTS.full,
@@ -68,7 +81,8 @@ function metricTest(metric: Metric, runs: readonly ReportedRun[]): GradescopeTes
   });
 }
 
-function test(of: {
+/** A test whose score is the mean of its points. */
+export function gradescopeTest(of: {
   readonly name: string;
   readonly points: readonly number[];
   readonly maximum: number;

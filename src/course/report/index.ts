@@ -4,11 +4,13 @@ import type { ReportedRun } from "../runner/result/result.ts";
 import { formatGradescope } from "./gradescope.ts";
 import { formatJson } from "./json.ts";
 import { formatJUnit } from "./junit.ts";
+import { formatStepsGradescope, formatStepsJson, formatStepsJUnit, type StepsRun } from "./step-formats.ts";
 
 export { diagnosisLines } from "./diagnosis-lines.ts";
 export { JSON_FORMAT, type JsonReport } from "./json.ts";
 export { formatOriginalHeading, formatOriginalLine, formatOriginalRow, formatOriginalRun } from "./original.ts";
 export { asCourseReport, mergeRuns, ShardRuns } from "./shard-report.ts";
+export { checklistLine, explanationLines, progressLine, tally } from "./step-text.ts";
 export {
   type ConfigSummary,
   type FailedRun,
@@ -28,3 +30,10 @@ export const REPORT_FORMATS = {
 
 /** The name of a report format. */
 export type ReportFormat = keyof typeof REPORT_FORMATS;
+
+/** The same formats for `keelson course steps`. */
+export const STEP_REPORT_FORMATS: Readonly<Record<ReportFormat, (run: StepsRun) => string>> = {
+  json: formatStepsJson,
+  junit: formatStepsJUnit,
+  gradescope: formatStepsGradescope,
+};

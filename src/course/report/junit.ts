@@ -16,8 +16,13 @@ export function formatJUnit(results: readonly ReportedRun[]): string {
       results.filter((run) => run.config === config),
     ),
   );
-  const totals = attributes({ name: "keelson course", ...counts(results), time: seconds(results) });
-  return ['<?xml version="1.0" encoding="UTF-8"?>', `<testsuites${totals}>`, ...suites, "</testsuites>", ""].join("\n");
+  return junitDocument({ name: "keelson course", ...counts(results), time: seconds(results) }, suites);
+}
+
+/** A whole file, from the attributes of its root and the lines of its suites. */
+export function junitDocument(totals: Readonly<Record<string, string>>, suites: readonly string[]): string {
+  const root = `<testsuites${attributes(totals)}>`;
+  return ['<?xml version="1.0" encoding="UTF-8"?>', root, ...suites, "</testsuites>", ""].join("\n");
 }
 
 function suite(config: string, runs: readonly ReportedRun[]): string {
@@ -72,7 +77,8 @@ function seconds(runs: readonly ReportedRun[]): string {
   return (runs.reduce((sum, { durationMs }) => sum + durationMs, 0) / 1000).toFixed(3);
 }
 
-function attributes(values: Readonly<Record<string, string>>): string {
+/** The attributes of an element, each after a space. */
+export function attributes(values: Readonly<Record<string, string>>): string {
   return Object.entries(values)
     .map(([name, value]) => ` ${name}="${escapeXml(value).replaceAll("\n", "&#10;").replaceAll("\t", "&#9;")}"`)
     .join("");

@@ -182,7 +182,7 @@ function leadersText(leaders: readonly string[]): string {
 }
 
 /** Cuts long lines at spaces, and where there are none anywhere. */
-function wrap(text: string, width: number): string {
+export function wrap(text: string, width: number): string {
   return text
     .split("\n")
     .map((line) =>

@@ -2,6 +2,7 @@
 export { changesAt } from "./changes.ts";
 export type { BusyMachine } from "./course/busy-machine.ts";
 export type { Cause, Diagnosis } from "./course/diagnosis.ts";
+export { Exceptions } from "./course/exceptions.ts";
 export { diagnose, diagnosing } from "./course/index.ts";
 export type { CauseKind } from "./course/mistakes.ts";
 export { type Headline, headline } from "./headline.ts";
@@ -20,7 +21,7 @@ export { story } from "./story.ts";
 export type { OrderSummary, Story, StoryStep } from "./story-parts.ts";
 export { eventText } from "./text/event-text.ts";
 export { code, type Phrase, type PhrasePart, plainText, say } from "./text/phrase.ts";
-export { commandText, requestText, seconds, valueText } from "./text/words.ts";
+export { commandText, count, durationText, listText, requestText, seconds, valueText } from "./text/words.ts";
 export { violationStory } from "./violation/violation-story.ts";
 export type { Explanation, ExplanationStep, Question } from "./why/question.ts";
 export { why } from "./why/why.ts";

@@ -99,6 +99,9 @@ export interface AnnotationEvent {
   readonly lateness?: { readonly totalMs: number; readonly longestMs: number };
 }
 
+/** The topics of the annotations in a step of the course: each thing that it staged, and its advice after a failure. */
+export const STEP_TOPICS = { staged: "staged", advice: "advice" } as const;
+
 /** A rule was broken. */
 export interface ViolationEvent {
   readonly type: "violation";

@@ -66,3 +66,18 @@ export const MISTAKES = {
 } as const satisfies Record<string, { kind: CauseKind; world: WorldName }>;
 
 export type Mistake = keyof typeof MISTAKES;
+
+/** Mistakes that random runs seldom show, and steps do. */
+export type RareMistake =
+  | "sends-no-heartbeats"
+  | "has-no-timers"
+  | "never-resets-timer"
+  | "accepts-older-terms"
+  | "votes-twice"
+  | "never-resends"
+  | "sends-all-entries"
+  | "backs-up-slowly"
+  | "never-truncates"
+  | "compares-lengths"
+  | "drops-held-requests"
+  | "commits-older-terms";

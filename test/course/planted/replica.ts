@@ -3,16 +3,17 @@ import { Prng, unreachable } from "../../../src/base/index.ts";
 import { BROADCAST, type JsonObject, NO_LEADER } from "../../../src/course/protocol.ts";
 import type { VirtualReplica } from "../../../src/course/runner/index.ts";
 import type { Codec } from "./dialects.ts";
-import type { Mistake } from "./mistakes.ts";
+import type { Mistake, RareMistake } from "./mistakes.ts";
 import type { Append, Appended, Entry, Request, RequestVote, Rpc, Vote } from "./rpcs.ts";
 import type { Role, Truth } from "./truth.ts";
 
 const HEARTBEAT_MS = 150;
 const ELECTION_TIMEOUT_MS = { from: 400, to: 800 };
 const ENTRIES_MAX = 50;
+const DATAGRAM_BYTES_MAX = 65_507;
 
 /** Mistakes that show only if a leader without a majority stays in office, which the paper allows. */
-const UNCHECKED_QUORUM = new Set<Mistake | undefined>([
+const UNCHECKED_QUORUM = new Set<Mistake | RareMistake | undefined>([
   "answers-before-commit",
   "commits-on-minority",
   "leads-with-minority",
@@ -33,7 +34,7 @@ export interface PlantedOptions {
   readonly id: string;
   readonly others: readonly string[];
   readonly seed: string;
-  readonly mistake: Mistake | undefined;
+  readonly mistake: Mistake | RareMistake | undefined;
   readonly codec: Codec;
   readonly disk: Disk;
   /** Records what really happens inside the replica. */
@@ -46,6 +47,10 @@ interface Progress {
   matchIndex: number;
   round: number;
   heardAt: number;
+  /** The first index of the last append that answered a refusal. */
+  retriedFrom?: number;
+  /** Whether it has refused an append since the last heartbeat. Only a leader that backs up slowly notes this. */
+  isLagging?: boolean;
 }
 
 export function emptyDisk(): Disk {
@@ -55,7 +60,7 @@ export function emptyDisk(): Disk {
 export class PlantedReplica implements VirtualReplica {
   readonly #id: string;
   readonly #others: readonly string[];
-  readonly #mistake: Mistake | undefined;
+  readonly #mistake: Mistake | RareMistake | undefined;
   readonly #codec: Codec;
   readonly #disk: Disk;
   readonly #truth: Truth;
@@ -75,6 +80,10 @@ export class PlantedReplica implements VirtualReplica {
   #progress = new Map<string, Progress>();
   /** The first entry that has not been broadcast. */
   #broadcastIndex = 0;
+  /** The length of the log when entries were last sent. */
+  #replicatedLength = 0;
+  /** The requests that this replica appended as the leader, and has not applied. */
+  #proposed: { readonly request: Request; readonly index: number }[] = [];
   #round = 0;
   /** Gets that wait until a majority has confirmed their round. */
   #reads: { readonly request: Request; readonly round: number }[] = [];
@@ -98,9 +107,7 @@ export class PlantedReplica implements VirtualReplica {
 
   tick(now: number): void {
     this.#now = now;
-    if (now < this.#deadline) return;
-    if (this.#role === "leader") this.#heartbeat();
-    else if (this.#mistake !== "never-suspects-leader" || this.#leader === NO_LEADER) this.#campaign();
+    if (this.#mistake !== "has-no-timers") this.#checkTimer();
   }
 
   receive({ src, dst: _dst, leader: _leader, ...fields }: JsonObject, now: number): void {
@@ -108,10 +115,18 @@ export class PlantedReplica implements VirtualReplica {
     const from = String(src);
     if (this.#others.includes(from)) this.#onRpc(from, this.#codec.decode(fields));
     else if (fields["type"] !== "hello") this.#onRequest({ src: from, ...fields } as Request);
+    if (this.#mistake === "has-no-timers") this.#checkTimer();
   }
 
   takeMessages(): readonly object[] {
     return this.#outbox.splice(0);
+  }
+
+  #checkTimer(): void {
+    if (this.#now < this.#deadline) return;
+    if (this.#role === "leader") {
+      if (this.#mistake !== "sends-no-heartbeats") this.#heartbeat();
+    } else if (this.#mistake !== "never-suspects-leader" || this.#leader === NO_LEADER) this.#campaign();
   }
 
   #onRpc(from: string, rpc: Rpc): void {
@@ -153,7 +168,7 @@ export class PlantedReplica implements VirtualReplica {
   #serve(request: Request): void {
     const { logsGets, batches } = this.#codec.dialect;
     if (request.type === "get" && !logsGets) this.#reads.push({ request, round: ++this.#round });
-    else this.#disk.log.push({ term: this.#disk.currentTerm, request });
+    else this.#proposed.push({ request, index: this.#disk.log.push({ term: this.#disk.currentTerm, request }) - 1 });
     if (this.#mistake === "answers-before-commit" && request.type === "put") this.#answer(request);
     if (!batches) this.#replicate();
   }
@@ -196,9 +211,10 @@ export class PlantedReplica implements VirtualReplica {
 
   #onRequestVote(candidate: string, { term, lastLogIndex, lastLogTerm }: RequestVote): void {
     const { currentTerm, votedFor, log } = this.#disk;
-    const lead = lastLogTerm - this.#termAt(log.length - 1) || lastLogIndex - (log.length - 1);
+    const termLead = this.#mistake === "compares-lengths" ? 0 : lastLogTerm - this.#termAt(log.length - 1);
+    const lead = termLead || lastLogIndex - (log.length - 1);
     const isUpToDate = lead >= 0 || this.#mistake === "votes-for-outdated-log";
-    const isFree = (votedFor ?? candidate) === candidate;
+    const isFree = (votedFor ?? candidate) === candidate || this.#mistake === "votes-twice";
     const granted = term === currentTerm && isFree && isUpToDate;
     if (granted) {
       this.#disk.votedFor = candidate;
@@ -250,19 +266,32 @@ export class PlantedReplica implements VirtualReplica {
     this.#deadline = this.#now + HEARTBEAT_MS;
     const heardAt = this.#reachedBy(this.#quorum(), ({ heardAt }) => heardAt);
     const checksQuorum = !UNCHECKED_QUORUM.has(this.#mistake);
-    if (checksQuorum && this.#now - heardAt > ELECTION_TIMEOUT_MS.to) this.#follow(NO_LEADER);
+    if (checksQuorum && this.#now - heardAt > ELECTION_TIMEOUT_MS.to) return this.#follow(NO_LEADER);
+    for (const [id, progress] of this.#progress) {
+      if (!progress.isLagging) continue;
+      progress.isLagging = false;
+      progress.nextIndex = Math.max(1, progress.nextIndex - 1);
+      this.#sendAppend(id, progress.nextIndex);
+    }
+    if (this.#mistake === "never-resends" && this.#replicatedLength === this.#disk.log.length) this.#sendEmptyAppends();
     else this.#replicate();
   }
 
+  /** Heartbeats that every follower accepts, and that therefore start no repair. */
+  #sendEmptyAppends(): void {
+    for (const [id, { matchIndex }] of this.#progress) this.#sendAppend(id, matchIndex + 1, 0);
+  }
+
   #replicate(): void {
+    this.#replicatedLength = this.#disk.log.length;
     if (this.#codec.dialect.broadcasts) this.#broadcastIndex += this.#sendAppend(BROADCAST, this.#broadcastIndex);
     else for (const [id, { nextIndex }] of this.#progress) this.#sendAppend(id, nextIndex);
   }
 
   /** Returns the number of entries sent. */
-  #sendAppend(to: string, nextIndex: number): number {
+  #sendAppend(to: string, nextIndex: number, entriesMax = ENTRIES_MAX): number {
     const { currentTerm: term, log, commitIndex: leaderCommit } = this.#disk;
-    const entries = log.slice(nextIndex, nextIndex + ENTRIES_MAX);
+    const entries = log.slice(nextIndex, this.#mistake === "sends-all-entries" ? undefined : nextIndex + entriesMax);
     const previous = { prevLogIndex: nextIndex - 1, prevLogTerm: this.#termAt(nextIndex - 1) };
     this.#send(to, { type: "Append", term, ...previous, entries, leaderCommit, round: this.#round });
     return entries.length;
@@ -279,14 +308,15 @@ export class PlantedReplica implements VirtualReplica {
         index,
         round: term < currentTerm ? 0 : round,
       });
-    if (term < currentTerm) return reply(false, commitIndex);
+    if (term < currentTerm && this.#mistake !== "accepts-older-terms") return reply(false, commitIndex);
     this.#leaderHeardAt = this.#now;
     this.#follow(leader);
-    this.#resetElectionTimer();
+    if (this.#mistake !== "never-resets-timer") this.#resetElectionTimer();
     if (log[prevLogIndex]?.term !== prevLogTerm) return reply(false, commitIndex);
     for (const [offset, entry] of entries.entries()) {
       const index = prevLogIndex + 1 + offset;
-      if (log[index]?.term !== entry.term) log.splice(index, log.length, entry);
+      if (this.#mistake === "never-truncates") log[index] ??= entry;
+      else if (log[index]?.term !== entry.term) log.splice(index, log.length, entry);
     }
     const matchIndex = prevLogIndex + entries.length;
     // Only a mistake can truncate committed entries; the replica then carries on with the shorter log.
@@ -304,6 +334,8 @@ export class PlantedReplica implements VirtualReplica {
       progress.matchIndex = Math.max(progress.matchIndex, index);
       progress.nextIndex = progress.matchIndex + 1;
       this.#commit();
+    } else if (this.#mistake === "backs-up-slowly") {
+      progress.isLagging = true;
     } else if (this.#mistake !== "never-backs-up") {
       this.#backUp(follower, progress, index);
     }
@@ -313,7 +345,8 @@ export class PlantedReplica implements VirtualReplica {
   #backUp(follower: string, progress: Progress, followerCommit: number): void {
     const nextIndex = Math.min(Math.max(followerCommit, progress.matchIndex) + 1, this.#disk.log.length);
     // After a mistake even committed entries can differ, and the same append would be refused forever.
-    progress.nextIndex = nextIndex === progress.nextIndex ? Math.max(1, nextIndex - ENTRIES_MAX) : nextIndex;
+    progress.nextIndex = nextIndex === progress.retriedFrom ? Math.max(1, nextIndex - ENTRIES_MAX) : nextIndex;
+    progress.retriedFrom = progress.nextIndex;
     this.#sendAppend(follower, progress.nextIndex);
   }
 
@@ -321,7 +354,8 @@ export class PlantedReplica implements VirtualReplica {
     const quorum = this.#quorum({ tooFew: "commits-on-minority", all: "needs-every-follower" });
     const index = this.#reachedBy(quorum, ({ matchIndex }) => matchIndex);
     // §5.4.2: only an entry of the current term commits by counting replicas.
-    if (index <= this.#disk.commitIndex || this.#termAt(index) !== this.#disk.currentTerm) return;
+    const isCountable = this.#termAt(index) === this.#disk.currentTerm || this.#mistake === "commits-older-terms";
+    if (index <= this.#disk.commitIndex || !isCountable) return;
     this.#disk.commitIndex = index;
     this.#apply();
   }
@@ -335,6 +369,17 @@ export class PlantedReplica implements VirtualReplica {
       const isIgnored = this.#mistake === "keeps-first-value" && this.#store.has(key);
       if (type === "put" && !isIgnored) this.#store.set(key, value);
       if (isLeader && (type === "get" || this.#mistake !== "answers-before-commit")) this.#answer(request);
+    }
+    this.#serveReplaced();
+  }
+
+  /** Serves a request again once another entry is committed in its place. */
+  #serveReplaced(): void {
+    const decided = this.#proposed.filter(({ index }) => index <= this.#lastApplied);
+    this.#proposed = this.#proposed.filter(({ index }) => index > this.#lastApplied);
+    if (this.#mistake === "drops-held-requests" || this.#mistake === "answers-before-commit") return;
+    for (const { request, index } of decided) {
+      if (this.#disk.log[index]?.request?.MID !== request.MID) this.#onRequest(request);
     }
   }
 
@@ -369,7 +414,7 @@ export class PlantedReplica implements VirtualReplica {
 
   #send(to: string, rpc: Rpc): void {
     const fields = this.#codec.encode(rpc);
-    if (fields !== undefined) this.#post(to, fields);
+    if (fields !== undefined && JSON.stringify(fields).length <= DATAGRAM_BYTES_MAX) this.#post(to, fields);
   }
 
   #post(dst: string, fields: object): void {

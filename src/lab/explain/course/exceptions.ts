@@ -54,6 +54,11 @@ export class Exceptions {
     }
   }
 
+  /** The first exception of any replica. */
+  get first(): PrintedException | undefined {
+    return this.#found[0];
+  }
+
   /** The last exception that the replica printed within a second of a time. */
   near({ replica, at }: { readonly replica: string; readonly at: number }): PrintedException | undefined {
     return this.#found.findLast((one) => one.replica === replica && Math.abs(one.at - at) < 1000);

@@ -5,6 +5,7 @@ import { count } from "../text/words.ts";
 import { busyMachineOf } from "./busy-machine.ts";
 import type { Diagnosis } from "./diagnosis.ts";
 import { doubleVote, minorityLeader, noStepDown, olderTerm, outdatedLeader, twoLeaders } from "./elections.ts";
+import { causesOfStep } from "./failed-step.ts";
 import { causeOf, distinct, type RankedFinding, type RuleFinding } from "./finding.ts";
 import { type LeadershipSpan, leadershipsOf } from "./leadership.ts";
 import { type CauseKind, isMistake, mistakeOf } from "./mistakes.ts";
@@ -36,11 +37,14 @@ export function* diagnosing(recording: Recording): Steps<Diagnosis> {
   if (known?.eventCount === eventCount) return known.diagnosis;
   yield* recording.completing();
   const failures = recorded
-    ? recorded.failed.map(({ name, detail }) => `Failed the check “${name}”: ${detail.split("\n")[0]}.`)
+    ? recorded.failed.map(
+        ({ name, detail }) => `Failed the check “${name}”: ${detail.split("\n")[0]?.replace(/\.$/, "")}.`,
+      )
     : violations.slice(0, 1).map(({ violation }) => `Broke the rule “${violation.rule}”: ${violation.detail}.`);
   const verdict = recorded?.passed ? "passed" : recorded || failures.length > 0 ? "failed" : "not recorded";
-  const found = recording.isOfCourse ? yield* findingsOf(recording, verdict) : [];
-  const busyMachine = busyMachineOf(recording);
+  const found = recording.isOfCourse && !recording.isOfStep ? yield* findingsOf(recording, verdict) : [];
+  // A step allows for the runner's stalls by itself.
+  const busyMachine = recording.isOfStep ? undefined : busyMachineOf(recording);
   const fair = busyMachine
     ? found.filter((one) => verdict !== "passed" || !isAboutTiming(one)).map(withoutTiming)
     : found;
@@ -49,7 +53,7 @@ export function* diagnosing(recording: Recording): Steps<Diagnosis> {
     verdict,
     ...(busyMachine && { busyMachine }),
     failures,
-    causes: findings.map((finding) => causeOf(recording, finding)),
+    causes: recording.isOfStep ? causesOfStep(recording) : findings.map((finding) => causeOf(recording, finding)),
   } as const;
   diagnoses.set(recording, { eventCount, diagnosis });
   return diagnosis;

@@ -3,7 +3,7 @@
 export interface Mistake {
   /** The mistake as a clause. */
   readonly mistake: string;
-  /** The step of `keelson course steps` that stages the situation in which it shows. */
+  /** The arguments of `keelson course steps`: the step, or steps, in whose situation it shows. */
   readonly step?: string;
   /** How to check a replica for it by hand. */
   readonly check: string;
@@ -16,7 +16,7 @@ export interface Mistake {
 export const MISTAKES = {
   "vote-without-log-check": {
     mistake: "voters don't compare the candidate's log with their own",
-    step: "shorter-log",
+    step: "shorter-log older-log",
     check: "print both last terms and last indexes at every vote",
     advice:
       "Vote only for a candidate whose last entry has a higher term, or the same term and at least your last index (§5.4.1).",
@@ -47,7 +47,6 @@ export const MISTAKES = {
   },
   "apply-before-commit": {
     mistake: "a put is applied to the store before it is committed",
-    step: "conflict",
     check: "print the entry's index and the commit index whenever the store changes",
     advice: "Apply a put to the store only once it is committed (§5.3).",
   },
@@ -232,8 +231,8 @@ export const MISTAKES = {
 
 export type MistakeKind = keyof typeof MISTAKES;
 
-/** Besides mistakes: a process that exited or hangs, a broken rule of the course's protocol, and too little evidence. */
-export type CauseKind = MistakeKind | "crash" | "silent-replica" | "protocol" | "unknown";
+/** Besides mistakes: a process that exited or hangs, a broken rule of the course's protocol, a failed step, and too little evidence. */
+export type CauseKind = MistakeKind | "crash" | "silent-replica" | "protocol" | "failed-step" | "unknown";
 
 export function isMistake(kind: CauseKind): kind is MistakeKind {
   return kind in MISTAKES;

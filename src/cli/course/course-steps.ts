@@ -1,0 +1,104 @@
+// `keelson course steps`: tests a replica one rule at a time, in the order in which one builds Raft.
+import { randomInt } from "node:crypto";
+import { writeFileSync } from "node:fs";
+import path from "node:path";
+import { Command } from "commander";
+import { didYouMean, similarNames } from "../../base/index.ts";
+import { STEP_REPORT_FORMATS, tally } from "../../course/report/index.ts";
+import { runSteps, STEPS, type Step, type StepResult } from "../../course/steps/index.ts";
+import { writeStdout } from "../../platform/terminal/index.ts";
+import { ConfigError, integer } from "../flags.ts";
+import { manualPage, packageVersion, programName } from "../package.ts";
+import { shellWords } from "../shell-words.ts";
+import { Checklist } from "./checklist.ts";
+import { conclude, endReplicasOnSignals, SEEDS, throwAsConfigError } from "./course.ts";
+import { findReplica, replicaOption } from "./find-replica.ts";
+import { type ReportRequest, reportOption, requireDirectory, requireWritable } from "./report-flag.ts";
+
+interface StepsFlags {
+  readonly replica?: string;
+  readonly continue?: boolean;
+  readonly report?: readonly ReportRequest[];
+  readonly view?: boolean;
+  readonly seed?: number;
+  readonly jobs: number;
+  readonly out: string;
+}
+
+/** The command `keelson course steps`. */
+export function courseStepsCommand(): Command {
+  return new Command("steps")
+    .description(
+      "Tests a replica one rule at a time, in the order in which one builds Raft. Each step stages one situation on " +
+        "five fresh replicas. The first failure says what to write next.",
+    )
+    .argument("[names...]", "steps to run (default: all)")
+    .addOption(replicaOption())
+    .option("--continue", "run the remaining steps after a failure")
+    .addOption(reportOption())
+    .option("--view", "show the steps in the browser when they have ended")
+    .option("--seed <number>", "seed of the keys and of the choice of replicas (default: random)", integer(SEEDS))
+    .option("--jobs <count>", "parallel steps; a retry always runs alone", integer({ from: 1, to: 64 }), 2)
+    .option("--out <directory>", "directory for logs and results", "runs")
+    .addHelpText("after", HELP)
+    .action((names: readonly string[], flags: StepsFlags) => run(names, flags));
+}
+
+const HELP = `
+Steps:
+${STEPS.map(({ name, summary }) => `  ${name.padEnd(19)}${summary}`).join("\n")}
+
+A step passes only if its situation was confirmed. Otherwise it is retried, and
+then reported as "not staged", which is neither a pass nor a failure.
+
+Exit status: 0 no step failed, 1 one failed or none passed, 2 invalid flags
+What each step stages, and how to add one: ${manualPage("course-steps")}`;
+
+async function run(names: readonly string[], flags: StepsFlags): Promise<void> {
+  const { report: reports = [] } = flags;
+  const steps = selectSteps(names);
+  const { command, notice } = findReplica(flags.replica, { isGraded: reports.length > 0 });
+  requireDirectory("--out", flags.out);
+  for (const { file } of reports) requireWritable("--report", file);
+  endReplicasOnSignals();
+  const seed = String(flags.seed ?? randomInt(1_000_000_000));
+  writeStdout(`${notice ?? `Testing ${command.text}`}\n`);
+  const checklist = new Checklist(steps);
+  const results = await runSteps(steps, {
+    command,
+    seed,
+    directory: path.join(flags.out, `steps-${seed}`),
+    jobs: flags.jobs,
+    continues: flags.continue ?? false,
+    producer: `keelson ${packageVersion()}`,
+    replayOf: ({ name }) =>
+      `${programName()} ${shellWords(["course", "steps", name, "--seed", seed, "--replica", command.text])}`,
+    observe: (event, of) => checklist.observe(event, of),
+    onResult: (result) => checklist.add(result),
+  })
+    .catch(throwAsConfigError)
+    .finally(() => checklist.close());
+  for (const { format, file } of reports)
+    writeFileSync(file, STEP_REPORT_FORMATS[format]({ replica: command.text, seed, steps: results }));
+  await concludeSteps(results, flags);
+  if (notice !== undefined) writeStdout(`${notice}\n`);
+}
+
+/** The named steps, in the order of the catalogue. Throws ConfigError for an unknown name. */
+function selectSteps(names: readonly string[]): readonly Step[] {
+  const known = STEPS.map(({ name }) => name);
+  const unknown = names.find((name) => name !== "all" && !known.includes(name));
+  if (unknown !== undefined) {
+    const hint = didYouMean(similarNames(unknown, known)) || `; the steps are ${known.join(", ")}`;
+    throw new ConfigError(`there is no step "${unknown}"${hint}`);
+  }
+  return names.length === 0 || names.includes("all") ? STEPS : STEPS.filter(({ name }) => names.includes(name));
+}
+
+async function concludeSteps(results: readonly StepResult[], { view = false }: StepsFlags): Promise<void> {
+  const judged = results.filter((result) => result.verdict !== "not-run");
+  writeStdout(`\n${tally(results)}${judged.length < results.length ? " With --continue, all steps run." : ""}\n`);
+  if (!judged.some(({ verdict }) => verdict === "passed")) process.exitCode = 1;
+  const runs = judged.map(({ verdict, attempt }) => ({ passed: verdict !== "failed", directory: attempt.directory }));
+  await conclude(runs, { view });
+}

@@ -1,0 +1,71 @@
+// The results of steps for programs: JSON, JUnit XML and Gradescope's results.json.
+import { durationMsOf, type StepResult } from "../steps/step-result.ts";
+import { gradescopeDocument, gradescopeTest } from "./gradescope.ts";
+import { attributes, escapeXml, junitDocument } from "./junit.ts";
+import { explanationLines, tally } from "./step-text.ts";
+
+/** The steps of one command. */
+export interface StepsRun {
+  /** The replica's command as the user gave it. */
+  readonly replica: string;
+  readonly seed: string;
+  readonly steps: readonly StepResult[];
+}
+
+/** The JSON report. `passed` is true only if every step passed. New fields don't change `version`. */
+export function formatStepsJson(run: StepsRun): string {
+  const passed = run.steps.every(({ verdict }) => verdict === "passed");
+  return `${JSON.stringify({ format: "keelson-steps-report", version: 1, passed, ...run }, null, 2)}\n`;
+}
+
+/** One suite with a case per step. A step that was not staged or not run is skipped. */
+export function formatStepsJUnit({ steps }: StepsRun): string {
+  const total = (...verdicts: readonly string[]) =>
+    String(steps.filter((step) => verdicts.includes(step.verdict)).length);
+  const totals = {
+    tests: String(steps.length),
+    failures: total("failed"),
+    errors: "0",
+    skipped: total("not-staged", "not-run"),
+    time: (totalMs(steps) / 1000).toFixed(3),
+  };
+  const cases = steps.map((step) => testCase(step, steps));
+  const suite = [`  <testsuite${attributes({ name: "steps", ...totals })}>`, ...cases, "  </testsuite>"];
+  return junitDocument({ name: "keelson course steps", ...totals }, suite);
+}
+
+/** One point per passed step. A step that was not staged counts neither way: its maximum is 0. */
+export function formatStepsGradescope({ steps }: StepsRun): string {
+  const tests = steps.map((step) => {
+    const test = gradescopeTest({
+      name: `${step.name}: ${step.summary}`,
+      points: [step.verdict === "passed" ? 1 : 0],
+      maximum: step.verdict === "not-staged" ? 0 : 1,
+      lines: [step.verdict.replace("-", " "), ...linesOf(step, steps)],
+    });
+    return step.verdict === "not-staged" ? { ...test, status: undefined } : test;
+  });
+  return gradescopeDocument({ output: tally(steps), durationMs: totalMs(steps), tests });
+}
+
+function testCase(step: StepResult, all: readonly StepResult[]): string {
+  const time = (durationMsOf(step) / 1000).toFixed(3);
+  const head = attributes({ classname: "keelson.course.steps", name: step.name, time });
+  const text = escapeXml(linesOf(step, all).join("\n"));
+  if (step.verdict === "failed") {
+    const failure = attributes({ message: step.attempt.observed ?? "", type: step.attempt.outcome });
+    return `    <testcase${head}><failure${failure}>${text}</failure></testcase>`;
+  }
+  const skipped =
+    step.verdict === "passed" ? "" : `<skipped${attributes({ message: step.verdict.replace("-", " ") })}/>`;
+  return `    <testcase${head}>${skipped}<system-out>${text}</system-out></testcase>`;
+}
+
+function linesOf(step: StepResult, all: readonly StepResult[]): readonly string[] {
+  if (step.verdict === "not-run") return ["An earlier step failed."];
+  return explanationLines(step, all.slice(0, all.indexOf(step)));
+}
+
+function totalMs(steps: readonly StepResult[]): number {
+  return steps.reduce((sum, step) => sum + durationMsOf(step), 0);
+}

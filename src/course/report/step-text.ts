@@ -1,0 +1,109 @@
+// The results of steps for people: a line of the checklist, the explanation of a failure, and the tally.
+import { count, listText } from "../../lab/explain/index.ts";
+import type { Paint, Style } from "../../platform/terminal/index.ts";
+import { concernsRule } from "../steps/attempt.ts";
+import { STEPS } from "../steps/catalogue/index.ts";
+import { adviceAfter } from "../steps/step.ts";
+import { durationMsOf, type JudgedStep, type StepResult } from "../steps/step-result.ts";
+import { hanging } from "./diagnosis-lines.ts";
+import { wrap } from "./tables.ts";
+
+/** A labelled part of an explanation. */
+type Section = readonly [label: string, text: string];
+
+const VERDICTS: Readonly<Record<StepResult["verdict"], { label: string; words: string; style: Style }>> = {
+  passed: { label: "pass", words: "passed", style: "good" },
+  failed: { label: "FAILED", words: "failed", style: "bad" },
+  "not-staged": { label: "not staged", words: "not staged", style: "fair" },
+  "not-run": { label: "not run", words: "not run", style: "faint" },
+};
+
+const VERDICT_WIDTH = 12;
+const NAME_WIDTH = Math.max(...STEPS.map(({ name }) => name.length)) + 1;
+const TEXT_WIDTH = 88;
+
+/** A step's line in the checklist. */
+export function checklistLine(result: StepResult, paint: Paint): string {
+  const { label, style } = VERDICTS[result.verdict];
+  const time = `${(durationMsOf(result) / 1000).toFixed(1).padStart(5)} s`;
+  return `${paint(style, label.padEnd(VERDICT_WIDTH))}${result.name.padEnd(NAME_WIDTH)}${time}  ${result.summary}`;
+}
+
+/** The line of a step that is still running. */
+export function progressLine(name: string, activity: string): string {
+  return `${"...".padEnd(VERDICT_WIDTH)}${name.padEnd(NAME_WIDTH)} ${activity}`;
+}
+
+/** What a result says beyond its verdict. `earlier` has the results before it, whose notes are not repeated. */
+export function explanationLines(result: JudgedStep, earlier: readonly StepResult[]): readonly string[] {
+  const notes = notesOf(result, earlier).map((note): Section => ["note", note]);
+  const sections = result.verdict === "passed" ? notes : [...account(result), ...notes, ...guidance(result, earlier)];
+  const lines = sections.map(([label, text]) => labelled(label, wrap(text, TEXT_WIDTH)));
+  if (result.verdict === "passed") return lines;
+  return [...lines, labelled("logs", result.attempt.directory), labelled("again", result.replay)];
+}
+
+/** "7 of 23 steps passed, 1 failed and 15 not run." */
+export function tally(results: readonly StepResult[]): string {
+  const total = (verdict: StepResult["verdict"]) => results.filter((result) => result.verdict === verdict).length;
+  const others = (["failed", "not-staged", "not-run"] as const).filter((verdict) => total(verdict) > 0);
+  const parts = others.map((verdict) => `${total(verdict)} ${VERDICTS[verdict].words}`);
+  return `${[`${total("passed")} of ${count(results.length, "step")} passed`, ...parts].join(", ")}.`;
+}
+
+/** What was staged, and what came of it. */
+function account({ attempt: { staged, observed = "" } }: JudgedStep): readonly Section[] {
+  return [
+    ["staged", staged.length === 0 ? "Five replicas were started, without any fault." : staged.join("\n")],
+    ["saw", observed],
+  ];
+}
+
+function guidance(result: JudgedStep, earlier: readonly StepResult[]): readonly Section[] {
+  const { verdict, attempt, otherAttempts, rule, stricter, lesson } = result;
+  if (verdict === "not-staged") {
+    const attempts = count(otherAttempts.length + 1, "attempt");
+    return [["verdict", `The situation was not confirmed in ${attempts}, so this rule is untested: ${rule}`]];
+  }
+  const basis = basisOf(result, earlier);
+  if (!concernsRule(attempt))
+    return [["verdict", "The situation was not staged: the replicas failed before it. Mend that first."], ...basis];
+  return [
+    ["rule", rule],
+    ["next", adviceAfter(result, attempt)],
+    ...basis,
+    ...(stricter === undefined
+      ? []
+      : [["grader", `This step is stricter than the course's grader. ${stricter}`] as const]),
+    ...(lesson === undefined ? [] : [["lesson", `"${lesson}", in keelson playground`] as const]),
+  ];
+}
+
+/** A step relies on the rules of earlier ones. Unless those have passed, its failure may be theirs. */
+function basisOf({ name }: JudgedStep, earlier: readonly StepResult[]): readonly Section[] {
+  const before = STEPS.slice(
+    0,
+    STEPS.findIndex((step) => step.name === name),
+  );
+  const verdictOf = (step: { name: string }) => earlier.find((result) => result.name === step.name)?.verdict;
+  const failed = before.filter((step) => verdictOf(step) === "failed").map((step) => step.name);
+  if (failed.length > 0) return [["caution", `This may follow from the failure of ${listText(failed)}.`]];
+  if (before.every((step) => verdictOf(step) === "passed")) return [];
+  return [["caution", "The cause may also be the rule of an earlier step, which this run has not tested."]];
+}
+
+function notesOf({ verdict, attempt, otherAttempts }: JudgedStep, earlier: readonly StepResult[]): readonly string[] {
+  const stuck = verdict === "failed" ? undefined : otherAttempts.find(({ outcome }) => outcome === "stuck");
+  // Notes of one kind differ only in their replicas and times.
+  const kindOf = (note: string) => note.replace(/\d+/g, "");
+  const known = earlier.flatMap((result) => (result.verdict === "not-run" ? [] : result.attempt.notes.map(kindOf)));
+  return [
+    ...(attempt.exception === undefined ? [] : [attempt.exception]),
+    ...attempt.notes.filter((note) => !known.includes(kindOf(note))),
+    ...(stuck === undefined ? [] : [`One attempt made no progress: ${stuck.observed} Its logs: ${stuck.directory}`]),
+  ];
+}
+
+function labelled(label: string, text: string): string {
+  return hanging(`  ${label}:`.padEnd(VERDICT_WIDTH), text);
+}

@@ -1,0 +1,124 @@
+// The steps on what clients get while the leader changes (§8).
+import { durationText } from "../../../lab/explain/index.ts";
+import type { CourseAddress } from "../../protocol.ts";
+import { confirm, type Script, stuck } from "../attempt.ts";
+import type { Cluster } from "../cluster.ts";
+import { crash, delayUntil, trackPut } from "../staging/entries.ts";
+import { findLeader } from "../staging/leaders.ts";
+import { put, readAfterPut } from "../staging/requests.ts";
+import { settle, startServing } from "../staging/start.ts";
+import { BATCH_MS } from "../staging/times.ts";
+import type { Step } from "../step.ts";
+import { isOk } from "../step-client.ts";
+
+/** The time that a replica gets for a wrong answer. A correct one may stay silent. */
+const ANSWER_MS = 500;
+
+/** A leader without a majority may step down at about the time at which it is replaced, so that race is repeated. */
+const REPLACEMENTS = 3;
+
+export const heldRequests: Step = {
+  name: "held-requests",
+  summary: "a deposed leader answers the requests that it held",
+  rule:
+    "In the paper, a client retries after a timeout (§8). The course's clients never do, so every request needs an " +
+    "answer from a replica.",
+  symptoms: ["wrong", "stuck"],
+  advice:
+    "Keep each request until you have answered it. When another leader's entry replaces that of a put, redirect the " +
+    "put's client. Redirect waiting gets as soon as you know the new leader.",
+  stricter: "A few unanswered requests cost points there, but don't fail a run.",
+  *run(cluster) {
+    const { leader, followers, key } = yield* startServing(cluster);
+    cluster.cutOff(leader);
+    const { request, sentTo } = trackPut(cluster, leader);
+    const held = [request, cluster.client.get(leader, key)];
+    cluster.describe(`The leader ${leader} was cut off, and was then sent a put and a get.`);
+    const isRejectedAtOnce = yield* cluster.until(() => request.answer, { timeoutMs: ANSWER_MS / 5 });
+    confirm(sentTo.size > 0 || !isRejectedAtOnce, `${leader} answered the put at once, so it held nothing.`);
+    yield* put(cluster, { among: followers });
+    cluster.heal();
+    cluster.describe("The others elected a leader. The network was healed, and other puts went on.");
+    cluster.beginTest();
+    const unanswered = () => held.find(({ answer }) => answer === undefined);
+    const elapsedMs = cluster.clock.stopwatch();
+    while (unanswered() !== undefined && elapsedMs() < cluster.timeoutMs) {
+      yield* put(cluster);
+      yield* cluster.until(() => unanswered() === undefined, { timeoutMs: ANSWER_MS / 2 });
+    }
+    const dropped = unanswered();
+    if (dropped !== undefined)
+      stuck(`After ${durationText(elapsedMs())}, the ${dropped.type} at ${leader} still had no answer.`);
+    // An "ok" for a put whose entry was replaced shows here.
+    yield* readAfterPut(cluster, [request].filter(isOk));
+  },
+};
+
+export const readNewLeader: Step = {
+  name: "read-new-leader",
+  summary: "a new leader returns its predecessor's last put",
+  rule: "A new leader has all committed entries, but learns which they are only by committing an entry of its own term (§8).",
+  symptoms: ["wrong"],
+  advice:
+    "Append an empty entry after winning an election, and hold gets until it is committed and applied. Or put gets " +
+    "into the log, and answer them when they are applied.",
+  stricter: "It seldom reads the last put in the moment after an election.",
+  *run(cluster) {
+    const { traffic, client } = cluster;
+    const { leader, followers, key } = yield* startServing(cluster);
+    const last = client.put(leader, { key });
+    yield* delayUntil(cluster, { leader, isDone: () => last.answer !== undefined, timeoutMs: BATCH_MS });
+    confirm(isOk(last), `${leader} did not acknowledge the put.`);
+    crash(cluster, leader);
+    cluster.describe(`The leader ${leader} was killed as it acknowledged a put, and its last messages were lost.`);
+    cluster.intercept(({ from, message }) => (traffic.isFromLeader(from, message) ? "hold" : "pass"));
+    const heartbeats = traffic.count("heartbeats");
+    const successor = yield* cluster.until(() => followers.find((id) => heartbeats(id) > 0), { polling: followers });
+    confirm(successor, "No other replica was seen to lead.");
+    const get = client.get(successor, key);
+    cluster.describe(`${successor} was elected, and was sent a get of that key before its first append had arrived.`);
+    cluster.beginTest();
+    cluster.stopIntercepting();
+    yield* cluster.until(() => get.answer, { timeoutMs: BATCH_MS });
+    confirm(isOk(get) || heartbeats(...cluster.except(successor)) === 0, `${successor} lost its leadership meanwhile.`);
+    yield* readAfterPut(cluster, [last]);
+  },
+};
+
+export const readOldLeader: Step = {
+  name: "read-old-leader",
+  summary: "a replica that is cut off returns no old value",
+  rule: "Only the leader answers gets, and it first checks with a majority that it has not been deposed (§8).",
+  symptoms: ["wrong"],
+  advice:
+    "Redirect gets on followers. On the leader, hold a get until a majority has confirmed a heartbeat that was sent " +
+    "after it, or put gets into the log. A lease also works, if it ends before another leader can be elected.",
+  stricter: "Its clients seldom write on one side of a partition, and then read on the other.",
+  lesson: "stale-read",
+  *run(cluster) {
+    const { followers, key } = yield* startServing(cluster);
+    cluster.beginTest();
+    yield* readOverwritten(cluster, { role: "follower", replica: followers[0], key });
+    for (let round = 0; round < REPLACEMENTS; round++) {
+      yield* put(cluster, { key });
+      yield* settle(cluster);
+      const leader = yield* findLeader(cluster);
+      yield* readOverwritten(cluster, { role: "leader", replica: leader, key });
+    }
+  },
+};
+
+/** Cuts a replica off, overwrites `key` without it, asks it for the key, and heals the network. */
+function* readOverwritten(
+  cluster: Cluster,
+  { role, replica, key }: { role: string; replica: CourseAddress; key: string },
+): Script {
+  cluster.cutOff(replica);
+  yield* put(cluster, { key, among: cluster.except(replica) });
+  const get = cluster.client.get(replica, key);
+  cluster.describe(
+    `The ${role} ${replica} was cut off. The others overwrote a key, and ${replica} was sent a get of it.`,
+  );
+  yield* cluster.until(() => get.answer, { timeoutMs: ANSWER_MS });
+  cluster.heal();
+}

@@ -1,0 +1,265 @@
+// The first steps, which need no log: the protocol, timers and elections.
+import { durationText, listText } from "../../../lab/explain/index.ts";
+import type { CourseAddress } from "../../protocol.ts";
+import { confirm, type Script, stuck, wrong } from "../attempt.ts";
+import type { Cluster } from "../cluster.ts";
+import { awaitLeader } from "../staging/leaders.ts";
+import { answerText } from "../staging/requests.ts";
+import { awaitHellos, startElected } from "../staging/start.ts";
+import { REACTION_MS } from "../staging/times.ts";
+import type { Step } from "../step.ts";
+import { isOk, type Request } from "../step-client.ts";
+
+/** A leader that is silent for this long sends no heartbeats while idle. */
+const IDLE_MS = 4000;
+
+/** A busy machine can depose a leader, but hardly this many in a row. */
+const LEADERS_MAX = 4;
+
+export const hello: Step = {
+  name: "hello",
+  summary: "every replica says hello, and keeps running",
+  rule: "A replica's first message is a hello, from which the simulator learns its port (the course's protocol).",
+  symptoms: ["wrong", "protocol", "exited"],
+  advice:
+    "Your program gets a port, its own id and the other ids as arguments. Open a UDP socket, and send 127.0.0.1 at " +
+    'that port one JSON object, with your id as "src", FFFF as "dst" and "leader", and hello as "type". Then keep ' +
+    "receiving on the same socket.",
+  *run(cluster) {
+    cluster.describe("Five replicas were started.");
+    cluster.beginTest();
+    yield* awaitHellos(cluster);
+    yield* cluster.sleep(REACTION_MS);
+  },
+};
+
+export const elect: Step = {
+  name: "elect",
+  summary: "all replicas name one leader",
+  rule:
+    "A follower that hears no leader for a random timeout starts a new term, and asks for votes. It leads once a " +
+    "majority has voted for it (§5.2).",
+  symptoms: ["stuck"],
+  advice:
+    "Add a term, a random election timeout, and messages to request and to grant a vote. Count the candidate's own " +
+    'vote. The winner notifies the others. Name the leader in the "leader" field of every message, and answer clients, ' +
+    'for now with "fail".',
+  lesson: "election",
+  *run(cluster) {
+    yield* awaitHellos(cluster);
+    cluster.describe("Five replicas said hello, and all their messages were delivered.");
+    cluster.beginTest();
+    yield* startElected(cluster);
+  },
+};
+
+export const heartbeat: Step = {
+  name: "heartbeat",
+  summary: "timers fire without clients",
+  rule: "A leader repeats its heartbeats while idle, so that its followers don't time out (§5.2).",
+  symptoms: ["stuck"],
+  advice:
+    "Let the leader send every follower a message several times per election timeout. Wait for a datagram only until " +
+    "the next timer is due: a wait without a timeout stops all timers.",
+  stricter: "Its clients send requests all the time, and those wake a replica that has no timers.",
+  *run(cluster) {
+    let { leader } = yield* startElected(cluster);
+    cluster.describe("A leader was elected, and then no client sent a request.");
+    cluster.beginTest();
+    for (let leaders = 0; leaders < LEADERS_MAX; leaders++) {
+      const isDeposed = watchLeader(cluster, leader);
+      yield* cluster.sleep(REACTION_MS / 2);
+      const heartbeats = cluster.traffic.count("heartbeats");
+      const hasNews = yield* cluster.until(() => heartbeats(leader) >= 2 || isDeposed(), { timeoutMs: IDLE_MS });
+      if (!hasNews) return yield* requireTimers(cluster);
+      if (!isDeposed()) return;
+      leader = yield* awaitLeader(cluster);
+    }
+    stuck(`${LEADERS_MAX} times in a row, another election came before the leader had sent two more heartbeats.`);
+  },
+};
+
+export const reElect: Step = {
+  name: "re-elect",
+  summary: "a dead leader is replaced",
+  rule:
+    "Every election has a new term, in which each replica has a new vote. An election without a winner times out, " +
+    "and another begins (§5.2).",
+  symptoms: ["stuck"],
+  advice:
+    "Keep the election timer running on followers and candidates, and draw a new random timeout each time. Clear the " +
+    "vote when the term grows. Three votes of five are enough, the candidate's own included.",
+  lesson: "split-vote",
+  *run(cluster) {
+    const { leader } = yield* startElected(cluster);
+    cluster.kill(leader);
+    cluster.describe(`The leader ${leader} was killed.`);
+    cluster.beginTest();
+    const successor = yield* awaitLeader(cluster);
+    cluster.kill(successor);
+    cluster.describe(`Its successor ${successor} was killed too, which left three of five.`);
+    yield* awaitLeader(cluster);
+  },
+};
+
+export const stableLeader: Step = {
+  name: "stable-leader",
+  summary: "a healthy leader keeps leading",
+  rule:
+    "A follower remains one as long as it hears from the leader (§5.2). Heartbeats must be much more frequent than " +
+    "election timeouts (§5.6).",
+  symptoms: ["stuck"],
+  advice:
+    "Reset the election timer at every message of the current leader, and stop it on the leader itself. Make the " +
+    "shortest election timeout several times as long as the heartbeat interval. Requests must not postpone heartbeats.",
+  stricter: "Needless elections cost messages and latency there, but don't fail a run by themselves.",
+  *run(cluster) {
+    const { leader: first } = yield* startElected(cluster);
+    cluster.kill(first);
+    const electionMs = cluster.clock.stopwatch();
+    let leader = yield* awaitLeader(cluster);
+    const timeoutMs = Math.min(Math.max(1000, 2.5 * electionMs()), cluster.timeoutMs);
+    cluster.describe(
+      `To measure the election timeout, ${first} was killed. It was replaced in ${durationText(electionMs())}.`,
+    );
+    cluster.describe(`A leader then had to last ${durationText(timeoutMs)} with requests, and as long without.`);
+    cluster.beginTest();
+    const tenures: string[] = [];
+    while (tenures.length < LEADERS_MAX) {
+      const tenureMs = cluster.clock.stopwatch();
+      const isDeposed = watchLeader(cluster, leader);
+      yield* cluster.until(isDeposed, { timeoutMs, polling: [leader] });
+      if (!(yield* cluster.until(isDeposed, { timeoutMs }))) return;
+      tenures.push(`${leader} after ${durationText(tenureMs())}`);
+      leader = yield* awaitLeader(cluster);
+    }
+    stuck(
+      `No message was lost, but ${LEADERS_MAX} times in a row the leader was replaced, or campaigned again: ${listText(tenures)}.`,
+    );
+  },
+};
+
+export const redirect: Step = {
+  name: "redirect",
+  summary: "followers send clients to the leader",
+  rule: "A replica that doesn't lead rejects a client's request, and names the leader (§8).",
+  symptoms: ["stuck", "protocol"],
+  advice:
+    'On a follower, answer a request with the type "redirect", the request\'s "MID", and the leader\'s id in "leader". ' +
+    "The leader itself never redirects. Forwarding the request to the leader is also correct.",
+  *run(cluster) {
+    const { leader, followers } = yield* startElected(cluster);
+    const isDeposed = watchLeader(cluster, leader);
+    const atLeader = cluster.client.put(leader);
+    const puts = followers.map((id) => cluster.client.put(id));
+    cluster.describe(`All replicas named ${leader} as the leader, and each was sent a put.`);
+    cluster.beginTest();
+    yield* cluster.until(() => puts.every(({ answer }) => answer) || isDeposed());
+    yield* cluster.until(() => atLeader.answer, { timeoutMs: REACTION_MS });
+    confirm(!isDeposed(), `${leader} lost its leadership meanwhile.`);
+    const reachesLeader = (put: Request) =>
+      isOk(put) || (put.answer?.type === "redirect" && put.answer.leader === leader);
+    const misled = puts.find((put) => !reachesLeader(put));
+    if (misled !== undefined) stuck(`The put at the follower ${misled.to} got ${answerText(misled)}.`);
+    if (atLeader.answer?.type !== "redirect") return;
+    // A new leader may still have been busy with the entries of earlier terms.
+    yield* cluster.sleep(5 * REACTION_MS);
+    const again = cluster.client.put(leader);
+    yield* cluster.until(() => again.answer, { timeoutMs: 5 * REACTION_MS });
+    confirm(!isDeposed(), `${leader} lost its leadership meanwhile.`);
+    if (again.answer?.type === "redirect") stuck(`A put at the leader itself got ${answerText(again)}.`);
+  },
+};
+
+export const stepDown: Step = {
+  name: "step-down",
+  summary: "a replaced leader becomes a follower",
+  rule: "A replica that sees a higher term adopts it, and becomes a follower. It rejects messages of a lower term (§5.1).",
+  symptoms: ["stuck"],
+  advice:
+    "Put the term into every message between replicas. Compare it with your own before anything else, in every role " +
+    "and for replies too.",
+  stricter: "It delays no messages, and notices a second leader only by wrong or missing answers.",
+  *run(cluster) {
+    const { leader, followers } = yield* startElected(cluster);
+    const heldFor = holdOneRound(cluster, leader);
+    yield* cluster.until(() => heldFor.size > 0, { polling: [leader] });
+    confirm(heldFor.size > 0, `${leader} sent its followers nothing.`);
+    cluster.describe(`The leader ${leader} was cut off, and its last messages were delayed.`);
+    const successor = yield* awaitLeader(cluster, followers);
+    cluster.release();
+    const puts = cluster.except(leader, successor).map((id) => cluster.client.put(id));
+    cluster.describe(`The others elected ${successor}. Its followers then got the delayed messages, and a put each.`);
+    cluster.beginTest();
+    yield* cluster.until(() => puts.every(({ answer }) => answer), { timeoutMs: REACTION_MS });
+    const misled = puts.filter(({ answer }) => answer?.leader === leader).map(({ to }) => to);
+    if (misled.length > 0) stuck(`${listText(misled)} named ${leader} as the leader again, which was still cut off.`);
+    cluster.stopIntercepting();
+    cluster.describe("The network was healed.");
+    yield* awaitLeader(cluster);
+  },
+};
+
+export const minorityLoses: Step = {
+  name: "minority-loses",
+  summary: "two of five elect no leader",
+  rule: "A candidate wins only with the votes of a majority of the whole cluster, all in the same term (§5.2).",
+  symptoms: ["wrong"],
+  advice:
+    "Require three votes of five, however many replicas seem to be alive. Count only granted votes of the current " +
+    "term, and each voter once. Start every election with the candidate's own vote alone.",
+  stricter: "It notices a second leader only if a client gets a wrong answer.",
+  lesson: "election",
+  *run(cluster) {
+    const { traffic } = cluster;
+    const minority = (yield* startElected(cluster)).followers.slice(0, 2);
+    cluster.cutOff(...minority);
+    cluster.describe(`The followers ${listText(minority)} were cut off from the other three.`);
+    cluster.beginTest();
+    const campaigns = traffic.count("campaigns");
+    const winner = () => minority.find((id) => campaigns(id) > 0 && traffic.of(id).ledLast);
+    yield* cluster.until(() => winner() ?? campaigns(...minority) >= 4, { polling: minority });
+    const leader = yield* cluster.until(winner, { timeoutMs: REACTION_MS });
+    confirm(campaigns(...minority) > 0, "Neither was seen to campaign.");
+    if (leader === undefined) return;
+    const isAccepted = yield* cluster.until(() => traffic.agreedLeader(minority) === leader, { polling: minority });
+    confirm(isAccepted, `${leader} named itself as the leader, but the other replica did not.`);
+    wrong(`${leader} campaigned, and could get at most two votes. It then acted as the leader, and both named it.`);
+  },
+};
+
+/** Returns a test of whether the leader has campaigned again, or another replica has led, since this call. */
+function watchLeader(cluster: Cluster, leader: CourseAddress): () => boolean {
+  const campaigns = cluster.traffic.count("campaigns");
+  const heartbeats = cluster.traffic.count("heartbeats");
+  return () => campaigns(leader) > 0 || heartbeats(...cluster.except(leader)) > 0;
+}
+
+/** Holds the leader's next message to each follower, and loses all else to or from it. Returns those followers. */
+function holdOneRound(cluster: Cluster, leader: CourseAddress): ReadonlySet<CourseAddress> {
+  const heldFor = new Set<CourseAddress>();
+  cluster.intercept(({ from, to, message }) => {
+    if (from !== leader) return to === leader ? "lose" : "pass";
+    if (heldFor.has(to) || !cluster.traffic.isFromLeader(from, message)) return "lose";
+    heldFor.add(to);
+    return "hold";
+  });
+  return heldFor;
+}
+
+/** A cluster may be silent while idle, if its timers run as soon as a client waits. */
+function* requireTimers(cluster: Cluster): Script {
+  const silence = `The idle leader sent fewer than two heartbeats in ${durationText(IDLE_MS)}.`;
+  cluster.connect();
+  for (const id of cluster.running) cluster.client.put(id);
+  cluster.describe(`${silence} Then all links were cut, and each replica was sent one put.`);
+  yield* cluster.sleep(REACTION_MS);
+  const messages = cluster.traffic.count("messages");
+  if (!(yield* cluster.until(() => messages(...cluster.running) > 0))) {
+    const time = durationText(cluster.timeoutMs);
+    stuck(
+      `No datagram reached a replica for ${time}, and none sent a heartbeat, a retry or a vote request in that time.`,
+    );
+  }
+  cluster.notes.push(`${silence} That is allowed, because timers ran while a client waited.`);
+}

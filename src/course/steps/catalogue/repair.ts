@@ -1,0 +1,190 @@
+// The steps in which a leader repairs the log of a follower (§5.3).
+import { durationText, listText } from "../../../lab/explain/index.ts";
+import type { CourseAddress } from "../../protocol.ts";
+import { confirm, type Script, stuck } from "../attempt.ts";
+import type { Cluster, Group } from "../cluster.ts";
+import { awaitSent, countAppended, strandPuts, trackPut } from "../staging/entries.ts";
+import { elect, findLeader } from "../staging/leaders.ts";
+import { answerText, areServedBy, put, putSeveral, readAfterPut } from "../staging/requests.ts";
+import { settle, startServing } from "../staging/start.ts";
+import { BATCH_MS, ROUND_TRIP_MS } from "../staging/times.ts";
+import type { Step } from "../step.ts";
+import { isOk, type Request } from "../step-client.ts";
+
+/** With keys, values and MIDs as in the course, this many entries exceed a datagram's 65,507 bytes. */
+const MANY_PUTS = 700;
+const CONCURRENT_PUTS = 14;
+
+export const catchUp: Step = {
+  name: "catch-up",
+  summary: "a follower gets the entries that it missed",
+  rule:
+    "A follower refuses an append unless it has the entry before the new ones. The leader then retries from an " +
+    "earlier index (§5.3).",
+  symptoms: ["wrong", "stuck"],
+  advice:
+    "Send the index and the term of the preceding entry with each append, and check both on the follower. Keep a " +
+    "next index per follower. After a refusal, lower it, and send the entries from there.",
+  lesson: "log-repair",
+  *run(cluster) {
+    const { followers, key } = yield* startServing(cluster);
+    const [lagging, absent] = followers;
+    const among = cluster.except(lagging, absent);
+    cluster.connect(among);
+    const puts = [yield* put(cluster, { key, among }), ...(yield* putSeveral(cluster, 4, among))];
+    cluster.describe(`${lagging} and ${absent} were cut off, and missed five acknowledged puts.`);
+    const leader = yield* findLeader(cluster, among);
+    cluster.kill(leader);
+    cluster.cutOff(absent);
+    cluster.describe(`The leader ${leader} was killed, and ${lagging} returned. Every majority now needed ${lagging}.`);
+    cluster.beginTest();
+    yield* readAt(cluster, { replica: lagging, majority: cluster.except(absent), puts });
+  },
+};
+
+export const lostMessages: Step = {
+  name: "lost-messages",
+  summary: "lost appends and replies are made up for",
+  rule:
+    "The leader retries an append until the follower has stored it (§5.3). A follower ignores entries that it " +
+    "already has (§5.5).",
+  symptoms: ["wrong", "stuck"],
+  advice:
+    "With each heartbeat, send a follower the entries that it hasn't confirmed. Store an entry at its index, so that " +
+    "a second copy changes nothing, and confirm that copy too.",
+  stricter: "Its next put comes within a moment, and may bring the lost entry along. Here no other request follows.",
+  *run(cluster) {
+    yield* startServing(cluster);
+    cluster.beginTest();
+    const retried = [yield* putThroughOutage(cluster, "appends"), yield* putThroughOutage(cluster, "replies")];
+    cluster.intercept(() => (cluster.random.chance(0.15) ? "lose" : "pass"));
+    cluster.describe("A client began ten puts while 15 % of the messages were lost.");
+    const puts = yield* putSeveral(cluster, 10);
+    cluster.stopIntercepting();
+    const leader = yield* findLeader(cluster);
+    cluster.kill(leader);
+    cluster.describe(`The losses ended, and the leader ${leader} was killed.`);
+    yield* readAfterPut(cluster, [...retried.filter(isOk), ...puts]);
+  },
+};
+
+export const longCatchUp: Step = {
+  name: "long-catch-up",
+  summary: `a follower catches up on ${MANY_PUTS} entries`,
+  rule:
+    "The leader brings a follower up to date, however far it lags. A refusal can say where the follower's log ends, " +
+    "so that the leader skips many entries at once (§5.3).",
+  symptoms: ["stuck", "exited"],
+  advice:
+    "Limit the entries per append: a datagram holds 65,507 bytes, and your receive buffer must, too. Let a refusal " +
+    "carry the follower's last index. Send the next append when the reply comes, not with the next heartbeat.",
+  stricter: "Its runs have about 400 puts at most, and its partitions last a few seconds.",
+  *run(cluster) {
+    const [lagging] = (yield* startServing(cluster)).followers;
+    const among = cluster.except(lagging);
+    cluster.timeoutMs *= 2;
+    cluster.cutOff(lagging);
+    cluster.describe(`${lagging} was cut off, and clients began ${MANY_PUTS} puts, ${CONCURRENT_PUTS} at a time.`);
+    cluster.beginTest();
+    const puts = yield* putMany(cluster, among);
+    const leader = yield* findLeader(cluster, among);
+    const follower = cluster.random.pick(cluster.except(lagging, leader));
+    cluster.kill(leader, follower);
+    cluster.heal();
+    cluster.describe(
+      `The leader ${leader} and ${follower} were killed, and ${lagging} returned. Every majority now needed it.`,
+    );
+    yield* readAfterPut(cluster, [...puts.slice(0, 1), ...puts.slice(-1)]);
+  },
+};
+
+export const conflict: Step = {
+  name: "conflict",
+  summary: "a deposed leader's uncommitted entries are replaced",
+  rule:
+    "If an entry has the index of a new one but another term, the follower deletes it and all that follow " +
+    "(§5.3, Figure 2).",
+  symptoms: ["wrong", "stuck"],
+  advice:
+    "On a follower, compare each new entry's term with your entry at that index. At the first difference, cut your " +
+    "log there, and append the rest. Apply only committed entries, so that the store has nothing to undo.",
+  stricter: "It notices a wrong log only if that replica happens to lead later.",
+  lesson: "log-repair",
+  *run(cluster) {
+    const { leader: old, followers, key } = yield* startServing(cluster);
+    const [follower, ...among] = followers;
+    const stranded = yield* strandPuts(cluster, { leader: old, follower, total: 3 });
+    // More puts than the old leader has, so that the step doesn't depend on the rule of older-log.
+    const puts = [yield* put(cluster, { key, among }), ...(yield* putSeveral(cluster, 5, among))];
+    const leader = yield* findLeader(cluster, among);
+    cluster.describe(`The other three elected ${leader}, and acknowledged six puts.`);
+    const others = [leader, cluster.random.pick(among.filter((id) => id !== leader))];
+    cluster.connect([old, ...others]);
+    cluster.describe(`${old} was connected to ${listText(others)}. Every majority now needed ${old}.`);
+    cluster.beginTest();
+    const hasEntries = countAppended(stranded) > 0;
+    yield* readAt(cluster, { replica: old, majority: [old, ...others], puts });
+    confirm(hasEntries, `No message of ${old} was seen to carry a put while it was cut off.`);
+  },
+};
+
+/** Commits a put with a `majority` that needs `replica`. Then makes that replica the leader, and reads its store. */
+function* readAt(
+  cluster: Cluster,
+  { replica, majority, puts }: { replica: CourseAddress; majority: Group; puts: readonly Request[] },
+): Script {
+  yield* put(cluster, { among: majority });
+  yield* settle(cluster, majority);
+  const leader = yield* findLeader(cluster, majority);
+  if (leader !== replica) {
+    cluster.kill(leader);
+    yield* elect(cluster, replica);
+  }
+  cluster.describe(`Another put was acknowledged. Then ${replica} led, so that clients read its store.`);
+  const gets = yield* readAfterPut(cluster, puts);
+  confirm(areServedBy(replica, gets), `${replica} was replaced before it had answered the gets.`);
+}
+
+/** Sends one put, and loses its first appends or the replies to them. It must be answered without another request. */
+function* putThroughOutage(cluster: Cluster, lost: "appends" | "replies"): Script<Request> {
+  yield* settle(cluster);
+  const leader = yield* findLeader(cluster);
+  const tracked = trackPut(cluster, leader);
+  const { request, sentTo } = tracked;
+  const silenced = new Set<CourseAddress>();
+  cluster.intercept(({ from, to }) => {
+    const [near, follower] = lost === "appends" ? [from, to] : [to, from];
+    if (near !== leader || !sentTo.has(follower)) return "pass";
+    silenced.add(follower);
+    return "lose";
+  });
+  yield* awaitSent(cluster, tracked);
+  const isLost = yield* cluster.until(() => silenced.size === sentTo.size, { timeoutMs: BATCH_MS });
+  confirm(isLost, "Not every follower replied to the append.");
+  yield* cluster.sleep(ROUND_TRIP_MS);
+  cluster.stopIntercepting();
+  cluster.describe(`The leader ${leader} was sent a put, and the first ${lost} for it were lost.`);
+  const isReplaced = () => cluster.traffic.latestLeader(cluster.running) !== leader;
+  yield* cluster.until(() => request.answer ?? isReplaced());
+  if (request.answer !== undefined) return request;
+  confirm(!isReplaced(), `${leader} lost its leadership meanwhile.`);
+  return stuck(
+    `The network then worked for ${durationText(cluster.timeoutMs)}, but the put got ${answerText(request)}.`,
+  );
+}
+
+/** Returns at least MANY_PUTS acknowledged puts. */
+function* putMany(cluster: Cluster, among: Group): Script<Request[]> {
+  const elapsedMs = cluster.clock.stopwatch();
+  const puts: Request[] = [];
+  while (puts.length < MANY_PUTS) {
+    const progress = `Only ${puts.length} puts were acknowledged in ${durationText(elapsedMs())}.`;
+    confirm(elapsedMs() < 2 * cluster.timeoutMs, progress);
+    const leader = yield* findLeader(cluster, among);
+    const batch = Array.from({ length: CONCURRENT_PUTS }, () => cluster.client.put(leader));
+    yield* cluster.until(() => batch.every(isOk), { timeoutMs: BATCH_MS / 5 });
+    if (!batch.every(isOk)) puts.push(yield* put(cluster, { among }));
+    puts.push(...batch.filter(isOk));
+  }
+  return puts;
+}

@@ -1,0 +1,181 @@
+// The five replicas as a step sees them: it can kill and pause them, control their network, send requests, and wait.
+import type { Prng } from "../../base/index.ts";
+import { STEP_TOPICS, type TraceEvent } from "../../lab/trace/index.ts";
+import type { CourseAddress } from "../protocol.ts";
+import type { Fleet } from "../runner/world/fleet.ts";
+import type { CourseNetwork, Interceptor } from "../runner/world/network.ts";
+import type { Script } from "./attempt.ts";
+import type { StepClient } from "./step-client.ts";
+import type { StepClock } from "./step-clock.ts";
+import type { Traffic } from "./traffic.ts";
+
+/** Some of the replicas. */
+export type Group = readonly CourseAddress[];
+
+/** The parts of the world that a step acts on. */
+export interface ClusterParts {
+  readonly fleet: Fleet<unknown>;
+  readonly network: Pick<CourseNetwork<unknown>, "connect" | "heal" | "interceptor" | "release">;
+  readonly client: StepClient<unknown>;
+  readonly traffic: Traffic;
+  readonly clock: StepClock;
+  readonly random: Prng;
+  readonly observe: (event: TraceEvent) => void;
+}
+
+/** The options of `Cluster.until`. */
+export interface WaitOptions {
+  /** Default: `Cluster.timeoutMs`. */
+  readonly timeoutMs?: number;
+  /** Replicas that get requests meanwhile. Some designs name their leader, or notice its loss, only when a client asks. */
+  readonly polling?: Group;
+  /** The time before the first of these requests. */
+  readonly pollAfterMs?: number;
+}
+
+/** About the interval between the requests of the course's configs. */
+const POLL_MS = 60;
+
+/** The cluster of one attempt. */
+export class Cluster {
+  readonly client: StepClient<unknown>;
+  readonly traffic: Traffic;
+  readonly clock: StepClock;
+  readonly random: Prng;
+  /** The sentences of `describe`. */
+  readonly staged: string[] = [];
+  /** Observations for the report that don't change the outcome. */
+  readonly notes: string[] = [];
+  /** The time that a connected majority gets to make progress. */
+  timeoutMs = 10_000;
+  /** The key that polling reads. Without one it sends puts: the course never reads a key that it hasn't put. */
+  pollKey: string | undefined;
+  readonly #parts: ClusterParts;
+  #reachedTest = false;
+  #polls = 0;
+
+  constructor(parts: ClusterParts) {
+    this.#parts = parts;
+    this.client = parts.client;
+    this.traffic = parts.traffic;
+    this.clock = parts.clock;
+    this.random = parts.random;
+  }
+
+  /** The replicas that have not been killed. */
+  get running(): Group {
+    return this.#parts.fleet.running();
+  }
+
+  /** The running replicas that have said hello. */
+  get listening(): Group {
+    return this.#parts.fleet.listening();
+  }
+
+  get reachedTest(): boolean {
+    return this.#reachedTest;
+  }
+
+  /** The other running replicas. */
+  except(...ids: Group): Group {
+    return this.running.filter((id) => !ids.includes(id));
+  }
+
+  /** Records what the step has just done or seen, for the report and the trace. */
+  describe(text: string): void {
+    this.staged.push(text);
+    this.#parts.observe({ type: "annotation", at: this.clock.now, topic: STEP_TOPICS.staged, text });
+  }
+
+  /** Ends the preparation: a failure from here on is reported with this step's rule. */
+  beginTest(): void {
+    this.#reachedTest = true;
+  }
+
+  kill(...ids: Group): void {
+    const { fleet, observe } = this.#parts;
+    for (const replica of ids) {
+      fleet.kill(replica);
+      observe({ type: "kill", at: this.clock.now, replica });
+    }
+  }
+
+  /** Stops processes. Their clocks keep running, and their messages wait in their sockets. */
+  pause(ids: Group): void {
+    this.#setPaused(ids, true);
+  }
+
+  resume(ids: Group): void {
+    this.#setPaused(ids, false);
+  }
+
+  /** Replaces the network: two replicas reach each other only if one of the groups has both. Groups may overlap. */
+  connect(...groups: readonly Group[]): void {
+    this.#parts.network.connect(groups, this.clock.now);
+  }
+
+  /** Splits the network between `ids` and the others. */
+  cutOff(...ids: Group): void {
+    this.connect(this.except(...ids), ids);
+  }
+
+  heal(): void {
+    this.#parts.network.heal(this.clock.now);
+  }
+
+  /** Lets `interceptor` hold or lose each message between connected replicas, until `stopIntercepting`. */
+  intercept(interceptor: Interceptor): void {
+    this.#parts.network.interceptor = interceptor;
+  }
+
+  /** Delivers the messages that have been held for at least `heldMs`, in order, unless their link has been cut since. */
+  release(heldMs = 0): void {
+    const { now } = this.clock;
+    this.#parts.network.release({ sentBy: now - heldMs }, now);
+  }
+
+  /** Lets messages pass again, and releases the held ones. */
+  stopIntercepting(): void {
+    this.#parts.network.interceptor = undefined;
+    this.release();
+  }
+
+  /** Waits until `condition` gives a truthy value, and returns that. Returns undefined after the timeout. */
+  *until<T>(condition: () => T | false | undefined, options: WaitOptions = {}): Script<T | undefined> {
+    const { timeoutMs = this.timeoutMs, polling = [], pollAfterMs = POLL_MS } = options;
+    const elapsedMs = this.clock.stopwatch();
+    for (let pollAt = pollAfterMs; ; yield) {
+      const result = condition();
+      if (result) return result;
+      if (elapsedMs() >= timeoutMs) return undefined;
+      if (elapsedMs() < pollAt) continue;
+      pollAt = elapsedMs() + POLL_MS;
+      this.#poll(polling);
+    }
+  }
+
+  *sleep(ms: number): Script {
+    yield* this.until(() => false, { timeoutMs: ms });
+  }
+
+  /** Asks the leader and those that don't name it. Without a leader, asks one replica after the other. */
+  #poll(among: Group): void {
+    const { traffic, client, pollKey } = this;
+    const leader = traffic.latestLeader(among);
+    const unsure = among.filter((id) => leader === undefined || (id !== leader && traffic.namedBy(id) !== leader));
+    for (const id of [leader, unsure[this.#polls++ % unsure.length]]) {
+      if (id === undefined) continue;
+      if (pollKey === undefined) client.put(id);
+      // A stale answer to a poll breaks the rule of a later step, and would get this step's advice.
+      else client.get(id, pollKey, { checksValue: false });
+    }
+  }
+
+  #setPaused(ids: Group, paused: boolean): void {
+    const { fleet, observe } = this.#parts;
+    for (const replica of ids) {
+      fleet.setPaused(replica, paused);
+      observe({ type: paused ? "pause" : "resume", at: this.clock.now, replica });
+    }
+  }
+}

@@ -1,0 +1,77 @@
+// One attempt at a step on real processes.
+import { writeFileSync } from "node:fs";
+import path from "node:path";
+import { Exceptions, seconds } from "../../lab/explain/index.ts";
+import type { TraceEvent, VerdictEvent } from "../../lab/trace/index.ts";
+import { ProcessHost } from "../runner/processes/process-host.ts";
+import type { ReplicaCommand } from "../runner/processes/replica-command.ts";
+import { inDirectory, RESULT_FILE } from "../runner/processes/run-directory.ts";
+import { runEventOf } from "../runner/run-event.ts";
+import type { Attempt } from "./attempt.ts";
+import type { Step } from "./step.ts";
+import type { RecordedAttempt } from "./step-result.ts";
+import { STEP_REPLICAS, StepWorld } from "./step-world.ts";
+
+/** The options of `attemptOnProcesses`. */
+export interface AttemptOptions {
+  readonly command: ReplicaCommand;
+  readonly seed: string;
+  readonly directory: string;
+  /** The command that runs the step again. */
+  readonly replay: string;
+  /** The program and its version, for traces. */
+  readonly producer: string;
+  /** Ends the attempt early, as not staged. */
+  readonly signal: AbortSignal;
+  /** Receives every event, the replicas' output included. */
+  readonly observe: (event: TraceEvent) => void;
+}
+
+/** Starts five replicas, runs the step, and ends them. Throws RunDirectoryError if the directory can't be used. */
+export async function attemptOnProcesses(step: Step, options: AttemptOptions): Promise<RecordedAttempt> {
+  const { seed, directory, replay, producer, signal } = options;
+  const exceptions = new Exceptions();
+  const observe = (event: TraceEvent): void => {
+    if (event.type === "replica-output") exceptions.observe(event);
+    options.observe(event);
+  };
+  const isCancelled = () => signal.aborted;
+  const host = new ProcessHost(
+    { ...options, observe },
+    (observers) => new StepWorld<Buffer>(step, { seed, isCancelled, ...observers }),
+  );
+  const config = { name: step.name, step: step.name, replicas: STEP_REPLICAS };
+  const durationMs = await host.run(runEventOf(config, { seed, producer, replay }));
+  await host.stop();
+  const attempt = host.world.attempt();
+  host.close(verdictEventOf(step, attempt, { at: host.now(), endedAt: durationMs }));
+  const notes = [...attempt.notes, ...hostNotes(host.world, attempt)];
+  const recorded = { ...attempt, notes, exception: firstException(exceptions, durationMs), directory, durationMs };
+  inDirectory(() => writeFileSync(path.join(directory, RESULT_FILE), `${JSON.stringify(recorded, null, 2)}\n`));
+  return recorded;
+}
+
+/** An attempt that was not staged has no verdict. */
+function verdictEventOf(
+  { name }: Step,
+  { outcome, observed }: Attempt,
+  times: { readonly at: number; readonly endedAt: number },
+): VerdictEvent | undefined {
+  if (outcome === "not-staged") return undefined;
+  const failed = observed === undefined ? [] : [{ name, detail: observed }];
+  return { type: "verdict", ...times, passed: outcome === "passed", failed };
+}
+
+/** The first exception before the end. One in a thread doesn't end its replica, and may show nowhere else. */
+function firstException({ first }: Exceptions, endedAt: number): string | undefined {
+  if (first === undefined || first.at > endedAt) return undefined;
+  const place = first.place === undefined ? "" : ` (${first.place})`;
+  return `At ${seconds(first.at)}, ${first.replica} printed an exception: ${first.text}${place}`;
+}
+
+/** One remark of each kind. A paused replica's socket may overflow, which matters only if the step then didn't pass. */
+function hostNotes({ verdicts }: StepWorld<Buffer>, { outcome }: Attempt): readonly string[] {
+  const relevant = verdicts.list().filter(({ code }) => code !== "datagrams-lost" || outcome !== "passed");
+  const firsts = relevant.filter((verdict) => verdict === relevant.find(({ code }) => code === verdict.code));
+  return firsts.map(({ replica = "The", code, text }) => `${replica}${code === "datagrams-lost" ? ":" : ""} ${text}.`);
+}

@@ -1,0 +1,127 @@
+// A sequence of steps on real processes, with their retries.
+//
+// Most of a step is waiting, above all for the first election. So the first attempts of the next steps already run
+// beside the current one. A retry runs alone: the load of the others may have been the reason for it.
+import { rm } from "node:fs/promises";
+import path from "node:path";
+import type { TraceEvent } from "../../lab/trace/index.ts";
+import type { ReplicaCommand } from "../runner/processes/replica-command.ts";
+import { judgeAttempts } from "./judgement.ts";
+import { attemptOnProcesses } from "./process-attempt.ts";
+import type { Step } from "./step.ts";
+import type { JudgedStep, RecordedAttempt, StepResult } from "./step-result.ts";
+
+/** The options of `runSteps`. */
+export interface StepsOptions {
+  readonly command: ReplicaCommand;
+  /** Determines the keys, and the choices among followers. */
+  readonly seed: string;
+  /** Every attempt gets a directory in this one. */
+  readonly directory: string;
+  /** The number of steps that run at once. */
+  readonly jobs: number;
+  /** Whether to run the steps after a failed one. */
+  readonly continues: boolean;
+  /** The program and its version, for traces. */
+  readonly producer: string;
+  /** The command that runs a step again. */
+  replayOf(step: Step): string;
+  /** Receives every event of every attempt. Attempts count from 1. */
+  observe(event: TraceEvent, of: { readonly step: Step; readonly attempt: number }): void;
+  /** Receives the results in the order of the steps. */
+  onResult(result: JudgedStep): void;
+}
+
+/** Returns a result for each step, in order. No replica outlives it. Throws RunDirectoryError. */
+export function runSteps(steps: readonly Step[], options: StepsOptions): Promise<readonly StepResult[]> {
+  return new StepSequence(steps, options).run();
+}
+
+class StepSequence {
+  readonly #steps: readonly Step[];
+  readonly #options: StepsOptions;
+  readonly #abort = new AbortController();
+  /** The first attempts that have been started, in the order of the steps. */
+  readonly #firstAttempts = new Map<Step, Promise<RecordedAttempt>>();
+  #running = 0;
+  /** The first attempts that didn't pass, and whose steps have not been judged. No further step starts meanwhile. */
+  readonly #inDoubt = new Set<Step>();
+
+  constructor(steps: readonly Step[], options: StepsOptions) {
+    this.#steps = steps;
+    this.#options = options;
+  }
+
+  async run(): Promise<readonly StepResult[]> {
+    const results: StepResult[] = [];
+    try {
+      for (const step of this.#steps) {
+        const result = await this.#judge(step);
+        results.push(result);
+        this.#options.onResult(result);
+        if (result.verdict === "failed" && !this.#options.continues) break;
+      }
+    } finally {
+      await this.#discard(this.#steps.slice(results.length));
+    }
+    const skipped = this.#steps.slice(results.length);
+    return [...results, ...skipped.map(({ name, summary }) => ({ name, summary, verdict: "not-run" }) as const)];
+  }
+
+  async #judge(step: Step): Promise<JudgedStep> {
+    const first = this.#firstAttempts.get(step) ?? this.#startFirst(step);
+    this.#startAhead();
+    const attempts = [await first];
+    let judgement = judgeAttempts(attempts);
+    for (; judgement === undefined; judgement = judgeAttempts(attempts)) {
+      await Promise.allSettled(this.#firstAttempts.values());
+      attempts.push(await this.#attempt(step, attempts.length + 1));
+    }
+    this.#inDoubt.delete(step);
+    const { run: _, ...texts } = step;
+    const { verdict, shown: attempt } = judgement;
+    const otherAttempts = attempts.filter((other) => other !== attempt);
+    return { ...texts, verdict, attempt, otherAttempts, replay: this.#options.replayOf(step) };
+  }
+
+  #startAhead(): void {
+    if (this.#inDoubt.size > 0 || this.#abort.signal.aborted) return;
+    const waiting = this.#steps.filter((step) => !this.#firstAttempts.has(step));
+    // An error is thrown when the step's turn comes.
+    for (const step of waiting.slice(0, this.#options.jobs - this.#running)) this.#startFirst(step).catch(() => {});
+  }
+
+  #startFirst(step: Step): Promise<RecordedAttempt> {
+    this.#running++;
+    const first = this.#attempt(step, 1).then((attempt) => {
+      this.#running--;
+      if (attempt.outcome !== "passed") this.#inDoubt.add(step);
+      this.#startAhead();
+      return attempt;
+    });
+    this.#firstAttempts.set(step, first);
+    return first;
+  }
+
+  #attempt(step: Step, attempt: number): Promise<RecordedAttempt> {
+    const { command, producer, seed, directory, replayOf, observe } = this.#options;
+    const name = attempt === 1 ? step.name : `${step.name}-${attempt}`;
+    return attemptOnProcesses(step, {
+      command,
+      producer,
+      seed: `${seed}/${name}`,
+      directory: path.join(directory, name),
+      replay: replayOf(step),
+      signal: this.#abort.signal,
+      observe: (event) => observe(event, { step, attempt }),
+    });
+  }
+
+  /** Ends the attempts that ran ahead, and deletes their files: no result refers to them. */
+  async #discard(steps: readonly Step[]): Promise<void> {
+    this.#abort.abort();
+    for (const ended of await Promise.allSettled(steps.flatMap((step) => this.#firstAttempts.get(step) ?? []))) {
+      if (ended.status === "fulfilled") await rm(ended.value.directory, { recursive: true, force: true });
+    }
+  }
+}

@@ -1,0 +1,86 @@
+// Entries from outside: puts whose way to the followers is observed, and entries that their leader can't commit.
+import { count } from "../../../lab/explain/index.ts";
+import type { CourseAddress } from "../../protocol.ts";
+import { confirm, type Script } from "../attempt.ts";
+import type { Cluster } from "../cluster.ts";
+import type { Request } from "../step-client.ts";
+import { LARGE_VALUE_LENGTH } from "../traffic.ts";
+import { BATCH_MS, ROUND_TRIP_MS } from "./times.ts";
+
+/** A put at a leader. If the leader sends its value, it has the entry in its log. */
+export interface TrackedPut {
+  readonly request: Request;
+  /** The replicas to which the leader has sent the value so far, whether or not it arrived. */
+  readonly sentTo: ReadonlySet<CourseAddress>;
+}
+
+/** Sends a put to the leader. If its messages are encoded, the value is large enough to show in their size. */
+export function trackPut(cluster: Cluster, leader: CourseAddress): TrackedPut {
+  const length = cluster.traffic.showsValues ? undefined : LARGE_VALUE_LENGTH;
+  return track(cluster, cluster.client.put(leader, { length }));
+}
+
+/** Waits until the leader has sent the put's value to a follower. */
+export function* awaitSent(cluster: Cluster, { request, sentTo }: TrackedPut): Script {
+  const isSent = yield* cluster.until(() => sentTo.size > 0, { timeoutMs: BATCH_MS });
+  confirm(isSent, `No message of ${request.to} was seen to carry the put.`);
+}
+
+/** The options of `strandPuts`. */
+interface Stranding {
+  readonly leader: CourseAddress;
+  /** It stays with the leader, which may send new entries only to a follower that replies. */
+  readonly follower: CourseAddress;
+  readonly total: number;
+  /** The key of the first put. The others have new keys. */
+  readonly key?: string;
+}
+
+/**
+ * Cuts the leader off with one follower, and gives it puts that it can't commit.
+ *
+ * Some leaders send the next batch only when the last one is committed. So the puts arrive while an earlier one waits
+ * for its confirmations, which are the last messages before the cut. The puts then leave as one batch.
+ */
+export function* strandPuts(cluster: Cluster, { leader, follower, total, key }: Stranding): Script<TrackedPut[]> {
+  const { client } = cluster;
+  cluster.intercept(({ to }) => (to === leader ? "hold" : "pass"));
+  client.put(leader);
+  yield* cluster.sleep(ROUND_TRIP_MS);
+  const keys = Array.from({ length: total - 1 }, (_, at) => (at === 0 ? key : undefined));
+  const puts = [...keys.map((one) => track(cluster, client.put(leader, { key: one }))), trackPut(cluster, leader)];
+  cluster.stopIntercepting();
+  cluster.cutOff(leader, follower);
+  cluster.describe(
+    `The leader ${leader} could reach only ${follower}, and got ${count(total, "put")} that it could not commit.`,
+  );
+  return puts;
+}
+
+/** The number of these puts that the leader has been seen to hold in its log. It appends them in order. */
+export function countAppended(puts: readonly TrackedPut[]): number {
+  return puts.findLastIndex(({ sentTo }) => sentTo.size > 0) + 1;
+}
+
+/** Delays the leader's messages until `isDone`, or the timeout. Its last ones are still held then: see `crash`. */
+export function* delayUntil(
+  cluster: Cluster,
+  { leader, isDone, timeoutMs }: { leader: CourseAddress; isDone: () => boolean; timeoutMs: number },
+): Script<boolean> {
+  cluster.intercept(({ from }) => (from === leader ? "hold" : "pass"));
+  for (const elapsedMs = cluster.clock.stopwatch(); !isDone() && elapsedMs() < timeoutMs; yield)
+    cluster.release(ROUND_TRIP_MS);
+  return isDone();
+}
+
+/** Kills a replica, loses its held messages, and connects all others. */
+export function crash(cluster: Cluster, replica: CourseAddress): void {
+  cluster.cutOff(replica);
+  cluster.stopIntercepting();
+  cluster.kill(replica);
+  cluster.heal();
+}
+
+function track({ traffic }: Cluster, request: Request): TrackedPut {
+  return { request, sentTo: traffic.track(request.to, request.value) };
+}

@@ -1,0 +1,79 @@
+// Elections from outside: waiting for a leader, and letting a chosen replica campaign before all others.
+import { count, durationText, listText } from "../../../lab/explain/index.ts";
+import type { CourseAddress } from "../../protocol.ts";
+import { confirm, type Script, stuck } from "../attempt.ts";
+import type { Cluster, Group } from "../cluster.ts";
+import { REACTION_MS } from "./times.ts";
+
+/** A request that waits at a candidate may become an entry, so it gets none while its own timer is likely to fire. */
+const POLL_AFTER_MS = 1200;
+
+/** Voters that refuse need not answer, so the wait for their answers has this limit. */
+const VOTES_MS = 1000;
+
+/** Waits until new messages of all of `among` name the same one of them, and returns that leader. */
+export function* awaitLeader(cluster: Cluster, among: Group = cluster.running): Script<CourseAddress> {
+  const { traffic } = cluster;
+  const messages = traffic.count("messages");
+  traffic.forgetNames();
+  const leader = yield* cluster.until(() => traffic.agreedLeader(among), { polling: among });
+  if (leader !== undefined) return leader;
+  const names = [
+    ...Map.groupBy(among, (id) => (traffic.namedBy(id) ? `last named ${traffic.namedBy(id)}` : "named none")),
+  ];
+  return stuck(
+    `The replicas did not agree on a leader within ${durationText(cluster.timeoutMs)}: ` +
+      `${names.map(([name, ids]) => `${listText(ids)} ${name}`).join("; ")}. ` +
+      `They sent ${count(messages(...among), "message")} to other replicas in that time.`,
+  );
+}
+
+/** The leader of a group that has just served a request. Its followers need not have named it lately. */
+export function* findLeader(cluster: Cluster, among: Group = cluster.running): Script<CourseAddress> {
+  return cluster.traffic.latestLeader(among) ?? (yield* awaitLeader(cluster, among));
+}
+
+/**
+ * Gives `candidate` an election that only its log can make it lose, and returns whether it won. No leader may be among
+ * the voters. Afterwards the voters still reach only the candidate.
+ *
+ * Voters that don't reach each other can't win, and their campaigns bring the candidate the highest term. Then they are
+ * paused, so that their terms stay while the candidate's grows. A voter may time out the moment it resumes, and spend
+ * its vote of the next term on itself. So in the last round, the candidate is two terms ahead.
+ */
+export function* campaignFirst(
+  cluster: Cluster,
+  candidate: CourseAddress,
+  voters: Group = cluster.except(candidate),
+): Script<boolean> {
+  const { traffic } = cluster;
+  const campaigns = traffic.count("campaigns");
+  const hasWon = () => campaigns(candidate) > 0 && traffic.of(candidate).ledLast;
+  cluster.connect(...voters.map((voter) => [candidate, voter]));
+  // Voters with pre-vote or leases refuse every candidate until their last leader has been silent for a timeout.
+  const hasTimedOut = () => campaigns(...voters) > 0 || campaigns(candidate) > 1;
+  yield* cluster.until(() => hasWon() || hasTimedOut(), { polling: voters, pollAfterMs: POLL_AFTER_MS });
+  for (const termsAhead of [1, 2]) {
+    if (yield* cluster.until(hasWon, { timeoutMs: REACTION_MS })) return true;
+    cluster.pause(voters);
+    for (let term = 0; term < termsAhead; term++) yield* awaitCampaign(cluster, candidate, hasWon);
+    const messages = traffic.count("messages");
+    cluster.resume(voters);
+    yield* cluster.until(() => hasWon() || voters.every((id) => messages(id) > 0), { timeoutMs: VOTES_MS });
+  }
+  return (yield* cluster.until(hasWon, { timeoutMs: REACTION_MS })) ?? false;
+}
+
+/** Makes `candidate` the leader. Its log must be at least as up-to-date as those of two voters. */
+export function* elect(cluster: Cluster, candidate: CourseAddress, voters?: Group): Script {
+  const hasWon =
+    (yield* campaignFirst(cluster, candidate, voters)) || (yield* campaignFirst(cluster, candidate, voters));
+  confirm(hasWon, `${candidate} campaigned before the others, but was not seen to lead.`);
+}
+
+function* awaitCampaign(cluster: Cluster, candidate: CourseAddress, hasWon: () => boolean): Script {
+  const campaigns = cluster.traffic.count("campaigns");
+  const options = { polling: [candidate], pollAfterMs: POLL_AFTER_MS };
+  const hasCampaigned = yield* cluster.until(() => campaigns(candidate) > 0 || hasWon(), options);
+  confirm(hasCampaigned, `${candidate} was not seen to campaign within ${durationText(cluster.timeoutMs)}.`);
+}

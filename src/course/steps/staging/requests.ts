@@ -1,0 +1,76 @@
+// Requests that must succeed. They follow redirects, and are retried after a silence.
+import { count, durationText, listText } from "../../../lab/explain/index.ts";
+import type { CourseAddress } from "../../protocol.ts";
+import { type Script, stuck } from "../attempt.ts";
+import type { Cluster, Group } from "../cluster.ts";
+import { isOk, type Request } from "../step-client.ts";
+
+/** A request without an answer is retried after this time, and one that was redirected or failed after the shorter one. */
+const SILENCE_MS = 300;
+const BACKOFF_MS = 30;
+
+/** Puts a value, by default under a new key, and returns the request that was acknowledged. Asks only `among`. */
+export function* put(
+  cluster: Cluster,
+  { key = cluster.client.newKey(), among = cluster.running }: { key?: string; among?: Group } = {},
+): Script<Request> {
+  return yield* retryUntilOk(cluster, among, (to) => cluster.client.put(to, { key }));
+}
+
+/** Puts `total` new keys, one after the other. */
+export function* putSeveral(cluster: Cluster, total: number, among: Group = cluster.running): Script<Request[]> {
+  const puts: Request[] = [];
+  while (puts.length < total) puts.push(yield* put(cluster, { among }));
+  return puts;
+}
+
+/** Reads keys, and returns the gets that were answered. The client fails the step if a value is wrong. */
+export function* read(cluster: Cluster, puts: readonly { readonly key: string }[]): Script<Request[]> {
+  const gets: Request[] = [];
+  for (const { key } of puts)
+    gets.push(yield* retryUntilOk(cluster, cluster.running, (to) => cluster.client.get(to, key)));
+  return gets;
+}
+
+/** Reads keys after one more put, which commits a new leader's older entries. So the step doesn't depend on §8. */
+export function* readAfterPut(cluster: Cluster, puts: readonly { readonly key: string }[]): Script<Request[]> {
+  yield* put(cluster);
+  return yield* read(cluster, puts);
+}
+
+/** Whether the answers to all requests name this leader. */
+export function areServedBy(leader: CourseAddress, requests: readonly Request[]): boolean {
+  return requests.every(({ answer }) => answer?.leader === leader);
+}
+
+/** "a redirect to 0002", "fail", "no answer". */
+export function answerText({ answer }: Request): string {
+  if (answer === undefined) return "no answer";
+  return answer.type === "redirect" ? `a redirect to ${answer.leader}` : `"${answer.type}"`;
+}
+
+function* retryUntilOk(cluster: Cluster, among: Group, send: (to: CourseAddress) => Request): Script<Request> {
+  const elapsedMs = cluster.clock.stopwatch();
+  const sent: Request[] = [];
+  while (elapsedMs() < cluster.timeoutMs) {
+    const leader = cluster.traffic.latestLeader(among);
+    const request = send(nextTarget(cluster, { among, leader, last: sent.at(-1) }));
+    sent.push(request);
+    const hasNews = () => request.answer !== undefined || cluster.traffic.latestLeader(among) !== leader;
+    yield* cluster.until(() => hasNews() || sent.some(isOk), { timeoutMs: SILENCE_MS });
+    const served = yield* cluster.until(() => sent.find(isOk), { timeoutMs: BACKOFF_MS });
+    if (served !== undefined) return served;
+  }
+  const answers = [...Map.groupBy(sent, answerText)].map(([text, { length }]) => `${length} got ${text}`);
+  const tries = `A client sent a ${sent[0]?.type} ${count(sent.length, "time")} in ${durationText(cluster.timeoutMs)}`;
+  return stuck(`${tries}, and got no "ok": ${listText(answers)}.`);
+}
+
+/** The target of the last redirect; else the leader, unless that has just been asked; else any replica. */
+function nextTarget(
+  { random }: Cluster,
+  { among, leader, last }: { among: Group; leader: CourseAddress | undefined; last: Request | undefined },
+): CourseAddress {
+  const untried = among.filter((id) => id !== last?.to);
+  return untried.find((id) => id === last?.answer?.leader) ?? untried.find((id) => id === leader) ?? random.pick(among);
+}

@@ -1,0 +1,197 @@
+// One attempt at a step, as a pure state machine. It takes the place of a config's world at the same hosts, and uses the
+// same fleet and network. A script decides what happens, instead of a schedule.
+import { assert, Prng, unreachable } from "../../base/index.ts";
+import { durationText } from "../../lab/explain/index.ts";
+import { STEP_TOPICS, type TraceEvent } from "../../lab/trace/index.ts";
+import { type CourseAddress, NO_LEADER } from "../protocol.ts";
+import type { ReceivedDatagram } from "../runner/world/effects.ts";
+import { Fleet, type Sending } from "../runner/world/fleet.ts";
+import type { HostedWorld, WorldObservers } from "../runner/world/hosted-world.ts";
+import { CourseNetwork } from "../runner/world/network.ts";
+import { Counts } from "../runner/world/statistics.ts";
+import { type Remark, Verdicts } from "../runner/world/verdicts.ts";
+import { type Attempt, AttemptEnded, concernsRule, confirm, type Script } from "./attempt.ts";
+import { Cluster } from "./cluster.ts";
+import { adviceAfter, type Step } from "./step.ts";
+import { StepClient } from "./step-client.ts";
+import { StepClock, TICK_MS } from "./step-clock.ts";
+import { Traffic } from "./traffic.ts";
+
+/** Every step has this many replicas, as the course's configs do. */
+export const STEP_REPLICAS = 5;
+
+/** Ten times the course's limit for a whole config. It bounds the trace of replicas that answer each other forever. */
+const DATAGRAMS_MAX = 200_000;
+
+/** If the runner was stalled for more than this share of an attempt, a lack of progress says nothing. */
+const STALLED_SHARE_MAX = 0.2;
+
+const RELIABLE = { drops: 0, faults: { delayMs: 0, jitterMs: 0, reorder: 0, reorderMs: 0, duplicate: 0 } };
+
+/** The options of a StepWorld. */
+export interface StepWorldOptions extends WorldObservers {
+  readonly seed: string;
+  /** Asked at every tick. A cancelled attempt ends as not staged. */
+  readonly isCancelled?: () => boolean;
+}
+
+/** The world of one attempt. */
+export class StepWorld<Packet> implements HostedWorld<Packet> {
+  readonly fleet = new Fleet<Packet>(STEP_REPLICAS, (sending) => this.#holdUntilHello(sending));
+  readonly counts = new Counts();
+  readonly verdicts = new Verdicts();
+  readonly #clock = new StepClock();
+  readonly #traffic = new Traffic(this.fleet.ids);
+  readonly #network: CourseNetwork<Packet>;
+  readonly #client: StepClient<Packet>;
+  readonly #cluster: Cluster;
+  readonly #step: Step;
+  readonly #script: Script;
+  readonly #observe: (event: TraceEvent) => void;
+  readonly #isCancelled: (() => boolean) | undefined;
+  #nextTick = 0;
+  #datagrams = 0;
+  #end: Pick<Attempt, "outcome" | "observed"> | undefined;
+
+  constructor(step: Step, { seed, isCancelled, observe, observeMessage }: StepWorldOptions) {
+    const { fleet, counts } = this;
+    const clock = this.#clock;
+    const random = new Prng(`${seed}/step`);
+    let lastNumber = 0;
+    const link = { fleet, counts, numbers: { next: () => ++lastNumber }, observeMessage };
+    const network = new CourseNetwork({ ...link, config: RELIABLE, seed, observe });
+    const client = new StepClient(link, { random, now: () => clock.now });
+    this.#observe = observe ?? (() => {});
+    this.#network = network;
+    this.#client = client;
+    this.#cluster = new Cluster({
+      fleet,
+      network,
+      client,
+      traffic: this.#traffic,
+      clock,
+      random,
+      observe: this.#observe,
+    });
+    this.#isCancelled = isCancelled;
+    this.#step = step;
+    this.#script = step.run(this.#cluster);
+  }
+
+  get leader(): CourseAddress {
+    return this.#traffic.latestLeader(this.fleet.running()) ?? NO_LEADER;
+  }
+
+  receive(from: CourseAddress, received: ReceivedDatagram<Packet>): void {
+    if (this.fleet.isRunning(from)) this.#resumeAfter(received.now, () => this.#handle(from, received));
+  }
+
+  receiveNotUtf8(from: CourseAddress, now: number): void {
+    if (this.fleet.isRunning(from)) this.#resumeAfter(now, () => breach(`${from} sent bytes that are not UTF-8.`));
+  }
+
+  exited(replica: CourseAddress, how: string, now: number): void {
+    if (!this.fleet.isRunning(replica)) return;
+    this.#resumeAfter(now, () => {
+      this.fleet.end(replica, "died");
+      this.#observe({ type: "crash", at: now, replica, detail: how });
+      throw new AttemptEnded("exited", `${replica} exited by itself: ${how}`);
+    });
+  }
+
+  nextDeadline(): number {
+    return this.#end === undefined ? this.#nextTick : Number.POSITIVE_INFINITY;
+  }
+
+  advance(now: number): void {
+    this.#resumeAfter(now, () => {
+      this.#nextTick = now + TICK_MS;
+      confirm(!this.#isCancelled?.(), "The attempt was cancelled.");
+    });
+  }
+
+  remark(remark: Remark): void {
+    this.verdicts.add(remark);
+  }
+
+  /** The record of the attempt, which must have finished. */
+  attempt(): Attempt {
+    assert(this.#end !== undefined, "the attempt has finished");
+    const { reachedTest, staged, notes } = this.#cluster;
+    return { ...this.#end, reachedTest, staged, notes };
+  }
+
+  /** Handles an event, and then runs the script up to its next wait. Either can end the attempt. */
+  #resumeAfter(now: number, handleEvent: () => void): void {
+    if (this.#end !== undefined) return;
+    this.#clock.advanceTo(now);
+    try {
+      handleEvent();
+      if (this.#script.next().done !== true) return;
+      assert(this.#cluster.reachedTest, "a step that passes has called beginTest");
+      this.#finish({ outcome: "passed" });
+    } catch (error) {
+      if (!(error instanceof AttemptEnded)) throw error;
+      this.#finish(this.#excuseStalls(error));
+    }
+  }
+
+  #handle(from: CourseAddress, { parsed, packet, bytes, now }: ReceivedDatagram<Packet>): void {
+    if (++this.#datagrams > DATAGRAMS_MAX)
+      breach(
+        `The replicas sent ${DATAGRAMS_MAX} datagrams in ${durationText(now)}; the course stops a run far earlier.`,
+      );
+    switch (parsed.kind) {
+      case "hello":
+        return this.fleet.ready(from);
+      case "incorrect":
+        return breach(`${from} sent a message that breaks the protocol: ${parsed.reason}.`);
+      case "answer":
+        this.#traffic.hearLeader(from, parsed.message.leader);
+        return this.#client.receive(from, parsed.message, bytes);
+      case "peer":
+        this.#traffic.hearLeader(from, parsed.message.leader);
+        this.#traffic.hear(from, { message: parsed.message, bytes }, now);
+        return this.#network.route(from, { message: parsed.message, packet, bytes }, now);
+      default:
+        return unreachable(parsed);
+    }
+  }
+
+  #holdUntilHello({ from, to, now }: Sending): "held" {
+    const text = `was sent a message by ${from} before it had said hello; steps allow that, but the grader counts it as died`;
+    this.remark({ severity: "warning", code: "message-before-hello", replica: to, at: now, text });
+    return "held";
+  }
+
+  #excuseStalls({ outcome, message }: AttemptEnded): Pick<Attempt, "outcome" | "observed"> {
+    const { stalledMs, now } = this.#clock;
+    const dependsOnTiming = outcome === "stuck" || outcome === "not-staged";
+    if (!dependsOnTiming || stalledMs <= now * STALLED_SHARE_MAX) return { outcome, observed: message };
+    const stalls = `the runner itself was stalled for ${durationText(stalledMs)} of ${durationText(now)}`;
+    return { outcome: "not-staged", observed: `The machine was busy: ${stalls}. ${message}` };
+  }
+
+  #finish(end: Pick<Attempt, "outcome" | "observed">): void {
+    this.#end = end;
+    this.fleet.emit({ type: "finish" });
+    const { name, rule } = this.#step;
+    const at = this.#clock.now;
+    const { outcome, observed: detail } = end;
+    if (detail === undefined) return;
+    if (outcome === "not-staged") return this.#observe({ type: "annotation", at, text: `Not staged: ${detail}` });
+    this.#observe({ type: "violation", at, rule: name, detail });
+    const attempt = this.attempt();
+    if (concernsRule(attempt))
+      this.#observe({
+        type: "annotation",
+        at,
+        topic: STEP_TOPICS.advice,
+        text: `${rule} ${adviceAfter(this.#step, attempt)}`,
+      });
+  }
+}
+
+function breach(observed: string): never {
+  throw new AttemptEnded("protocol", observed);
+}

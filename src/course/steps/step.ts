@@ -1,0 +1,29 @@
+// A step of the course: one situation, staged on purpose, that tests about one rule of Raft.
+import type { Attempt, Outcome, Script } from "./attempt.ts";
+import type { Cluster } from "./cluster.ts";
+
+/** One step. Its texts are whole sentences for a student, and contain no solution code. */
+export interface Step {
+  /** Stable: commands and reports use it. */
+  readonly name: string;
+  /** The step's line in the checklist. */
+  readonly summary: string;
+  /** The rule under test, with its section of the Raft paper. */
+  readonly rule: string;
+  /** The outcomes to which a breach of the rule leads. The report of any other says that it may have another cause. */
+  readonly symptoms: readonly Outcome[];
+  /** What to write next. */
+  readonly advice: string;
+  /** The way in which the step demands more than the course's grader, if it does. */
+  readonly stricter?: string;
+  /** The playground's lesson on the rule. */
+  readonly lesson?: string;
+  /** Stages the situation on five fresh replicas. The step passes if this returns, and must have called `beginTest`. */
+  run(cluster: Cluster): Script;
+}
+
+/** The step's advice for a failure in its own situation. */
+export function adviceAfter({ symptoms, advice }: Pick<Step, "symptoms" | "advice">, { outcome }: Attempt): string {
+  if (symptoms.includes(outcome)) return advice;
+  return `A breach of this rule usually shows otherwise, so first look for another cause in the logs. For the rule itself: ${advice}`;
+}

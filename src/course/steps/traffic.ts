@@ -1,0 +1,180 @@
+// Observations of the messages between replicas that hold in every dialect.
+//
+// The course prescribes only `src`, `dst`, `leader` and `type`. That is enough to follow an election: only candidates
+// and leaders send a *round*, a message of one type to most of their peers at once. A round whose `leader` is its
+// sender comes from a leader, and any other from a candidate.
+//
+// Two habits need the `type` as well. Some candidates name themselves: their type is that of the run's first round, or
+// is named after elections. Some leaders name no one in their heartbeats: their type is learned while they are accepted.
+import { BROADCAST, type CourseAddress, type Envelope, NO_LEADER, type PeerDatagram } from "../protocol.ts";
+
+/** What one replica has sent to its peers so far, lost messages included. */
+export interface Activity {
+  messages: number;
+  /** Rounds as a candidate. A pre-vote and the vote that follows it count as one. */
+  campaigns: number;
+  /** Rounds as a leader. */
+  heartbeats: number;
+  /** Whether its last round was a leader's. A deposed leader sends no round, so this can outlast its leadership. */
+  ledLast: boolean;
+}
+
+interface Sender extends Activity {
+  campaignedAt: number;
+  /** When it last addressed each peer, by type of message, since its last round of that type. */
+  readonly addressed: Map<string, Map<CourseAddress, number>>;
+}
+
+/** A value whose way from one replica to the others is recorded. */
+interface Tracked {
+  readonly from: CourseAddress;
+  readonly value: string;
+  readonly sentTo: Set<CourseAddress>;
+}
+
+/** A random value of this length shows in the size of a message, even if that is compressed. */
+export const LARGE_VALUE_LENGTH = 4000;
+const LARGE_MESSAGE_BYTES = 3000;
+
+/** A round reaches at least this many peers within this time. */
+const ROUND_PEERS = 3;
+const ROUND_MS = 100;
+
+const ELECTION_TYPE = /vote|election|candida/i;
+
+/** The observer of one attempt's messages. */
+export class Traffic {
+  /** Whether messages have been seen to carry a put's value as plain text. */
+  showsValues = false;
+  readonly #ids: readonly CourseAddress[];
+  readonly #senders = new Map<CourseAddress, Sender>();
+  readonly #named = new Map<CourseAddress, CourseAddress>();
+  readonly #leaderTypes = new Set<string>();
+  readonly #tracked: Tracked[] = [];
+  #firstRound: { readonly type: string; readonly namesSender: boolean } | undefined;
+  /** The replicas that have led, the one that began last first. */
+  #leaders: readonly CourseAddress[] = [];
+
+  constructor(ids: readonly CourseAddress[]) {
+    this.#ids = ids;
+  }
+
+  /** Takes the `leader` field of any message, an answer to a client included. */
+  hearLeader(from: CourseAddress, leader: CourseAddress): void {
+    if (leader !== NO_LEADER) this.#named.set(from, leader);
+  }
+
+  /** Takes a message to other replicas. */
+  hear(from: CourseAddress, { message, bytes }: { message: PeerDatagram; bytes: number }, now: number): void {
+    const peers = this.#ids.filter((id) => id !== from && (message.dst === BROADCAST || message.dst === id));
+    this.#sender(from).messages += peers.length;
+    this.#findValues(from, { message, bytes, peers });
+    if (this.#completesRound(from, { message, peers }, now)) this.#countRound(from, message, now);
+  }
+
+  /** A copy of a replica's counters. */
+  of(id: CourseAddress): Activity {
+    const { messages, campaigns, heartbeats, ledLast } = this.#sender(id);
+    return { messages, campaigns, heartbeats, ledLast };
+  }
+
+  /** Starts counting. The returned function gives the sum for some replicas from this moment on. */
+  count(counter: "messages" | "campaigns" | "heartbeats"): (...ids: readonly CourseAddress[]) => number {
+    const before = new Map(this.#ids.map((id) => [id, this.#sender(id)[counter]]));
+    return (...ids) => ids.reduce((sum, id) => sum + this.#sender(id)[counter] - (before.get(id) ?? 0), 0);
+  }
+
+  /** The leader that a replica has named last, since `forgetNames`. */
+  namedBy(id: CourseAddress): CourseAddress | undefined {
+    return this.#named.get(id);
+  }
+
+  forgetNames(): void {
+    this.#named.clear();
+  }
+
+  /** The one of `among` that all of them name. */
+  agreedLeader(among: readonly CourseAddress[]): CourseAddress | undefined {
+    return among.find((leader) => among.every((id) => this.namedBy(id) === leader));
+  }
+
+  /** The one of `among` that began to lead last, and has named no other leader since. */
+  latestLeader(among: readonly CourseAddress[]): CourseAddress | undefined {
+    return this.#leaders.find(
+      (id) => among.includes(id) && this.#sender(id).ledLast && (this.namedBy(id) ?? id) === id,
+    );
+  }
+
+  /** Whether a message presents its sender as the leader. */
+  isFromLeader(from: CourseAddress, { leader, type }: Envelope): boolean {
+    const first = type === this.#firstRound?.type ? this.#firstRound : undefined;
+    if (leader !== from) return leader === NO_LEADER && first === undefined && this.#leaderTypes.has(type);
+    return this.#leaderTypes.has(type) || !(first?.namesSender || ELECTION_TYPE.test(type));
+  }
+
+  /** Returns a set that grows by each replica to which `from` sends `value`, whether or not the message arrives. */
+  track(from: CourseAddress, value: string): ReadonlySet<CourseAddress> {
+    const sentTo = new Set<CourseAddress>();
+    this.#tracked.push({ from, value, sentTo });
+    return sentTo;
+  }
+
+  #findValues(
+    from: CourseAddress,
+    { message, bytes, peers }: { message: PeerDatagram; bytes: number; peers: readonly CourseAddress[] },
+  ): void {
+    const awaited = this.#tracked.filter((one) => one.from === from && peers.some((id) => !one.sentTo.has(id)));
+    if (awaited.length === 0) return;
+    const text = JSON.stringify(message);
+    for (const { value, sentTo } of awaited) {
+      const isVisible = text.includes(value);
+      this.showsValues ||= isVisible;
+      const fitsSize = value.length >= LARGE_VALUE_LENGTH && bytes >= LARGE_MESSAGE_BYTES;
+      if (isVisible || fitsSize) for (const id of peers) sentTo.add(id);
+    }
+  }
+
+  #completesRound(
+    from: CourseAddress,
+    { message: { type, leader }, peers }: { message: Envelope; peers: readonly CourseAddress[] },
+    now: number,
+  ): boolean {
+    const { addressed } = this.#sender(from);
+    const recent = new Map([...(addressed.get(type) ?? [])].filter(([, at]) => now - at < ROUND_MS));
+    for (const id of peers) recent.set(id, now);
+    // Where all messages have one type, a follower's replies to three replicas would look like a round.
+    const followsAnother = leader !== from && leader !== NO_LEADER;
+    const isComplete = recent.size >= (followsAnother ? this.#ids.length - 1 : ROUND_PEERS);
+    if (isComplete) addressed.delete(type);
+    else addressed.set(type, recent);
+    return isComplete;
+  }
+
+  #countRound(from: CourseAddress, message: Envelope, now: number): void {
+    const sender = this.#sender(from);
+    const { type, leader } = message;
+    this.#firstRound ??= { type, namesSender: leader === from };
+    const isAccepted = this.#ids.filter((id) => this.namedBy(id) !== from).length <= 1;
+    if (isAccepted && !ELECTION_TYPE.test(type)) this.#leaderTypes.add(type);
+    const leads = this.isFromLeader(from, message);
+    if (leads) {
+      sender.heartbeats++;
+      if (!sender.ledLast) this.#leaders = [from, ...this.#leaders.filter((id) => id !== from)];
+    } else if (now - sender.campaignedAt >= ROUND_MS) {
+      sender.campaigns++;
+      sender.campaignedAt = now;
+    }
+    sender.ledLast = leads;
+  }
+
+  #sender(id: CourseAddress): Sender {
+    const sender = this.#senders.get(id) ?? newSender();
+    this.#senders.set(id, sender);
+    return sender;
+  }
+}
+
+function newSender(): Sender {
+  const campaignedAt = Number.NEGATIVE_INFINITY;
+  return { messages: 0, campaigns: 0, heartbeats: 0, ledLast: false, campaignedAt, addressed: new Map() };
+}

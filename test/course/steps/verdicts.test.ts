@@ -1,0 +1,180 @@
+// The verdicts of steps: when an attempt counts, what the client accepts, and what the reports and the trace say.
+import assert from "node:assert/strict";
+import { readFileSync } from "node:fs";
+import { test } from "node:test";
+import { courseStepsCommand } from "../../../src/cli/course/course-steps.ts";
+import { explanationLines, STEP_REPORT_FORMATS, tally } from "../../../src/course/report/index.ts";
+import { runEventOf } from "../../../src/course/runner/index.ts";
+import { confirm, type Outcome, stuck } from "../../../src/course/steps/attempt.ts";
+import { type JudgedStep, STEPS, type Step, type StepResult } from "../../../src/course/steps/index.ts";
+import { judgeAttempts } from "../../../src/course/steps/judgement.ts";
+import { awaitHellos } from "../../../src/course/steps/staging/start.ts";
+import { StepWorld } from "../../../src/course/steps/step-world.ts";
+import { MISTAKES, type MistakeKind, mistakeOf } from "../../../src/lab/explain/course/mistakes.ts";
+import { plainText, Recording, story } from "../../../src/lab/explain/index.ts";
+import { parseXml } from "../report/strict-xml.ts";
+import { planted, type Replicas, runStep, STEP_OF, stepNamed } from "./virtual-steps.ts";
+
+const page = (name: string) => readFileSync(new URL(`../../../docs/${name}.md`, import.meta.url), "utf8");
+const scripted = (run: Step["run"]): Step => ({ ...stepNamed("store"), run });
+
+function resultOf(step: Step, replicas: Replicas): JudgedStep {
+  const { verdict, shown, attempts } = runStep(step, replicas, { seed: 1 });
+  const files = { directory: "runs/x", durationMs: 1000, exception: undefined };
+  const otherAttempts = attempts.filter((one) => one !== shown).map((one) => ({ ...one, ...files }));
+  return { ...step, verdict, attempt: { ...shown, ...files }, otherAttempts, replay: "keelson course steps" };
+}
+
+const explained = (result: JudgedStep) => explanationLines(result, []).join(" ").replace(/\s+/g, " ");
+
+const unconfirmed = scripted(function* (cluster) {
+  yield* awaitHellos(cluster);
+  confirm(false, "Nothing happened.");
+});
+
+for (const [outcomes, verdict] of [
+  ["wrong", "failed"],
+  ["exited", "failed"],
+  ["stuck", undefined],
+  ["stuck passed", "passed"],
+  ["stuck not-staged stuck", "failed"],
+  ["not-staged not-staged not-staged not-staged", undefined],
+  ["not-staged not-staged not-staged not-staged stuck", "not-staged"],
+] as const) {
+  test(`attempts that end as ${outcomes}: ${verdict ?? "one more is needed"}`, () => {
+    const record = { reachedTest: true, staged: [], notes: [] };
+    const attempts = outcomes.split(" ").map((outcome) => ({ ...record, outcome: outcome as Outcome }));
+    assert.equal(judgeAttempts(attempts)?.verdict, verdict);
+  });
+}
+
+for (const [gapMs, outcome, endsAfterMs] of [
+  [10, "stuck", 1000],
+  [500, "not-staged", 10_000],
+] as const) {
+  test(`a timeout of 1 s, with the runner awake every ${gapMs} ms, ends as ${outcome}`, () => {
+    const step = scripted(function* (cluster) {
+      yield* cluster.sleep(1000);
+      stuck("No progress.");
+    });
+    const world = new StepWorld(step, { seed: "1" });
+    let now = 0;
+    for (world.advance(now); Number.isFinite(world.nextDeadline()); world.advance(now)) now += gapMs;
+    assert.deepEqual([world.attempt().outcome, now], [outcome, endsAfterMs]);
+    assert.equal(world.attempt().observed?.startsWith("The machine was busy"), outcome === "not-staged");
+  });
+}
+
+// Each word is a request to one key, sent after the previous one's answer. "ok" and "redirect" answer a put; a number
+// answers a get with the value of that put, and "-" with none.
+for (const [history, verdict] of [
+  ["ok 0", "passed"],
+  ["ok -", "failed"],
+  ["ok ok 0", "failed"],
+  ["ok redirect 0 1", "passed"],
+  ["redirect ok 0", "passed"],
+  ["ok redirect 1 0", "failed"],
+] as const) {
+  test(`the answers ${history}: ${verdict}`, () => {
+    const words = history.split(" ");
+    const step = scripted(function* (cluster) {
+      yield* awaitHellos(cluster);
+      cluster.beginTest();
+      for (const word of words) {
+        const request = word.length > 1 ? cluster.client.put("0000", { key: "K" }) : cluster.client.get("0000", "K");
+        assert.ok(yield* cluster.until(() => request.answer));
+      }
+    });
+    const judged = runStep(step, answering(words), { seed: 1 });
+    assert.equal(judged.verdict, verdict, judged.report);
+  });
+}
+
+test("a failure says what was staged, what a client saw, the rule, what to write, and that the grader is laxer", () => {
+  const text = explained(resultOf(stepNamed("older-log"), planted("paper", "compares-lengths")));
+  assert.match(text, /staged: .*campaigned first.* saw: .*the older value.* rule: .*§5\.4\.1.* next: Before you vote/);
+  assert.match(text, /caution: .*earlier step.* grader: This step is stricter/);
+});
+
+test("a failure before the situation gets no advice on the step's rule", () => {
+  const text = explained(resultOf(stepNamed("older-log"), planted("paper", "ignores-votes")));
+  assert.match(text, /did not agree on a leader.*The situation was not staged/);
+  assert.doesNotMatch(text, /rule:|next:/);
+});
+
+test("no report counts a step as passed that was not staged, or not run", () => {
+  const steps: StepResult[] = [
+    resultOf(stepNamed("hello"), planted("paper")),
+    resultOf(unconfirmed, planted("paper")),
+    resultOf(stepNamed("minority-waits"), planted("paper", "commits-on-minority")),
+    { name: "survive", summary: "", verdict: "not-run" },
+  ];
+  const { json, junit, gradescope } = STEP_REPORT_FORMATS;
+  const run = { replica: "kv", seed: "1", steps };
+  assert.equal(tally(steps), "1 of 4 steps passed, 1 failed, 1 not staged, 1 not run.");
+  assert.equal(JSON.parse(json({ ...run, steps: steps.slice(0, 1) })).passed, true);
+  assert.equal(JSON.parse(json({ ...run, steps: steps.slice(0, 2) })).passed, false);
+  const cases = parseXml(junit(run)).children[0]?.children.map(({ children }) => children[0]?.name);
+  assert.deepEqual(cases, ["system-out", "skipped", "failure", "skipped"]);
+  const tests: Record<string, unknown>[] = JSON.parse(gradescope(run)).tests;
+  const points = tests.map(({ score, max_score, status }) => `${score}/${max_score} ${status}`);
+  assert.deepEqual(points, ["1/1 passed", "0/0 undefined", "0/1 failed", "0/1 failed"]);
+});
+
+test("the trace of a failed step tells the step's own story", () => {
+  const step = stepNamed("read-old-leader");
+  const recording = new Recording();
+  const config = { name: step.name, step: step.name, replicas: 5 };
+  recording.add(runEventOf(config, { seed: "1", producer: "test" }));
+  const options = { seed: 1, observe: recording.add.bind(recording) };
+  const { shown } = runStep(step, planted("opaque", "reads-without-majority"), options);
+  const told = story(recording);
+  assert.ok(told?.toChange);
+  assert.deepEqual(
+    told.steps.map(({ text }) => plainText(text)),
+    [...shown.staged, shown.observed],
+  );
+  assert.equal(plainText(told.toChange.text), `${step.rule} ${step.advice}`);
+});
+
+test("every step but the first has a planted mistake, and the diagnosis names only steps that exist", () => {
+  assert.deepEqual(new Set(Object.values(STEP_OF)), new Set(STEPS.slice(1).map(({ name }) => name)));
+  for (const kind of Object.keys(MISTAKES))
+    mistakeOf(kind as MistakeKind)
+      .step?.split(" ")
+      .forEach(stepNamed);
+});
+
+test("the manual has every option, and every step in order, marked if it is stricter than the grader", () => {
+  const manual = page("course-steps");
+  for (const { long } of courseStepsCommand().options) assert.ok(manual.includes(`| \`${long}`), String(long));
+  const rows = [...manual.matchAll(/^\| \d+ \| `([\w-]+)`( †)? \|/gm)].map(([, name, mark]) => [
+    name,
+    mark !== undefined,
+  ]);
+  assert.deepEqual(
+    rows,
+    STEPS.map(({ name, stricter }) => [name, stricter !== undefined]),
+  );
+  for (const { lesson } of STEPS) assert.ok(lesson === undefined || page("playground").includes(`| \`${lesson}\` |`));
+});
+
+/** Replicas that answer requests with the words of a history. */
+function answering(words: readonly string[]): Replicas {
+  return () => ({
+    makeReplica: ({ id }) => {
+      const outbox: object[] = [{ src: id, dst: "FFFF", leader: "FFFF", type: "hello" }];
+      const values: unknown[] = [];
+      return {
+        start() {},
+        tick() {},
+        takeMessages: () => outbox.splice(0),
+        receive({ src, MID, type, value }) {
+          const word = words[values.push(value) - 1];
+          const answer = type === "put" ? { type: word } : { type: "ok", value: values[Number(word)] ?? "" };
+          outbox.push({ src: id, dst: src, leader: id, MID, ...answer });
+        },
+      };
+    },
+  });
+}

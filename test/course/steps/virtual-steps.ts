@@ -1,0 +1,94 @@
+// Steps in virtual time, on the test replica or on Keelson's own.
+import assert from "node:assert/strict";
+import { CourseReplica, courseSettings } from "../../../src/course/replica/index.ts";
+import { VirtualHost, type VirtualHostOptions } from "../../../src/course/runner/virtual-host.ts";
+import type { Attempt } from "../../../src/course/steps/attempt.ts";
+import { STEPS, type Step } from "../../../src/course/steps/index.ts";
+import { judgeAttempts } from "../../../src/course/steps/judgement.ts";
+import { StepWorld } from "../../../src/course/steps/step-world.ts";
+import type { TraceEvent } from "../../../src/lab/trace/index.ts";
+import { Codec, DIALECTS, type DialectName } from "../planted/dialects.ts";
+import type { Mistake, RareMistake } from "../planted/mistakes.ts";
+import { emptyDisk, PlantedReplica } from "../planted/replica.ts";
+
+/** Gives the replicas of one attempt. */
+export type Replicas = () => Omit<VirtualHostOptions, "seed">;
+
+/** The step that tests for each mistake. No step restarts a replica. */
+export const STEP_OF: Readonly<Record<Exclude<Mistake, "forgets-on-restart"> | RareMistake, string>> = {
+  "same-election-timeout": "elect",
+  "ignores-votes": "elect",
+  "sends-no-heartbeats": "heartbeat",
+  "has-no-timers": "heartbeat",
+  "needs-every-vote": "re-elect",
+  "keeps-vote-in-new-term": "re-elect",
+  "never-suspects-leader": "re-elect",
+  "never-resets-timer": "stable-leader",
+  "redirects-to-itself": "redirect",
+  "answers-after-redirect": "redirect",
+  "never-steps-down": "step-down",
+  "accepts-older-terms": "step-down",
+  "leads-with-minority": "minority-loses",
+  "keeps-first-value": "store",
+  "never-answers-puts": "store",
+  "omits-value": "store",
+  "answers-before-commit": "minority-waits",
+  "commits-on-minority": "minority-waits",
+  "needs-every-follower": "majority-suffices",
+  "only-leader-applies": "survive",
+  "votes-twice": "one-vote",
+  "votes-for-outdated-log": "shorter-log",
+  "never-backs-up": "catch-up",
+  "never-resends": "lost-messages",
+  "sends-all-entries": "long-catch-up",
+  "backs-up-slowly": "long-catch-up",
+  "never-truncates": "conflict",
+  "compares-lengths": "older-log",
+  "drops-held-requests": "held-requests",
+  "reads-before-own-commit": "read-new-leader",
+  "follower-answers-gets": "read-old-leader",
+  "reads-without-majority": "read-old-leader",
+  "commits-older-terms": "figure-8",
+};
+
+export function stepNamed(name: string): Step {
+  return STEPS.find((step) => step.name === name) ?? assert.fail(`there is no step ${name}`);
+}
+
+export function planted(dialect: DialectName, mistake?: Mistake | RareMistake): Replicas {
+  return () => {
+    const shared = { mistake, codec: new Codec(DIALECTS[dialect]), truth: { votes: [], elections: [], answers: [] } };
+    return {
+      hop: { base: 0.5, jitter: 1 },
+      makeReplica: (options) => new PlantedReplica({ ...options, ...shared, disk: emptyDisk() }),
+    };
+  };
+}
+
+/** It has pre-vote and leases, sends each entry to two followers only, and campaigns early only if a client waits. */
+export const ownReplica: Replicas = () => ({
+  tickMs: courseSettings.raft.tickMs,
+  makeReplica: (options) => new CourseReplica(options),
+});
+
+/** Runs a step with its retries. `report` describes all attempts, for a failed assertion. */
+export function runStep(
+  step: Step,
+  replicas: Replicas,
+  { seed, observe }: { seed: number; observe?: (event: TraceEvent) => void },
+) {
+  const attempts: Attempt[] = [];
+  for (;;) {
+    const options = { seed: `${seed}/${step.name}/${attempts.length}` };
+    const world = new StepWorld<string>(step, { ...options, observe, observeMessage: observe });
+    new VirtualHost(world, { ...replicas(), ...options }).drive(world);
+    attempts.push(world.attempt());
+    const judgement = judgeAttempts(attempts);
+    if (judgement === undefined) continue;
+    return {
+      ...judgement,
+      attempts,
+      report: `${step.name}; replay: KEELSON_SEED=${seed} node --test ${process.argv[1]}\n${JSON.stringify(attempts, null, 2)}`,
+    };
+  }
+}
