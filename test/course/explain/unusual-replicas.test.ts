@@ -111,6 +111,17 @@ test("a former leader that forwards a put is not leading", () => {
   assert.deepEqual(kindsOf(diagnosisOf(run)), []);
 });
 
+test("a former leader that still relays an answer is not leading, even if it names itself as a candidate", () => {
+  for (const request of [{ MID: "M001", value: "v" }, { value: "v" }]) {
+    const run = led();
+    run.ask(4, "put", { to: "0003", value: "v" });
+    const relay = { type: "relay", more: { request } };
+    run.replicate(4, "0000", OTHERS, { value: "v" }).peer(4.1, "0000", "0003", { ...relay, lost: true });
+    run.elect(5, "0000", [], { term: 2 }).peer(5.1, "0000", "0003", { ...relay, term: 2 });
+    assert.deepEqual(kindsOf(diagnosisOf(run)), []);
+  }
+});
+
 test("an append of an older term may be confirmed late, but not accepted late", () => {
   const confirm = (arrives: "before" | "after"): readonly string[] => {
     const run = led();

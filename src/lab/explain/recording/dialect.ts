@@ -2,6 +2,7 @@
 //
 // Names mislead: "vote" is the request in one replica and the answer in another. Raft's behaviour is the same in all of them.
 // Messages with the same type and fields form a shape, and each shape is classified by what its messages do:
+//   forwarding     travels between the leader and the follower that a client asked, and is no part of Raft
 //   vote request   introduces a term that no message had before
 //   vote           returns to a replica whose vote request is still open
 //   append         comes from a replica that calls itself the leader, and goes to several or carries puts
@@ -40,6 +41,9 @@ export function* learnDialect(
   const isRequest = (shape: Shape): boolean => shape.every(({ isYes }) => isYes === undefined);
   const hasPuts = (shape: Shape): boolean => shape.some(({ puts }) => puts.length > 0);
 
+  const forwarded = forwardedIn(open, operations);
+  const forwards = (shape: Shape): boolean => share(shape, (message) => forwarded.has(message)) >= 0.75;
+  classify(forwards, { kind: "other", isAnswer: false });
   const opening = openingShape(open);
   const asks = (shape: Shape): boolean => shape.some((message) => shapeOf(message) === opening) && !hasPuts(shape);
   classify(asks, { kind: "vote", isAnswer: false });
@@ -109,6 +113,27 @@ function learnTerms(peers: readonly RecordedPeerMessage[]): void {
   });
   if (name === undefined || others.length > 0) return;
   for (const message of peers) if (message.fields.has(name)) message.term = Number(message.fields.get(name));
+}
+
+/** The messages that hand a client's request from a follower to its leader, or the answer back. They show its MID or its value. */
+function forwardedIn(
+  peers: readonly RecordedPeerMessage[],
+  operations: readonly TracedOperation[],
+): ReadonlySet<RecordedPeerMessage> {
+  const askedReplicas = new Map<unknown, string>();
+  for (const { invoked, attempts } of operations) {
+    for (const { mid, to } of attempts) askedReplicas.set(mid, to).set(invoked.value, to);
+  }
+  return new Set(
+    peers.filter(({ from, to, fields }) => {
+      const leader = fields.get("leader");
+      const follower = leader === from ? to : from;
+      return (
+        (leader === from || leader === to) &&
+        [...fields.values()].some((value) => askedReplicas.get(value) === follower)
+      );
+    }),
+  );
 }
 
 /** The shape that introduces the most terms. */
