@@ -95,6 +95,14 @@ test("an unacknowledged value is uncommitted only if no majority can have it", (
   assert.deepEqual([read(["0001"]), read(OTHERS)], [["apply-before-commit"], ["apply-before-commit?"]]);
 });
 
+test("a leader that was elected again has inherited the put that it took before", () => {
+  const run = led();
+  run.ask(5, "put", { to: "0000", value: "new" });
+  run.elect(5.5, "0000", OTHERS, { term: 2 }).replicate(5.6, "0000", OTHERS, { term: 2, value: "new" });
+  run.ask(6, "get", { to: "0000" })(6.1, { returns: "new", isWrong: true });
+  assert.deepEqual(kindsOf(diagnosisOf(run, WRONG)), ["unacknowledged-put?"]);
+});
+
 test("answers to heartbeats don't confirm a put, but a message that the trace has cut may", () => {
   const acknowledged = (bytes: number): readonly string[] => {
     const run = led();

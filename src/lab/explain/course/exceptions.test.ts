@@ -55,6 +55,14 @@ main.main()
 exit status 2`,
     "panic: runtime error: index out of range [3] with length 3 (kv.go, line 12)",
   ],
+  "Go, stopped by its runtime": [
+    `fatal error: all goroutines are asleep - deadlock!
+
+goroutine 1 [chan send]:
+main.vote()
+	/home/x/kv.go:12 +0x1d`,
+    "fatal error: all goroutines are asleep - deadlock! (kv.go, line 12)",
+  ],
 } as const;
 
 for (const [name, [printed, expected]] of Object.entries(PRINTED)) {

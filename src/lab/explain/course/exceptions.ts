@@ -18,7 +18,7 @@ const PYTHON_PLACE = /^\s+File "(?:.*[/\\])?(?<file>[^"/\\]+)", line (?<line>\d+
 /** The others name the exception first, and then the innermost place: "at put (/x/kv.js:12:5)", "at Kv.put(Kv.java:12)", "/x/kv.go:12". */
 const NEXT_PLACE =
   /^\s+(?:at )?(?:(?<name>\S.*?) ?\()?(?:.*[/\\])?(?<file>[^\s()/\\]+\.\w+):(?<line>\d+)(?::\d+)?\)?(?: \+0x\w+)?$/;
-const HEADLINE = /^(?:panic: |Exception in thread |[\w.$]*(?:Error|Exception)\b)/;
+const HEADLINE = /^(?:panic: |fatal error: |Exception in thread |[\w.$]*(?:Error|Exception)\b)/;
 
 /** A replica that prints more exceptions than this is repeating itself. */
 const KEPT_MAX = 1000;

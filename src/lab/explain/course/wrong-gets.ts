@@ -99,10 +99,12 @@ function newerReason(recording: Recording, { ok: answer }: AnsweredOperation, so
   }
   const fate = ok ? `was acknowledged only afterwards, at ${seconds(ok.at)}` : "was never acknowledged";
   const proof = `${name} ${fate}. Raft allows such an answer if the put is committed, but the course does not.`;
-  if ((ok?.from ?? attempts.at(-1)?.to) === answer.from) {
+  // A leader that is elected again inherits its own puts.
+  const isInherited = (recording.inferredLane(answer.from).at(answer.at)?.event ?? 0) > lastSent(source);
+  if (ok ? ok.from === answer.from : attempts.at(-1)?.to === answer.from && !isInherited) {
     const evidence = "The same replica took or acknowledged the put, and a leader acknowledges a put when it commits.";
     return { kind: "apply-before-commit", proof, steps, evidence, candidates: ["commit-stalled"] };
   }
   const evidence = "A majority can have stored the put, so it may be committed.";
-  return { kind: "unacknowledged-put", proof, steps, evidence, candidates: ["apply-before-commit", "no-truncation"] };
+  return { kind: "unacknowledged-put", proof, steps, evidence, candidates: ["no-truncation", "apply-before-commit"] };
 }
