@@ -25,34 +25,46 @@ test("the stall that cost more requests comes first, with the whole outage", () 
   assert.deepEqual(kindsOf(stall({ leaderless: 9, uncommitted: 4 })), ["no-election?", "commit-stalled?"]);
 });
 
-test("a leader that goes back by one entry per heartbeat is slow, and one that never does is stuck", () => {
-  const refuse = (step: number): readonly string[] => {
+test("a leader that goes back by one entry per heartbeat, or never, is sent to the steps that tell the two apart", () => {
+  const refuse = (step: number): string => {
     const run = led();
     run.ask(5, "put", { to: "0000", value: "v" });
     for (let beat = 0; beat < 40; beat++) {
       run.peer(5 + beat / 10, "0000", "0003", { more: { prevLogIndex: 50 - beat * step } });
       run.peer(5 + beat / 10, "0003", "0000", { type: "appended", leader: "0000", more: { success: false } });
     }
-    return kindsOf(diagnosisOf(run, STALLED));
+    return diagnosisOf(run, STALLED).causes[0]?.guess?.check ?? "";
   };
-  assert.deepEqual([refuse(1), refuse(0)], [["slow-repair?"], ["no-backtracking?"]]);
+  for (const step of [1, 0]) assert.match(refuse(step), /steps catch-up long-catch-up/);
 });
 
-test("two candidates that ask together split the vote", () => {
+test("a storm of appends points to the steps that repair a log", () => {
+  const run = led()
+    .replicate(4, "0000", OTHERS)
+    .event({ type: "annotation", at: 4, topic: "packet-storm", text: "storm" });
+  assert.match(diagnosisOf(run, STALLED).causes[0]?.text ?? "", /steps catch-up.*steps conflict/s);
+});
+
+test("two candidates that ask together split the vote, in spite of short delays of the runner", () => {
   const run = new Run();
   run.ask(0.5, "put", { to: "0000", value: "v" });
-  for (let term = 1; term <= 6; term++)
+  for (let term = 1; term <= 6; term++) {
+    run.event({ type: "annotation", at: term, text: "late", lateness: { totalMs: 150, longestMs: 50 } });
     run.elect(term, "0000", ["0002"], { term }).elect(term + 0.0015, "0001", [], { term });
+  }
   const diagnosis = diagnosisOf(run, STALLED);
+  assert.equal(diagnosis.busyMachine?.totalMs, 900);
   assert.deepEqual(kindsOf(diagnosis), ["fixed-timeout?"]);
-  assert.match(diagnosis.causes[0]?.proof ?? "", /In 6 of 6 terms the vote was split: .* within 2 ms\./);
+  assert.match(diagnosis.causes[0]?.proof ?? "", /In 6 of 6 terms, .* within 2 ms /);
   assert.match(diagnosis.causes[0]?.guess?.check ?? "", /steps elect/);
 });
 
-test("a passed run that lost points to a cut-off leader gets advice", () => {
+test("a cut-off leader may hold a request until the cluster serves again, and after that even a passed run gets advice", () => {
   const run = led().event({ type: "partition", at: 4, groups: [["0000"], OTHERS] });
   run.ask(5, "put", { to: "0000", value: "v" });
-  run.event({ type: "heal", at: 8 });
+  run.event({ type: "heal", at: 7 });
+  assert.deepEqual(kindsOf(diagnosisOf(run, STALLED)), ["unknown"]);
+  storedPut(run, 9, { value: "later" });
   const diagnosis = diagnose(
     recorded(run.events, { passed: true, failed: [], scores: [{ metric: "failures", tier: "none" }] }),
   );
@@ -93,17 +105,16 @@ test("replicas that only a datagram wakes are suspected of waiting without a tim
   assert.deepEqual([isSuspected(5.001), isSuspected(5.3)], [true, false]);
 });
 
-/** An early message, and an election every second for 20 s, during the first `seconds` of which the runner is late. */
-function churning({ seconds, ...lateness }: Readonly<Record<"seconds" | "totalMs" | "longestMs", number>>): Run {
-  const run = new Run().event({
-    type: "annotation",
-    at: 0,
-    replica: "0001",
-    topic: "message-before-hello",
-    text: "early",
-  });
+/** A message before a hello, and an election every second for 20 s, during the first `seconds` of which the runner is late. */
+function churning(
+  { seconds, ...lateness }: Readonly<Record<"seconds" | "totalMs" | "longestMs", number>>,
+  earlyAt = 3,
+): Run {
+  const run = new Run();
   for (let term = 1; term <= 20; term++) {
     const leader = REPLICAS[term % 5] ?? "";
+    if (term === earlyAt)
+      run.event({ type: "annotation", at: term, replica: "0001", topic: "message-before-hello", text: "early" });
     if (term <= seconds) run.event({ type: "annotation", at: term, text: "late", lateness });
     run.elect(
       term,
@@ -123,9 +134,21 @@ test("a single short stall does not make the machine busy", () => {
   assert.match(causes[1]?.advice?.text ?? "", /send nothing else for 2 s/);
 });
 
+test("a busy machine does not excuse what its delays are too short or too few for", () => {
+  for (const lateness of [
+    { seconds: 20, totalMs: 100, longestMs: 50 },
+    { seconds: 2, totalMs: 600, longestMs: 600 },
+  ]) {
+    const { busyMachine, causes } = diagnosisOf(churning(lateness, 1), STALLED);
+    assert.ok(busyMachine);
+    assert.match(causes[0]?.text ?? "", /steps heartbeat/);
+    assert.match(causes[1]?.advice?.text ?? "", /send nothing else for 2 s/);
+  }
+});
+
 for (const [load, lateness] of Object.entries({
-  "long stalls": { seconds: 2, totalMs: 200, longestMs: 200 },
-  "steady load": { seconds: 20, totalMs: 100, longestMs: 8 },
+  "long stalls": { seconds: 12, totalMs: 600, longestMs: 600 },
+  "steady load": { seconds: 20, totalMs: 400, longestMs: 30 },
 })) {
   test(`under ${load} the facts stay, without advice about timing`, () => {
     const { busyMachine, causes } = diagnosisOf(churning(lateness), STALLED);

@@ -1,6 +1,9 @@
-// The judgement of whether the machine was too busy for a run's timing to say anything about the replica.
+// The judgement of whether the machine was busy during a run, and of what its load can explain.
 import type { Recording } from "../recording/recording.ts";
 import { durationText } from "../text/words.ts";
+
+/** In ms. */
+export type Period = Readonly<Record<"from" | "to", number>>;
 
 /** The runner's lateness in a run that it may have disturbed. */
 export interface BusyMachine {
@@ -19,19 +22,42 @@ const LONG_STALLS_MS = 300;
 const STEADY_SHARE = 0.05;
 const STARTUP_MS = 750;
 
+/** Short delays disturb the replicas' timers only when they add up to this share of the time. */
+const DISTURBING_SHARE = 0.25;
+
+/** The runner records a delay up to this long after it. */
+const RECORDED_MS = 1000;
+
 /** Undefined if the runner kept time, or if the trace doesn't record its lateness. */
-export function busyMachineOf({ events, endedAt }: Recording): BusyMachine | undefined {
-  const stalls = events.flatMap((event) =>
-    event.type === "annotation" && event.replica === undefined ? (event.lateness ?? []) : [],
-  );
+export function busyMachineOf(recording: Recording): BusyMachine | undefined {
+  const { endedAt } = recording;
+  const stalls = latenessIn(recording, { from: 0, to: Infinity });
   const totalMs = stalls.reduce((sum, stall) => sum + stall.totalMs, 0);
   const longestMs = stalls.reduce((longest, stall) => Math.max(longest, stall.longestMs), 0);
   const stalledMs = stalls.reduce((sum, stall) => sum + (stall.longestMs < LONG_STALL_MS ? 0 : stall.longestMs), 0);
   if (stalledMs < LONG_STALLS_MS && totalMs < Math.max(STARTUP_MS, STEADY_SHARE * endedAt)) return undefined;
   const text = [
     `The machine was busy: the runner was held up for ${durationText(totalMs)} of ${durationText(endedAt)}, and for up to ${durationText(longestMs)} at a time.`,
-    "Load can cause elections, slow answers and messages before a hello, so this run gets no advice about timing.",
+    "Load can cause elections, slow answers and messages before a hello. What these delays can explain gets no advice.",
     "Repeat it with less load, or run “keelson course steps”. Parallel runs and replicas that poll in a loop add load.",
   ].join("\n");
   return { totalMs, longestMs, text };
+}
+
+/** Whether the runner's delays can explain a period of silence or disorder: by one stall of half its length, or by their sum. */
+export function canLoadExplain(recording: Recording, { from, to }: Period): boolean {
+  const stalls = latenessIn(recording, { from: from - LONG_STALL_MS, to: to + RECORDED_MS });
+  const totalMs = stalls.reduce((sum, stall) => sum + stall.totalMs, 0);
+  return (
+    stalls.some(({ longestMs }) => longestMs >= Math.max(LONG_STALL_MS, (to - from) / 2)) ||
+    totalMs >= DISTURBING_SHARE * (to - from + RECORDED_MS)
+  );
+}
+
+function latenessIn({ events }: Recording, { from, to }: Period): readonly Omit<BusyMachine, "text">[] {
+  return events
+    .filter((event) => event.type === "annotation")
+    .flatMap(({ at, replica, lateness }) =>
+      lateness && replica === undefined && at >= from && at <= to ? lateness : [],
+    );
 }

@@ -19,8 +19,10 @@ export interface RuleFinding {
   readonly candidates?: readonly MistakeKind[];
   /** The replicas whose log shows it; all, if absent. */
   readonly replicas?: readonly string[];
-  /** Advice about timing, for a kind that is no mistake of the catalogue. */
-  readonly timingAdvice?: string | undefined;
+  /** For a kind that is no mistake of the catalogue. */
+  readonly advice?: string | undefined;
+  /** A busy machine can have produced these facts with a correct replica. */
+  readonly mayBeLoad?: boolean;
 }
 
 /** A request that never got an `ok`, and its last attempt. */
@@ -68,13 +70,13 @@ export function causeOf(recording: Recording, finding: RuleFinding): Cause {
   const known = isMistake(kind) ? mistakeOf(kind) : undefined;
   const guess = isMistake(kind) && evidence !== undefined ? { ...suspicionOf(recording, kind), evidence } : undefined;
   const candidates = (finding.candidates ?? []).map((each) => ({ kind: each, ...suspicionOf(recording, each) }));
-  const [, text, section] = /^(.*?)(?: \(([^()]+)\))?\.$/.exec(known?.advice ?? finding.timingAdvice ?? "") ?? [];
+  const [, text, section] = /^(.*?)(?: \(([^()]+)\))?\.$/.exec(known?.advice ?? finding.advice ?? "") ?? [];
   const advice = text === undefined ? undefined : { text: `${text}.`, ...(section && { rule: `Raft ${section}` }) };
   const [other, change] = guess ? ["Also possible", "If the guess is right"] : ["Possible", "To change"];
   const lines = [
     `${title}. ${proof}`,
     guess && `Guess: ${guess.mistake}. ${guess.evidence} To check, ${guess.check}.`,
-    kind === "unknown" && "The messages don't show why.",
+    kind === "unknown" && candidates.length > 0 && "The messages don't show why.",
     ...candidates.map(({ mistake, check }) => `${other}: ${mistake}. To check, ${check}.`),
     advice && `${change}: ${advice.text}${advice.rule ? ` (${advice.rule})` : ""}`,
   ];

@@ -8,8 +8,8 @@ import { doubleVote, minorityLeader, noStepDown, olderTerm, outdatedLeader, twoL
 import { causesOfStep } from "./failed-step.ts";
 import { causeOf, distinct, type RankedFinding, type RuleFinding } from "./finding.ts";
 import { type LeadershipSpan, leadershipsOf } from "./leadership.ts";
-import { type CauseKind, isMistake, mistakeOf } from "./mistakes.ts";
-import { crashes, earlyMessage, messageCount, protocolViolations } from "./processes.ts";
+import { isMistake } from "./mistakes.ts";
+import { crashes, earlyMessage, isStorm, messageCount, protocolViolations } from "./processes.ts";
 import { earlyAnswers, noReplication } from "./replication.ts";
 import { lacksProgress, rankStalls, stallsOf } from "./stalls.ts";
 import { blockingReceive, needlessElections } from "./timers.ts";
@@ -32,65 +32,90 @@ export function diagnose(recording: Recording): Diagnosis {
 }
 
 export function* diagnosing(recording: Recording): Steps<Diagnosis> {
-  const { eventCount, verdict: recorded, violations } = recording;
+  const { eventCount } = recording;
   const known = diagnoses.get(recording);
   if (known?.eventCount === eventCount) return known.diagnosis;
   yield* recording.completing();
-  const failures = recorded
-    ? recorded.failed.map(
-        ({ name, detail }) => `Failed the check “${name}”: ${detail.split("\n")[0]?.replace(/\.$/, "")}.`,
-      )
-    : violations.slice(0, 1).map(({ violation }) => `Broke the rule “${violation.rule}”: ${violation.detail}.`);
-  const verdict = recorded?.passed ? "passed" : recorded || failures.length > 0 ? "failed" : "not recorded";
-  const found = recording.isOfCourse && !recording.isOfStep ? yield* findingsOf(recording, verdict) : [];
-  // A step allows for the runner's stalls by itself.
-  const busyMachine = recording.isOfStep ? undefined : busyMachineOf(recording);
-  const fair = busyMachine
-    ? found.filter((one) => verdict !== "passed" || !isAboutTiming(one)).map(withoutTiming)
-    : found;
-  const findings = verdict === "passed" ? fair.map(withoutGuess) : fair;
-  const diagnosis = {
-    verdict,
-    ...(busyMachine && { busyMachine }),
-    failures,
-    causes: recording.isOfStep ? causesOfStep(recording) : findings.map((finding) => causeOf(recording, finding)),
-  } as const;
+  const failures = failuresOf(recording);
+  const verdict = verdictOf(recording);
+  // A step knows its own cause, and allows for the runner's stalls.
+  const explanation = recording.isOfStep ? { causes: causesOfStep(recording) } : yield* explainRun(recording);
+  const diagnosis = { verdict, failures, ...explanation };
   diagnoses.set(recording, { eventCount, diagnosis });
   return diagnosis;
 }
 
+function verdictOf({ verdict, violations }: Recording): Diagnosis["verdict"] {
+  if (verdict !== undefined) return verdict.passed ? "passed" : "failed";
+  return violations.length > 0 ? "failed" : "not recorded";
+}
+
+function failuresOf({ verdict, violations }: Recording): readonly string[] {
+  if (verdict === undefined) {
+    return violations.slice(0, 1).map(({ violation }) => `Broke the rule “${violation.rule}”: ${violation.detail}.`);
+  }
+  return verdict.failed.map(
+    ({ name, detail }) => `Failed the check “${name}”: ${detail.split("\n")[0]?.replace(/\.$/, "")}.`,
+  );
+}
+
+/** A passed run gets no guesses. What a busy machine can explain is left out of a passed run, and is not blamed in a failed one. */
+function* explainRun(recording: Recording): Steps<Pick<Diagnosis, "busyMachine" | "causes">> {
+  const busyMachine = busyMachineOf(recording);
+  const isExcused = ({ mayBeLoad = false }: RuleFinding): boolean => mayBeLoad && busyMachine !== undefined;
+  const found = recording.isOfCourse ? yield* findingsOf(recording) : [];
+  const findings = recording.verdict?.passed
+    ? found.filter((finding) => !isExcused(finding)).map(withoutGuess)
+    : found.map((finding) => (isExcused(finding) ? withoutBlame(finding) : finding));
+  return { ...(busyMachine && { busyMachine }), causes: findings.map((finding) => causeOf(recording, finding)) };
+}
+
 /** Crashes and protocol violations, then the causes of wrong and missing answers by their number, then what else the trace shows. */
-function* findingsOf(recording: Recording, verdict: Diagnosis["verdict"]): Steps<readonly RuleFinding[]> {
+function* findingsOf(recording: Recording): Steps<readonly RuleFinding[]> {
   const leaderships = leadershipsOf(recording);
   const election = minorityLeader(recording, leaderships) ?? doubleVote(recording) ?? twoLeaders(leaderships);
   yield;
   const unsafe =
     election ?? noReplication(recording) ?? earlyAnswers(recording) ?? outdatedLeader(recording, leaderships);
-  const latent = [unsafe, olderTerm(recording), noStepDown(recording, leaderships)];
-  const timers = [blockingReceive(recording), needlessElections(recording, leaderships, CONSTANT_ELECTIONS)];
-  const early = earlyMessage(recording);
-  yield;
-  if (verdict === "passed") return distinct([...latent, ...lostTiers(recording), ...timers, early]);
-  const rules = recording.violations.map(({ violation }) => violation.rule);
-  const direct = [
-    ...crashes(recording),
-    ...protocolViolations(recording),
-    ...(early && rules.includes("message-before-hello") ? [early] : []),
+  const brokenRules = [unsafe, olderTerm(recording), noStepDown(recording, leaderships)];
+  const remarks = [
+    blockingReceive(recording),
+    needlessElections(recording, leaderships, CONSTANT_ELECTIONS),
+    earlyMessage(recording),
   ];
+  yield;
+  if (recording.verdict?.passed) return distinct([...brokenRules, ...lostTiers(recording), ...remarks]);
+
+  const offences = offencesOf(recording);
   const wrong = wrongAnswers(recording, leaderships, unsafe);
   yield;
+  const missing = missingAnswers(recording, leaderships, offences);
+  const ranked = [...wrong, ...missing].toSorted((one, other) => other.failedRequests - one.failedRequests);
   const storm = isStorm(recording) ? messageCount(recording) : undefined;
-  const isStalled = (storm || lacksProgress(recording)) && !rules.some((rule) => SPOILING.includes(rule));
-  // After a crash or a storm, a stall that suggests no mistake is only a consequence.
-  const stalls = (isStalled ? stallsOf(recording, leaderships) : []).filter(
-    ({ kind, candidates }) => (direct.length === 0 && !storm) || kind !== "unknown" || candidates !== undefined,
-  );
-  const ranked = [...wrong, ...stalls].toSorted((one, other) => other.failedRequests - one.failedRequests);
-  const proven = latent.filter((finding) => finding?.evidence === undefined);
-  const findings = [...direct, ...distinct([...ranked, storm, ...proven])];
-  if (findings.length === 0 && verdict === "failed") findings.push(unsafe ?? unexplained(recording));
+  const proven = brokenRules.filter((finding) => finding?.evidence === undefined);
+  const findings = [...offences, ...distinct([...ranked, storm, ...proven])];
+  if (findings.length === 0 && verdictOf(recording) === "failed") findings.push(unsafe ?? unexplained(recording));
   const isNew = ({ title }: RuleFinding): boolean => findings.every((finding) => finding.title !== title);
-  return [...findings, ...distinct([...timers, early]).filter(isNew)];
+  return [...findings, ...distinct(remarks).filter(isNew)];
+}
+
+/** Crashes and protocol violations, each of which fails a run by itself. */
+function offencesOf(recording: Recording): readonly RuleFinding[] {
+  const early = hasBroken(recording, ["message-before-hello"]) ? earlyMessage(recording) : undefined;
+  return [...crashes(recording), ...protocolViolations(recording), ...(early ? [early] : [])];
+}
+
+/** The causes of missing answers. After an offence or a storm, a stall that suggests no mistake is only a consequence. */
+function missingAnswers(
+  recording: Recording,
+  leaderships: readonly LeadershipSpan[],
+  offences: readonly RuleFinding[],
+): readonly RankedFinding[] {
+  const hasStorm = isStorm(recording);
+  if (hasBroken(recording, SPOILING) || !(hasStorm || lacksProgress(recording))) return [];
+  const stalls = stallsOf(recording, leaderships);
+  if (offences.length === 0 && !hasStorm) return stalls;
+  return stalls.filter(({ kind, candidates }) => kind !== "unknown" || candidates !== undefined);
 }
 
 /** The cause of the wrong gets. A broken rule of safety stands in where the gets themselves show too little. */
@@ -106,8 +131,8 @@ function wrongAnswers(
   return [{ ...cause, failedRequests: read.failedRequests }];
 }
 
-function isStorm({ events }: Recording): boolean {
-  return events.some((event) => event.type === "annotation" && event.topic === "packet-storm");
+function hasBroken({ violations }: Recording, rules: readonly string[]): boolean {
+  return violations.some(({ violation }) => rules.includes(violation.rule));
 }
 
 /** The facts behind the metrics in which a passed run missed full credit. Second answers have a warning of the runner. */
@@ -126,20 +151,9 @@ function withoutGuess({ evidence, kind, candidates = [], ...facts }: RuleFinding
   return { ...facts, kind: "unknown", candidates: [kind, ...candidates] };
 }
 
-function isTiming(kind: CauseKind): boolean {
-  return isMistake(kind) && mistakeOf(kind).isTiming === true;
-}
-
-function isAboutTiming({ kind, candidates = [], timingAdvice }: RuleFinding): boolean {
-  const isOnlySuspect = kind === "unknown" && candidates.length > 0 && candidates.every(isTiming);
-  return isTiming(kind) || isOnlySuspect || timingAdvice !== undefined;
-}
-
-/** Removes the blame and the advice that rest on timing, for a run on a busy machine. The facts stay. */
-function withoutTiming(finding: RuleFinding): RuleFinding {
-  const { kind, candidates = [] } = finding;
-  if (!isAboutTiming(finding)) return { ...finding, candidates: candidates.filter((each) => !isTiming(each)) };
-  return { ...finding, kind: isMistake(kind) ? "unknown" : kind, candidates: [], timingAdvice: undefined };
+/** Leaves only the facts of a finding. */
+function withoutBlame({ kind, ...facts }: RuleFinding): RuleFinding {
+  return { ...facts, kind: isMistake(kind) ? "unknown" : kind, candidates: [], advice: undefined };
 }
 
 function unexplained(recording: Recording): RuleFinding {

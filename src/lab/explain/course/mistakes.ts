@@ -9,8 +9,6 @@ export interface Mistake {
   readonly check: string;
   /** Ends with the Raft paper's section, if there is one. */
   readonly advice: string;
-  /** A busy machine can produce the same symptoms. */
-  readonly isTiming?: true;
 }
 
 export const MISTAKES = {
@@ -82,7 +80,7 @@ export const MISTAKES = {
     advice: "Apply every committed entry once, in log order, and read the key that the get names (§5.3).",
   },
   "unacknowledged-put": {
-    mistake: "a leader applies a put that it inherited, and does not acknowledge it",
+    mistake: "a leader applies a put of an earlier term, and does not acknowledge it",
     check: "print the MID of each entry that a leader applies, and of each ok",
     advice: "Keep the client and the MID in each entry, and acknowledge every put that you apply as the leader.",
   },
@@ -101,28 +99,24 @@ export const MISTAKES = {
     step: "stable-leader",
     check: "when an election starts, print the time since the last append: it is less than the timeout",
     advice: "Reset the election timer at every append or heartbeat of the current leader (§5.2).",
-    isTiming: true,
   },
   "timeout-too-short": {
     mistake: "the election timeout is too short for the interval between the leader's messages",
     step: "stable-leader",
     check: "compare the shortest election timeout with the heartbeat interval",
     advice: "Make the shortest election timeout several times as long as the heartbeat interval (§5.6).",
-    isTiming: true,
   },
   "fixed-timeout": {
     mistake: "replicas use the same election timeout, or nearly so",
     step: "re-elect",
     check: "print each election timeout: they must differ",
     advice: "Draw a new random timeout for each election, from a range much wider than a round trip (§5.2).",
-    isTiming: true,
   },
   "no-heartbeats": {
     mistake: "an idle leader sends no heartbeats",
     step: "heartbeat",
     check: "print each heartbeat, and check that waiting for a datagram has a timeout",
     advice: "Send every follower an append several times per election timeout, even without new entries (§5.2).",
-    isTiming: true,
   },
   "blocking-receive": {
     mistake: "the replica waits for a datagram without a timeout, so its timers fire only when a message arrives",
@@ -136,7 +130,6 @@ export const MISTAKES = {
     check: "print each timeout: waiting for a datagram must not block it, and a refused vote must not postpone it",
     advice:
       "Start an election when no leader was heard for an election timeout, and another if it has no winner (§5.2).",
-    isTiming: true,
   },
   "votes-not-counted": {
     mistake: "the candidate does not recognize the votes, or waits for more than a majority",
@@ -164,16 +157,11 @@ export const MISTAKES = {
     advice: "Reject every message whose term is lower than the current one (§5.1).",
   },
   "no-backtracking": {
-    mistake: "the leader does not go back in its log after a refusal",
-    step: "catch-up",
-    check: "print the follower's next index at every refusal: it must fall",
-    advice: "After a refusal, lower the follower's next index and send the entries from there (§5.3).",
-  },
-  "slow-repair": {
-    mistake: "the leader repairs a follower's log too slowly",
-    step: "long-catch-up",
-    check: "print the follower's next index at every append",
-    advice: "Retry immediately after a refusal, go back by many entries at a time, and send many in one append (§5.3).",
+    mistake: "the leader repairs a follower's log too slowly, or not at all",
+    step: "catch-up long-catch-up",
+    check: "print the follower's next index at every refusal: it must fall quickly",
+    advice:
+      "After a refusal, lower the follower's next index, and immediately send the entries from there, many in one append (§5.3).",
   },
   "no-truncation": {
     mistake: "a follower keeps entries that conflict with the leader's",
@@ -225,7 +213,6 @@ export const MISTAKES = {
     mistake: "the replicas send more messages than the config allows",
     check: "count the messages by type with keelson trace stats",
     advice: "Send heartbeats less often, and several entries in one append.",
-    isTiming: true,
   },
 } as const satisfies Record<string, Mistake>;
 

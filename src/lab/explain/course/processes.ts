@@ -2,6 +2,7 @@
 import { ATTEMPTS_MAX } from "../recording/operations.ts";
 import type { Recording } from "../recording/recording.ts";
 import { listText, seconds } from "../text/words.ts";
+import { canLoadExplain } from "./busy-machine.ts";
 import { Exceptions, type PrintedException } from "./exceptions.ts";
 import { mostCommon, type RuleFinding, type StallFinding } from "./finding.ts";
 import { isRunning } from "./leadership.ts";
@@ -10,6 +11,9 @@ const TOO_LONG = /message too long|EMSGSIZE|message too large/i;
 const BAD_JSON = /JSON|unterminated string|unexpected end/i;
 
 const EARLY = "message-before-hello";
+
+/** Replicas should send nothing but their hello for this long. */
+const QUIET_START_MS = 2000;
 
 /** The smallest receive buffer in common use. */
 const BUFFER_BYTES = 1024;
@@ -126,20 +130,36 @@ export function earlyMessage({ events }: Recording): RuleFinding | undefined {
     title: `The rule “${EARLY}” was broken`,
     proof: text,
     steps: [{ event: place + 1, name: "Rule broken", text, isBroken: true }],
-    timingAdvice:
-      "Say hello as soon as the replica starts, and send nothing else for 2 s, because others may start later.",
+    mayBeLoad: remark.at >= QUIET_START_MS,
+    advice: "Say hello as soon as the replica starts, and send nothing else for 2 s, because others may start later.",
   };
 }
 
+/** Whether the run was stopped at its limit of messages. */
+export function isStorm({ events }: Recording): boolean {
+  return events.some((event) => event.type === "annotation" && event.topic === "packet-storm");
+}
+
 /** The most frequent type of message between replicas. */
-export function messageCount({ peers }: Recording): RuleFinding | undefined {
+export function messageCount(recording: Recording): RuleFinding | undefined {
+  const { peers, endedAt } = recording;
   const most = mostCommon(peers, ({ type }) => type);
   const example = most[most.length >> 1];
   if (example === undefined) return undefined;
   const text = `${most.length} of them had the type “${example.type}”.`;
   const steps = [{ event: example.event, name: "Messages", text }];
   const title = `The replicas sent ${peers.length} messages to each other`;
-  return { kind: "too-many-messages", title, proof: text, steps };
+  const mayBeLoad = canLoadExplain(recording, { from: 0, to: endedAt });
+  // A repair that never succeeds exchanges appends and refusals at full speed.
+  const isAppendStorm = isStorm(recording) && example.kind === "append";
+  return {
+    kind: "too-many-messages",
+    title,
+    proof: text,
+    steps,
+    mayBeLoad,
+    candidates: isAppendStorm ? ["no-backtracking", "no-truncation"] : [],
+  };
 }
 
 function exceptionsOf(recording: Recording): Exceptions {

@@ -3,6 +3,7 @@ import { isAppend, isVoteRequest, type RecordedPeerMessage } from "../recording/
 import { majoritySize } from "../recording/reach.ts";
 import type { Recording } from "../recording/recording.ts";
 import { count, durationText, listText, seconds } from "../text/words.ts";
+import { canLoadExplain, type Period } from "./busy-machine.ts";
 import { lacks } from "./elections.ts";
 import type { RuleFinding, StallFinding } from "./finding.ts";
 import {
@@ -47,6 +48,9 @@ export function needlessElections(
   });
   const typical = needless.toSorted((one, other) => one.silenceMs - other.silenceMs)[needless.length >> 1];
   if (typical === undefined || needless.length < min) return undefined;
+  const excused = needless.filter((each) =>
+    canLoadExplain(recording, { from: each.last.arrivedAt, to: each.campaign.at }),
+  );
   const { campaign, last, silenceMs } = typical;
   const text = `${campaign.from} asked for votes at ${seconds(campaign.at)}, ${durationText(silenceMs)} after an append of ${last.from} had reached it.`;
   return {
@@ -59,6 +63,7 @@ export function needlessElections(
     ],
     replicas: [campaign.from, last.from],
     candidates: ["timer-not-reset", "timeout-too-short", "no-heartbeats"],
+    mayBeLoad: excused.length * 2 >= needless.length,
     explains: ({ last: { at } }) => needless.some((each) => Math.abs(each.campaign.at - at) < DISRUPTED_MS),
   };
 }
@@ -117,8 +122,6 @@ export function blockingReceive(recording: Recording): RuleFinding | undefined {
 const LEADERLESS_MS = 3000;
 const SAMPLE_MS = 50;
 
-type Period = Readonly<Record<"from" | "to", number>>;
-
 /** The long times without a leader in which clients asked and a majority was connected. */
 export function leaderlessPeriods(recording: Recording): readonly StallFinding[] {
   const ends = new Map<number, number>();
@@ -132,7 +135,11 @@ export function leaderlessPeriods(recording: Recording): readonly StallFinding[]
   return [...ends]
     .map(([from, to]) => ({ from, to }))
     .filter((period) => period.to - period.from >= LEADERLESS_MS && !puts.some(({ ok }) => isWithin(period, ok)))
-    .map((period) => ({ ...leaderless(recording, period), explains: ({ last }) => isWithin(period, last) }));
+    .map((period) => ({
+      ...leaderless(recording, period),
+      mayBeLoad: canLoadExplain(recording, period),
+      explains: ({ last }) => isWithin(period, last),
+    }));
 }
 
 function isWithin({ from, to }: Period, { at }: { readonly at: number }): boolean {
@@ -151,7 +158,7 @@ function leaderless(recording: Recording, period: Period): RuleFinding {
     one.kind === "other" || one.kind === "pre-vote" || (isVoteRequest(one) && one.term === undefined);
   if (recording.peers.some((one) => isWithin(period, one) && mayCampaign(one)))
     return { kind: "unknown", title, proof, steps, candidates: ["votes-not-counted", "votes-withheld"] };
-  const evidence = `The majority asked for votes in ${campaigns.length === 0 ? "no" : "only one"} new term in that time.`;
+  const evidence = `They started ${campaigns.length === 0 ? "no" : "only one"} election in that time.`;
   return { kind: "no-election", title, proof, steps, evidence, candidates: ["blocking-receive"] };
 }
 
@@ -191,7 +198,7 @@ function failedCampaigns(
     recording.peers.some(({ kind, isYes }) => kind === "vote" && isYes === true);
   const ofTerms = `of ${count(terms.length, "term")}`;
   if (closeMs.length * 2 >= terms.length && !isGranted) {
-    const proof = `${found.proof} In ${closeMs.length} ${ofTerms} the vote was split: two or more candidates asked within ${durationText(Math.floor(Math.max(...closeMs)) + 1)}.`;
+    const proof = `${found.proof} In ${closeMs.length} ${ofTerms}, two or more candidates asked within ${durationText(Math.floor(Math.max(...closeMs)) + 1)} of each other, which can split the vote.`;
     const evidence = "Random timeouts from a wide range rarely expire together.";
     return { ...found, proof, kind: "fixed-timeout", evidence, candidates: ["votes-withheld", "votes-not-counted"] };
   }

@@ -1,8 +1,7 @@
 // Requests that were never answered, grouped by the state of the replica that got them.
 import type { LaneSpan } from "../recording/lanes.ts";
-import { numberIn } from "../recording/message-meaning.ts";
 import { ATTEMPTS_MAX } from "../recording/operations.ts";
-import { isAppend, mayCarry, type RecordedPeerMessage } from "../recording/peer-messages.ts";
+import { mayCarry } from "../recording/peer-messages.ts";
 import { majoritySize } from "../recording/reach.ts";
 import type { Recording } from "../recording/recording.ts";
 import { count, listText, seconds } from "../text/words.ts";
@@ -90,28 +89,32 @@ function awayFromLeader(recording: Recording, { request, last }: Unanswered): Ci
   if (!isRunning(recording, replica, at) || !isRunning(recording, replica, later)) {
     return unknown("went to a replica that was down or paused within a second");
   }
-  const kind = "requests-dropped";
+  // A correct replica holds a request for as long as the cluster cannot serve it.
+  const held = (words: string): Circumstance =>
+    hasRecovered(recording, at)
+      ? { kind: "requests-dropped", words }
+      : { ...unknown(words), candidates: ["requests-dropped"] };
   if (!hasMajority(recording, replica, at) || !hasMajority(recording, replica, later)) {
     const canOthersServe = recording.replicas.some((other) => hasMajority(recording, other, later));
     if (!canOthersServe) return unknown("were last sent when no majority remained connected");
-    return { kind, words: "went to a replica that could not reach a majority" };
+    return held("went to a replica that could not reach a majority");
   }
   const span = recording.inferredLane(replica).at(at);
-  if (span?.role !== "leader") {
-    const words = "went to a replica that did not appear to lead";
-    const wasLed = recording.operations.all.some(({ ok }) => ok && ok.at > later && ok.from !== replica);
-    return wasLed ? { kind, words } : { kind, words, evidence: "It sent neither a redirect nor a fail for them." };
-  }
+  if (span?.role !== "leader") return held("went to a replica that did not appear to lead");
   const isLasting = span.to > later && leaderAt(recording, at) === replica && leaderAt(recording, later) === replica;
-  return isLasting ? undefined : { kind, words: "went to a replica that did not stay the latest leader for a second" };
+  return isLasting ? undefined : held("went to a replica that did not stay the latest leader for a second");
+}
+
+/** Whether a put that began after a time was acknowledged promptly. */
+function hasRecovered(recording: Recording, at: number): boolean {
+  return answered(recording, "put").some(({ invoked, ok }) => invoked.at > at && ok.at < invoked.at + ENOUGH_MS);
 }
 
 /** How far a put got. The evidence is about that one put. */
 function putAtLeader(recording: Recording, { request, last: { at, to: leader, event } }: Unanswered): Circumstance {
   const until = Math.min(recording.inferredLane(leader).at(at)?.to ?? at, at + EXAMINED_MS, recording.endedAt);
   const messages = recording.peersBetween(event, recording.eventAt(until));
-  const sent = messages.filter(({ from }) => from === leader);
-  const carriers = sent.filter((one) => mayCarry(one, request));
+  const carriers = messages.filter((one) => one.from === leader && mayCarry(one, request));
   const refusals = Map.groupBy(
     messages.filter(({ to, kind, isYes }) => to === leader && kind === "append" && isYes === false),
     ({ from }) => from,
@@ -130,26 +133,11 @@ function putAtLeader(recording: Recording, { request, last: { at, to: leader, ev
     const evidence = `${by}, messages that can have carried that put had reached ${listText(holders)}. With the leader, that is a majority.`;
     return { kind: "commit-stalled", words, evidence, candidates: ["no-backtracking", "no-retransmission"] };
   }
-  const repair = [
-    ...Map.groupBy(
-      sent.filter((one) => isAppend(one) && one.arrived < Infinity),
-      ({ to }) => to,
-    ),
-  ].find(([follower, appends]) => !holders.includes(follower) && isCreeping(appends, event));
-  if (repair !== undefined) {
-    const evidence = `${by}, ${repair[1].length} further appends had reached ${repair[0]}, and they were still moving through older entries.`;
-    return {
-      kind: "slow-repair",
-      words: "went to a leader that was busy with older entries",
-      evidence,
-      candidates: ["no-backtracking"],
-    };
-  }
   const [refuser] = refusers;
   if (refuser !== undefined) {
     const words = "went to a leader whose appends were refused";
     const evidence = `${by}, ${refuser[0]} had refused ${refuser[1].length} further appends.`;
-    return { kind: "no-backtracking", words, evidence, candidates: ["no-truncation", "slow-repair"] };
+    return { kind: "no-backtracking", words, evidence, candidates: ["no-truncation"] };
   }
   if (previous !== undefined && behind.length > 0) {
     const evidence = `${by}, the earlier put ${markOf(previous)} had not reached ${listText(behind)} in a current term.`;
@@ -157,21 +145,12 @@ function putAtLeader(recording: Recording, { request, last: { at, to: leader, ev
       kind: "no-backtracking",
       words: "went to a leader whose followers had missed an earlier put",
       evidence,
-      candidates: ["no-retransmission", "slow-repair"],
+      candidates: ["no-retransmission"],
     };
   }
-  const words = "went to a leader whose puts did not reach a majority within a second";
-  if (carriers.length > 0)
-    return { kind: "unknown", words, candidates: ["no-retransmission", "no-backtracking", "oversized-datagram"] };
-  const candidates = ["no-replication", "commit-stalled", "no-retransmission", "oversized-datagram"] as const;
-  return { kind: "unknown", words: "went to a leader that did not send puts on within a second", candidates };
-}
-
-/** Whether the later half of the appends to a follower still goes back in the log, or forward through puts from before an event. */
-function isCreeping(appends: readonly RecordedPeerMessage[], event: number): boolean {
-  const late = appends.slice(appends.length >> 1);
-  const indexes = late.flatMap(({ fields }) => numberIn(fields, /prev.*(?:index|idx)/i) ?? []);
-  const goesBack = new Set(indexes).size >= ROUNDS_MIN && (indexes.at(-1) ?? 0) < (indexes[0] ?? 0);
-  const oldest = late.map(({ puts }) => Math.min(...puts.map((put) => put.event)));
-  return goesBack || new Set(oldest.filter((put) => put < event)).size >= ROUNDS_MIN;
+  return {
+    kind: "unknown",
+    words: "went to a leader whose puts did not reach a majority within a second",
+    candidates: ["no-backtracking", "no-retransmission", carriers.length > 0 ? "oversized-datagram" : "no-replication"],
+  };
 }

@@ -60,7 +60,7 @@ export function messageFieldsOf(
 }
 
 /** The first whole number among the fields with such a name; it may be written as a string. */
-export function numberIn(fields: MessageFields, name: RegExp): number | undefined {
+function numberIn(fields: MessageFields, name: RegExp): number | undefined {
   for (const [path, value] of fields) if (name.test(path) && /^-?\d{1,15}$/.test(String(value))) return Number(value);
   return undefined;
 }
