@@ -43,7 +43,7 @@ export function explanationLines(result: JudgedStep, earlier: readonly StepResul
   return [...lines, labelled("logs", result.attempt.directory), labelled("again", result.replay)];
 }
 
-/** "7 of 23 steps passed, 1 failed and 15 not run." */
+/** "7 of 23 steps passed, 1 failed, 15 not run." */
 export function tally(results: readonly StepResult[]): string {
   const total = (verdict: StepResult["verdict"]) => results.filter((result) => result.verdict === verdict).length;
   const others = (["failed", "not-staged", "not-run"] as const).filter((verdict) => total(verdict) > 0);
@@ -54,7 +54,7 @@ export function tally(results: readonly StepResult[]): string {
 /** What was staged, and what came of it. */
 function account({ attempt: { staged, observed = "" } }: JudgedStep): readonly Section[] {
   return [
-    ["staged", staged.length === 0 ? "Five replicas were started, without any fault." : staged.join("\n")],
+    ["staged", staged.length === 0 ? "Five replicas were started." : staged.join("\n")],
     ["saw", observed],
   ];
 }
@@ -63,11 +63,11 @@ function guidance(result: JudgedStep, earlier: readonly StepResult[]): readonly 
   const { verdict, attempt, otherAttempts, rule, stricter, lesson } = result;
   if (verdict === "not-staged") {
     const attempts = count(otherAttempts.length + 1, "attempt");
-    return [["verdict", `The situation was not confirmed in ${attempts}, so this rule is untested: ${rule}`]];
+    return [["verdict", `${attempts} gave no verdict, so this rule is untested: ${rule}`]];
   }
   const basis = basisOf(result, earlier);
   if (!concernsRule(attempt))
-    return [["verdict", "The situation was not staged: the replicas failed before it. Mend that first."], ...basis];
+    return [["verdict", "The situation was not staged: the replicas failed before it. Fix that first."], ...basis];
   return [
     ["rule", rule],
     ["next", adviceAfter(result, attempt)],

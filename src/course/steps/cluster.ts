@@ -128,10 +128,11 @@ export class Cluster {
     this.#parts.network.interceptor = interceptor;
   }
 
-  /** Delivers the messages that have been held for at least `heldMs`, in order, unless their link has been cut since. */
-  release(heldMs = 0): void {
+  /** Delivers the messages that have been held for `heldMs`, unless their link has been cut since. They can be repeated. */
+  release(heldMs = 0): { repeat(): void } {
     const { now } = this.clock;
-    this.#parts.network.release({ sentBy: now - heldMs }, now);
+    const deliverAgain = this.#parts.network.release({ sentBy: now - heldMs }, now);
+    return { repeat: () => deliverAgain(this.clock.now) };
   }
 
   /** Lets messages pass again, and releases the held ones. */

@@ -53,12 +53,12 @@ export async function attemptOnProcesses(step: Step, options: AttemptOptions): P
 
 /** An attempt that was not staged has no verdict. */
 function verdictEventOf(
-  { name }: Step,
-  { outcome, observed }: Attempt,
+  { name, summary }: Step,
+  { outcome }: Attempt,
   times: { readonly at: number; readonly endedAt: number },
 ): VerdictEvent | undefined {
   if (outcome === "not-staged") return undefined;
-  const failed = observed === undefined ? [] : [{ name, detail: observed }];
+  const failed = outcome === "passed" ? [] : [{ name, detail: summary }];
   return { type: "verdict", ...times, passed: outcome === "passed", failed };
 }
 

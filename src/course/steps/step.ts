@@ -25,5 +25,5 @@ export interface Step {
 /** The step's advice for a failure in its own situation. */
 export function adviceAfter({ symptoms, advice }: Pick<Step, "symptoms" | "advice">, { outcome }: Attempt): string {
   if (symptoms.includes(outcome)) return advice;
-  return `A breach of this rule usually shows otherwise, so first look for another cause in the logs. For the rule itself: ${advice}`;
+  return `Breaking this rule usually has a different symptom, so first look for another cause in the logs. For the rule itself: ${advice}`;
 }

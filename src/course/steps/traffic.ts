@@ -25,7 +25,7 @@ interface Sender extends Activity {
   readonly addressed: Map<string, Map<CourseAddress, number>>;
 }
 
-/** A value whose way from one replica to the others is recorded. */
+/** A value whose path from one replica to the others is recorded. */
 interface Tracked {
   readonly from: CourseAddress;
   readonly value: string;

@@ -78,6 +78,8 @@ export type RareMistake =
   | "sends-all-entries"
   | "backs-up-slowly"
   | "never-truncates"
+  | "ignores-previous-term"
+  | "applies-before-commit"
   | "compares-lengths"
   | "drops-held-requests"
   | "commits-older-terms";

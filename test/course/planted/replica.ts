@@ -170,6 +170,7 @@ export class PlantedReplica implements VirtualReplica {
     if (request.type === "get" && !logsGets) this.#reads.push({ request, round: ++this.#round });
     else this.#proposed.push({ request, index: this.#disk.log.push({ term: this.#disk.currentTerm, request }) - 1 });
     if (this.#mistake === "answers-before-commit" && request.type === "put") this.#answer(request);
+    if (this.#mistake === "applies-before-commit" && request.value) this.#store.set(request.key, request.value);
     if (!batches) this.#replicate();
   }
 
@@ -312,7 +313,9 @@ export class PlantedReplica implements VirtualReplica {
     this.#leaderHeardAt = this.#now;
     this.#follow(leader);
     if (this.#mistake !== "never-resets-timer") this.#resetElectionTimer();
-    if (log[prevLogIndex]?.term !== prevLogTerm) return reply(false, commitIndex);
+    if (this.#mistake === "ignores-previous-term") {
+      if (prevLogIndex >= log.length) return reply(false, log.length - 1);
+    } else if (log[prevLogIndex]?.term !== prevLogTerm) return reply(false, commitIndex);
     for (const [offset, entry] of entries.entries()) {
       const index = prevLogIndex + 1 + offset;
       if (this.#mistake === "never-truncates") log[index] ??= entry;

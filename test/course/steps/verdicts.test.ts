@@ -92,7 +92,10 @@ for (const [history, verdict] of [
 
 test("a failure says what was staged, what a client saw, the rule, what to write, and that the grader is laxer", () => {
   const text = explained(resultOf(stepNamed("older-log"), planted("paper", "compares-lengths")));
-  assert.match(text, /staged: .*campaigned first.* saw: .*the older value.* rule: .*§5\.4\.1.* next: Before you vote/);
+  assert.match(
+    text,
+    /staged: .*campaigned, and won.* saw: .*the older value.* rule: .*§5\.4\.1.* next: Before you vote/,
+  );
   assert.match(text, /caution: .*earlier step.* grader: This step is stricter/);
 });
 

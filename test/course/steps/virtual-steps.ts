@@ -43,6 +43,8 @@ export const STEP_OF: Readonly<Record<Exclude<Mistake, "forgets-on-restart"> | R
   "sends-all-entries": "long-catch-up",
   "backs-up-slowly": "long-catch-up",
   "never-truncates": "conflict",
+  "ignores-previous-term": "conflict",
+  "applies-before-commit": "conflict",
   "compares-lengths": "older-log",
   "drops-held-requests": "held-requests",
   "reads-before-own-commit": "read-new-leader",

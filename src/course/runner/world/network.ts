@@ -1,4 +1,5 @@
 // The network between replicas: partitions, one-way cuts, loss, delay, reordering, duplication. Clients are not on it.
+import { countWhile } from "../../../base/index.ts";
 import type { CutLink, DropReason, TraceEvent } from "../../../lab/trace/index.ts";
 import { BROADCAST, type CourseAddress, type PeerDatagram } from "../../protocol.ts";
 import type { CourseConfig } from "../config/config.ts";
@@ -55,8 +56,8 @@ export class CourseNetwork<Packet> {
   readonly #parts: NetworkParts<Packet>;
   readonly #injector: FaultInjector;
   readonly #inFlight = new TimedQueue<Transmission<Packet>>();
-  /** The messages that the interceptor has held, by the time at which they were sent. */
-  readonly #held = new TimedQueue<Transmission<Packet>>();
+  /** The messages that the interceptor has held, in order. */
+  readonly #held: (Transmission<Packet> & { readonly sentAt: number })[] = [];
   /** When the last message that may not be overtaken is due, by link. */
   readonly #lastDue = new Map<string, number>();
   /** The sides of the partition, with every replica on one. The simulator listens to the first. */
@@ -92,12 +93,23 @@ export class CourseNetwork<Packet> {
     this.cut(links.filter(isMissing), now);
   }
 
-  /** Delivers the held messages that were sent by that time, unless their link has been cut since. */
-  release({ sentBy }: { readonly sentBy: number }, now: number): void {
-    for (let held = this.#held.takeDue(sentBy); held !== undefined; held = this.#held.takeDue(sentBy)) {
-      if (this.#isSeparated(held.item.from, held.item.to)) this.#drop(held.item, "partition", now);
-      else this.#arrive(held.item, now);
-    }
+  /**
+   * Delivers the held messages that were sent by that time, unless their link has been cut since. Returns a function
+   * that delivers duplicates of them.
+   */
+  release({ sentBy }: { readonly sentBy: number }, now: number): (later: number) => void {
+    const released = this.#held.splice(
+      0,
+      countWhile(this.#held, ({ sentAt }) => sentAt <= sentBy),
+    );
+    const deliver = (at: number): void => {
+      for (const transmission of released) {
+        if (this.#isSeparated(transmission.from, transmission.to)) this.#drop(transmission, "partition", at);
+        else this.#arrive(transmission, at);
+      }
+    };
+    deliver(now);
+    return deliver;
   }
 
   /** Cuts links in one direction, beside those that are cut already. */
@@ -161,7 +173,10 @@ export class CourseNetwork<Packet> {
     if (injected.lost) return this.#drop(transmission, "loss", now);
     const fate = this.interceptor?.({ from, to, message: sent.message });
     if (fate === "lose") return this.#drop(transmission, "aimed", now);
-    if (fate === "hold") return this.#held.add({ due: now, item: transmission });
+    if (fate === "hold") {
+      this.#held.push({ ...transmission, sentAt: now });
+      return;
+    }
     if (injected.mayBeOvertaken) counts.messagesReordered++;
     if (injected.delaysMs.length > 1) counts.messagesDuplicated++;
     for (const delay of injected.delaysMs)

@@ -27,7 +27,7 @@ export const heldRequests: Step = {
   advice:
     "Keep each request until you have answered it. When another leader's entry replaces that of a put, redirect the " +
     "put's client. Redirect waiting gets as soon as you know the new leader.",
-  stricter: "A few unanswered requests cost points there, but don't fail a run.",
+  stricter: "A few unanswered requests cost points in the configs, but don't fail a run.",
   *run(cluster) {
     const { leader, followers, key } = yield* startServing(cluster);
     cluster.cutOff(leader);
@@ -62,7 +62,7 @@ export const readNewLeader: Step = {
   advice:
     "Append an empty entry after winning an election, and hold gets until it is committed and applied. Or put gets " +
     "into the log, and answer them when they are applied.",
-  stricter: "It seldom reads the last put in the moment after an election.",
+  stricter: "The grader seldom reads the last put in the moment after an election.",
   *run(cluster) {
     const { traffic, client } = cluster;
     const { leader, followers, key } = yield* startServing(cluster);
@@ -93,7 +93,7 @@ export const readOldLeader: Step = {
   advice:
     "Redirect gets on followers. On the leader, hold a get until a majority has confirmed a heartbeat that was sent " +
     "after it, or put gets into the log. A lease also works, if it ends before another leader can be elected.",
-  stricter: "Its clients seldom write on one side of a partition, and then read on the other.",
+  stricter: "The grader's clients seldom write on one side of a partition, and then read on the other.",
   lesson: "stale-read",
   *run(cluster) {
     const { followers, key } = yield* startServing(cluster);
@@ -114,11 +114,10 @@ function* readOverwritten(
   { role, replica, key }: { role: string; replica: CourseAddress; key: string },
 ): Script {
   cluster.cutOff(replica);
+  cluster.describe(`The ${role} ${replica} was cut off.`);
   yield* put(cluster, { key, among: cluster.except(replica) });
   const get = cluster.client.get(replica, key);
-  cluster.describe(
-    `The ${role} ${replica} was cut off. The others overwrote a key, and ${replica} was sent a get of it.`,
-  );
+  cluster.describe(`The others overwrote a key, and ${replica} was sent a get of it.`);
   yield* cluster.until(() => get.answer, { timeoutMs: ANSWER_MS });
   cluster.heal();
 }

@@ -3,12 +3,13 @@ import { durationText, listText } from "../../../lab/explain/index.ts";
 import type { CourseAddress } from "../../protocol.ts";
 import { confirm, type Script, stuck, wrong } from "../attempt.ts";
 import type { Cluster } from "../cluster.ts";
+import { type TrackedPut, track } from "../staging/entries.ts";
 import { awaitLeader } from "../staging/leaders.ts";
 import { answerText } from "../staging/requests.ts";
 import { awaitHellos, startElected } from "../staging/start.ts";
 import { REACTION_MS } from "../staging/times.ts";
 import type { Step } from "../step.ts";
-import { isOk, type Request } from "../step-client.ts";
+import { isOk } from "../step-client.ts";
 
 /** A leader that is silent for this long sends no heartbeats while idle. */
 const IDLE_MS = 4000;
@@ -61,7 +62,7 @@ export const heartbeat: Step = {
   advice:
     "Let the leader send every follower a message several times per election timeout. Wait for a datagram only until " +
     "the next timer is due: a wait without a timeout stops all timers.",
-  stricter: "Its clients send requests all the time, and those wake a replica that has no timers.",
+  stricter: "The grader's clients send requests all the time, and those wake a replica that has no timers.",
   *run(cluster) {
     let { leader } = yield* startElected(cluster);
     cluster.describe("A leader was elected, and then no client sent a request.");
@@ -112,7 +113,7 @@ export const stableLeader: Step = {
   advice:
     "Reset the election timer at every message of the current leader, and stop it on the leader itself. Make the " +
     "shortest election timeout several times as long as the heartbeat interval. Requests must not postpone heartbeats.",
-  stricter: "Needless elections cost messages and latency there, but don't fail a run by themselves.",
+  stricter: "Needless elections cost messages and latency in the configs, but don't fail a run by themselves.",
   *run(cluster) {
     const { leader: first } = yield* startElected(cluster);
     cluster.kill(first);
@@ -151,15 +152,15 @@ export const redirect: Step = {
     const { leader, followers } = yield* startElected(cluster);
     const isDeposed = watchLeader(cluster, leader);
     const atLeader = cluster.client.put(leader);
-    const puts = followers.map((id) => cluster.client.put(id));
+    const puts = followers.map((id) => track(cluster, cluster.client.put(id)));
     cluster.describe(`All replicas named ${leader} as the leader, and each was sent a put.`);
     cluster.beginTest();
-    yield* cluster.until(() => puts.every(({ answer }) => answer) || isDeposed());
+    const reachesLeader = ({ request, sentTo }: TrackedPut) =>
+      isOk(request) || sentTo.has(leader) || (request.answer?.type === "redirect" && request.answer.leader === leader);
+    yield* cluster.until(() => puts.every((put) => put.request.answer ?? reachesLeader(put)) || isDeposed());
     yield* cluster.until(() => atLeader.answer, { timeoutMs: REACTION_MS });
     confirm(!isDeposed(), `${leader} lost its leadership meanwhile.`);
-    const reachesLeader = (put: Request) =>
-      isOk(put) || (put.answer?.type === "redirect" && put.answer.leader === leader);
-    const misled = puts.find((put) => !reachesLeader(put));
+    const misled = puts.find((put) => !reachesLeader(put))?.request;
     if (misled !== undefined) stuck(`The put at the follower ${misled.to} got ${answerText(misled)}.`);
     if (atLeader.answer?.type !== "redirect") return;
     // A new leader may still have been busy with the entries of earlier terms.
@@ -179,7 +180,7 @@ export const stepDown: Step = {
   advice:
     "Put the term into every message between replicas. Compare it with your own before anything else, in every role " +
     "and for replies too.",
-  stricter: "It delays no messages, and notices a second leader only by wrong or missing answers.",
+  stricter: "The grader delays no messages, and notices a second leader only by wrong or missing answers.",
   *run(cluster) {
     const { leader, followers } = yield* startElected(cluster);
     const heldFor = holdOneRound(cluster, leader);
@@ -188,12 +189,14 @@ export const stepDown: Step = {
     cluster.describe(`The leader ${leader} was cut off, and its last messages were delayed.`);
     const successor = yield* awaitLeader(cluster, followers);
     cluster.release();
-    const puts = cluster.except(leader, successor).map((id) => cluster.client.put(id));
+    const puts = cluster.except(leader, successor).map((id) => track(cluster, cluster.client.put(id)));
     cluster.describe(`The others elected ${successor}. Its followers then got the delayed messages, and a put each.`);
     cluster.beginTest();
-    yield* cluster.until(() => puts.every(({ answer }) => answer), { timeoutMs: REACTION_MS });
-    const misled = puts.filter(({ answer }) => answer?.leader === leader).map(({ to }) => to);
-    if (misled.length > 0) stuck(`${listText(misled)} named ${leader} as the leader again, which was still cut off.`);
+    yield* cluster.until(() => puts.every(({ request }) => request.answer), { timeoutMs: 2 * REACTION_MS });
+    const misled = puts
+      .filter(({ request, sentTo }) => request.answer?.leader === leader || (sentTo.has(leader) && sentTo.size === 1))
+      .map(({ request }) => request.to);
+    if (misled.length > 0) stuck(`${listText(misled)} referred the put to ${leader}, which was still cut off.`);
     cluster.stopIntercepting();
     cluster.describe("The network was healed.");
     yield* awaitLeader(cluster);
@@ -208,7 +211,7 @@ export const minorityLoses: Step = {
   advice:
     "Require three votes of five, however many replicas seem to be alive. Count only granted votes of the current " +
     "term, and each voter once. Start every election with the candidate's own vote alone.",
-  stricter: "It notices a second leader only if a client gets a wrong answer.",
+  stricter: "The grader notices a second leader only if a client gets a wrong answer.",
   lesson: "election",
   *run(cluster) {
     const { traffic } = cluster;

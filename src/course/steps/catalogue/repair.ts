@@ -5,7 +5,7 @@ import { confirm, type Script, stuck } from "../attempt.ts";
 import type { Cluster, Group } from "../cluster.ts";
 import { awaitSent, countAppended, strandPuts, trackPut } from "../staging/entries.ts";
 import { elect, findLeader } from "../staging/leaders.ts";
-import { answerText, areServedBy, put, putSeveral, readAfterPut } from "../staging/requests.ts";
+import { answerText, areServedBy, put, putSeveral, read, readAfterPut } from "../staging/requests.ts";
 import { settle, startServing } from "../staging/start.ts";
 import { BATCH_MS, ROUND_TRIP_MS } from "../staging/times.ts";
 import type { Step } from "../step.ts";
@@ -31,8 +31,9 @@ export const catchUp: Step = {
     const [lagging, absent] = followers;
     const among = cluster.except(lagging, absent);
     cluster.connect(among);
+    cluster.describe(`The followers ${lagging} and ${absent} were cut off.`);
     const puts = [yield* put(cluster, { key, among }), ...(yield* putSeveral(cluster, 4, among))];
-    cluster.describe(`${lagging} and ${absent} were cut off, and missed five acknowledged puts.`);
+    cluster.describe("The others acknowledged five puts.");
     const leader = yield* findLeader(cluster, among);
     cluster.kill(leader);
     cluster.cutOff(absent);
@@ -44,7 +45,7 @@ export const catchUp: Step = {
 
 export const lostMessages: Step = {
   name: "lost-messages",
-  summary: "lost appends and replies are made up for",
+  summary: "lost appends and replies are retried",
   rule:
     "The leader retries an append until the follower has stored it (§5.3). A follower ignores entries that it " +
     "already has (§5.5).",
@@ -52,7 +53,8 @@ export const lostMessages: Step = {
   advice:
     "With each heartbeat, send a follower the entries that it hasn't confirmed. Store an entry at its index, so that " +
     "a second copy changes nothing, and confirm that copy too.",
-  stricter: "Its next put comes within a moment, and may bring the lost entry along. Here no other request follows.",
+  stricter:
+    "The grader's next put comes within a moment, and may bring the lost entry along. Here no other request follows.",
   *run(cluster) {
     yield* startServing(cluster);
     cluster.beginTest();
@@ -78,7 +80,7 @@ export const longCatchUp: Step = {
   advice:
     "Limit the entries per append: a datagram holds 65,507 bytes, and your receive buffer must, too. Let a refusal " +
     "carry the follower's last index. Send the next append when the reply comes, not with the next heartbeat.",
-  stricter: "Its runs have about 400 puts at most, and its partitions last a few seconds.",
+  stricter: "The grader's runs have about 400 puts at most, and its partitions last a few seconds.",
   *run(cluster) {
     const [lagging] = (yield* startServing(cluster)).followers;
     const among = cluster.except(lagging);
@@ -106,25 +108,37 @@ export const conflict: Step = {
     "(§5.3, Figure 2).",
   symptoms: ["wrong", "stuck"],
   advice:
-    "On a follower, compare each new entry's term with your entry at that index. At the first difference, cut your " +
-    "log there, and append the rest. Apply only committed entries, so that the store has nothing to undo.",
-  stricter: "It notices a wrong log only if that replica happens to lead later.",
+    "On a follower, refuse an append if your preceding entry has another term. Compare each new entry's term with " +
+    "your entry at that index. At the first difference, cut your log there, and append the rest. Apply only " +
+    "committed entries, so that the store has nothing to undo.",
+  stricter: "The grader notices a wrong log only if that replica happens to lead later.",
   lesson: "log-repair",
   *run(cluster) {
-    const { leader: old, followers, key } = yield* startServing(cluster);
+    const { leader: old, followers, key, otherKey } = yield* startServing(cluster);
     const [follower, ...among] = followers;
-    const stranded = yield* strandPuts(cluster, { leader: old, follower, total: 3 });
+    const stranded = yield* strandPuts(cluster, { leader: old, follower, total: 3, key: otherKey });
     // More puts than the old leader has, so that the step doesn't depend on the rule of older-log.
     const puts = [yield* put(cluster, { key, among }), ...(yield* putSeveral(cluster, 5, among))];
     const leader = yield* findLeader(cluster, among);
     cluster.describe(`The other three elected ${leader}, and acknowledged six puts.`);
-    const others = [leader, cluster.random.pick(among.filter((id) => id !== leader))];
+    // This leader would begin exactly where the logs diverge. Its successor has to find that place.
+    const others = among.filter((id) => id !== leader);
     cluster.connect([old, ...others]);
-    cluster.describe(`${old} was connected to ${listText(others)}. Every majority now needed ${old}.`);
+    cluster.describe(
+      `${leader} was cut off, and ${old} was connected to ${listText(others)}, which needed it for a majority.`,
+    );
     cluster.beginTest();
     const hasEntries = countAppended(stranded) > 0;
     yield* readAt(cluster, { replica: old, majority: [old, ...others], puts });
     confirm(hasEntries, `No message of ${old} was seen to carry a put while it was cut off.`);
+    const [get] = yield* read(cluster, [{ key: otherKey }]);
+    const shown = stranded.find(({ request }) => request.value === get?.answer?.value);
+    if (shown === undefined) return;
+    // That is right only if the put was proposed again, and then the others have it too.
+    cluster.kill(old);
+    cluster.heal();
+    cluster.describe(`${old} returned the value of a put from the time in which it was cut off. It was then killed.`);
+    yield* readAfterPut(cluster, [shown.request]);
   },
 };
 

@@ -41,7 +41,7 @@ export const minorityWaits: Step = {
   advice:
     "Append each put to a log, and send the entry to the followers, which confirm it. Keep the highest confirmed " +
     "index per follower, so that none counts twice. Answer a put when three of five have its entry.",
-  stricter: "It notices an early answer only if the put is then lost, and a client happens to read it.",
+  stricter: "The grader notices an early answer only if the put is then lost, and a client happens to read it.",
   *run(cluster) {
     const { leader, followers } = yield* startServing(cluster);
     const [follower] = followers;

@@ -18,8 +18,8 @@ export const oneVote: Step = {
   symptoms: ["wrong"],
   advice:
     "Remember your vote, a candidate's own too, and refuse all other candidates of that term. Clear the vote only " +
-    "when the term grows.",
-  stricter: "Two candidates seldom ask at the same moment there.",
+    "when the term grows, not at a heartbeat.",
+  stricter: "Two candidates seldom ask at the same moment in the configs.",
   lesson: "election",
   *run(cluster) {
     const { client } = cluster;
@@ -54,18 +54,18 @@ export const shorterLog: Step = {
   advice:
     "Send the index and the term of the last entry with each vote request. If the last terms are equal, refuse a " +
     "candidate whose log is shorter than yours. Adopt its higher term all the same, but don't reset your timer.",
-  stricter: "A lagging replica campaigns first only by chance there.",
+  stricter: "A lagging replica campaigns first only by chance in the configs.",
   *run(cluster) {
     const { followers, key } = yield* startServing(cluster);
     const [lagging] = followers;
     const among = cluster.except(lagging);
     cluster.cutOff(lagging);
+    cluster.describe(`The follower ${lagging} was cut off.`);
     const puts = [yield* put(cluster, { key, among }), ...(yield* putSeveral(cluster, 2, among))];
-    cluster.describe(`${lagging} was cut off, and missed three acknowledged puts.`);
     yield* settle(cluster, among);
     const leader = yield* findLeader(cluster, among);
     cluster.kill(leader);
-    cluster.describe(`The leader ${leader} was killed.`);
+    cluster.describe(`The others acknowledged three puts. Then the leader ${leader} was killed.`);
     yield* challenge(cluster, lagging, puts);
   },
 };
@@ -79,7 +79,7 @@ export const olderLog: Step = {
   symptoms: ["wrong"],
   advice:
     "Before you vote, compare the terms of the two last entries, not the current terms. Then compare the lengths.",
-  stricter: "Its partitions seldom leave a longer log with the minority.",
+  stricter: "The grader's partitions seldom leave a longer log with the minority.",
   lesson: "log-repair",
   *run(cluster) {
     const { client, traffic } = cluster;
@@ -121,7 +121,7 @@ export const figure8: Step = {
     const { leader: s1, followers, key } = yield* startServing(cluster);
     const [s2, ...majority] = followers;
     // With more entries than fit into one append, the old ones reach a majority before a new leader's empty entry.
-    const stranded = yield* strandPuts(cluster, { leader: s1, follower: s2, total: 70, key });
+    const stranded = yield* strandPuts(cluster, { leader: s1, follower: s2, total: 120, key });
 
     const s5 = yield* electWithoutReplicating(cluster, majority);
     cluster.client.put(s5);
@@ -135,7 +135,11 @@ export const figure8: Step = {
     crash(cluster, s1);
     cluster.kill(s2);
     cluster.describe(`${s1} was elected again, and sent its old entries to ${s3}. Then ${s1} and ${s2} were killed.`);
-    yield* challenge(cluster, s5, [{ key }]);
+    if (yield* challenge(cluster, s5, [{ key }])) return;
+    cluster.notes.push(
+      "The rival lost, as in case (e) of Figure 8. If old entries always spread together with a new one, that also " +
+        "happens without the rule, so check it in your code.",
+    );
   },
 };
 
@@ -170,27 +174,35 @@ function* countWinners(cluster: Cluster, candidates: Group): Script<number> {
   const [messages, campaigns] = [traffic.count("messages"), traffic.count("campaigns")];
   // With pre-vote, both candidates ask again, and the winner's first heartbeat must not overtake its rival's request.
   cluster.intercept(({ from, message }) => (traffic.isFromLeader(from, message) ? "hold" : "pass"));
-  cluster.release();
+  const requests = cluster.release();
   yield* cluster.until(() => voters.every((id) => messages(id) > 0), { timeoutMs: REACTION_MS });
   confirm(campaigns(...candidates) === 0, "A candidate timed out again before the voters had answered.");
   yield* cluster.until(() => winners() > 0 || campaigns(...voters) > 0, { timeoutMs: REACTION_MS });
   confirm(winners() > 0, "Neither candidate won that election.");
   yield* cluster.sleep(ROUND_TRIP_MS);
   cluster.stopIntercepting();
+  if (winners() === 2) return 2;
+  requests.repeat();
+  cluster.describe("One of them won. After its first heartbeat, the voters got both requests again.");
   const laterCampaigns = traffic.count("campaigns");
   yield* cluster.until(() => winners() === 2 || laterCampaigns(...candidates) > 0, { timeoutMs: REACTION_MS });
   return winners();
 }
 
-/** Lets a candidate that lacks some puts campaign first. Those that a client has seen must survive. */
-function* challenge(cluster: Cluster, candidate: CourseAddress, puts: readonly { readonly key: string }[]): Script {
-  cluster.describe(`The others were held back, so that ${candidate} campaigned first.`);
+/** Lets a candidate that lacks some puts campaign first. Those that a client has seen must survive. Returns whether it won. */
+function* challenge(
+  cluster: Cluster,
+  candidate: CourseAddress,
+  puts: readonly { readonly key: string }[],
+): Script<boolean> {
+  cluster.describe(`The others were then connected only to ${candidate}, so that only it could win an election.`);
   cluster.beginTest();
   const hasWon = yield* campaignFirst(cluster, candidate);
-  cluster.describe(`${candidate} ${hasWon ? "won" : "did not win"}, and the network was healed.`);
+  cluster.describe(`${candidate} campaigned, and ${hasWon ? "won" : "did not win"}. The network was healed.`);
   cluster.heal();
   const gets = yield* readAfterPut(cluster, puts);
   confirm(!hasWon || areServedBy(candidate, gets), `${candidate} won, but was replaced before it had answered a get.`);
+  return hasWon;
 }
 
 /** Lets `among` elect a leader, and loses everything that it sends as the leader, until `stopIntercepting`. */
@@ -214,10 +226,10 @@ function* spreadOldEntries(
   const resent = stranded.map(({ request }) => cluster.traffic.track(leader, request.value));
   const isAcknowledged = () => stranded.some(({ request }) => request.key === key && isOk(request));
   const isSent = () => resent.some((sentTo) => sentTo.has(follower));
-  const spreading = { leader, isDone: () => isAcknowledged() || isSent(), timeoutMs: cluster.timeoutMs / 2 };
+  const spreading = () => cluster.until(() => isAcknowledged() || isSent(), { timeoutMs: cluster.timeoutMs / 2 });
   // Some leaders repair a log only when they have a new entry. That is case (e) of the figure.
-  if (!(yield* delayUntil(cluster, spreading))) cluster.client.put(leader);
-  const hasSpread = yield* delayUntil(cluster, spreading);
+  if (!(yield* spreading())) cluster.client.put(leader);
+  const hasSpread = yield* spreading();
   confirm(hasSpread, `No message of ${leader} to ${follower} was seen to carry the old entries.`);
   if (yield* delayUntil(cluster, { leader, isDone: isAcknowledged, timeoutMs: BATCH_MS })) return;
   // The get comes last, because it may become an entry of the new term.

@@ -1,4 +1,4 @@
-// Entries from outside: puts whose way to the followers is observed, and entries that their leader can't commit.
+// Entries from outside: puts whose path to the followers is observed, and entries that their leader can't commit.
 import { count } from "../../../lab/explain/index.ts";
 import type { CourseAddress } from "../../protocol.ts";
 import { confirm, type Script } from "../attempt.ts";
@@ -7,10 +7,10 @@ import type { Request } from "../step-client.ts";
 import { LARGE_VALUE_LENGTH } from "../traffic.ts";
 import { BATCH_MS, ROUND_TRIP_MS } from "./times.ts";
 
-/** A put at a leader. If the leader sends its value, it has the entry in its log. */
+/** An observed put. If a leader sends its value, it has the entry in its log. */
 export interface TrackedPut {
   readonly request: Request;
-  /** The replicas to which the leader has sent the value so far, whether or not it arrived. */
+  /** The replicas to which its receiver has sent the value so far, whether or not it arrived. */
   readonly sentTo: ReadonlySet<CourseAddress>;
 }
 
@@ -81,6 +81,7 @@ export function crash(cluster: Cluster, replica: CourseAddress): void {
   cluster.heal();
 }
 
-function track({ traffic }: Cluster, request: Request): TrackedPut {
+/** Observes where the replica that got a put sends its value. */
+export function track({ traffic }: Cluster, request: Request): TrackedPut {
   return { request, sentTo: traffic.track(request.to, request.value) };
 }

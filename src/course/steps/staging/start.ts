@@ -45,18 +45,18 @@ export function* startElected(cluster: Cluster): Script<Roles> {
   return rolesUnder(cluster, leader);
 }
 
-/** Waits for a leader, stores `key`, and gives the followers time to apply it. */
-export function* startServing(cluster: Cluster): Script<Roles & { readonly key: string }> {
+/** Waits for a leader, stores two keys, and gives the followers time to apply them. */
+export function* startServing(cluster: Cluster): Script<Roles & Readonly<Record<"key" | "otherKey", string>>> {
   const { leader } = yield* startElected(cluster);
   // This put shows whether values can be found in the messages.
   cluster.traffic.track(leader, cluster.client.put(leader).value);
   const { key } = yield* put(cluster);
-  const polled = yield* put(cluster);
+  const { key: otherKey } = yield* put(cluster);
   // Some leaders announce a commit only with the next entry.
   yield* put(cluster);
-  cluster.pollKey = polled.key;
+  cluster.pollKey = otherKey;
   yield* settle(cluster);
-  return { ...rolesUnder(cluster, yield* findLeader(cluster)), key };
+  return { ...rolesUnder(cluster, yield* findLeader(cluster)), key, otherKey };
 }
 
 /** Waits for two heartbeats, which bring the followers the last entries and the commit index. */

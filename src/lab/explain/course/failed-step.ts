@@ -3,19 +3,22 @@ import { STEP_TOPICS } from "../../trace/index.ts";
 import type { Recording } from "../recording/recording.ts";
 import type { Cause } from "./diagnosis.ts";
 import { causeOf } from "./finding.ts";
+import { wrongGetsOf } from "./wrong-gets.ts";
 
 /** One cause if the step failed, and otherwise none. */
 export function causesOfStep(recording: Recording): readonly Cause[] {
   const [failure] = recording.violations;
   if (failure === undefined) return [];
-  const { rule, detail } = failure.violation;
+  const { rule, detail, at } = failure.violation;
+  // With a wrong get as its last event, the story also shows the operations on that key.
+  const answer = wrongGetsOf(recording).find(({ get }) => recording.event(get.ok.event).at === at)?.get.ok;
   const cause = causeOf(recording, {
     kind: "failed-step",
     title: `The step ${rule} failed`,
     proof: detail,
     steps: [
       ...annotations(recording, STEP_TOPICS.staged).map((staged) => ({ ...staged, name: "Staged" })),
-      { event: failure.event, name: "Saw", text: detail, isBroken: true },
+      { event: (answer ?? failure).event, name: "Saw", text: detail, isBroken: true },
     ],
   });
   const text = annotations(recording, STEP_TOPICS.advice)[0]?.text;
