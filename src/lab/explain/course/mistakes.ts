@@ -45,6 +45,7 @@ export const MISTAKES = {
   },
   "apply-before-commit": {
     mistake: "a put is applied to the store before it is committed",
+    step: "conflict",
     check: "print the entry's index and the commit index whenever the store changes",
     advice: "Apply a put to the store only once it is committed (§5.3).",
   },
