@@ -129,10 +129,10 @@ export class Cluster {
   }
 
   /** Delivers the messages that have been held for `heldMs`, unless their link has been cut since. They can be repeated. */
-  release(heldMs = 0): { repeat(): void } {
+  release(heldMs = 0): { repeatFrom(sender: CourseAddress): void } {
     const { now } = this.clock;
     const deliverAgain = this.#parts.network.release({ sentBy: now - heldMs }, now);
-    return { repeat: () => deliverAgain(this.clock.now) };
+    return { repeatFrom: (sender) => deliverAgain(sender, this.clock.now) };
   }
 
   /** Lets messages pass again, and releases the held ones. */

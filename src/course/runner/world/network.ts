@@ -95,21 +95,21 @@ export class CourseNetwork<Packet> {
 
   /**
    * Delivers the held messages that were sent by that time, unless their link has been cut since. Returns a function
-   * that delivers duplicates of them.
+   * that delivers duplicates of one sender's.
    */
-  release({ sentBy }: { readonly sentBy: number }, now: number): (later: number) => void {
+  release({ sentBy }: { readonly sentBy: number }, now: number): (sender: CourseAddress, later: number) => void {
     const released = this.#held.splice(
       0,
       countWhile(this.#held, ({ sentAt }) => sentAt <= sentBy),
     );
-    const deliver = (at: number): void => {
-      for (const transmission of released) {
-        if (this.#isSeparated(transmission.from, transmission.to)) this.#drop(transmission, "partition", at);
-        else this.#arrive(transmission, at);
-      }
+    const deliver = (transmission: Transmission<Packet>, at: number): void => {
+      if (this.#isSeparated(transmission.from, transmission.to)) this.#drop(transmission, "partition", at);
+      else this.#arrive(transmission, at);
     };
-    deliver(now);
-    return deliver;
+    for (const transmission of released) deliver(transmission, now);
+    return (sender, later) => {
+      for (const transmission of released) if (transmission.from === sender) deliver(transmission, later);
+    };
   }
 
   /** Cuts links in one direction, beside those that are cut already. */

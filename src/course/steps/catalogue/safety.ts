@@ -7,7 +7,7 @@ import { countAppended, crash, delayUntil, strandPuts, type TrackedPut } from ".
 import { campaignFirst, elect, findLeader } from "../staging/leaders.ts";
 import { areServedBy, put, putSeveral, readAfterPut } from "../staging/requests.ts";
 import { settle, startServing } from "../staging/start.ts";
-import { BATCH_MS, REACTION_MS, ROUND_TRIP_MS } from "../staging/times.ts";
+import { BATCH_MS, REACTION_MS, ROUND_TRIP_MS, TIMER_MS } from "../staging/times.ts";
 import type { Step } from "../step.ts";
 import { isOk, type Request } from "../step-client.ts";
 
@@ -137,8 +137,8 @@ export const figure8: Step = {
     cluster.describe(`${s1} was elected again, and sent its old entries to ${s3}. Then ${s1} and ${s2} were killed.`);
     if (yield* challenge(cluster, s5, [{ key }])) return;
     cluster.notes.push(
-      "The rival lost, as in case (e) of Figure 8. If old entries always spread together with a new one, that also " +
-        "happens without the rule, so check it in your code.",
+      "The last candidate lost, as in case (e) of Figure 8. That is right, but can also happen without the rule if " +
+        "old entries always travel with a new one.",
     );
   },
 };
@@ -159,7 +159,7 @@ function* holdTwoCampaigns(cluster: Cluster): Script<readonly [CourseAddress, Co
   });
   const campaigns = traffic.count("campaigns");
   const candidates = () => running.filter((id) => campaigns(id) > 0);
-  yield* cluster.until(() => candidates().length >= 2, { polling: running.slice(0, 2), pollAfterMs: 2 * REACTION_MS });
+  yield* cluster.until(() => candidates().length >= 2, { polling: running.slice(0, 2), pollAfterMs: TIMER_MS });
   // A candidate that repeats the same request is still in the same term.
   const [one, other] = candidates().filter((id) => campaigns(id) === 1 || !changedRequest.has(id));
   confirm(one !== undefined && other !== undefined, "No two replicas were seen to campaign in one term.");
@@ -181,9 +181,10 @@ function* countWinners(cluster: Cluster, candidates: Group): Script<number> {
   confirm(winners() > 0, "Neither candidate won that election.");
   yield* cluster.sleep(ROUND_TRIP_MS);
   cluster.stopIntercepting();
-  if (winners() === 2) return 2;
-  requests.repeat();
-  cluster.describe("One of them won. After its first heartbeat, the voters got both requests again.");
+  const loser = candidates.find((id) => !traffic.of(id).ledLast);
+  if (loser === undefined) return 2;
+  requests.repeatFrom(loser);
+  cluster.describe(`After the winner's first heartbeat, the voters got the request of ${loser} again.`);
   const laterCampaigns = traffic.count("campaigns");
   yield* cluster.until(() => winners() === 2 || laterCampaigns(...candidates) > 0, { timeoutMs: REACTION_MS });
   return winners();

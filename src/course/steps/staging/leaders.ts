@@ -3,10 +3,7 @@ import { count, durationText, listText } from "../../../lab/explain/index.ts";
 import type { CourseAddress } from "../../protocol.ts";
 import { confirm, type Script, stuck } from "../attempt.ts";
 import type { Cluster, Group } from "../cluster.ts";
-import { REACTION_MS } from "./times.ts";
-
-/** A request that waits at a candidate may become an entry, so it gets none while its own timer is likely to fire. */
-const POLL_AFTER_MS = 1200;
+import { REACTION_MS, TIMER_MS } from "./times.ts";
 
 /** Voters that refuse need not answer, so the wait for their answers has this limit. */
 const VOTES_MS = 1000;
@@ -52,7 +49,7 @@ export function* campaignFirst(
   cluster.connect(...voters.map((voter) => [candidate, voter]));
   // Voters with pre-vote or leases refuse every candidate until their last leader has been silent for a timeout.
   const hasTimedOut = () => campaigns(...voters) > 0 || campaigns(candidate) > 1;
-  yield* cluster.until(() => hasWon() || hasTimedOut(), { polling: voters, pollAfterMs: POLL_AFTER_MS });
+  yield* cluster.until(() => hasWon() || hasTimedOut(), { polling: voters, pollAfterMs: TIMER_MS });
   for (const termsAhead of [1, 2]) {
     if (yield* cluster.until(hasWon, { timeoutMs: REACTION_MS })) return true;
     cluster.pause(voters);
@@ -73,7 +70,7 @@ export function* elect(cluster: Cluster, candidate: CourseAddress, voters?: Grou
 
 function* awaitCampaign(cluster: Cluster, candidate: CourseAddress, hasWon: () => boolean): Script {
   const campaigns = cluster.traffic.count("campaigns");
-  const options = { polling: [candidate], pollAfterMs: POLL_AFTER_MS };
+  const options = { polling: [candidate], pollAfterMs: TIMER_MS };
   const hasCampaigned = yield* cluster.until(() => campaigns(candidate) > 0 || hasWon(), options);
   confirm(hasCampaigned, `${candidate} was not seen to campaign within ${durationText(cluster.timeoutMs)}.`);
 }

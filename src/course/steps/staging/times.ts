@@ -8,3 +8,6 @@ export const REACTION_MS = 250;
 
 /** The time for a leader that batches to send an entry, and to answer once it is confirmed. */
 export const BATCH_MS = 2500;
+
+/** Most election timers fire within this time. A candidate is polled only later, because a poll may become an entry. */
+export const TIMER_MS = 1200;
