@@ -89,7 +89,11 @@ function selectSteps(names: readonly string[]): readonly Step[] {
   const known = STEPS.map(({ name }) => name);
   const unknown = names.find((name) => name !== "all" && !known.includes(name));
   if (unknown !== undefined) {
-    const hint = didYouMean(similarNames(unknown, known)) || `; the steps are ${known.join(", ")}`;
+    const isFile = /[./]/.test(unknown);
+    const otherwise = isFile
+      ? `; quote a command of several words, as in --replica "python3 kv.py"`
+      : `; the steps are ${known.join(", ")}`;
+    const hint = didYouMean(similarNames(unknown, known)) || otherwise;
     throw new ConfigError(`there is no step "${unknown}"${hint}`);
   }
   return names.length === 0 || names.includes("all") ? STEPS : STEPS.filter(({ name }) => names.includes(name));

@@ -63,7 +63,10 @@ function guidance(result: JudgedStep, earlier: readonly StepResult[]): readonly 
   const { verdict, attempt, otherAttempts, rule, stricter, lesson } = result;
   if (verdict === "not-staged") {
     const attempts = count(otherAttempts.length + 1, "attempt");
-    return [["verdict", `${attempts} gave no verdict, so this rule is untested: ${rule}`]];
+    return [
+      ["verdict", `${attempts} gave no verdict, so this rule is untested: ${rule}`],
+      ["check", result.advice],
+    ];
   }
   const basis = basisOf(result, earlier);
   if (!concernsRule(attempt))

@@ -85,7 +85,7 @@ export class StepClient<Packet> {
     const request = this.#byMid.get(answer.MID);
     const fault = answerFault(answer, request && { request, state: request.state });
     if (fault !== undefined) throw new AttemptEnded("protocol", `${from} ${fault}.`);
-    // A second answer costs points in the course, but is not wrong.
+    if (request?.state === "done") this.#link.counts.duplicates++;
     if (request?.state !== "waiting") return;
     request.answer = answer;
     request.state = STATE_AFTER[answer.type];

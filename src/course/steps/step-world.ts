@@ -26,6 +26,9 @@ const DATAGRAMS_MAX = 200_000;
 /** If the runner was stalled for more than this share of an attempt, a lack of progress says nothing. */
 const STALLED_SHARE_MAX = 0.2;
 
+/** A new leader may well repeat the last answers of its predecessor, but not this many. */
+const DUPLICATES_NOTED = 200;
+
 const RELIABLE = { drops: 0, faults: { delayMs: 0, jitterMs: 0, reorder: 0, reorderMs: 0, duplicate: 0 } };
 
 /** The options of a StepWorld. */
@@ -118,7 +121,9 @@ export class StepWorld<Packet> implements HostedWorld<Packet> {
   attempt(): Attempt {
     assert(this.#end !== undefined, "the attempt has finished");
     const { reachedTest, staged, notes } = this.#cluster;
-    return { ...this.#end, reachedTest, staged, notes };
+    const { duplicates } = this.counts;
+    const repeated = `The replicas sent ${duplicates} answers to requests that already had one. That is allowed, but the grader counts duplicates.`;
+    return { ...this.#end, reachedTest, staged, notes: duplicates < DUPLICATES_NOTED ? notes : [...notes, repeated] };
   }
 
   /** Handles an event, and then runs the script up to its next wait. Either can end the attempt. */

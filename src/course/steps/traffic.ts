@@ -109,7 +109,9 @@ export class Traffic {
   isFromLeader(from: CourseAddress, { leader, type }: Envelope): boolean {
     const first = type === this.#firstRound?.type ? this.#firstRound : undefined;
     if (leader !== from) return leader === NO_LEADER && first === undefined && this.#leaderTypes.has(type);
-    return this.#leaderTypes.has(type) || !(first?.namesSender || ELECTION_TYPE.test(type));
+    // The first type may also be the only one. A deposed leader may name itself, although the first candidate didn't.
+    const isFirstCandidates = first !== undefined && (first.namesSender || this.#leaderTypes.size > 0);
+    return this.#leaderTypes.has(type) || !(isFirstCandidates || ELECTION_TYPE.test(type));
   }
 
   /** Returns a set that grows by each replica to which `from` sends `value`, whether or not the message arrives. */

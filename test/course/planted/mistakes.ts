@@ -74,6 +74,8 @@ export type RareMistake =
   | "never-resets-timer"
   | "accepts-older-terms"
   | "votes-twice"
+  | "forgets-own-vote"
+  | "accepts-gaps"
   | "never-resends"
   | "sends-all-entries"
   | "backs-up-slowly"

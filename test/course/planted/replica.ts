@@ -199,7 +199,7 @@ export class PlantedReplica implements VirtualReplica {
   #campaign(): void {
     const { log } = this.#disk;
     const term = ++this.#disk.currentTerm;
-    this.#disk.votedFor = this.#id;
+    this.#disk.votedFor = this.#mistake === "forgets-own-vote" ? undefined : this.#id;
     this.#become("candidate", NO_LEADER);
     this.#votes = new Set([this.#id]);
     this.#truth.votes.push({ voter: this.#id, candidate: this.#id, term });
@@ -313,6 +313,7 @@ export class PlantedReplica implements VirtualReplica {
     this.#leaderHeardAt = this.#now;
     this.#follow(leader);
     if (this.#mistake !== "never-resets-timer") this.#resetElectionTimer();
+    if (this.#mistake === "accepts-gaps") while (log.length <= prevLogIndex) log.push({ term: prevLogTerm });
     if (this.#mistake === "ignores-previous-term") {
       if (prevLogIndex >= log.length) return reply(false, log.length - 1);
     } else if (log[prevLogIndex]?.term !== prevLogTerm) return reply(false, commitIndex);

@@ -67,7 +67,7 @@ export const readNewLeader: Step = {
     const { traffic, client } = cluster;
     const { leader, followers, key } = yield* startServing(cluster);
     const last = client.put(leader, { key });
-    yield* delayUntil(cluster, { leader, isDone: () => last.answer !== undefined, timeoutMs: BATCH_MS });
+    yield* delayUntil(cluster, { leader, followers }, () => last.answer !== undefined);
     confirm(isOk(last), `${leader} did not acknowledge the put.`);
     crash(cluster, leader);
     cluster.describe(`The leader ${leader} was killed as it acknowledged a put, and its last messages were lost.`);

@@ -43,8 +43,8 @@ export const elect: Step = {
   symptoms: ["stuck"],
   advice:
     "Add a term, a random election timeout, and messages to request and to grant a vote. Count the candidate's own " +
-    'vote. The winner notifies the others. Name the leader in the "leader" field of every message, and answer clients, ' +
-    'for now with "fail".',
+    'vote. The winner notifies the others. Name the leader in the "leader" field of every message, or FFFF while ' +
+    'you know none. Answer clients, for now with "fail".',
   lesson: "election",
   *run(cluster) {
     yield* awaitHellos(cluster);

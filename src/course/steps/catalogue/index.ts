@@ -2,9 +2,10 @@
 import type { Step } from "../step.ts";
 import { heldRequests, readNewLeader, readOldLeader } from "./clients.ts";
 import { elect, heartbeat, hello, minorityLoses, redirect, reElect, stableLeader, stepDown } from "./elections.ts";
+import { oneVote } from "./one-vote.ts";
 import { catchUp, conflict, longCatchUp, lostMessages } from "./repair.ts";
 import { majoritySuffices, minorityWaits, store, survive } from "./replication.ts";
-import { figure8, olderLog, oneVote, shorterLog } from "./safety.ts";
+import { figure8, olderLog, shorterLog } from "./safety.ts";
 
 /** All steps, in the order in which a student builds a replica. */
 export const STEPS: readonly Step[] = [

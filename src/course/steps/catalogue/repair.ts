@@ -21,7 +21,7 @@ export const catchUp: Step = {
   rule:
     "A follower refuses an append unless it has the entry before the new ones. The leader then retries from an " +
     "earlier index (§5.3).",
-  symptoms: ["wrong", "stuck"],
+  symptoms: ["wrong", "stuck", "exited"],
   advice:
     "Send the index and the term of the preceding entry with each append, and check both on the follower. Keep a " +
     "next index per follower. After a refusal, lower it, and send the entries from there.",
@@ -35,11 +35,14 @@ export const catchUp: Step = {
     const puts = [yield* put(cluster, { key, among }), ...(yield* putSeveral(cluster, 4, among))];
     cluster.describe("The others acknowledged five puts.");
     const leader = yield* findLeader(cluster, among);
-    cluster.kill(leader);
-    cluster.cutOff(absent);
-    cluster.describe(`The leader ${leader} was killed, and ${lagging} returned. Every majority now needed ${lagging}.`);
+    // The leader stays alive as a voter without entries of the next term: even a log with a gap wins its vote.
+    const majority = cluster.except(leader, absent);
+    cluster.connect(majority);
+    cluster.describe(
+      `The leader ${leader} was cut off, and ${lagging} returned. Every majority now needed ${lagging}.`,
+    );
     cluster.beginTest();
-    yield* readAt(cluster, { replica: lagging, majority: cluster.except(absent), puts });
+    yield* readAt(cluster, { replica: lagging, majority, puts });
   },
 };
 
@@ -106,7 +109,7 @@ export const conflict: Step = {
   rule:
     "If an entry has the index of a new one but another term, the follower deletes it and all that follow " +
     "(§5.3, Figure 2).",
-  symptoms: ["wrong", "stuck"],
+  symptoms: ["wrong", "stuck", "exited"],
   advice:
     "On a follower, refuse an append if your preceding entry has another term. Compare each new entry's term with " +
     "your entry at that index. At the first difference, cut your log there, and append the rest. Apply only " +

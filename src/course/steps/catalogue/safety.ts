@@ -1,4 +1,4 @@
-// The steps in which a wrong election or a wrong commit loses an acknowledged put (§5.2, §5.4).
+// The steps in which a wrong election or a wrong commit loses an acknowledged put (§5.4).
 import { count, listText } from "../../../lab/explain/index.ts";
 import type { CourseAddress } from "../../protocol.ts";
 import { confirm, type Script } from "../attempt.ts";
@@ -7,50 +7,15 @@ import { countAppended, crash, delayUntil, strandPuts, type TrackedPut } from ".
 import { campaignFirst, elect, findLeader } from "../staging/leaders.ts";
 import { areServedBy, put, putSeveral, readAfterPut } from "../staging/requests.ts";
 import { settle, startServing } from "../staging/start.ts";
-import { BATCH_MS, REACTION_MS, ROUND_TRIP_MS, TIMER_MS } from "../staging/times.ts";
+import { BATCH_MS } from "../staging/times.ts";
 import type { Step } from "../step.ts";
-import { isOk, type Request } from "../step-client.ts";
-
-export const oneVote: Step = {
-  name: "one-vote",
-  summary: "of two candidates in a term, only one wins",
-  rule: "A replica votes for at most one candidate in a term, so a term has at most one leader (§5.2).",
-  symptoms: ["wrong"],
-  advice:
-    "Remember your vote, a candidate's own too, and refuse all other candidates of that term. Clear the vote only " +
-    "when the term grows, not at a heartbeat.",
-  stricter: "Two candidates seldom ask at the same moment in the configs.",
-  lesson: "election",
-  *run(cluster) {
-    const { client } = cluster;
-    const { leader, key } = yield* startServing(cluster);
-    cluster.kill(leader);
-    cluster.describe(`The leader ${leader} was killed.`);
-    const [one, other] = yield* holdTwoCampaigns(cluster);
-    const voters = cluster.except(one, other);
-    cluster.connect([one, ...voters], [other, ...voters]);
-    cluster.describe(
-      `${one} and ${other} timed out once each. Their requests reached only ${listText(voters)}, together.`,
-    );
-    cluster.beginTest();
-    if ((yield* countWinners(cluster, [one, other])) === 1) return;
-    cluster.describe("Both then acted as the leader. A client put a key at one, and read it at the other.");
-    for (const [writer, reader] of [
-      [one, other],
-      [other, one],
-    ] as const) {
-      yield* awaitAnswer(cluster, client.put(writer, { key }));
-      yield* awaitAnswer(cluster, client.get(reader, key));
-    }
-    confirm(false, "No client got a wrong answer, so the two may have led in different terms. Compare their terms.");
-  },
-};
+import { isOk } from "../step-client.ts";
 
 export const shorterLog: Step = {
   name: "shorter-log",
   summary: "a candidate that missed puts loses",
   rule: "A voter refuses a candidate whose log is less up-to-date than its own (§5.4.1).",
-  symptoms: ["wrong"],
+  symptoms: ["wrong", "exited"],
   advice:
     "Send the index and the term of the last entry with each vote request. If the last terms are equal, refuse a " +
     "candidate whose log is shorter than yours. Adopt its higher term all the same, but don't reset your timer.",
@@ -76,7 +41,7 @@ export const olderLog: Step = {
   rule:
     "Of two logs, the one whose last entry has the higher term is more up-to-date. The length decides only between " +
     "equal terms (§5.4.1).",
-  symptoms: ["wrong"],
+  symptoms: ["wrong", "exited"],
   advice:
     "Before you vote, compare the terms of the two last entries, not the current terms. Then compare the lengths.",
   stricter: "The grader's partitions seldom leave a longer log with the minority.",
@@ -143,53 +108,6 @@ export const figure8: Step = {
   },
 };
 
-/** Holds all messages until two replicas have timed out once each, which puts them into the same term. */
-function* holdTwoCampaigns(cluster: Cluster): Script<readonly [CourseAddress, CourseAddress]> {
-  const { running, traffic } = cluster;
-  // The last replies to the leader may be broadcasts, too.
-  cluster.intercept(() => "hold");
-  yield* cluster.sleep(ROUND_TRIP_MS);
-  const firstOnLink = new Map<string, string>();
-  const changedRequest = new Set<CourseAddress>();
-  cluster.intercept(({ from, to, message }) => {
-    const text = JSON.stringify({ ...message, MID: undefined });
-    if (!firstOnLink.has(from + to)) firstOnLink.set(from + to, text);
-    if (firstOnLink.get(from + to) !== text) changedRequest.add(from);
-    return "hold";
-  });
-  const campaigns = traffic.count("campaigns");
-  const candidates = () => running.filter((id) => campaigns(id) > 0);
-  yield* cluster.until(() => candidates().length >= 2, { polling: running.slice(0, 2), pollAfterMs: TIMER_MS });
-  // A candidate that repeats the same request is still in the same term.
-  const [one, other] = candidates().filter((id) => campaigns(id) === 1 || !changedRequest.has(id));
-  confirm(one !== undefined && other !== undefined, "No two replicas were seen to campaign in one term.");
-  return [one, other];
-}
-
-/** Releases the held requests of the candidates, and returns how many of them win: one or two. */
-function* countWinners(cluster: Cluster, candidates: Group): Script<number> {
-  const { traffic } = cluster;
-  const voters = cluster.except(...candidates);
-  const winners = () => candidates.filter((id) => traffic.of(id).ledLast).length;
-  const [messages, campaigns] = [traffic.count("messages"), traffic.count("campaigns")];
-  // With pre-vote, both candidates ask again, and the winner's first heartbeat must not overtake its rival's request.
-  cluster.intercept(({ from, message }) => (traffic.isFromLeader(from, message) ? "hold" : "pass"));
-  const requests = cluster.release();
-  yield* cluster.until(() => voters.every((id) => messages(id) > 0), { timeoutMs: REACTION_MS });
-  confirm(campaigns(...candidates) === 0, "A candidate timed out again before the voters had answered.");
-  yield* cluster.until(() => winners() > 0 || campaigns(...voters) > 0, { timeoutMs: REACTION_MS });
-  confirm(winners() > 0, "Neither candidate won that election.");
-  yield* cluster.sleep(ROUND_TRIP_MS);
-  cluster.stopIntercepting();
-  const loser = candidates.find((id) => !traffic.of(id).ledLast);
-  if (loser === undefined) return 2;
-  requests.repeatFrom(loser);
-  cluster.describe(`After the winner's first heartbeat, the voters got the request of ${loser} again.`);
-  const laterCampaigns = traffic.count("campaigns");
-  yield* cluster.until(() => winners() === 2 || laterCampaigns(...candidates) > 0, { timeoutMs: REACTION_MS });
-  return winners();
-}
-
 /** Lets a candidate that lacks some puts campaign first. Those that a client has seen must survive. Returns whether it won. */
 function* challenge(
   cluster: Cluster,
@@ -232,12 +150,9 @@ function* spreadOldEntries(
   if (!(yield* spreading())) cluster.client.put(leader);
   const hasSpread = yield* spreading();
   confirm(hasSpread, `No message of ${leader} to ${follower} was seen to carry the old entries.`);
-  if (yield* delayUntil(cluster, { leader, isDone: isAcknowledged, timeoutMs: BATCH_MS })) return;
+  const link = { leader, followers: [follower] };
+  if (yield* delayUntil(cluster, link, isAcknowledged)) return;
   // The get comes last, because it may become an entry of the new term.
   const get = cluster.client.get(leader, key);
-  yield* delayUntil(cluster, { leader, isDone: () => get.answer !== undefined, timeoutMs: BATCH_MS });
-}
-
-function* awaitAnswer(cluster: Cluster, request: Request): Script {
-  yield* cluster.until(() => request.answer, { timeoutMs: BATCH_MS });
+  yield* delayUntil(cluster, link, () => get.answer !== undefined);
 }

@@ -2,7 +2,7 @@
 import { count } from "../../../lab/explain/index.ts";
 import type { CourseAddress } from "../../protocol.ts";
 import { confirm, type Script } from "../attempt.ts";
-import type { Cluster } from "../cluster.ts";
+import type { Cluster, Group } from "../cluster.ts";
 import type { Request } from "../step-client.ts";
 import { LARGE_VALUE_LENGTH } from "../traffic.ts";
 import { BATCH_MS, ROUND_TRIP_MS } from "./times.ts";
@@ -62,14 +62,18 @@ export function countAppended(puts: readonly TrackedPut[]): number {
   return puts.findLastIndex(({ sentTo }) => sentTo.size > 0) + 1;
 }
 
-/** Delays the leader's messages until `isDone`, or the timeout. Its last ones are still held then: see `crash`. */
+/** Delays the leader's messages to `followers` until `isDone`, which it returns. The last ones stay held: see `crash`. */
 export function* delayUntil(
   cluster: Cluster,
-  { leader, isDone, timeoutMs }: { leader: CourseAddress; isDone: () => boolean; timeoutMs: number },
+  { leader, followers }: { leader: CourseAddress; followers: Group },
+  isDone: () => boolean,
 ): Script<boolean> {
-  cluster.intercept(({ from }) => (from === leader ? "hold" : "pass"));
-  for (const elapsedMs = cluster.clock.stopwatch(); !isDone() && elapsedMs() < timeoutMs; yield)
+  cluster.intercept(({ from, to }) => (from === leader && followers.includes(to) ? "hold" : "pass"));
+  const elapsedMs = cluster.clock.stopwatch();
+  while (!isDone() && elapsedMs() < BATCH_MS) {
     cluster.release(ROUND_TRIP_MS);
+    yield;
+  }
   return isDone();
 }
 

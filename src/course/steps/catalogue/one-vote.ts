@@ -1,0 +1,109 @@
+// The step on two candidates in one term (§5.2).
+//
+// Two followers that time out once each are in the same term. The first asks the other two followers, and wins. The
+// second asks the same two, the first candidate and the old leader. Only the old leader has a vote left for it, so it
+// wins only if a replica votes twice. Two leaders of one term then give a client different answers.
+import { listText } from "../../../lab/explain/index.ts";
+import type { CourseAddress } from "../../protocol.ts";
+import { confirm, type Script } from "../attempt.ts";
+import type { Cluster, Group } from "../cluster.ts";
+import { startServing } from "../staging/start.ts";
+import { BATCH_MS, REACTION_MS, ROUND_TRIP_MS, TIMER_MS } from "../staging/times.ts";
+import type { Step } from "../step.ts";
+
+/** The candidates in the order of their timeouts, the other two followers, and the old leader. */
+interface Election {
+  readonly first: CourseAddress;
+  readonly second: CourseAddress;
+  readonly voters: Group;
+  readonly old: CourseAddress;
+}
+
+export const oneVote: Step = {
+  name: "one-vote",
+  summary: "of two candidates in a term, only one wins",
+  rule: "A replica votes for at most one candidate in a term, so a term has at most one leader (§5.2).",
+  symptoms: ["wrong"],
+  advice:
+    "Remember your vote, a candidate's own too, and refuse all other candidates of that term. Clear the vote only " +
+    "when the term grows, not at a heartbeat.",
+  stricter: "Two candidates seldom ask at the same moment in the configs.",
+  lesson: "election",
+  *run(cluster) {
+    const { leader: old, key } = yield* startServing(cluster);
+    cluster.describe(`The messages of the leader ${old} were lost, and all others were delayed.`);
+    const election = yield* holdTwoCampaigns(cluster, old);
+    const { first, second, voters } = election;
+    cluster.describe(
+      `${first} and ${second} timed out once each. Their requests then reached ${listText(voters)} together.`,
+    );
+    cluster.beginTest();
+    if ((yield* countWinners(cluster, election)) === 1) return;
+    cluster.describe("Both then acted as the leader. A client put a key at one, and read it at the other.");
+    yield* putThenGet(cluster, { key, writer: first, reader: second });
+    yield* putThenGet(cluster, { key, writer: second, reader: first });
+    confirm(false, "No client got a wrong answer, so the two may have led in different terms. Compare their terms.");
+  },
+};
+
+/** Silences the leader, and holds all other messages until two followers have campaigned in one term. */
+function* holdTwoCampaigns(cluster: Cluster, old: CourseAddress): Script<Election> {
+  const followers = cluster.except(old);
+  cluster.intercept(({ from }) => (from === old ? "lose" : "hold"));
+  // The last replies to the leader may be broadcasts, which look like campaigns.
+  yield* cluster.sleep(ROUND_TRIP_MS);
+  const firstOnLink = new Map<string, string>();
+  const changedRequest = new Set<CourseAddress>();
+  cluster.intercept(({ from, to, message }) => {
+    if (from === old) return "lose";
+    const link = `${from}/${to}`;
+    const text = JSON.stringify({ ...message, MID: undefined });
+    if (!firstOnLink.has(link)) firstOnLink.set(link, text);
+    if (to !== old && firstOnLink.get(link) !== text) changedRequest.add(from);
+    return "hold";
+  });
+  const campaigns = cluster.traffic.count("campaigns");
+  const nextCandidate = (earlier?: CourseAddress) => () => followers.find((id) => id !== earlier && campaigns(id) > 0);
+  const waiting = { polling: followers.slice(0, 2), pollAfterMs: TIMER_MS };
+  const first = yield* cluster.until(nextCandidate(), waiting);
+  confirm(first, "No follower was seen to campaign.");
+  const second = yield* cluster.until(nextCandidate(first), { ...waiting, pollAfterMs: REACTION_MS });
+  confirm(second, "No second follower was seen to campaign.");
+  // A candidate that repeats the same request is still in the same term.
+  confirm(campaigns(first) === 1 || !changedRequest.has(first), `${first} timed out twice before any other replica.`);
+  return { first, second, voters: cluster.except(old, first, second), old };
+}
+
+/** Releases the held requests, and returns how many candidates win: one or two. The old leader is killed. */
+function* countWinners(cluster: Cluster, { first, second, voters, old }: Election): Script<number> {
+  const { traffic } = cluster;
+  const hasWon = (id: CourseAddress) => traffic.of(id).ledLast;
+  const [messages, campaigns] = [traffic.count("messages"), traffic.count("campaigns")];
+  cluster.connect([first, second, ...voters], [second, old]);
+  // With pre-vote, both candidates ask again, and the winner's first heartbeat must not overtake its rival's request.
+  cluster.intercept(({ from, message }) => (traffic.isFromLeader(from, message) ? "hold" : "pass"));
+  const requests = cluster.release();
+  yield* cluster.until(() => voters.some((id) => messages(id) > 0), { timeoutMs: REACTION_MS });
+  const isInTerm = campaigns(first, second) === 0;
+  yield* cluster.until(() => hasWon(first) || hasWon(second) || campaigns(...voters) > 0, { timeoutMs: REACTION_MS });
+  confirm(isInTerm && (hasWon(first) || hasWon(second)), "Neither candidate won before the next timeout.");
+  yield* cluster.sleep(ROUND_TRIP_MS);
+
+  cluster.kill(old);
+  cluster.connect([first, ...voters], [second, ...voters]);
+  cluster.stopIntercepting();
+  const loser = [first, second].find((id) => !hasWon(id));
+  if (loser === undefined) return 2;
+  requests.repeatFrom(loser);
+  cluster.describe(`After the winner's first heartbeat, they got the request of ${loser} again.`);
+  const laterCampaigns = traffic.count("campaigns");
+  yield* cluster.until(() => hasWon(loser) || laterCampaigns(loser) > 0, { timeoutMs: REACTION_MS });
+  return hasWon(loser) ? 2 : 1;
+}
+
+function* putThenGet(cluster: Cluster, { key, writer, reader }: Record<"key" | "writer" | "reader", string>): Script {
+  const put = cluster.client.put(writer, { key });
+  yield* cluster.until(() => put.answer, { timeoutMs: BATCH_MS });
+  const get = cluster.client.get(reader, key);
+  yield* cluster.until(() => get.answer, { timeoutMs: BATCH_MS });
+}
