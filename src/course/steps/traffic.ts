@@ -21,7 +21,7 @@ export interface Activity {
 
 interface Sender extends Activity {
   campaignedAt: number;
-  /** When it last addressed each peer, by type of message, since its last round of that type. */
+  /** When it last addressed each peer, by `leader` and `type` of the message, since its last such round. */
   readonly addressed: Map<string, Map<CourseAddress, number>>;
 }
 
@@ -142,13 +142,14 @@ export class Traffic {
     now: number,
   ): boolean {
     const { addressed } = this.#sender(from);
-    const recent = new Map([...(addressed.get(type) ?? [])].filter(([, at]) => now - at < ROUND_MS));
+    const kind = `${leader} ${type}`;
+    const recent = new Map([...(addressed.get(kind) ?? [])].filter(([, at]) => now - at < ROUND_MS));
     for (const id of peers) recent.set(id, now);
     // Where all messages have one type, a follower's replies to three replicas would look like a round.
     const followsAnother = leader !== from && leader !== NO_LEADER;
     const isComplete = recent.size >= (followsAnother ? this.#ids.length - 1 : ROUND_PEERS);
-    if (isComplete) addressed.delete(type);
-    else addressed.set(type, recent);
+    if (isComplete) addressed.delete(kind);
+    else addressed.set(kind, recent);
     return isComplete;
   }
 

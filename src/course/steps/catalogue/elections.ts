@@ -216,10 +216,12 @@ export const minorityLoses: Step = {
   *run(cluster) {
     const { traffic } = cluster;
     const minority = (yield* startElected(cluster)).followers.slice(0, 2);
+    // Votes from before the cut could rightly elect one of them, so they must be seen to follow once more.
+    confirm(!minority.includes(yield* awaitLeader(cluster)), "The leader changed before the cut.");
+    const campaigns = traffic.count("campaigns");
     cluster.cutOff(...minority);
     cluster.describe(`The followers ${listText(minority)} were cut off from the other three.`);
     cluster.beginTest();
-    const campaigns = traffic.count("campaigns");
     const winner = () => minority.find((id) => campaigns(id) > 0 && traffic.of(id).ledLast);
     yield* cluster.until(() => winner() ?? campaigns(...minority) >= 4, { polling: minority });
     const leader = yield* cluster.until(winner, { timeoutMs: REACTION_MS });

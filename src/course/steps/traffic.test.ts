@@ -1,0 +1,49 @@
+// Campaigns and heartbeats are distinguished under each habit of naming the leader.
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { replicaIds } from "../protocol.ts";
+import { Traffic } from "./traffic.ts";
+
+/** 0000 wins with these types of message, all name it, and it sends one more heartbeat. */
+function elected({ ask, askNames, beat, beatNames }: Record<"ask" | "askNames" | "beat" | "beatNames", string>) {
+  const ids = replicaIds(5);
+  const traffic = new Traffic(ids);
+  let now = 0;
+  const send = (src: string, type: string, leader: string, dst = "FFFF") => {
+    now += dst === "FFFF" ? 200 : 1;
+    traffic.hearLeader(src, leader);
+    traffic.hear(src, { message: { src, dst, leader, type }, bytes: 100 }, now);
+  };
+  send("0000", ask, askNames);
+  for (const id of ids) traffic.hearLeader(id, "0000");
+  send("0000", beat, beatNames);
+  return { traffic, send };
+}
+
+const USUAL = { ask: "rv", askNames: "FFFF", beat: "ae", beatNames: "0000" };
+
+for (const [habit, change] of Object.entries({
+  "the usual habit": {},
+  "candidates that name themselves": { askNames: "0000" },
+  "leaders that name no one": { beatNames: "FFFF" },
+  "one type for all messages": { beat: "rv" },
+})) {
+  test(`one campaign and one heartbeat, with ${habit}`, () => {
+    const { traffic } = elected({ ...USUAL, ...change });
+    assert.deepEqual(traffic.of("0000"), { messages: 8, campaigns: 1, heartbeats: 1, ledLast: true });
+  });
+}
+
+test("a deposed leader that still names itself is seen to campaign", () => {
+  const { traffic, send } = elected(USUAL);
+  for (const id of ["0001", "0002", "0003"]) traffic.hearLeader(id, "0001");
+  send("0000", "rv", "0000");
+  assert.deepEqual([traffic.of("0000").campaigns, traffic.latestLeader(["0000"])], [2, undefined]);
+});
+
+test("with one type for all messages, replies to three replicas are no campaign", () => {
+  const { traffic, send } = elected({ ...USUAL, beat: "rv" });
+  for (const to of ["0000", "0002", "0003"]) send("0001", "rv", "0000", to);
+  send("0001", "rv", "FFFF", "0002");
+  assert.equal(traffic.of("0001").campaigns, 0);
+});
