@@ -10,16 +10,17 @@ export interface Judgement<Shown> {
   readonly shown: Shown;
 }
 
-const ATTEMPTS_MAX = 5;
-
 /** Judges the attempts so far. Returns undefined if another one is needed. */
-export function judgeAttempts<Made extends Attempt>(attempts: readonly Made[]): Judgement<Made> | undefined {
+export function judgeAttempts<Made extends Attempt>(
+  attempts: readonly Made[],
+  attemptsMax = 5,
+): Judgement<Made> | undefined {
   const last = attempts.at(-1);
   if (last === undefined) return undefined;
   if (last.outcome === "passed") return { verdict: "passed", shown: last };
   if (last.outcome !== "stuck" && last.outcome !== "not-staged") return { verdict: "failed", shown: last };
   const stuck = attempts.filter(({ outcome }) => outcome === "stuck");
   if (stuck.length >= 2) return { verdict: "failed", shown: stuck.findLast(({ reachedTest }) => reachedTest) ?? last };
-  if (attempts.length < ATTEMPTS_MAX) return undefined;
+  if (attempts.length < attemptsMax) return undefined;
   return { verdict: "not-staged", shown: attempts.findLast(({ outcome }) => outcome === "not-staged") ?? last };
 }

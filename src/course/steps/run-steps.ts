@@ -72,10 +72,11 @@ class StepSequence {
     const first = this.#firstAttempts.get(step) ?? this.#startFirst(step);
     this.#startAhead();
     const attempts = [await first];
-    let judgement = judgeAttempts(attempts);
-    for (; judgement === undefined; judgement = judgeAttempts(attempts)) {
+    let judgement = judgeAttempts(attempts, step.attemptsMax);
+    while (judgement === undefined) {
       await Promise.allSettled(this.#firstAttempts.values());
       attempts.push(await this.#attempt(step, attempts.length + 1));
+      judgement = judgeAttempts(attempts, step.attemptsMax);
     }
     this.#inDoubt.delete(step);
     const { run: _, ...texts } = step;

@@ -18,6 +18,8 @@ export interface Step {
   readonly stricter?: string;
   /** The playground's lesson on the rule. */
   readonly lesson?: string;
+  /** More attempts than the usual five, for a situation that depends on the order of timeouts. */
+  readonly attemptsMax?: number;
   /** Stages the situation on five fresh replicas. The step passes if this returns, and must have called `beginTest`. */
   run(cluster: Cluster): Script;
 }

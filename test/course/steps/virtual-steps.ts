@@ -87,7 +87,7 @@ export function runStep(
     const world = new StepWorld<string>(step, { ...options, observe, observeMessage: observe });
     new VirtualHost(world, { ...replicas(), ...options }).drive(world);
     attempts.push(world.attempt());
-    const judgement = judgeAttempts(attempts);
+    const judgement = judgeAttempts(attempts, step.attemptsMax);
     if (judgement === undefined) continue;
     return {
       ...judgement,

@@ -29,6 +29,7 @@ export const oneVote: Step = {
     "when the term grows, not at a heartbeat.",
   stricter: "Two candidates seldom ask at the same moment in the configs.",
   lesson: "election",
+  attemptsMax: 12,
   *run(cluster) {
     const { leader: old, key } = yield* startServing(cluster);
     cluster.describe(`The messages of the leader ${old} were lost, and all others were delayed.`);
@@ -69,9 +70,13 @@ function* holdTwoCampaigns(cluster: Cluster, old: CourseAddress): Script<Electio
   confirm(first, "No follower was seen to campaign.");
   const second = yield* cluster.until(nextCandidate(first), { ...waiting, pollAfterMs: REACTION_MS });
   confirm(second, "No second follower was seen to campaign.");
+  const hasAskedAll = () => cluster.except(second).every((id) => firstOnLink.has(`${second}/${id}`));
+  yield* cluster.until(hasAskedAll, { timeoutMs: ROUND_TRIP_MS });
   // A candidate that repeats the same request is still in the same term.
   confirm(campaigns(first) === 1 || !changedRequest.has(first), `${first} timed out twice before any other replica.`);
-  return { first, second, voters: cluster.except(old, first, second), old };
+  const voters = cluster.except(old, first, second);
+  confirm(campaigns(...voters) === 0, "A third replica timed out at the same moment.");
+  return { first, second, voters, old };
 }
 
 /** Releases the held requests, and returns how many candidates win: one or two. The old leader is killed. */
@@ -80,13 +85,19 @@ function* countWinners(cluster: Cluster, { first, second, voters, old }: Electio
   const hasWon = (id: CourseAddress) => traffic.of(id).ledLast;
   const [messages, campaigns] = [traffic.count("messages"), traffic.count("campaigns")];
   cluster.connect([first, second, ...voters], [second, old]);
-  // With pre-vote, both candidates ask again, and the winner's first heartbeat must not overtake its rival's request.
-  cluster.intercept(({ from, message }) => (traffic.isFromLeader(from, message) ? "hold" : "pass"));
+  // With pre-vote, both candidates ask again. The second must not hear the first one's real request, only its reply.
+  // Its own real request waits, ahead of the winner's first heartbeat.
+  let messagesToSecond = 0;
+  cluster.intercept(({ from, to, message }) => {
+    if (from === second || traffic.isFromLeader(from, message)) return "hold";
+    return from === first && to === second && ++messagesToSecond > 1 ? "lose" : "pass";
+  });
   const requests = cluster.release();
   yield* cluster.until(() => voters.some((id) => messages(id) > 0), { timeoutMs: REACTION_MS });
   const isInTerm = campaigns(first, second) === 0;
-  yield* cluster.until(() => hasWon(first) || hasWon(second) || campaigns(...voters) > 0, { timeoutMs: REACTION_MS });
-  confirm(isInTerm && (hasWon(first) || hasWon(second)), "Neither candidate won before the next timeout.");
+  const hasWinner = () => hasWon(first) || hasWon(second);
+  yield* cluster.until(() => hasWinner() || campaigns(...voters) > 0, { timeoutMs: REACTION_MS });
+  confirm(isInTerm && hasWinner(), "Neither candidate won before the next timeout.");
   yield* cluster.sleep(ROUND_TRIP_MS);
 
   cluster.kill(old);

@@ -7,13 +7,15 @@ import { awaitSent, countAppended, strandPuts, trackPut } from "../staging/entri
 import { elect, findLeader } from "../staging/leaders.ts";
 import { answerText, areServedBy, put, putSeveral, read, readAfterPut } from "../staging/requests.ts";
 import { settle, startServing } from "../staging/start.ts";
-import { BATCH_MS, ROUND_TRIP_MS } from "../staging/times.ts";
+import { BATCH_MS, REACTION_MS, ROUND_TRIP_MS } from "../staging/times.ts";
 import type { Step } from "../step.ts";
 import { isOk, type Request } from "../step-client.ts";
 
 /** With keys, values and MIDs as in the course, this many entries exceed a datagram's 65,507 bytes. */
 const MANY_PUTS = 700;
-const CONCURRENT_PUTS = 14;
+
+/** A leader that collects puts for a long time gets the larger number at once. */
+const CONCURRENT_PUTS = { usual: 14, batching: 50 };
 
 export const catchUp: Step = {
   name: "catch-up",
@@ -89,7 +91,7 @@ export const longCatchUp: Step = {
     const among = cluster.except(lagging);
     cluster.timeoutMs *= 2;
     cluster.cutOff(lagging);
-    cluster.describe(`${lagging} was cut off, and clients began ${MANY_PUTS} puts, ${CONCURRENT_PUTS} at a time.`);
+    cluster.describe(`${lagging} was cut off, and clients began ${MANY_PUTS} puts, several at a time.`);
     cluster.beginTest();
     const puts = yield* putMany(cluster, among);
     const leader = yield* findLeader(cluster, among);
@@ -194,12 +196,15 @@ function* putThroughOutage(cluster: Cluster, lost: "appends" | "replies"): Scrip
 function* putMany(cluster: Cluster, among: Group): Script<Request[]> {
   const elapsedMs = cluster.clock.stopwatch();
   const puts: Request[] = [];
+  let length = CONCURRENT_PUTS.usual;
   while (puts.length < MANY_PUTS) {
     const progress = `Only ${puts.length} puts were acknowledged in ${durationText(elapsedMs())}.`;
     confirm(elapsedMs() < 2 * cluster.timeoutMs, progress);
     const leader = yield* findLeader(cluster, among);
-    const batch = Array.from({ length: CONCURRENT_PUTS }, () => cluster.client.put(leader));
-    yield* cluster.until(() => batch.every(isOk), { timeoutMs: BATCH_MS / 5 });
+    const batch = Array.from({ length }, () => cluster.client.put(leader));
+    const isPrompt = yield* cluster.until(() => batch.some(isOk), { timeoutMs: REACTION_MS });
+    length = isPrompt ? CONCURRENT_PUTS.usual : CONCURRENT_PUTS.batching;
+    yield* cluster.until(() => batch.every(isOk), { timeoutMs: 2 * REACTION_MS });
     if (!batch.every(isOk)) puts.push(yield* put(cluster, { among }));
     puts.push(...batch.filter(isOk));
   }
