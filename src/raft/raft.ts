@@ -1,5 +1,6 @@
-// The state of one replica and its outbox: everything that the handlers read and write. The state has four groups by topic: node, voting,
-// state machine and leader. Figure 2 of the paper has three: persistent, volatile, and volatile on leaders.
+// The state of one replica and its outbox: everything that the handlers read and write. The state has four groups by
+// topic: node, voting, state machine and leader. Figure 2 of the paper has three: persistent, volatile, and volatile on
+// leaders.
 import { assert, Prng } from "../base/index.ts";
 import { type InitialState, type Logger, type NodeOptions, type RaftConfig, raftConfig } from "./config.ts";
 import type { Entry, HardState, LogIndex, NodeId, Term } from "./entry.ts";

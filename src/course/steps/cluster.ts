@@ -27,7 +27,9 @@ export interface ClusterParts {
 export interface WaitOptions {
   /** Default: `Cluster.timeoutMs`. */
   readonly timeoutMs?: number;
-  /** Replicas that get requests meanwhile. Some designs name their leader, or notice its loss, only when a client asks. */
+  /**
+   * Replicas that get requests meanwhile. Some designs name their leader, or notice its loss, only when a client asks.
+   */
   readonly polling?: Group;
   /** The time before the first of these requests. */
   readonly pollAfterMs?: number;
@@ -128,7 +130,9 @@ export class Cluster {
     this.#parts.network.interceptor = interceptor;
   }
 
-  /** Delivers the messages that have been held for `heldMs`, unless their link has been cut since. They can be repeated. */
+  /**
+   * Delivers the messages that have been held for `heldMs`, unless their link has been cut since. They can be repeated.
+   */
   release(heldMs = 0): { repeatFrom(sender: CourseAddress): void } {
     const { now } = this.clock;
     const deliverAgain = this.#parts.network.release({ sentBy: now - heldMs }, now);

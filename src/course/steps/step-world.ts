@@ -1,5 +1,5 @@
-// One attempt at a step, as a pure state machine. It takes the place of a config's world at the same hosts, and uses the
-// same fleet and network. A script decides what happens, instead of a schedule.
+// One attempt at a step, as a pure state machine. It takes the place of a config's world at the same hosts, and uses
+// the same fleet and network. A script decides what happens, instead of a schedule.
 import { assert, Prng, unreachable } from "../../base/index.ts";
 import { durationText } from "../../lab/explain/index.ts";
 import { STEP_TOPICS, type TraceEvent } from "../../lab/trace/index.ts";

@@ -5,7 +5,8 @@
 // sender comes from a leader, and any other from a candidate.
 //
 // Two habits need the `type` as well. Some candidates name themselves: their type is that of the run's first round, or
-// is named after elections. Some leaders name no one in their heartbeats: their type is learned while they are accepted.
+// is named after elections. Some leaders name no one in their heartbeats: their type is learned while they are
+// accepted.
 import { BROADCAST, type CourseAddress, type Envelope, NO_LEADER, type PeerDatagram } from "../protocol.ts";
 
 /** What one replica has sent to its peers so far, lost messages included. */

@@ -95,7 +95,10 @@ export interface AnnotationEvent {
   readonly detail?: string;
   /** One word that groups remarks: "phase", "fault", "coverage", ... */
   readonly topic?: string;
-  /** How late the producer's own timers fired since the previous annotation with this field: in all, and at most at a time. */
+  /**
+   * How late the producer's own timers fired since the previous annotation with this field: in all, and at most at a
+   * time.
+   */
   readonly lateness?: { readonly totalMs: number; readonly longestMs: number };
 }
 

@@ -105,7 +105,10 @@ test("replicas that only a datagram wakes are suspected of waiting without a tim
   assert.deepEqual([isSuspected(5.001), isSuspected(5.3)], [true, false]);
 });
 
-/** A message before a hello, and an election every second for 20 s, during the first `seconds` of which the runner is late. */
+/**
+ * A message before a hello, and an election every second for 20 s, during the first `seconds` of which the runner is
+ * late.
+ */
 function churning(
   { seconds, ...lateness }: Readonly<Record<"seconds" | "totalMs" | "longestMs", number>>,
   earlyAt = 3,

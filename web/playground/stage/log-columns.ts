@@ -1,4 +1,5 @@
-// The columns of the logs: the newest entries in full, older ones and housekeeping folded into slivers. Every entry is in a column.
+// The columns of the logs: the newest entries in full, older ones and housekeeping folded into slivers. Every entry is
+// in a column.
 import type { Headline, PhrasePart } from "../../../src/lab/explain/index.ts";
 import type { ReplicaView, TraceEntry } from "../../../src/lab/trace/index.ts";
 import { textOfEntry } from "../../shared/log-entry.ts";

@@ -1,4 +1,5 @@
-// A monitor of the runner's own lateness. Every message passes through the runner, so replicas take its stalls for a silent leader.
+// A monitor of the runner's own lateness. Every message passes through the runner, so replicas take its stalls for a
+// silent leader.
 import type { AnnotationEvent } from "../../../lab/trace/index.ts";
 
 const PERIOD_MS = 10;
@@ -15,8 +16,8 @@ const ANNOTATION_PERIOD_MS = 1000;
 /**
  * Calls back whenever a periodic timer fires noticeably late. Returns the function that stops it.
  *
- * `lateMs` is the whole delay. `starvedMs` is the part that this process did not spend computing: a replica that floods the runner makes
- * it late on a quiet machine, too.
+ * `lateMs` is the whole delay. `starvedMs` is the part that this process did not spend computing: a replica that floods
+ * the runner makes it late on a quiet machine, too.
  */
 export function watchLateness(onLate: (lateMs: number, starvedMs: number) => void): () => void {
   let previous = readClocks();
@@ -40,7 +41,10 @@ export function traceLateness(now: () => number, record: (event: AnnotationEvent
   return watchLateness((_, starvedMs) => stalls.add({ at: now(), starvedMs }));
 }
 
-/** Sums up stalls, so that a trace gets at most one annotation per 100 ms of lateness, and one per second under steady load. */
+/**
+ * Sums up stalls, so that a trace gets at most one annotation per 100 ms of lateness, and one per second under steady
+ * load.
+ */
 export class StallAnnotator {
   readonly #record: (event: AnnotationEvent) => void;
   #annotatedAt = 0;

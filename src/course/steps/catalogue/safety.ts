@@ -108,7 +108,9 @@ export const figure8: Step = {
   },
 };
 
-/** Lets a candidate that lacks some puts campaign first, and returns whether it won. Puts that a client saw must remain. */
+/**
+ * Lets a candidate that lacks some puts campaign first, and returns whether it won. Puts that a client saw must remain.
+ */
 function* challenge(
   cluster: Cluster,
   candidate: CourseAddress,

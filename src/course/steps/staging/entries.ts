@@ -62,7 +62,9 @@ export function countAppended(puts: readonly TrackedPut[]): number {
   return puts.findLastIndex(({ sentTo }) => sentTo.size > 0) + 1;
 }
 
-/** Delays the leader's messages to `followers` until `isDone`, which it returns. The last ones stay held: see `crash`. */
+/**
+ * Delays the leader's messages to `followers` until `isDone`, which it returns. The last ones stay held: see `crash`.
+ */
 export function* delayUntil(
   cluster: Cluster,
   { leader, followers }: { leader: CourseAddress; followers: Group },

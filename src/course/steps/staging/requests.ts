@@ -5,7 +5,9 @@ import { type Script, stuck } from "../attempt.ts";
 import type { Cluster, Group } from "../cluster.ts";
 import { isOk, type Request } from "../step-client.ts";
 
-/** A request without an answer is retried after this time, and one that was redirected or failed after the shorter one. */
+/**
+ * A request without an answer is retried after this time, and one that was redirected or failed after the shorter one.
+ */
 const SILENCE_MS = 300;
 const BACKOFF_MS = 30;
 

@@ -14,7 +14,10 @@ export interface BusyMachine {
   readonly text: string;
 }
 
-/** A stall of this length uses up most of the paper's shortest election timeout (§5.2). A quiet machine has one now and then. */
+/**
+ * A stall of this length uses up most of the paper's shortest election timeout (§5.2). A quiet machine has one now and
+ * then.
+ */
 const LONG_STALL_MS = 100;
 const LONG_STALLS_MS = 300;
 
@@ -44,7 +47,10 @@ export function busyMachineOf(recording: Recording): BusyMachine | undefined {
   return { totalMs, longestMs, text };
 }
 
-/** Whether the runner's delays can explain a period of silence or disorder: by one stall of half its length, or by their sum. */
+/**
+ * Whether the runner's delays can explain a period of silence or disorder: by one stall of half its length, or by their
+ * sum.
+ */
 export function canLoadExplain(recording: Recording, { from, to }: Period): boolean {
   const stalls = latenessIn(recording, { from: from - LONG_STALL_MS, to: to + RECORDED_MS });
   const totalMs = stalls.reduce((sum, stall) => sum + stall.totalMs, 0);

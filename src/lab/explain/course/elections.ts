@@ -205,7 +205,10 @@ export function outdatedLeader(
   return undefined;
 }
 
-/** Whether no message brought a put to a replica before an event, except appends that it had to reject for their older term. */
+/**
+ * Whether no message brought a put to a replica before an event, except appends that it had to reject for their older
+ * term.
+ */
 export function lacks(
   recording: Recording,
   put: AnsweredOperation,

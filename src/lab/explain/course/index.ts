@@ -1,4 +1,5 @@
-// The entry point of the diagnosis. It applies every rule to a course run's trace, and orders the findings by how much they explain.
+// The entry point of the diagnosis. It applies every rule to a course run's trace, and orders the findings by how much
+// they explain.
 import { finish, type Steps } from "../../../base/index.ts";
 import type { Recording } from "../recording/recording.ts";
 import { count } from "../text/words.ts";
@@ -59,7 +60,10 @@ function failuresOf({ verdict, violations }: Recording): readonly string[] {
   );
 }
 
-/** A passed run gets no guesses. What a busy machine can explain is left out of a passed run, and is not blamed in a failed one. */
+/**
+ * A passed run gets no guesses. What a busy machine can explain is left out of a passed run, and is not blamed in a
+ * failed one.
+ */
 function* explainRun(recording: Recording): Steps<Pick<Diagnosis, "busyMachine" | "causes">> {
   const busyMachine = busyMachineOf(recording);
   const isExcused = ({ mayBeLoad = false }: RuleFinding): boolean => mayBeLoad && busyMachine !== undefined;
@@ -70,7 +74,10 @@ function* explainRun(recording: Recording): Steps<Pick<Diagnosis, "busyMachine" 
   return { ...(busyMachine && { busyMachine }), causes: findings.map((finding) => causeOf(recording, finding)) };
 }
 
-/** Crashes and protocol violations, then the causes of wrong and missing answers by their number, then what else the trace shows. */
+/**
+ * Crashes and protocol violations, then the causes of wrong and missing answers by their number, then what else the
+ * trace shows.
+ */
 function* findingsOf(recording: Recording): Steps<readonly RuleFinding[]> {
   const leaderships = leadershipsOf(recording);
   const election = minorityLeader(recording, leaderships) ?? doubleVote(recording) ?? twoLeaders(leaderships);
@@ -105,7 +112,9 @@ function offencesOf(recording: Recording): readonly RuleFinding[] {
   return [...crashes(recording), ...protocolViolations(recording), ...(early ? [early] : [])];
 }
 
-/** The causes of missing answers. After an offence or a storm, a stall that suggests no mistake is only a consequence. */
+/**
+ * The causes of missing answers. After an offence or a storm, a stall that suggests no mistake is only a consequence.
+ */
 function missingAnswers(
   recording: Recording,
   leaderships: readonly LeadershipSpan[],

@@ -219,7 +219,10 @@ export const MISTAKES = {
 
 export type MistakeKind = keyof typeof MISTAKES;
 
-/** Besides mistakes: a process that exited or hangs, a broken rule of the course's protocol, a failed step, and too little evidence. */
+/**
+ * Besides mistakes: a process that exited or hangs, a broken rule of the course's protocol, a failed step, and too
+ * little evidence.
+ */
 export type CauseKind = MistakeKind | "crash" | "silent-replica" | "protocol" | "failed-step" | "unknown";
 
 export function isMistake(kind: CauseKind): kind is MistakeKind {

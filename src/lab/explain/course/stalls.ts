@@ -1,7 +1,8 @@
 // The causes of unanswered requests, ranked by the number of requests that each explains.
 //
-// A run often has several stalls. Say an election takes 4 s and loses 2 requests, and its winner then commits nothing and loses 116.
-// Each rule claims only the requests within its reach, and the others are grouped by their circumstances, so the winner comes first.
+// A run often has several stalls. Say an election takes 4 s and loses 2 requests, and its winner then commits nothing
+// and loses 116. Each rule claims only the requests within its reach, and the others are grouped by their
+// circumstances, so the winner comes first.
 import type { Recording } from "../recording/recording.ts";
 import { count, seconds } from "../text/words.ts";
 import { noStepDown } from "./elections.ts";
@@ -87,7 +88,10 @@ function hasFailed({ verdict }: Recording, check: RegExp): boolean {
   return verdict?.failed.some(({ name }) => check.test(name)) ?? false;
 }
 
-/** The puts that waited long for the run's first `ok`, each with its first attempt. Until then, gets have no key to read. */
+/**
+ * The puts that waited long for the run's first `ok`, each with its first attempt. Until then, gets have no key to
+ * read.
+ */
 function slowPuts(recording: Recording): readonly Unanswered[] {
   const firstOkAt = answered(recording, "put").reduce((first, { ok }) => Math.min(first, ok.at), Infinity);
   return recording.operations.all.flatMap((request) => {

@@ -39,13 +39,17 @@ export function unansweredOf({ operations }: Recording): readonly Unanswered[] {
   return unanswered.toSorted((one, other) => one.last.at - other.last.at);
 }
 
-/** One finding per suspected mistake, or per circumstance that suggests none. `total` counts all unanswered requests of the run. */
+/**
+ * One finding per suspected mistake, or per circumstance that suggests none. `total` counts all unanswered requests of
+ * the run.
+ */
 export function byCircumstance(
   recording: Recording,
   unanswered: readonly Unanswered[],
   total: number,
 ): readonly ClaimingFinding[] {
-  // Requests queue behind a stalled put, so they share the circumstance of the last one that was examined at their leader.
+  // Requests queue behind a stalled put, so they share the circumstance of the last one that was examined at their
+  // leader.
   const examined = new Map<LaneSpan | undefined, { readonly at: number; readonly circumstance: Circumstance }>();
   const atLeader = ({ request, last }: Unanswered): Circumstance => {
     const leadership = recording.inferredLane(last.to).at(last.at);

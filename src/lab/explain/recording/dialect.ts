@@ -115,7 +115,10 @@ function learnTerms(peers: readonly RecordedPeerMessage[]): void {
   for (const message of peers) if (message.fields.has(name)) message.term = Number(message.fields.get(name));
 }
 
-/** The messages that hand a client's request from a follower to its leader, or the answer back. They show its MID or its value. */
+/**
+ * The messages that hand a client's request from a follower to its leader, or the answer back. They show its MID or its
+ * value.
+ */
 function forwardedIn(
   peers: readonly RecordedPeerMessage[],
   operations: readonly TracedOperation[],
