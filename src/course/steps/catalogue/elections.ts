@@ -126,17 +126,17 @@ export const stableLeader: Step = {
     cluster.describe(`A leader then had to last ${durationText(timeoutMs)} with requests, and as long without.`);
     cluster.beginTest();
     const tenures: string[] = [];
-    while (tenures.length < LEADERS_MAX) {
+    for (let leaders = 0; tenures.length < LEADERS_MAX; leaders++) {
+      confirm(leaders < 3 * LEADERS_MAX, "Leaders kept changing, but mostly after a stall of the runner itself.");
+      const { stalledMs } = cluster.clock;
       const tenureMs = cluster.clock.stopwatch();
       const isDeposed = watchLeader(cluster, leader);
       yield* cluster.until(isDeposed, { timeoutMs, polling: [leader] });
       if (!(yield* cluster.until(isDeposed, { timeoutMs }))) return;
-      tenures.push(`${leader} after ${durationText(tenureMs())}`);
+      if (cluster.clock.stalledMs === stalledMs) tenures.push(`${leader} after ${durationText(tenureMs())}`);
       leader = yield* awaitLeader(cluster);
     }
-    stuck(
-      `No message was lost, but ${LEADERS_MAX} times in a row the leader was replaced, or campaigned again: ${listText(tenures)}.`,
-    );
+    stuck(`No message was lost, but each leader was replaced, or campaigned again: ${listText(tenures)}.`);
   },
 };
 

@@ -95,21 +95,19 @@ function* countWinners(cluster: Cluster, { first, second, voters, old }: Electio
   const requests = cluster.release();
   yield* cluster.until(() => voters.some((id) => messages(id) > 0), { timeoutMs: REACTION_MS });
   const isInTerm = campaigns(first, second) === 0;
-  const hasWinner = () => hasWon(first) || hasWon(second);
-  yield* cluster.until(() => hasWinner() || campaigns(...voters) > 0, { timeoutMs: REACTION_MS });
-  confirm(isInTerm && hasWinner(), "Neither candidate won before the next timeout.");
+  yield* cluster.until(() => hasWon(first) || campaigns(...voters) > 0, { timeoutMs: REACTION_MS });
+  confirm(isInTerm && hasWon(first), `${first} did not win before the next timeout.`);
   yield* cluster.sleep(ROUND_TRIP_MS);
 
   cluster.kill(old);
   cluster.connect([first, ...voters], [second, ...voters]);
   cluster.stopIntercepting();
-  const loser = [first, second].find((id) => !hasWon(id));
-  if (loser === undefined) return 2;
-  requests.repeatFrom(loser);
-  cluster.describe(`After the winner's first heartbeat, they got the request of ${loser} again.`);
+  if (hasWon(second)) return 2;
+  requests.repeatFrom(second);
+  cluster.describe(`After the winner's first heartbeat, they got the request of ${second} again.`);
   const laterCampaigns = traffic.count("campaigns");
-  yield* cluster.until(() => hasWon(loser) || laterCampaigns(loser) > 0, { timeoutMs: REACTION_MS });
-  return hasWon(loser) ? 2 : 1;
+  yield* cluster.until(() => hasWon(second) || laterCampaigns(second) > 0, { timeoutMs: REACTION_MS });
+  return hasWon(second) ? 2 : 1;
 }
 
 function* putThenGet(cluster: Cluster, { key, writer, reader }: Record<"key" | "writer" | "reader", string>): Script {
