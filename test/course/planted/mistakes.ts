@@ -73,6 +73,7 @@ export type RareMistake =
   | "has-no-timers"
   | "never-resets-timer"
   | "accepts-older-terms"
+  | "applies-one-late"
   | "votes-twice"
   | "forgets-own-vote"
   | "accepts-gaps"

@@ -366,7 +366,7 @@ export class PlantedReplica implements VirtualReplica {
 
   #apply(): void {
     const isLeader = this.#role === "leader";
-    while (this.#lastApplied < this.#disk.commitIndex) {
+    while (this.#lastApplied < this.#disk.commitIndex - (this.#mistake === "applies-one-late" ? 1 : 0)) {
       const request = this.#disk.log[++this.#lastApplied]?.request;
       if (request === undefined || (!isLeader && this.#mistake === "only-leader-applies")) continue;
       const { type, key, value = "" } = request;

@@ -31,6 +31,7 @@ export const STEP_OF: Readonly<Record<Exclude<Mistake, "forgets-on-restart"> | R
   "leads-with-minority": "minority-loses",
   "keeps-first-value": "store",
   "never-answers-puts": "store",
+  "applies-one-late": "store",
   "omits-value": "store",
   "answers-before-commit": "minority-waits",
   "commits-on-minority": "minority-waits",

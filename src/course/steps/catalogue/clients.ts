@@ -68,7 +68,7 @@ export const readNewLeader: Step = {
     const { leader, followers, key } = yield* startServing(cluster);
     const last = client.put(leader, { key });
     yield* delayUntil(cluster, { leader, followers }, () => last.answer !== undefined);
-    confirm(isOk(last), `${leader} did not acknowledge the put.`);
+    confirm(isOk(last), `The leader ${leader} did not acknowledge a single put within ${durationText(BATCH_MS)}.`);
     crash(cluster, leader);
     cluster.describe(`The leader ${leader} was killed as it acknowledged a put, and its last messages were lost.`);
     cluster.intercept(({ from, message }) => (traffic.isFromLeader(from, message) ? "hold" : "pass"));

@@ -89,7 +89,7 @@ export const reElect: Step = {
   symptoms: ["stuck"],
   advice:
     "Keep the election timer running on followers and candidates, and draw a new random timeout each time. Clear the " +
-    "vote when the term grows. Three votes of five are enough, the candidate's own included.",
+    "vote when the term grows, on a candidate too. Three votes of five are enough, the candidate's own included.",
   lesson: "split-vote",
   *run(cluster) {
     const { leader } = yield* startElected(cluster);

@@ -36,7 +36,7 @@ export const oneVote: Step = {
     const election = yield* holdTwoCampaigns(cluster, old);
     const { first, second, voters } = election;
     cluster.describe(
-      `${first} and ${second} timed out once each. Their requests then reached ${listText(voters)} together.`,
+      `${first} and ${second} timed out once each. Their requests were then delivered to ${listText(voters)} together.`,
     );
     cluster.beginTest();
     if ((yield* countWinners(cluster, election)) === 1) return;
@@ -96,6 +96,7 @@ function* countWinners(cluster: Cluster, { first, second, voters, old }: Electio
   yield* cluster.until(() => voters.some((id) => messages(id) > 0), { timeoutMs: REACTION_MS });
   const isInTerm = campaigns(first, second) === 0;
   yield* cluster.until(() => hasWon(first) || campaigns(...voters) > 0, { timeoutMs: REACTION_MS });
+  confirm(hasWon(first) || campaigns(...voters) === 0, "A third replica timed out before that election had ended.");
   confirm(isInTerm && hasWon(first), `${first} did not win before the next timeout.`);
   yield* cluster.sleep(ROUND_TRIP_MS);
 

@@ -1,11 +1,11 @@
 // The steps in which a leader repairs the log of a follower (§5.3).
 import { durationText, listText } from "../../../lab/explain/index.ts";
 import type { CourseAddress } from "../../protocol.ts";
-import { confirm, type Script, stuck } from "../attempt.ts";
+import { confirm, type Script } from "../attempt.ts";
 import type { Cluster, Group } from "../cluster.ts";
 import { awaitSent, countAppended, strandPuts, trackPut } from "../staging/entries.ts";
 import { elect, findLeader } from "../staging/leaders.ts";
-import { answerText, areServedBy, put, putSeveral, read, readAfterPut } from "../staging/requests.ts";
+import { areServedBy, put, putSeveral, read, readAfterPut, requireAnswer } from "../staging/requests.ts";
 import { settle, startServing } from "../staging/start.ts";
 import { BATCH_MS, REACTION_MS, ROUND_TRIP_MS } from "../staging/times.ts";
 import type { Step } from "../step.ts";
@@ -115,7 +115,7 @@ export const conflict: Step = {
   advice:
     "On a follower, refuse an append if your preceding entry has another term. Compare each new entry's term with " +
     "your entry at that index. At the first difference, cut your log there, and append the rest. Apply only " +
-    "committed entries, so that the store has nothing to undo.",
+    "committed entries, and take the leader's commit index only up to the entries that you have checked.",
   stricter: "The grader notices a wrong log only if that replica happens to lead later.",
   lesson: "log-repair",
   *run(cluster) {
@@ -159,7 +159,7 @@ function* readAt(
     cluster.kill(leader);
     yield* elect(cluster, replica);
   }
-  cluster.describe(`Another put was acknowledged. Then ${replica} led, so that clients read its store.`);
+  cluster.describe(`Another put was acknowledged. A client then read the keys, with ${replica} as the leader.`);
   const gets = yield* readAfterPut(cluster, puts);
   confirm(areServedBy(replica, gets), `${replica} was replaced before it had answered the gets.`);
 }
@@ -182,14 +182,11 @@ function* putThroughOutage(cluster: Cluster, lost: "appends" | "replies"): Scrip
   confirm(isLost, "Not every follower replied to the append.");
   yield* cluster.sleep(ROUND_TRIP_MS);
   cluster.stopIntercepting();
-  cluster.describe(`The leader ${leader} was sent a put, and the first ${lost} for it were lost.`);
-  const isReplaced = () => cluster.traffic.latestLeader(cluster.running) !== leader;
-  yield* cluster.until(() => request.answer ?? isReplaced());
-  if (request.answer !== undefined) return request;
-  confirm(!isReplaced(), `${leader} lost its leadership meanwhile.`);
-  return stuck(
-    `The network then worked for ${durationText(cluster.timeoutMs)}, but the put got ${answerText(request)}.`,
+  cluster.describe(
+    `The leader ${leader} was sent a put, and the first ${lost} for it were lost. All later messages arrived.`,
   );
+  yield* requireAnswer(cluster, request);
+  return request;
 }
 
 /** Returns at least MANY_PUTS acknowledged puts. */

@@ -3,7 +3,7 @@ import { listText } from "../../../lab/explain/index.ts";
 import { confirm, wrong } from "../attempt.ts";
 import { trackPut } from "../staging/entries.ts";
 import { findLeader } from "../staging/leaders.ts";
-import { put, putSeveral, read, readAfterPut } from "../staging/requests.ts";
+import { put, putSeveral, read, readAfterPut, requireAnswer } from "../staging/requests.ts";
 import { settle, startElected, startServing } from "../staging/start.ts";
 import { BATCH_MS } from "../staging/times.ts";
 import type { Step } from "../step.ts";
@@ -19,7 +19,8 @@ export const store: Step = {
   symptoms: ["wrong", "stuck", "protocol"],
   advice:
     'Keep a map from keys to values. On the leader, answer a put with "ok" and its "MID", and a get with "ok", its ' +
-    '"MID" and the "value". A later put of a key replaces the earlier value.',
+    '"MID" and the "value". A later put of a key replaces the earlier value. An answer must not wait for the next request.',
+  stricter: "The grader tolerates a few unanswered requests at the end of a run.",
   *run(cluster) {
     yield* startElected(cluster);
     cluster.describe("A leader was elected. A client began to put two keys, and to read them.");
@@ -30,6 +31,9 @@ export const store: Step = {
     cluster.describe("The client began to overwrite the first key, and to read both again.");
     yield* put(cluster, { key: first.key });
     yield* read(cluster, [first, second]);
+    const last = cluster.client.put(yield* findLeader(cluster));
+    cluster.describe(`The leader ${last.to} was sent one last put.`);
+    yield* requireAnswer(cluster, last);
   },
 };
 
@@ -39,7 +43,7 @@ export const minorityWaits: Step = {
   rule: "An entry is committed once a majority has stored it. Only then does the leader apply it and answer (§5.3).",
   symptoms: ["wrong"],
   advice:
-    "Append each put to a log, and send the entry to the followers, which confirm it. Keep the highest confirmed " +
+    "Append each put to a log, and send its key and value to the followers, which confirm it. Keep the highest confirmed " +
     "index per follower, so that none counts twice. Answer a put when three of five have its entry.",
   stricter: "The grader notices an early answer only if the put is then lost, and a client happens to read it.",
   *run(cluster) {

@@ -1,7 +1,7 @@
 // Requests that must succeed. They follow redirects, and are retried after a silence.
 import { count, durationText, listText } from "../../../lab/explain/index.ts";
 import type { CourseAddress } from "../../protocol.ts";
-import { type Script, stuck } from "../attempt.ts";
+import { confirm, type Script, stuck } from "../attempt.ts";
 import type { Cluster, Group } from "../cluster.ts";
 import { isOk, type Request } from "../step-client.ts";
 
@@ -38,6 +38,18 @@ export function* read(cluster: Cluster, puts: readonly { readonly key: string }[
 export function* readAfterPut(cluster: Cluster, puts: readonly { readonly key: string }[]): Script<Request[]> {
   yield* put(cluster);
   return yield* read(cluster, puts);
+}
+
+/** Waits for the answer to one request at the leader. As in the course, it is not retried, and no other helps it along. */
+export function* requireAnswer(cluster: Cluster, request: Request): Script {
+  const { to: leader, type } = request;
+  const campaigns = cluster.traffic.count("campaigns");
+  const isReplaced = () =>
+    campaigns(leader) > 0 || (cluster.traffic.latestLeader(cluster.running) ?? leader) !== leader;
+  yield* cluster.until(() => request.answer ?? isReplaced());
+  if (request.answer !== undefined) return;
+  confirm(!isReplaced(), `${leader} lost its leadership meanwhile.`);
+  stuck(`The ${type} got no answer within ${durationText(cluster.timeoutMs)}, in which no other request was sent.`);
 }
 
 /** Whether the answers to all requests name this leader. */
