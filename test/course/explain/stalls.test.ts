@@ -38,6 +38,16 @@ test("a leader that goes back by one entry per heartbeat, or never, is sent to t
   for (const step of [1, 0]) assert.match(refuse(step), /steps catch-up long-catch-up/);
 });
 
+test("a storm of votes gets no advice about heartbeats", () => {
+  const run = led();
+  for (let term = 2; term < 6; term++) run.elect(2 + term, "0001", [], { term });
+  const { causes } = diagnosisOf(
+    run.event({ type: "annotation", at: 8, topic: "packet-storm", text: "storm" }),
+    STALLED,
+  );
+  assert.match(causes.find(({ kind }) => kind === "too-many-messages")?.advice?.text ?? "", /^Hold fewer elections/);
+});
+
 test("a storm of appends points to the steps that repair a log", () => {
   const run = led()
     .replicate(4, "0000", OTHERS)

@@ -134,7 +134,7 @@ export function noStepDown(
       const text = `${leader} sent appends in term ${term} from ${seconds(leadership.from)} on, without asking for votes in it.`;
       return {
         kind: "no-step-down",
-        title: `${leader} led a term for which it was not elected`,
+        title: `${leader} sent appends in a term for which it was not elected`,
         proof: `${text} It had been the leader of term ${before.term}.`,
         steps: [leadershipMoment(before), { event, name: "Still leading", text, isBroken: true }],
         explains: ({ last }) => last.event > event && last.at <= end,

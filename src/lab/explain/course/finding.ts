@@ -19,7 +19,7 @@ export interface RuleFinding {
   readonly candidates?: readonly MistakeKind[];
   /** The replicas whose log shows it; all, if absent. */
   readonly replicas?: readonly string[];
-  /** For a kind that is no mistake of the catalogue. */
+  /** Overrides the catalogue's advice, or stands in where the kind has none. */
   readonly advice?: string | undefined;
   /** A busy machine can have produced these facts with a correct replica. */
   readonly mayBeLoad?: boolean;
@@ -70,7 +70,7 @@ export function causeOf(recording: Recording, finding: RuleFinding): Cause {
   const known = isMistake(kind) ? mistakeOf(kind) : undefined;
   const guess = isMistake(kind) && evidence !== undefined ? { ...suspicionOf(recording, kind), evidence } : undefined;
   const candidates = (finding.candidates ?? []).map((each) => ({ kind: each, ...suspicionOf(recording, each) }));
-  const [, text, section] = /^(.*?)(?: \(([^()]+)\))?\.$/.exec(known?.advice ?? finding.advice ?? "") ?? [];
+  const [, text, section] = /^(.*?)(?: \(([^()]+)\))?\.$/.exec(finding.advice ?? known?.advice ?? "") ?? [];
   const advice = text === undefined ? undefined : { text: `${text}.`, ...(section && { rule: `Raft ${section}` }) };
   const [other, change] = guess ? ["Also possible", "If the guess is right"] : ["Possible", "To change"];
   const lines = [

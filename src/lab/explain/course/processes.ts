@@ -159,6 +159,10 @@ export function messageCount(recording: Recording): RuleFinding | undefined {
     steps,
     mayBeLoad,
     candidates: isAppendStorm ? ["no-backtracking", "no-truncation"] : [],
+    advice:
+      example.kind === "vote"
+        ? "Hold fewer elections; “keelson course steps stable-leader” tests for needless ones."
+        : undefined,
   };
 }
 
