@@ -20,6 +20,7 @@ export interface ClusterParts {
   readonly traffic: Traffic;
   readonly clock: StepClock;
   readonly random: Prng;
+  readonly attempt: number;
   readonly observe: (event: TraceEvent) => void;
 }
 
@@ -62,6 +63,11 @@ export class Cluster {
     this.traffic = parts.traffic;
     this.clock = parts.clock;
     this.random = parts.random;
+  }
+
+  /** The number of this attempt, from 1. A retry may stage the situation in another way. */
+  get attempt(): number {
+    return this.#parts.attempt;
   }
 
   /** The replicas that have not been killed. */

@@ -16,6 +16,8 @@ import { STEP_REPLICAS, StepWorld } from "./step-world.ts";
 export interface AttemptOptions {
   readonly command: ReplicaCommand;
   readonly seed: string;
+  /** The number of the attempt, from 1. */
+  readonly attempt: number;
   readonly directory: string;
   /** The command that runs the step again. */
   readonly replay: string;
@@ -38,7 +40,7 @@ export async function attemptOnProcesses(step: Step, options: AttemptOptions): P
   const isCancelled = () => signal.aborted;
   const host = new ProcessHost(
     { ...options, observe },
-    (observers) => new StepWorld<Buffer>(step, { seed, isCancelled, ...observers }),
+    (observers) => new StepWorld<Buffer>(step, { seed, attempt: options.attempt, isCancelled, ...observers }),
   );
   const config = { name: step.name, step: step.name, replicas: STEP_REPLICAS };
   const durationMs = await host.run(runEventOf(config, { seed, producer, replay }));

@@ -110,6 +110,7 @@ class StepSequence {
     return attemptOnProcesses(step, {
       command,
       producer,
+      attempt,
       seed: `${seed}/${name}`,
       directory: path.join(directory, name),
       replay: replayOf(step),

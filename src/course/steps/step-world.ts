@@ -34,6 +34,8 @@ const RELIABLE = { drops: 0, faults: { delayMs: 0, jitterMs: 0, reorder: 0, reor
 /** The options of a StepWorld. */
 export interface StepWorldOptions extends WorldObservers {
   readonly seed: string;
+  /** The number of the attempt. Default: 1. */
+  readonly attempt?: number;
   /** Asked at every tick. A cancelled attempt ends as not staged. */
   readonly isCancelled?: () => boolean;
 }
@@ -56,7 +58,7 @@ export class StepWorld<Packet> implements HostedWorld<Packet> {
   #datagrams = 0;
   #end: Pick<Attempt, "outcome" | "observed"> | undefined;
 
-  constructor(step: Step, { seed, isCancelled, observe, observeMessage }: StepWorldOptions) {
+  constructor(step: Step, { seed, attempt = 1, isCancelled, observe, observeMessage }: StepWorldOptions) {
     const { fleet, counts } = this;
     const clock = this.#clock;
     const random = new Prng(`${seed}/step`);
@@ -74,6 +76,7 @@ export class StepWorld<Packet> implements HostedWorld<Packet> {
       traffic: this.#traffic,
       clock,
       random,
+      attempt,
       observe: this.#observe,
     });
     this.#isCancelled = isCancelled;

@@ -84,7 +84,7 @@ export function runStep(
 ) {
   const attempts: Attempt[] = [];
   for (;;) {
-    const options = { seed: `${seed}/${step.name}/${attempts.length}` };
+    const options = { seed: `${seed}/${step.name}/${attempts.length}`, attempt: attempts.length + 1 };
     const world = new StepWorld<string>(step, { ...options, observe, observeMessage: observe });
     new VirtualHost(world, { ...replicas(), ...options }).drive(world);
     attempts.push(world.attempt());

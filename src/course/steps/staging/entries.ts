@@ -5,7 +5,7 @@ import { confirm, type Script } from "../attempt.ts";
 import type { Cluster, Group } from "../cluster.ts";
 import type { Request } from "../step-client.ts";
 import { LARGE_VALUE_LENGTH } from "../traffic.ts";
-import { BATCH_MS, ROUND_TRIP_MS } from "./times.ts";
+import { BATCH_MS, REACTION_MS, ROUND_TRIP_MS } from "./times.ts";
 
 /** An observed put. If a leader sends its value, it has the entry in its log. */
 export interface TrackedPut {
@@ -39,14 +39,19 @@ interface Stranding {
 /**
  * Cuts the leader off with one follower, and gives it puts that it can't commit.
  *
- * Some leaders send the next batch only when the last one is committed. So the puts arrive while an earlier one waits
- * for its confirmations, which are the last messages before the cut. The puts then leave as one batch.
+ * The puts arrive right after an earlier one has committed, so the leader has a lease and no batch in flight. Some
+ * leaders then send the first put alone, and wait for its commit. So in every second attempt, the puts arrive just before
+ * the earlier one's confirmations, and leave as one batch. That order is harder to hit on a busy machine.
  */
 export function* strandPuts(cluster: Cluster, { leader, follower, total, key }: Stranding): Script<TrackedPut[]> {
   const { client } = cluster;
-  cluster.intercept(({ to }) => (to === leader ? "hold" : "pass"));
-  client.put(leader);
-  yield* cluster.sleep(ROUND_TRIP_MS);
+  const earlier = client.put(leader);
+  if (cluster.attempt % 2 === 1) {
+    yield* cluster.until(() => earlier.answer, { timeoutMs: 2 * REACTION_MS });
+  } else {
+    cluster.intercept(({ to }) => (to === leader ? "hold" : "pass"));
+    yield* cluster.sleep(ROUND_TRIP_MS);
+  }
   const keys = Array.from({ length: total - 1 }, (_, at) => (at === 0 ? key : undefined));
   const puts = [...keys.map((one) => track(cluster, client.put(leader, { key: one }))), trackPut(cluster, leader)];
   cluster.stopIntercepting();
