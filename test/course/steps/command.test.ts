@@ -26,7 +26,7 @@ function projectWith(code: string): string {
   return project;
 }
 
-describe("keelson course steps", { concurrency: 2 }, () => {
+describe("keelson course steps", { concurrency: 2, timeout: 1_200_000 }, () => {
   for (const replica of [
     python("raft.py"),
     python("designs.py", "pre-vote,leases,forwarding,batching,quiet,compressed"),
