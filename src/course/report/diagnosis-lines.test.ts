@@ -6,13 +6,13 @@ import type { RunResult } from "../runner/result/result.ts";
 import { formatGradescope } from "./gradescope.ts";
 import { formatJson } from "./json.ts";
 import { formatJUnit } from "./junit.ts";
-import { formatOriginalRun } from "./original.ts";
+import { formatOriginalRemarks, formatOriginalRun } from "./original.ts";
 import { formatRun, formatSummary } from "./tables.ts";
 
 const REPORTS: Readonly<Record<string, (run: RunResult) => string>> = {
   terminal: (run) => formatRun(run, { colors: false }),
   summary: (run) => formatSummary([run], { colors: false }),
-  "./run": (run) => formatOriginalRun(run, { colors: false }),
+  "./run": (run) => formatOriginalRun(run, { colors: false }) + formatOriginalRemarks(run),
   json: (run) => formatJson([run]),
   junit: (run) => formatJUnit([run]),
   gradescope: (run) => formatGradescope([run]),
@@ -26,3 +26,12 @@ for (const [name, format] of Object.entries(REPORTS)) {
     assert.doesNotMatch(format(FAILED), /busy/);
   });
 }
+
+test("./run: the diagnosis leaves the standard output of a passed run unchanged", () => {
+  const diagnosed = {
+    ...PASSED,
+    busyMachine: { totalMs: 900, longestMs: 400, text: "Busy." },
+    causes: [{ text: "Slow." }],
+  };
+  assert.equal(formatOriginalRun(diagnosed, { colors: false }), formatOriginalRun(PASSED, { colors: false }));
+});

@@ -8,7 +8,13 @@ import { formatStepsGradescope, formatStepsJson, formatStepsJUnit, type StepsRun
 
 export { diagnosisLines } from "./diagnosis-lines.ts";
 export { JSON_FORMAT, type JsonReport } from "./json.ts";
-export { formatOriginalHeading, formatOriginalLine, formatOriginalRow, formatOriginalRun } from "./original.ts";
+export {
+  formatOriginalHeading,
+  formatOriginalLine,
+  formatOriginalRemarks,
+  formatOriginalRow,
+  formatOriginalRun,
+} from "./original.ts";
 export { asCourseReport, mergeRuns, ShardRuns } from "./shard-report.ts";
 export { checklistLine, explanationLines, progressLine, tally } from "./step-text.ts";
 export {

@@ -6,7 +6,7 @@ import { type Paint, paintFor } from "../../platform/terminal/index.ts";
 import { escapeControls, logEventOf } from "../log/index.ts";
 import type { CourseConfig } from "../runner/config/config.ts";
 import type { Metric, RunResult, Score, Tier } from "../runner/result/result.ts";
-import { busyLines, diagnosisLines } from "./diagnosis-lines.ts";
+import { diagnosisLines } from "./diagnosis-lines.ts";
 import type { TableOptions } from "./tables.ts";
 
 /** The line for a replica's output or for an event of the runner; undefined for all other events. */
@@ -19,7 +19,7 @@ export function formatOriginalLine(event: TraceEvent): string | undefined {
   return `[${time}  Simulator]: ${escapeControls(words.join(" "))}`;
 }
 
-/** The summary of one run: statistics, checks and tiers; then the diagnosis. */
+/** The summary of one run: statistics, checks and tiers; then why it failed. */
 export function formatOriginalRun(run: RunResult, { colors }: TableOptions): string {
   const paint = paintFor({ colors });
   return [
@@ -38,9 +38,13 @@ export function formatOriginalRun(run: RunResult, { colors }: TableOptions): str
           "## <test metric>: <your score> <benchmark score>, <test result>",
           ...scoreLines(run, paint),
         ]
-      : ["## Correctness Checks Failed, Skipping Performance Tests"]),
-    ...causeLines(run, paint),
+      : ["## Correctness Checks Failed, Skipping Performance Tests", ...causeLines(run, paint)]),
   ].join("\n");
+}
+
+/** The diagnosis of a passed run, or "". It goes to standard error, because scripts read the tiers from the last lines. */
+export function formatOriginalRemarks(run: RunResult): string {
+  return run.passed ? causeLines(run, paintFor({ colors: false })).join("\n") : "";
 }
 
 /** What `all` prints before the first config of a family: "Crash failure tests:" before crash-1. */
@@ -64,7 +68,7 @@ export function formatOriginalRow(run: RunResult, { config, colors }: TableOptio
   const outcome = run.passed ? `[PASS]\tPerformance Tiers: ${tiers}` : "[FAIL]";
   return [
     ...checkLines(run, paint),
-    ...(run.passed ? [...busyLines(run), ...scoreLines(run, paint)] : causeLines(run, paint)),
+    ...(run.passed ? scoreLines(run, paint) : causeLines(run, paint)),
     `\t${describe(config).padEnd(60)}\t${outcome}`,
   ].join("\n");
 }
