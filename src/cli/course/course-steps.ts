@@ -1,7 +1,6 @@
 // `keelson course steps`: tests a replica one rule at a time, in the order in which one builds Raft.
 import { randomInt } from "node:crypto";
 import { writeFileSync } from "node:fs";
-import path from "node:path";
 import { Command } from "commander";
 import { didYouMean, similarNames } from "../../base/index.ts";
 import { STEP_REPORT_FORMATS, tally } from "../../course/report/index.ts";
@@ -67,7 +66,7 @@ async function run(names: readonly string[], flags: StepsFlags): Promise<void> {
   const results = await runSteps(steps, {
     command,
     seed,
-    directory: path.join(flags.out, `steps-${seed}`),
+    outDirectory: flags.out,
     jobs: flags.jobs,
     continues: flags.continue ?? false,
     producer: `keelson ${packageVersion()}`,

@@ -19,6 +19,8 @@ export interface AttemptOptions {
   /** The number of the attempt, from 1. */
   readonly attempt: number;
   readonly directory: string;
+  /** The directory of all runs. */
+  readonly outDirectory: string;
   /** The command that runs the step again. */
   readonly replay: string;
   /** The program and its version, for traces. */

@@ -16,8 +16,8 @@ export interface StepsOptions {
   readonly command: ReplicaCommand;
   /** Determines the keys, and the choices among followers. */
   readonly seed: string;
-  /** Every attempt gets a directory in this one. */
-  readonly directory: string;
+  /** Every attempt gets a directory in steps-SEED below this one. */
+  readonly outDirectory: string;
   /** The number of steps that run at once. */
   readonly jobs: number;
   /** Whether to run the steps after a failed one. */
@@ -105,14 +105,15 @@ class StepSequence {
   }
 
   #attempt(step: Step, attempt: number): Promise<RecordedAttempt> {
-    const { command, producer, seed, directory, replayOf, observe } = this.#options;
+    const { command, producer, seed, outDirectory, replayOf, observe } = this.#options;
     const name = attempt === 1 ? step.name : `${step.name}-${attempt}`;
     return attemptOnProcesses(step, {
       command,
       producer,
       attempt,
       seed: `${seed}/${name}`,
-      directory: path.join(directory, name),
+      outDirectory,
+      directory: path.join(outDirectory, `steps-${seed}`, name),
       replay: replayOf(step),
       signal: this.#abort.signal,
       observe: (event) => observe(event, { step, attempt }),

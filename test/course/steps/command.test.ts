@@ -46,6 +46,16 @@ describe("keelson course steps", { concurrency: 2, timeout: 1_200_000 }, () => {
     assert.equal(status, 1);
   });
 
+  test("the copy of a project omits the directory of all runs", async () => {
+    const project = temporaryDirectory();
+    writeFileSync(
+      path.join(project, "4730kvstore"),
+      "#!/bin/sh\n[ -e runs ] && exit 7\n[ -e 4730kvstore ] && exit 8\n",
+      { mode: 0o755 },
+    );
+    assert.match((await steps(["hello"], project)).stdout, /exit status 8/);
+  });
+
   test("the tutorial's first program passes the first step, and not the second", async () => {
     const tutorial = readFileSync(path.join(ROOT, "docs/test-your-replica.md"), "utf8");
     const { stdout, verdicts } = await steps(

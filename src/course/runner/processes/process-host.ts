@@ -31,6 +31,8 @@ export interface ProcessHostOptions {
   readonly command: ReplicaCommand;
   /** Where log and state go, and the replicas' working directory; made if missing. */
   readonly directory: string;
+  /** The directory of all runs. Default: the parent of `directory`. */
+  readonly outDirectory?: string;
   readonly traceFile?: string | undefined;
   /** Receives every event, the replicas' output included. */
   readonly observe: (event: TraceEvent) => void;
@@ -129,12 +131,12 @@ export class ProcessHost<World extends HostedWorld<Buffer>> {
 
   /** Prepares the run's directory for the replicas. Returns the function that cleans it up after them. */
   async #prepareDirectory(): Promise<() => Promise<void>> {
-    const { directory, command } = this.#options;
+    const { directory, outDirectory, command } = this.#options;
     const { project } = command;
     const replicas = this.world.fleet.ids;
     for (const id of replicas) mkdirSync(this.#stateDirectory(id), { recursive: true });
     const before = readdirSync(directory);
-    const copy = project === undefined ? undefined : new ProjectCopy({ project, directory, replicas });
+    const copy = project === undefined ? undefined : new ProjectCopy({ project, directory, outDirectory, replicas });
     // Noted first, because an interrupted run leaves its copy behind.
     if (project !== undefined) noteLeftovers(directory, { names: readdirSync(project), before });
     await copy?.make();

@@ -29,19 +29,25 @@ interface Item {
   readonly kind: "folder" | "file" | "link";
 }
 
+interface ProjectCopyOptions {
+  readonly project: string;
+  readonly directory: string;
+  /** The directory of all runs, which is not copied. Default: the parent of `directory`. */
+  readonly outDirectory?: string | undefined;
+  readonly replicas: readonly CourseAddress[];
+}
+
 /** The copy in one run's directory. */
 export class ProjectCopy {
   readonly #project: string;
   readonly #directory: string;
+  readonly #outDirectory: string;
   readonly #replicas: readonly CourseAddress[];
   /** What was created, parents first, with each file's state then. */
   readonly #made: (Item & { readonly stamp?: string })[] = [];
 
-  constructor({
-    project,
-    directory,
-    replicas,
-  }: { project: string; directory: string; replicas: readonly CourseAddress[] }) {
+  constructor({ project, directory, outDirectory = path.dirname(directory), replicas }: ProjectCopyOptions) {
+    this.#outDirectory = outDirectory;
     this.#project = project;
     this.#directory = directory;
     this.#replicas = replicas;
@@ -49,7 +55,7 @@ export class ProjectCopy {
 
   /** Makes the copy. What the run's directory already has is kept. Rejects with the file system's error when it cannot be written. */
   async make(): Promise<void> {
-    const out = path.dirname(await realpath(this.#directory));
+    const out = await realpath(this.#outDirectory);
     const total = { ...TOTAL_MAX };
     for (const entry of await readdir(this.#project, { withFileTypes: true })) {
       // The file `run` is the simulator. In the copy it would make `make run` say that its target is up to date.
