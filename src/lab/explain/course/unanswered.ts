@@ -58,9 +58,10 @@ export function byCircumstance(
     }
     return examined.get(leadership)?.circumstance ?? AT_LEADER;
   };
+  const servedAt = lastServedAt(recording);
   const judged = unanswered.map((each) => ({
     ...each,
-    circumstance: awayFromLeader(recording, each) ?? atLeader(each),
+    circumstance: awayFromLeader(recording, each, servedAt) ?? atLeader(each),
   }));
   const groups = Map.groupBy(judged, ({ circumstance: { kind, words } }) => (kind === "unknown" ? words : kind));
   return [...groups.values()].flatMap((requests) => {
@@ -81,7 +82,11 @@ export function byCircumstance(
 }
 
 /** Undefined if the request stayed with a leader that had the time and the majority to serve it. */
-function awayFromLeader(recording: Recording, { request, last }: Unanswered): Circumstance | undefined {
+function awayFromLeader(
+  recording: Recording,
+  { request, last }: Unanswered,
+  servedAt: number,
+): Circumstance | undefined {
   const { at, to: replica, answers } = last;
   const unknown = (words: string): Circumstance => ({ kind: "unknown", words });
   const later = at + ENOUGH_MS;
@@ -95,9 +100,7 @@ function awayFromLeader(recording: Recording, { request, last }: Unanswered): Ci
   }
   // A correct replica holds a request for as long as the cluster cannot serve it.
   const held = (words: string): Circumstance =>
-    hasRecovered(recording, at)
-      ? { kind: "requests-dropped", words }
-      : { ...unknown(words), candidates: ["requests-dropped"] };
+    servedAt > at ? { kind: "requests-dropped", words } : { ...unknown(words), candidates: ["requests-dropped"] };
   if (!hasMajority(recording, replica, at) || !hasMajority(recording, replica, later)) {
     const canOthersServe = recording.replicas.some((other) => hasMajority(recording, other, later));
     if (!canOthersServe) return unknown("were last sent when no majority remained connected");
@@ -109,9 +112,11 @@ function awayFromLeader(recording: Recording, { request, last }: Unanswered): Ci
   return isLasting ? undefined : held("went to a replica that did not stay the latest leader for a second");
 }
 
-/** Whether a put that began after a time was acknowledged promptly. */
-function hasRecovered(recording: Recording, at: number): boolean {
-  return answered(recording, "put").some(({ invoked, ok }) => invoked.at > at && ok.at < invoked.at + ENOUGH_MS);
+/** The start of the last put that was acknowledged promptly. The cluster recovered from everything before it. */
+function lastServedAt(recording: Recording): number {
+  return (
+    answered(recording, "put").findLast(({ invoked, ok }) => ok.at < invoked.at + ENOUGH_MS)?.invoked.at ?? -Infinity
+  );
 }
 
 /** How far a put got. The evidence is about that one put. */

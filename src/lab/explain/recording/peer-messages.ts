@@ -42,7 +42,7 @@ const WORD = /^(?!FFFF)[a-z_.-]{1,24}$/i;
 /** A text or a list of numbers of this length may be an encoding of puts, or a chunk of one. */
 const ENCODED_LENGTH = 44;
 
-/** A put's value has 32 hex digits. */
+/** No encoding fits a value's 32 random characters into fewer bytes. */
 const VALUE_BYTES = 16;
 const NAME_OR_UUID = /^(?:[a-z_. -]+|[\da-f]{8}(?:-[\da-f]{4}){3}-[\da-f]{12})$/i;
 
