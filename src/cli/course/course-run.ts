@@ -27,7 +27,7 @@ export function courseRunCommand(): Command {
   return new Command("run")
     .description(
       "Runs one config, or all of the course's, and prints what the course's own simulator prints: the output of the\n" +
-        "replicas while it runs, then statistics, checks and tiers. The diagnosis follows, on stderr if the run passed.",
+        "replicas while it runs, then statistics, checks and tiers. The diagnosis follows; after a pass, only on a terminal.",
     )
     .argument("<test>", "path of a config, or all")
     .option("-r, --replica <path>", `path of the replica for CS 3700 or CS 4730 (default: ${DEFAULT_REPLICAS})`)
@@ -64,7 +64,7 @@ async function run(
     const text = isAll ? formatOriginalRow(shown, { config, colors }) : formatOriginalRun(shown, { colors });
     writeStdout(`${text}\n`, { colors });
     const remarks = formatOriginalRemarks(shown);
-    if (remarks !== "") writeStderr(`${remarks}\n`);
+    if (remarks !== "" && process.stderr.isTTY) writeStderr(`${remarks}\n`);
   }
   const passes = results.filter(({ passed }) => passed).length;
   if (isAll) print(`Passed ${passes} out of ${results.length} tests`);

@@ -42,7 +42,7 @@ export function formatOriginalRun(run: RunResult, { colors }: TableOptions): str
   ].join("\n");
 }
 
-/** The diagnosis of a passed run, or "". It goes to standard error, because scripts read the tiers from the last lines. */
+/** The diagnosis of a passed run, or "". It is only for a terminal: scripts read the tiers from the last lines. */
 export function formatOriginalRemarks(run: RunResult): string {
   return run.passed ? causeLines(run, paintFor({ colors: false })).join("\n") : "";
 }
