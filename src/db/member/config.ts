@@ -23,6 +23,11 @@ export interface MemberConfig {
   readonly quotaBytes: number;
   readonly requestBytesMax: number;
   readonly autoCompaction: AutoCompaction;
+  /**
+   * Whether the oldest history is compacted before it fills the quota or the memory. "if-new": only if the cluster began
+   * with this setting, see MemberStorage.beganUnderPressureCompaction.
+   */
+  readonly compactionUnderPressure: "on" | "off" | "if-new";
   /** The interval of the leader's hash checks; 0: only when a member starts. */
   readonly corruptCheckMs: number;
   /** The store is defragmented after the start if it has this many unused bytes; 0: never. */

@@ -23,6 +23,8 @@ export interface MemberStorage extends ReplicaStorage {
   readonly isFirstStart: boolean;
   /** The member began empty in a cluster that had data, and has never caught up: see duties/first-catch-up.ts. */
   readonly needsCatchUp: boolean;
+  /** The cluster began with compaction under pressure, so none of its users counts on a complete history. */
+  readonly beganUnderPressureCompaction?: boolean;
   /** Resolves when a write to an engine has failed. */
   readonly engineFailure?: Promise<StorageError>;
   /**

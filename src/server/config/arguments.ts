@@ -57,7 +57,8 @@ function adviceForStrayWord(word: string, before: readonly string[]): string {
   const [, name, assigned] = FLAG.exec(last) ?? [];
   const isBareFlag = name !== undefined && assigned === undefined;
   if (/^[\u2010-\u2015\u2212]/.test(word)) return "it begins with a typographic dash: type -- instead";
-  if (isBareFlag && isSwitch(name) && parseBool(word) !== undefined) return `write ${last}=${word}`;
+  if (isBareFlag && isSwitch(name) && (parseBool(word) !== undefined || word === "if-new"))
+    return `write ${last}=${word}`;
   if (isBareFlag && !isSwitch(name)) return `${lastButOne} lacks its value, and took ${last} for it`;
   if (last.endsWith(",")) return "remove the space after the comma";
   if (/\.(ya?ml|json|conf)$/.test(word)) return `write --config-file ${word}`;

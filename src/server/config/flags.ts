@@ -11,6 +11,7 @@ import {
   integerValue,
   listenUrls,
   listValue,
+  onOffOrIfNew,
   quotaValue,
   textValue,
   wordValue,
@@ -140,6 +141,15 @@ export const FLAGS = {
     "0",
     "history to keep: hours, a duration, or revisions; default: all",
   ),
+  "auto-compaction-under-pressure": {
+    ...flag(
+      "limits",
+      onOffOrIfNew(),
+      "false",
+      "compact the oldest history before it fills the quota or the memory; if-new: only in a cluster that began so",
+    ),
+    kind: "switch",
+  },
   "bootstrap-defrag-threshold-megabytes": flag(
     "limits",
     integerValue({ from: 0, to: 1e9 }),

@@ -181,6 +181,15 @@ test("durations have Go's syntax", () => {
   assert.match(refusal(["--auto-compaction-mode=revision", "--auto-compaction-retention=5m"]), /a number of revisions/);
 });
 
+test("compaction under pressure is a switch that also takes if-new", () => {
+  const flag = "--auto-compaction-under-pressure";
+  const given = [[], [flag], [`${flag}=false`], [`${flag}=if-new`]];
+  const settings = given.map((words) => config(...words).compactionUnderPressure);
+  assert.deepEqual(settings, ["off", "on", "off", "if-new"]);
+  assert.match(refusal([`${flag}=new`]), /allowed: true, false or if-new/);
+  assert.match(refusal([flag, "if-new"]), /write --auto-compaction-under-pressure=if-new/);
+});
+
 test("an initial cluster may give a member several URLs", () => {
   const words = ["--name=a", "--initial-cluster=a=http://h:2,b=http://h:3,a=http://h:1"];
   const loaded = config(...words, "--initial-advertise-peer-urls=http://h:2,http://h:1");

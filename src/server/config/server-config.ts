@@ -148,6 +148,7 @@ function configOf(values: FlagValues, gathered: GatheredSettings): ServerConfig 
     corruptCheckMs: values["corrupt-check-time"],
     quotaBytes: quota < 0 ? Number.POSITIVE_INFINITY : quota || DEFAULT_QUOTA_BYTES,
     autoCompaction: autoCompactionOf(values, gathered),
+    compactionUnderPressure: values["auto-compaction-under-pressure"],
     startDefragmentBytesMin: values["bootstrap-defrag-threshold-megabytes"] * 1024 ** 2,
     txnOperationsMax: values["max-txn-ops"],
     requestBytesMax: values["max-request-bytes"],

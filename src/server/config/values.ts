@@ -59,6 +59,14 @@ export const quotaValue = (): z.ZodType<number, string> =>
 
 export const booleanValue = (): z.ZodType<boolean, string> => parsed("true or false", parseBool);
 
+/** A switch that can be limited to clusters that begin with it. */
+export const onOffOrIfNew = (): z.ZodType<"on" | "off" | "if-new", string> =>
+  parsed("true, false or if-new", (text) => {
+    const isOn = parseBool(text);
+    if (isOn !== undefined) return isOn ? "on" : "off";
+    return text === "if-new" ? text : undefined;
+  });
+
 /** The spellings of Go's strconv.ParseBool. */
 export function parseBool(text: string): boolean | undefined {
   if (["1", "t", "T", "true", "TRUE", "True"].includes(text)) return true;

@@ -33,6 +33,7 @@ export const SERVE_DEFAULTS: Omit<MemberConfig, "name" | "advertiseClientUrls"> 
   quotaBytes: 2048 * MIB,
   requestBytesMax: 1.5 * MIB,
   autoCompaction: { mode: "off" },
+  compactionUnderPressure: "off",
   corruptCheckMs: 0,
   startDefragmentBytesMin: 0,
   warningApplyMs: 100,
