@@ -131,6 +131,7 @@ function startEvents(config: ServerConfig, { monitoring, api, log, events }: Ope
       return mark.end;
     },
     roundTrip: (peer, seconds) => monitoring.metrics.roundTrip.observe({ To: peer }, seconds),
+    repaired: (kind) => monitoring.observer.repaired?.(kind),
   };
 }
 

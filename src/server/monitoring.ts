@@ -4,6 +4,7 @@ import { CLUSTER_VERSION, ETCD_VERSION, type Method } from "../db/api/index.ts";
 import { idText, type MemberObserver, type ReplicatedMember } from "../db/member/index.ts";
 import type { ServerConfig } from "./config/server-config.ts";
 import { MemberMetrics, type MemberSample } from "./metrics/member-metrics.ts";
+import type { Repairs } from "./metrics/repairs.ts";
 import type { Peers } from "./peers/peers.ts";
 import { measureSecurity, type Security } from "./tls/index.ts";
 import { Activity } from "./ui/activity.ts";
@@ -16,6 +17,8 @@ export interface MonitoringOptions {
   readonly version: string;
   /** Log lines dropped since the start. */
   readonly droppedLogLines: () => number;
+  /** One for all members that the process runs in turn. */
+  readonly repairs: Repairs;
 }
 
 type PeerStates = Pick<Peers, "statistics" | "activeForMs">;
@@ -42,7 +45,7 @@ export class Monitoring {
 
   constructor(config: ServerConfig, options: MonitoringOptions) {
     const versions = { server: ETCD_VERSION, cluster: CLUSTER_VERSION, keelson: options.version };
-    const metrics = new MemberMetrics({ versions, droppedLogLines: options.droppedLogLines });
+    const metrics = new MemberMetrics({ ...options, versions });
     measureSecurity(metrics.registry, options.security);
     this.metrics = metrics;
     this.#config = config;
@@ -62,6 +65,7 @@ export class Monitoring {
       },
       slowTurn: () => metrics.slowApplies.inc(),
       lateHeartbeat: () => metrics.heartbeatFailures.inc(),
+      repaired: (kind) => options.repairs.count(kind),
     };
   }
 

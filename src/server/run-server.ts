@@ -8,6 +8,7 @@ import { awaitUnlocked, dataLayout } from "./bootstrap/index.ts";
 import type { ServerConfig } from "./config/server-config.ts";
 import { type Logger, openLog, writeLastLinesAtExit } from "./log/log.ts";
 import { type MemberServer, type ServerEvents, type StartOptions, startServer } from "./member-server.ts";
+import { Repairs } from "./metrics/repairs.ts";
 import { collectBuffers } from "./process/collect-buffers.ts";
 import { fitToLimits, memoryBudget } from "./process/memory-limit.ts";
 import { configureV8 } from "./process/v8-settings.ts";
@@ -48,7 +49,8 @@ export async function runServer(
   exitAfterBug(config, log);
   const stopRequested = Promise.race(isEmbedded ? [ownerGone] : [firstSignal(log), ownerGone]);
   collectBuffers(memoryBudget().bufferBytes);
-  const options = { log, droppedLogLines: memberLog.droppedLines, accessed: memberLog.accessed, version, events };
+  const { droppedLines: droppedLogLines, accessed } = memberLog;
+  const options = { log, droppedLogLines, accessed, repairs: new Repairs(), version, events };
   const start = isEmbedded ? startEmbeddedServer : startOwnServer;
   const ending = await runAndRejoin(config, { files: NODE_FILES, log }, (sawLeader) =>
     run(config, options, { start, stopRequested, sawLeader }),

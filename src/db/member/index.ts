@@ -14,6 +14,7 @@ export type {
   TransferOutcome,
 } from "./ports.ts";
 export { offlineReplica, replayLog, startReadOnlyMember } from "./read-only-member.ts";
+export { REPAIR_KINDS, type RepairKind } from "./repair-kind.ts";
 export { ReplicatedMember } from "./replicated-member.ts";
 export { sleep } from "./sleep.ts";
 export { type MemberHost, type RunningMember, startMember } from "./start-member.ts";

@@ -5,6 +5,7 @@ import type { MemberId } from "../../base/index.ts";
 import type { JoinOutcome, JoinRequest } from "../join/index.ts";
 import type { Engines, PeerMessage, RecoveredStore, Replica, ReplicaStorage, StateHash } from "../replica/index.ts";
 import type { StorageError, Work } from "../wal/index.ts";
+import type { RepairKind } from "./repair-kind.ts";
 
 /** The member's log for operators, not Raft's. pino's Logger is one. */
 export type EventLog = Readonly<Record<"info" | "warn" | "error" | "fatal", LogMethod>>;
@@ -129,4 +130,6 @@ export interface MemberObserver {
   leaderChanged?(leader: MemberId, term: number): void;
   /** The cluster has a leader, and knows this member's name and client URLs. */
   ready?(): void;
+  /** The member has made a repair by itself. The caller logs it. */
+  repaired?(kind: RepairKind): void;
 }

@@ -10,6 +10,7 @@ import type { CheckReport } from "../http/health.ts";
 import { openFiles, openFilesMax } from "../process/open-files.ts";
 import { DISK_BUCKETS, ROUND_TRIP_BUCKETS } from "./buckets.ts";
 import { FrequentHistogram } from "./frequent-histogram.ts";
+import type { Repairs } from "./repairs.ts";
 
 /** The current values of all metrics. Counts are since the start. */
 export interface MemberSample {
@@ -265,7 +266,7 @@ export class MemberMetrics {
     "Heartbeats sent late by more than one interval: the process got no CPU time.",
   );
 
-  constructor({ versions, droppedLogLines }: MetricsOptions) {
+  constructor({ versions, droppedLogLines, repairs }: MetricsOptions) {
     // Also while the member starts, so that one that waits for its peers raises an alert.
     const hasLeader: Gauge = new Gauge({
       name: "etcd_server_has_leader",
@@ -281,6 +282,16 @@ export class MemberMetrics {
       "Log lines dropped because an output did not accept them.",
       droppedLogLines,
     );
+    const repaired: Counter = new Counter({
+      name: "keelson_repairs_total",
+      help: "Repairs that this process has made without an operator.",
+      labelNames: ["kind"],
+      registers: [this.registry],
+      collect() {
+        repaired.reset();
+        for (const [kind, count] of repairs.counts) repaired.inc({ kind }, count);
+      },
+    });
     collectDefaultMetrics({ register: this.registry });
   }
 
@@ -363,5 +374,6 @@ export class MemberMetrics {
 
 interface MetricsOptions {
   readonly droppedLogLines: () => number;
+  readonly repairs: Repairs;
   readonly versions: { readonly server: string; readonly cluster: string; readonly keelson: string };
 }

@@ -4,7 +4,7 @@
 // a StartHost, and src/lab/engine runs them under faults.
 import type { FileSystem } from "../../db/adapters/files/index.ts";
 import type { Runtime } from "../../db/adapters/peers/index.ts";
-import type { EventLog } from "../../db/member/index.ts";
+import type { EventLog, RepairKind } from "../../db/member/index.ts";
 import {
   AutoStart,
   type AutoStartEvents,
@@ -48,6 +48,8 @@ export interface StartEvents extends AutoStartEvents {
   reading?(): () => void;
   /** A peer has answered a ping. This continues after the start. */
   roundTrip?(peer: string, seconds: number): void;
+  /** See MemberObserver.repaired. */
+  repaired?(kind: RepairKind): void;
 }
 
 export interface OpenedMember extends Bootstrapped {

@@ -4,6 +4,7 @@ import { after, before, test } from "node:test";
 import { pino } from "pino";
 import { Client } from "../../../src/client/index.ts";
 import { loadConfig } from "../../../src/server/config/server-config.ts";
+import { Repairs } from "../../../src/server/metrics/repairs.ts";
 import { startReadOnlyServer } from "../../../src/server/read-only-server.ts";
 import { Cluster } from "../../support/cluster/cluster.ts";
 import type { MemberProcess } from "../../support/cluster/member-process.ts";
@@ -30,7 +31,13 @@ async function startListening(member: MemberProcess): Promise<void> {
 
 function startAsIfDiskFull({ flags }: MemberProcess): ReturnType<typeof startReadOnlyServer> {
   const events = { started() {}, leader() {}, ready() {} };
-  const options = { events, log: pino({ enabled: false }), droppedLogLines: () => 0, version: "0.0.0" };
+  const options = {
+    events,
+    log: pino({ enabled: false }),
+    droppedLogLines: () => 0,
+    repairs: new Repairs(),
+    version: "0.0.0",
+  };
   return startReadOnlyServer(loadConfig(flags, {}).config, options);
 }
 
