@@ -18,6 +18,7 @@ export { printable, printableCopy, printableLines } from "./printable.ts";
 export { Prng } from "./prng.ts";
 export { MessageReader, MessageWriter } from "./protobuf.ts";
 export { histogramQuantile, median, quantile } from "./quantile.ts";
+export { RepeatFilter } from "./repeat-filter.ts";
 export { shellWords } from "./shell-words.ts";
 export { didYouMean, similarNames } from "./similar-names.ts";
 export { Slab, unshared } from "./slab.ts";

@@ -135,3 +135,14 @@ test("a member whose data differs from the majority's gets the alarm CORRUPT", a
   await eventually("an alarm names a member", () => named().length > 0);
   assert.deepEqual(named(), [{ memberId: corrupt.id, type: "corrupt" }]);
 });
+
+test("the leader logs that a follower has lost its log", async () => {
+  await using cluster = await MemoryCluster.start({ size: 3 });
+  const [leader, follower] = [cluster.at(0), cluster.at(2)];
+  await follower.member.execute(LARGE_PUT);
+  await follower.member.linearize();
+  follower.crash();
+  void cluster.adopt(follower.id).start();
+  const line = `member ${follower.id.toString(16)} has lost its log`;
+  await eventually("the leader has warned", () => leader.logged.some((logged) => logged.includes(line)));
+});

@@ -17,6 +17,7 @@ import { FirstCatchUp } from "./duties/first-catch-up.ts";
 import { hastenFirstElection } from "./duties/first-election.ts";
 import { handOver } from "./duties/hand-over.ts";
 import type { EventLog, MemberObserver, MemberPeers, MemberStorage, PeerListener } from "./ports.ts";
+import { raftLogger } from "./raft-logger.ts";
 import { type LoopPorts, ReplicaLoop } from "./replica-loop.ts";
 import { ReplicatedMember } from "./replicated-member.ts";
 import { type ExitReason, MemberTermination } from "./termination.ts";
@@ -69,7 +70,11 @@ export function startMember(config: MemberConfig, host: MemberHost): RunningMemb
   const { clock, storage, peers, api, log, observer = {}, createNode } = host;
   const { clusterId, memberId, engines } = storage;
   const replica = new Replica(
-    { ...replicaOptions(config, memberId, host.random), ...(createNode && { createNode }) },
+    {
+      ...replicaOptions(config, memberId, host.random),
+      logger: raftLogger(log, clock),
+      ...(createNode && { createNode }),
+    },
     storage,
     clock.now(),
     storage.takeStore?.(),

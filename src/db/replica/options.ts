@@ -1,6 +1,7 @@
 // The settings of a replica, and the storage that it starts from.
 import type { MemberAttributes, MemberId } from "../../base/index.ts";
 import {
+  type Logger,
   type Membership,
   membershipOf,
   type NodeId,
@@ -102,6 +103,8 @@ export interface ReplicaOptions {
   readonly limits?: Partial<ReplicaLimits>;
   /** After a restart, the member may lead at once if its log names no other member. See recovery/leader-contact.ts. */
   readonly isAlone?: boolean | undefined;
+  /** Receives the log lines of the Raft node. */
+  readonly logger?: Logger;
   /** Creates the Raft node, for callers that observe it. Default: new RaftNode. */
   readonly createNode?: (...args: ConstructorParameters<typeof RaftNode>) => RaftNode;
 }

@@ -87,11 +87,12 @@ export class Replica {
     now: number,
     opened = finish(recoveringStore(storage)),
   ) {
-    const { createNode = (...args) => new RaftNode(...args) } = options;
+    const { createNode = (...args) => new RaftNode(...args), logger } = options;
     const config = raftConfigOf(options);
     const limits = limitsOf(options);
     const lastLeaderContactAt = leaderContactAt(options, opened.initial, now);
-    const node = createNode({ ...config, seed: options.raft.seed }, opened.initial, lastLeaderContactAt);
+    const nodeOptions = { ...config, seed: options.raft.seed, ...(logger && { logger }) };
+    const node = createNode(nodeOptions, opened.initial, lastLeaderContactAt);
     const self = { node: config.id, member: memberIdOf(config.id), incarnation: options.incarnation };
     const state = new AppliedState(opened, { ...storage, self, node, limits });
     const { watchable } = state;
