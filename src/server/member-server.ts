@@ -43,6 +43,8 @@ export interface StartOptions extends ClientSideOptions {
 export interface MemberServer {
   /** Resolves when the member has stopped by itself. */
   readonly exited: Promise<ExitReason>;
+  /** Only a read-only server has it. "has-room": stop it, and start normally. Undefined: it has stopped. */
+  readonly hasRoom?: Promise<"has-room" | undefined>;
   /**
    * Shuts down cleanly: transfers leadership, answers the calls in flight, writes everything to disk, closes the files.
    */

@@ -1,5 +1,5 @@
 // The server of a member whose disk is full. The member can't write its log, so it serves only reads, and takes no part
-// in its cluster.
+// in its cluster until there is room.
 import { systemClock } from "../db/adapters/index.ts";
 import { idText, type MemberHost, startReadOnlyMember } from "../db/member/index.ts";
 import { dataLayout, lockData, readIdentity } from "./bootstrap/index.ts";
@@ -9,6 +9,7 @@ import type { ServerConfig } from "./config/server-config.ts";
 import type { MemberServer, StartOptions } from "./member-server.ts";
 import { memoryBudget } from "./process/memory-limit.ts";
 import { notifyServiceManager } from "./process/service-manager.ts";
+import { awaitRoom, ROOM_MIB } from "./storage/await-room.ts";
 import { readLog, readStores } from "./storage/read-only-files.ts";
 
 /** Like startServer, but it changes no file, and opens no peer port. */
@@ -36,13 +37,21 @@ export async function startReadOnlyServer(config: ServerConfig, options: StartOp
     );
     log.error(
       { dataDir: config.dataDir, revision: running.member.watchable.store.revision },
-      "the disk is full: this member only serves reads. Free at least 64 MiB, then restart it",
+      `the disk is full: this member only serves reads. It resumes when ${ROOM_MIB} MiB are free`,
     );
     events.started(idText(identity.memberId), api.ports);
     notifyServiceManager(process.env, log);
+    const stopping = new AbortController();
     return {
       exited: running.exited,
+      hasRoom: awaitRoom([layout.wal, layout.store], systemClock, stopping.signal).then((hasRoom) => {
+        if (!hasRoom) return undefined;
+        log.warn({ dataDir: config.dataDir }, "the disk has room again; starting normally");
+        options.repairs.count("disk-freed");
+        return "has-room";
+      }),
       async stop() {
+        stopping.abort();
         api.stopListening();
         await running.stop();
         await resources.disposeAsync();

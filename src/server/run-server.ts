@@ -111,9 +111,10 @@ async function run(
   // also after a crash.
   flushCompileCache();
   configureV8();
-  const reason = await Promise.race([stopRequested, server.exited]);
-  if (reason !== undefined) return reason;
+  const reason = await Promise.race([stopRequested, server.exited, server.hasRoom ?? server.exited]);
+  if (reason !== undefined && reason !== "has-room") return reason;
   await server.stop();
+  if (reason === "has-room") return run(config, options, { start, stopRequested, sawLeader });
   log.info("stopped");
   return "stopped";
 }

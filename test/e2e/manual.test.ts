@@ -302,9 +302,9 @@ describe("the manual", { skip: skipWithoutNamespaces(), concurrency: 2 }, () => 
     c.start();
     await c.logs(section.next());
     assert.equal(await c.machine.run("keelson get data/1 --consistency s"), "data/1\none\n");
-    await c.stop();
     await c.machine.run("rm /var/filler; mount -o remount,size=512m /var");
-    await startAll([c]);
+    await c.member.prints("the disk has room again");
+    await c.machine.run("until keelson endpoint health; do sleep 0.2; done");
     await assertCluster([c, a, b]);
   });
 

@@ -20,14 +20,16 @@ export function makeDirectory(directory: string): void {
 /** With less free space, a transaction of the storage engine may not fit. */
 const FULL_BYTES = 4 * 1024 * 1024;
 
-/**
- * A message with the free bytes if the file system of `directory` is full. Those without a limit, such as ramfs, report
- * no blocks and are never full.
- */
-export function diskFullMessage(directory: string): string | undefined {
+/** The free bytes of the file system of `directory`. Infinite for one without a limit, such as ramfs. */
+export function freeBytes(directory: string): number {
   const { blocks, bavail, bsize } = statfsSync(directory);
-  const room = bavail * bsize;
-  return blocks > 0 && room < FULL_BYTES ? `the file system is full (${room} bytes are free)` : undefined;
+  return blocks > 0 ? bavail * bsize : Number.POSITIVE_INFINITY;
+}
+
+/** A message with the free bytes if the file system of `directory` is full. */
+export function diskFullMessage(directory: string): string | undefined {
+  const room = freeBytes(directory);
+  return room < FULL_BYTES ? `the file system is full (${room} bytes are free)` : undefined;
 }
 
 /** Syncs a directory, or a file, synchronously. Meant for start-up. */

@@ -6,6 +6,8 @@ export const REPAIR_KINDS = [
   "certificate",
   // This member led while its disk hung or was much slower than the others, and gave up leadership.
   "leader-disk",
+  // This member only served reads because its disk was full, and started normally when there was room.
+  "disk-freed",
 ] as const;
 
 export type RepairKind = (typeof REPAIR_KINDS)[number];

@@ -1,5 +1,6 @@
 // A full disk: the member exits with the reason, and keeps what it acknowledged.
 import assert from "node:assert/strict";
+import { execFileSync } from "node:child_process";
 import { globSync, readFileSync, statSync, writeFileSync } from "node:fs";
 import path from "node:path";
 import { test } from "node:test";
@@ -22,11 +23,11 @@ function tearLog(dataDir: string): void {
   writeFileSync(last, readFileSync(last).fill(1, statSync(last).size - 1));
 }
 
-test("a member with a full disk exits with a reason, serves reads when it is restarted, and loses nothing", async () => {
+test("a member with a full disk exits, serves reads after a restart, resumes when there is room, and loses nothing", async () => {
   await using cluster = await Cluster.create({ product: "keelson", flags: ["--election-timeout=500"] });
   const member = cluster.member(0);
-  const start = (blocksMax: number | "unlimited"): void => {
-    member.prefix = ["sh", "-c", `ulimit -f ${blocksMax}; exec "$0" "$@"`];
+  const start = (blocksMax: number): void => {
+    member.prefix = ["sh", "-c", `ulimit -S -f ${blocksMax}; exec "$0" "$@"`];
     member.start();
   };
   const acknowledged: string[] = [];
@@ -57,8 +58,13 @@ test("a member with a full disk exits with a reason, serves reads when it is res
   await member.logs("the disk is full: this member only serves reads");
   assert.equal(await member.stop(), 0, member.log);
 
-  start("unlimited");
+  start(FILE_BLOCKS.starting);
+  await member.logs(/only serves reads.*only serves reads/s);
+  execFileSync("prlimit", [`--pid=${member.pid}`, "--fsize=unlimited"]);
   await member.ready();
-  await using reader = new Client({ endpoints: cluster.clientUrls });
-  await assertNothingLost(reader);
+  await using resumed = new Client({ endpoints: cluster.clientUrls, requestTimeoutMs: 60_000 });
+  await resumed.put("key", "value");
+  await assertNothingLost(resumed);
+  const metrics = await (await fetch(`${member.clientUrl}/metrics`)).text();
+  assert.match(metrics, /^keelson_repairs_total\{kind="disk-freed"\} 1$/m);
 });

@@ -1,0 +1,51 @@
+// The wait of a read-only member for room on its disks.
+import { open, rm, writeFile } from "node:fs/promises";
+import path from "node:path";
+import { type Clock, isSystemError } from "../../base/index.ts";
+import { freeBytes } from "../../db/adapters/index.ts";
+import { sleep } from "../../db/member/index.ts";
+
+/** Two segments of the log and a commit of the store. With less, the member would soon fail again. */
+export const ROOM_MIB = 40;
+const MIB = 1024 * 1024;
+const LOOK_MS = 1000;
+const PROBE_MS = 5000;
+
+/** Resolves with true when each of the directories has room, and with false when `signal` aborts. */
+export async function awaitRoom(directories: readonly string[], clock: Clock, signal: AbortSignal): Promise<boolean> {
+  // The file system doesn't show a user's quota or `ulimit -f`; only a write does. But a write is the last resort: on a
+  // shared disk it takes the room of the members that have just resumed.
+  const isLimitHidden = directories.every(showsRoom);
+  for (;;) {
+    await sleep(clock, isLimitHidden ? PROBE_MS : LOOK_MS, signal);
+    if (signal.aborted) return false;
+    if (directories.every(showsRoom) && (!isLimitHidden || (await acceptWrites(directories)))) return !signal.aborted;
+  }
+}
+
+function showsRoom(directory: string): boolean {
+  try {
+    return freeBytes(directory) >= ROOM_MIB * MIB;
+  } catch (error) {
+    if (isSystemError(error)) return false;
+    throw error;
+  }
+}
+
+async function acceptWrites(directories: readonly string[]): Promise<boolean> {
+  try {
+    for (const directory of directories) await writeProbe(path.join(directory, "room.probe"));
+    return true;
+  } catch (error) {
+    if (isSystemError(error)) return false;
+    throw error;
+  }
+}
+
+/** The file loses its name before it is filled, so that a crash leaves no large file behind. */
+async function writeProbe(file: string): Promise<void> {
+  await using probe = await open(file, "w", 0o600);
+  await rm(file);
+  await writeFile(probe, new Array<Uint8Array>(ROOM_MIB).fill(new Uint8Array(MIB)));
+  await probe.sync();
+}
