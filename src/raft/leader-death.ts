@@ -38,7 +38,7 @@ export function noteDeath(raft: Raft, id: NodeId): void {
   if (!isPromotable(raft)) return;
   const membership = stateMachine.memberships.current;
   const before = members(membership).filter((other) => other !== id && other < node.id && isVoter(membership, other));
-  if (before.length === 0) startElection(raft, "pre-vote");
+  if (before.length === 0 && !node.isReluctant) startElection(raft, "pre-vote");
   // Add one tick, because the next one may be imminent.
   else node.randomizedElectionTimeoutTicks = node.electionElapsedTicks + before.length + 1;
 }

@@ -29,8 +29,8 @@ import { receive } from "./receive.ts";
 import { replicate } from "./replication.ts";
 import type { Role } from "./state/node-state.ts";
 import { type RaftStatus, statusOf } from "./status.ts";
-import { handleTick } from "./timers.ts";
-import { sendTimeoutNowIfCaughtUp } from "./transfer.ts";
+import { handleTick, reluctanceTicks } from "./timers.ts";
+import { sendTimeoutNowIfCaughtUp, stepDown } from "./transfer.ts";
 
 /**
  * One Raft replica as a function of its inputs. Every input carries `now`, a monotonic clock in ms that the shell reads
@@ -137,6 +137,22 @@ export class RaftNode {
    */
   transferLeadership(target: NodeId, now: number): RequestResult {
     return this.#handle(now, (raft) => handleTransferLeadership(raft, target));
+  }
+
+  /**
+   * Gives up leadership at once, without a successor; does nothing on other nodes. It needs no write, and no answer.
+   * The cluster has no leader for an election timeout, so try `transferLeadership` first.
+   */
+  stepDown(now: number): void {
+    this.#handle(now, stepDown);
+  }
+
+  /**
+   * A reluctant node leaves leadership to others, for example while its disk is slow. It ignores transfers to it, and
+   * waits three election timeouts longer before it campaigns. So it still leads if no other node can. It votes as usual.
+   */
+  setReluctant(isReluctant: boolean): void {
+    this.#raft.node.isReluctant = isReluctant;
   }
 
   /**
@@ -337,7 +353,7 @@ export class RaftNode {
   get electionRemainingTicks(): number | undefined {
     const { node, leader } = this.#raft;
     if (leader !== undefined || !isPromotable(this.#raft)) return undefined;
-    return Math.max(1, node.randomizedElectionTimeoutTicks - node.electionElapsedTicks);
+    return Math.max(1, node.randomizedElectionTimeoutTicks + reluctanceTicks(this.#raft) - node.electionElapsedTicks);
   }
   /** The voters whose votes, or pre-votes, this node has counted in its current campaign. */
   get votesGranted(): readonly NodeId[] {

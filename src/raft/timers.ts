@@ -6,9 +6,12 @@ import { noteUnanswered } from "./link-quality.ts";
 import { noteMiss, type Progress, presumeLost } from "./progress.ts";
 import { isQuorum } from "./quorum.ts";
 import { isPromotable, type Raft, resetElectionTimer } from "./raft.ts";
-import { becomeFollower } from "./roles.ts";
 import type { LeaderState } from "./state/leader-state.ts";
 import { isStream } from "./stream-transport.ts";
+import { stepDown } from "./transfer.ts";
+
+/** A reluctant node waits this many election timeouts longer: the others' longest timeout, and most of a second one. */
+const RELUCTANCE_TIMEOUTS = 3;
 
 /** One tick of the node's own timer. Heartbeats and resends leave with the next Ready. */
 export function handleTick(raft: Raft): void {
@@ -25,9 +28,14 @@ function tickElectionTimer(raft: Raft): void {
   const { node } = raft;
   node.electionElapsedTicks++;
   if (isVoteRetryDue(raft)) askForVotes(raft);
-  if (node.electionElapsedTicks < node.randomizedElectionTimeoutTicks) return;
+  if (node.electionElapsedTicks < node.randomizedElectionTimeoutTicks + reluctanceTicks(raft)) return;
   if (!isPromotable(raft)) resetElectionTimer(raft);
   else if (!protectsLeader(raft)) startElection(raft, "pre-vote");
+}
+
+/** The ticks that a reluctant node adds to its election timeout. */
+export function reluctanceTicks({ node, config }: Raft): number {
+  return node.isReluctant ? RELUCTANCE_TIMEOUTS * config.electionTimeoutTicks : 0;
 }
 
 /** A lost request or answer need not cost an election: a candidate asks twice more, at growing intervals. */
@@ -44,8 +52,7 @@ function tickLeader(raft: Raft): void {
   if (!hasActiveQuorum(raft)) {
     // CheckQuorum (dissertation §6.2): a leader cut off from its quorum steps down, so that its clients can look
     // elsewhere.
-    becomeFollower(raft, { term: raft.voting.currentTerm, leader: undefined });
-    resetElectionTimer(raft);
+    stepDown(raft);
   }
 }
 

@@ -3,7 +3,8 @@
 import { assert } from "../base/index.ts";
 import type { NodeId } from "./entry.ts";
 import { isVoter } from "./membership.ts";
-import { type Raft, send } from "./raft.ts";
+import { type Raft, resetElectionTimer, send } from "./raft.ts";
+import { becomeFollower } from "./roles.ts";
 
 /** Begins a transfer. Until it ends or is given up, the leader refuses proposals, and its lease is void. */
 export function startTransfer(raft: Raft, target: NodeId): void {
@@ -11,6 +12,13 @@ export function startTransfer(raft: Raft, target: NodeId): void {
   if (leader === undefined) return;
   leader.transfer = { target, elapsedTicks: 0, ticksSinceTimeoutNow: undefined };
   sendTimeoutNowIfCaughtUp(raft);
+}
+
+/** Gives up leadership without a successor. The followers elect one after their timeout, as if this node had crashed. */
+export function stepDown(raft: Raft): void {
+  if (raft.leader === undefined) return;
+  becomeFollower(raft, { term: raft.voting.currentTerm, leader: undefined });
+  resetElectionTimer(raft);
 }
 
 /**

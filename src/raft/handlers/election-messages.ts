@@ -49,6 +49,7 @@ export function handleRequestVoteResponse(raft: Raft, message: RequestVoteRespon
 
 /** Dissertation §3.10: the leader asks this node to take over. */
 export function handleTimeoutNow(raft: Raft, message: TimeoutNow): void {
+  if (raft.node.isReluctant) return;
   const fromLeader = raft.voting.leader === undefined || raft.voting.leader === message.from;
   if (raft.node.role === "follower" && fromLeader && isPromotable(raft)) startElection(raft, "transfer");
 }

@@ -16,4 +16,6 @@ export interface NodeState {
    * election timeout of it, votes are refused (§6, last paragraph), which makes leader leases safe.
    */
   lastLeaderContactAt: number;
+  /** Set by the shell: another node should lead, if one can. See RaftNode.setReluctant. */
+  isReluctant: boolean;
 }

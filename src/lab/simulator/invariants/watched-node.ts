@@ -70,6 +70,11 @@ export class WatchedNode extends RaftNode {
     return result;
   }
 
+  override stepDown(now: number): void {
+    super.stepDown(now);
+    this.#listener.handled({ type: "transfer" });
+  }
+
   override learnerRestarted(id: string, now: number): void {
     super.learnerRestarted(id, now);
     this.#listener.handled({ type: "learner-restarted", id });
