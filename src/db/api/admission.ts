@@ -4,6 +4,7 @@
 
 import type { Clock, Timer } from "../../base/index.ts";
 import { RpcError } from "../../protocol/etcd/index.ts";
+import { DiskDetour } from "./disk-detour.ts";
 import type { Member } from "./member.ts";
 import type { ApiContext } from "./options.ts";
 import { type BoundMethod, type Call, cancelledError } from "./service.ts";
@@ -33,6 +34,9 @@ const NOT_CAPABLE = ["unavailable", "etcdserver: not capable"] as const;
  * with the clients of etcd 3.4 and 3.6.
  */
 const NO_CONNECTION = ["unavailable", "there is no connection available"] as const;
+
+/** The methods that a member answers without applying anything, besides those of a learner. */
+const NEED_NO_DISK = ["LeaseKeepAlive", "MemberList", "MoveLeader", "Hash", "HashKV"];
 
 /**
  * Resolves when the member has caught up for the first time. Rejects with RpcError after a timeout: the call was not
@@ -74,18 +78,30 @@ export function startupRefusal(
   return isFromGoClient(call) && !isRead ? new RpcError(...NO_CONNECTION) : new RpcError(code, `etcdserver: ${reason}`);
 }
 
+/** The error with which a member whose disk is bad sends a client to another one. The call was not executed. */
+function diskRefusal(call: Call, { isStream }: { readonly isStream: boolean }): RpcError {
+  if (isFromGoClient(call)) return new RpcError(...NO_CONNECTION);
+  return isFromKeelson(call) && !isStream ? new RpcError(...NOT_CAPABLE) : new RpcError(...NO_LEADER);
+}
+
 /**
  * Wraps the methods in etcd's checks: whether a learner may serve them, and whether there is a leader if the client
- * requires one.
+ * requires one. Keelson adds whether the member's disk keeps up.
  */
 export function admitted(
   methods: readonly BoundMethod[],
   member: Member,
-  requireLeader: RequireLeader,
+  { requireLeader, clock }: { readonly requireLeader: RequireLeader; readonly clock: Clock },
 ): readonly BoundMethod[] {
-  const check = (call: Call, { isServedByLearner }: { readonly isServedByLearner: boolean }): void => {
+  const detour = new DiskDetour(clock);
+  const check: Guard["check"] = (call, { name, kind }, { isServedByLearner }) => {
     if (!isServedByLearner && member.isLearner) throw new RpcError(...LEARNER);
     if (requiresLeader(call) && member.leader === 0n) throw requireLeader.refusal(call);
+    const { trouble } = member.disk;
+    if (trouble === undefined) return detour.end();
+    if (isServedByLearner || NEED_NO_DISK.includes(name)) return;
+    if (trouble.isHung || (kind === "unary" && isFromKeelson(call) && detour.refuses(call.client)))
+      throw diskRefusal(call, { isStream: kind !== "unary" });
   };
   return methods.map((method) =>
     method.service === "grpc.health.v1.Health" ? method : guarded(method, { check, requireLeader }),
@@ -94,7 +110,7 @@ export function admitted(
 
 interface Guard {
   /** Throws RpcError. */
-  readonly check: (call: Call, options: { readonly isServedByLearner: boolean }) => void;
+  readonly check: (call: Call, method: BoundMethod, options: { readonly isServedByLearner: boolean }) => void;
   readonly requireLeader: RequireLeader;
 }
 
@@ -103,7 +119,7 @@ function guarded(method: BoundMethod, { check, requireLeader }: Guard): BoundMet
     case "unary": {
       const handle: typeof method.handle = (request, call) => {
         const begin = () => {
-          check(call, { isServedByLearner: isServedByLearner(method, request) });
+          check(call, method, { isServedByLearner: isServedByLearner(method, request) });
           return method.handle(request, call);
         };
         return requireLeader.beforeUnary(call)?.then(begin) ?? begin();
@@ -113,7 +129,7 @@ function guarded(method: BoundMethod, { check, requireLeader }: Guard): BoundMet
     case "server_stream": {
       const handle: typeof method.handle = (request, responses, call) => {
         const begin = () => {
-          check(call, { isServedByLearner: method.name === "Snapshot" });
+          check(call, method, { isServedByLearner: method.name === "Snapshot" });
           return requireLeader.run(call, (watched) => method.handle(request, responses, watched));
         };
         return requireLeader.beforeStream(call)?.then(begin) ?? begin();
@@ -123,7 +139,7 @@ function guarded(method: BoundMethod, { check, requireLeader }: Guard): BoundMet
     default: {
       const handle: typeof method.handle = (requests, responses, call) => {
         const begin = () => {
-          check(call, { isServedByLearner: false });
+          check(call, method, { isServedByLearner: false });
           return requireLeader.run(call, (watched) => method.handle(requests, responses, watched));
         };
         return requireLeader.beforeStream(call)?.then(begin) ?? begin();
@@ -165,9 +181,10 @@ function isFromGoClient(call: Call): boolean {
 export class RequireLeader {
   private readonly clock: Clock;
   private readonly stopListening: () => void;
+  private readonly stopWatchingDisk: () => void;
   private readonly waitMs: number;
   /** Each function ends an open stream. */
-  private readonly open = new Set<() => void>();
+  private readonly open = new Set<(errorOf: (call: Call) => RpcError) => void>();
   /** Defined from the loss of the leader until there is a new one, or until the wait is over. */
   private election: Election | undefined;
   private hasHadLeader: boolean;
@@ -182,11 +199,16 @@ export class RequireLeader {
       if (leader === 0n) this.beginWait();
       else this.hasHadLeader = true;
     });
+    // A watch would fall silent, as on a member that is cut off.
+    this.stopWatchingDisk = member.disk.onHang(() => {
+      for (const end of [...this.open]) end((call) => diskRefusal(call, { isStream: true }));
+    });
   }
 
   /** Leaves no timer behind. */
   close(): void {
     this.stopListening();
+    this.stopWatchingDisk();
     this.endWait();
   }
 
@@ -226,8 +248,8 @@ export class RequireLeader {
       onCancel: (listener) => void listeners.push(listener),
     };
     return new Promise((resolve, reject) => {
-      const end = (): void => {
-        reject(new RpcError(...NO_LEADER));
+      const end = (errorOf: (call: Call) => RpcError): void => {
+        reject(errorOf(call));
         cancel();
       };
       this.open.add(end);
@@ -240,7 +262,7 @@ export class RequireLeader {
   private beginWait(): void {
     const giveUp = (): void => {
       this.endWait();
-      for (const end of [...this.open]) end();
+      for (const end of [...this.open]) end(() => new RpcError(...NO_LEADER));
     };
     this.election = { over: Promise.withResolvers(), timer: this.clock.after(this.waitMs, giveUp) };
   }

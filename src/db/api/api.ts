@@ -36,7 +36,7 @@ export function createApi(member: Member, context: ApiContext, accessed?: (event
     ...healthService(),
   ];
   const requireLeader = new RequireLeader(member, context);
-  const served = admitted(methods, member, requireLeader)
+  const served = admitted(methods, member, { requireLeader, clock: context.host.clock })
     .map((method) => authorized(method, { member, ...context }))
     .map((method) => (accessed === undefined ? method : recorded(method, context.host.clock, accessed)));
   return { methods: new Map(served.map((method) => [method.path, method])), close: () => requireLeader.close() };

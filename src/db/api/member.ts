@@ -15,6 +15,17 @@ export interface MemberStatus {
   readonly quotaBytes: number;
 }
 
+/** The state of a member's disks, as far as it concerns clients. */
+export interface MemberDisk {
+  /**
+   * Defined while clients should use another member. `isHung`: this one applies nothing; otherwise it only serves
+   * slowly. `reason` is one line.
+   */
+  readonly trouble: { readonly reason: string; readonly isHung: boolean } | undefined;
+  /** Calls `listener` whenever a hang begins. Returns a function that removes the listener. */
+  onHang(listener: () => void): () => void;
+}
+
 /**
  * A member of a cluster. Methods that write, or are linearizable, return a promise. It rejects with RpcError: no
  * leader, a timeout (the outcome of a write is then unknown), too many requests, no space.
@@ -39,6 +50,7 @@ export interface Member {
   awaitCatchUp(): Promise<void>;
   /** Users, roles and permissions as this member has applied them. */
   readonly auth: AuthState;
+  readonly disk: MemberDisk;
   status(): MemberStatus;
 
   /**

@@ -17,6 +17,7 @@ import {
 } from "../replica/index.ts";
 import { ClusterRequests, type ClusterSettings } from "./cluster-requests.ts";
 import type { MemberConfig } from "./config.ts";
+import type { DiskWatch } from "./duties/disk-watch.ts";
 import type { FirstCatchUp } from "./duties/first-catch-up.ts";
 import {
   clusterRefusalError,
@@ -45,7 +46,13 @@ interface MemberParts {
   readonly peers: PeerLinks;
   /** Undefined: the member caught up before this start. */
   readonly firstCatchUp?: Pick<FirstCatchUp, "isDone" | "awaited"> | undefined;
+  /** Undefined: the member writes nothing. */
+  readonly disk?: WatchedDisk;
 }
+
+type WatchedDisk = Pick<DiskWatch, "trouble" | "onHang" | "excuse">;
+
+const UNUSED_DISK: WatchedDisk = { trouble: undefined, onHang: () => () => undefined, excuse: (work) => work };
 
 interface MemberSettings extends ClusterSettings, Pick<MemberConfig, "name" | "advertiseClientUrls"> {
   readonly quotaBytes: number;
@@ -77,6 +84,7 @@ export class ReplicatedMember implements Member {
   readonly maintenance: Member["maintenance"];
   readonly counts: MemberCounts = { proposalsFailed: 0, readIndexesFailed: 0, slowReadIndexes: 0, leaderChanges: 0 };
   readonly requestTimeoutMs: number;
+  readonly disk: WatchedDisk;
   /** For reading its state. Events go through the loop. */
   readonly replica: Replica;
   private readonly clock: Clock;
@@ -110,6 +118,7 @@ export class ReplicatedMember implements Member {
     this.engines = parts.engines;
     this.peers = parts.peers;
     this.firstCatchUp = parts.firstCatchUp;
+    this.disk = parts.disk ?? UNUSED_DISK;
     this.loop = parts.loop;
     this.settings = settings;
     this.requestTimeoutMs = REQUEST_TIMEOUT_MS + 2 * settings.electionTimeoutMs;
@@ -351,7 +360,7 @@ export class ReplicatedMember implements Member {
     if (this.replica.leader !== undefined) await this.linearize().catch(() => undefined);
     await this.compacted();
     await this.flush();
-    await this.engines.defragment();
+    await this.disk.excuse(this.engines.defragment());
   }
 
   private async flush(): Promise<void> {

@@ -12,6 +12,7 @@ import { type Effects, memberIdOf, Replica, type ReplicaOptions } from "../repli
 import { admitNewcomer } from "./admit-newcomer.ts";
 import { electionTicksOf, type MemberConfig, replicaOptions } from "./config.ts";
 import { alarmLog } from "./duties/alarm-log.ts";
+import { DiskWatch } from "./duties/disk-watch.ts";
 import { startDuties } from "./duties/duties.ts";
 import { FirstCatchUp } from "./duties/first-catch-up.ts";
 import { hastenFirstElection } from "./duties/first-election.ts";
@@ -82,14 +83,18 @@ export function startMember(config: MemberConfig, host: MemberHost): RunningMemb
   const termination = new MemberTermination({ clock, log, explain: host.explain ?? messageOf });
   void storage.engineFailure?.then((error) => termination.fail(error));
   const parts = { ...host, observer, config, replica, termination };
-  const loop = new ReplicaLoop(
+  const disk = new DiskWatch({ ...parts, handle: (event) => loop.handle(event) });
+  const loop: ReplicaLoop = new ReplicaLoop(
     replica,
-    loopPorts(parts, (effects) => member.deliver(effects)),
+    loopPorts(parts, (effects) => {
+      member.deliver(effects);
+      disk.observe();
+    }),
     { tickMs: config.heartbeatIntervalMs, slowMs: config.warningApplyMs },
   );
   const firstCatchUp = storage.needsCatchUp ? new FirstCatchUp(clock, config) : undefined;
   const member: ReplicatedMember = new ReplicatedMember(
-    { clusterId, memberId, replica, loop, clock, peers, engines, firstCatchUp },
+    { clusterId, memberId, replica, loop, clock, peers, engines, firstCatchUp, disk },
     config,
   );
   api.serve(member);

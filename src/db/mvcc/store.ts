@@ -140,6 +140,11 @@ export class Store {
     return this.state.buffer.pendingWrites;
   }
 
+  /** Commits that the engine has made durable since it was opened. */
+  get flushedCommits(): number {
+    return this.engine.flushedCommits;
+  }
+
   /** Commits that the engine hasn't made durable yet. It may hold their rows in memory. */
   get unflushedCommits(): number {
     return this.engine.commits - this.engine.flushedCommits;

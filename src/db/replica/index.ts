@@ -17,6 +17,8 @@ export type {
   MemberCommandResult,
   MembershipCommand,
 } from "./commands/member-command.ts";
+export { type DiskFault, DiskHealth } from "./disk/disk-health.ts";
+export { nextResignationStep, successorsOf } from "./disk/resignation.ts";
 export { Driver, type DriverPorts } from "./driver.ts";
 export type { Effects } from "./effects.ts";
 export type { Engines } from "./engines.ts";

@@ -63,6 +63,11 @@ export class ReadyPipeline {
     return this.work !== undefined;
   }
 
+  /** The log is on disk up to this index. */
+  get lastDurableIndex(): LogIndex {
+    return this.durableIndex;
+  }
+
   get isIdle(): boolean {
     return this.queue.length === 0 && this.work === undefined;
   }

@@ -296,6 +296,17 @@ export class Replica {
     return result.reason === "not-leader" ? "not-leader" : "bad-target";
   }
 
+  /** See RaftNode.stepDown. */
+  stepDown(now: number): void {
+    this.now = now;
+    this.node.stepDown(now);
+  }
+
+  /** See RaftNode.setReluctant. */
+  setReluctant(isReluctant: boolean): void {
+    this.node.setReluctant(isReluctant);
+  }
+
   /** Returns the effects of all events since the last call. */
   takeEffects(now: number): Effects {
     this.now = now;
@@ -368,6 +379,10 @@ export class Replica {
   /** The last index of the log, committed or not. */
   get lastIndex(): LogIndex {
     return this.node.lastIndex;
+  }
+  /** The log is on this member's disk up to this index. */
+  get durableIndex(): LogIndex {
+    return this.pipeline.lastDurableIndex;
   }
   /** An entry of the log; undefined: it was compacted, or isn't there yet. */
   entryAt(index: LogIndex): Entry | undefined {

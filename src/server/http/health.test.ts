@@ -16,6 +16,7 @@ function member(
     leader,
     isLearner,
     isCatchingUp,
+    disk: { trouble: undefined },
     isPublishing: false,
     awaitCatchUp: () => Promise.resolve(),
   };

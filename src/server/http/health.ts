@@ -10,6 +10,7 @@ export type CheckedMember = Pick<
   "memberId" | "leader" | "isLearner" | "isCatchingUp" | "awaitCatchUp" | "linearize"
 > & {
   readonly alarms: Pick<Member["alarms"], "list">;
+  readonly disk: Pick<Member["disk"], "trouble">;
   /** See ReplicatedMember.isPublishing. */
   readonly isPublishing: boolean;
 };
@@ -128,6 +129,7 @@ function check(
 
 /** Rejects if a client's linearizable read would, or if a client wouldn't find this member in the member list. */
 async function readLinearizably(member: CheckedMember): Promise<void> {
+  if (member.disk.trouble !== undefined) throw new Error(member.disk.trouble.reason);
   await linearizeStore(member);
   await member.awaitCatchUp();
   if (member.isCatchingUp) throw new Error("the member has not caught up with the cluster yet");

@@ -71,7 +71,7 @@ const BUGS: readonly Pick<PlantedBug, "name" | "kind" | "does" | "patches">[] = 
     patches: [
       {
         file: "src/db/api/admission.ts",
-        find: "for (const end of [...this.open]) end();",
+        find: "for (const end of [...this.open]) end(() => new RpcError(...NO_LEADER));",
         replace: "this.open.clear();",
       },
     ],

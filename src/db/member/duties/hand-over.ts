@@ -1,19 +1,13 @@
 // The transfer of leadership before a leader shuts down. It spares the cluster an election timeout.
 import { type Clock, messageOf } from "../../../base/index.ts";
-import { memberIdOf } from "../../replica/index.ts";
+import { memberIdOf, successorsOf } from "../../replica/index.ts";
 import type { EventLog, PeerLinks } from "../ports.ts";
 import { sleep } from "../sleep.ts";
 
 const POLL_MS = 20;
 
-/** The part of Raft's status that a transfer needs. */
-interface RaftView {
-  readonly progress: ReadonlyMap<string, { readonly matchIndex: number; readonly misses: number }>;
-  readonly membership: { readonly voters: readonly string[] };
-}
-
 interface HandOverParts {
-  readonly replica: { readonly role: string; raftStatus(): RaftView };
+  readonly replica: { readonly role: string; raftStatus(): Parameters<typeof successorsOf>[0] };
   readonly peers: Pick<PeerLinks, "activeForMs">;
   readonly clock: Clock;
   /** Resolves when the member leads. */
@@ -28,12 +22,8 @@ interface HandOverParts {
 export async function handOver({ replica, peers, clock, moveLeader, log }: HandOverParts): Promise<void> {
   if (replica.role !== "leader") return;
   const isConnected = (node: string): boolean => peers.activeForMs(memberIdOf(node)) !== undefined;
-  const { progress, membership } = replica.raftStatus();
-  const [best] = [...progress]
-    .filter(([node, { misses }]) => membership.voters.includes(node) && misses === 0 && isConnected(node))
-    .sort(([, a], [, b]) => b.matchIndex - a.matchIndex);
-  if (best === undefined) return;
-  const [to] = best;
+  const to = successorsOf(replica.raftStatus()).find(isConnected);
+  if (to === undefined) return;
   const settled = new AbortController();
   // When a whole cluster shuts down, the other member may stop, too, and would never respond.
   const watchConnection = async (): Promise<void> => {

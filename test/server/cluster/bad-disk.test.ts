@@ -1,0 +1,88 @@
+// A leader whose disk hangs or is slow. strace delays its writes and syncs.
+import assert from "node:assert/strict";
+import { spawn } from "node:child_process";
+import { once } from "node:events";
+import { after, before, describe, test } from "node:test";
+import { Client } from "../../../src/client/index.ts";
+import { Cluster } from "../../support/cluster/cluster.ts";
+import type { MemberProcess } from "../../support/cluster/member-process.ts";
+import { eventually } from "../../support/eventually.ts";
+import { skipWithout } from "../../support/system-programs.ts";
+
+const CALLS = "pwrite64,pwritev,fdatasync,fsync";
+const HANG_MS = 600_000;
+
+/** Delays each write and sync of a member until the result is disposed. */
+async function delayDisk({ pid }: MemberProcess, ms: number): Promise<AsyncDisposable> {
+  const words = ["-f", "-o/dev/null", `-p${pid}`, `-etrace=${CALLS}`, `-einject=${CALLS}:delay_enter=${ms}ms`];
+  const strace = spawn("strace", words);
+  const exited = once(strace, "exit");
+  assert.match(String(await once(strace.stderr, "data")), /attached/);
+  return {
+    async [Symbol.asyncDispose]() {
+      strace.kill("SIGKILL");
+      await exited;
+    },
+  };
+}
+
+async function get({ clientUrl }: MemberProcess, path: string): Promise<string> {
+  return (await fetch(clientUrl + path)).text();
+}
+
+describe("a leader with a bad disk", { skip: skipWithout("strace") }, () => {
+  let cluster: Cluster;
+  before(async () => {
+    cluster = await Cluster.start({ product: "keelson", size: 3 });
+  });
+  after(() => cluster.stop());
+
+  /** The leader, a client that begins at it, and one that knows only a follower. All members are ready. */
+  async function scene() {
+    for (const member of cluster.members) await member.ready();
+    const at = await cluster.leader();
+    const [leader, follower] = [cluster.member(at), cluster.member((at + 1) % 3)];
+    const roaming = new Client({ endpoints: [leader.clientUrl, follower.clientUrl] });
+    const { leader: leaderId } = await roaming.maintenance.status();
+    const steady = new Client({ endpoints: [follower.clientUrl] });
+    const close = async (): Promise<void> => void (await Promise.all([roaming.close(), steady.close()]));
+    return { leader, leaderId, roaming, steady, [Symbol.asyncDispose]: close };
+  }
+
+  test("hands over when it is slow, and its clients and probes leave it", async () => {
+    await using parts = await scene();
+    const { leader, leaderId, roaming } = parts;
+    await using only = new Client({ endpoints: [leader.clientUrl] });
+    await using _slow = await delayDisk(leader, 300);
+    await eventually("the client has left", async () => (await roaming.put("k", "v")).header.memberId !== leaderId);
+    await eventually("the leader has resigned", async () => {
+      await only.put("k", "a client without another member is still served");
+      return leader.log.includes("gave up leadership");
+    });
+    assert.match(await get(leader, "/readyz"), /linearizable_read failed: the disk of the (log|store)/);
+    assert.match(await get(leader, "/metrics"), /^keelson_repairs_total\{kind="leader-disk"\} 1$/m);
+    assert.equal(await get(leader, "/livez"), "ok\n");
+  });
+
+  // After quick appends, the event loop itself may be the one that hangs. Either way must end the leadership.
+  for (const isPooled of [true, false])
+    test(`is replaced when it hangs ${isPooled ? "in the thread pool" : "after quick appends"}`, async () => {
+      await using parts = await scene();
+      const { leader, leaderId, roaming, steady } = parts;
+      await using watch = roaming.watch("session");
+      await watch.ready();
+      await using lock = await steady.lock("job", { ttlSeconds: 10 });
+      for (let puts = 0; puts < 20; puts++) await steady.put("k", "v");
+      if (isPooled) {
+        await using _slow = await delayDisk(leader, 100);
+        await using only = new Client({ endpoints: [leader.clientUrl] });
+        await only.put("k", "v");
+      }
+      await using _hang = await delayDisk(leader, HANG_MS);
+      await eventually("a put succeeds", () => steady.put("session", "v", { ttlSeconds: 2 }).catch(() => false));
+      for await (const { events } of watch) if (events.some(({ type }) => type === "delete")) break;
+      assert.notEqual((await steady.maintenance.status()).leader, leaderId);
+      assert.equal(lock.lost.aborted, false);
+      if (isPooled) assert.match(await get(leader, "/health"), /the disk of the log hangs/);
+    });
+});
