@@ -1,7 +1,7 @@
 // The engine of `keelson/testing` and of the systems `full` and `join`: real clients and members in virtual time. Begin
 // with run-seed.ts.
 
-export type { DiskPace, FileChange } from "./disk/mount.ts";
+export type { DiskCondition, DiskPace, FileChange } from "./disk/mount.ts";
 export { VirtualFiles } from "./disk/virtual-files.ts";
 export { type DrawnFault, FAULT_KINDS, faultText, type RunFault, type RunFaultKind } from "./faults.ts";
 export { Patches } from "./globals/patches.ts";

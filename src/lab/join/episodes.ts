@@ -27,7 +27,7 @@ const HANDSHAKES_MS = 700;
 const PARTITION_MS_MAX = 40_000;
 
 /** Yields whenever it waits. */
-type Waiting = Generator<void, void>;
+export type Waiting = Generator<void, void>;
 
 interface Scene {
   readonly stage: JoinStage;
@@ -203,7 +203,7 @@ function memberIdOn({ directory }: JoinMachine): MemberId {
   return directory.identity?.memberId ?? 0n;
 }
 
-function* wait(stage: JoinStage, ms: number): Waiting {
+export function* wait(stage: JoinStage, ms: number): Waiting {
   for (const untilMs = stage.nowMs + ms; stage.nowMs < untilMs; ) yield;
 }
 

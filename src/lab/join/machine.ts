@@ -3,6 +3,7 @@ import type { Prng } from "../../base/index.ts";
 import type { Peer } from "../../db/join/index.ts";
 import type { ServerConfigError } from "../../server/start/index.ts";
 import {
+  type DiskCondition,
   type DiskPace,
   type Incarnation,
   type InitialCluster,
@@ -46,6 +47,8 @@ export class JoinMachine implements Peer {
   readonly name: string;
   readonly peerUrls: readonly [string];
   directory = new WatchedDirectory();
+  /** It outlasts crashes. See bad-disks.ts. */
+  readonly diskCondition: DiskCondition = { logDelayMs: 0, storeHangs: false };
   /** The secret and the --initial-cluster-state of its next process. */
   secret = PEER_SECRET;
   state: InitialCluster["state"];
@@ -110,7 +113,7 @@ export class JoinMachine implements Peer {
       api: undefined,
       secret: this.secret,
       disk: this.directory.files,
-      pace: diskPace(plan),
+      pace: { ...diskPace(plan), condition: this.diskCondition },
       peers,
       transportJudge,
       probe: this.#context.probe(this, incarnation),

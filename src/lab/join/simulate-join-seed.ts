@@ -7,6 +7,7 @@
 import { catchUncaught, drive, inTurn, Patches, RunTimeline, withoutStacks } from "../engine/index.ts";
 import { replayCommand, type SystemOptions, type SystemReport, violationFromError } from "../simulator/index.ts";
 import { TRACE_FORMAT, TRACE_VERSION } from "../trace/index.ts";
+import { BadDisks } from "./bad-disks.ts";
 import { recovery } from "./ending.ts";
 import { playEpisodes } from "./episodes.ts";
 import { JoinFaults } from "./faults.ts";
@@ -51,7 +52,7 @@ async function runAndJudge(
     replay: replayCommand("join", seed, size),
   });
   const faults = new JoinFaults(stage);
-  const phases = afterFaults(stage, faults);
+  const phases = afterFaults(stage, faults, new BadDisks(stage));
   let isOver = false;
   const look = (): void => {
     isOver = phases.next().done === true;
@@ -75,8 +76,9 @@ async function runAndJudge(
 }
 
 /** Yields whenever it waits. Throws RuleBroken. */
-function* afterFaults(stage: JoinStage, faults: JoinFaults): Generator<void, void> {
+function* afterFaults(stage: JoinStage, faults: JoinFaults, disks: BadDisks): Generator<void, void> {
   faults.heal();
   yield* recovery(stage);
   if (!stage.plan.isAuto) yield* playEpisodes(stage);
+  yield* disks.playEpisode();
 }

@@ -50,6 +50,12 @@ export const JOIN_RULES = {
   "joining needs the secret": {
     meaning: "A member handles a request to join, or connects to a peer, only after a proof of the cluster's secret.",
   },
+  "a leader with a bad disk resigns": {
+    meaning: "It stops leading within three election timeouts, stays a follower, and leases are renewed and expire.",
+  },
+  "slow disks cause no election": {
+    meaning: "While all disks are equally slow, the leader neither changes nor begins a transfer.",
+  },
   "a member can be replaced by hand": {
     meaning: "Without auto, a member that has lost its disk refuses to start, and can be removed and added again.",
   },

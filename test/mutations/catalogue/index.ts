@@ -14,6 +14,7 @@ import { callBugs } from "./calls.ts";
 import { clientAndApiBugs } from "./clients.ts";
 import { coincidenceBugs } from "./coincidences.ts";
 import { commandBugs } from "./commands.ts";
+import { diskBugs } from "./disks.ts";
 import { electionBugs } from "./elections.ts";
 import { inventedBugs } from "./inventions.ts";
 import { joinBugs } from "./joins.ts";
@@ -58,6 +59,7 @@ export const plantedBugs: readonly PlantedBug[] = [
   ...clientAndApiBugs,
   ...bugsWrittenBlind,
   ...joinBugs,
+  ...diskBugs,
 ].sort((one, other) => one.number - other.number);
 
 /** Whom faults and oracles may be tuned on. */

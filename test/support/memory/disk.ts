@@ -53,7 +53,7 @@ export class MemberDisk {
       isFirstStart: recovered.created && identity.firstMembers.length > 0,
       needsCatchUp: this.#needsCatchUp,
       openDisk: (events) =>
-        steppedLogDisk(this.#disk, events, { clock, sync: (done) => clock.nextTurn(done), appendsNow: true }),
+        steppedLogDisk(this.#disk, events, { clock, sync: (done) => clock.nextTurn(done), appendsNow: () => true }),
       markCaughtUp: () => {
         this.#needsCatchUp = false;
       },

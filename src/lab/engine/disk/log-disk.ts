@@ -11,7 +11,7 @@ interface LogPace {
   /** Calls `done` when a sync has ended. */
   readonly sync: (done: () => void) => void;
   /** Whether appends finish before they return, as on a fast disk. */
-  readonly appendsNow: boolean;
+  readonly appendsNow: () => boolean;
 }
 
 /** Memory engines have no file, so `storeBytes`, the size of the store's rows, counts as their size. */
@@ -56,7 +56,7 @@ export function steppedLogDisk(
       }
     },
     appendNow(work) {
-      if (!appendsNow) return undefined;
+      if (!appendsNow()) return undefined;
       disk.beginAppend(work);
       disk.finishAppend();
       return 0;

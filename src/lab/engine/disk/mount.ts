@@ -16,11 +16,23 @@ export interface DiskPace {
   /** The interval at which the commits of the store become durable. */
   readonly flushMs: number;
   readonly openingMsMax: number;
+  /** Default: a sound disk. */
+  readonly condition?: Readonly<DiskCondition>;
+}
+
+/** The faults of a disk's speed. They may change at any time, also during a sync. */
+export interface DiskCondition {
+  /** Added to each sync of the log; Infinity: it hangs. */
+  logDelayMs: number;
+  /** No commit of the store becomes durable. */
+  storeHangs: boolean;
 }
 
 export type FileChange = "write" | "sync" | "rename" | "remove";
 
 const MOVE_MS_MAX = 10;
+/** A delayed sync notices a change of the condition within this time. */
+const DELAY_STEP_MS = 50;
 
 /**
  * `changed` follows each change, and may crash the machine. That is how a crash comes between two synchronous calls:
@@ -66,6 +78,12 @@ export function mountStorage(
   { scheduler, pace, storeBytes }: StorageOptions,
 ): StorageAdapters {
   const { random } = incarnation;
+  const { condition = { logDelayMs: 0, storeHangs: false } } = pace;
+  const delay = (done: () => void, waitedMs = 0): void => {
+    const stepMs = Math.min(DELAY_STEP_MS, condition.logDelayMs - waitedMs);
+    if (stepMs <= 0) done();
+    else incarnation.after(stepMs, () => delay(done, waitedMs + stepMs));
+  };
   return {
     scheduler,
     capacityBytes: Number.POSITIVE_INFINITY,
@@ -74,7 +92,7 @@ export function mountStorage(
     openLog(directory) {
       requireAlive(incarnation);
       const { segments } = disk.openOpaque(path.join(directory, "segments"), LogFile);
-      const sync = (done: () => void): unknown => incarnation.after(pace.drawSyncMs(random), done);
+      const sync = (done: () => void): unknown => incarnation.after(pace.drawSyncMs(random), () => delay(done));
       return {
         list: () => segments.files.list(),
         read: (name) => segments.files.read(name),
@@ -83,8 +101,11 @@ export function mountStorage(
           await sleep(incarnation, random.float() * pace.openingMsMax);
           segments.finishBackground()?.done();
         },
-        openDisk: (events) =>
-          steppedLogDisk(segments, events, { clock: incarnation, sync, appendsNow: random.chance(0.5) }),
+        openDisk(events) {
+          const isFast = random.chance(0.5);
+          const appendsNow = (): boolean => isFast && condition.logDelayMs === 0;
+          return steppedLogDisk(segments, events, { clock: incarnation, sync, appendsNow });
+        },
         close: () => Promise.resolve(),
       };
     },
@@ -94,7 +115,9 @@ export function mountStorage(
       store.owner ??= identity.memberId;
       if (store.owner !== identity.memberId) throw new IncompatibleError(`${directory} belongs to another member`);
       const { engines } = store;
-      const flushing = incarnation.every(pace.flushMs, () => engines.flushing()());
+      const flushing = incarnation.every(pace.flushMs, () => {
+        if (!condition.storeHangs) engines.flushing()();
+      });
       const close = async (): Promise<void> => {
         flushing.cancel();
         if (!incarnation.isDead) engines.flushing()();

@@ -1,0 +1,136 @@
+// Disks that hang or are slow. Some runs have them among their other faults, where the usual rules judge them. Others
+// end with an episode in which they are the only fault, so that the time of a hand-over can be judged.
+import type { Prng } from "../../base/index.ts";
+import type { ReplicatedMember } from "../../db/member/index.ts";
+import { type DiskCondition, SERVE_DEFAULTS } from "../engine/index.ts";
+import type { JoinRule } from "../rules/index.ts";
+import { RuleBroken } from "../simulator/index.ts";
+import { recovery } from "./ending.ts";
+import { type Waiting, wait } from "./episodes.ts";
+import type { JoinMachine } from "./machine.ts";
+import type { JoinStage } from "./stage.ts";
+
+/** The shares of the runs. None has both, because a member pauses after a resignation. */
+const [EPISODE_SHARE, FAULTS_SHARE] = [1 / 5, 1 / 6];
+const SOUND: DiskCondition = { logDelayMs: 0, storeHangs: false };
+const FAULT_MS_MAX = 8000;
+const RESIGNATION_MS_MAX = 3 * SERVE_DEFAULTS.electionTimeoutMs;
+/** A disk's fault shows at its next write. The store commits once per second. */
+const FIRST_WRITE_MS = { log: 250, store: 1250 };
+/** Long enough for connections to recover from earlier faults. */
+const CALM_MS = 3000;
+const TTL_SECONDS = 4;
+/** A new leader adds an election timeout to each TTL. */
+const EXPIRY_MS_MAX = 1000 * TTL_SECONDS + 2 * SERVE_DEFAULTS.electionTimeoutMs;
+const [RENEWED, ABANDONED] = [1n, 2n];
+const ALL_SLOW_MS = 8000;
+
+export class BadDisks {
+  readonly #stage: JoinStage;
+  readonly #random: Prng;
+  readonly #hasEpisode: boolean;
+
+  /** Schedules the faults. All of them end with the phase of faults. */
+  constructor(stage: JoinStage) {
+    const { timeline, plan } = stage;
+    this.#stage = stage;
+    this.#random = timeline.random("disk conditions");
+    const draw = this.#random.float();
+    this.#hasEpisode = draw < EPISODE_SHARE;
+    if (draw < 1 - FAULTS_SHARE) return;
+    for (let left = this.#random.integer({ from: 1, to: 3 }); left > 0; left--)
+      timeline.queue.at(plan.faultsMs * Math.sqrt(this.#random.float()), () => this.#inflict());
+  }
+
+  /** Call it after the recovery. Throws RuleBroken. */
+  *playEpisode(): Waiting {
+    const stage = this.#stage;
+    const { machines, counts, peers, plan } = stage;
+    // Disks that stall at random may already have caused a resignation, and a pause follows each.
+    if (!this.#hasEpisode || machines.length < 3 || plan.hasStallingDisks) return;
+    if (counts["runs that end with every host a voter"] === 0) return;
+    while (peers.staleLanes.length > 0) yield;
+    yield* wait(stage, CALM_MS);
+    const leader = stage.leaderOf();
+    if (leader === undefined) return;
+    yield* this.#random.chance(0.25) ? this.#slowAll(leader) : this.#troubleLeader(leader);
+    for (const machine of machines) this.#set(machine, SOUND);
+    yield* recovery(stage);
+  }
+
+  #inflict(): void {
+    const { machines, timeline, plan, counts, nowMs } = this.#stage;
+    const victim = (this.#random.chance(0.6) ? this.#stage.leaderOf() : undefined) ?? this.#random.pick(machines);
+    counts["disks that hang or are slow"]++;
+    this.#set(victim, this.#drawCondition());
+    const endMs = Math.min(plan.faultsMs, nowMs + this.#random.float() * FAULT_MS_MAX);
+    timeline.queue.at(endMs, () => this.#set(victim, SOUND));
+  }
+
+  *#troubleLeader(leader: JoinMachine): Waiting {
+    const stage = this.#stage;
+    const condition = this.#drawCondition();
+    const rule = "a leader with a bad disk resigns";
+    const follower = this.#random.pick(stage.machines.filter((machine) => machine !== leader));
+    const leases = () => follower.member?.served.watchable.store.leases().map(({ id }) => id) ?? [];
+    const renew = (): void => act(follower, (member) => member.leases.keepAlive(RENEWED));
+    for (const id of [RENEWED, ABANDONED])
+      act(follower, (member) => member.execute({ type: "lease-grant", id, ttlSeconds: TTL_SECONDS }));
+    yield;
+    this.#set(leader, condition);
+    const deadlineMs = stage.nowMs + FIRST_WRITE_MS[condition.logDelayMs > 0 ? "log" : "store"] + RESIGNATION_MS_MAX;
+    for (; stage.leaderOf() === leader || stage.leaderOf() === undefined; yield) {
+      if (stage.nowMs > deadlineMs) broken(rule, `no other member has taken over from ${leader.name}`);
+      renew();
+    }
+    const id = leader.member?.served.memberId ?? 0n;
+    act(stage.leaderOf(), (member) => member.cluster.moveLeader(id));
+    for (const untilMs = stage.nowMs + EXPIRY_MS_MAX; stage.nowMs < untilMs; yield) {
+      if (stage.leaderOf() === leader) broken(rule, `${leader.name} leads again, although its disk is still bad`);
+      renew();
+    }
+    if (!leases().includes(RENEWED)) broken(rule, "a lease has expired although its holder renews it");
+    if (leases().includes(ABANDONED)) broken(rule, "an abandoned lease doesn't expire");
+    if (leader.member?.served.disk.trouble === undefined) broken(rule, `${leader.name} keeps its clients`);
+    stage.counts["episodes: a leader's bad disk"]++;
+  }
+
+  /** Slower disks would cost the leader its quorum: an answer may wait for two syncs. */
+  *#slowAll(leader: JoinMachine): Waiting {
+    const stage = this.#stage;
+    const logDelayMs = this.#random.integer({ from: 100, to: 400 });
+    for (const machine of stage.machines) this.#set(machine, { ...SOUND, logDelayMs });
+    for (const untilMs = stage.nowMs + ALL_SLOW_MS; stage.nowMs < untilMs; yield) {
+      const isResigning = leader.member?.served.replica.raftStatus().transferTarget !== undefined;
+      if (isResigning || stage.leaderOf() !== leader) broken("slow disks cause no election", `${leader.name} resigns`);
+    }
+    stage.counts["episodes: all disks slow"]++;
+  }
+
+  #drawCondition(): DiskCondition {
+    return this.#random.pick([
+      { logDelayMs: Number.POSITIVE_INFINITY, storeHangs: true },
+      { logDelayMs: Number.POSITIVE_INFINITY, storeHangs: false },
+      { logDelayMs: this.#random.integer({ from: 150, to: 1200 }), storeHangs: false },
+      { logDelayMs: 0, storeHangs: true },
+    ]);
+  }
+
+  #set({ name, diskCondition }: JoinMachine, condition: DiskCondition): void {
+    const { logDelayMs, storeHangs } = condition;
+    this.#stage.annotate(
+      `the log of ${name} is delayed by ${logDelayMs} ms${storeHangs ? ", and its store hangs" : ""}`,
+    );
+    Object.assign(diskCondition, condition);
+  }
+}
+
+/** Makes a client's request, whose outcome shows in the cluster's state. */
+function act(machine: JoinMachine | undefined, request: (member: ReplicatedMember) => Promise<unknown>): void {
+  const { server, member } = machine ?? {};
+  if (member !== undefined) server?.incarnation.deliver(() => void request(member.served).catch(() => undefined));
+}
+
+function broken(rule: JoinRule, detail: string): never {
+  throw new RuleBroken("liveness", rule, detail);
+}
