@@ -67,7 +67,6 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} needs more than 200 ms for 1 % of its round trips to member {{ $labels.To }}."
 
-      # The quota counts the bytes of keys and values. The pages in use are more than that, so this alert may come early.
       - alert: KeelsonQuotaAlmostFull
         expr: keelson_quota_used_ratio{job=~".*keelson.*"} > 0.8
         for: 10m

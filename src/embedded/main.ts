@@ -13,7 +13,8 @@ for (const signal of ["SIGINT", "SIGTERM"]) process.on(signal, () => undefined);
 try {
   const directory: PrivateDirectory = JSON.parse(readFileSync(0, "utf8"));
   const { config: loaded, warnings } = loadConfig(process.argv.slice(2), {});
-  const config = { ...loaded, isAlone: loaded.listenPeerUrls.every(({ socketFile }) => socketFile !== undefined) };
+  const isAlone = loaded.listenPeerUrls.every(({ socketFile }) => socketFile !== undefined);
+  const config = { ...loaded, isAlone, endsSpaceAlarm: true };
   create(directory);
   const ownerGone = new Promise<void>((resolve) =>
     process.connected ? process.once("disconnect", resolve) : resolve(),

@@ -22,7 +22,9 @@ test("by default a member listens on Unix sockets only, and keeps an hour of his
     ["unix:", "unix:"],
   );
   assert.deepEqual(autoCompaction, { mode: "periodic", periodMs: 3_600_000 });
-  assert.deepEqual(configOf({ flags: { "--auto-compaction-retention": "0" } }).autoCompaction, { mode: "off" });
+  assert.equal(configOf({}).compactionUnderPressure, "on");
+  const explicit = configOf({ flags: { "--auto-compaction-retention": "0" } });
+  assert.deepEqual([explicit.autoCompaction, explicit.compactionUnderPressure], [{ mode: "off" }, "off"]);
 });
 
 test("a member listens on its address in the cluster, or on all addresses if that is a host name", () => {

@@ -64,8 +64,10 @@ const OPTION_OF_FLAG: ReadonlyMap<string, string> = new Map([
   ["peer-key-file", "tls.key"],
 ]);
 
-/** No operator compacts the history or reads a log file. */
-const DEFAULT_FLAGS: Flags = { "auto-compaction-retention": "1h", "log-level": "warn", "log-format": "console" };
+/** No operator reads a log file. */
+const DEFAULT_FLAGS: Flags = { "log-level": "warn", "log-format": "console" };
+/** Nor does one compact the history. A program that names a retention gets all of that history. */
+const COMPACTION_FLAGS: Flags = { "auto-compaction-retention": "1h", "auto-compaction-under-pressure": "true" };
 
 /** The path of a socket has at most 103 bytes on macOS, and stands in a list of URLs. */
 const USABLE_TMPDIR = /^\/[\w./+@-]{0,64}$/;
@@ -92,7 +94,8 @@ export function launchOf(unchecked: OpenOptions): Launch {
   const socketFlag = "listen-client-urls" in given ? "listen-client-http-urls" : "listen-client-urls";
   const sockets = { [socketFlag]: `unix://${socket},${given[socketFlag] ?? ""}` };
   const start = { "initial-cluster-state": (options.secret ?? options.tls) === undefined ? "new" : "auto" };
-  const flags = { ...DEFAULT_FLAGS, ...start, "listen-peer-urls": peerUrl, ...given, ...own, ...cluster, ...sockets };
+  const defaults = { ...DEFAULT_FLAGS, ...(!("auto-compaction-retention" in given) && COMPACTION_FLAGS), ...start };
+  const flags = { ...defaults, "listen-peer-urls": peerUrl, ...given, ...own, ...cluster, ...sockets };
   return {
     flags: Object.entries(flags).map(([flag, value]) => `--${flag}=${value}`),
     directory: { path: home, files },

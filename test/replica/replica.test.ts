@@ -152,7 +152,7 @@ test("above its quota a member raises the alarm: puts are refused until it is di
     if (outcome === "no-space") break;
   }
   assert.equal(tryPut(cluster, leader, "more"), "no-space");
-  const { quota } = leader.replica.spaceUsed;
+  const { quota } = leader.replica.space.used;
   assert.ok(quota > 0.8 && quota < 1, `${quota} of the quota is used`);
   cluster.run(500);
   const follower = followerOf(cluster);
@@ -190,7 +190,7 @@ test("a member that runs out of memory stops the cluster's puts, also if it only
   assert.ok(written > 80 && written < 150, `${written} keys of about 160 bytes were written`);
   assert.deepEqual(leader.replica.alarms(), [{ memberId: 3n, type: "nospace" }]);
   assert.ok(small.replica.watchable.store.memoryBytes < 30_000);
-  assert.deepEqual([small.replica.spaceUsed.memory >= 1, leader.replica.spaceUsed.memory < 0.1], [true, true]);
+  assert.deepEqual([small.replica.space.used.memory >= 1, leader.replica.space.used.memory < 0.1], [true, true]);
   const alarm = { memberId: 3n, type: "nospace" } as const;
   resultOf(cluster.propose(leader, { type: "alarm", action: "deactivate", alarm }));
   cluster.run(3000);

@@ -1,6 +1,6 @@
 // Durable directories. A file's name survives a crash only after its directory has been synced.
 import { closeSync, existsSync, fsyncSync, mkdirSync, openSync, statfsSync } from "node:fs";
-import { open } from "node:fs/promises";
+import { open, rename, writeFile } from "node:fs/promises";
 import path from "node:path";
 
 /** Only the owner may read the data. */
@@ -50,4 +50,12 @@ export async function sync(file: string): Promise<void> {
   } finally {
     await handle.close();
   }
+}
+
+/** Replaces a small file atomically and durably. Only its owner can read it. Rejects with system errors. */
+export async function replaceFile(file: string, text: string): Promise<void> {
+  const temporary = `${file}.new`;
+  await writeFile(temporary, text, { mode: 0o600, flush: true });
+  await rename(temporary, file);
+  await sync(path.dirname(file));
 }

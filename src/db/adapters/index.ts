@@ -1,6 +1,6 @@
 // The Node.js implementations of a replica's ports: disk, storage engine and peer transport.
 
-export { diskFullMessage, freeBytes, makeDirectory, syncNow } from "./directories.ts";
+export { diskFullMessage, freeBytes, makeDirectory, replaceFile, syncNow } from "./directories.ts";
 export { type DirectoryLock, isLockFile, lockDirectory, lockDirectoryForReading } from "./directory-lock.ts";
 export { DiskShell } from "./disk-shell.ts";
 export {

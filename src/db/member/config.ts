@@ -28,6 +28,8 @@ export interface MemberConfig {
    * with this setting, see MemberStorage.beganUnderPressureCompaction.
    */
   readonly compactionUnderPressure: "on" | "off" | "if-new";
+  /** A NOSPACE alarm that a member raised itself ends when there is room. Compaction under pressure implies it. */
+  readonly endsSpaceAlarm?: boolean;
   /** The interval of the leader's hash checks; 0: only when a member starts. */
   readonly corruptCheckMs: number;
   /** The store is defragmented after the start if it has this many unused bytes; 0: never. */
@@ -52,6 +54,15 @@ const COMMAND_OVERHEAD_BYTES = 64 * 1024;
 /** The shortest election timeout in ticks. Each timeout is drawn from one to two times this. */
 export function electionTicksOf({ electionTimeoutMs, heartbeatIntervalMs }: MemberConfig): number {
   return Math.ceil(electionTimeoutMs / heartbeatIntervalMs);
+}
+
+/** The settings of a member whose cluster is known, so that "if-new" is decided. */
+export function configFor(
+  config: MemberConfig,
+  { beganUnderPressureCompaction }: { readonly beganUnderPressureCompaction?: boolean },
+): MemberConfig {
+  if (config.compactionUnderPressure !== "if-new") return config;
+  return { ...config, compactionUnderPressure: beganUnderPressureCompaction === true ? "on" : "off" };
 }
 
 /** Draws the seed of the election timeouts, and the incarnation, from `random`. */
@@ -80,6 +91,7 @@ export function replicaOptions(config: MemberConfig, memberId: MemberId, random:
       snapshotCount,
       learnersMax,
       strictReconfigCheck,
+      compactsUnderPressure: config.compactionUnderPressure === "on",
       ...config.replicaLimits,
     },
   };

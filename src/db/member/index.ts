@@ -10,6 +10,7 @@ export type {
   MemberObserver,
   MemberPeers,
   MemberStorage,
+  NoteFiles,
   PeerListener,
   TransferOutcome,
 } from "./ports.ts";

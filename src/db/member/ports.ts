@@ -33,6 +33,7 @@ export interface MemberStorage extends ReplicaStorage {
    * one turn. The storage must not keep it: a snapshot may replace that store, and its caches would stay in memory.
    */
   takeStore?(): RecoveredStore | undefined;
+  readonly notes: NoteFiles;
   openDisk(events: LogDiskEvents): LogDisk;
   /** Durably resets `needsCatchUp`. */
   markCaughtUp(): void;
@@ -40,7 +41,17 @@ export interface MemberStorage extends ReplicaStorage {
   markRemoved(): void;
 }
 
+/** Small texts that a member keeps for its next start. They aren't replicated, and no data depends on them. */
+export interface NoteFiles {
+  /** Undefined: there is none. */
+  read(name: string): string | undefined;
+  /** Replaces the text atomically and durably, in the background. Rejects with a system error. */
+  write(name: string, text: string): Promise<void>;
+}
+
 export interface EngineMaintenance {
+  /** The free bytes of the engines' file system. Default: it has no limit. */
+  freeBytes?(): number;
   sizes(): { readonly bytesOnDisk: number; readonly bytesInUse: number };
   /** Returns unused space to the file system. */
   defragment(): Promise<void>;

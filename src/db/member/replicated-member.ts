@@ -60,6 +60,14 @@ interface MemberSettings extends ClusterSettings, Pick<MemberConfig, "name" | "a
   readonly readOnly?: { readonly isAlone: boolean };
 }
 
+/** Sees the commands of a member before they are proposed. */
+export interface WriteGate {
+  /** Undefined: the command is proposed now. Otherwise it waits, and a rejection refuses it. */
+  roomFor(command: MemberCommand): Promise<void> | undefined;
+  /** The command didn't fit into the store. */
+  refused(command: MemberCommand): void;
+}
+
 /** Counted for the metrics. */
 interface MemberCounts {
   proposalsFailed: number;
@@ -87,6 +95,8 @@ export class ReplicatedMember implements Member {
   readonly disk: WatchedDisk;
   /** For reading its state. Events go through the loop. */
   readonly replica: Replica;
+  /** Set by the member's owner, before the first request. */
+  gate: WriteGate | undefined;
   private readonly clock: Clock;
   private readonly loop: Pick<ReplicaLoop, "handle">;
   private readonly settings: MemberSettings;
@@ -210,6 +220,10 @@ export class ReplicatedMember implements Member {
   execute(command: Command & Attributed): Promise<CommandResult | Refused>;
   execute(command: MemberCommand): Promise<MemberCommandResult>;
   execute(command: MemberCommand): Promise<MemberCommandResult> {
+    return this.gate?.roomFor(command)?.then(() => this.propose(command)) ?? this.propose(command);
+  }
+
+  private propose(command: MemberCommand): Promise<MemberCommandResult> {
     if (this.stopped) return Promise.reject(stopped());
     const proposed = this.loop.handle((now) => ({ now, answer: this.replica.propose(command, now) }));
     if (proposed === undefined) return Promise.reject(this.refusal());
@@ -217,7 +231,9 @@ export class ReplicatedMember implements Member {
     if (answer.accepted) return this.proposals.wait(answer.id, now);
     this.counts.proposalsFailed++;
     const error = clusterRefusalError(answer.reason);
-    return answer.reason === "no-space" ? this.rejectUnderAlarm(error) : Promise.reject(error);
+    if (answer.reason !== "no-space") return Promise.reject(error);
+    this.gate?.refused(command);
+    return this.rejectUnderAlarm(error);
   }
 
   changeUsers(command: AuthCommand & Attributed): Promise<void> {

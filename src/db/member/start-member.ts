@@ -10,7 +10,7 @@
 import { type Clock, messageOf, type Prng } from "../../base/index.ts";
 import { type Effects, memberIdOf, Replica, type ReplicaOptions } from "../replica/index.ts";
 import { admitNewcomer } from "./admit-newcomer.ts";
-import { electionTicksOf, type MemberConfig, replicaOptions } from "./config.ts";
+import { configFor, electionTicksOf, type MemberConfig, replicaOptions } from "./config.ts";
 import { alarmLog } from "./duties/alarm-log.ts";
 import { DiskWatch } from "./duties/disk-watch.ts";
 import { startDuties } from "./duties/duties.ts";
@@ -21,6 +21,7 @@ import type { EventLog, MemberObserver, MemberPeers, MemberStorage, PeerListener
 import { raftLogger } from "./raft-logger.ts";
 import { type LoopPorts, ReplicaLoop } from "./replica-loop.ts";
 import { ReplicatedMember } from "./replicated-member.ts";
+import { SpaceKeeper } from "./space/space-keeper.ts";
 import { type ExitReason, MemberTermination } from "./termination.ts";
 
 export interface MemberHost {
@@ -67,7 +68,8 @@ const REMOVAL_TIMEOUTS = 3;
  * Starts a member. It serves clients when this returns, which is before there is a leader. Throws what Replica's
  * constructor throws.
  */
-export function startMember(config: MemberConfig, host: MemberHost): RunningMember {
+export function startMember(configured: MemberConfig, host: MemberHost): RunningMember {
+  const config = configFor(configured, host.storage);
   const { clock, storage, peers, api, log, observer = {}, createNode } = host;
   const { clusterId, memberId, engines } = storage;
   const replica = new Replica(
@@ -89,6 +91,7 @@ export function startMember(config: MemberConfig, host: MemberHost): RunningMemb
     loopPorts(parts, (effects) => {
       member.deliver(effects);
       disk.observe();
+      space?.turnEnded(effects);
     }),
     { tickMs: config.heartbeatIntervalMs, slowMs: config.warningApplyMs },
   );
@@ -97,6 +100,8 @@ export function startMember(config: MemberConfig, host: MemberHost): RunningMemb
     { clusterId, memberId, replica, loop, clock, peers, engines, firstCatchUp, disk },
     config,
   );
+  const space = SpaceKeeper.start({ ...parts, member });
+  member.gate = space;
   api.serve(member);
   peers.connect(peerListener(parts, loop, member));
   const stopDuties = startDuties(member, { ...parts, firstCatchUp });
@@ -109,6 +114,7 @@ export function startMember(config: MemberConfig, host: MemberHost): RunningMemb
       stopDuties();
       await handOver({ replica, peers, clock, log, moveLeader: (to) => member.cluster.moveLeader(to) });
       await api.close({ graceMs: DRAIN_MS });
+      space?.stop();
       member.stop();
       loop.handle((now) => replica.flush(now));
       await loop.idle();

@@ -135,6 +135,12 @@ export class Store {
     return this.state.index.liveKeys;
   }
 
+  /** Whether a further compaction may free something: there are overwritten versions or deletions, and later revisions. */
+  get isCompactable(): boolean {
+    const { buffer, index, revision, compactRevision } = this.state;
+    return buffer.keyRows > index.liveKeys && compactRevision < revision;
+  }
+
   /** Rows that wait for `commit`. */
   get pendingWrites(): number {
     return this.state.buffer.pendingWrites;

@@ -10,6 +10,7 @@ export {
   proposalIdOf,
 } from "./commands/command-codec.ts";
 export type {
+  AlarmCommand,
   ClusterCommand,
   ClusterRefusal,
   ClusterResult,
@@ -58,4 +59,4 @@ export { beginRestoredLog, RESTORED } from "./recovery/restored-log.ts";
 export { Replica } from "./replica.ts";
 export { FIRST_ENGINE } from "./snapshots/snapshot-ref.ts";
 export type { StateHash } from "./state-hashes.ts";
-export { STORE_SHARE } from "./writes/quota.ts";
+export { STORE_SHARE, spaceFor } from "./writes/quota.ts";

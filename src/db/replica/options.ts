@@ -58,6 +58,8 @@ export interface ReplicaLimits extends SpaceLimits {
   readonly learnersMax: number;
   /** Refuse changes of the membership that leave too few started members for a quorum. */
   readonly strictReconfigCheck: boolean;
+  /** The host compacts the history when space is short, so a full memory raises the alarm only if that doesn't help. */
+  readonly compactsUnderPressure: boolean;
   /** Bytes of events that a watch stream queues for its client. */
   readonly watchStreamBytesMax: number;
   /** Watchers read a revision with more events from the history. The simulator lowers it to get such revisions. */
@@ -86,6 +88,7 @@ const DEFAULT_LIMITS: ReplicaLimits = {
   leaseCheckpointMs: 300_000,
   learnersMax: 1,
   strictReconfigCheck: true,
+  compactsUnderPressure: false,
   watchStreamBytesMax: 4 * 1024 * 1024,
   announcedEventsMax: EVENTS_MAX,
 };

@@ -25,7 +25,7 @@ import type { StorageError, Wal, Work } from "../wal/index.ts";
 import { AppliedState } from "./applied-state.ts";
 import { Applier, type ApplyListener } from "./applier.ts";
 import { Background } from "./background.ts";
-import type { MemberCommand } from "./commands/member-command.ts";
+import type { AlarmCommand, MemberCommand } from "./commands/member-command.ts";
 import type { ReplicaContext } from "./context.ts";
 import { type Effects, ReplicaOutbox } from "./effects.ts";
 import { Leases } from "./leases/leases.ts";
@@ -71,6 +71,7 @@ export class Replica {
   private now: number;
   private released: Message[] = [];
   private isFlushDue = false;
+  private alarmListener: (command: AlarmCommand) => void = () => undefined;
   /** Set at each tick, and when background work has ended. */
   private isBackgroundDue = false;
   /** The leader and term that the shell was last notified of. */
@@ -354,6 +355,14 @@ export class Replica {
     this.maintenance.onDue(listener);
   }
 
+  /**
+   * Calls `listener` for each alarm command that is applied: only the command says who asked for it. It is called during
+   * an event, so it must not pass one to the replica.
+   */
+  onAlarmCommand(listener: (command: AlarmCommand) => void): void {
+    this.alarmListener = listener;
+  }
+
   /** Commits the store and flushes the log, before a clean shutdown. Perform the effects that follow. */
   flush(now: number): void {
     this.now = now;
@@ -432,9 +441,9 @@ export class Replica {
   raftStatus(): RaftStatus {
     return this.node.status();
   }
-  /** See Quota.used. */
-  get spaceUsed(): Writes["quota"]["used"] {
-    return this.writes.quota.used;
+  /** How full the store is. */
+  get space(): Pick<Writes["quota"], "used" | "hasRoom" | "expectsRoom"> {
+    return this.writes.quota;
   }
   /** Proposals without an outcome. */
   get pendingProposals(): number {
@@ -525,6 +534,7 @@ export class Replica {
         this.leases.leader.applied(command, result, this.now);
         if ("type" in result && result.type === "members") outbox.membersChanged = true;
         if ("type" in result && result.type === "alarms") outbox.alarmsChanged = true;
+        if (command.type === "alarm" && !("refused" in result)) this.alarmListener(command);
       },
       membershipApplied: (membership) => {
         outbox.membersChanged = true;

@@ -149,6 +149,7 @@ function configOf(values: FlagValues, gathered: GatheredSettings): ServerConfig 
     quotaBytes: quota < 0 ? Number.POSITIVE_INFINITY : quota || DEFAULT_QUOTA_BYTES,
     autoCompaction: autoCompactionOf(values, gathered),
     compactionUnderPressure: values["auto-compaction-under-pressure"],
+    endsSpaceAlarm: values["initial-cluster-state"] === "auto",
     startDefragmentBytesMin: values["bootstrap-defrag-threshold-megabytes"] * 1024 ** 2,
     txnOperationsMax: values["max-txn-ops"],
     requestBytesMax: values["max-request-bytes"],

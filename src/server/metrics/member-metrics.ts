@@ -27,7 +27,9 @@ export interface MemberSample {
   readonly storeRevision: number;
   readonly compactRevision: number;
   readonly liveKeys: number;
-  readonly spaceUsed: Replica["spaceUsed"];
+  /** See Store.sizeBytes. */
+  readonly storeBytes: number;
+  readonly spaceUsed: Replica["space"]["used"];
   readonly leases: number;
   readonly watching: WatchMetrics;
   readonly operations: OperationCounts;
@@ -47,6 +49,8 @@ interface PeerCounts {
 
 type Kind = "gauge" | "counter";
 type Reading = readonly [name: string, kind: Kind, help: string, read: (sample: MemberSample) => number];
+
+const COUNTED_BYTES = "Bytes of the store that count against the quota.";
 
 const READINGS: readonly Reading[] = [
   [
@@ -106,23 +110,16 @@ const READINGS: readonly Reading[] = [
     "Used share of the memory for keys; writes stop at 1.",
     ({ spaceUsed }) => spaceUsed.memory,
   ],
+  // etcd's rules divide these by the quota to learn when writes stop. etcd's quota counts its file, and ours the rows.
+  ["etcd_mvcc_db_total_size_in_bytes", "gauge", COUNTED_BYTES, (sample) => sample.storeBytes],
+  ["etcd_mvcc_db_total_size_in_use_in_bytes", "gauge", COUNTED_BYTES, (sample) => sample.storeBytes],
+  ["etcd_debugging_mvcc_db_total_size_in_bytes", "gauge", COUNTED_BYTES, (sample) => sample.storeBytes],
+  ["keelson_store_file_bytes", "gauge", "Size of the store's files, with free space.", ({ status }) => status.dbSize],
   [
-    "etcd_mvcc_db_total_size_in_bytes",
+    "keelson_store_file_in_use_bytes",
     "gauge",
-    "Size of the store's files in bytes, with free space.",
-    ({ status }) => status.dbSize,
-  ],
-  [
-    "etcd_mvcc_db_total_size_in_use_in_bytes",
-    "gauge",
-    "Size of the store in bytes, without free space.",
+    "Size of the store's files, without free space.",
     ({ status }) => status.dbSizeInUse,
-  ],
-  [
-    "etcd_debugging_mvcc_db_total_size_in_bytes",
-    "gauge",
-    "Size of the store's files in bytes, with free space.",
-    ({ status }) => status.dbSize,
   ],
   ["etcd_debugging_mvcc_current_revision", "gauge", "Current revision of the store.", (sample) => sample.storeRevision],
   [

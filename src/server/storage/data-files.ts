@@ -22,6 +22,7 @@ import {
   noteStart,
 } from "../bootstrap/index.ts";
 import { ServerConfigError } from "../config/config-error.ts";
+import { openNotes } from "./note-files.ts";
 
 /** The directory of a log. Failures are StorageErrors. */
 interface LogFiles extends DiskReader, Pick<MemberStorage, "openDisk"> {
@@ -43,6 +44,8 @@ export interface StorageAdapters {
   ): MemberStorage["engines"] & { close(): Promise<void> };
   /** Throws StorageError if a member with its files there would soon fail to write. */
   requireFreeSpace(directory: string): void;
+  /** Replaces a small file atomically and durably, without blocking the event loop. */
+  replaceFile(file: string, text: string): Promise<void>;
 }
 
 export interface DataFiles {
@@ -110,6 +113,7 @@ export async function openDataFiles(
     isFirstStart: start === "first",
     needsCatchUp: identity.catchingUp === true,
     engineFailure: engineFailure.promise,
+    notes: resources.use(openNotes(layout.member, { files, adapters })),
     takeStore: () => untaken.pop(),
     openDisk: (events) => disk.openDisk(events),
     markCaughtUp: () => markCaughtUp(layout.identity, files),

@@ -1,5 +1,5 @@
 // The storage adapters of a server: the log in real files, and the store in lmdb.
-import { DiskShell, EngineDirectory, NodeDisk } from "../../db/adapters/index.ts";
+import { DiskShell, EngineDirectory, NodeDisk, replaceFile } from "../../db/adapters/index.ts";
 import { memoryBudget } from "../process/memory-limit.ts";
 import { processHost } from "../process-host.ts";
 import type { StorageAdapters } from "./data-files.ts";
@@ -22,5 +22,6 @@ export function nodeStorage(onCommit: (seconds: number) => void): StorageAdapter
     },
     openEngines: (directory, options) => new EngineDirectory(directory, { ...options, onCommit }),
     requireFreeSpace,
+    replaceFile,
   };
 }

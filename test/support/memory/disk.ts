@@ -25,6 +25,7 @@ export class MemberDisk {
   readonly #owner: DiskOwner;
   readonly #disk = new MachineDisk();
   readonly #engines = new MemoryEngines();
+  readonly #notes = new Map<string, string>();
   #needsCatchUp: boolean;
   #isRemoved = false;
 
@@ -52,6 +53,7 @@ export class MemberDisk {
       engines: withMaintenance(engines, storeBytes),
       isFirstStart: recovered.created && identity.firstMembers.length > 0,
       needsCatchUp: this.#needsCatchUp,
+      notes: { read: (name) => this.#notes.get(name), write: async (name, text) => void this.#notes.set(name, text) },
       openDisk: (events) =>
         steppedLogDisk(this.#disk, events, { clock, sync: (done) => clock.nextTurn(done), appendsNow: () => true }),
       markCaughtUp: () => {

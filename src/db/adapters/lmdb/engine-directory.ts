@@ -5,7 +5,7 @@ import path from "node:path";
 import { assert } from "../../../base/index.ts";
 import type { Engines } from "../../replica/index.ts";
 import type { Identity } from "../../wal/index.ts";
-import { makeDirectory, syncNow } from "../directories.ts";
+import { freeBytes, makeDirectory, syncNow } from "../directories.ts";
 import { withStorageError } from "../storage-errors.ts";
 import { LmdbEngine, type LmdbEngineOptions } from "./lmdb-engine.ts";
 import type { EngineSizes } from "./lmdb-file.ts";
@@ -70,6 +70,11 @@ export class EngineDirectory implements Engines {
     const all = [...this.openEngines.values()].map((engine) => engine.sizes());
     const sum = (of: keyof EngineSizes): number => all.reduce((total, sizes) => total + sizes[of], 0);
     return { bytesOnDisk: sum("bytesOnDisk"), bytesInUse: sum("bytesInUse") };
+  }
+
+  /** Throws system errors. */
+  freeBytes(): number {
+    return freeBytes(this.directory);
   }
 
   /**

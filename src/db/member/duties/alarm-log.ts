@@ -6,8 +6,8 @@ import type { EventLog } from "../ports.ts";
 
 const TEXTS: Readonly<Record<Alarm["type"], string>> = {
   nospace:
-    "NOSPACE alarm: the cluster refuses writes. Delete keys, compact, then disarm the alarm; or first raise --quota-backend-bytes, or " +
-    "NODE_OPTIONS=--max-old-space-size and the container's memory if the keys need more",
+    "NOSPACE alarm: the cluster refuses writes. Delete keys and compact; or raise --quota-backend-bytes, or " +
+    "NODE_OPTIONS=--max-old-space-size and the container's memory if the keys need more. Then disarm the alarm, if it remains",
   corrupt:
     "CORRUPT alarm: the cluster refuses writes, because the data of this member differs from that of the others (member 0: compare them with " +
     "keelson endpoint hashkv --cluster). Replace the member, then disarm the alarm",

@@ -10,9 +10,46 @@ test("by revisions: the last ones are kept", () => {
   assert.deepEqual([policy(5), policy(100), policy(101), policy(1000)], [0, 0, 1, 900]);
 });
 
+/** Starts of a member that keeps 1,000 ms. Each has a monotonic clock of its own, and returns a check after `ms`. */
+function periodicStarts(): (wallMs: number) => (ms: number, revision: number) => number {
+  let kept = "[]";
+  const note = {
+    read: () => JSON.parse(kept),
+    write(samples: unknown) {
+      kept = JSON.stringify(samples);
+    },
+  };
+  return (wallMs) => {
+    let now = 0;
+    const policy = byPeriod({ periodMs: 1000, note, clock: { now: () => now, wallMs: () => wallMs + now } });
+    return (ms, revision) => {
+      now = ms;
+      return policy(revision);
+    };
+  };
+}
+
 test("by period: the revision of a period ago", () => {
-  const policy = byPeriod(3);
-  assert.deepEqual([10, 20, 20, 40, 50, 50].map(policy), [0, 0, 0, 10, 20, 20]);
+  const check = periodicStarts()(0);
+  const named = [check(0, 10), check(500, 20), check(999, 30), check(1000, 40), check(1500, 40), check(2200, 40)];
+  assert.deepEqual(named, [0, 0, 0, 10, 20, 30]);
+});
+
+test("by period: a member that never runs for a whole period compacts, but only after a write or an interval", () => {
+  const start = periodicStarts();
+  assert.equal(start(0)(0, 10), 0);
+  assert.equal(start(600)(0, 20), 0);
+  const third = start(1200);
+  assert.deepEqual([third(0, 30), third(50, 30), third(60, 31)], [0, 0, 10]);
+  const fourth = start(1700);
+  assert.deepEqual([fourth(0, 31), fourth(100, 31)], [0, 20]);
+});
+
+test("by period: a wall clock that was set back delays the compaction by at most a period", () => {
+  const start = periodicStarts();
+  start(1e9)(0, 10);
+  const check = start(0);
+  assert.deepEqual([check(999, 20), check(1000, 20)], [0, 10]);
 });
 
 test("the history is compacted while authentication is on", async (t) => {
@@ -30,7 +67,13 @@ test("the history is compacted while authentication is on", async (t) => {
   const logged = new Promise<readonly unknown[]>((resolve) => {
     const write = (...line: unknown[]): void => resolve(line);
     const setting = { mode: "revision", revisions: 1 } as const;
-    startAutoCompaction(member, { setting, clock: { ...systemClock, every }, log: { info: write, warn: write } });
+    const notes = { read: () => undefined, write: () => Promise.resolve() };
+    startAutoCompaction(member, {
+      setting,
+      notes,
+      clock: { ...systemClock, every },
+      log: { info: write, warn: write },
+    });
   });
   const [everyMs, check] = every.mock.calls[0]?.arguments ?? assert.fail("no timer was started");
   assert.equal(everyMs, 300_000);

@@ -14,7 +14,7 @@ import { defragmentAfterStart } from "./start-defragment.ts";
 interface DutyParts {
   readonly config: MemberConfig;
   readonly clock: Clock;
-  readonly storage: Pick<MemberStorage, "markCaughtUp">;
+  readonly storage: Pick<MemberStorage, "markCaughtUp" | "notes">;
   readonly peers: Pick<MemberPeers, "askForHashes">;
   readonly log: EventLog;
   readonly observer: MemberObserver;
@@ -31,7 +31,12 @@ export function startDuties(member: ReplicatedMember, parts: DutyParts): () => v
   becomeReady(member, parts, signal).catch((error) => parts.termination.fail(error));
   void checkHashes(member, { everyMs: config.corruptCheckMs, peers, clock, log, signal });
   void defragmentAfterStart(member, { bytesMin: config.startDefragmentBytesMin, log });
-  const compaction = startAutoCompaction(member, { setting: config.autoCompaction, clock, log });
+  const compaction = startAutoCompaction(member, {
+    setting: config.autoCompaction,
+    notes: parts.storage.notes,
+    clock,
+    log,
+  });
   const stopReporting = member.onLeaderChange((leader) => {
     observer.leaderChanged?.(leader, member.raftTerm);
     if (leader === 0n) log.warn("no leader: requests wait until one is elected");

@@ -31,6 +31,7 @@ export class WriteBuffer implements EngineReader {
   private _sizeBytes = 0;
   private _appendedBytes = 0;
   private _rows = 0;
+  private _keyRows = 0;
   private _checksum = 0;
 
   /** `engine` is empty, or each of its rows is passed to `restored` first. */
@@ -42,6 +43,7 @@ export class WriteBuffer implements EngineReader {
   restored(table: Table, [key, value]: Row): void {
     this._sizeBytes += key.length + value.length;
     this._rows++;
+    if (table === "key") this._keyRows++;
     this._checksum = (this._checksum + checksumOf(table, key, value)) >>> 0;
   }
 
@@ -87,6 +89,11 @@ export class WriteBuffer implements EngineReader {
     return this._rows;
   }
 
+  /** How many of `rows` are versions of keys. `put` isn't used for those. */
+  get keyRows(): number {
+    return this._keyRows;
+  }
+
   /** How many rows wait to be committed. */
   get pendingWrites(): number {
     const { key, lease, meta } = this.pending;
@@ -121,6 +128,7 @@ export class WriteBuffer implements EngineReader {
     this._appendedBytes += row.length;
     this._sizeBytes += row.length;
     this._rows++;
+    this._keyRows++;
     // The same as checksumOf, in one pass over key and record.
     this._checksum = (this._checksum + crc32c(row, { before: TABLES.indexOf("key") })) >>> 0;
   }
@@ -130,6 +138,7 @@ export class WriteBuffer implements EngineReader {
     if (removed === undefined) return;
     this._sizeBytes -= key.length + removed.length;
     this._rows--;
+    if (table === "key") this._keyRows--;
     this._checksum = (this._checksum - checksumOf(table, key, removed)) >>> 0;
     this.pending[table].set(key, { table, key, value: undefined });
   }

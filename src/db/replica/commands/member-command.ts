@@ -36,6 +36,8 @@ export type ClusterCommand =
 /** Everything that can be proposed. */
 export type MemberCommand = (Command | ClusterCommand | AuthCommand) & Attributed;
 
+export type AlarmCommand = Extract<MemberCommand, { readonly type: "alarm" }>;
+
 /** Why the cluster refuses a command, when it is proposed or applied. The command then changed nothing. */
 export const CLUSTER_REFUSALS = [
   "no-space",

@@ -22,6 +22,13 @@ const ROWS_SHARE = 1 / 3;
 const VERSION_BYTES = 256;
 const LEASE_BYTES = 64;
 
+/**
+ * Under pressure, writes in flight may overfill the keys' memory until the compaction follows them. The alarm is raised
+ * if more than this share stays filled for so many ticks: members with more memory are then still accepting writes.
+ */
+const OVERDRAWN_SHARE = 1.1;
+const OVERDRAWN_TICKS = 10;
+
 /** After so many ticks the alarm is proposed again, if it isn't raised yet. */
 const RETRY_TICKS = 10;
 
@@ -33,6 +40,7 @@ export class Quota {
   private readonly context: ReplicaContext;
   private readonly proposals: Proposals;
   private ticksUntilRetry = 0;
+  private overdrawnTicks = 0;
 
   constructor(context: ReplicaContext, proposals: Proposals) {
     this.context = context;
@@ -41,7 +49,26 @@ export class Quota {
 
   tick(): void {
     if (this.ticksUntilRetry > 0) this.ticksUntilRetry--;
-    if (this.isMemoryFull && !this.awaitsCompaction) this.raiseAlarm();
+    if (this.used.memory < OVERDRAWN_SHARE) this.overdrawnTicks = 0;
+    if (!this.isMemoryFull || this.awaitsCompaction) return;
+    if (!this.expectsRoom || ++this.overdrawnTicks > OVERDRAWN_TICKS) this.raiseAlarm();
+  }
+
+  /** Whether the store stays below both limits with `bytes` more, and `spareShare` of each limit remains free. */
+  hasRoom(bytes: number, spareShare = 0): boolean {
+    const { quotaBytes, memoryBytesMax } = this.context.limits;
+    const isQuotaReached =
+      quotaBytes > 0 && this.context.watchable.store.sizeBytes + bytes >= (1 - spareShare) * quotaBytes;
+    return !isQuotaReached && this.spareBytes > spareShare * STORE_SHARE * memoryBytesMax;
+  }
+
+  /** Whether a compaction under pressure is running, or may still free something. CORRUPT refuses compactions. */
+  get expectsRoom(): boolean {
+    const { limits, watchable, cluster } = this.context;
+    const { store } = watchable;
+    return (
+      limits.compactsUnderPressure && (store.isCompacting || (store.isCompactable && !cluster().hasAlarm("corrupt")))
+    );
   }
 
   /** The used share of each limit. Writes are refused at 1. Without a limit it is 0. */
@@ -87,10 +114,7 @@ export class Quota {
   refusalOf(command: MemberCommand): "no-space" | "too-many-deletions" | undefined {
     if (this.areTooMany(rangesDeletedBy(command))) return "too-many-deletions";
     const needed = spaceFor(command);
-    if (needed === 0) return undefined;
-    const { quotaBytes } = this.context.limits;
-    const isQuotaReached = quotaBytes > 0 && this.context.watchable.store.sizeBytes + needed >= quotaBytes;
-    if (!isQuotaReached && !this.isMemoryFull) return undefined;
+    if (needed === 0 || this.hasRoom(needed)) return undefined;
     this.raiseAlarm();
     return "no-space";
   }

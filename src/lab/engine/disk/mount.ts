@@ -89,6 +89,12 @@ export function mountStorage(
     capacityBytes: Number.POSITIVE_INFINITY,
     segmentBytes: SEGMENT_BYTES,
     requireFreeSpace: () => undefined,
+    async replaceFile(file, text) {
+      await sleep(incarnation, pace.drawSyncMs(random));
+      requireAlive(incarnation);
+      disk.write(file, text);
+      for (const synced of [file, path.dirname(file)]) disk.sync(synced);
+    },
     openLog(directory) {
       requireAlive(incarnation);
       const { segments } = disk.openOpaque(path.join(directory, "segments"), LogFile);

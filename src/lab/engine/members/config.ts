@@ -55,6 +55,7 @@ export function virtualConfig(
     initialAdvertisePeerUrls: [url],
     initialCluster: names.map((member) => ({ name: member, peerUrls: [peerUrlOf(member)] })),
     initialClusterState: state,
+    endsSpaceAlarm: state === "auto",
     forceNewCluster: false,
     ...overrides,
   };

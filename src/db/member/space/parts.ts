@@ -1,0 +1,25 @@
+// The parts that a member's duties about space share.
+import type { Clock } from "../../../base/index.ts";
+import type { MemberConfig } from "../config.ts";
+import type { EngineMaintenance, EventLog, MemberObserver, NoteFiles } from "../ports.ts";
+import type { ReplicatedMember } from "../replicated-member.ts";
+
+export interface SpaceParts {
+  readonly member: ReplicatedMember;
+  readonly config: MemberConfig;
+  readonly clock: Clock;
+  readonly storage: { readonly notes: NoteFiles; readonly engines: Pick<EngineMaintenance, "sizes" | "freeBytes"> };
+  readonly log: Pick<EventLog, "info" | "warn">;
+  readonly observer: MemberObserver;
+  /** Aborts when the member stops. */
+  readonly signal: AbortSignal;
+}
+
+/** The pause after a command of these duties has failed. */
+export const RETRY_MS = 1000;
+
+/** The used share of the tighter limit, quota or memory. */
+export function usedShare({ replica }: ReplicatedMember): number {
+  const { quota, memory } = replica.space.used;
+  return Math.max(quota, memory);
+}

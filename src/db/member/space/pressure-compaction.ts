@@ -1,0 +1,107 @@
+// --auto-compaction-under-pressure: a member compacts the oldest history before it fills the quota or the memory, and
+// holds back the writes that are faster than that. pressure.ts has the rules.
+//
+// Any member may propose the compaction, because their limits may differ.
+import { messageOf } from "../../../base/index.ts";
+import { noLeader, tooManyRequests } from "../errors.ts";
+import { nextTurn, sleep } from "../sleep.ts";
+import { RETRY_MS, type SpaceParts, usedShare } from "./parts.ts";
+import { isCompactionDue, revisionToCompact } from "./pressure.ts";
+
+/** A long read can hold a compaction up. A write is then refused as one that is safe to retry. */
+const WAIT_MS_MAX = 5000;
+
+interface HeldWrite extends PromiseWithResolvers<void> {
+  readonly bytes: number;
+  readonly deadline: number;
+}
+
+export class PressureCompaction {
+  private readonly parts: SpaceParts;
+  private held: HeldWrite[] = [];
+  private heldBytes = 0;
+  private isProposing = false;
+  /** The store after the replay of the log, or after the last compaction; `lowest` follows it down. */
+  private base: { lowest: number; readonly compactRevision: number } | undefined;
+  /** The revision after the replay of the log. */
+  private openedRevision = Number.POSITIVE_INFINITY;
+  private hasWriters = false;
+
+  constructor(parts: SpaceParts) {
+    this.parts = parts;
+    parts.signal.addEventListener("abort", () => {
+      for (const write of this.held.splice(0)) write.reject(noLeader());
+    });
+  }
+
+  /**
+   * Undefined: a write of `bytes` fits, or no compaction will make it fit. Otherwise the promise resolves when one of
+   * these is true, or rejects with RpcError.
+   */
+  roomFor(bytes: number): Promise<void> | undefined {
+    const { config, clock, signal } = this.parts;
+    this.hasWriters = true;
+    if (!this.mustWait(bytes) || signal.aborted) return undefined;
+    if (this.heldBytes >= config.memory.writeBytes) return Promise.reject(tooManyRequests());
+    const write = { ...Promise.withResolvers<void>(), bytes, deadline: clock.now() + WAIT_MS_MAX };
+    this.held.push(write);
+    this.heldBytes += bytes;
+    return write.promise;
+  }
+
+  /** Call it after each turn. `isAlarmed`: a NOSPACE alarm waits for room on this member. */
+  check({ isAlarmed }: { readonly isAlarmed: boolean }): void {
+    const { member } = this.parts;
+    const { store } = member.watchable;
+    if (this.held.length > 0) this.release();
+    if (member.isCatchingUp || store.isCompacting || store.isReplaced) return;
+    const used = usedShare(member);
+    this.openedRevision = Math.min(this.openedRevision, store.revision);
+    if (this.base?.compactRevision !== store.compactRevision)
+      this.base = { lowest: used, compactRevision: store.compactRevision };
+    this.base.lowest = Math.min(this.base.lowest, used);
+    if (this.isProposing || member.leader === 0n || !member.replica.space.expectsRoom) return;
+    // Under the alarm the store can't grow, but deletions can turn live keys into history.
+    const isInUse = this.hasWriters || store.revision > this.openedRevision;
+    const isNeeded = this.held.length > 0 || (isAlarmed && isInUse);
+    if (isNeeded || isCompactionDue({ used, lowest: this.base.lowest, isLeader: member.leader === member.memberId }))
+      void this.compact(revisionToCompact(store, used), used);
+  }
+
+  private mustWait(bytes: number): boolean {
+    const { space } = this.parts.member.replica;
+    return !space.hasRoom(bytes) && space.expectsRoom && bytes < this.parts.config.quotaBytes;
+  }
+
+  private release(): void {
+    const now = this.parts.clock.now();
+    this.held = this.held.filter((write) => {
+      if (!this.mustWait(write.bytes)) write.resolve();
+      else if (now >= write.deadline) write.reject(this.parts.member.leader === 0n ? noLeader() : tooManyRequests());
+      else return true;
+      this.heldBytes -= write.bytes;
+      return false;
+    });
+  }
+
+  private async compact(revision: number, used: number): Promise<void> {
+    const { member, clock, log, observer, signal } = this.parts;
+    this.isProposing = true;
+    try {
+      await nextTurn(clock); // `check` runs within a turn
+      const result = await member.execute({ type: "compact", revision, by: "cluster" });
+      if ("refused" in result) return; // another member was first
+      const usedPercent = Math.round(100 * used);
+      log.info(
+        { revision, usedPercent },
+        "compacted the oldest history, because the quota or the memory was filling up",
+      );
+      observer.repaired?.("compaction");
+    } catch (error) {
+      if (!signal.aborted) log.warn({ revision, error: messageOf(error) }, "cannot compact the revision history");
+      await sleep(clock, RETRY_MS, signal);
+    } finally {
+      this.isProposing = false;
+    }
+  }
+}

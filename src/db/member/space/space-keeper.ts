@@ -1,0 +1,49 @@
+// The duties that keep a store writable without an operator: compaction under pressure, defragmentation, and the end of
+// the NOSPACE alarm.
+import { type Effects, type MemberCommand, spaceFor } from "../../replica/index.ts";
+import type { WriteGate } from "../replicated-member.ts";
+import { defragmentWhenDue } from "./defragment.ts";
+import type { SpaceParts } from "./parts.ts";
+import { PressureCompaction } from "./pressure-compaction.ts";
+import { SpaceAlarm } from "./space-alarm.ts";
+
+export class SpaceKeeper implements WriteGate {
+  private readonly alarm: SpaceAlarm;
+  private readonly compaction: PressureCompaction | undefined;
+  private readonly stopping = new AbortController();
+
+  /** Call it before the member's first turn. Undefined: the settings ask for none of these duties. */
+  static start(parts: Omit<SpaceParts, "signal">): SpaceKeeper | undefined {
+    const { compactionUnderPressure, endsSpaceAlarm } = parts.config;
+    return compactionUnderPressure === "on" || endsSpaceAlarm === true ? new SpaceKeeper(parts) : undefined;
+  }
+
+  private constructor(given: Omit<SpaceParts, "signal">) {
+    const parts = { ...given, signal: this.stopping.signal };
+    this.alarm = new SpaceAlarm(parts);
+    if (parts.config.compactionUnderPressure !== "on") return;
+    this.compaction = new PressureCompaction(parts);
+    void defragmentWhenDue(parts);
+  }
+
+  roomFor(command: MemberCommand): Promise<void> | undefined {
+    if (this.compaction === undefined) return undefined;
+    const bytes = spaceFor(command);
+    return bytes === 0 ? undefined : this.compaction.roomFor(bytes);
+  }
+
+  refused(command: MemberCommand): void {
+    this.alarm.refused(spaceFor(command));
+  }
+
+  turnEnded({ storeReplaced }: Effects): void {
+    if (this.stopping.signal.aborted) return;
+    if (storeReplaced) this.alarm.storeReplaced();
+    const isAlarmed = this.alarm.check();
+    this.compaction?.check({ isAlarmed });
+  }
+
+  stop(): void {
+    this.stopping.abort();
+  }
+}
