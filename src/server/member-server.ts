@@ -170,7 +170,7 @@ function processAsHost({ files, peers, api, monitoring, log, events, onAssembled
   };
 }
 
-/** Stops the member once, on request or after its removal, and then releases the resources. */
+/** Stops the member once, on request or when it has ended without a failure, and then releases the resources. */
 function supervise(
   running: RunningMember,
   { api, monitoring, resources }: Omit<Opened, "log" | "events">,
@@ -188,7 +188,7 @@ function supervise(
     return stopping;
   };
   const exited = running.exited.then(async (reason) => {
-    if (reason === "removed") await stop();
+    if (reason !== "failed") await stop();
     return reason;
   });
   return { exited, stop };

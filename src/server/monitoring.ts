@@ -21,7 +21,7 @@ export interface MonitoringOptions {
   readonly repairs: Repairs;
 }
 
-type PeerStates = Pick<Peers, "statistics" | "activeForMs">;
+type PeerStates = Pick<Peers, "statistics" | "activeForMs"> & { readonly hasRival?: boolean };
 
 const NO_PEERS: PeerStates = { statistics: () => new Map(), activeForMs: () => undefined };
 
@@ -109,7 +109,9 @@ function sampleOf(member: ReplicatedMember, peers: PeerStates): MemberSample {
     status: member.status(),
     leader: member.leader,
     isLearner: member.isLearner,
+    clusterId: member.clusterId,
     memberId: member.memberId,
+    hasRival: peers.hasRival === true,
     proposalsPending: member.replica.pendingProposals,
     ...member.counts,
     storeRevision: store.revision,

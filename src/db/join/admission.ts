@@ -8,12 +8,14 @@
 // again, only replaced. A newcomer that crashes at any point asks again, and the steps continue from the state of the
 // log:
 //
+//   it has the data of a listed id                     remove that id, if the others can do without it
 //   its URL has an id with a name, or one that votes   remove that id
 //   its URL isn't listed                               add a new id, which gets its vote when it has caught up
 //   its URL has an id without a name                   write the name, and then hand out the id
 import type { ClusterMember, MemberId } from "../../base/index.ts";
 import type { MemberCommand, Replica } from "../replica/index.ts";
 import { type Peer, sharesUrl } from "./peer.ts";
+import { type ClusterHealth, replacementObstacle } from "./repair.ts";
 
 /** All members of this cluster version understand the requests of `auto`. */
 export const JOIN_VERSION = 4;
@@ -23,6 +25,11 @@ export interface JoinRequest extends Peer {
    * The cluster that the newcomer will store. Another may have begun at the leader's URL before the request arrives.
    */
   readonly clusterId?: bigint | undefined;
+  readonly epoch?: bigint | undefined;
+  /** A random id of the process that asks. Earlier releases have none. */
+  readonly processId?: bigint | undefined;
+  /** The member whose data it has, and will move aside. */
+  readonly formerId?: MemberId | undefined;
   /**
    * The used id under which the newcomer found its URL. No other is removed, so a late duplicate of the request can't
    * remove its successor.
@@ -44,19 +51,49 @@ export type JoinStep =
 
 interface LeaderView {
   readonly clusterId: bigint;
+  readonly epoch?: bigint | undefined;
   /** It has applied everything that was committed when the request arrived. */
   readonly replica: Pick<Replica, "role" | "members" | "voters" | "clusterVersion">;
   /** True for the leader itself. */
   readonly isConnected: (id: MemberId) => boolean;
   /** A random id. */
   readonly newId: MemberId;
+  /** Needed for a request with `formerId`. */
+  readonly health?: ClusterHealth | undefined;
 }
 
-export function nextJoinStep(request: JoinRequest, { clusterId, replica, isConnected, newId }: LeaderView): JoinStep {
+/**
+ * Why the newcomer hasn't proved its address, if so. Anyone can copy another member's flags, but not receive the calls
+ * to its URL. `answering` has the process at each of its URLs that answered; undefined for one of an earlier release.
+ */
+export function addressRefusal(
+  { processId, peerUrls }: JoinRequest,
+  answering: readonly (bigint | undefined)[],
+): JoinOutcome | undefined {
+  if (answering.length > 0 && answering.every((id) => id === processId)) return undefined;
+  const reason =
+    answering.length === 0
+      ? `it cannot call ${peerUrls.join(",")}; correct --initial-advertise-peer-urls, or use keelson member add and --initial-cluster-state=existing`
+      : `another process answers at ${peerUrls.join(",")}; if these settings were copied, give this member its own --initial-advertise-peer-urls`;
+  return { type: "refused", reason };
+}
+
+export function nextJoinStep(request: JoinRequest, view: LeaderView): JoinStep {
+  const { clusterId, replica, isConnected, newId, health } = view;
   if ((request.clusterId ?? clusterId) !== clusterId) return refuse(`it now belongs to cluster ${hex(clusterId)}`);
+  if (request.epoch !== view.epoch)
+    return refuse("its cluster was forced or has moved, which this member doesn't know; upgrade it if this lasts");
   if (replica.role !== "leader") return refuse("it is no longer the leader");
   const { name, peerUrls, isLearner } = request;
   const members = replica.members();
+  const { formerId } = request;
+  if (formerId !== undefined && members.some(({ id }) => id === formerId)) {
+    if (isConnected(formerId))
+      return refuse(`member ${hex(formerId)} is running, so this directory is a copy of its data; stop one of the two`);
+    const obstacle = health === undefined ? "it has not compared its members" : replacementObstacle(formerId, health);
+    if (obstacle !== undefined) return refuse(obstacle);
+    return { type: "commit", command: { type: "member-remove", id: formerId, by: "cluster" } };
+  }
   const [former, second] = members.filter((member) => sharesUrl(member, request));
   if (former !== undefined && second !== undefined)
     return refuse(`members ${hex(former.id)} and ${hex(second.id)} each have one of these peer URLs`);

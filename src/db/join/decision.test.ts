@@ -1,6 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { decideStart, type IdentifiedReport, type PeerReport } from "./decision.ts";
+import { decideStart } from "./decision.ts";
+import type { IdentifiedReport, PeerReport } from "./reports.ts";
 
 const peer = (name: string) => ({ name, peerUrls: [`http://${name}:2380`] });
 const member = (id: bigint, name: string) => ({ id, ...peer(name), clientUrls: [], isLearner: false });

@@ -1,5 +1,5 @@
-// The decision of a member without an identity, as a function of one round of answers from its peers. Silence decides
-// nothing.
+// The decision of a member without a usable identity, as a function of one round of answers from its peers. Silence
+// decides nothing.
 //
 // An id belongs to one data directory. Otherwise a member could vote, lose its disk, and vote again in the same term.
 // So the ids of a new cluster aren't derived from the flags: each seed draws one, and stores it before it answers a
@@ -14,48 +14,32 @@
 // finds it too, and replaces b.
 import type { ClusterMember, MemberAttributes, MemberId } from "../../base/index.ts";
 import { isUnused, type JoinRequest } from "./admission.ts";
+import { type ClusterEpoch, isSameEpoch, peerClusterId } from "./epoch.ts";
+import { decideMove, type Resumption } from "./move.ts";
 import { type Peer, sharesUrl } from "./peer.ts";
+import { type MemberAnswer, type MovedReport, membersAmong, type PeerAnswer } from "./reports.ts";
 
-/** The answer of a process that has no identity either. */
-export interface EmptyReport {
-  readonly type: "empty";
-  /** The id that it has drawn. */
-  readonly id: MemberId;
-  /** The sorted ids of all seeds, if its last round found no trace of a cluster. Otherwise empty. */
-  readonly seen: readonly MemberId[];
+/** The member whose data is in the directory. Its cluster hasn't removed it, as far as it knows. */
+export interface FormerSelf extends ClusterEpoch {
+  readonly memberId: MemberId;
+  /** Undefined: the data can't be trusted, wherever it is. */
+  readonly moved?: MovedReport | undefined;
 }
-
-/** The answer of a member of a cluster. */
-export interface IdentifiedReport {
-  readonly type: "member";
-  readonly clusterId: bigint;
-  /** As far as it has applied its log. */
-  readonly members: readonly ClusterMember[];
-  /** Those of them that have a vote by now. */
-  readonly voters: readonly MemberId[];
-  readonly isLeader: boolean;
-  /** It runs with `auto`. */
-  readonly servesJoin: boolean;
-}
-
-export type PeerReport = EmptyReport | IdentifiedReport;
 
 /** The member that decides. */
 interface Self extends Peer {
-  /** The id that it has drawn. Undefined: its directory holds the data of a removed member, so it can only join. */
+  /** The id that it has drawn. Undefined: its directory holds the data of an earlier member, so it can only join. */
   readonly id: MemberId | undefined;
   readonly isSeed: boolean;
   /** Its cluster has listed it as a learner. */
   readonly isLearner: boolean;
   /** It has run long enough for every running member of a cluster to have announced itself. */
   readonly hasListened: boolean;
-}
-
-/** One peer in one round. `report` is undefined if it didn't answer. */
-export interface PeerAnswer {
-  readonly peer: Peer;
-  readonly isSeed: boolean;
-  readonly report: PeerReport | undefined;
+  /** --initial-cluster-token, if it was given. */
+  readonly explicitToken?: string | undefined;
+  /** The cluster of the data in its directory. It needs no token to join that one again. */
+  readonly formerClusterId?: bigint | undefined;
+  readonly former?: FormerSelf | undefined;
 }
 
 export type WaitCause =
@@ -63,6 +47,12 @@ export type WaitCause =
   | "silent"
   /** These peers belong to different clusters. */
   | "two-clusters"
+  /** These peers belong to a cluster with another token. */
+  | "other-token"
+  /** These peers belong to another cluster or epoch than the data in the directory. */
+  | "other-epoch"
+  /** The directory has moved, and neither has its cluster a leader, nor have all voters moved. */
+  | "moved"
   /** These peers have a cluster, but none of them leads it. */
   | "no-leader"
   /** The leader doesn't run with `auto`. */
@@ -81,6 +71,7 @@ export type StartDecision =
   | {
       readonly type: "begin";
       readonly clusterId: bigint;
+      readonly epoch?: bigint | undefined;
       readonly firstMembers: readonly Pick<MemberAttributes, "id" | "peerUrls">[];
       readonly isLate: boolean;
     }
@@ -88,8 +79,14 @@ export type StartDecision =
    * Take the drawn id. The cluster began with it, and has changed since, so its first members must be learned from the
    * log.
    */
-  | { readonly type: "catch-up"; readonly clusterId: bigint; readonly members: readonly ClusterMember[] }
+  | {
+      readonly type: "catch-up";
+      readonly clusterId: bigint;
+      readonly epoch?: bigint | undefined;
+      readonly members: readonly ClusterMember[];
+    }
   | { readonly type: "join"; readonly leader: Peer; readonly request: JoinRequest & { readonly clusterId: bigint } }
+  | Resumption
   | { readonly type: "wait"; readonly cause: WaitCause; readonly peers: readonly Peer[] };
 
 /** `answers` has every known peer but this member. `seen` is for its next EmptyReport. */
@@ -97,9 +94,10 @@ export function decideStart(
   self: Self,
   answers: readonly PeerAnswer[],
 ): { readonly decision: StartDecision; readonly seen: readonly MemberId[] } {
-  const members = answers.flatMap(({ peer, report }) => (report?.type === "member" ? [{ peer, report }] : []));
+  if (self.former !== undefined) return { decision: decideWithData(self, self.former, answers), seen: [] };
+  const members = membersAmong(answers);
   if (members.length > 0) return { decision: decideInCluster(self, members), seen: [] };
-  const silent = answers.filter(({ report }) => report === undefined);
+  const silent = answers.filter(({ report }) => report?.type !== "empty");
   if (silent.length > 0) return { decision: wait("silent", silent), seen: [] };
   const { id, peerUrls } = self;
   if (id === undefined || !self.isSeed) return { decision: wait("no-cluster", answers), seen: [] };
@@ -120,29 +118,48 @@ export function decideStart(
   return { decision: { type: "begin", clusterId: clusterIdOf(firstMembers), firstMembers, isLate: false }, seen };
 }
 
-interface MemberAnswer {
-  readonly peer: Peer;
-  readonly report: IdentifiedReport;
+/** Only the member's own epoch may take its data: another one may be a minority that was forced by mistake. */
+function decideWithData(self: Self, former: FormerSelf, answers: readonly PeerAnswer[]): StartDecision {
+  const resumption = former.moved && decideMove(former.moved, answers);
+  if (resumption !== undefined) return resumption;
+  const members = membersAmong(answers);
+  const own = members.filter(({ report }) => isSameEpoch(report, former));
+  if (own.length === 0 && members.length > 0) return wait("other-epoch", members);
+  if (own.some(({ report }) => report.isLeader)) return askLeader(self, own);
+  return wait(former.moved === undefined ? "no-leader" : "moved", answers);
 }
 
 /** Any member forbids a new cluster, whatever its cluster's id. */
 function decideInCluster(self: Self, answers: readonly MemberAnswer[]): StartDecision {
-  if (new Set(answers.map(({ report }) => report.clusterId)).size > 1) return wait("two-clusters", answers);
+  if (new Set(answers.map(({ report }) => peerClusterId(report))).size > 1) return wait("two-clusters", answers);
   const listing = answers.find(({ report }) => report.members.some(({ id }) => id === self.id))?.report;
   if (listing !== undefined) {
-    const { clusterId, members } = listing;
+    const { clusterId, epoch, members } = listing;
+    const cluster = { clusterId, ...(epoch !== undefined && { epoch }) };
     return clusterIdOf(members) === clusterId
-      ? { type: "begin", clusterId, firstMembers: members, isLate: true }
-      : { type: "catch-up", clusterId, members };
+      ? { type: "begin", ...cluster, firstMembers: members, isLate: true }
+      : { type: "catch-up", ...cluster, members };
   }
+  const { explicitToken, formerClusterId } = self;
+  const isMeant = ({ report }: MemberAnswer): boolean =>
+    explicitToken === undefined ||
+    report.clusterId === formerClusterId ||
+    (report.tokens?.includes(explicitToken) ?? true);
+  return answers.some(isMeant) ? askLeader(self, answers) : wait("other-token", answers);
+}
+
+function askLeader(self: Self, answers: readonly MemberAnswer[]): StartDecision {
   const leader = answers.find(({ report }) => report.isLeader);
   if (leader === undefined) return wait("no-leader", answers);
   if (!leader.report.servesJoin) return wait("leader-without-auto", [leader]);
   const { name, peerUrls, isLearner } = self;
-  const { clusterId, members, voters } = leader.report;
+  const { clusterId, epoch, members, voters } = leader.report;
   // An unused id is about to become this member's. If the request named it, a late duplicate would remove it.
   const replaces = members.find((member) => sharesUrl(member, self) && !isUnused(member, voters))?.id;
-  return { type: "join", leader: leader.peer, request: { clusterId, name, peerUrls, isLearner, replaces } };
+  const formerId = self.former?.memberId;
+  const optional = { ...(epoch !== undefined && { epoch }), ...(formerId !== undefined && { formerId }) };
+  const request = { clusterId, name, peerUrls, isLearner, replaces, ...optional };
+  return { type: "join", leader: leader.peer, request };
 }
 
 /**

@@ -1,12 +1,19 @@
-// The rules of --initial-cluster-state=auto: what a member without an identity does, and how the leader admits it. See
-// docs/joining.md.
-export { JOIN_VERSION, type JoinOutcome, type JoinRequest, type JoinStep, nextJoinStep } from "./admission.ts";
-export type {
-  EmptyReport,
-  IdentifiedReport,
-  PeerReport,
-  StartDecision,
-  WaitCause,
-} from "./decision.ts";
-export { ANNOUNCE_INTERVAL_MS, Newcomer, ROUND_INTERVAL_MS } from "./newcomer.ts";
+// The rules of --initial-cluster-state=auto: what a member without a usable identity does, how the leader admits it and
+// repairs its cluster, and how two clusters stay apart. See docs/joining.md.
+export {
+  addressRefusal,
+  JOIN_VERSION,
+  type JoinOutcome,
+  type JoinRequest,
+  type JoinStep,
+  nextJoinStep,
+} from "./admission.ts";
+export type { FormerSelf, StartDecision, WaitCause } from "./decision.ts";
+export { type ClusterEpoch, isSameEpoch, peerClusterId } from "./epoch.ts";
+export { livingPeers } from "./force.ts";
+export type { Resumption } from "./move.ts";
+export { ANNOUNCE_INTERVAL_MS, type Announcement, Newcomer, ROUND_INTERVAL_MS } from "./newcomer.ts";
 export { type Peer, sharesUrl } from "./peer.ts";
+export { type ClusterHealth, nextRepair, type Repair, UNKNOWN_MEMBER, type Unfitness } from "./repair.ts";
+export type { EmptyReport, IdentifiedReport, MovedReport, PeerAnswer, PeerReport, Relocation } from "./reports.ts";
+export { type Claimed, findRival } from "./rival.ts";

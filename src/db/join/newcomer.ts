@@ -1,4 +1,4 @@
-// A member without an identity, from one round of questions to the next.
+// A member without a usable identity, from one round of questions to the next.
 //
 // Problem: members 1 to 5, of which 1, 2 and 3 are the seeds. These three lose their disks, and find each other empty.
 // They would begin a second cluster beside 4 and 5, which aren't in their flags.
@@ -6,9 +6,13 @@
 // Idea: a member announces itself to each member and each seed that is silent. A seed listens for a while before it may
 // begin. A peer that it has heard of is asked in every later round, and from then on that peer's silence forbids a new
 // cluster.
+//
+// An address may have gone to another cluster since. So an announcement names its addressee and its cluster's tokens.
 import type { MemberId } from "../../base/index.ts";
-import { decideStart, type EmptyReport, type PeerReport, type StartDecision } from "./decision.ts";
+import { decideStart, type FormerSelf, type StartDecision } from "./decision.ts";
+import { isSameEpoch } from "./epoch.ts";
 import { type Peer, sharesUrl } from "./peer.ts";
+import type { EmptyReport, MovedReport, PeerReport } from "./reports.ts";
 
 /** The pause between two rounds. */
 export const ROUND_INTERVAL_MS = 100;
@@ -23,10 +27,26 @@ const LISTEN_MS = 3000;
 const PEERS_MAX = 64;
 
 interface NewcomerOptions extends Peer {
-  /** Random, and already on disk. Undefined: the directory holds the data of a removed member. */
+  /** Random, and already on disk. Undefined: the directory holds the data of an earlier member. */
   readonly id: MemberId | undefined;
   /** All of --initial-cluster, with or without this member. */
   readonly seeds: readonly Peer[];
+  /** --initial-cluster-token, given or not. */
+  readonly token?: string | undefined;
+  /** See the same fields of decideStart's `self`. */
+  readonly explicitToken?: string | undefined;
+  readonly formerClusterId?: bigint | undefined;
+  readonly former?: FormerSelf | undefined;
+}
+
+/** A member's notice to a silent peer. Earlier releases leave out the optional fields. */
+export interface Announcement extends Peer {
+  /** The name under which the member knows the addressee; undefined: it knows none. */
+  readonly to?: string | undefined;
+  /** See IdentifiedReport.tokens. */
+  readonly tokens?: readonly string[] | undefined;
+  /** See peerClusterId. */
+  readonly peerClusterId?: bigint | undefined;
 }
 
 /** Rounds must not overlap: ask all `peers`, wait for every answer or its timeout, and then call `decide`. */
@@ -56,6 +76,25 @@ export class Newcomer {
     return id === undefined || this.hasIdentity ? undefined : { type: "empty", id, seen: this.seen };
   }
 
+  /** Its answer to a peer, if its directory has moved. */
+  get moved(): MovedReport | undefined {
+    return this.self.former?.moved;
+  }
+
+  /** Whether it knows no peer, although every running member of its cluster would have announced itself. */
+  isAlone(now: number): boolean {
+    return this.known.length === 0 && now - this.startedMs >= LISTEN_MS;
+  }
+
+  /** A member of a cluster has announced itself to this address. */
+  announced(announcement: Announcement): void {
+    const { name, token, formerClusterId } = this.self;
+    const { to = name, tokens } = announcement;
+    // With data, the cluster's id decides which peers count.
+    const isOwnCluster = formerClusterId !== undefined || token === undefined || (tokens?.includes(token) ?? true);
+    if (to === name && isOwnCluster) this.heardOf(announcement);
+  }
+
   /** A member of a cluster has announced itself, or is in another member's list. */
   heardOf({ name, peerUrls }: Peer): void {
     const peer = { name, peerUrls };
@@ -66,10 +105,15 @@ export class Newcomer {
   /** Ends a round. `reports` has the answers of those `peers` that responded. */
   decide(reports: ReadonlyMap<Peer, PeerReport | undefined>, now: number): StartDecision {
     const { self } = this;
-    const members = [...reports.values()].flatMap((report) => (report?.type === "member" ? report.members : []));
+    const { former } = self;
+    const members = [...reports.values()].flatMap((report) =>
+      report?.type === "member" && isSameEpoch(report, former ?? report) ? report.members : [],
+    );
     for (const member of members) this.heardOf(member);
     // Remembered, because the leader forgets the role when it removes the former id.
-    this.isLearner ||= members.some((member) => member.isLearner && sharesUrl(member, self));
+    this.isLearner ||= members.some(
+      (member) => member.isLearner && (member.id === former?.memberId || sharesUrl(member, self)),
+    );
     const { decision, seen } = decideStart(
       {
         ...self,

@@ -5,7 +5,7 @@
 // addition of its new one. And a member that has just joined or restarted may have data in its log, but no member in
 // its store.
 import type { Clock, MemberAttributes, MemberId, Timer } from "../../base/index.ts";
-import { ANNOUNCE_INTERVAL_MS, JOIN_VERSION, type Peer, sharesUrl } from "../join/index.ts";
+import { ANNOUNCE_INTERVAL_MS, type Announcement, JOIN_VERSION, type Peer, sharesUrl } from "../join/index.ts";
 import type { PeerListener } from "./ports.ts";
 
 /**
@@ -20,12 +20,12 @@ interface AnnouncerOptions {
   /** --initial-cluster. */
   readonly seeds: readonly Peer[];
   /** The members that the transport calls, and this one. */
-  readonly members: () => readonly Pick<MemberAttributes, "id" | "peerUrls">[];
+  readonly members: () => readonly (Pick<MemberAttributes, "id" | "peerUrls"> & { readonly name?: string })[];
   readonly clock: Pick<Clock, "every">;
   /** The time since a member last sent anything; undefined: it has no connection. */
   readonly silentForMs: (id: MemberId) => number | undefined;
   /** Resolves at the answer or its timeout, and never rejects. */
-  readonly announce: (peer: Pick<Peer, "peerUrls">, self: Peer) => Promise<void>;
+  readonly announce: (peer: Pick<Peer, "peerUrls">, announcement: Announcement) => Promise<void>;
 }
 
 /** Announces the member to each member and seed that is silent, until the result is cancelled. */
@@ -45,7 +45,9 @@ export function startAnnouncing(
       const urls = peer.peerUrls.join();
       if (inFlight.has(urls) || reached.some((member) => sharesUrl(member, peer))) continue;
       inFlight.add(urls);
-      void announce(peer, { name, peerUrls: own.peerUrls }).then(() => inFlight.delete(urls));
+      // A member has no name before its first start.
+      const to = peer.name || seeds.find((seed) => sharesUrl(seed, peer))?.name;
+      void announce(peer, { name, peerUrls: own.peerUrls, to }).then(() => inFlight.delete(urls));
     }
   });
 }

@@ -14,6 +14,10 @@ export interface MemberConfig {
   readonly advertiseClientUrls: readonly string[];
   /** Part of the ids of added members. */
   readonly initialClusterToken: string;
+  /** Under "auto", the leader has damaged members replaced. */
+  readonly initialClusterState?: "new" | "existing" | "auto";
+  /** The leader removes a dead voter when this many others answer. Undefined: never. */
+  readonly clusterSize?: number | undefined;
   readonly heartbeatIntervalMs: number;
   readonly electionTimeoutMs: number;
   readonly snapshotCount: number;

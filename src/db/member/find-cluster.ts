@@ -6,6 +6,7 @@ import {
   type Newcomer,
   type Peer,
   type PeerReport,
+  type Resumption,
   ROUND_INTERVAL_MS,
   type WaitCause,
 } from "../join/index.ts";
@@ -36,6 +37,7 @@ export interface FoundPlace {
    */
   readonly how: "begin" | "late" | "admitted";
   readonly clusterId: bigint;
+  readonly epoch?: bigint | undefined;
   readonly memberId: MemberId;
   /** Exactly one of these is empty. `foundMembers` serve until the log has the members' addresses. */
   readonly firstMembers: readonly Pick<MemberAttributes, "id" | "peerUrls">[];
@@ -44,8 +46,15 @@ export interface FoundPlace {
   readonly replaces?: MemberId | undefined;
 }
 
-/** Asks the peers until the member has a place, however long that takes. `drawnId` is the newcomer's own. */
-export async function findCluster(newcomer: Newcomer, drawnId: MemberId, ports: SearchPorts): Promise<FoundPlace> {
+/**
+ * Asks the peers until the member has a place or may resume its old one, however long that takes. `drawnId` is the
+ * newcomer's own.
+ */
+export async function findCluster(
+  newcomer: Newcomer,
+  drawnId: MemberId,
+  ports: SearchPorts,
+): Promise<FoundPlace | Resumption> {
   const { clock } = ports;
   for (; ; await sleep(clock, ROUND_INTERVAL_MS)) {
     const asked = newcomer.peers.map(async (peer) => [peer, await ports.ask(peer)] as const);
@@ -55,21 +64,23 @@ export async function findCluster(newcomer: Newcomer, drawnId: MemberId, ports: 
       case "wait":
         ports.waits(decision.cause, decision.peers);
         break;
+      case "resume":
+        return decision;
       case "begin": {
-        const { clusterId, firstMembers, isLate } = decision;
-        return { how: isLate ? "late" : "begin", clusterId, memberId: drawnId, firstMembers, foundMembers: [] };
+        const { clusterId, epoch, firstMembers, isLate } = decision;
+        return { how: isLate ? "late" : "begin", clusterId, epoch, memberId: drawnId, firstMembers, foundMembers: [] };
       }
       case "catch-up": {
-        const { clusterId, members: foundMembers } = decision;
-        return { how: "late", clusterId, memberId: drawnId, firstMembers: [], foundMembers };
+        const { clusterId, epoch, members: foundMembers } = decision;
+        return { how: "late", clusterId, epoch, memberId: drawnId, firstMembers: [], foundMembers };
       }
       case "join": {
         const { leader, request } = decision;
-        const { clusterId, replaces } = request;
+        const { clusterId, epoch, replaces } = request;
         const outcome = await ports.requestJoin(leader, request);
         if (outcome?.type === "admitted") {
           const { id: memberId, members: foundMembers } = outcome;
-          return { how: "admitted", clusterId, memberId, firstMembers: [], foundMembers, replaces };
+          return { how: "admitted", clusterId, epoch, memberId, firstMembers: [], foundMembers, replaces };
         }
         ports.refused(leader, outcome?.reason);
         await sleep(clock, REFUSED_PAUSE_MS);

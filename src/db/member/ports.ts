@@ -2,7 +2,7 @@
 //
 // src/server implements them with Node's timers, files and TCP; test/support/memory-host.ts does so in memory.
 import type { MemberId } from "../../base/index.ts";
-import type { JoinOutcome, JoinRequest } from "../join/index.ts";
+import type { JoinOutcome, JoinRequest, Relocation, Unfitness } from "../join/index.ts";
 import type { Engines, PeerMessage, RecoveredStore, Replica, ReplicaStorage, StateHash } from "../replica/index.ts";
 import type { StorageError, Work } from "../wal/index.ts";
 import type { RepairKind } from "./repair-kind.ts";
@@ -18,6 +18,8 @@ interface LogMethod {
 /** The data of a member. The host has opened the log, and performed its repairs. */
 export interface MemberStorage extends ReplicaStorage {
   readonly clusterId: bigint;
+  /** See db/join/epoch.ts. */
+  readonly epoch?: bigint | undefined;
   readonly memberId: MemberId;
   readonly engines: Engines & EngineMaintenance;
   /** The storage was empty, and the cluster is new according to the settings. */
@@ -26,6 +28,8 @@ export interface MemberStorage extends ReplicaStorage {
   readonly needsCatchUp: boolean;
   /** The cluster began with compaction under pressure, so none of its users counts on a complete history. */
   readonly beganUnderPressureCompaction?: boolean;
+  /** The new peer URLs of members that have moved together, if the store may lack them. */
+  readonly relocation?: { readonly movers: Relocation; markRecorded(): void } | undefined;
   /** Resolves when a write to an engine has failed. */
   readonly engineFailure?: Promise<StorageError>;
   /**
@@ -39,6 +43,8 @@ export interface MemberStorage extends ReplicaStorage {
   markCaughtUp(): void;
   /** Durably records that the cluster has removed this member. */
   markRemoved(): void;
+  /** Durably records that this member must be replaced, and not vote again. */
+  markUnfit?(unfitness: Unfitness): void;
 }
 
 /** Small texts that a member keeps for its next start. They aren't replicated, and no data depends on them. */
@@ -90,6 +96,8 @@ export interface PeerLinks {
   activeForMs(member: MemberId): number | undefined;
   /** Asks the leader, which is another member, to transfer leadership. */
   askToTransfer(transfer: { readonly leader: MemberId; readonly target: MemberId }): Promise<TransferOutcome>;
+  /** Why this member must not be ready: another cluster claims it. See db/join/rival.ts. */
+  conflict?(): Promise<string | undefined>;
 }
 
 /** The network between members. */
@@ -102,6 +110,10 @@ export interface MemberPeers extends PeerLinks {
   membersChanged(): void;
   /** The state hashes of the other members that respond. Members of the first release have none. */
   askForHashes(): Promise<ReadonlyMap<MemberId, readonly StateHash[]>>;
+  /** Asks a member to have itself replaced. Resolves at the answer or its timeout. */
+  notifyUnfit?(member: MemberId, unfitness: Unfitness): Promise<void>;
+  /** The replica's members have the URLs of MemberStorage.relocation. */
+  relocationRecorded?(): void;
   close(): void;
 }
 
@@ -109,7 +121,7 @@ export interface MemberPeers extends PeerLinks {
 export interface PeerListener {
   readonly replica: Pick<
     Replica,
-    "members" | "voters" | "clusterVersion" | "wasRemoved" | "stateHashes" | "term" | "role"
+    "members" | "voters" | "clusterVersion" | "wasRemoved" | "stateHashes" | "term" | "role" | "leader" | "appliedIndex"
   >;
   /** See Replica.receive. */
   received(message: PeerMessage): string | undefined;
@@ -119,6 +131,8 @@ export interface PeerListener {
   died(peer: MemberId): void;
   /** A peer reports that this member was removed. */
   removed(): void;
+  /** The leader has found that this member must be replaced. */
+  unfit(unfitness: Unfitness): void;
   /** A newcomer asks to join, and has proved that it may. Never rejects. */
   admit(request: JoinRequest): Promise<JoinOutcome>;
   /** See Replica.transferLeadership; undefined: this member has stopped. */

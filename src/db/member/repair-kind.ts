@@ -14,6 +14,14 @@ export const REPAIR_KINDS = [
   "defragmentation",
   // This member disarmed a NOSPACE alarm whose cause was gone.
   "space-alarm",
+  // This member's data was damaged, rolled back, corrupt or moved. It was set aside, and the member joined under a new id.
+  "member-replaced",
+  // All voters had moved to new peer URLs, and this one continued with them.
+  "addresses",
+  // As the leader, this member ended the CORRUPT alarm of a member that had left.
+  "corrupt-alarm",
+  // As the leader, this member removed a dead voter beyond --cluster-size.
+  "dead-voter",
 ] as const;
 
 export type RepairKind = (typeof REPAIR_KINDS)[number];

@@ -4,6 +4,7 @@ import type { Clock, Timer } from "../../base/index.ts";
 import type { RpcError } from "../../protocol/etcd/index.ts";
 import { authError, isAuthRefusal, type Member, type MemberStatus } from "../api/index.ts";
 import type { Attributed, AuthCommand, AuthState } from "../auth/index.ts";
+import { UNKNOWN_MEMBER } from "../join/index.ts";
 import type { Command, CommandResult, LeaseId, LeaseTtl, Refused, WatchableStore } from "../mvcc/index.ts";
 import {
   type ClusterCommand,
@@ -54,7 +55,9 @@ type WatchedDisk = Pick<DiskWatch, "trouble" | "onHang" | "excuse">;
 
 const UNUSED_DISK: WatchedDisk = { trouble: undefined, onHang: () => () => undefined, excuse: (work) => work };
 
-interface MemberSettings extends ClusterSettings, Pick<MemberConfig, "name" | "advertiseClientUrls"> {
+interface MemberSettings
+  extends ClusterSettings,
+    Pick<MemberConfig, "name" | "advertiseClientUrls" | "initialClusterState"> {
   readonly quotaBytes: number;
   /** Set for a member that only serves its data. `isAlone`: no other member has a vote, so its data is complete. */
   readonly readOnly?: { readonly isAlone: boolean };
@@ -198,6 +201,19 @@ export class ReplicatedMember implements Member {
     if (readOnly !== undefined) return false;
     const own = this.cluster.members().find(({ id }) => id === this.memberId);
     return own?.name !== name || own.clientUrls.join() !== advertiseClientUrls.join();
+  }
+
+  /** Whether a CORRUPT alarm makes this member unready. Under `auto`, one that names only others doesn't. */
+  get isSuspect(): boolean {
+    const alarms = this.replica.alarms().filter(({ type }) => type === "corrupt");
+    const named = alarms.filter(({ memberId }) => memberId !== UNKNOWN_MEMBER);
+    if (this.settings.initialClusterState !== "auto" || named.length === 0) return alarms.length > 0;
+    return named.some(({ memberId }) => memberId === this.memberId);
+  }
+
+  /** See PeerLinks.conflict. */
+  async conflict(): Promise<string | undefined> {
+    return await this.peers.conflict?.();
   }
 
   status(): MemberStatus {

@@ -46,8 +46,8 @@ export interface MemberHost {
 export interface RunningMember {
   readonly member: ReplicatedMember;
   /**
-   * Resolves when the member can't continue. After a removal, call `stop`. After a failure, nothing more may be
-   * written.
+   * Resolves when the member can't continue. Call `stop` then, unless it has failed: after a failure, nothing more may
+   * be written.
    */
   readonly exited: Promise<ExitReason>;
   /** Resolves at a failure, also at one that follows a removal. */
@@ -102,8 +102,9 @@ export function startMember(configured: MemberConfig, host: MemberHost): Running
   );
   const space = SpaceKeeper.start({ ...parts, member });
   member.gate = space;
+  const stopping = new AbortController();
   api.serve(member);
-  peers.connect(peerListener(parts, loop, member));
+  peers.connect(peerListener(parts, loop, { member, signal: stopping.signal }));
   const stopDuties = startDuties(member, { ...parts, firstCatchUp });
   hastenFirstElection(replica, loop, { electionTicks: electionTicksOf(config), isFirstStart: storage.isFirstStart });
   return {
@@ -111,6 +112,7 @@ export function startMember(configured: MemberConfig, host: MemberHost): Running
     exited: termination.exited,
     failed: termination.failed,
     async stop() {
+      stopping.abort();
       stopDuties();
       await handOver({ replica, peers, clock, log, moveLeader: (to) => member.cluster.moveLeader(to) });
       await api.close({ graceMs: DRAIN_MS });
@@ -184,8 +186,12 @@ function hasLeader({ replica, peers }: Parts): boolean {
 }
 
 /** Turns the events of the network into events of the replica. */
-function peerListener(parts: Parts, loop: ReplicaLoop, member: ReplicatedMember): PeerListener {
-  const { replica, termination, observer, random } = parts;
+function peerListener(
+  parts: Parts,
+  loop: ReplicaLoop,
+  { member, signal }: { readonly member: ReplicatedMember; readonly signal: AbortSignal },
+): PeerListener {
+  const { replica, storage, termination, observer, random } = parts;
   const drawId = (): bigint => (BigInt(random.uint32()) << 32n) | BigInt(random.uint32());
   return {
     replica,
@@ -199,7 +205,16 @@ function peerListener(parts: Parts, loop: ReplicaLoop, member: ReplicatedMember)
     removed() {
       if (!hasLeader(parts) || termination.awaitsRemoval) termination.removed();
     },
-    admit: (request) => admitNewcomer(member, request, { ...parts, drawId }),
+    unfit(unfitness) {
+      if (signal.aborted) return;
+      try {
+        storage.markUnfit?.(unfitness);
+        termination.unfit();
+      } catch (error) {
+        termination.fail(error);
+      }
+    },
+    admit: (request) => admitNewcomer(member, request, { ...parts, epoch: storage.epoch, drawId, signal }),
     transferLeadership: (target) => loop.handle((now) => replica.transferLeadership(target, now)),
   };
 }

@@ -1,4 +1,4 @@
-// The termination of a member that stops by itself: it was removed from its cluster, or it failed.
+// The termination of a member that stops by itself: it was removed from its cluster, must be replaced, or failed.
 //
 // kubeadm deletes the data directory as soon as `member remove` has returned. The member may then miss its files before
 // or after it learns of its removal. Neither is a failure: the cluster doesn't need the data any more.
@@ -6,8 +6,8 @@ import { type Clock, isSystemError, type Timer } from "../../base/index.ts";
 import { StorageError } from "../wal/index.ts";
 import type { EventLog } from "./ports.ts";
 
-/** Why a member stopped by itself. */
-export type ExitReason = "removed" | "failed";
+/** Why a member stopped by itself. "unfit": it must be replaced, see db/join/repair.ts. */
+export type ExitReason = "removed" | "unfit" | "failed";
 
 interface TerminationParts {
   readonly clock: Clock;
@@ -30,7 +30,7 @@ export class MemberTermination {
     this.log = log;
   }
 
-  /** Resolves at the removal or the failure, whichever comes first. */
+  /** Resolves at the first of these. */
   get exited(): Promise<ExitReason> {
     return this._exited.promise;
   }
@@ -51,6 +51,10 @@ export class MemberTermination {
     this.removalDeadline?.cancel();
     this.log.warn("the member has been permanently removed from the cluster; shutting down");
     this._exited.resolve("removed");
+  }
+
+  unfit(): void {
+    this._exited.resolve("unfit");
   }
 
   fail(error: unknown): void {

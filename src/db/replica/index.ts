@@ -54,6 +54,7 @@ export {
 } from "./peer-message.ts";
 export { asSoleMember, isOnlyVoter, withAllCommitted } from "./recovery/force-new-cluster.ts";
 export { openingStore, StoreTooLargeError } from "./recovery/open-store.ts";
+export { type RecordedMembership, recordedMembership } from "./recovery/recorded-membership.ts";
 export { type RecoveredStore, recoveringStore } from "./recovery/recover-store.ts";
 export { beginRestoredLog, RESTORED } from "./recovery/restored-log.ts";
 export { Replica } from "./replica.ts";

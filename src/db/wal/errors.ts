@@ -11,11 +11,14 @@ export class StorageError extends Error {
 /** Something that was durable is damaged or missing. Nothing has been changed on the disk. */
 export class CorruptionError extends Error {
   override readonly name = "CorruptionError";
+  /** The message without its advice. */
+  readonly damage: string;
 
   constructor(file: string, wrong: string) {
     super(
       `${file}: ${wrong}; nothing was changed. Remove this member from the cluster and add it again with an empty data directory`,
     );
+    this.damage = `${file}: ${wrong}`;
   }
 }
 

@@ -97,7 +97,8 @@ async function restore(backup: HashedBackup, config: ServerConfig, options: Rest
       throw new ServerConfigError(`${config.dataDir} already has the data of a member; choose a new directory`);
     requireUnused(config, layout);
     await requireSelf(config);
-    const identity = { ...firstIdentity(config, originOf(backup, options)), logCreated: true };
+    const first = firstIdentity(config, originOf(backup, options));
+    const identity = { ...first, restoreToken: config.initialClusterToken, logCreated: true };
     await requireNoPast(identity, config);
     try {
       const { revision, keys } = await fillDirectory(layout, { identity, backup, options });

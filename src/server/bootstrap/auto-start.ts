@@ -1,19 +1,41 @@
-// The start of a member with --initial-cluster-state=auto and no usable identity: it asks its peers until db/join
-// decides which member it is.
+// The start of a member with --initial-cluster-state=auto that can't simply restart: its directory is empty, or its
+// data is removed, damaged or moved. It asks its peers until db/join decides which member it is.
+import { assert } from "../../base/index.ts";
 import type { FileSystem } from "../../db/adapters/files/index.ts";
 import type { Runtime } from "../../db/adapters/peers/index.ts";
-import { type EmptyReport, Newcomer, type Peer, type PeerReport, type WaitCause } from "../../db/join/index.ts";
-import { type FoundPlace, findCluster, idText } from "../../db/member/index.ts";
+import {
+  type Announcement,
+  type EmptyReport,
+  isSameEpoch,
+  type MovedReport,
+  Newcomer,
+  type Peer,
+  peerClusterId,
+  type Resumption,
+  type Unfitness,
+  type WaitCause,
+} from "../../db/join/index.ts";
+import { type FoundPlace, findCluster, idText, type RepairKind } from "../../db/member/index.ts";
 import { ServerConfigError } from "../config/config-error.ts";
 import { askMemberBy } from "./await-first-start.ts";
 import { type Bootstrapped, dataLayout, requireSelf, requireUnused } from "./bootstrap.ts";
 import { drawnId, forgetDrawnId } from "./drawn-id.ts";
-import { type MemberIdentity, readIdentity, unstarted, writeIdentity } from "./identity-file.ts";
-import { requestJoin } from "./join-requests.ts";
+import {
+  type ClusterOrigin,
+  DamagedIdentityError,
+  isForcing,
+  type MemberIdentity,
+  markRemoved,
+  originOf,
+  readIdentity,
+  unstarted,
+  writeIdentity,
+} from "./identity-file.ts";
+import { announce, requestJoin } from "./join-requests.ts";
 import { moveAside } from "./move-aside.ts";
 import type { Resolve } from "./peer-address.ts";
 import type { PeerAccess } from "./peer-request.ts";
-import { askBy, type RemoteMember } from "./remote-cluster.ts";
+import { askBy, reportIn } from "./remote-cluster.ts";
 import type { StartConfig } from "./start-config.ts";
 import { type WaitOptions, WaitReporter } from "./wait-reporter.ts";
 
@@ -25,6 +47,12 @@ const ADVICE: Readonly<Record<WaitCause, string>> = {
     "no answer from peers that may have data. A new cluster begins only when all members of --initial-cluster run, with the same secret or CA",
   "two-clusters":
     "the peers belong to different clusters. Stop the members of the wrong one, or correct --initial-cluster",
+  "other-token":
+    "the peers belong to a cluster with another --initial-cluster-token. To join it, give this member that token. For a separate cluster, correct --initial-cluster",
+  "other-epoch":
+    "the peers belong to another cluster than this member's data, or were forced or moved without it. To join them, restart this member with an empty data directory. Otherwise stop them, or correct --initial-cluster",
+  moved:
+    "the directory may be a copy, so it waits for a leader, or until all voters have moved and answer. If it is the member's only directory, start it once with --initial-cluster-state=existing, and run keelson member update. If it is a copy for a separate cluster, add --force-new-cluster",
   "no-leader":
     'the cluster has no leader that this member can reach, so it cannot join. Start the other members. If a majority is lost for good, see "Recover without a majority" in docs/maintenance.md',
   "leader-without-auto":
@@ -33,6 +61,11 @@ const ADVICE: Readonly<Record<WaitCause, string>> = {
     "no peer has a cluster to join. Only members of --initial-cluster begin a new one, and only with empty data directories",
   unconfirmed:
     "all peers are empty, but have not confirmed the members of the new cluster. They need the same --initial-cluster, each URL leading to another process, and must all reach each other",
+};
+
+const UNFITNESS: Readonly<Record<Unfitness, string>> = {
+  "rolled-back": "the log lacks entries that this member has acknowledged",
+  corrupt: "the CORRUPT alarm names this member",
 };
 
 /** An identity whose directory is new. */
@@ -53,44 +86,78 @@ export interface AutoStartEvents {
   undecided?(cause: UndecidedCause, own: EmptyReport | undefined): void;
   /** The member has found its place, which isn't on disk yet. */
   decided?(place: FoundPlace): void;
+  /** See MemberObserver.repaired. */
+  repaired?(kind: RepairKind): void;
+}
+
+/** The data of a member that must not restart. */
+export interface FormerData {
+  /** Undefined: its file is damaged. */
+  readonly identity: MemberIdentity | undefined;
+  /** In words. Undefined: the member was removed. */
+  readonly problem?: string | undefined;
+  /** The error that ends the start if the member has no peer to get the data from. */
+  readonly damage?: Error;
+  readonly moved?: MovedReport;
+}
+
+interface RunOptions extends WaitOptions, AutoStartEvents {
+  /** The id under which the peer port answers the leader's call. */
+  readonly processId: bigint;
 }
 
 export class AutoStart {
   readonly #ports: AutoStartPorts;
   readonly #config: StartConfig;
   readonly #newcomer: Newcomer;
-  /** The identity in the directory, if that member was removed. */
-  readonly #former: MemberIdentity | undefined;
+  /** Undefined: the directory is empty. */
+  readonly #former: FormerData | undefined;
   /**
-   * A placeholder for the peer port, which accepts no member yet. Its id is the drawn one, or that of the removed
-   * member.
+   * A placeholder for the peer port, which accepts no member yet. Its id is the drawn one, or that of the former member.
    */
   readonly identity: MemberIdentity;
 
-  private constructor(config: StartConfig, former: MemberIdentity | undefined, ports: AutoStartPorts) {
-    const memberId = former?.memberId ?? drawnId(dataLayout(config), ports.files, ports.runtime);
-    const { name, initialAdvertisePeerUrls: peerUrls, initialCluster: seeds } = config;
-    const id = former === undefined ? memberId : undefined;
+  /** The caller has locked the directory, and closed the files of `former`. */
+  constructor(config: StartConfig, former: FormerData | undefined, ports: AutoStartPorts) {
+    const id = former === undefined ? drawnId(dataLayout(config), ports.files, ports.runtime) : undefined;
+    const { name, initialAdvertisePeerUrls: peerUrls, initialCluster: seeds, initialClusterToken: token } = config;
+    const { identity, moved } = former ?? {};
     this.#ports = ports;
     this.#config = config;
     this.#former = former;
-    this.#newcomer = new Newcomer({ id, name, peerUrls, seeds }, ports.runtime.clock.now());
-    this.identity = { ...UNUSED, clusterId: 0n, memberId };
+    this.#newcomer = new Newcomer(
+      {
+        id,
+        name,
+        peerUrls,
+        seeds,
+        token,
+        explicitToken: config.isTokenExplicit === true ? token : undefined,
+        formerClusterId: identity?.clusterId,
+        former: identity?.removed === false ? { ...identity, moved } : undefined,
+      },
+      ports.runtime.clock.now(),
+    );
+    // After a move, only the seeds are called: the addresses in the identity may be those of the original's peers.
+    if (identity?.removed === false && identity.peerUrls?.join() === peerUrls.join() && identity.epoch === undefined)
+      for (const member of [...identity.firstMembers, ...identity.foundMembers])
+        if (member.id !== identity.memberId) this.#newcomer.heardOf(member);
+    this.identity = { ...UNUSED, clusterId: 0n, memberId: id ?? identity?.memberId ?? 0n };
   }
 
   /**
-   * Undefined: the member has an identity, and restarts. Throws ServerConfigError if the directory isn't a member's, or
+   * Undefined: the member has a usable identity. Throws ServerConfigError if the directory isn't a member's, or
    * --initial-cluster contradicts the other flags. The caller has locked the directory.
    */
   static async open(config: StartConfig, ports: AutoStartPorts): Promise<AutoStart | undefined> {
     const { files, resolve } = ports;
     const layout = dataLayout(config);
-    const present = readIdentity(layout.identity, files);
-    if (present !== undefined) forgetDrawnId(layout, files);
-    if (present?.removed === false) return undefined;
-    if (present === undefined) requireUnused(config, layout, files);
+    const former = formerIn(config, files);
+    if (former !== undefined) forgetDrawnId(layout, files);
+    if (former?.identity?.removed === false && former.problem === undefined) return undefined;
+    if (former === undefined) requireUnused(config, layout, files);
     await requireOwnSeed(config, resolve);
-    return new AutoStart(config, present, ports);
+    return new AutoStart(config, former, ports);
   }
 
   /** See Newcomer.report. */
@@ -98,45 +165,74 @@ export class AutoStart {
     return this.#newcomer.report;
   }
 
-  /** See Newcomer.heardOf. */
-  heardOf(peer: Peer): void {
-    this.#newcomer.heardOf(peer);
+  /** Its answer to a peer, if its directory has moved. */
+  get moved(): MovedReport | undefined {
+    return this.#newcomer.moved;
   }
 
-  /** Resolves when the identity is on disk, however long that takes. The peer port must be open. */
-  async run(access: PeerAccess, options: WaitOptions & AutoStartEvents): Promise<Bootstrapped> {
+  /** See Newcomer.announced. */
+  announced(announcement: Announcement): void {
+    this.#newcomer.announced(announcement);
+  }
+
+  /**
+   * Resolves when the identity is on disk, however long that takes. The peer port must be open. Rejects with
+   * FormerData.damage.
+   */
+  async run(access: PeerAccess, options: RunOptions): Promise<Bootstrapped> {
     const { files } = this.#ports;
     const layout = dataLayout(this.#config);
-    const found = await this.#find(access, options);
-    if (this.#former !== undefined) {
-      const directory = await moveAside(layout, this.#former.memberId, files);
-      options.log.warn({ directory }, "moved the data of the removed member aside; delete it when it isn't needed");
-    }
+    const { problem } = this.#former ?? {};
+    if (problem !== undefined)
+      options.log.warn({ problem }, "this member does not vote until its peers have decided about its data");
+    const origins = new Map<bigint, ClusterOrigin>();
+    const place = await this.#find(access, options, origins);
+    if ("type" in place) return this.#resume(place, options);
+    options.decided?.(place);
+    const { how, clusterId, replaces, firstMembers } = place;
+    if (how === "admitted")
+      options.log.info({ cluster: idText(clusterId), replaces: replaces && idText(replaces) }, "joined the cluster");
+    const origin = origins.get(peerClusterId(place));
+    const identity = identityAt(place, { origin, peerUrls: this.#config.initialAdvertisePeerUrls });
+    const found: Bootstrapped = { start: firstMembers.length > 0 ? "first" : "join", identity };
+    if (this.#former !== undefined) await this.#moveAside(this.#former, options);
     writeIdentity(layout.identity, found.identity, files);
     forgetDrawnId(layout, files);
     return found;
   }
 
-  async #find(access: PeerAccess, options: WaitOptions & AutoStartEvents): Promise<Bootstrapped> {
+  #find(
+    access: PeerAccess,
+    options: RunOptions,
+    origins: Map<bigint, ClusterOrigin>,
+  ): Promise<FoundPlace | Resumption> {
     const { clock } = this.#ports.runtime;
+    const { processId } = options;
+    const { problem, damage, moved } = this.#former ?? {};
+    const { name, initialCluster } = this.#config;
+    const isSeed = initialCluster.some((seed) => seed.name === name);
     const ask = askMemberBy(askBy(access));
     const reporter = new WaitReporter(options, { quietMs: QUIET_MS, clock });
     const waits = (peers: readonly Peer[], advice: string): void =>
       reporter.waits({
         step: `it has no cluster yet${peers.length > 0 ? `, and waits for ${peers.map(({ name }) => name || "a peer").join(", ")}` : ""}`,
         peers: peers.map(({ name, peerUrls }) => `${name}=${peerUrls.join()}`).join(),
-        message: `waiting to begin or join a cluster: ${advice}`,
+        message: `waiting to begin or join a cluster: ${problem === undefined ? "" : `${problem}; `}${advice}`,
       });
-    const backups = new Map<bigint, string>();
-    const place = await findCluster(this.#newcomer, this.identity.memberId, {
+    return findCluster(this.#newcomer, this.identity.memberId, {
       clock,
       async ask(peer) {
         const answer = await ask(peer);
-        if (answer?.backup !== undefined) backups.set(answer.clusterId, answer.backup);
-        return answer && reportIn(answer);
+        const report = reportIn(answer);
+        if (report?.type === "member") origins.set(peerClusterId(report), originOf(answer));
+        // The seeds decide about a move, so they must learn the new address of a voter that is no seed.
+        if (report?.type === "moved" && moved !== undefined && !isSeed && isSameEpoch(report, moved))
+          await announce(peer, { name, peerUrls: moved.mover.to }, access);
+        return report;
       },
-      requestJoin: (leader, request) => requestJoin(leader, request, access),
+      requestJoin: (leader, request) => requestJoin(leader, { ...request, processId }, access),
       waits: (cause, peers) => {
+        if (damage !== undefined && this.#newcomer.isAlone(clock.now())) throw damage;
         options.undecided?.(cause, this.report);
         waits(peers, ADVICE[cause]);
       },
@@ -148,11 +244,55 @@ export class AutoStart {
         );
       },
     });
-    options.decided?.(place);
-    const { how, clusterId, replaces, firstMembers } = place;
-    if (how === "admitted")
-      options.log.info({ cluster: idText(clusterId), replaces: replaces && idText(replaces) }, "joined the cluster");
-    return { start: firstMembers.length > 0 ? "first" : "join", identity: identityAt(place, backups.get(clusterId)) };
+  }
+
+  /** The moved member keeps its id and its data. */
+  #resume({ epoch, relocation }: Resumption, { log, repaired }: RunOptions): Bootstrapped {
+    const former = this.#former?.identity;
+    assert(former !== undefined, "only a member with an identity has moved");
+    const identity: MemberIdentity = {
+      ...former,
+      ...(relocation !== undefined && { epoch, relocation, isRelocating: true }),
+      peerUrls: this.#config.initialAdvertisePeerUrls,
+      moveId: undefined,
+      isCopy: undefined,
+    };
+    writeIdentity(dataLayout(this.#config).identity, identity, this.#ports.files);
+    if (relocation === undefined) {
+      log.info("the cluster has recorded the new peer URLs of this member");
+    } else {
+      log.warn("all voters have moved; continuing at the new peer URLs, apart from any member at the old ones");
+      repaired?.("addresses");
+    }
+    return { start: "restart", identity };
+  }
+
+  /** The cluster has admitted a new id, so it no longer lists the former one. */
+  async #moveAside({ identity, problem }: FormerData, { log, repaired }: RunOptions): Promise<void> {
+    const { files } = this.#ports;
+    const layout = dataLayout(this.#config);
+    if (identity?.removed === false) markRemoved(layout.identity, files);
+    const label = identity === undefined ? "damaged" : `removed-${idText(identity.memberId)}`;
+    const directory = await moveAside(layout, label, files);
+    log.warn({ directory, problem }, "moved the data of the removed member aside; delete it when it isn't needed");
+    if (problem !== undefined) repaired?.("member-replaced");
+  }
+}
+
+/** The member in the directory, as far as its identity tells. */
+function formerIn(config: StartConfig, files: FileSystem): FormerData | undefined {
+  const layout = dataLayout(config);
+  try {
+    const identity = readIdentity(layout.identity, files);
+    if (identity === undefined) return undefined;
+    const { unfit, removed } = identity;
+    return {
+      identity,
+      problem: unfit === undefined || removed || isForcing(identity, config) ? undefined : UNFITNESS[unfit],
+    };
+  } catch (error) {
+    if (!(error instanceof DamagedIdentityError) || config.forceNewCluster) throw error;
+    return { identity: undefined, problem: error.message, damage: error };
   }
 }
 
@@ -167,19 +307,18 @@ async function requireOwnSeed(config: StartConfig, resolve: Resolve | undefined)
   if (initialCluster.some((seed) => seed.name === name)) await requireSelf(config, resolve);
 }
 
-function identityAt(place: FoundPlace, backup: string | undefined): MemberIdentity {
+function identityAt(
+  place: FoundPlace,
+  { origin, peerUrls }: { readonly origin: ClusterOrigin | undefined; readonly peerUrls: readonly string[] },
+): MemberIdentity {
   return {
     ...UNUSED,
+    ...origin,
     clusterId: place.clusterId,
     memberId: place.memberId,
     firstMembers: place.firstMembers.map(unstarted),
     foundMembers: place.foundMembers.map(unstarted),
+    peerUrls,
     ...(place.how !== "begin" && { catchingUp: true }),
-    ...(backup !== undefined && { backup }),
   };
-}
-
-function reportIn({ clusterId, memberId, seen, members, voters = [], isLeader, servesJoin }: RemoteMember): PeerReport {
-  if (seen !== undefined && memberId !== undefined) return { type: "empty", id: memberId, seen };
-  return { type: "member", clusterId, members, voters, isLeader: isLeader === true, servesJoin: servesJoin === true };
 }

@@ -6,7 +6,7 @@ import { idText, sleep } from "../../db/member/index.ts";
 import { firstIdentity, firstMembersOf } from "./bootstrap.ts";
 import { dataLossError } from "./data-loss.ts";
 import { type FirstMember, type FirstStartVerdict, verdictOn } from "./first-start.ts";
-import { type MemberIdentity, unstarted } from "./identity-file.ts";
+import { type MemberIdentity, originOf, unstarted } from "./identity-file.ts";
 import type { AskPeers, RemoteMember } from "./remote-cluster.ts";
 import type { StartConfig } from "./start-config.ts";
 import { type Wait, type WaitOptions, WaitReporter } from "./wait-reporter.ts";
@@ -67,10 +67,16 @@ export async function awaitFirstStart(
   // Without the backup's data it must not form a majority with others like it. It learns the members from the log that
   // it receives.
   if (restored !== undefined)
-    return { ...found, firstMembers: [], foundMembers: restored.members.map(unstarted), catchingUp: true };
+    return {
+      ...found,
+      ...originOf(restored),
+      firstMembers: [],
+      foundMembers: restored.members.map(unstarted),
+      catchingUp: true,
+    };
   // If a majority is blank, nothing is committed, and an empty member is up to date.
-  const isLate = [...answers.values()].some((answer) => answer !== undefined && answer.isBlank !== true);
-  return isLate ? { ...identity, catchingUp: true } : identity;
+  const earlier = [...answers.values()].find((answer) => answer !== undefined && answer.isBlank !== true);
+  return earlier === undefined ? identity : { ...identity, ...originOf(earlier), catchingUp: true };
 }
 
 /** Returns the first answer from any of a member's URLs. */

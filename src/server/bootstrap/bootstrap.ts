@@ -7,7 +7,7 @@ import { ServerConfigError } from "../config/config-error.ts";
 import type { InitialMember } from "../config/values.ts";
 import { dataLossError } from "./data-loss.ts";
 import type { FirstMember } from "./first-start.ts";
-import { type MemberIdentity, readIdentity, unstarted } from "./identity-file.ts";
+import { type MemberIdentity, originOf, readIdentity, unstarted } from "./identity-file.ts";
 import { areSameAddresses, type Resolve } from "./peer-address.ts";
 import type { AskPeers, RemoteMember } from "./remote-cluster.ts";
 import type { StartConfig } from "./start-config.ts";
@@ -187,7 +187,7 @@ async function join(config: StartConfig, { ask, resolve }: BootstrapPorts): Prom
     logCreated: false,
     removed: false,
     catchingUp: true,
-    ...(remote.backup !== undefined && { backup: remote.backup }),
+    ...originOf(remote),
   };
 }
 

@@ -10,12 +10,17 @@ import { writeDurably } from "./identity-file.ts";
 type Directory = Pick<DataLayout, "member">;
 
 /** Draws the id at the first call for a directory. Throws ServerConfigError if its file is damaged. */
-export function drawnId(layout: Directory, files: FileSystem, { randomBytes }: Runtime): bigint {
+export function drawnId(layout: Directory, files: FileSystem, runtime: Runtime): bigint {
   const present = readDrawnId(layout, files);
   if (present !== undefined) return present;
-  const digits = randomBytes(8).toString("hex");
-  writeDurably(fileIn(layout), `${digits}\n`, files);
-  return BigInt(`0x${digits}`);
+  const id = drawId(runtime);
+  writeDurably(fileIn(layout), `${id.toString(16).padStart(16, "0")}\n`, files);
+  return id;
+}
+
+/** 64 random bits. */
+export function drawId({ randomBytes }: Runtime): bigint {
+  return randomBytes(8).readBigUInt64BE();
 }
 
 /** Undefined if the directory has none. Throws ServerConfigError if its file is damaged. */

@@ -3,14 +3,29 @@
 import path from "node:path";
 import * as z from "zod";
 import { type FileSystem, NODE_FILES } from "../../db/adapters/files/index.ts";
+import type { Relocation, Unfitness } from "../../db/join/index.ts";
 import type { MemberAttributes } from "../../db/replica/index.ts";
 import { ServerConfigError } from "../config/config-error.ts";
 
 const FORMAT_VERSION = 1;
 const PRODUCT = "keelson member";
 
-/** A member's identity, which lasts as long as its data directory. */
-export interface MemberIdentity {
+/** The facts about a cluster that aren't in its log. A member that joins takes them from a peer. */
+export interface ClusterOrigin {
+  /** The hash of the backup that the cluster was restored from, in hexadecimal; undefined if it began empty. */
+  readonly backup?: string | undefined;
+  /** The --initial-cluster-token of that restore. */
+  readonly restoreToken?: string | undefined;
+  /** See db/join/epoch.ts. */
+  readonly epoch?: bigint | undefined;
+  /** The move with which the epoch began. */
+  readonly relocation?: Relocation | undefined;
+  /** It began with --auto-compaction-under-pressure. */
+  readonly compactsUnderPressure?: true | undefined;
+}
+
+/** A member's identity, which lasts as long as its data directory. Earlier releases ignore fields that they don't know. */
+export interface MemberIdentity extends ClusterOrigin {
   readonly clusterId: bigint;
   readonly memberId: bigint;
   /** The first members of the cluster; empty if this member joined later. */
@@ -28,8 +43,33 @@ export interface MemberIdentity {
   readonly catchingUp?: true;
   /** --force-new-cluster was given at the last start. It applies only once. */
   readonly forced?: boolean;
-  /** The hash of the backup that the cluster was restored from, in hexadecimal; undefined if it began empty. */
-  readonly backup?: string;
+  /** The epoch of a forced cluster is drawn, but the log may not be forced yet. */
+  readonly forcing?: true | undefined;
+  /** --initial-advertise-peer-urls at the last start. */
+  readonly peerUrls?: readonly string[] | undefined;
+  /** See Mover.moveId. */
+  readonly moveId?: bigint | undefined;
+  /** The store may lack the URLs of `relocation`. */
+  readonly isRelocating?: true | undefined;
+  /** Another process has answered under this id: see own-address.ts. */
+  readonly isCopy?: true | undefined;
+  /** The leader has found that the member must be replaced. */
+  readonly unfit?: Unfitness | undefined;
+}
+
+/** The file isn't an identity of any version. */
+export class DamagedIdentityError extends ServerConfigError {}
+
+/** The fields of a peer's report that a joining member stores. */
+export function originOf(peer: ClusterOrigin | undefined): ClusterOrigin {
+  const { backup, restoreToken, epoch, relocation, compactsUnderPressure } = peer ?? {};
+  return {
+    ...(backup !== undefined && { backup }),
+    ...(restoreToken !== undefined && { restoreToken }),
+    ...(epoch !== undefined && { epoch }),
+    ...(relocation !== undefined && { relocation }),
+    ...(compactsUnderPressure && { compactsUnderPressure }),
+  };
 }
 
 const hexId = z
@@ -38,7 +78,9 @@ const hexId = z
   .transform((text) => BigInt(`0x${text}`));
 /** SHA-256 in hexadecimal digits. */
 export const backupHash = z.string().regex(/^[0-9a-f]{64}$/);
-const members = z.array(z.object({ id: hexId, peerUrls: z.array(z.string()) }));
+const urls = z.array(z.string());
+const members = z.array(z.object({ id: hexId, peerUrls: urls }));
+const mark = z.literal(true).optional();
 /** Every version can read these. */
 const headSchema = z.object({ product: z.literal(PRODUCT), version: z.int() });
 const contentSchema = z.object({
@@ -50,7 +92,17 @@ const contentSchema = z.object({
   removed: z.boolean(),
   catchingUp: z.boolean().optional(),
   forced: z.boolean().optional(),
+  forcing: mark,
   backup: backupHash.optional(),
+  restoreToken: z.string().optional(),
+  epoch: hexId.optional(),
+  relocation: z.array(z.object({ id: hexId, moveId: hexId, from: urls, to: urls })).optional(),
+  compactsUnderPressure: mark,
+  peerUrls: urls.optional(),
+  moveId: hexId.optional(),
+  isRelocating: mark,
+  isCopy: mark,
+  unfit: z.enum(["rolled-back", "corrupt"]).optional(),
 });
 
 /**
@@ -62,7 +114,7 @@ export function readIdentity(
 ): MemberIdentity | undefined {
   if (!files.exists(file)) return undefined;
   const json = jsonOf(files.read(file));
-  const damaged = new ServerConfigError(`${file} is damaged, or was not written by Keelson`);
+  const damaged = new DamagedIdentityError(`${file} is damaged, or was not written by Keelson`);
   const head = headSchema.safeParse(json).data;
   if (head === undefined) throw damaged;
   if (head.version !== FORMAT_VERSION)
@@ -71,9 +123,8 @@ export function readIdentity(
     );
   const content = contentSchema.safeParse(json).data;
   if (content === undefined) throw damaged;
-  const { firstMembers, foundMembers, backup, forced, catchingUp, ...rest } = content;
+  const { firstMembers, foundMembers, forced, catchingUp, ...rest } = content;
   const optional = {
-    ...(backup !== undefined && { backup }),
     ...(forced !== undefined && { forced }),
     ...(catchingUp === true && { catchingUp }),
   };
@@ -82,21 +133,18 @@ export function readIdentity(
 
 /** Writes it durably: after this the directory belongs to this member. */
 export function writeIdentity(file: string, identity: MemberIdentity, files: FileSystem = NODE_FILES): void {
-  const { clusterId, memberId, firstMembers, foundMembers, logCreated, removed, catchingUp, forced, backup } = identity;
+  const { clusterId, memberId, firstMembers, foundMembers, ...rest } = identity;
   const content = {
     product: PRODUCT,
     version: FORMAT_VERSION,
-    clusterId: clusterId.toString(16),
-    memberId: memberId.toString(16),
+    clusterId,
+    memberId,
     firstMembers: firstMembers.map(written),
     foundMembers: foundMembers.map(written),
-    logCreated,
-    removed,
-    catchingUp, // this and the next two are left out if undefined
-    forced,
-    backup,
+    ...rest,
   };
-  writeDurably(file, `${JSON.stringify(content, null, 2)}\n`, files);
+  const withHexIds = (_: string, value: unknown): unknown => (typeof value === "bigint" ? value.toString(16) : value);
+  writeDurably(file, `${JSON.stringify(content, withHexIds, 2)}\n`, files);
 }
 
 /** Replaces a small file atomically. Only its owner can read it. */
@@ -111,21 +159,36 @@ export function writeDurably(file: string, text: string, files: FileSystem): voi
   files.sync(path.dirname(directory));
 }
 
-/** Records that the log exists, and whether --force-new-cluster was given. */
+/** Whether this start forces a new cluster. The flag applies only once: it may remain in a service's settings. */
+export function isForcing(
+  identity: MemberIdentity,
+  { forceNewCluster }: { readonly forceNewCluster: boolean },
+): boolean {
+  return identity.forcing === true || (forceNewCluster && identity.forced !== true);
+}
+
+/** Records that the log exists, and whether --force-new-cluster was given. Returns the identity as it is on disk. */
 export function noteStart(
   file: string,
   identity: MemberIdentity,
   { forced }: { readonly forced: boolean },
   files: FileSystem = NODE_FILES,
-): void {
-  if (!identity.logCreated || (identity.forced ?? false) !== forced)
-    writeIdentity(file, { ...identity, logCreated: true, forced }, files);
+): MemberIdentity {
+  if (identity.logCreated && (identity.forced ?? false) === forced && identity.forcing === undefined) return identity;
+  const started = { ...identity, logCreated: true, forced, forcing: undefined };
+  writeIdentity(file, started, files);
+  return started;
+}
+
+/** Changes some fields durably, unless the directory has no identity. */
+export function updateIdentity(file: string, change: Partial<MemberIdentity>, files: FileSystem): void {
+  const identity = readIdentity(file, files);
+  if (identity !== undefined) writeIdentity(file, { ...identity, ...change }, files);
 }
 
 /** Records that the member was removed. */
 export function markRemoved(file: string, files: FileSystem = NODE_FILES): void {
-  const identity = readIdentity(file, files);
-  if (identity !== undefined) writeIdentity(file, { ...identity, removed: true }, files);
+  updateIdentity(file, { removed: true }, files);
 }
 
 /** Records that the member has caught up for the first time. */
@@ -141,8 +204,8 @@ export function unstarted({ id, peerUrls }: Pick<MemberAttributes, "id" | "peerU
   return { id, name: "", peerUrls, clientUrls: [] };
 }
 
-function written({ id, peerUrls }: MemberAttributes): { readonly id: string; readonly peerUrls: readonly string[] } {
-  return { id: id.toString(16), peerUrls };
+function written({ id, peerUrls }: MemberAttributes): Pick<MemberAttributes, "id" | "peerUrls"> {
+  return { id, peerUrls };
 }
 
 function jsonOf(text: string): unknown {

@@ -1,13 +1,14 @@
-// The two requests of --initial-cluster-state=auto on the peer port. docs/peer-protocol.md describes them.
+// The POST requests of --initial-cluster-state=auto on the peer port. docs/peer-protocol.md describes them.
 import * as z from "zod";
 import { printable } from "../../base/index.ts";
 import { peerAddressOf } from "../../db/adapters/peers/index.ts";
-import type { JoinOutcome, JoinRequest, Peer } from "../../db/join/index.ts";
+import type { Announcement, JoinOutcome, JoinRequest, Peer } from "../../db/join/index.ts";
 import { ask, type PeerAccess } from "./peer-request.ts";
 import { decimalId, memberList, parseJson, withDecimalIds } from "./remote-cluster.ts";
 
 export const JOIN_PATH = "/join";
 export const ANNOUNCE_PATH = "/announce";
+export const UNFIT_PATH = "/unfit";
 
 /**
  * The leader commits up to three entries. A newcomer that gave up sooner would replace each id that it was about to
@@ -21,13 +22,29 @@ const peerSchema = z.object({
 });
 const requestSchema = peerSchema.extend({
   clusterId: decimalId.optional(),
+  epoch: decimalId.optional(),
+  processId: decimalId.optional(),
+  formerId: decimalId.optional(),
   replaces: decimalId.optional(),
   isLearner: z.boolean().default(false),
+});
+const announcementSchema = peerSchema.extend({
+  to: z.string().optional(),
+  tokens: z.array(z.string()).optional(),
+  peerClusterId: decimalId.optional(),
+});
+const noticeSchema = z.object({
+  peerClusterId: decimalId,
+  memberId: decimalId,
+  unfitness: z.enum(["rolled-back", "corrupt"]),
 });
 const outcomeSchema = z.discriminatedUnion("type", [
   z.object({ type: z.literal("admitted"), id: decimalId, members: memberList }),
   z.object({ type: z.literal("refused"), reason: z.string().transform(printable) }),
 ]);
+
+/** The leader's request to a member to have itself replaced. */
+export type UnfitNotice = z.infer<typeof noticeSchema>;
 
 /** Undefined: the leader didn't answer. It may have carried out the request. */
 export async function requestJoin(
@@ -39,13 +56,26 @@ export async function requestJoin(
   return text === undefined ? undefined : parseJson(text, outcomeSchema);
 }
 
-/** Notifies `peer` that `self` is a member of a cluster. */
+/** Notifies `peer` that the caller is a member of a cluster. */
 export async function announce(
   peer: Pick<Peer, "peerUrls">,
-  { name, peerUrls }: Peer,
+  announcement: Announcement,
   access: PeerAccess,
 ): Promise<void> {
-  await post(peer, ANNOUNCE_PATH, { ...access, body: JSON.stringify({ name, peerUrls }) });
+  await post(peer, ANNOUNCE_PATH, { ...access, body: withDecimalIds(announcement) });
+}
+
+export async function notifyUnfit(
+  peer: Pick<Peer, "peerUrls">,
+  notice: UnfitNotice,
+  access: PeerAccess,
+): Promise<void> {
+  await post(peer, UNFIT_PATH, { ...access, body: withDecimalIds(notice) });
+}
+
+/** Undefined if the body is invalid. */
+export function unfitNoticeIn(body: string): UnfitNotice | undefined {
+  return parseJson(body, noticeSchema);
 }
 
 /** Undefined if the body is invalid. */
@@ -56,8 +86,8 @@ export function joinRequestIn(body: string): JoinRequest | undefined {
 }
 
 /** Undefined if the body is invalid. */
-export function announcerIn(body: string): Peer | undefined {
-  return parseJson(body, peerSchema);
+export function announcerIn(body: string): Announcement | undefined {
+  return parseJson(body, announcementSchema);
 }
 
 /** Tries the URLs in turn, until one answers. */

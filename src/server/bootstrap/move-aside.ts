@@ -1,15 +1,20 @@
 // The clearing of a removed member's directories, so that a new member can use them. Nothing is deleted.
 import path from "node:path";
 import type { FileSystem } from "../../db/adapters/files/index.ts";
-import { idText } from "../../db/member/index.ts";
 import { type DataLayout, isData } from "./bootstrap.ts";
 
 /**
- * Moves the member's files to `member.removed-ID` beside `member`, and returns that directory. The locks stay in place.
+ * Moves the member's files to `member.LABEL` beside `member`, and returns that directory. The locks stay in place.
  * The identity moves last, so that a start after a crash finds a removed member again, and moves the rest.
  */
-export async function moveAside({ member, wal, identity }: DataLayout, id: bigint, files: FileSystem): Promise<string> {
-  const aside = `${member}.removed-${idText(id)}`;
+export async function moveAside(
+  { member, wal, identity }: DataLayout,
+  label: string,
+  files: FileSystem,
+): Promise<string> {
+  let aside = `${member}.${label}`;
+  // The same files may have been put back, from a snapshot of the volume.
+  for (let n = 2; files.exists(path.join(aside, path.basename(identity))); n++) aside = `${member}.${label}-${n}`;
   await moveFiles(wal, { to: path.join(aside, "wal"), except: [identity] }, files);
   await moveFiles(member, { to: aside, except: [identity, wal] }, files);
   await moveFiles(member, { to: aside, except: [wal] }, files);

@@ -1,19 +1,18 @@
 // GET /members on the peer port: a member's report about its cluster. Another member needs it before it can join.
 import * as z from "zod";
 import { peerAddressOf } from "../../db/adapters/peers/index.ts";
+import type { MovedReport, PeerReport } from "../../db/join/index.ts";
 import type { ClusterMember, StateHash } from "../../db/replica/index.ts";
-import { backupHash } from "./identity-file.ts";
+import { backupHash, type ClusterOrigin } from "./identity-file.ts";
 import { ask, type PeerAccess } from "./peer-request.ts";
 
 /** The path on the peer port of every member. */
 export const MEMBERS_PATH = "/members";
 
 /** A member's report about itself and its cluster. */
-export interface RemoteMember {
+export interface RemoteMember extends ClusterOrigin {
   readonly clusterId: bigint;
   readonly members: readonly ClusterMember[];
-  /** The hash of the backup that the cluster was restored from, if it was. */
-  readonly backup?: string | undefined;
   /** Members of the first release report neither `memberId` nor `isBlank`. */
   readonly memberId?: bigint | undefined;
   /** Whether the member is blank: it has cast no vote, and has no log entry. */
@@ -24,6 +23,13 @@ export interface RemoteMember {
   readonly voters?: readonly bigint[] | undefined;
   readonly isLeader?: boolean | undefined;
   readonly servesJoin?: boolean | undefined;
+  /** These four are absent before release 0.3. See IdentifiedReport. */
+  readonly hasLeader?: boolean | undefined;
+  readonly runningVoters?: number | undefined;
+  readonly appliedIndex?: number | undefined;
+  readonly tokens?: readonly string[] | undefined;
+  /** Present if the directory has moved, and takes no part in its cluster. */
+  readonly moved?: Omit<MovedReport, "type" | "clusterId" | "epoch"> | undefined;
   /** Present if the process runs with `auto`, and has no identity yet. See EmptyReport. */
   readonly seen?: readonly bigint[] | undefined;
 }
@@ -41,18 +47,39 @@ export const memberList = z.array(
     isLearner: z.boolean(),
   }),
 );
+const mover = z.object({ id: decimalId, moveId: decimalId, from: z.array(z.string()), to: z.array(z.string()) });
 const schema = z.object({
   clusterId: decimalId,
   backup: backupHash.optional(),
+  restoreToken: z.string().optional(),
+  epoch: decimalId.optional(),
+  relocation: z.array(mover).optional(),
+  compactsUnderPressure: z.literal(true).optional(),
   memberId: decimalId.optional(),
   isBlank: z.boolean().optional(),
   hashes: z.array(z.object({ index: z.int(), hash: z.int() })).optional(),
   voters: z.array(decimalId).optional(),
   isLeader: z.boolean().optional(),
   servesJoin: z.boolean().optional(),
+  hasLeader: z.boolean().optional(),
+  runningVoters: z.int().optional(),
+  appliedIndex: z.int().optional(),
+  tokens: z.array(z.string()).optional(),
+  moved: z
+    .object({ mover, voters: z.array(decimalId), lastTerm: z.int(), lastIndex: z.int(), commitIndex: z.int() })
+    .optional(),
   seen: z.array(decimalId).optional(),
   members: memberList,
 });
+
+/** The report as the rules of db/join take it. */
+export function reportIn(remote: RemoteMember | undefined): PeerReport | undefined {
+  if (remote === undefined) return undefined;
+  const { clusterId, epoch, memberId, seen, moved, voters = [], isLeader = false, servesJoin = false } = remote;
+  if (seen !== undefined && memberId !== undefined) return { type: "empty", id: memberId, seen };
+  if (moved !== undefined) return { ...moved, type: "moved", clusterId, epoch };
+  return { ...remote, type: "member", voters, isLeader, servesJoin };
+}
 
 /** JSON for the peer port. */
 export function withDecimalIds(message: object): string {

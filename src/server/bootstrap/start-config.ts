@@ -11,5 +11,8 @@ export type StartConfig = Pick<
   | "initialCluster"
   | "initialClusterState"
   | "initialClusterToken"
+  | "isTokenExplicit"
   | "forceNewCluster"
+  | "forceDespiteLeader"
+  | "compactionUnderPressure"
 >;

@@ -112,6 +112,17 @@ export const FLAGS = {
     "false",
     "make this member the only one of its cluster, with all its data; for a cluster that lost its majority for good",
   ),
+  "force-new-cluster-despite-leader": booleanFlag(
+    "cluster",
+    "false",
+    "obey --force-new-cluster even if the old cluster still answers with a leader",
+  ),
+  "cluster-size": flag(
+    "cluster",
+    integerValue({ from: 0, to: 1000 }),
+    "0",
+    "remove a dead voter once this many others vote and answer; default: never",
+  ),
   "strict-reconfig-check": booleanFlag("cluster", "true", "reject member changes that could lose the quorum"),
   "feature-gates": flag(
     "cluster",

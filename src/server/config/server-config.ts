@@ -26,7 +26,10 @@ export interface ServerConfig extends Omit<MemberConfig, "memory" | "replicaLimi
   readonly peerLocalAddress?: string | undefined;
   readonly initialCluster: readonly InitialMember[];
   readonly initialClusterState: "new" | "existing" | "auto";
+  /** --initial-cluster-token was given. */
+  readonly isTokenExplicit?: boolean;
   readonly forceNewCluster: boolean;
+  readonly forceDespiteLeader?: boolean;
   readonly txnOperationsMax: number;
   /** Per connection. */
   readonly concurrentStreamsMax: number;
@@ -142,7 +145,10 @@ function configOf(values: FlagValues, gathered: GatheredSettings): ServerConfig 
     initialClusterState: values["initial-cluster-state"],
     isAlone: initialCluster.length === 1 && values["initial-cluster-state"] === "new",
     initialClusterToken: values["initial-cluster-token"],
+    isTokenExplicit: gathered.settings.has("initial-cluster-token"),
+    clusterSize: values["cluster-size"] || undefined,
     forceNewCluster: values["force-new-cluster"],
+    forceDespiteLeader: values["force-new-cluster-despite-leader"],
     strictReconfigCheck: values["strict-reconfig-check"],
     learnersMax: values["max-learners"],
     corruptCheckMs: values["corrupt-check-time"],

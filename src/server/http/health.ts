@@ -13,6 +13,9 @@ export type CheckedMember = Pick<
   readonly disk: Pick<Member["disk"], "trouble">;
   /** See ReplicatedMember.isPublishing. */
   readonly isPublishing: boolean;
+  /** See the same members of ReplicatedMember. */
+  readonly isSuspect?: boolean;
+  conflict?(): Promise<string | undefined>;
 };
 
 /** A member that is still starting: alive, but not ready. */
@@ -62,8 +65,8 @@ type Check = (member: CheckedMember) => Promise<string | undefined> | string | u
 
 /** Each returns the problem, or undefined. */
 const CHECKS = {
-  data_corruption: ({ alarms }) =>
-    alarms.list().some(({ type }) => type === "corrupt") ? "alarm activated: CORRUPT" : undefined,
+  data_corruption: ({ alarms, isSuspect = true }) =>
+    isSuspect && alarms.list().some(({ type }) => type === "corrupt") ? "alarm activated: CORRUPT" : undefined,
   serializable_read: () => undefined, // any answer proves that the member serves local reads
   linearizable_read: (member) => failureOf(readLinearizably(member)),
   non_learner: (member) => (member.isLearner ? "not supported for learner" : undefined),
@@ -127,13 +130,18 @@ function check(
   return root === "/readyz" && isRead ? member.startupReason : undefined;
 }
 
-/** Rejects if a client's linearizable read would, or if a client wouldn't find this member in the member list. */
+/**
+ * Rejects if a client's linearizable read would, if a client wouldn't find this member in the member list, or if clients
+ * belong to another cluster.
+ */
 async function readLinearizably(member: CheckedMember): Promise<void> {
   if (member.disk.trouble !== undefined) throw new Error(member.disk.trouble.reason);
   await linearizeStore(member);
   await member.awaitCatchUp();
   if (member.isCatchingUp) throw new Error("the member has not caught up with the cluster yet");
   if (member.isPublishing) throw new Error("the member has not published its name and client URLs yet");
+  const conflict = await member.conflict?.();
+  if (conflict !== undefined) throw new Error(conflict);
 }
 
 async function failureOf(promise: Promise<unknown>): Promise<string | undefined> {

@@ -18,7 +18,10 @@ export interface MemberSample {
   /** 0n: no leader is known. */
   readonly leader: bigint;
   readonly isLearner: boolean;
+  readonly clusterId: bigint;
   readonly memberId: bigint;
+  /** Another cluster claims this member. */
+  readonly hasRival: boolean;
   readonly proposalsPending: number;
   readonly proposalsFailed: number;
   readonly readIndexesFailed: number;
@@ -98,6 +101,12 @@ const READINGS: readonly Reading[] = [
     (sample) => sample.slowReadIndexes,
   ],
   ["etcd_server_quota_backend_bytes", "gauge", "Quota of the store in bytes.", ({ status }) => status.quotaBytes],
+  [
+    "keelson_cluster_conflict",
+    "gauge",
+    "1 while this member is not ready because another cluster lists it, otherwise 0.",
+    ({ hasRival }) => Number(hasRival),
+  ],
   [
     "keelson_quota_used_ratio",
     "gauge",
@@ -295,6 +304,7 @@ export class MemberMetrics {
   /** Adds the metrics of the member, once it has started. */
   readFrom(sample: () => MemberSample): void {
     this.#sample = sample;
+    this.#label("keelson_cluster_info", "cluster_id", sample().clusterId.toString(16));
     this.#label("etcd_server_id", "server_id", idText(sample().memberId));
     for (const reading of READINGS) this.#read(reading, sample);
     for (const reading of PEER_READINGS) this.#readPeers(reading, sample);

@@ -6,7 +6,7 @@ import { TLSSocket } from "node:tls";
 import type { Timer } from "../../base/index.ts";
 import { freshBytes, NODE_RUNTIME, type Runtime } from "../../db/adapters/peers/index.ts";
 import { CLUSTER_VERSION, createHttpServer, ETCD_VERSION } from "../../db/api/index.ts";
-import type { JoinOutcome, JoinRequest, Peer } from "../../db/join/index.ts";
+import type { Announcement, JoinOutcome, JoinRequest } from "../../db/join/index.ts";
 import {
   ANNOUNCE_PATH,
   announcerIn,
@@ -17,7 +17,12 @@ import {
   joinRequestIn,
   MEMBERS_PATH,
   type PeerAccess,
+  PROCESS_PATH,
   type RemoteMember,
+  type RemoteProcess,
+  UNFIT_PATH,
+  type UnfitNotice,
+  unfitNoticeIn,
   withDecimalIds,
 } from "../bootstrap/index.ts";
 
@@ -112,7 +117,9 @@ export interface GuardOptions {
 
 interface AutoHandlers {
   admit(request: JoinRequest): Promise<JoinOutcome>;
-  announced(peer: Peer): void;
+  announced(announcement: Announcement): void;
+  unfit(notice: UnfitNotice): void;
+  process(): RemoteProcess;
 }
 
 /** The server side of bootstrap/peer-request.ts. */
@@ -162,6 +169,12 @@ interface Exchange extends GuardOptions, Admitted {
   readonly body: string;
 }
 
+const AUTO_POSTS = new Map<string | undefined, (body: string, auto: AutoHandlers) => Reply | Promise<Reply>>([
+  [JOIN_PATH, replyToJoin],
+  [ANNOUNCE_PATH, replyToAnnouncement],
+  [UNFIT_PATH, replyToUnfitNotice],
+]);
+
 async function replyTo({ method, url, headers, socket }: IncomingMessage, exchange: Exchange): Promise<Reply> {
   const { self, auto, body, answerGet, answerPost } = exchange;
   if (headers.origin !== undefined) return { status: 403, text: "not for web pages" };
@@ -169,8 +182,9 @@ async function replyTo({ method, url, headers, socket }: IncomingMessage, exchan
     exchange.refused(socket.remoteAddress ?? "", ONLY_COMMENT);
     return { status: 403, text: ONLY_COMMENT };
   }
-  if (auto !== undefined && method === "POST" && (url === JOIN_PATH || url === ANNOUNCE_PATH)) {
-    if (exchange.isAuthenticated) return await (url === JOIN_PATH ? replyToJoin : replyToAnnouncement)(body, auto);
+  const replyToPost = method === "POST" ? AUTO_POSTS.get(url) : undefined;
+  if (auto !== undefined && replyToPost !== undefined) {
+    if (exchange.isAuthenticated) return await replyToPost(body, auto);
     exchange.refused(socket.remoteAddress ?? "", NOT_AUTHORIZED);
     return { status: 403, text: NOT_AUTHORIZED };
   }
@@ -178,6 +192,7 @@ async function replyTo({ method, url, headers, socket }: IncomingMessage, exchan
     const known = self();
     return known === undefined ? { status: 503, text: "this member is starting; retry" } : withDecimalIds(known);
   }
+  if (url === PROCESS_PATH && auto !== undefined) return withDecimalIds(auto.process());
   if (url === "/version") return JSON.stringify({ etcdserver: ETCD_VERSION, etcdcluster: CLUSTER_VERSION });
   const asked = URL.parse(url ?? "", "http://member");
   const reply = asked && (method === "POST" ? answerPost(asked) : await answerGet(asked));
@@ -206,6 +221,13 @@ function replyToAnnouncement(body: string, auto: AutoHandlers): Reply {
   const peer = announcerIn(body);
   if (peer === undefined) return { status: 400, text: "expected JSON with peerUrls, and optionally name" };
   auto.announced(peer);
+  return "{}";
+}
+
+function replyToUnfitNotice(body: string, auto: AutoHandlers): Reply {
+  const notice = unfitNoticeIn(body);
+  if (notice === undefined) return { status: 400, text: "expected JSON with peerClusterId, memberId and unfitness" };
+  auto.unfit(notice);
   return "{}";
 }
 

@@ -8,6 +8,7 @@ import {
   type Runtime,
   TcpTransport,
 } from "../../db/adapters/peers/index.ts";
+import { addressRefusal, isSameEpoch, peerClusterId, sharesUrl, type Unfitness } from "../../db/join/index.ts";
 import {
   type EventLog,
   idText,
@@ -29,9 +30,15 @@ import {
   type AutoStart,
   announce,
   askBy,
+  askMemberBy,
+  callBack,
+  drawId,
   type MemberIdentity,
+  notifyUnfit,
+  originOf,
   type PeerAccess,
   type RemoteMember,
+  reportIn,
 } from "../bootstrap/index.ts";
 import { ServerConfigError } from "../config/config-error.ts";
 import { isSecure } from "../config/values.ts";
@@ -40,6 +47,7 @@ import { removeStaleSocket } from "../ports/stale-socket.ts";
 import { RefusalLog } from "../tls/refusal-log.ts";
 import { answerToPost, requestTransfer } from "./leader-transfer.ts";
 import { type GuardOptions, servePeerHttp } from "./peer-http.ts";
+import { RivalWatch } from "./rival-watch.ts";
 
 type Access = PeerAccess & { readonly runtime: Runtime };
 
@@ -50,7 +58,14 @@ interface Self {
   newcomer: PeersOptions["newcomer"];
   /** The member runs with --initial-cluster-state=auto. */
   readonly isAuto: boolean;
+  /** See process-request.ts. 0 without `auto`. */
+  readonly processId: bigint;
+  /** --initial-cluster-token. */
+  readonly token: string;
   listener: PeerListener | undefined;
+  /** Set while a member with `auto` runs. */
+  rivals: RivalWatch | undefined;
+  readonly isConnected: (member: bigint) => boolean;
   /** The versions of peers that have connected; some do before `connect` is called. */
   readonly versions: Map<string, number>;
 }
@@ -60,7 +75,7 @@ interface PeersOptions {
   /** The data directory was empty, and the flags describe a new cluster. */
   readonly isFirstStart: boolean;
   /** The member has no identity yet, and runs with `auto`. */
-  readonly newcomer: Pick<AutoStart, "report" | "heardOf"> | undefined;
+  readonly newcomer: Pick<AutoStart, "report" | "moved" | "announced"> | undefined;
   readonly access: Access;
   readonly log: EventLog;
   readonly onRoundTrip: (peer: string, seconds: number) => void;
@@ -73,6 +88,7 @@ interface PeersParts {
   readonly known: KnownMembers;
   readonly access: Access;
   readonly config: StartConfig;
+  readonly log: EventLog;
 }
 
 export class Peers implements MemberPeers {
@@ -81,14 +97,16 @@ export class Peers implements MemberPeers {
   readonly #known: KnownMembers;
   readonly #access: Access;
   readonly #config: StartConfig;
+  readonly #log: EventLog;
   #announcing: Timer | undefined;
 
-  private constructor(transport: TcpTransport, { self, known, access, config }: PeersParts) {
+  private constructor(transport: TcpTransport, { self, known, access, config, log }: PeersParts) {
     this.#transport = transport;
     this.#self = self;
     this.#known = known;
     this.#access = access;
     this.#config = config;
+    this.#log = log;
   }
 
   /**
@@ -101,14 +119,24 @@ export class Peers implements MemberPeers {
   ): Promise<Peers> {
     const { runtime } = access;
     const isAuto = config.initialClusterState === "auto";
-    const self: Self = { identity, newcomer, isAuto, listener: undefined, versions: new Map() };
+    const self: Self = {
+      identity,
+      newcomer,
+      isAuto,
+      processId: isAuto ? drawId(runtime) : 0n,
+      token: config.initialClusterToken,
+      listener: undefined,
+      rivals: undefined,
+      isConnected: (id) => id === self.identity.memberId || peers?.activeForMs(id) !== undefined,
+      versions: new Map(),
+    };
     const known = new KnownMembers({
       clock: runtime.clock,
-      clusterId: () => self.identity.clusterId,
+      clusterId: () => peerClusterId(self.identity),
       memberId: () => self.identity.memberId,
       members: () => membersOf(self),
       wasRemoved: (id) => self.listener?.replica.wasRemoved(id) === true,
-      ask: askBy(access),
+      ask: async (urls) => (await askBy(access)(urls)).map((list) => ({ ...list, clusterId: peerClusterId(list) })),
       onChange: () => peers?.membersChanged(),
     });
     const refusals = new RefusalLog(
@@ -121,7 +149,7 @@ export class Peers implements MemberPeers {
     try {
       const transport = await TcpTransport.listen({
         get clusterId() {
-          return self.identity.clusterId;
+          return peerClusterId(self.identity);
         },
         get memberId() {
           return nodeIdOf(self.identity.memberId);
@@ -150,16 +178,32 @@ export class Peers implements MemberPeers {
           refused: (address, reason) => refusals.refused(address, reason),
           answerGet: (url) => self.listener && answerPage(url),
           answerPost: (url) => answerToPost(url, (target) => self.listener?.transferLeadership(target)),
-          auto: isAuto ? autoHandlers(self) : undefined,
+          auto: isAuto ? autoHandlers(self, access) : undefined,
         }),
         log: (level, text) => log[level](level === "warn" ? withPeerName(text, self) : text),
       });
-      peers = new Peers(transport, { self, known, access, config });
+      peers = new Peers(transport, { self, known, access, config, log });
       return peers;
     } catch (error) {
       if (!(error instanceof ListenError)) throw error;
       throw new ServerConfigError(`--listen-peer-urls: ${error.message}`);
     }
+  }
+
+  /** The id under which this process answers at its peer URLs. */
+  get processId(): bigint {
+    return this.#self.processId;
+  }
+
+  /** Whether this member is unready because another cluster claims it. */
+  get hasRival(): boolean {
+    return this.#self.rivals?.hasRival === true;
+  }
+
+  /** The identity has turned out to be unusable, and `newcomer` looks for another. */
+  search(newcomer: AutoStart): void {
+    this.#self.newcomer = newcomer;
+    this.#self.identity = newcomer.identity;
   }
 
   /** Sets the final identity, before `connect`: the answers of the peers may have changed it. */
@@ -173,18 +217,54 @@ export class Peers implements MemberPeers {
     for (const [peer, version] of this.#self.versions) listener.connected(memberIdOf(peer), version);
     this.membersChanged();
     if (!this.#self.isAuto) return;
-    // The transport logs why a peer can't be reached.
-    const { sockets, secret, runtime } = this.#access;
-    const quiet = { sockets, secret, runtime };
+    const { runtime } = this.#access;
+    const quiet = quietly(this.#access);
+    const cluster = { tokens: tokensOf(this.#self), peerClusterId: peerClusterId(this.#self.identity) };
+    this.#self.rivals = this.#watchRivals();
     this.#announcing = startAnnouncing(listener.replica, {
       memberId: this.#self.identity.memberId,
       name: this.#config.name,
       seeds: this.#config.initialCluster,
       members: () => membersOf(this.#self),
       clock: runtime.clock,
-      announce: (peer, self) => announce(peer, self, quiet),
+      announce: (peer, announcement) => announce(peer, { ...announcement, ...cluster }, quiet),
       silentForMs: (id) => this.#transport.silentForMs(nodeIdOf(id)),
     });
+  }
+
+  #watchRivals(): RivalWatch {
+    const self = this.#self;
+    const { name, initialAdvertisePeerUrls: peerUrls, initialCluster } = this.#config;
+    const { clusterId, epoch } = self.identity;
+    const ask = askMemberBy(askBy(quietly(this.#access)));
+    return new RivalWatch({
+      clock: this.#access.runtime.clock,
+      log: this.#log,
+      self: () =>
+        self.listener?.replica.leader === undefined
+          ? undefined
+          : { name, peerUrls, clusterId, epoch, members: membersOf(self), runningVoters: runningVoters(self) },
+      silentSeeds() {
+        const connected = membersOf(self).filter(({ id }) => self.isConnected(id));
+        return initialCluster.filter((seed) => seed.name !== name && !connected.some((one) => sharesUrl(one, seed)));
+      },
+      ask: async (peer) => reportIn(await ask(peer)),
+    });
+  }
+
+  async conflict(): Promise<string | undefined> {
+    return await this.#self.rivals?.conflict();
+  }
+
+  async notifyUnfit(memberId: bigint, unfitness: Unfitness): Promise<void> {
+    const member = membersOf(this.#self).find(({ id }) => id === memberId);
+    const notice = { peerClusterId: peerClusterId(this.#self.identity), memberId, unfitness };
+    if (member !== undefined) await notifyUnfit(member, notice, quietly(this.#access));
+  }
+
+  relocationRecorded(): void {
+    this.#self.identity = { ...this.#self.identity, isRelocating: undefined };
+    this.membersChanged();
   }
 
   membersChanged(): void {
@@ -211,11 +291,11 @@ export class Peers implements MemberPeers {
 
   async askForHashes(): Promise<ReadonlyMap<bigint, readonly StateHash[]>> {
     const { identity, listener } = this.#self;
-    const others = listener?.replica.members().filter(({ id }) => id !== identity.memberId) ?? [];
+    const others = relocated(listener?.replica.members() ?? [], identity).filter(({ id }) => id !== identity.memberId);
     const answers = await askBy(this.#access)(others.flatMap(({ peerUrls }) => peerUrls));
     return new Map(
-      answers.flatMap(({ clusterId, memberId, hashes }) =>
-        clusterId === identity.clusterId && memberId !== undefined && hashes !== undefined
+      answers.flatMap(({ memberId, hashes, ...cluster }) =>
+        isSameEpoch(cluster, identity) && memberId !== undefined && hashes !== undefined
           ? [[memberId, hashes] as const]
           : [],
       ),
@@ -229,13 +309,31 @@ export class Peers implements MemberPeers {
 
   close(): void {
     this.#announcing?.cancel();
+    this.#self.rivals?.stop();
     this.#self.listener = undefined;
     this.#transport.close();
   }
 }
 
 function membersOf({ identity, listener }: Self): readonly Pick<ClusterMember, "id" | "peerUrls">[] {
-  return locatedMembers(listener?.replica.members() ?? [], identity);
+  return relocated(locatedMembers(listener?.replica.members() ?? [], identity), identity);
+}
+
+/** After all voters have moved, the log has their old URLs until they have elected a leader at the new ones. */
+function relocated<Member extends Pick<ClusterMember, "id" | "peerUrls">>(
+  members: readonly Member[],
+  { relocation = [], isRelocating }: MemberIdentity,
+): readonly Member[] {
+  if (isRelocating !== true) return members;
+  return members.map((member) => ({
+    ...member,
+    peerUrls: relocation.find(({ id }) => id === member.id)?.to ?? member.peerUrls,
+  }));
+}
+
+/** The transport logs why a peer can't be reached, so regular requests don't. */
+function quietly({ sockets, secret, runtime }: Access): PeerAccess {
+  return { sockets, secret, runtime };
 }
 
 /** Adds the member's name to "peer ID" in a line of the transport, which knows only ids. */
@@ -246,24 +344,66 @@ function withPeerName(text: string, { listener }: Self): string {
   });
 }
 
-function autoHandlers(self: Self): GuardOptions["auto"] {
+function autoHandlers(self: Self, access: Access): GuardOptions["auto"] {
   return {
-    admit: async (request) => (await self.listener?.admit(request)) ?? { type: "refused", reason: "it is starting" },
-    announced: (peer) => self.newcomer?.heardOf(peer),
+    async admit(request) {
+      const refusal = self.listener && addressRefusal(request, await callBack(request, access));
+      return refusal ?? (await self.listener?.admit(request)) ?? { type: "refused", reason: "it is starting" };
+    },
+    announced(announcement) {
+      self.newcomer?.announced(announcement);
+      if (announcement.peerClusterId !== peerClusterId(self.identity)) self.rivals?.announced(announcement);
+    },
+    unfit(notice) {
+      const { identity, listener } = self;
+      if (notice.memberId === identity.memberId && notice.peerClusterId === peerClusterId(identity))
+        listener?.unfit(notice.unfitness);
+    },
+    process() {
+      const { processId, identity } = self;
+      return { processId, peerClusterId: peerClusterId(identity), memberId: identity.memberId };
+    },
   };
 }
 
 /** The member's report about itself; undefined: it is still starting. */
-function reportOf({ identity, listener, newcomer, isAuto }: Self, isFirstStart: boolean): RemoteMember | undefined {
+function reportOf(self: Self, isFirstStart: boolean): RemoteMember | undefined {
+  const { identity, listener, newcomer, isAuto } = self;
   const { clusterId, memberId, backup } = identity;
   if (listener !== undefined) {
     const { replica } = listener;
-    const isBlank = replica.term <= (backup === undefined ? 0 : RESTORED.term);
-    const state = { members: replica.members(), hashes: replica.stateHashes(), isLeader: replica.role === "leader" };
-    return { clusterId, memberId, backup, isBlank, ...state, voters: replica.voters(), servesJoin: isAuto };
+    const members = relocated(replica.members(), identity);
+    return {
+      clusterId,
+      memberId,
+      ...originOf(identity),
+      isBlank: replica.term <= (backup === undefined ? 0 : RESTORED.term),
+      members,
+      hashes: replica.stateHashes(),
+      isLeader: replica.role === "leader",
+      voters: replica.voters(),
+      servesJoin: isAuto,
+      // A member that is still replaying the log from before its joining has the members of that time.
+      hasLeader: replica.leader !== undefined && members.some(({ id }) => id === memberId),
+      runningVoters: runningVoters(self),
+      appliedIndex: replica.appliedIndex,
+      tokens: tokensOf(self),
+    };
   }
-  const empty = newcomer?.report;
+  const { report: empty, moved } = newcomer ?? {};
+  if (moved !== undefined)
+    return { clusterId: moved.clusterId, epoch: moved.epoch, isBlank: false, members: [], moved };
   if (empty !== undefined) return { clusterId, memberId: empty.id, isBlank: true, members: [], seen: empty.seen };
   const members = identity.firstMembers.map((member) => ({ ...member, isLearner: false }));
   return isFirstStart ? { clusterId, memberId, backup, isBlank: true, members } : undefined;
+}
+
+function runningVoters({ listener, isConnected }: Self): number {
+  return listener?.replica.voters().filter(isConnected).length ?? 0;
+}
+
+/** Undefined after a restore by an earlier release, which didn't record its token. */
+function tokensOf({ identity: { backup, restoreToken }, token }: Self): readonly string[] | undefined {
+  if (restoreToken !== undefined) return [token, restoreToken];
+  return backup === undefined ? [token] : undefined;
 }

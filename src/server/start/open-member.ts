@@ -4,23 +4,32 @@
 // a StartHost, and src/lab/engine runs them under faults.
 import type { FileSystem } from "../../db/adapters/files/index.ts";
 import type { Runtime } from "../../db/adapters/peers/index.ts";
-import type { EventLog, RepairKind } from "../../db/member/index.ts";
+import type { EventLog } from "../../db/member/index.ts";
+import type { RecordedMembership } from "../../db/replica/index.ts";
+import { CorruptionError } from "../../db/wal/index.ts";
 import {
   AutoStart,
   type AutoStartEvents,
   askBy,
   askMemberBy,
   awaitFirstStart,
+  awaitOwnAddress,
   type Bootstrapped,
   bootstrap,
   dataLayout,
+  type FormerData,
+  isForcing,
   type PeerAccess,
   type Resolve,
   type StartConfig,
+  type WaitOptions,
   writeIdentity,
 } from "../bootstrap/index.ts";
 import { Peers } from "../peers/peers.ts";
 import { type DataFiles, openDataFiles, type StorageAdapters } from "../storage/data-files.ts";
+import { LostLogError } from "../storage/lost-log-error.ts";
+import { beginForcing } from "./force-guard.ts";
+import { hasMoved, MOVED_WITHOUT_AUTO, movedData, withSettings } from "./last-settings.ts";
 
 interface StartHost {
   readonly runtime: Runtime;
@@ -48,8 +57,6 @@ export interface StartEvents extends AutoStartEvents {
   reading?(): () => void;
   /** A peer has answered a ping. This continues after the start. */
   roundTrip?(peer: string, seconds: number): void;
-  /** See MemberObserver.repaired. */
-  repaired?(kind: RepairKind): void;
 }
 
 export interface OpenedMember extends Bootstrapped {
@@ -65,19 +72,68 @@ export async function openMember(config: StartConfig, host: StartHost): Promise<
   // A killed process may have renamed its identity into place without a sync. If this start relied on that file, a
   // power loss could leave a log without an identity.
   host.files.sync(dataLayout(config).member);
-  const { identity, start, peers } = await findIdentity(config, host);
+  const { peers, ...first } = await findIdentity(config, host);
+  for (let found: Bootstrapped = first; ; ) {
+    const resources = host.resources.use(new AsyncDisposableStack());
+    const opened = await openData(config, found, { ...host, resources, peers });
+    if ("storage" in opened) {
+      const { identity } = opened;
+      peers.identify(identity);
+      return { identity, start: found.start, peers, data: opened };
+    }
+    await resources.disposeAsync();
+    const newcomer = new AutoStart(config, opened, host);
+    peers.search(newcomer);
+    found = await search(newcomer, host, peers);
+  }
+}
+
+/** Opens the files. Under `auto`, it returns what is wrong with them instead, if the peers must decide about that. */
+async function openData(
+  config: StartConfig,
+  { identity: found, start }: Bootstrapped,
+  host: StartHost & { readonly peers: Peers },
+): Promise<DataFiles | FormerData> {
+  const { runtime, files, peers } = host;
+  const access = { ...host.access, runtime };
+  const isAuto = config.initialClusterState === "auto";
+  const mayRepair = isAuto && start === "restart" && !isForcing(found, config);
+  const hasOldFlags =
+    (found.peerUrls ?? config.initialAdvertisePeerUrls).join() === config.initialAdvertisePeerUrls.join();
+  const identity =
+    mayRepair && hasOldFlags
+      ? await awaitOwnAddress(config, found, { ...waitOptions(host), access, files, processId: peers.processId })
+      : found;
+  const force = (recorded: RecordedMembership) => beginForcing(config, { identity, recorded, access, files });
   const endReading = host.events.reading?.();
-  const data = await openDataFiles(config, { ...host, identity, start }).finally(endReading);
-  peers.identify(identity);
-  return { identity, start, peers, data };
+  let data: DataFiles;
+  try {
+    data = await openDataFiles(config, { ...host, identity, start, beginForcing: force }).finally(endReading);
+  } catch (error) {
+    if (!mayRepair || !(error instanceof CorruptionError || error instanceof LostLogError)) throw error;
+    return { identity, problem: error instanceof CorruptionError ? error.damage : "the log is missing", damage: error };
+  }
+  if (!hasOldFlags && !data.isForced && (await hasMoved(config, data, host.resolve))) {
+    if (mayRepair) return movedData(config, data, host);
+    host.log.warn(MOVED_WITHOUT_AUTO);
+  }
+  return withSettings(config, data, files);
+}
+
+function search(newcomer: AutoStart, host: StartHost, { processId }: Peers): Promise<Bootstrapped> {
+  host.events.waiting?.();
+  return newcomer.run({ ...host.access, runtime: host.runtime, isNewcomer: true }, { ...waitOptions(host), processId });
+}
+
+function waitOptions({ events, log }: StartHost): StartEvents & WaitOptions {
+  return { ...events, log, onWaiting: events.step ?? (() => undefined) };
 }
 
 /** Decides which member this is. The peer port opens on the way, because first members ask each other. */
 async function findIdentity(config: StartConfig, host: StartHost): Promise<Omit<OpenedMember, "data">> {
   const { runtime, files, resolve, log, events, resources } = host;
   const access = { ...host.access, runtime };
-  const asNewcomer = { ...access, isNewcomer: true };
-  const ask = askBy(asNewcomer);
+  const ask = askBy({ ...access, isNewcomer: true });
   const newcomer = config.initialClusterState === "auto" ? await AutoStart.open(config, host) : undefined;
   const { identity: expected, start } =
     newcomer === undefined
@@ -94,11 +150,12 @@ async function findIdentity(config: StartConfig, host: StartHost): Promise<Omit<
     answerPage: (url) => host.answerPage?.(url),
   });
   resources.defer(() => peers.close());
-  const waiting = { ...events, log, onWaiting: events.step ?? (() => undefined) };
-  if (newcomer !== undefined || (start === "first" && config.initialCluster.length > 1)) events.waiting?.();
-  if (newcomer !== undefined) return { ...(await newcomer.run(asNewcomer, waiting)), peers };
+  if (newcomer !== undefined) return { ...(await search(newcomer, host, peers)), peers };
+  if (start === "first" && config.initialCluster.length > 1) events.waiting?.();
   const polling = { ask: askMemberBy(ask), clock: runtime.clock };
-  const identity = start === "first" ? await awaitFirstStart(config, waiting, polling) : expected;
-  if (start !== "restart") writeIdentity(dataLayout(config).identity, identity, files);
+  if (start === "restart") return { identity: expected, start, peers };
+  const place = start === "first" ? await awaitFirstStart(config, waitOptions(host), polling) : expected;
+  const identity = { ...place, peerUrls: config.initialAdvertisePeerUrls };
+  writeIdentity(dataLayout(config).identity, identity, files);
   return { identity, start, peers };
 }

@@ -1,12 +1,13 @@
 // The second start, within one process, of a member with --initial-cluster-state=auto that was removed while it was
-// away.
+// away, or must be replaced.
 import type { FileSystem } from "../../db/adapters/files/index.ts";
 import type { EventLog, ExitReason } from "../../db/member/index.ts";
 import { dataLayout, markRemoved, type StartConfig } from "../bootstrap/index.ts";
 
 /**
  * Calls `run`, which runs one member to its end, and again if that member learned of its removal before it had seen a
- * leader. The removal then was meant for an earlier process, and this one was started to join.
+ * leader. The removal then was meant for an earlier process, and this one was started to join. It also calls
+ * it again for a member that is unfit, whose identity says so by then.
  */
 export async function runAndRejoin(
   config: StartConfig,
@@ -18,6 +19,7 @@ export async function runAndRejoin(
     const ending = await run(() => {
       hadLeader = true;
     });
+    if (ending === "unfit") continue;
     if (ending !== "removed" || hadLeader || config.initialClusterState !== "auto") return ending;
     markRemoved(dataLayout(config).identity, files);
     log.info("the member was removed while it was away; joining again");

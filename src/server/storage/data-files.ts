@@ -1,9 +1,17 @@
 // The storage of a member in its data directory: the log, the engines, and the marks in the identity file.
+import { assert } from "../../base/index.ts";
 import type { FileSystem } from "../../db/adapters/files/index.ts";
 import type { Runtime } from "../../db/adapters/peers/index.ts";
 import type { ApiHost } from "../../db/api/index.ts";
 import type { MemberStorage } from "../../db/member/index.ts";
-import { asSoleMember, nodeIdOf, recoveringStore } from "../../db/replica/index.ts";
+import {
+  asSoleMember,
+  nodeIdOf,
+  type RecordedMembership,
+  type RecoveredStore,
+  recordedMembership,
+  recoveringStore,
+} from "../../db/replica/index.ts";
 import {
   type DiskReader,
   type Identity,
@@ -16,12 +24,14 @@ import type { StartConfig } from "../bootstrap/index.ts";
 import {
   type Bootstrapped,
   dataLayout,
+  isForcing,
   type MemberIdentity,
   markCaughtUp,
   markRemoved,
   noteStart,
+  updateIdentity,
 } from "../bootstrap/index.ts";
-import { ServerConfigError } from "../config/config-error.ts";
+import { LostLogError } from "./lost-log-error.ts";
 import { openNotes } from "./note-files.ts";
 
 /** The directory of a log. Failures are StorageErrors. */
@@ -50,6 +60,10 @@ export interface StorageAdapters {
 
 export interface DataFiles {
   readonly storage: MemberStorage;
+  /** As it is on disk now. */
+  readonly identity: MemberIdentity;
+  /** The cluster according to these files. Call it before the member starts. */
+  recorded(): RecordedMembership;
   /** The log as it was found, before --force-new-cluster. */
   readonly recovered: Recovered;
   /** This start has made the member the only one of its cluster. */
@@ -60,6 +74,8 @@ interface DataFilesOptions extends Bootstrapped {
   readonly runtime: Runtime;
   readonly files: FileSystem;
   readonly adapters: StorageAdapters;
+  /** Precedes the forcing of a new cluster, and may refuse it. Returns the identity that it has written. */
+  readonly beginForcing: (recorded: RecordedMembership) => Promise<MemberIdentity>;
   /**
    * Closes the engines when their commits are durable, and then the log. The caller disposes it after a failure, too:
    * an open file would keep the process alive, and on Node 26 its garbage collection is a fatal error.
@@ -69,12 +85,12 @@ interface DataFilesOptions extends Bootstrapped {
 
 /**
  * Opens or creates the files of a member, in steps, so that probes are answered meanwhile. Throws CorruptionError,
- * IncompatibleError or StorageError (src/db/wal) if they can't be used, ServerConfigError if the log is missing, and
+ * IncompatibleError or StorageError (src/db/wal) if they can't be used, LostLogError if the log is missing, and
  * StoreTooLargeError if the keys don't fit into memory.
  */
 export async function openDataFiles(
   config: StartConfig,
-  { identity, start, runtime, files, adapters, resources }: DataFilesOptions,
+  { identity, start, runtime, files, adapters, beginForcing, resources }: DataFilesOptions,
 ): Promise<DataFiles> {
   const layout = dataLayout(config);
   const { clusterId, memberId, firstMembers } = identity;
@@ -89,37 +105,53 @@ export async function openDataFiles(
     }),
   );
   if (recovered.created && identity.logCreated)
-    throw new ServerConfigError(
+    throw new LostLogError(
       `the log of this member is missing from ${layout.wal}; without it, acknowledged writes can be lost. Restore the directory, or remove the member from the cluster and add it again`,
     );
   if (identity.logCreated) for (const directory of [layout.wal, layout.store]) adapters.requireFreeSpace(directory);
   await disk.perform(repairs);
-  // Applied only once: the flag may remain in a service's settings while the cluster grows again.
-  const isForced = config.forceNewCluster && identity.forced !== true && !recovered.created;
-  const log = isForced ? await forceNewCluster(identity, { disk, wal, recovered }) : recovered;
-  noteStart(layout.identity, identity, { forced: config.forceNewCluster }, files);
   const engineFailure = Promise.withResolvers<StorageError>();
   const engines = adapters.openEngines(layout.store, {
     identity: { clusterId, memberId },
     onFailure: engineFailure.resolve,
   });
   resources.defer(() => engines.close());
-  const durable = { wal, recovered: log, firstMembers, engines, capacityBytes };
-  const untaken = [await scheduler.timeSliced(recoveringStore(durable))];
+  const found = { wal, recovered, firstMembers, engines, capacityBytes };
+  const opened = await scheduler.timeSliced(recoveringStore(found));
+  const isForced = isForcing(identity, config) && !recovered.created;
+  const unforced = isForced ? await beginForcing(recordedMembership(opened, found)) : identity;
+  const log = isForced ? await forceNewCluster(identity, { disk, wal, recovered }) : recovered;
+  const started = noteStart(layout.identity, unforced, { forced: config.forceNewCluster }, files);
+  const { epoch, relocation: movers, isRelocating } = started;
+  const { entries, hardState } = log;
+  const untaken = [isForced && hardState ? { ...opened, initial: { ...opened.initial, entries, hardState } } : opened];
+  const update = (change: Partial<MemberIdentity>): void => updateIdentity(layout.identity, change, files);
   const storage: MemberStorage = {
-    ...durable,
+    ...found,
+    recovered: log,
     clusterId,
+    epoch,
     memberId,
     isFirstStart: start === "first",
     needsCatchUp: identity.catchingUp === true,
+    relocation: isRelocating && movers && { movers, markRecorded: () => update({ isRelocating: undefined }) },
     engineFailure: engineFailure.promise,
     notes: resources.use(openNotes(layout.member, { files, adapters })),
     takeStore: () => untaken.pop(),
     openDisk: (events) => disk.openDisk(events),
     markCaughtUp: () => markCaughtUp(layout.identity, files),
     markRemoved: () => markRemoved(layout.identity, files),
+    markUnfit: (unfit) => update({ unfit }),
   };
-  return { storage, recovered, isForced };
+  return { storage, identity: started, recorded: recordedIn(untaken, storage), recovered, isForced };
+}
+
+function recordedIn(untaken: readonly RecoveredStore[], storage: MemberStorage): DataFiles["recorded"] {
+  return () => {
+    const [opened] = untaken;
+    assert(opened !== undefined, "the member hasn't started");
+    return recordedMembership(opened, storage);
+  };
 }
 
 /** Makes the member the only one of its cluster, durably. */

@@ -100,7 +100,7 @@ const BUGS: readonly Pick<PlantedBug, "name" | "kind" | "does" | "patches">[] = 
     name: "force-applied-at-every-start",
     kind: "S",
     does: "a new cluster is forced at every start with the flag instead of once",
-    patches: [{ file: "src/server/storage/data-files.ts", find: " && identity.forced !== true", replace: "" }],
+    patches: [{ file: "src/server/bootstrap/identity-file.ts", find: " && identity.forced !== true", replace: "" }],
   },
   {
     name: "drawn-id-forgotten-before-identity",

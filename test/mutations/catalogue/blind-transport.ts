@@ -229,8 +229,8 @@ const BUGS: readonly Pick<PlantedBug, "name" | "kind" | "does" | "patches">[] = 
     patches: [
       {
         file: "src/server/peers/peers.ts",
-        find: "self.newcomer?.heardOf(peer)",
-        replace: "self.listener && self.newcomer?.heardOf(peer)",
+        find: "self.newcomer?.announced(announcement)",
+        replace: "self.listener && self.newcomer?.announced(announcement)",
       },
     ],
   },

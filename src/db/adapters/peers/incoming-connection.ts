@@ -40,8 +40,8 @@ const NO_SECRET = refused("members of this cluster share a secret: set --peer-se
 const OTHER_SECRET = refused("its --peer-secret-file has another secret than those of this cluster");
 
 export interface IncomingOptions {
-  readonly clusterId: bigint;
-  readonly memberId: NodeId;
+  /** This member's ids. They may change between the accepting of a connection and its hello. */
+  readonly ids: () => { readonly clusterId: bigint; readonly memberId: NodeId };
   /** Returns the current secret; undefined if the cluster has none. */
   readonly secret: () => ClusterSecret | undefined;
   readonly runtime: Runtime;
@@ -157,7 +157,7 @@ class IncomingConnection {
       this.candidate = { hello, proof };
       this.socket.write(frameOf((writer) => writeChallenge(writer, proof.challenge)));
     } else {
-      this.answer(hello, secret?.isRequired === true ? NO_SECRET : answerHello(hello, this.options));
+      this.answer(hello, secret?.isRequired === true ? NO_SECRET : this.judge(hello));
     }
   }
 
@@ -167,7 +167,11 @@ class IncomingConnection {
   ): void {
     const received = readProof(body);
     if (received === undefined) return this.disconnect("it sends no proof of the secret");
-    this.answer(hello, proof.accepts(received) ? answerHello(hello, this.options) : OTHER_SECRET);
+    this.answer(hello, proof.accepts(received) ? this.judge(hello) : OTHER_SECRET);
+  }
+
+  private judge(hello: Hello): HelloAnswer {
+    return answerHello(hello, { ...this.options, ...this.options.ids() });
   }
 
   private answer(hello: Hello, answer: HelloAnswer): void {

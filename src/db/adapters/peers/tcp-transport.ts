@@ -276,14 +276,8 @@ export class TcpTransport {
       secret = () => undefined,
       pingIntervalMs = PING_INTERVAL_MS,
     } = this.options;
-    const options = this.options;
     return new IncomingConnections({
-      get clusterId() {
-        return options.clusterId;
-      },
-      get memberId() {
-        return options.memberId;
-      },
+      ids: () => ({ clusterId: this.options.clusterId, memberId: this.options.memberId }),
       secret,
       isStarting,
       log,

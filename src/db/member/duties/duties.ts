@@ -9,13 +9,15 @@ import { startAutoCompaction } from "./auto-compaction.ts";
 import type { FirstCatchUp } from "./first-catch-up.ts";
 import { checkHashes } from "./hash-check.ts";
 import { publish } from "./publish.ts";
+import { recordRelocation } from "./record-relocation.ts";
+import { repairCluster } from "./repairs.ts";
 import { defragmentAfterStart } from "./start-defragment.ts";
 
 interface DutyParts {
   readonly config: MemberConfig;
   readonly clock: Clock;
-  readonly storage: Pick<MemberStorage, "markCaughtUp" | "notes">;
-  readonly peers: Pick<MemberPeers, "askForHashes">;
+  readonly storage: Pick<MemberStorage, "markCaughtUp" | "notes" | "relocation">;
+  readonly peers: MemberPeers;
   readonly log: EventLog;
   readonly observer: MemberObserver;
   readonly termination: MemberTermination;
@@ -30,6 +32,7 @@ export function startDuties(member: ReplicatedMember, parts: DutyParts): () => v
   const { signal } = abort;
   becomeReady(member, parts, signal).catch((error) => parts.termination.fail(error));
   void checkHashes(member, { everyMs: config.corruptCheckMs, peers, clock, log, signal });
+  void repairCluster(member, parts, signal);
   void defragmentAfterStart(member, { bytesMin: config.startDefragmentBytesMin, log });
   const compaction = startAutoCompaction(member, {
     setting: config.autoCompaction,
@@ -56,6 +59,12 @@ async function becomeReady(member: ReplicatedMember, parts: DutyParts, signal: A
   if (firstCatchUp !== undefined) {
     log.info("catching up with the cluster for the first time; client requests are refused until then");
     await firstCatchUp.run(member, () => storage.markCaughtUp(), signal);
+  }
+  if (storage.relocation !== undefined) {
+    await recordRelocation(member, storage.relocation.movers, { clock, signal });
+    if (signal.aborted) return;
+    storage.relocation.markRecorded();
+    parts.peers.relocationRecorded?.();
   }
   const attributes = { name: config.name, clientUrls: config.advertiseClientUrls };
   await publish(member, attributes, { clock, signal });

@@ -1,6 +1,7 @@
 // The corruption check, as in etcd: it compares the members' state hashes, and raises the alarm CORRUPT for those that
 // differ.
 import { type Clock, messageOf } from "../../../base/index.ts";
+import { UNKNOWN_MEMBER } from "../../join/index.ts";
 import type { StateHash } from "../../replica/index.ts";
 import { idText } from "../ids.ts";
 import type { EventLog, MemberPeers } from "../ports.ts";
@@ -12,9 +13,6 @@ const RETRY_MS = 1000;
 
 /** By member. */
 type Hashes = ReadonlyMap<bigint, readonly StateHash[]>;
-
-/** In an alarm: some member's data differs, but it is unclear which. */
-const UNKNOWN_MEMBER = 0n;
 
 /** The members that differ from a majority of all `members`; UNKNOWN_MEMBER if they differ without a majority. */
 export function findCorrupt(hashes: Hashes, members: number): readonly bigint[] {
@@ -29,7 +27,7 @@ export function findCorrupt(hashes: Hashes, members: number): readonly bigint[] 
 }
 
 /** Compares the hashes at the indexes that both lists have. Returns undefined if there are none. */
-function areEqual(some: readonly StateHash[], others: readonly StateHash[]): boolean | undefined {
+export function areEqual(some: readonly StateHash[], others: readonly StateHash[]): boolean | undefined {
   const expected = new Map(some.map(({ index, hash }) => [index, hash]));
   const common = others.filter(({ index }) => expected.has(index));
   return common.length === 0 ? undefined : common.every(({ index, hash }) => expected.get(index) === hash);

@@ -4,7 +4,8 @@
 // committed, which may include writes that were never acknowledged. (etcd drops both kinds.)
 import type { Entry, HardState, NodeId } from "../../../raft/index.ts";
 import type { Batch, Recovered } from "../../wal/index.ts";
-import { firstMembership, type ReplicaStorage } from "../options.ts";
+import type { ReplicaStorage } from "../options.ts";
+import { latestMembership } from "./recorded-membership.ts";
 import { lastRecoveredIndex } from "./recover-store.ts";
 
 /** The same log, with every entry committed. */
@@ -33,13 +34,7 @@ export function asSoleMember(
 }
 
 /** Whether no other member of the cluster has a vote, according to the log. */
-export function isOnlyVoter(
-  node: NodeId,
-  { recovered, firstMembers }: Pick<ReplicaStorage, "recovered" | "firstMembers">,
-): boolean {
-  const { entries, snapshot } = recovered;
-  const changed = entries.flatMap((entry) => (entry.type === "membership" ? [entry.membership] : [])).at(-1);
-  const first = firstMembership(firstMembers);
-  const { voters, votersOutgoing } = changed ?? snapshot?.membership ?? first;
+export function isOnlyVoter(node: NodeId, log: Pick<ReplicaStorage, "recovered" | "firstMembers">): boolean {
+  const { voters, votersOutgoing } = latestMembership(log);
   return voters.join() === node && votersOutgoing.length === 0;
 }

@@ -1,0 +1,72 @@
+// The leader's repairs of its cluster. db/join/repair.ts decides each.
+import { type Clock, type MemberId, unreachable } from "../../../base/index.ts";
+import { nextRepair, type Repair } from "../../join/index.ts";
+import { agreeingMembers, clusterHealth } from "../cluster-health.ts";
+import type { MemberConfig } from "../config.ts";
+import { idText } from "../ids.ts";
+import type { EventLog, MemberObserver, MemberPeers } from "../ports.ts";
+import type { ReplicatedMember } from "../replicated-member.ts";
+import { sleep } from "../sleep.ts";
+import { handOver } from "./hand-over.ts";
+
+const INTERVAL_MS = 300;
+/** A voter counts as dead after this many election timeouts without a connection to the leader. */
+const DEAD_TIMEOUTS = 5;
+
+interface RepairParts {
+  readonly config: Pick<MemberConfig, "initialClusterState" | "clusterSize" | "electionTimeoutMs">;
+  readonly peers: Pick<MemberPeers, "activeForMs" | "askForHashes" | "notifyUnfit">;
+  readonly clock: Clock;
+  readonly log: EventLog;
+  readonly observer: MemberObserver;
+}
+
+/** Repairs the cluster while this member leads, until `signal` aborts. */
+export async function repairCluster(member: ReplicatedMember, parts: RepairParts, signal: AbortSignal): Promise<void> {
+  const { config, peers, clock } = parts;
+  const { clusterSize, electionTimeoutMs } = config;
+  const isAuto = config.initialClusterState === "auto";
+  if (!isAuto && clusterSize === undefined) return;
+  let silentSince = new Map<MemberId, number>();
+  for (; !signal.aborted; await sleep(clock, INTERVAL_MS, signal)) {
+    if (member.replica.role !== "leader") {
+      silentSince.clear();
+      continue;
+    }
+    const isCorrupt = isAuto && member.replica.alarms().some(({ type }) => type === "corrupt");
+    const health = clusterHealth(member, peers, isCorrupt ? await agreeingMembers(member, peers, signal) : undefined);
+    const now = clock.now();
+    const silent = health.voters.filter((id) => !health.connected.includes(id));
+    silentSince = new Map(silent.map((id) => [id, silentSince.get(id) ?? now]));
+    const dead = [...silentSince].flatMap(([id, since]) =>
+      now - since >= DEAD_TIMEOUTS * electionTimeoutMs ? id : [],
+    );
+    const repair = nextRepair(health, { isAuto, clusterSize, dead });
+    if (repair === undefined || signal.aborted || member.replica.role !== "leader") continue;
+    // A refusal or a timeout needs no handling: the next round decides from the state of the log.
+    await perform(repair, member, parts).catch(() => undefined);
+  }
+}
+
+async function perform(repair: Repair, member: ReplicatedMember, parts: RepairParts): Promise<void> {
+  const { config, peers, log, observer } = parts;
+  switch (repair.type) {
+    case "notify":
+      return await peers.notifyUnfit?.(repair.id, repair.unfitness);
+    case "hand-over":
+      return await handOver({ ...parts, replica: member.replica, moveLeader: (to) => member.cluster.moveLeader(to) });
+    case "disarm":
+      await member.alarms.deactivate(repair.alarm, "cluster");
+      log.info({ member: idText(repair.alarm.memberId) }, "ended the CORRUPT alarm, because its member has left");
+      return observer.repaired?.("corrupt-alarm");
+    case "remove":
+      await member.execute({ type: "member-remove", id: repair.id, by: "cluster" });
+      log.warn(
+        { member: idText(repair.id), clusterSize: config.clusterSize },
+        "removed a voter that does not answer, because --cluster-size other voters do",
+      );
+      return observer.repaired?.("dead-voter");
+    default:
+      return unreachable(repair);
+  }
+}

@@ -1,0 +1,95 @@
+// The search for another cluster that claims this member. db/join/rival.ts has the rule.
+import type { Clock, Timer } from "../../base/index.ts";
+import { type Claimed, findRival, type Peer, type PeerReport, sharesUrl } from "../../db/join/index.ts";
+import { type EventLog, idText } from "../../db/member/index.ts";
+
+const INTERVAL_MS = 500;
+/** A rival still counts for this long after its last answer, so that its elections and restarts change nothing. */
+const RIVAL_MS = 10_000;
+/** The lifetime of an announcement, and of a round's result. */
+const RECENT_MS = 5000;
+const ANNOUNCERS_MAX = 16;
+
+interface RivalWatchPorts {
+  readonly clock: Clock;
+  readonly log: Pick<EventLog, "info" | "error">;
+  /** Undefined while this member has no leader. It isn't ready then anyway. */
+  readonly self: () => Claimed | undefined;
+  /** The other members of --initial-cluster that it isn't connected to. */
+  readonly silentSeeds: () => readonly Peer[];
+  /** Never rejects. */
+  readonly ask: (peer: Peer) => Promise<PeerReport | undefined>;
+}
+
+export class RivalWatch {
+  readonly #ports: RivalWatchPorts;
+  readonly #timer: Timer;
+  #announcers: readonly { readonly peer: Peer; readonly atMs: number }[] = [];
+  #round: Promise<void> | undefined;
+  #askedMs = Number.NEGATIVE_INFINITY;
+  #rival: { readonly clusterId: bigint; readonly atMs: number } | undefined;
+
+  constructor(ports: RivalWatchPorts) {
+    this.#ports = ports;
+    this.#timer = ports.clock.every(INTERVAL_MS, () => void this.#look());
+  }
+
+  get hasRival(): boolean {
+    return this.#rival !== undefined;
+  }
+
+  /** Why this member must not be ready. Without a recent round, it first waits for one, which takes up to 2 s. */
+  async conflict(): Promise<string | undefined> {
+    if (this.#ports.clock.now() - this.#askedMs > RECENT_MS) await this.#look();
+    return this.#rival && `another cluster (${idText(this.#rival.clusterId)}) with a leader lists this member`;
+  }
+
+  /** A member of another cluster has announced itself to this one. */
+  announced({ name, peerUrls }: Peer): void {
+    const peer = { name, peerUrls };
+    const others = this.#announcers.filter((other) => !sharesUrl(other.peer, peer));
+    this.#announcers = [...others, { peer, atMs: this.#ports.clock.now() }].slice(-ANNOUNCERS_MAX);
+  }
+
+  stop(): void {
+    this.#timer.cancel();
+  }
+
+  #look(): Promise<void> {
+    this.#round ??= this.#ask(this.#suspects()).finally(() => {
+      this.#round = undefined;
+    });
+    return this.#round;
+  }
+
+  /** Fewer silent seeds than running voters can't be a rival by themselves, so a healthy cluster asks no one. */
+  #suspects(): readonly Peer[] {
+    const { clock, self, silentSeeds } = this.#ports;
+    const own = self();
+    if (own === undefined) return [];
+    const announcers = this.#announcers.flatMap(({ peer, atMs }) => (clock.now() - atMs < RECENT_MS ? peer : []));
+    const seeds = silentSeeds();
+    const unannounced = seeds.filter((seed) => !announcers.some((peer) => sharesUrl(peer, seed)));
+    return seeds.length < own.runningVoters ? announcers : [...announcers, ...unannounced];
+  }
+
+  async #ask(peers: readonly Peer[]): Promise<void> {
+    const { clock, log, self, ask } = this.#ports;
+    const answers = await Promise.all(peers.map(async (peer) => ({ peer, isSeed: true, report: await ask(peer) })));
+    const [own, atMs] = [self(), clock.now()];
+    if (own !== undefined && peers.length > 0) this.#askedMs = atMs;
+    const found = own && findRival(own, answers);
+    if (found !== undefined) {
+      const { clusterId } = found.report;
+      if (this.#rival === undefined)
+        log.error(
+          { cluster: idText(clusterId), peer: `${found.peer.name}=${found.peer.peerUrls.join()}` },
+          "not ready: another cluster lists this member, and has a leader and at least as many running voters. To join it, restart this member with an empty data directory. To keep this member's data instead, stop that cluster's members, and restart them with empty data directories",
+        );
+      this.#rival = { clusterId, atMs };
+    } else if (this.#rival !== undefined && atMs - this.#rival.atMs > RIVAL_MS) {
+      log.info("no other cluster claims this member any more");
+      this.#rival = undefined;
+    }
+  }
+}
