@@ -2,6 +2,7 @@
 // with run-seed.ts.
 
 export type { DiskCondition, DiskPace, FileChange } from "./disk/mount.ts";
+export { flipBit } from "./disk/mount.ts";
 export { VirtualFiles } from "./disk/virtual-files.ts";
 export { type DrawnFault, FAULT_KINDS, faultText, type RunFault, type RunFaultKind } from "./faults.ts";
 export { Patches } from "./globals/patches.ts";
@@ -9,7 +10,14 @@ export { withoutStacks } from "./globals/stacks.ts";
 export { catchUncaught } from "./globals/uncaught.ts";
 export { currentIncarnation, type Incarnation } from "./incarnation.ts";
 export type { VirtualCluster } from "./members/cluster.ts";
-export { DATA_LAYOUT, type InitialCluster, PEER_SECRET, SERVE_DEFAULTS, virtualConfig } from "./members/config.ts";
+export {
+  DATA_LAYOUT,
+  type InitialCluster,
+  PEER_SECRET,
+  SERVE_DEFAULTS,
+  type VirtualConfig,
+  virtualConfig,
+} from "./members/config.ts";
 export type { VirtualMember } from "./members/member.ts";
 export { type ServerExit, type ServerProbe, type StartedMember, VirtualServer } from "./members/server.ts";
 export { VirtualNetwork } from "./network.ts";

@@ -70,9 +70,12 @@ export class ClusterHistory {
     return this.invariants.truth.memberships.some(({ membership }) => members(membership).includes(nodeIdOf(id)));
   }
 
-  /** The machines whose directory belongs to this cluster, and isn't marked as removed. */
+  /** The machines whose directory belongs to this cluster, and is neither marked as removed nor in doubt. */
   holdersAmong(machines: readonly JoinMachine[]): readonly JoinMachine[] {
-    return machines.filter(({ directory: { identity } }) => identity?.clusterId === this.id && !identity.isRemoved);
+    return machines.filter(
+      ({ directory: { identity } }) =>
+        identity?.clusterId === this.id && !identity.isRemoved && identity.doubt === undefined,
+    );
   }
 
   /** Whether the disks of these machines are a quorum. A seed that hasn't begun yet counts by its drawn id. */

@@ -9,11 +9,21 @@ import type { WatchedDisk } from "./watched-disk.ts";
 export interface StoredIdentity extends Pick<MemberIdentity, "clusterId" | "memberId" | "firstMembers"> {
   readonly sinceMs: number;
   isRemoved: boolean;
+  epoch: bigint | undefined;
+  /** Why its member must be replaced. It counts as a lost disk from then on. */
+  doubt: Doubt | undefined;
+  /** Set for an older volume: the term of the leader that knows what it has acknowledged. */
+  knownInTerm: number | undefined;
+  /** All voters have moved, and it has no new epoch yet. */
+  leavesEpoch: boolean;
   /** Undefined until a member has started under it. */
   disk: WatchedDisk | undefined;
   /** The kinds of message that it has sent at least once. */
   readonly firsts: Set<Step>;
 }
+
+/** "unfit": its identity says that it must be replaced. */
+type Doubt = "damaged" | "moved" | "rolled back" | "unfit";
 
 /** The paths that each partial loss takes. "data" leaves only files that mean nothing without an identity. */
 const LOST_PATHS = {
@@ -22,13 +32,19 @@ const LOST_PATHS = {
   data: [DATA_LAYOUT.identity, DATA_LAYOUT.wal, DATA_LAYOUT.store],
 };
 
+const UNREADABLE = "{";
+
 export type PartialLoss = keyof typeof LOST_PATHS;
 
-/** A loss of data, whole or partial, replaces this object. */
+/** A loss of the identity replaces this object. */
 export class WatchedDirectory {
-  readonly files: VirtualFiles;
+  files: VirtualFiles;
   /** It holds a part of a member's data. No member may start on it, so it counts as empty. */
   readonly isDamaged: boolean;
+  /** Its identity is unreadable. Like any data, it forbids a new cluster. */
+  isUnreadable = false;
+  /** It belongs to a cluster or an epoch that a mistake has begun. No judge watches that. */
+  isForeign = false;
   /** The id under which it may become a first member. */
   drawnId: MemberId | undefined;
   identity: StoredIdentity | undefined;
@@ -40,17 +56,29 @@ export class WatchedDirectory {
     this.isDamaged = isDamaged;
   }
 
-  /** Reads the files again. Returns the identity if it is new. Throws ServerConfigError if a file is damaged. */
-  refresh(nowMs: number): StoredIdentity | undefined {
-    if (this.isDamaged) return undefined;
+  /**
+   * Reads the files again. Returns the identity if it is new. Throws ServerConfigError if a file is damaged. `isForeign`
+   * judges an identity.
+   */
+  refresh(nowMs: number, isForeign: (found: MemberIdentity) => boolean): StoredIdentity | undefined {
+    const { files } = this;
+    this.isUnreadable = files.exists(DATA_LAYOUT.identity) && files.read(DATA_LAYOUT.identity) === UNREADABLE;
+    if (this.isDamaged || this.isUnreadable) return undefined;
     this.drawnId = readDrawnId(DATA_LAYOUT, this.files);
     this.identity = undefined;
     const found = readIdentity(DATA_LAYOUT.identity, this.files);
-    if (found === undefined) return undefined;
-    const { clusterId, memberId, firstMembers, removed: isRemoved } = found;
+    this.isForeign = found !== undefined && isForeign(found);
+    if (found === undefined || this.isForeign) return undefined;
+    const { clusterId, memberId, firstMembers, removed: isRemoved, epoch, unfit } = found;
     this.identity = this.#identities.find((known) => known.clusterId === clusterId && known.memberId === memberId);
     if (this.identity !== undefined) {
       this.identity.isRemoved = isRemoved;
+      this.identity.leavesEpoch &&= epoch === this.identity.epoch;
+      this.identity.epoch = epoch;
+      // A power loss may take the mark.
+      if (unfit !== undefined) this.identity.doubt = "unfit";
+      else if (this.identity.doubt === "unfit")
+        this.identity.doubt = this.identity.knownInTerm === undefined ? undefined : "rolled back";
       return undefined;
     }
     this.identity = {
@@ -58,6 +86,10 @@ export class WatchedDirectory {
       memberId,
       firstMembers,
       isRemoved,
+      epoch,
+      doubt: undefined,
+      knownInTerm: undefined,
+      leavesEpoch: false,
       sinceMs: nowMs,
       disk: undefined,
       firsts: new Set(),
@@ -66,10 +98,30 @@ export class WatchedDirectory {
     return this.identity;
   }
 
+  distrust(doubt: Doubt): void {
+    if (this.identity !== undefined) this.identity.doubt = doubt;
+  }
+
+  /** Replaces the files by an older snapshot with the same identity. */
+  rollBack(files: VirtualFiles, { knownInTerm }: { readonly knownInTerm: number }): void {
+    this.files = files;
+    this.distrust("rolled back");
+    if (this.identity !== undefined) this.identity.knownInTerm = knownInTerm;
+  }
+
+  withDamagedIdentity(): WatchedDirectory {
+    this.files.write(DATA_LAYOUT.identity, UNREADABLE);
+    this.files.sync(DATA_LAYOUT.identity);
+    this.files.sync(DATA_LAYOUT.member);
+    return Object.assign(new WatchedDirectory(this.files), { isUnreadable: true });
+  }
+
   /** Deletes a part of the data of a member that has run, and returns what is left. */
   without(loss: PartialLoss): WatchedDirectory {
     for (const lost of LOST_PATHS[loss]) this.files.remove(lost);
     this.files.sync(DATA_LAYOUT.member);
-    return new WatchedDirectory(this.files, { isDamaged: loss !== "data" });
+    if (loss !== "log") return new WatchedDirectory(this.files, { isDamaged: loss === "identity" });
+    this.distrust("damaged");
+    return this;
   }
 }

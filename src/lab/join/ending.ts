@@ -75,7 +75,8 @@ class Ending {
     if (!plan.isAuto) return "recovers"; // at most one disk of three is lost
     if (second !== undefined) return "two clusters";
     // The data of a removed member forbids a new cluster, like any other.
-    if (cluster === undefined) return machines.some(({ directory }) => directory.identity) ? "no quorum" : "recovers";
+    if (cluster === undefined)
+      return machines.some(({ directory }) => directory.identity || directory.isUnreadable) ? "no quorum" : "recovers";
     const quorum = cluster.quorumOf(machines);
     if (quorum !== "lives") return quorum === "lost" ? "no quorum" : "uncertain quorum";
     const ids = cluster.holdersAmong(machines).flatMap(({ directory }) => directory.identity?.memberId ?? []);
@@ -90,6 +91,9 @@ class Ending {
     if (lacking.length > 0) return lacking.join("; ");
     const { voters, learners } = cluster.membership;
     if (voters.length + learners.length > machines.length) return "the cluster has more members than hosts";
+    if (machines.some(({ member }) => member?.served.replica.alarms().some(({ type }) => type === "corrupt")))
+      return "the CORRUPT alarm lasts";
+    if (machines.some(({ directory }) => directory.identity?.doubt !== undefined)) return "a member has unsound data";
     return writes.lastAcknowledgedBeganMs < this.#healedMs ? "no new write is acknowledged" : undefined;
   }
 }

@@ -1,9 +1,10 @@
 // The faults of a run: first starts, faults at drawn times, faults aimed at steps, and the operator's changes.
 
 import type { MemberId, Prng } from "../../base/index.ts";
-import type { Incarnation } from "../engine/index.ts";
+import type { Incarnation, VirtualConfig } from "../engine/index.ts";
 import { drawCut, linksWhere } from "../simulator/index.ts";
 import { WatchedDirectory } from "./directory.ts";
+import { Incidents } from "./incidents.ts";
 import type { JoinMachine } from "./machine.ts";
 import { type JoinFaultKind, SEEDS_ALONE_MS } from "./plan.ts";
 import { RequestFaults } from "./request-faults.ts";
@@ -17,6 +18,8 @@ const OUTAGE_MS_MAX = [20, 300, 2000, 8000];
 const FORMING_MS = 5000;
 const MOVING_CRASH_CHANCE = 0.08;
 const SHORT_OUTAGE_MS_MAX = 300;
+/** Short, so that the repair begins while other faults still happen. */
+const INCIDENT_OUTAGE_MS_MAX = 1000;
 /** The next step follows within the same turn, so a fault after one of these must not wait for its own event. */
 const SYNCHRONOUS_STEPS: readonly Step[] = ["deciding", "moving aside", "writing the identity", "answering a newcomer"];
 
@@ -25,6 +28,7 @@ export class JoinFaults {
   readonly #random: Prng;
   /** The functions that end the current outages and partitions. */
   readonly #endings = new Set<() => void>();
+  readonly #incidents: Incidents;
   #aimedLeft = AIMED_FAULTS_MAX;
   #isHealed = false;
 
@@ -39,6 +43,11 @@ export class JoinFaults {
     }
     for (const { atMs, kind } of plan.faults) this.#after(atMs, () => this.#inflict(kind));
     if (plan.hasConnectionFaults) this.#after(FORMING_MS, () => this.#disturbConnections());
+    this.#incidents = new Incidents(stage, {
+      crash: (machine, why) => this.#crash(machine, { why, downMs: this.#random.float() * INCIDENT_OUTAGE_MS_MAX }),
+      canSpare: (machine) => this.#canSpare(machine),
+      after: (ms, act) => this.#after(ms, act),
+    });
     const requests = new RequestFaults(stage);
     stage.peers.onHttp = (caller) => requests.observe(caller);
     stage.requested = (machine, request) => requests.duplicate(machine, request);
@@ -51,8 +60,14 @@ export class JoinFaults {
     this.#isHealed = true;
     this.#stage.annotate("healing");
     for (const end of [...this.#endings]) end();
+    this.#incidents.heal();
+    const seedsOf = ({ initialCluster }: VirtualConfig): string => JSON.stringify(initialCluster);
     for (const machine of stage.machines)
-      if (machine.isNewcomer && machine.initialPeers.length < stage.initialPeers().length)
+      if (
+        machine.server !== undefined &&
+        machine.isNewcomer &&
+        seedsOf(machine.server.config) !== seedsOf(machine.config())
+      )
         machine.crash("new flags", this.#random)();
   }
 
@@ -119,11 +134,13 @@ export class JoinFaults {
     else this.#after(0, strike);
   }
 
-  /** Moving aside is rare, so a crash is likelier there. */
+  /** Repairs and forcing are rare, so a crash is likelier there. */
   #crashBetweenWrites(machine: JoinMachine): void {
     const { plan, counts } = this.#stage;
-    const isMovingAside = machine.directory.identity?.isRemoved === true && machine.member === undefined;
-    if (this.#isHealed || !this.#random.chance(isMovingAside ? MOVING_CRASH_CHANCE : plan.fileCrashChance)) return;
+    const { identity, isUnreadable } = machine.directory;
+    const isRepairing = isUnreadable || identity?.isRemoved || identity?.doubt !== undefined || identity?.leavesEpoch;
+    const isRare = (isRepairing === true || machine.mistake?.type === "force") && machine.member === undefined;
+    if (this.#isHealed || !this.#random.chance(isRare ? MOVING_CRASH_CHANCE : plan.fileCrashChance)) return;
     counts["faults after a change of a file"]++;
     this.#crash(machine, { downMs: this.#random.float() * SHORT_OUTAGE_MS_MAX, why: "crash between two writes" });
   }
@@ -185,7 +202,7 @@ export class JoinFaults {
     if (identity?.firsts.has("a first vote") && own?.clientUrls.length === 0)
       counts["disks wiped after a vote, before publishing"]++;
     this.#crash(machine, { downMs, why: "wipe" });
-    const hasRun = identity?.disk !== undefined && !identity.isRemoved;
+    const hasRun = identity?.disk !== undefined && !identity.isRemoved && identity.doubt === undefined;
     const part =
       hasRun && this.#random.chance(0.3) ? this.#random.pick(["log", "identity", "data"] as const) : undefined;
     if (part !== undefined) counts["directories partly lost"]++;
@@ -195,8 +212,8 @@ export class JoinFaults {
 
   #canSpare(machine: JoinMachine): boolean {
     const { plan, judge, machines } = this.#stage;
-    const others = machines.filter((other) => other !== machine);
-    if (!plan.isAuto) return false;
+    const others = machines.filter((other) => other !== machine && other.mistake === undefined);
+    if (!plan.isAuto || this.#stage.isRelocating || machine.mistake !== undefined) return false;
     return plan.mayLoseQuorum || (judge.clusters.at(-1)?.quorumOf(others) ?? "lives") === "lives";
   }
 
@@ -231,7 +248,9 @@ export class JoinFaults {
 
   /** `keelson member add`, for a host without an identity. */
   #add(): void {
-    const empty = this.#stage.machines.filter(({ directory }) => directory.identity === undefined);
+    const empty = this.#stage.machines.filter(
+      ({ directory, mistake }) => directory.identity === undefined && mistake === undefined,
+    );
     if (empty.length === 0) return;
     const [id, machine] = [drawId(this.#random), this.#random.pick(empty)];
     this.#stage.addedByHand.add(id);
@@ -241,17 +260,17 @@ export class JoinFaults {
     );
   }
 
-  /** A second process with a member's flags and an empty directory asks to replace that member, and never starts. */
+  /** A request to replace a running member. It passes the proof of its address, as a late duplicate of its own would. */
   #sendTwin(machine: JoinMachine): void {
-    const { judge, counts, nowMs } = this.#stage;
+    const { judge, counts } = this.#stage;
     const leader = this.#stage.leaderOf();
-    const replaces = machine.member?.served.memberId;
-    if (leader?.server === undefined || replaces === undefined) return;
+    const { member, memberName: name, peerUrls } = machine;
+    if (leader?.server === undefined || member === undefined) return;
+    const [replaces, { processId }] = [member.served.memberId, member.peers];
     counts["requests under a running member's URL"]++;
     this.#stage.annotate(`a twin of ${machine.name} asks to replace it`);
-    judge.twins.set(replaces, [...(judge.twins.get(replaces) ?? []), { atMs: nowMs, leader: leader.server }]);
-    const { name, peerUrls } = machine;
-    this.#stage.stranger.requestJoin(leader, { name, peerUrls, replaces, isLearner: false });
+    judge.noteTwin(replaces, leader.server);
+    this.#stage.stranger.requestJoin(leader, { name, peerUrls, processId, replaces, isLearner: false });
   }
 
   #sendImpostor(): void {

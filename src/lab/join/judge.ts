@@ -2,9 +2,10 @@
 import type { MemberId } from "../../base/index.ts";
 import type { EmptyReport, JoinOutcome, JoinRequest } from "../../db/join/index.ts";
 import { type FoundPlace, idText } from "../../db/member/index.ts";
-import { type MemberCommand, memberIdOf } from "../../db/replica/index.ts";
+import { type MemberCommand, memberIdOf, nodeIdOf } from "../../db/replica/index.ts";
+import { members } from "../../raft/index.ts";
 import type { MemberIdentity } from "../../server/start/index.ts";
-import type { PeerNetwork, RunTimeline, VirtualServer } from "../engine/index.ts";
+import { type PeerNetwork, peerUrlOf, type RunTimeline, type VirtualServer } from "../engine/index.ts";
 import type { JoinRule } from "../rules/index.ts";
 import { RuleBroken } from "../simulator/index.ts";
 import { ClusterHistory } from "./cluster-history.ts";
@@ -34,8 +35,8 @@ export class JoinJudge {
   readonly clusters: ClusterHistory[] = [];
   /** The ids that the operator has asked to remove. */
   readonly removedByHand = new Set<MemberId>();
-  /** By id: the requests of twins, which are second processes under the URL of a member that has its disk. */
-  readonly twins = new Map<MemberId, { readonly atMs: number; readonly leader: VirtualServer }[]>();
+  /** By id: the requests of twins, which are second processes with the URL or the data of a member that has its disk. */
+  readonly #twins = new Map<MemberId, { readonly atMs: number; readonly leader: VirtualServer }[]>();
   readonly #parts: JudgeParts;
   readonly #takenIds = new Map<MemberId, Pick<JoinMachine, "name" | "directory">>();
   readonly #startedIds = new Set<MemberId>();
@@ -58,6 +59,11 @@ export class JoinJudge {
     this.#parts.counts[exclusion] = 1;
   }
 
+  /** Another process than its member asks `leader` to replace this id. */
+  noteTwin(id: MemberId, leader: VirtualServer): void {
+    this.#twins.set(id, [...(this.#twins.get(id) ?? []), { atMs: this.#parts.timeline.queue.now, leader }]);
+  }
+
   booted(machine: JoinMachine): void {
     this.#committedAtBoot.set(machine, new Map(this.clusters.map((cluster) => [cluster, cluster.commitIndex])));
   }
@@ -76,6 +82,23 @@ export class JoinJudge {
     const unaware = ids.find((id) => id !== memberId && !agreeing.some((report) => report.id === id));
     if (unaware !== undefined)
       broken("all first members agree on their ids", `${name} begins with ids that ${idText(unaware)} has never seen`);
+  }
+
+  /** A machine with the flags of another cluster has found its place. */
+  decidedElsewhere({ name }: JoinMachine, { how, clusterId }: FoundPlace): void {
+    if (how !== "begin")
+      broken("clusters never mix", `${name} has another name or token, but joins ${idText(clusterId)}`);
+  }
+
+  /** A directory's identity has been read. */
+  requireTrueRemoval({ name, directory: { identity } }: JoinMachine): void {
+    const cluster = this.clusterOf(identity?.clusterId);
+    if (
+      identity?.isRemoved &&
+      cluster !== undefined &&
+      members(cluster.membership).includes(nodeIdOf(identity.memberId))
+    )
+      broken("only its own cluster removes a member", `${name} gives up its data, although its cluster lists it`);
   }
 
   /** A machine has written an identity. */
@@ -109,6 +132,9 @@ export class JoinJudge {
     if (isDamaged) return wrong("a part of its data is lost");
     if (identity?.memberId !== memberId || cluster?.id !== clusterId) return wrong("that identity isn't on its disk");
     if (identity.isRemoved) return wrong("its disk records its removal");
+    if (identity.doubt === "damaged" || identity.doubt === "unfit") return wrong(`its data is ${identity.doubt}`);
+    if (identity.doubt === "moved" || identity.leavesEpoch)
+      broken("a moved directory leaves its epoch", `${name} starts at a new address, in its old epoch`);
     this.requireVotersStarted(cluster);
     this.#startedIds.add(memberId);
     return { identity, cluster };
@@ -135,11 +161,13 @@ export class JoinJudge {
 
   /** Lets a member handle a request. It must not admit a newcomer if its quorum was lost when the request arrived. */
   async admit(
-    { name, directory }: JoinMachine,
+    { name, directory, server }: JoinMachine,
     request: JoinRequest,
     handle: () => Promise<JoinOutcome>,
   ): Promise<JoinOutcome> {
     if (request.name === STRANGER) broken("joining needs the secret", `${name} handles the request of an impostor`);
+    const { formerId } = request;
+    if (formerId !== undefined && server !== undefined) this.noteTwin(formerId, server);
     const quorum = this.clusterOf(directory.identity?.clusterId)?.quorumOf(this.#parts.machines);
     const outcome = await handle();
     if (outcome.type === "admitted" && quorum === "lost")
@@ -183,6 +211,8 @@ export class JoinJudge {
     const { initialPeers } = founder;
     const second = (why: string): never =>
       broken("there is one cluster", `${founder.name} begins a second cluster, although ${rival.name} ${why}`);
+    // Announcements go to the seeds of the flags and the log, which may both be older than a move.
+    if (founder.peerUrls[0] !== peerUrlOf(founder.name)) return;
     if (identity !== undefined && this.clusterOf(identity.clusterId)?.beganWith(identity.memberId))
       second("still has the disk with which the first one began");
     if (initialPeers.includes(rival.name) && (identity?.sinceMs ?? now) < now - ROUND_MS_MAX)
@@ -204,10 +234,12 @@ export class JoinJudge {
    */
   #removed(id: MemberId): void {
     const { machines, timeline } = this.#parts;
-    const holder = machines.find(({ directory: { identity } }) => identity?.memberId === id && !identity.isRemoved);
+    const holder = machines.find(
+      ({ directory: { identity } }) => identity?.memberId === id && !identity.isRemoved && identity.doubt === undefined,
+    );
     if (holder === undefined || this.removedByHand.has(id)) return;
     const member = `member ${idText(id)} on ${holder.name}`;
-    const requests = this.twins.get(id);
+    const requests = this.#twins.get(id);
     if (requests === undefined)
       broken("a join removes only a former self", `${member} is removed, although no newer process has asked for that`);
     const wasConnected = requests.every(

@@ -1,7 +1,7 @@
 // One host over all its processes and data directories, with the supervisor that restarts its server.
 import type { Prng } from "../../base/index.ts";
-import type { Peer } from "../../db/join/index.ts";
-import type { ServerConfigError } from "../../server/start/index.ts";
+import { type Peer, peerClusterId } from "../../db/join/index.ts";
+import type { MemberIdentity, ServerConfigError } from "../../server/start/index.ts";
 import {
   type DiskCondition,
   type DiskPace,
@@ -9,12 +9,12 @@ import {
   type InitialCluster,
   PEER_SECRET,
   type PeerNetwork,
-  peerUrlOf,
   type RunTimeline,
   type ServerExit,
   type ServerProbe,
   type StartedMember,
   type TransportJudge,
+  type VirtualConfig,
   VirtualProcess,
   VirtualServer,
   virtualConfig,
@@ -27,13 +27,22 @@ const SHORT_LOGS = { snapshotCount: 4, keepEntries: 1, commitIntervalMs: 200 };
 const SYNC_MS_MAX = 5;
 const STALL = { chance: 0.3, msMax: 400 };
 
+/** "restore": it begins a cluster of one, as a restore of this member alone does. */
+type Mistake =
+  | { readonly type: "force"; readonly despiteLeader: boolean }
+  | { readonly type: "restore" }
+  | { readonly type: "other cluster"; readonly differs: "name" | "token" };
+
 /** The run around the machines. */
 export interface MachineContext {
   readonly timeline: RunTimeline;
   readonly plan: JoinPlan;
   readonly peers: PeerNetwork;
   readonly transportJudge: TransportJudge;
-  /** The names in --initial-cluster of a process that starts now. */
+  readonly machines: readonly JoinMachine[];
+  /** The peerClusterId of each cluster or epoch that a mistake has begun. */
+  readonly foreignIds: Set<bigint>;
+  /** The hosts in --initial-cluster of a process that starts now. */
   initialPeers(): readonly string[];
   /** The observer of a process that starts now. */
   probe(machine: JoinMachine, incarnation: Incarnation): ServerProbe;
@@ -45,14 +54,17 @@ export interface MachineContext {
 
 export class JoinMachine implements Peer {
   readonly name: string;
-  readonly peerUrls: readonly [string];
+  /** Its --name. */
+  memberName: string;
+  /** The operator's mistake in the flags of its next process. */
+  mistake: Mistake | undefined;
   directory = new WatchedDirectory();
   /** It outlasts crashes. See bad-disks.ts. */
   readonly diskCondition: DiskCondition = { logDelayMs: 0, storeHangs: false };
   /** The secret and the --initial-cluster-state of its next process. */
   secret = PEER_SECRET;
   state: InitialCluster["state"];
-  /** The names in --initial-cluster of its latest process. */
+  /** The hosts in --initial-cluster of its latest process. */
   initialPeers: readonly string[] = [];
   /** Undefined while no process runs. */
   server: VirtualServer | undefined;
@@ -62,7 +74,7 @@ export class JoinMachine implements Peer {
   /** It starts in a later event, unless it is held down. */
   constructor(name: string, context: MachineContext) {
     this.name = name;
-    this.peerUrls = [peerUrlOf(name)];
+    this.memberName = name;
     this.state = context.plan.isAuto ? "auto" : "new";
     this.#context = context;
     this.#process = new VirtualProcess(context.timeline, {
@@ -72,14 +84,39 @@ export class JoinMachine implements Peer {
     });
   }
 
-  /** Undefined until its process has started a member. */
+  get peerUrls(): readonly [string] {
+    return [this.#context.peers.urlOf(this.name)];
+  }
+
+  /** Undefined until its process has started a member, and in a foreign cluster. */
   get member(): StartedMember | undefined {
-    return this.server?.member;
+    return this.directory.isForeign ? undefined : this.server?.member;
   }
 
   /** Its process runs, and has no usable identity yet. */
   get isNewcomer(): boolean {
-    return this.server !== undefined && this.directory.identity?.isRemoved !== false;
+    const { identity, isForeign } = this.directory;
+    const isUsable = identity?.isRemoved === false && identity.doubt === undefined && !identity.leavesEpoch;
+    return this.server !== undefined && this.server.member === undefined && !isUsable && !isForeign;
+  }
+
+  /** The right flags for a process that starts now. */
+  config(): VirtualConfig {
+    const { plan, machines } = this.#context;
+    const seeds = machines.filter(({ name }) => this.#context.initialPeers().includes(name));
+    const replicaLimits = plan.hasShortLogs ? SHORT_LOGS : {};
+    return {
+      ...virtualConfig(this.name, { names: [], state: this.state }, { replicaLimits }),
+      name: this.memberName,
+      initialAdvertisePeerUrls: this.peerUrls,
+      initialCluster: seeds.map(({ memberName, peerUrls }) => ({ name: memberName, peerUrls })),
+      clusterSize: plan.clusterSize,
+    };
+  }
+
+  /** Gives it another address. Its process must be down. */
+  move(): void {
+    this.#context.peers.move(this.name);
   }
 
   /**
@@ -97,7 +134,7 @@ export class JoinMachine implements Peer {
   inspectDirectory(): void {
     const { timeline } = this.#context;
     try {
-      const identity = this.directory.refresh(timeline.queue.now);
+      const identity = this.directory.refresh(timeline.queue.now, (found) => this.#isForeign(found));
       if (identity !== undefined) this.#context.identified(this, identity);
     } catch (error) {
       timeline.fail(error); // the caller may be a process that has just crashed, whose errors are dropped
@@ -107,15 +144,16 @@ export class JoinMachine implements Peer {
   #boot(incarnation: Incarnation): void {
     const { plan, peers, transportJudge } = this.#context;
     this.initialPeers = this.#context.initialPeers();
-    const replicaLimits = plan.hasShortLogs ? SHORT_LOGS : {};
     const server = new VirtualServer(incarnation, {
-      config: virtualConfig(this.name, { names: this.initialPeers, state: this.state }, { replicaLimits }),
+      config: { ...this.config(), ...this.#mistakenFlags() },
       api: undefined,
       secret: this.secret,
       disk: this.directory.files,
       pace: { ...diskPace(plan), condition: this.diskCondition },
       peers,
-      transportJudge,
+      transportJudge: {
+        watch: (...args) => (this.#inspected().isForeign ? args[0] : transportJudge.watch(...args)),
+      },
       probe: this.#context.probe(this, incarnation),
     });
     this.server = server;
@@ -123,6 +161,33 @@ export class JoinMachine implements Peer {
       this.server = undefined;
     });
     server.run((why) => this.#exited(why, incarnation.random));
+  }
+
+  #inspected(): WatchedDirectory {
+    this.inspectDirectory();
+    return this.directory;
+  }
+
+  #isForeign(identity: MemberIdentity): boolean {
+    const { foreignIds } = this.#context;
+    if (identity.forcing === true || (this.mistake !== undefined && this.mistake.type !== "force"))
+      foreignIds.add(peerClusterId(identity));
+    return foreignIds.has(peerClusterId(identity));
+  }
+
+  #mistakenFlags(): Partial<VirtualConfig> {
+    const { mistake, memberName, peerUrls } = this;
+    if (mistake === undefined) return {};
+    if (mistake.type === "force") return { forceNewCluster: true, forceDespiteLeader: mistake.despiteLeader };
+    const name = mistake.type === "other cluster" && mistake.differs === "name" ? "other" : memberName;
+    const alone = { name, initialCluster: [{ name, peerUrls }] };
+    if (mistake.type === "restore")
+      return {
+        ...alone,
+        initialClusterState: "new",
+        initialClusterToken: `restore ${this.#context.timeline.queue.now}`,
+      };
+    return mistake.differs === "token" ? { ...alone, initialClusterToken: "other", isTokenExplicit: true } : alone;
   }
 
   #exited(why: ServerExit, random: Prng): void {
@@ -133,7 +198,7 @@ export class JoinMachine implements Peer {
   }
 }
 
-function diskPace({ hasStallingDisks }: JoinPlan): DiskPace {
+export function diskPace({ hasStallingDisks }: JoinPlan): DiskPace {
   return {
     drawSyncMs(random) {
       const isStalled = hasStallingDisks && random.chance(STALL.chance);

@@ -1,10 +1,16 @@
 // The settings that a seed draws before its run: hosts, initial peers, and families of faults (swarm testing).
 import type { Prng } from "../../base/index.ts";
-import { STEPS, type Step } from "./situations.ts";
+import { INCIDENT_KINDS, type IncidentKind, STEPS, type Step } from "./situations.ts";
 
 const FAULT_KINDS = ["crash", "wipe", "partition", "remove", "add", "twin", "impostor"] as const;
 /** Without `auto`, a lost disk needs an operator: episodes.ts plays that after the faults. */
 const KINDS_WITHOUT_AUTO: readonly JoinFaultKind[] = ["crash", "partition", "impostor"];
+
+/** Incidents need a cluster, and time for their repairs to meet other faults. */
+const INCIDENTS = { fromMs: 4000, furtherMs: 4000 };
+
+/** Faults at the earlier steps delay the cluster, and would leave no time for incidents. */
+const LATE_STEPS = STEPS.slice(STEPS.indexOf("moving aside"));
 
 /** Long enough for wiped seeds to begin a cluster of their own. */
 export const SEEDS_ALONE_MS = 5500;
@@ -31,6 +37,10 @@ export interface JoinPlan {
   /** The length of the phase with faults. */
   readonly faultsMs: number;
   readonly faults: readonly { readonly atMs: number; readonly kind: JoinFaultKind }[];
+  /** The earliest time of each. */
+  readonly incidents: readonly { readonly atMs: number; readonly kind: IncidentKind }[];
+  /** --cluster-size. */
+  readonly clusterSize: number | undefined;
   readonly aimedSteps: readonly Step[];
   /** The chance that a request on the peer port is lost, late or duplicated, or its answer lost or late. */
   readonly requestFaultChances: { readonly join: number; readonly other: number };
@@ -66,17 +76,25 @@ export function drawJoinPlan(random: Prng, hosts: number | undefined): JoinPlan 
   );
   const wipesSeeds =
     isAuto && random.chance(sizes.some(({ hosts, initialPeers }) => hosts > initialPeers) ? 0.3 : 0.03);
+  const hasIncidents = isAuto && !mayLoseQuorum && !wipesSeeds && random.chance(0.7);
+  const incidents = Array.from({ length: hasIncidents ? random.integer({ from: 1, to: 4 }) : 0 }, () => ({
+    kind: random.pick(INCIDENT_KINDS),
+    atMs: random.integer({ from: INCIDENTS.fromMs, to: faultsMs }),
+  }));
+  const furtherMs = hasIncidents ? INCIDENTS.furtherMs : 0;
   // More of them once there is a cluster, and the gravest last.
-  const faults = drawn.map((kind) => ({ kind, atMs: faultsMs * Math.cbrt(random.float()) }));
+  const faults = drawn.map((kind) => ({ kind, atMs: (faultsMs + furtherMs) * Math.cbrt(random.float()) }));
   if (wipesSeeds) faults.push({ kind: random.pick(["wipe seeds", "remove and wipe seeds"] as const), atMs: faultsMs });
   else if (mayLoseQuorum) faults.push({ kind: "wipe", atMs: faultsMs - 100 });
   return {
     isAuto,
     sizes,
-    startSpreadMs: random.pick([20, 300, 2000, 4000]),
-    faultsMs: faultsMs + (wipesSeeds ? SEEDS_ALONE_MS : 0),
+    startSpreadMs: random.pick(hasIncidents ? [20, 300] : [20, 300, 2000, 4000]),
+    faultsMs: faultsMs + (wipesSeeds ? SEEDS_ALONE_MS : furtherMs),
     faults,
-    aimedSteps: random.shuffle(STEPS).slice(0, random.integer({ from: 0, to: 6 })),
+    incidents,
+    clusterSize: incidents.some(({ kind }) => kind === "a replaced machine") ? sizes.at(-1)?.hosts : undefined,
+    aimedSteps: random.shuffle(hasIncidents ? LATE_STEPS : STEPS).slice(0, random.integer({ from: 0, to: 6 })),
     requestFaultChances: { join: random.pick([0, 0.2, 0.6]), other: random.pick([0, 0, 0.03, 0.15]) },
     fileCrashChance: random.pick([0, 0, 0.01, 0.04]),
     hasConnectionFaults: isAuto && random.chance(0.3),

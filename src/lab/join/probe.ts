@@ -2,7 +2,7 @@
 // aimed.
 import { assert, type MemberId } from "../../base/index.ts";
 import type { EmptyReport, JoinOutcome, JoinRequest } from "../../db/join/index.ts";
-import type { FoundPlace, MemberHost, PeerListener } from "../../db/member/index.ts";
+import type { FoundPlace, MemberHost, PeerListener, RepairKind } from "../../db/member/index.ts";
 import { decodeProposal, type MemberCommand, type PeerMessage } from "../../db/replica/index.ts";
 import type { OpenedMember, UndecidedCause } from "../../server/start/index.ts";
 import type { FileChange, Incarnation, ServerProbe } from "../engine/index.ts";
@@ -17,6 +17,7 @@ export interface ProbeContext {
   readonly judge: JoinJudge;
   readonly addedByHand: ReadonlySet<MemberId>;
   passed(machine: JoinMachine, step: Step): void;
+  discard(machine: JoinMachine): void;
   /** A request to join has reached a member. */
   requested(machine: JoinMachine, request: JoinRequest): void;
 }
@@ -39,6 +40,7 @@ export class StartProbe {
       undecided: (cause, own) => this.#undecided(cause, own),
       decided: (place) => this.#decided(place),
       changedFile: (change) => this.#changedFile(change),
+      repaired: (kind) => this.#repaired(kind),
       rejoins: () => this.#count("members disowned"),
       instrument: (host, opened) => this.#instrument(host, opened),
     };
@@ -57,15 +59,26 @@ export class StartProbe {
   }
 
   #decided(place: FoundPlace): void {
+    if (this.#machine.mistake?.type === "other cluster")
+      return this.#context.judge.decidedElsewhere(this.#machine, place);
     this.#count(startSituation(place, this.#context.addedByHand));
     if (place.how === "begin") this.#context.judge.begins(this.#machine, place);
     this.#passed("deciding");
+  }
+
+  #repaired(kind: RepairKind): void {
+    if (kind === "member-replaced") this.#count("starts: replacement of damaged or moved data");
+    if (kind !== "addresses") return;
+    this.#count("starts: at new addresses");
+    this.#passed("writing a new epoch");
   }
 
   #changedFile(change: FileChange): void {
     const { directory } = this.#machine;
     const { drawnId, identity } = directory;
     if (change === "sync") this.#machine.inspectDirectory();
+    if (directory.isForeign) return this.#passed("a change of a file");
+    this.#context.judge.requireTrueRemoval(this.#machine);
     if (drawnId !== undefined) this.#context.judge.requireId(this.#machine);
     if (drawnId === undefined && directory.drawnId !== undefined) {
       this.#passed("drawing an id");
@@ -84,7 +97,9 @@ export class StartProbe {
     if (opened.start === "restart") this.#count("starts: restart");
     else if (this.#machine.state !== "auto") this.#count(`starts: with the state ${this.#machine.state}`);
     this.#machine.inspectDirectory();
+    if (this.#machine.directory.isForeign) return this.#foreign(host, opened);
     const { identity, cluster } = judge.starts(this.#machine, opened.identity);
+    if (identity.knownInTerm !== undefined) return this.#rolledBack(host, identity.knownInTerm);
     const disk = identity.disk ?? new WatchedDisk(opened.identity, cluster.invariants);
     identity.disk = disk;
     const { storage, createNode, started } = disk.watch(host.storage, (command) => this.#appended(command));
@@ -111,6 +126,34 @@ export class StartProbe {
         },
       },
     };
+  }
+
+  /** After a restore, the member restarts with its usual flags. */
+  #foreign(host: MemberHost, { data }: OpenedMember): MemberHost {
+    const machine = this.#machine;
+    if (data.isForced) this.#count("starts: forced");
+    if (machine.mistake?.type === "other cluster") return host;
+    if (machine.mistake?.type === "restore")
+      this.#incarnation.after(0, () => machine.crash("restored", this.#incarnation.random)());
+    machine.mistake = undefined;
+    return host;
+  }
+
+  /** Raft's invariants don't hold for an older volume. It may only answer the leader that knows better. */
+  #rolledBack(host: MemberHost, knownInTerm: number): MemberHost {
+    const isHarmful = (message: PeerMessage): boolean =>
+      ("term" in message &&
+        message.term > knownInTerm &&
+        message.type !== "PreVote" &&
+        message.type !== "PreVoteResponse") ||
+      message.type === "RequestVote" ||
+      (message.type === "RequestVoteResponse" && message.voteGranted);
+    const send = (messages: readonly PeerMessage[]): void => {
+      if (this.#incarnation.isDead) return;
+      if (messages.some(isHarmful)) this.#context.discard(this.#machine);
+      else host.peers.send(messages);
+    };
+    return { ...host, peers: { ...host.peers, send } };
   }
 
   async #admit(listener: PeerListener, request: JoinRequest): Promise<JoinOutcome> {
@@ -144,8 +187,11 @@ export class StartProbe {
   }
 }
 
-/** The step of an admission that a command is. A member's own publication has client URLs. */
-export function admissionStep(command: MemberCommand): "a removal" | "an addition" | "a name" | undefined {
+/** The step of an admission or a move that a command is. A member's own publication has client URLs. */
+export function admissionStep(
+  command: MemberCommand,
+): "a removal" | "an addition" | "a name" | "an address" | undefined {
+  if (command.type === "member-update") return "an address";
   if (command.type === "member-remove") return "a removal";
   if (command.type === "member-add") return "an addition";
   return command.type === "member-publish" && command.clientUrls.length === 0 ? "a name" : undefined;

@@ -8,9 +8,9 @@ import { catchUncaught, drive, inTurn, Patches, RunTimeline, withoutStacks } fro
 import { replayCommand, type SystemOptions, type SystemReport, violationFromError } from "../simulator/index.ts";
 import { TRACE_FORMAT, TRACE_VERSION } from "../trace/index.ts";
 import { BadDisks } from "./bad-disks.ts";
-import { recovery } from "./ending.ts";
 import { playEpisodes } from "./episodes.ts";
 import { JoinFaults } from "./faults.ts";
+import { recoveryWithOperator } from "./operator.ts";
 import { drawJoinPlan } from "./plan.ts";
 import { JoinStage } from "./stage.ts";
 import { STRANGER } from "./stranger.ts";
@@ -78,7 +78,7 @@ async function runAndJudge(
 /** Yields whenever it waits. Throws RuleBroken. */
 function* afterFaults(stage: JoinStage, faults: JoinFaults, disks: BadDisks): Generator<void, void> {
   faults.heal();
-  yield* recovery(stage);
+  yield* recoveryWithOperator(stage);
   if (!stage.plan.isAuto) yield* playEpisodes(stage);
   yield* disks.playEpisode();
 }

@@ -17,12 +17,33 @@ export const STEPS = [
   "committing an addition",
   "appending a name",
   "committing a name",
+  "appending an address",
+  "committing an address",
+  "writing a new epoch",
   "answering a newcomer",
   "a first answer to a leader",
   "a change of a file",
 ] as const;
 
 export type Step = (typeof STEPS)[number];
+
+/** See incidents.ts. */
+export const INCIDENT_KINDS = [
+  "copied settings",
+  "a cloned machine",
+  "a cloned cluster",
+  "a reused address",
+  "a lone restore",
+  "a forced member",
+  "a flipped bit",
+  "an older volume",
+  "a CORRUPT alarm",
+  "a new address",
+  "all addresses changed",
+  "a replaced machine",
+] as const;
+
+export type IncidentKind = (typeof INCIDENT_KINDS)[number];
 
 /** The rows of the table in docs/joining.md, and the starts without `auto`. */
 const STARTS = [
@@ -34,6 +55,9 @@ const STARTS = [
   "starts: join under an id added by hand",
   "starts: replacement",
   "starts: after moving aside",
+  "starts: replacement of damaged or moved data",
+  "starts: at new addresses",
+  "starts: forced",
   "starts: with the state new",
   "starts: with the state existing",
   "starts: refused",
@@ -42,6 +66,9 @@ const STARTS = [
   "waits: no-cluster",
   "waits: no-leader",
   "waits: two-clusters",
+  "waits: other-token",
+  "waits: other-epoch",
+  "waits: moved",
   "waits: refused by the leader",
   "waits: no answer from the leader",
 ] as const;
@@ -62,6 +89,10 @@ const FAULTS = [
   "answers lost",
   "answers late",
   ...CONNECTION_FAULTS,
+  "volumes rolled back",
+  "copies that found a place",
+  "copies that began an epoch",
+  "members unready beside another cluster",
   "impostors",
   "disks that hang or are slow",
   "episodes: a leader's bad disk",
@@ -89,11 +120,20 @@ const EXCLUSIONS = [
   "excluded: every disk wiped",
   "excluded: a member removed before all seeds have connected",
   "excluded: all seeds wiped, the other members down or cut off",
+  "excluded: a directory of another cluster or epoch",
+  "excluded: a name listed at another address",
+  "excluded: an older volume that votes, or meets another leader",
 ] as const;
 
 export type Exclusion = (typeof EXCLUSIONS)[number];
 
-const SITUATIONS = [...STARTS, ...FAULTS, ...STEPS.map((step) => `faults after ${step}` as const), ...EXCLUSIONS];
+const SITUATIONS = [
+  ...STARTS,
+  ...FAULTS,
+  ...INCIDENT_KINDS.map((kind) => `incidents: ${kind}` as const),
+  ...STEPS.map((step) => `faults after ${step}` as const),
+  ...EXCLUSIONS,
+];
 
 export type JoinSituation = (typeof SITUATIONS)[number];
 

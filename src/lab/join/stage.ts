@@ -11,6 +11,7 @@ import {
   type ServerProbe,
   TransportJudge,
   VirtualNetwork,
+  type VirtualProcess,
   VirtualTcp,
 } from "../engine/index.ts";
 import { RuleBroken } from "../simulator/index.ts";
@@ -38,6 +39,9 @@ export class JoinStage implements MachineContext, ProbeContext {
   readonly transportJudge: TransportJudge;
   /** The ids that the operator has asked to add. */
   readonly addedByHand = new Set<MemberId>();
+  readonly foreignIds = new Set<bigint>();
+  /** Processes that no judge watches. */
+  readonly bystanders: VirtualProcess[] = [];
   readonly writes = { begun: 0, acknowledged: 0, lastAcknowledgedBeganMs: -1 };
   /** The machines whose data or membership an episode has taken. They may refuse to start. */
   readonly mayRefuse = new Set<JoinMachine>();
@@ -70,6 +74,11 @@ export class JoinStage implements MachineContext, ProbeContext {
     return this.timeline.queue.now;
   }
 
+  /** All voters have moved, and some have no new epoch yet. The cluster can spare no disk meanwhile. */
+  get isRelocating(): boolean {
+    return this.machines.some(({ directory }) => directory.identity?.leavesEpoch);
+  }
+
   /** The machine that leads the newest term of a cluster; by default of the newest one. */
   leaderOf(cluster = this.judge.clusters.at(-1)): JoinMachine | undefined {
     const termOf = ({ member }: JoinMachine): number => member?.served.replica.term ?? 0;
@@ -93,11 +102,13 @@ export class JoinStage implements MachineContext, ProbeContext {
     this.judge.identified(machine, identity);
   }
 
-  /** The operator empties a damaged directory. Throws RuleBroken if the refusal has no such cause. */
+  /** The operator empties a damaged directory, and takes back a refused flag. Throws RuleBroken if the refusal has no such cause. */
   refused(machine: JoinMachine, { message }: ServerConfigError): void {
     this.counts["starts: refused"]++;
     this.haveRefused.add(machine);
-    if (machine.directory.isDamaged) machine.directory = new WatchedDirectory();
+    const { isDamaged, isUnreadable, identity } = machine.directory;
+    if (isDamaged || isUnreadable || identity?.doubt === "damaged") machine.directory = new WatchedDirectory();
+    else if (machine.mistake?.type === "force" && !machine.mistake.despiteLeader) machine.mistake = undefined;
     else if (!this.mayRefuse.has(machine))
       throw new RuleBroken(
         "liveness",
@@ -114,6 +125,13 @@ export class JoinStage implements MachineContext, ProbeContext {
     server.incarnation.deliver(() => void member.served.execute(command).then(done, () => undefined));
   }
 
+  /** Wipes an older volume before it does harm that no member could have prevented. */
+  discard(machine: JoinMachine): void {
+    this.judge.exclude("excluded: an older volume that votes, or meets another leader");
+    machine.crash("discarded", this.timeline.random("operator"))();
+    machine.directory = new WatchedDirectory();
+  }
+
   annotate(text: string): void {
     this.timeline.emit((at) => ({ type: "annotation", at, text, topic: "fault" }));
   }
@@ -121,7 +139,7 @@ export class JoinStage implements MachineContext, ProbeContext {
   /** Kills every process. */
   end(): Promise<void> {
     for (const { server } of this.machines) server?.incarnation.kill();
-    this.stranger.incarnation.kill();
+    for (const { incarnation } of [this.stranger, ...this.bystanders]) incarnation.kill();
     return this.peers.releaseParsers();
   }
 
@@ -130,7 +148,9 @@ export class JoinStage implements MachineContext, ProbeContext {
     const random = this.timeline.random("writes");
     const next = (): void => {
       this.timeline.queue.after(WRITE_EVERY_MS, next);
-      const serving = this.machines.filter(({ member }) => member?.served.isCatchingUp === false);
+      const serving = this.machines.filter(
+        ({ member, directory }) => member?.served.isCatchingUp === false && directory.identity?.doubt === undefined,
+      );
       for (const machine of serving) this.judge.requireCaughtUp(machine);
       if (serving.length > 0) this.#write(random.pick(serving));
     };

@@ -56,6 +56,19 @@ export const JOIN_RULES = {
   "slow disks cause no election": {
     meaning: "While all disks are equally slow, the leader neither changes nor begins a transfer.",
   },
+  "a newcomer proves its address": {
+    meaning: "A process that only has a member's settings is never admitted under that member's peer URL.",
+  },
+  "a moved directory leaves its epoch": {
+    meaning: "A directory at a new address starts its member only in a new epoch, because it may be a copy.",
+  },
+  "only its own cluster removes a member": {
+    meaning: "A directory is marked as removed only after its own epoch has committed that removal.",
+  },
+  "of two clusters, one is ready": {
+    meaning:
+      "A member of a forced or restored cluster turns unready while the first cluster has a leader and lists it.",
+  },
   "a member can be replaced by hand": {
     meaning: "Without auto, a member that has lost its disk refuses to start, and can be removed and added again.",
   },

@@ -67,7 +67,7 @@ export class MemoryEngine implements Engine {
 
   /**
    * Returns the engine as found after a crash in which the first `survivors` unflushed commits reached the disk anyway.
-   * This engine must not be used afterwards.
+   * This engine is unchanged.
    */
   crash({ survivors = 0 }: { readonly survivors?: number } = {}): MemoryEngine {
     const left = this.survivable[Math.min(survivors, this.survivable.length - 1)];

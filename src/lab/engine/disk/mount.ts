@@ -33,6 +33,7 @@ export type FileChange = "write" | "sync" | "rename" | "remove";
 const MOVE_MS_MAX = 10;
 /** A delayed sync notices a change of the condition within this time. */
 const DELAY_STEP_MS = 50;
+const HEADER_BYTES = 64;
 
 /**
  * `changed` follows each change, and may crash the machine. That is how a crash comes between two synchronous calls:
@@ -133,8 +134,22 @@ export function mountStorage(
   };
 }
 
+/** Flips a bit in the header of one of the log's segments. Elsewhere it might hit unused bytes, or an unsynced record. */
+export function flipBit(disk: VirtualFiles, logDirectory: string, random: Prng): void {
+  const { files } = disk.openOpaque(path.join(logDirectory, "segments"), LogFile).segments;
+  const name = files.list().findLast((each) => each.endsWith(".wal")) ?? "";
+  const bytes = files.read(name) ?? new Uint8Array(0);
+  const at = random.integer({ from: 0, to: HEADER_BYTES - 1 });
+  bytes[at] = (bytes[at] ?? 0) ^ (1 << random.integer({ from: 0, to: 7 }));
+  files.put(name, bytes);
+}
+
 class LogFile implements OpaqueFile {
-  readonly segments = new MachineDisk();
+  segments = new MachineDisk();
+
+  copy(): LogFile {
+    return Object.assign(new LogFile(), { segments: new MachineDisk(this.segments.files.copy()) });
+  }
 
   crash(random: Prng, { isPowerLost }: { readonly isPowerLost: boolean }): void {
     this.segments.crash({ damage: random.uint32(), processOnly: !isPowerLost });
@@ -144,6 +159,10 @@ class LogFile implements OpaqueFile {
 class StoreFile implements OpaqueFile {
   owner: bigint | undefined;
   engines = new MemoryEngines();
+
+  copy(): StoreFile {
+    return Object.assign(new StoreFile(), { owner: this.owner, engines: this.engines.copy() });
+  }
 
   crash(random: Prng, { isPowerLost }: { readonly isPowerLost: boolean }): void {
     if (isPowerLost) this.engines = this.engines.crashed(random);

@@ -9,6 +9,8 @@ import type { FileSystem } from "../../../db/adapters/files/index.ts";
 /** A file whose content has a crash model of its own: a log, or a store. */
 export interface OpaqueFile {
   crash(random: Prng, fate: { readonly isPowerLost: boolean }): void;
+  /** An independent file with everything written so far. */
+  copy(): OpaqueFile;
 }
 
 class TextFile {
@@ -81,6 +83,13 @@ export class VirtualFiles implements Omit<FileSystem, "move"> {
     return this.#require(file, Kind);
   }
 
+  /** A snapshot of the volume: everything written so far, synced or not. */
+  copy(): VirtualFiles {
+    const copy = new VirtualFiles();
+    copyEntries(this.#root, copy.#root);
+    return copy;
+  }
+
   /** The machine's process dies. Returns whether the machine has lost its power, too. */
   crash(random: Prng): boolean {
     const isPowerLost = random.chance(0.5);
@@ -138,6 +147,21 @@ export class VirtualFiles implements Omit<FileSystem, "move"> {
 function applyTo(entries: Map<string, Inode>, { name, inode }: Link): void {
   if (inode === undefined) entries.delete(name);
   else entries.set(name, inode);
+}
+
+function copyEntries(from: Directory, to: Directory): Directory {
+  for (const [name, inode] of from.entries) {
+    const copy = copyOf(inode);
+    to.entries.set(name, copy);
+    to.syncedEntries.set(name, copy);
+  }
+  return to;
+}
+
+function copyOf(inode: Inode): Inode {
+  if (inode instanceof Directory) return copyEntries(inode, new Directory());
+  if (!(inode instanceof TextFile)) return inode.copy();
+  return Object.assign(new TextFile(), { text: inode.text, syncedText: inode.text });
 }
 
 function makeDurable(changes: readonly (readonly Link[])[]): void {

@@ -9,7 +9,6 @@ import {
   type EventLog,
   type ExitReason,
   type MemberHost,
-  type MemberPeers,
   type ReplicatedMember,
   startMember,
 } from "../../../db/member/index.ts";
@@ -39,7 +38,7 @@ export interface ServerOptions {
   readonly disk: VirtualFiles;
   readonly pace: DiskPace;
   readonly peers: PeerNetwork;
-  readonly transportJudge: TransportJudge | undefined;
+  readonly transportJudge: Pick<TransportJudge, "watch"> | undefined;
   readonly probe?: ServerProbe;
 }
 
@@ -47,7 +46,7 @@ export interface ServerOptions {
 export interface ServerProbe extends StartEvents {
   /** See mountFiles. */
   changedFile?(change: FileChange): void;
-  /** The process starts a second member, because the first one was removed. */
+  /** The process starts a second member, because the first one was removed or unfit. */
   rejoins?(): void;
   /** Returns the parts of the member that is about to start, with observers around them. */
   instrument?(host: MemberHost, opened: OpenedMember): MemberHost;
@@ -55,7 +54,7 @@ export interface ServerProbe extends StartEvents {
 
 export interface StartedMember {
   readonly served: ReplicatedMember;
-  readonly peers: MemberPeers;
+  readonly peers: OpenedMember["peers"];
   readonly sinceMs: number;
   /** The cluster has a leader, and knows this start of the member. */
   isReady: boolean;

@@ -18,6 +18,7 @@ import { PeerLabels } from "./peer-labels.ts";
 const { setImmediate: realSetImmediate } = timers;
 
 export const PEER_PORT = 2380;
+const CLOSED_PORT = PEER_PORT + 1;
 const ALIAS_SUFFIX = ".alias";
 /** A handshake, a ping and the first messages. */
 const OPENING_WRITES = 8;
@@ -28,7 +29,7 @@ export function peerUrlOf(name: string): string {
 
 /** Further URLs of a machine: one leads to its peer port, and one to a closed port. */
 export function aliasUrls(name: string): { readonly working: string; readonly closed: string } {
-  return { working: peerUrlOf(name + ALIAS_SUFFIX), closed: `http://${name}:${PEER_PORT + 1}` };
+  return { working: peerUrlOf(name + ALIAS_SUFFIX), closed: `http://${name}:${CLOSED_PORT}` };
 }
 
 /** The clock and the randomness of a process, as the peer port takes them. */
@@ -70,6 +71,8 @@ export class PeerNetwork {
   readonly #stoppedMs = new Map<string, number>();
   /** By machine: when a process last opened the peer port. */
   readonly #openedMs = new Map<string, number>();
+  /** By machine: how often it has moved. Only its latest address leads to it. */
+  readonly #moves = new Map<string, number>();
   readonly #httpSockets = new Set<VirtualSocket>();
 
   constructor(tcp: VirtualTcp, { lookupMsMax = 0 }: { readonly lookupMsMax?: number } = {}) {
@@ -86,14 +89,27 @@ export class PeerNetwork {
   socketsOn(incarnation: Incarnation): PeerSockets {
     const asNodeSocket = (socket: VirtualSocket) => socket as unknown as net.Socket;
     return {
-      connect: ({ host, port }, ready) =>
-        asNodeSocket(this.#connect(incarnation, { host: host.replace(ALIAS_SUFFIX, ""), port, ready })),
+      connect: ({ host: address, port }, ready) => {
+        const [host = ""] = address.split(".");
+        const isCurrent = address.replace(ALIAS_SUFFIX, "") === this.#addressOf(host);
+        return asNodeSocket(this.#connect(incarnation, { host, port: isCurrent ? port : CLOSED_PORT, ready }));
+      },
       listen: async ({ port }, accepted) => {
         const close = this.tcp.listen(incarnation, port, (socket) => accepted(asNodeSocket(socket)));
         this.#openedMs.set(incarnation.name, incarnation.now());
         return { close } as net.Server;
       },
     };
+  }
+
+  /** The peer URL at a machine's current address. */
+  urlOf(machine: string): string {
+    return peerUrlOf(this.#addressOf(machine));
+  }
+
+  /** Gives a machine another address. Connections to the old one are refused from now on. */
+  move(machine: string): void {
+    this.#moves.set(machine, (this.#moves.get(machine) ?? 0) + 1);
   }
 
   /** Whether a firewall has stopped a connection since that time. */
@@ -116,6 +132,11 @@ export class PeerNetwork {
   async releaseParsers(): Promise<void> {
     for (const socket of this.#httpSockets) socket.incarnation.contain(() => socket.destroy());
     await new Promise((resolve) => realSetImmediate(resolve)); // the errors that follow still belong to the run
+  }
+
+  #addressOf(machine: string): string {
+    const moves = this.#moves.get(machine);
+    return moves === undefined ? machine : `${machine}.net${moves}`;
   }
 
   #connect(caller: Incarnation, { host, port, ready }: { host: string; port: number; ready(): void }): VirtualSocket {

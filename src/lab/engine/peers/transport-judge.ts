@@ -13,7 +13,7 @@ import { messageLabel, RuleBroken } from "../../simulator/index.ts";
 import type { Incarnation } from "../incarnation.ts";
 import type { VirtualSocket } from "../socket.ts";
 import type { RunTimeline } from "../timeline.ts";
-import { aliasUrls, type PeerNetwork, peerUrlOf } from "./peer-network.ts";
+import { aliasUrls, type PeerNetwork } from "./peer-network.ts";
 import { hasEntries, mayQueue, SentMessages } from "./sent-messages.ts";
 
 const CHECK_EVERY_MS = 250;
@@ -102,6 +102,9 @@ export class TransportJudge {
       activeForMs: (member) => peers.activeForMs(member),
       askToTransfer: (transfer) => peers.askToTransfer(transfer),
       askForHashes: () => peers.askForHashes(),
+      conflict: async () => await peers.conflict?.(),
+      notifyUnfit: async (member, unfitness) => await peers.notifyUnfit?.(member, unfitness),
+      relocationRecorded: () => peers.relocationRecorded?.(),
     };
   }
 
@@ -171,6 +174,8 @@ export class TransportJudge {
     }
     const sender = this.#running.get(message.from);
     if (sender === undefined || sent.message.type !== "AppendEntries" || sent.message.mayOvertake === true) return;
+    // A new address closes the connections, and the next check notes that.
+    if (this.#listedUrls(sender, receiver) !== sender.known.get(receiver)?.urls) return;
     const overtaken = messages
       .missingBetween({ fromMs: sent.atMs - DELIVERY_MS_MAX, toMs: sent.atMs })
       .find((earlier) => hasEntries(earlier.message) && earlier.atMs > this.#bulkWorkingSinceMs(sender, receiver));
@@ -213,7 +218,7 @@ export class TransportJudge {
     const [from, to] = [witness.incarnation.name, dead.incarnation.name];
     const couldNotice =
       this.#isRunning(witness) &&
-      listedUrls(witness, dead) === witness.known.get(dead)?.urls &&
+      this.#listedUrls(witness, dead) === witness.known.get(dead)?.urls &&
       witness.incarnation.runningSinceMs < endedMs &&
       this.#peers.tcp.network.calmSinceMs(from, to) < endedMs &&
       !this.#peers.wasStopped({ from, to }, endedMs - ATTEMPT_MS_MAX) &&
@@ -234,7 +239,7 @@ export class TransportJudge {
       const isStale = staleLanes.some(
         (lane) => lane.incarnation === one.incarnation && lane.remoteAddress === other.incarnation.name,
       );
-      const urls = listedUrls(one, other);
+      const urls = this.#listedUrls(one, other);
       if (urls === undefined || isStale) one.known.delete(other);
       else if (urls !== one.known.get(other)?.urls) one.known.set(other, { urls, sinceMs: this.#nowMs });
     }
@@ -287,6 +292,12 @@ export class TransportJudge {
     return Math.max(this.#workingSinceMs(one, other), slowUntilMs + RECONNECT_MS);
   }
 
+  /** The URLs under which a member's store lists another one. Undefined: none of them leads there. */
+  #listedUrls({ replica }: Endpoint, { memberId, incarnation: { name } }: Endpoint): string | undefined {
+    const urls = replica.members().find(({ id }) => id === memberId)?.peerUrls ?? [];
+    return urls.includes(this.#peers.urlOf(name)) || urls.includes(aliasUrls(name).working) ? urls.join() : undefined;
+  }
+
   #isRunning(endpoint: Endpoint): boolean {
     return this.#running.get(nodeIdOf(endpoint.memberId)) === endpoint;
   }
@@ -302,12 +313,6 @@ export class TransportJudge {
   #broken(rule: TransportRule, detail: string): void {
     this.#timeline.fail(new RuleBroken("ghost", rule, detail));
   }
-}
-
-/** The URLs under which a member's store lists another one. Undefined: none of them leads there. */
-function listedUrls({ replica }: Endpoint, { memberId, incarnation: { name } }: Endpoint): string | undefined {
-  const urls = replica.members().find(({ id }) => id === memberId)?.peerUrls ?? [];
-  return urls.includes(peerUrlOf(name)) || urls.includes(aliasUrls(name).working) ? urls.join() : undefined;
 }
 
 function pairKey(one: string, other: string): string {

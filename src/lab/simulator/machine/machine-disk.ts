@@ -28,9 +28,13 @@ const FATES = ["process only", "everything", "prefix", "subset", "garbage", "gar
  * can come between them: `begin...` does everything up to the first sync, `finish...` the rest.
  */
 export class MachineDisk {
-  #disk = new CrashDisk();
+  #disk: CrashDisk;
   #append: UnfinishedWork | undefined;
   #background: UnfinishedWork | undefined;
+
+  constructor(disk = new CrashDisk()) {
+    this.#disk = disk;
+  }
 
   /** Its files, as a process reads them. */
   get files(): CrashDisk {

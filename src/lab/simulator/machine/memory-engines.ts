@@ -29,6 +29,13 @@ export class MemoryEngines implements Engines {
     };
   }
 
+  /** Independent engines with every commit so far. */
+  copy(): MemoryEngines {
+    const copy = new MemoryEngines();
+    for (const [name, engine] of this.#engines) copy.#engines.set(name, engine.crash({ survivors: engine.commits }));
+    return copy;
+  }
+
   /** The engines after a power loss. The old ones must not be used afterwards. */
   crashed(prng: Prng): MemoryEngines {
     const found = new MemoryEngines();

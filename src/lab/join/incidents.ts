@@ -1,0 +1,185 @@
+// The incidents of a cluster that runs without an operator: damaged, older and moved disks, copies, and mistakes. They
+// happen among the other faults. Each waits until the cluster could survive it, because some rules need a sound majority.
+import type { Prng } from "../../base/index.ts";
+import { JOIN_VERSION } from "../../db/join/index.ts";
+import { nodeIdOf } from "../../db/replica/index.ts";
+import { DATA_LAYOUT, flipBit } from "../engine/index.ts";
+import { Copies } from "./copies.ts";
+import { WatchedDirectory } from "./directory.ts";
+import type { JoinMachine } from "./machine.ts";
+import type { IncidentKind } from "./situations.ts";
+import type { JoinStage } from "./stage.ts";
+
+const RETRY_MS = 300;
+/** A volume's snapshot is at least this old, so that its member has acknowledged entries since. */
+const SNAPSHOT_AGE_MS = 800;
+const FOREIGN_MS_MAX = 6000;
+
+/** The other faults, as far as incidents use them. */
+export interface FaultTools {
+  /** Keeps the machine down for a drawn time. */
+  crash(machine: JoinMachine, why: string): void;
+  /** Whether the other disks are a quorum. */
+  canSpare(machine: JoinMachine): boolean;
+  /** Does nothing after the healing. */
+  after(ms: number, act: () => void): void;
+}
+
+export class Incidents {
+  readonly #stage: JoinStage;
+  readonly #tools: FaultTools;
+  readonly #random: Prng;
+  readonly #copies: Copies;
+
+  constructor(stage: JoinStage, tools: FaultTools) {
+    this.#stage = stage;
+    this.#tools = tools;
+    this.#random = stage.timeline.random("incidents");
+    this.#copies = new Copies(stage, this.#random);
+    for (const { atMs, kind } of stage.plan.incidents) tools.after(atMs, () => this.#attempt(kind));
+  }
+
+  /** Ends the copies, and takes back the operator's wrong flags. */
+  heal(): void {
+    this.#copies.end();
+    for (const machine of this.#stage.machines) this.#correctFlags(machine);
+  }
+
+  #attempt(kind: IncidentKind): void {
+    const voters = this.#readyVoters();
+    const victim = voters.length > 0 && !this.#stage.isRelocating ? this.#random.pick(voters) : undefined;
+    if (victim === undefined || !this.#inflict(kind, victim))
+      return this.#tools.after(RETRY_MS, () => this.#attempt(kind));
+    this.#stage.counts[`incidents: ${kind}`]++;
+    this.#stage.annotate(`${kind}: ${victim.name}`);
+  }
+
+  /** False: it can't happen now. */
+  #inflict(kind: IncidentKind, victim: JoinMachine): boolean {
+    switch (kind) {
+      case "copied settings":
+        return this.#copies.copySettings(victim);
+      case "a cloned machine":
+        return this.#copies.clone(victim);
+      case "a cloned cluster":
+        return this.#isWhole() && this.#copies.cloneAll();
+      case "all addresses changed":
+        return this.#isWhole() && this.#moveAll();
+      case "a CORRUPT alarm":
+        return this.#raiseAlarm(victim);
+      case "an older volume":
+        return this.#snapshot(victim);
+      case "a forced member":
+        return this.#tools.canSpare(victim) && this.#force(victim);
+      default:
+        return this.#tools.canSpare(victim) && this.#takeDisk(kind, victim);
+    }
+  }
+
+  /** After these, the victim's directory no longer counts for its cluster. */
+  #takeDisk(kind: IncidentKind, victim: JoinMachine): boolean {
+    const { directory } = victim;
+    this.#tools.crash(victim, kind);
+    if (kind === "a flipped bit" && this.#random.chance(0.7)) {
+      flipBit(directory.files, DATA_LAYOUT.wal, this.#random);
+      directory.distrust("damaged");
+    } else if (kind === "a flipped bit") {
+      victim.directory = directory.withDamagedIdentity();
+    } else if (kind === "a new address") {
+      victim.move();
+      directory.distrust("moved");
+    } else {
+      victim.directory = new WatchedDirectory();
+      this.#reuse(kind, victim);
+    }
+    return true;
+  }
+
+  /** The machine's next process has an empty disk, and other flags. */
+  #reuse(kind: IncidentKind, victim: JoinMachine): void {
+    if (kind === "a replaced machine") {
+      victim.move();
+      victim.memberName += "'";
+    } else if (kind === "a lone restore") {
+      victim.mistake = { type: "restore" };
+    } else {
+      victim.mistake = { type: "other cluster", differs: this.#random.pick(["name", "token"] as const) };
+      this.#tools.after(this.#random.float() * FOREIGN_MS_MAX, () => this.#correctFlags(victim));
+    }
+  }
+
+  /** The directory counts as lost at once, although the flag may be refused. */
+  #force(victim: JoinMachine): boolean {
+    this.#tools.crash(victim, "--force-new-cluster");
+    victim.mistake = { type: "force", despiteLeader: this.#random.chance(0.5) };
+    return true;
+  }
+
+  #correctFlags(machine: JoinMachine): void {
+    if (machine.mistake === undefined) return;
+    machine.crash("the right flags", this.#random)();
+    if (machine.mistake.type !== "force") machine.directory = new WatchedDirectory();
+    machine.mistake = undefined;
+  }
+
+  #moveAll(): boolean {
+    for (const machine of this.#stage.machines) {
+      this.#tools.crash(machine, "a move");
+      machine.move();
+      if (machine.directory.identity !== undefined) machine.directory.identity.leavesEpoch = true;
+    }
+    return true;
+  }
+
+  /** One at a time, and in a cluster whose other voters are a majority. */
+  #raiseAlarm(victim: JoinMachine): boolean {
+    const leader = this.#stage.leaderOf()?.member?.served;
+    const memberId = victim.member?.served.memberId;
+    if (leader === undefined || memberId === undefined || leader.replica.voters().length < 3) return false;
+    if (this.#stage.counts["incidents: a CORRUPT alarm"] > 0) return false;
+    const alarm = { memberId, type: "corrupt" } as const;
+    this.#stage.operate({ type: "alarm", action: "activate", alarm, by: "cluster" }, victim);
+    return true;
+  }
+
+  /** Takes a snapshot of the volume, and restores it as soon as a leader knows better. */
+  #snapshot(victim: JoinMachine): boolean {
+    const { directory, member } = victim;
+    const { identity } = directory;
+    if (identity === undefined || member === undefined || this.#stage.machines.length < 3) return false;
+    const [files, { lastIndex }] = [directory.files.copy(), member.served.replica];
+    const restore = (): void => {
+      if (victim.directory !== directory || directory.identity !== identity) return;
+      const replica = this.#stage.leaderOf()?.member?.served.replica;
+      const matchIndex = replica?.raftStatus().progress.get(nodeIdOf(identity.memberId))?.matchIndex ?? 0;
+      const isPossible = matchIndex > lastIndex && this.#readyVoters().includes(victim) && this.#tools.canSpare(victim);
+      if (replica === undefined || !isPossible) return this.#tools.after(RETRY_MS, restore);
+      this.#stage.counts["volumes rolled back"]++;
+      this.#tools.crash(victim, "an older volume");
+      directory.rollBack(files, { knownInTerm: replica.term });
+    };
+    this.#tools.after(SNAPSHOT_AGE_MS, restore);
+    return true;
+  }
+
+  /** Every host is a ready voter, no other member is listed, and nothing is about to change that. */
+  #isWhole(): boolean {
+    const { machines, judge, counts } = this.#stage;
+    const [cluster, second] = judge.clusters;
+    if (cluster === undefined || second !== undefined || counts["incidents: a CORRUPT alarm"] > 0) return false;
+    const { voters, learners } = cluster.membership;
+    const isSettled = cluster.membershipsOn(machines).length === 1 && learners.length === 0;
+    return isSettled && voters.length === machines.length && this.#readyVoters().length === machines.length;
+  }
+
+  #readyVoters(): readonly JoinMachine[] {
+    const { machines, judge } = this.#stage;
+    const cluster = judge.clusters.at(-1);
+    return (cluster?.holdersAmong(machines) ?? []).filter(
+      ({ member }) =>
+        member?.isReady &&
+        member.served.clusterVersion >= JOIN_VERSION &&
+        cluster?.membership.voters.includes(nodeIdOf(member.served.memberId)),
+    );
+  }
+}

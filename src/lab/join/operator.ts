@@ -1,0 +1,58 @@
+// The operator's work after the faults: only what docs/guarantees.md leaves to a person. Each case is an exclusion.
+import { RuleBroken } from "../simulator/index.ts";
+import { WatchedDirectory } from "./directory.ts";
+import { recovery } from "./ending.ts";
+import type { JoinMachine } from "./machine.ts";
+import type { JoinStage } from "./stage.ts";
+
+/** Connections recover, the cluster announces itself, and the member asks. */
+const RIVAL_MS_MAX = 12_000;
+/** The cluster may have no leader for good. */
+const LEADERLESS_MS_MAX = 5000;
+
+/** The recovery of a cluster after its faults and incidents. Throws RuleBroken. */
+export function* recoveryWithOperator(stage: JoinStage): Generator<void, void> {
+  yield* awaitUnready(stage);
+  for (const _ of recovery(stage)) {
+    for (const machine of stage.machines) tend(stage, machine);
+    yield;
+  }
+}
+
+/** A machine of a smaller cluster, which the first one still lists, must turn unready. */
+function* awaitUnready(stage: JoinStage): Generator<void, void> {
+  const sinceMs = stage.nowMs;
+  const foreign = stage.machines.filter(({ directory }) => directory.isForeign);
+  for (const machine of foreign) {
+    for (let ledMs = sinceMs; !machine.server?.member?.peers.hasRival; yield) {
+      const leader = stage.leaderOf()?.member?.served.replica;
+      if (leader === undefined) ledMs = stage.nowMs;
+      if (leader === undefined && stage.nowMs - sinceMs > LEADERLESS_MS_MAX) return;
+      const isListed = leader?.members().some(({ peerUrls }) => peerUrls.join() === machine.peerUrls.join()) ?? true;
+      if (!isListed || foreign.length > 1 || !machine.directory.isForeign) return;
+      if (stage.nowMs - ledMs > RIVAL_MS_MAX)
+        throw new RuleBroken("liveness", "of two clusters, one is ready", `${machine.name} doesn't notice the other`);
+    }
+    stage.counts["members unready beside another cluster"]++;
+  }
+}
+
+function tend(stage: JoinStage, machine: JoinMachine): void {
+  const { judge, timeline } = stage;
+  const { identity, isForeign } = machine.directory;
+  const isLeftOver = identity?.doubt !== undefined && identity.clusterId !== judge.clusters.at(-1)?.id;
+  if (isForeign || isLeftOver) {
+    judge.exclude("excluded: a directory of another cluster or epoch");
+    machine.crash("emptied by hand", timeline.random("operator"))();
+    machine.directory = new WatchedDirectory();
+  }
+  const namesake = stage
+    .leaderOf()
+    ?.member?.served.replica.members()
+    .find(({ name, peerUrls }) => name === machine.memberName && peerUrls.join() !== machine.peerUrls.join());
+  const hasItsData = identity !== undefined && identity.memberId === namesake?.id;
+  if (namesake === undefined || hasItsData || machine.state !== "auto") return;
+  judge.exclude("excluded: a name listed at another address");
+  judge.removedByHand.add(namesake.id);
+  stage.operate({ type: "member-remove", id: namesake.id, by: "cluster" }, machine);
+}
