@@ -28,7 +28,7 @@ groups:
 
       # Unlike KeelsonMemberDown, this also sees a member that has left service discovery.
       - alert: KeelsonPeerUnreachable
-        expr: etcd_network_known_peers{job=~".*keelson.*"} unless etcd_network_active_peers{job=~".*keelson.*"}
+        expr: etcd_network_known_peers{job=~".*keelson.*"} unless etcd_network_active_peers{job=~".*keelson.*"} == 1
         for: 5m
         labels: { severity: warning }
         annotations:

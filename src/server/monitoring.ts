@@ -5,6 +5,7 @@ import { idText, type MemberObserver, type ReplicatedMember } from "../db/member
 import type { ServerConfig } from "./config/server-config.ts";
 import { MemberMetrics, type MemberSample } from "./metrics/member-metrics.ts";
 import type { Repairs } from "./metrics/repairs.ts";
+import { measureReplica } from "./metrics/replica-metrics.ts";
 import type { Peers } from "./peers/peers.ts";
 import { measureSecurity, type Security } from "./tls/index.ts";
 import { Activity } from "./ui/activity.ts";
@@ -65,6 +66,7 @@ export class Monitoring {
       },
       slowTurn: () => metrics.slowApplies.inc(),
       lateHeartbeat: () => metrics.heartbeatFailures.inc(),
+      replica: measureReplica(metrics.registry, () => performance.now()),
       repaired: (kind) => options.repairs.count(kind),
     };
   }
@@ -120,6 +122,9 @@ function sampleOf(member: ReplicatedMember, peers: PeerStates): MemberSample {
     storeBytes: store.sizeBytes,
     spaceUsed: member.replica.space.used,
     leases: store.leases().length,
+    authRevision: member.auth.revision,
+    appendedBytes: member.replica.appendedBytes,
+    isInstallingSnapshot: member.replica.isInstallingSnapshot,
     watching: member.watchable.metrics(),
     operations: store.operations,
     peers: peers.statistics(),

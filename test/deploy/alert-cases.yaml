@@ -69,7 +69,7 @@ tests:
       - series: 'etcd_network_active_peers{job="keelson", instance="a", Remote="b0"}'
         values: 1x12
       - series: 'etcd_network_active_peers{job="keelson", instance="a", Remote="c0"}'
-        values: 1x5 stale
+        values: 1x5 0x6
     alert_rule_test:
       - { alertname: KeelsonPeerUnreachable, eval_time: 10m, exp_alerts: [] }
       - alertname: KeelsonPeerUnreachable

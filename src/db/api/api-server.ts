@@ -6,6 +6,7 @@ import { TLSSocket } from "node:tls";
 import { PREFACE } from "../../protocol/http2/index.ts";
 import type { ClientMemory, MemoryAccount } from "./client-memory.ts";
 import type { ClientSocket } from "./client-socket.ts";
+import { gatewayPathOf } from "./gateway/gateway-paths.ts";
 import { JsonGateway } from "./gateway/json-gateway.ts";
 import { isForWebSocket, WebSocketGateway } from "./gateway/web-socket.ts";
 import { GrpcServer, type GrpcServerOptions, notFound, type ServedConnection } from "./grpc-server.ts";
@@ -38,12 +39,16 @@ export class ApiServer extends GrpcServer {
     this.gateway = new JsonGateway(methods, { host, messageBytesMax, callsMax: options.jsonCallsMax, observer });
     const webSockets = new WebSocketGateway(this.gateway, { messageBytesMax });
     const countBody = bodyCounter(memory.unfinished);
-    const serve = (request: http.IncomingMessage, response: http.ServerResponse): unknown => {
+    const count = (request: http.IncomingMessage): void => {
       countBody(request);
+      if (gatewayPathOf(request.url ?? "") !== undefined) observer?.calledOverHttp1?.(request.socket);
+    };
+    const serve = (request: http.IncomingMessage, response: http.ServerResponse): unknown => {
+      count(request);
       return this.serveHttp(request, response);
     };
     const upgrade = (request: http.IncomingMessage, response: http.ServerResponse): unknown => {
-      countBody(request);
+      count(request);
       return this.isAdmitted(request, response) ? webSockets.serve(request, response) : undefined;
     };
     const upgrades = { accepts: isForWebSocket, serve: upgrade };

@@ -1,6 +1,7 @@
 // A client's connection: its socket, its events for metrics and logs, and the containment of errors to that one
 // connection.
 
+import type { Socket } from "node:net";
 import type { Duplex } from "node:stream";
 import { AssertionError } from "../../base/index.ts";
 import type { BoundMethod } from "./service.ts";
@@ -34,7 +35,12 @@ export function clientOf({ remoteAddress = "unknown", remotePort = 0 }: ClientSo
 
 /** Events of a connection. */
 export interface ConnectionObserver {
-  readonly started?: (method: BoundMethod) => void;
+  /** `clientVersion`: the header `client-api-version`, which etcd's Go client sends. Any text. */
+  readonly started?: (method: BoundMethod, clientVersion: string | undefined) => void;
+  /** A streaming call has sent responses, or a bidirectional one has received a request. */
+  readonly streamed?: (method: BoundMethod, direction: "sent" | "received", messages: number) => void;
+  /** An HTTP/1.1 connection carries a call, perhaps not its first. Its bytes don't reach the next two functions. */
+  readonly calledOverHttp1?: (socket: Socket) => void;
   /** A call has ended. */
   readonly handled?: (method: BoundMethod, status: number, ms: number) => void;
   readonly sentBytes?: (bytes: number) => void;

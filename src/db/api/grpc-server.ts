@@ -4,6 +4,7 @@ import type { AccessEvent } from "./access/access-log.ts";
 import { type Api, createApi } from "./api.ts";
 import { ClientMemory, type MemoryLimits, type MemoryReport } from "./client-memory.ts";
 import type { ClientSocket, ConnectionObserver } from "./client-socket.ts";
+import { counted } from "./counted-streams.ts";
 import type { ApiHost } from "./host.ts";
 import type { HttpRequest, HttpResponse } from "./http/http-exchange.ts";
 import { Http2Connection, type Http2Options } from "./http/http2-connection.ts";
@@ -80,7 +81,13 @@ export class GrpcServer {
   /** Starts serving a member that has finished starting, including on open connections. */
   serve(member: Member): void {
     this.api = this.apiOf(member);
-    this.startup.finish(this.api.methods);
+    const { methods } = this.api;
+    const streamed = this.http2.observer?.streamed;
+    this.startup.finish(
+      streamed === undefined
+        ? methods
+        : new Map([...methods].map(([path, method]) => [path, counted(method, streamed)])),
+    );
     this.isSilent = false;
     for (const connection of this.connections) connection.completeHandshake();
   }

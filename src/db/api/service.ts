@@ -74,11 +74,14 @@ function nothing(): void {}
 
 /** Consecutive responses of a stream that share most of their bytes. */
 export class PreparedSeries<Response> {
+  /** The number of messages. */
+  readonly length: number;
   readonly messages: () => readonly Response[];
   /** The messages as gRPC sends them, each with its prefix (message-reader.ts). */
   readonly delimited: () => Uint8Array;
 
-  constructor(forms: { readonly messages: () => readonly Response[]; readonly delimited: () => Uint8Array }) {
+  constructor(forms: PreparedSeries<Response>) {
+    this.length = forms.length;
     this.messages = forms.messages;
     this.delimited = forms.delimited;
   }

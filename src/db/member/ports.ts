@@ -3,7 +3,15 @@
 // src/server implements them with Node's timers, files and TCP; test/support/memory-host.ts does so in memory.
 import type { MemberId } from "../../base/index.ts";
 import type { JoinOutcome, JoinRequest, Relocation, Unfitness } from "../join/index.ts";
-import type { Engines, PeerMessage, RecoveredStore, Replica, ReplicaStorage, StateHash } from "../replica/index.ts";
+import type {
+  Engines,
+  PeerMessage,
+  RecoveredStore,
+  Replica,
+  ReplicaObserver,
+  ReplicaStorage,
+  StateHash,
+} from "../replica/index.ts";
 import type { StorageError, Work } from "../wal/index.ts";
 import type { RepairKind } from "./repair-kind.ts";
 
@@ -157,4 +165,5 @@ export interface MemberObserver {
   ready?(): void;
   /** The member has made a repair by itself. The caller logs it. */
   repaired?(kind: RepairKind): void;
+  readonly replica?: ReplicaObserver;
 }

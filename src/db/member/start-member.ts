@@ -76,6 +76,7 @@ export function startMember(configured: MemberConfig, host: MemberHost): Running
     {
       ...replicaOptions(config, memberId, host.random),
       logger: raftLogger(log, clock),
+      observer: observer.replica,
       ...(createNode && { createNode }),
     },
     storage,

@@ -34,7 +34,7 @@ export function isRetained({ openReads, compactRevision }: StoreState, revision:
  * Visits at most `chunkSize` keys and deletes at most as many records, unless a reader holds the compaction. Returns
  * true when it is complete. Results of reads and hashes don't change meanwhile.
  */
-export function continueCompaction(state: StoreState, chunkSize: number): boolean {
+export function continueCompaction(state: StoreState, chunkSize: number, counts = { compacted: 0 }): boolean {
   if (state.compaction === undefined) return true;
   if (isCompactionHeld(state)) return false;
   let { from, dropped } = state.compaction;
@@ -47,6 +47,7 @@ export function continueCompaction(state: StoreState, chunkSize: number): boolea
   // One key may have a million revisions.
   for (const revision of dropped.splice(-chunkSize)) {
     state.buffer.remove("key", revisionKey(revision, revision.tombstone ? "tombstone" : "put"));
+    counts.compacted++;
   }
   const isDone = from === undefined && dropped.length === 0;
   state.compaction = isDone ? undefined : { from, dropped };

@@ -46,6 +46,8 @@ export interface OperationCounts {
   deletes: number;
   txns: number;
   ranges: number;
+  /** Records that compactions have deleted. */
+  compacted: number;
 }
 
 /** A store whose rows are intact, but whose keys don't fit into the memory that it may use. */
@@ -70,7 +72,7 @@ const AFTER_LAYERS_ABOVE = ",";
  */
 export class Store {
   /** Keys put and deleted, transactions applied, and ranges read outside of transactions. */
-  readonly operations: OperationCounts = { puts: 0, deletes: 0, txns: 0, ranges: 0 };
+  readonly operations: OperationCounts = { puts: 0, deletes: 0, txns: 0, ranges: 0, compacted: 0 };
   private readonly engine: Engine;
   private readonly state: StoreState;
   /** The revision at the last `commit`. */
@@ -361,7 +363,7 @@ export class Store {
    * hashes don't change.
    */
   continueCompaction(chunkSize: number): boolean {
-    return continueCompaction(this.state, chunkSize);
+    return continueCompaction(this.state, chunkSize, this.operations);
   }
 
   /** The history from revision `from` to `to` (both included), one element per revision that changed something. */

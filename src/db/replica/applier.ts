@@ -107,7 +107,8 @@ export class Applier {
 
   private execute(entry: CommandEntry): void {
     const { command: bytes, index } = entry;
-    const { auth, watchable } = this.context;
+    const { auth, watchable, observer } = this.context;
+    observer.applying?.();
     const claim = this.writes.proposals.claim(bytes);
     const command = claim?.command ?? decodeProposal(bytes);
     if (command === undefined) {
@@ -150,6 +151,7 @@ export class Applier {
     { index, term }: { index: LogIndex; term: Term },
   ): void {
     this.listener.applied(command, result);
+    this.context.observer.applied?.(command, result);
     if (isMembershipCommand(command) && !("refused" in result)) {
       this.pendingChange = { index: index + 1, term, claim };
     } else if (claim !== undefined) {

@@ -6,6 +6,7 @@ import type { AuthState } from "../auth/index.ts";
 import type { WatchableStore } from "../mvcc/index.ts";
 import type { ClusterState } from "./cluster/cluster-state.ts";
 import type { ReplicaOutbox } from "./effects.ts";
+import type { ReplicaObserver } from "./observer.ts";
 import type { ReplicaLimits } from "./options.ts";
 
 /** The ids of this replica. */
@@ -21,6 +22,7 @@ export interface ReplicaContext {
   readonly node: RaftNode;
   readonly watchable: WatchableStore;
   readonly outbox: ReplicaOutbox;
+  readonly observer: ReplicaObserver;
   readonly config: RaftConfig;
   readonly limits: ReplicaLimits;
   /** Requests to the leader are retried after this time without a response. */

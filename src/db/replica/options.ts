@@ -13,6 +13,7 @@ import {
 import { EVENTS_MAX, STEP_UNITS } from "../mvcc/index.ts";
 import type { Recovered, Wal } from "../wal/index.ts";
 import type { Engines } from "./engines.ts";
+import type { ReplicaObserver } from "./observer.ts";
 
 /** The limits beyond which a member refuses writes that take space. */
 export interface SpaceLimits {
@@ -106,6 +107,7 @@ export interface ReplicaOptions {
   readonly limits?: Partial<ReplicaLimits>;
   /** After a restart, the member may lead at once if its log names no other member. See recovery/leader-contact.ts. */
   readonly isAlone?: boolean | undefined;
+  readonly observer?: ReplicaObserver | undefined;
   /** Receives the log lines of the Raft node. */
   readonly logger?: Logger;
   /** Creates the Raft node, for callers that observe it. Default: new RaftNode. */

@@ -109,6 +109,7 @@ export class Replica {
       node,
       watchable,
       outbox: new ReplicaOutbox(),
+      observer: options.observer ?? {},
       config,
       limits,
       retryMs: RETRY_TICKS * config.tickMs,
@@ -339,6 +340,7 @@ export class Replica {
     const { synced, compacted } = this.maintenance.work(now, this.appliedIndex);
     outbox.watchersHaveResponses ||= synced;
     outbox.compacted ||= compacted;
+    if (compacted) this.context.observer.compacted?.();
     return this.maintenance.isDue || receiver.isLoading;
   }
 
@@ -444,6 +446,14 @@ export class Replica {
   /** How full the store is. */
   get space(): Pick<Writes["quota"], "used" | "hasRoom" | "expectsRoom"> {
     return this.writes.quota;
+  }
+  /** Raft has accepted the leader's snapshot, and its store is about to replace this member's. */
+  get isInstallingSnapshot(): boolean {
+    return this.snapshots.receiver.hasReserved;
+  }
+  /** Bytes appended to the log since the start. */
+  get appendedBytes(): number {
+    return this.wal.appendedBytes;
   }
   /** Proposals without an outcome. */
   get pendingProposals(): number {

@@ -92,6 +92,7 @@ export class Wal {
   /** "taken": the spare file is being renamed; until then no new one may have its name. */
   private spare: "none" | "preparing" | "ready" | "taken" = "none";
   private appending = false;
+  private _appendedBytes = 0;
   private inBackground = false;
   /** Snapshots or segments have become durable since `prune` last found nothing to remove. */
   private mayPrune = true;
@@ -162,6 +163,7 @@ export class Wal {
     const position = this.position.copy();
     const snapshots = batches.flatMap(({ snapshot }) => snapshot ?? []);
     const operations = this.write(items, previous);
+    for (const operation of operations) if (operation.type === "write") this._appendedBytes += operation.bytes.length;
     return {
       operations: snapshots.length === 0 ? operations : this.withSnapshots(snapshots, operations),
       batches,
@@ -175,6 +177,11 @@ export class Wal {
         this.syncedSequence = this.end.sequence - 1;
       },
     };
+  }
+
+  /** The bytes that `append` has written to segments since the log was opened. */
+  get appendedBytes(): number {
+    return this._appendedBytes;
   }
 
   /** Makes a snapshot of this log durable. The next append then records it, and the log before it may be deleted. */

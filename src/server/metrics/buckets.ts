@@ -12,3 +12,11 @@ export const RANGE_BUCKETS = exponentialBuckets(0.0001, 2, 20);
 export const DEFRAGMENT_BUCKETS = exponentialBuckets(0.1, 2, 13);
 export const SNAPSHOT_BUCKETS = exponentialBuckets(0.01, 2, 17);
 export const HASH_BUCKETS = exponentialBuckets(0.01, 2, 15);
+/** Applied commands. Seconds. */
+export const APPLY_BUCKETS = exponentialBuckets(0.0001, 2, 20);
+/** TTLs of leases: 1 s, doubled 23 times. Seconds. */
+export const TTL_BUCKETS = exponentialBuckets(1, 2, 24);
+/** Compactions of the history. Milliseconds. */
+export const COMPACTION_BUCKETS = exponentialBuckets(100, 2, 14);
+/** Transfers of a store between members. Seconds. */
+export const TRANSFER_BUCKETS = exponentialBuckets(0.1, 2, 10);

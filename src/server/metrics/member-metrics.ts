@@ -34,6 +34,9 @@ export interface MemberSample {
   readonly storeBytes: number;
   readonly spaceUsed: Replica["space"]["used"];
   readonly leases: number;
+  readonly authRevision: number;
+  readonly appendedBytes: number;
+  readonly isInstallingSnapshot: boolean;
   readonly watching: WatchMetrics;
   readonly operations: OperationCounts;
   /** By member id in hexadecimal. */
@@ -47,6 +50,7 @@ interface PeerCounts {
   readonly sentBytes: number;
   readonly receivedBytes: number;
   readonly sendFailures: number;
+  readonly disconnects: number;
   readonly receiveFailures: number;
 }
 
@@ -159,6 +163,21 @@ const READINGS: readonly Reading[] = [
     [`${prefix}_range_total`, "counter", "Range reads.", ({ operations }) => operations.ranges],
   ]),
   ["etcd_debugging_server_leases", "gauge", "Number of leases.", (sample) => sample.leases],
+  ["etcd_debugging_mvcc_events_total", "counter", "Events sent to watchers.", ({ watching }) => watching.takenEvents],
+  [
+    "etcd_debugging_mvcc_db_compaction_keys_total",
+    "counter",
+    "Revisions of keys that compactions have deleted.",
+    ({ operations }) => operations.compacted,
+  ],
+  ["etcd_debugging_auth_revision", "gauge", "Revision of users and roles.", (sample) => sample.authRevision],
+  ["etcd_disk_wal_write_bytes_total", "gauge", "Bytes appended to the log.", (sample) => sample.appendedBytes],
+  [
+    "etcd_server_snapshot_apply_in_progress_total",
+    "gauge",
+    "1 while the leader's snapshot is installed, otherwise 0.",
+    (sample) => Number(sample.isInstallingSnapshot),
+  ],
   ["os_fd_used", "gauge", "Number of open files.", openFiles],
   ["os_fd_limit", "gauge", "Maximum number of open files.", () => openFilesMax() ?? 0],
 ];
@@ -192,15 +211,6 @@ const LABELLED_READINGS: readonly LabelledReading[] = [
     ["Local", "Remote"],
     "1 for each other member of the cluster.",
     ({ memberId, others }) => others.map(({ id }) => ({ Local: idText(memberId), Remote: idText(id) })),
-  ],
-  [
-    "etcd_network_active_peers",
-    ["Local", "Remote"],
-    "1 for each member that this one is connected to.",
-    ({ memberId, others }) =>
-      others
-        .filter(({ isConnected }) => isConnected)
-        .map(({ id }) => ({ Local: idText(memberId), Remote: idText(id) })),
   ],
   [
     "etcd_debugging_server_alarms",
@@ -281,7 +291,7 @@ export class MemberMetrics {
       collect: () => hasLeader.set(Number((this.#sample?.().leader ?? 0n) !== 0n)),
     });
     this.#label("etcd_server_version", "server_version", versions.server);
-    this.#label("etcd_cluster_version", "cluster_version", versions.cluster);
+    this.#label("etcd_cluster_version", "cluster_version", versions.cluster.split(".", 2).join("."));
     this.#label("keelson_version", "version", versions.keelson);
     this.#count(
       "keelson_log_lines_dropped_total",
@@ -309,6 +319,7 @@ export class MemberMetrics {
     for (const reading of READINGS) this.#read(reading, sample);
     for (const reading of PEER_READINGS) this.#readPeers(reading, sample);
     for (const reading of LABELLED_READINGS) this.#readLabels(reading, sample);
+    this.#readConnections(sample);
   }
 
   countCheck({ type, name, isHealthy }: Parameters<CheckReport>[0]): void {
@@ -358,6 +369,31 @@ export class MemberMetrics {
       for (const [peer, counts] of sample().peers) counter.inc({ [label]: peer }, read(counts));
     };
     const counter: Counter = new Counter({ name, help, labelNames: [label], registers: [this.registry], collect });
+  }
+
+  #readConnections(sample: () => MemberSample): void {
+    const common = { labelNames: ["Local", "Remote"], registers: [this.registry] };
+    const active: Gauge = new Gauge({
+      ...common,
+      name: "etcd_network_active_peers",
+      help: "1 if this member is connected to the other one, otherwise 0.",
+      collect() {
+        const { memberId, others } = sample();
+        active.reset();
+        for (const { id, isConnected } of others)
+          active.set({ Local: idText(memberId), Remote: idText(id) }, Number(isConnected));
+      },
+    });
+    const lost: Counter = new Counter({
+      ...common,
+      name: "etcd_network_disconnected_peers_total",
+      help: "Connections to the other member that were lost.",
+      collect() {
+        const { memberId, peers } = sample();
+        lost.reset();
+        for (const [peer, { disconnects }] of peers) lost.inc({ Local: idText(memberId), Remote: peer }, disconnects);
+      },
+    });
   }
 
   #readLabels([name, labelNames, help, read]: LabelledReading, sample: () => MemberSample): void {

@@ -1,4 +1,5 @@
 // Metrics of calls, with the names of go-grpc-prometheus and of etcd.
+import type { Socket } from "node:net";
 import { Counter, Gauge, Histogram, type Registry } from "prom-client";
 import { METHODS, type Method } from "../../db/api/index.ts";
 import { RPC_CODES } from "../../protocol/etcd/index.ts";
@@ -10,6 +11,7 @@ import {
   RPC_BUCKETS,
   SNAPSHOT_BUCKETS,
 } from "./buckets.ts";
+import { ClientBytes, ClientVersions } from "./client-counts.ts";
 import { FrequentHistogram, type Series } from "./frequent-histogram.ts";
 
 const LABELS = ["grpc_method", "grpc_service", "grpc_type"] as const;
@@ -23,9 +25,13 @@ const CODE_NAMES: ReadonlyMap<number, string> = new Map<number, string>([
   [10, "Aborted"],
 ]);
 
+type Direction = "sent" | "received";
+
 /** Receives every call, and the bytes on the client port. Its functions may be used without the object. */
 interface RpcObserver {
-  readonly started: (method: Method) => void;
+  readonly started: (method: Method, clientVersion?: string) => void;
+  readonly streamed: (method: Method, direction: Direction, messages: number) => void;
+  readonly calledOverHttp1: (socket: Socket) => void;
   readonly handled: (method: Method, status: number, ms: number) => void;
   readonly sentBytes: (bytes: number) => void;
   readonly receivedBytes: (bytes: number) => void;
@@ -36,6 +42,7 @@ class MethodCounts {
   readonly labels: Readonly<Record<(typeof LABELS)[number], string>>;
   readonly handled = new Map<number, number>();
   started = 0;
+  readonly messages: Record<Direction, number> = { sent: 0, received: 0 };
   /** Durations of calls that succeeded, and of those that failed. */
   readonly succeeded: Series[] = [];
   readonly failed: Series[] = [];
@@ -50,22 +57,32 @@ class MethodCounts {
 /** `extensive`: with a histogram for each method. */
 export function countRpcs(registry: Registry, { extensive }: { readonly extensive: boolean }): RpcObserver {
   const counts = new Map(METHODS.map((method) => [method.path, new MethodCounts(method)]));
-  const bytes = { sent: 0, received: 0 };
+  const bytes = new ClientBytes();
+  const versions = new ClientVersions(registry);
   registerCounts(registry, [...counts.values()]);
+  registerMessages(registry, [...counts.values()]);
   registerBytes(registry, bytes);
   registerDurations(registry, counts);
   if (extensive) registerHandling(registry, [...counts.values()]);
   return {
-    started: ({ path }) => {
+    started: ({ path, kind }, clientVersion) => {
       const known = counts.get(path);
       if (known === undefined) return;
       known.started++;
       known.open++;
+      if (kind !== "bidi_stream") known.messages.received++;
+      versions.count(clientVersion, kind === "unary" ? "unary" : "stream");
     },
-    handled: ({ path }, status, ms) => {
+    streamed: ({ path }, direction, messages) => {
+      const known = counts.get(path);
+      if (known !== undefined) known.messages[direction] += messages;
+    },
+    calledOverHttp1: (socket) => bytes.follow(socket),
+    handled: ({ path, kind }, status, ms) => {
       const known = counts.get(path);
       if (known === undefined) return;
       known.open--;
+      if (kind === "unary" && status === 0) known.messages.sent++;
       known.handled.set(status, (known.handled.get(status) ?? 0) + 1);
       for (const series of status === 0 ? known.succeeded : known.failed) series.observe(ms / 1000);
     },
@@ -112,7 +129,24 @@ function registerCounts(registry: Registry, counts: readonly MethodCounts[]): vo
   }
 }
 
-function registerBytes(registry: Registry, bytes: { readonly sent: number; readonly received: number }): void {
+function registerMessages(registry: Registry, counts: readonly MethodCounts[]): void {
+  for (const direction of ["sent", "received"] as const) {
+    const counter: Counter = new Counter({
+      name: `grpc_server_msg_${direction}_total`,
+      help: `Messages of RPCs ${direction}.`,
+      labelNames: LABELS,
+      registers: [registry],
+      collect: () => {
+        for (const { labels, messages } of counts) {
+          counter.inc(labels, messages[direction]);
+          messages[direction] = 0;
+        }
+      },
+    });
+  }
+}
+
+function registerBytes(registry: Registry, bytes: ClientBytes): void {
   const count = (name: string, help: string, read: () => number): void => {
     const collect = (): void => {
       counter.reset();
@@ -120,8 +154,8 @@ function registerBytes(registry: Registry, bytes: { readonly sent: number; reado
     };
     const counter: Counter = new Counter({ name, help, registers: [registry], collect });
   };
-  count("etcd_network_client_grpc_sent_bytes_total", "Bytes sent to clients.", () => bytes.sent);
-  count("etcd_network_client_grpc_received_bytes_total", "Bytes received from clients.", () => bytes.received);
+  count("etcd_network_client_grpc_sent_bytes_total", "Bytes sent to clients.", () => bytes.total().sent);
+  count("etcd_network_client_grpc_received_bytes_total", "Bytes received from clients.", () => bytes.total().received);
 }
 
 function registerHandling(registry: Registry, counts: readonly MethodCounts[]): void {

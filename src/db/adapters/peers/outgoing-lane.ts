@@ -368,6 +368,7 @@ export class OutgoingLane {
     this.drop();
     if (wasReady) this.options.onEnded?.();
     statistics.sendFailures++;
+    if (wasReady && this.options.lane === "urgent") statistics.disconnects++;
     if (problem !== undefined)
       this.logOnce("warn", `${wasReady ? "lost the connection to" : "cannot connect to"} peer ${to}: ${problem}`);
     if (wasSteady) this.connect();

@@ -11,6 +11,8 @@ export interface PeerStatistics {
   droppedMessages: number;
   /** Connections to the peer that could not be made, or broke. */
   sendFailures: number;
+  /** Established connections for heartbeats to the peer that ended. */
+  disconnects: number;
   /** Connections from the peer that broke, or were closed because of what arrived. */
   receiveFailures: number;
 }
@@ -29,6 +31,7 @@ export class StatisticsByPeer {
       receivedMessages: 0,
       droppedMessages: 0,
       sendFailures: 0,
+      disconnects: 0,
       receiveFailures: 0,
     };
     this.rows.set(peer, fresh);

@@ -76,7 +76,7 @@ export class JsonGateway {
   private async answer(method: BoundMethod, request: HttpRequest, response: HttpResponse): Promise<void> {
     const { host, observer } = this.options;
     const startedAt = host.clock.now();
-    observer?.started?.(method);
+    observer?.started?.(method, undefined);
     const call = new JsonCall(request, response, method, host);
     let status = 0;
     try {

@@ -37,7 +37,7 @@ export function openCall(
     return refused(stream, new RpcError("internal", `malformed grpc-timeout: ${timeout}`));
   if (isExpired(timeoutMs)) return refused(stream, deadlineError());
   const startedAt = host.clock.now();
-  observer?.started?.(method);
+  observer?.started?.(method, fields.find(({ name }) => name === "client-api-version")?.value);
   const ended = (status: number): void => observer?.handled?.(method, status, host.clock.now() - startedAt);
   return new GrpcCall(stream, { method, fields, timeoutMs, messageBytesMax, ended, connection });
 }

@@ -39,6 +39,7 @@ interface Watchable {
   remove(watcher: Watcher): void;
   isSynced(watcher: Watcher): boolean;
   checkUnsynced(): void;
+  countTaken(events: number): void;
   forget(stream: WatchStream): void;
 }
 
@@ -119,6 +120,7 @@ export class WatchStream {
   take(): readonly WatchResponse[] {
     const taken = this.queue;
     if (taken.length === 0) return taken;
+    this.watchable.countTaken(this.pendingEvents);
     this.queue = [];
     this.queuedBytes = 0;
     this.watchable.checkUnsynced();

@@ -49,6 +49,8 @@ export interface WatchMetrics {
   readonly behind: number;
   /** Events in the queues of the streams. */
   readonly pendingEvents: number;
+  /** Events that have left those queues, since the start. */
+  readonly takenEvents: number;
 }
 
 interface WatchLimits {
@@ -69,6 +71,7 @@ export class WatchableStore {
   private readonly withPrev = new WeakMap<readonly KeyEvent[], readonly WatcherEvent[]>();
   /** A pass that has read only a part of a revision. */
   private begun: Pass | undefined;
+  private takenEvents = 0;
   private _store: Store;
   private hold: HistoryHold;
   private behindListener: () => void = () => undefined;
@@ -137,7 +140,12 @@ export class WatchableStore {
       metrics.watchers += stream.watchers;
       metrics.pendingEvents += stream.pendingEvents;
     }
-    return metrics;
+    return { ...metrics, takenEvents: this.takenEvents };
+  }
+
+  /** For the stream: this many events have left its queue. */
+  countTaken(events: number): void {
+    this.takenEvents += events;
   }
 
   /**

@@ -20,6 +20,7 @@
 import type { LogIndex, NodeId, RaftNode, Term } from "../../../raft/index.ts";
 import type { Lease, LeaseCheckpoint, LeaseId, LeaseTtl, Store } from "../../mvcc/index.ts";
 import type { MemberCommand, MemberCommandResult } from "../commands/member-command.ts";
+import type { ReplicaObserver } from "../observer.ts";
 import type { LeaseAnswer, LeaseRequest } from "../peer-message.ts";
 import { LeaseClock } from "./lease-clock.ts";
 
@@ -53,6 +54,7 @@ export interface LeaseSettings {
 
 /** The parts of the replica that LeaderLeases acts on. */
 export interface LeaseActions {
+  readonly observer: Pick<ReplicaObserver, "leaseRenewed" | "leaseExpired">;
   store(): Store;
   /** Appends a command to the log. False: it was refused. */
   append(command: MemberCommand, now: number): boolean;
@@ -258,6 +260,7 @@ export class LeaderLeases {
       return { id, grantedSeconds: ttlSeconds, remainingSeconds: Math.floor((expiresAt - now) / 1000) };
     }
     this.clock?.renew(id, Math.max(expiresAt, now + 1000 * ttlSeconds));
+    this.actions.observer.leaseRenewed?.();
     return { id, grantedSeconds: ttlSeconds, remainingSeconds: ttlSeconds };
   }
 
@@ -272,6 +275,7 @@ export class LeaderLeases {
       if (id === undefined || !this.actions.append({ type: "lease-revoke", id, by: "cluster" }, now)) return;
       this.expired.shift();
       this.revokesLeft--;
+      this.actions.observer.leaseExpired?.();
     }
   }
 

@@ -15,7 +15,7 @@ export class Leases {
   readonly secondsMin: number;
 
   constructor(context: ReplicaContext, proposals: Proposals) {
-    const { self, node, outbox, watchable, config, limits } = context;
+    const { self, node, outbox, watchable, config, limits, observer } = context;
     const electionTimeoutMs = config.electionTimeoutTicks * config.tickMs;
     this.secondsMin = Math.ceil((1.5 * electionTimeoutMs) / 1000);
     const settings = {
@@ -24,6 +24,7 @@ export class Leases {
       graceMs: electionTimeoutMs,
     };
     this.leader = new LeaderLeases(node, settings, {
+      observer,
       store: () => watchable.store,
       append: (command, at) => proposals.appendOwn(command, at),
       answer: (requester, answers) => {

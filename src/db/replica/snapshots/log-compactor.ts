@@ -2,6 +2,7 @@
 // SnapshotRef, so this writes one small file, whatever the size of the store.
 import { type LogIndex, members, type RaftNode } from "../../../raft/index.ts";
 import type { Wal, Work } from "../../wal/index.ts";
+import type { ReplicaObserver } from "../observer.ts";
 import { encodeSnapshotRef } from "./snapshot-ref.ts";
 
 export interface CompactionLimits {
@@ -27,8 +28,10 @@ export class LogCompactor {
   private readonly node: RaftNode;
   private readonly wal: Wal;
   private readonly limits: CompactionLimits;
+  private readonly observer: ReplicaObserver;
 
-  constructor(node: RaftNode, wal: Wal, limits: CompactionLimits) {
+  constructor(node: RaftNode, wal: Wal, limits: CompactionLimits, observer: ReplicaObserver = {}) {
+    this.observer = observer;
     this.node = node;
     this.wal = wal;
     this.limits = limits;
@@ -44,7 +47,12 @@ export class LogCompactor {
     if (index === undefined) return undefined;
     const ref = encodeSnapshotRef({ engine, appliedIndex: durableIndex });
     const work = this.wal.saveSnapshot(this.node.snapshotAt({ index, state: ref }));
-    return { work, done: () => this.node.compact({ index, state: ref, keepEntries: 0 }) };
+    this.observer.savingSnapshot?.();
+    const done = (): void => {
+      this.observer.savedSnapshot?.();
+      this.node.compact({ index, state: ref, keepEntries: 0 });
+    };
+    return { work, done };
   }
 
   private target({ durableIndex, isStreaming, beganFull }: StoreInUse): LogIndex | undefined {

@@ -26,6 +26,7 @@ import type { LogIndex, NodeId, RaftNode, Term } from "../../../raft/index.ts";
 import { type Engine, type OversizedStore, SnapshotLoader, Store } from "../../mvcc/index.ts";
 import type { ReplicaOutbox } from "../effects.ts";
 import type { Engines } from "../engines.ts";
+import type { ReplicaObserver } from "../observer.ts";
 import type { PeerMessage, StoreChunk, StoreChunkResponse } from "../peer-message.ts";
 import { encodeSnapshotRef, nextEngineName, type SnapshotRef } from "./snapshot-ref.ts";
 
@@ -72,6 +73,7 @@ export class SnapshotReceiver {
   private readonly self: NodeId;
   private readonly node: RaftView;
   private readonly outbox: ReplicaOutbox;
+  private readonly observer: ReplicaObserver;
   private readonly engines: Engines;
   private readonly ownStore: () => OwnStore;
   private readonly commitOwnStore: () => void;
@@ -89,6 +91,7 @@ export class SnapshotReceiver {
     parts: {
       readonly node: RaftView;
       readonly outbox: ReplicaOutbox;
+      readonly observer?: ReplicaObserver;
       readonly engines: Engines;
       readonly ownStore: () => OwnStore;
       /** Requests a commit of the store in use. */
@@ -98,6 +101,7 @@ export class SnapshotReceiver {
     this.self = self;
     this.node = parts.node;
     this.outbox = parts.outbox;
+    this.observer = parts.observer ?? {};
     this.engines = parts.engines;
     this.ownStore = parts.ownStore;
     this.commitOwnStore = parts.commitOwnStore;
@@ -157,6 +161,11 @@ export class SnapshotReceiver {
     if (incoming.acknowledged < incoming.nextSequence && !isDiskBehind(incoming)) this.acknowledge(incoming);
   }
 
+  /** Whether a store waits for `take`. */
+  get hasReserved(): boolean {
+    return this.reserved.size > 0;
+  }
+
   /** Whether `load` has something to do. */
   get isLoading(): boolean {
     return this.incoming?.state === "loading";
@@ -177,6 +186,7 @@ export class SnapshotReceiver {
   /** Raft has accepted the snapshot of this engine, and is about to persist it. */
   reserve(name: string): void {
     if (this.incoming?.name !== name) return;
+    this.observer.transferEnded?.({ direction: "receive", peer: this.incoming.leader }, "success");
     this.reserved.set(name, this.incoming);
     this.incoming = undefined;
   }
@@ -207,6 +217,7 @@ export class SnapshotReceiver {
     this.drop();
     const name = nextEngineName([...this.engines.list(), this.lastName]);
     this.lastName = name;
+    this.observer.transferBegan?.({ direction: "receive", peer: from });
     const engine = this.engines.open(name);
     const loader = new SnapshotLoader(engine);
     const place = { leader: from, term, stream, appliedIndex };
@@ -236,6 +247,8 @@ export class SnapshotReceiver {
   }
 
   private drop(): void {
+    if (this.incoming !== undefined)
+      this.observer.transferEnded?.({ direction: "receive", peer: this.incoming.leader }, "failure");
     this.incoming?.opening?.return();
     if (this.incoming !== undefined) this.engines.remove(this.incoming.name);
     this.incoming = undefined;

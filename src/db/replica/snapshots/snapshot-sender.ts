@@ -16,6 +16,7 @@
 // value, or be queued behind entries.
 import type { LogIndex, NodeId, RaftNode, Term } from "../../../raft/index.ts";
 import type { ReplicaOutbox } from "../effects.ts";
+import type { ReplicaObserver } from "../observer.ts";
 import type { PeerMessage, StoreChunkResponse } from "../peer-message.ts";
 
 type InstallSnapshot = Extract<PeerMessage, { type: "InstallSnapshot" }>;
@@ -66,6 +67,7 @@ export class SnapshotSender {
   private readonly node: RaftNode;
   private readonly self: NodeId;
   private readonly outbox: ReplicaOutbox;
+  private readonly observer: ReplicaObserver;
   private readonly openStore: () => StoreStream;
   private readonly chunksInFlightMax: number;
   private readonly streams = new Map<NodeId, Stream>();
@@ -73,12 +75,18 @@ export class SnapshotSender {
 
   constructor(
     self: NodeId,
-    parts: { readonly node: RaftNode; readonly outbox: ReplicaOutbox; readonly openStore: () => StoreStream },
+    parts: {
+      readonly node: RaftNode;
+      readonly outbox: ReplicaOutbox;
+      readonly observer?: ReplicaObserver;
+      readonly openStore: () => StoreStream;
+    },
     { chunksInFlightMax }: { readonly chunksInFlightMax: number },
   ) {
     this.self = self;
     this.node = parts.node;
     this.outbox = parts.outbox;
+    this.observer = parts.observer ?? {};
     this.openStore = parts.openStore;
     this.chunksInFlightMax = chunksInFlightMax;
   }
@@ -165,6 +173,7 @@ export class SnapshotSender {
     };
     stream.next = nextOf(chunks);
     this.streams.set(to, stream);
+    this.observer.transferBegan?.({ direction: "send", peer: to });
     this.sendWhatFits(to, stream);
     return stream;
   }
@@ -225,6 +234,9 @@ export class SnapshotSender {
   }
 
   private close(follower: NodeId): void {
+    const stream = this.streams.get(follower);
+    if (stream !== undefined)
+      this.observer.transferEnded?.({ direction: "send", peer: follower }, stream.isDurable ? "success" : "failure");
     this.streams.get(follower)?.chunks.return();
     this.streams.delete(follower);
   }

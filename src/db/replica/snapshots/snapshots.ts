@@ -23,10 +23,10 @@ export class Snapshots {
       readonly commitOwnStore: () => void;
     },
   ) {
-    const { self, node, outbox, limits } = context;
-    this.compactor = new LogCompactor(node, parts.wal, limits);
-    this.sender = new SnapshotSender(self.node, { node, outbox, openStore: parts.openStore }, limits);
-    this.receiver = new SnapshotReceiver(self.node, { node, outbox, ...parts });
+    const { self, node, outbox, limits, observer } = context;
+    this.compactor = new LogCompactor(node, parts.wal, limits, observer);
+    this.sender = new SnapshotSender(self.node, { node, outbox, observer, openStore: parts.openStore }, limits);
+    this.receiver = new SnapshotReceiver(self.node, { node, outbox, observer, ...parts });
   }
 
   tick(): void {

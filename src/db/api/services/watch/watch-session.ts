@@ -272,6 +272,7 @@ export class WatchSession {
     if (messages.length === 0) return;
     this.options.responses.sendSeries(
       new PreparedSeries<Message>({
+        length: messages.length,
         messages: () => messages.map(eventsMessage),
         delimited: () => this.options.encoder.encodeEvents(messages),
       }),

@@ -1,0 +1,28 @@
+// The events of a replica, for metrics. The replica has no clock, so an observer times them itself.
+import type { NodeId } from "../../raft/index.ts";
+import type { MemberCommand, MemberCommandResult } from "./commands/member-command.ts";
+
+/** The transfer of a store between the leader and a follower. `peer` is the other one. */
+export interface SnapshotTransfer {
+  readonly direction: "send" | "receive";
+  readonly peer: NodeId;
+}
+
+/** Its methods must not call the replica. The first two are as frequent as writes, so they must be cheap. */
+export interface ReplicaObserver {
+  /** A command is about to be applied. A long one takes several turns. */
+  applying?(): void;
+  applied?(command: MemberCommand, result: MemberCommandResult): void;
+  /** The latest compaction of the history has deleted its records. */
+  compacted?(): void;
+  /** This leader has renewed a lease. */
+  leaseRenewed?(): void;
+  /** This leader has appended the revocation of an expired lease. */
+  leaseExpired?(): void;
+  /** A snapshot is about to be saved, so that the log can be compacted. */
+  savingSnapshot?(): void;
+  savedSnapshot?(): void;
+  /** At most one transfer per direction and peer is in progress. */
+  transferBegan?(transfer: SnapshotTransfer): void;
+  transferEnded?(transfer: SnapshotTransfer, outcome: "success" | "failure"): void;
+}

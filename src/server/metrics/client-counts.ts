@@ -1,0 +1,66 @@
+// The traffic of clients, and their calls by version.
+import type { Socket } from "node:net";
+import { Counter, type Registry } from "prom-client";
+
+/** The label comes from clients, so its values are limited. */
+const VERSIONS_MAX = 32;
+const VERSION = /^\d{1,2}\.\d{1,2}$/;
+const UNKNOWN = "unknown";
+
+/** Bytes since the start. HTTP/2 connections add theirs to the fields; those of HTTP/1.1 are read from the sockets. */
+export class ClientBytes {
+  sent = 0;
+  received = 0;
+  readonly #sockets = new Set<Socket>();
+
+  /** Includes all bytes of a connection, also earlier ones. Further calls for it have no effect. */
+  follow(socket: Socket): void {
+    if (this.#sockets.has(socket) || socket.destroyed) return;
+    this.#sockets.add(socket);
+    socket.once("close", () => {
+      this.#sockets.delete(socket);
+      this.sent += socket.bytesWritten;
+      this.received += socket.bytesRead;
+    });
+  }
+
+  total(): { readonly sent: number; readonly received: number } {
+    let { sent, received } = this;
+    for (const { bytesWritten, bytesRead } of this.#sockets) {
+      sent += bytesWritten;
+      received += bytesRead;
+    }
+    return { sent, received };
+  }
+}
+
+/** etcd_server_client_requests_total. */
+export class ClientVersions {
+  readonly #counts = new Map<string, Record<"unary" | "stream", number>>();
+
+  constructor(registry: Registry) {
+    const counter: Counter = new Counter({
+      name: "etcd_server_client_requests_total",
+      help: "Calls, by the API version that the client names.",
+      labelNames: ["client_api_version", "type"],
+      registers: [registry],
+      collect: () => {
+        counter.reset();
+        for (const [version, counts] of this.#counts)
+          for (const [type, count] of Object.entries(counts)) counter.inc({ client_api_version: version, type }, count);
+      },
+    });
+  }
+
+  count(named: string | undefined, type: "unary" | "stream"): void {
+    const counts = this.#counts.get(named ?? UNKNOWN) ?? this.#add(named ?? UNKNOWN);
+    counts[type]++;
+  }
+
+  #add(named: string): Record<"unary" | "stream", number> {
+    const version = VERSION.test(named) && this.#counts.size < VERSIONS_MAX ? named : UNKNOWN;
+    const counts = this.#counts.get(version) ?? { unary: 0, stream: 0 };
+    this.#counts.set(version, counts);
+    return counts;
+  }
+}
