@@ -56,7 +56,8 @@ export async function openClientSide(
   options: ClientSideOptions,
   resources: AsyncDisposableStack,
 ): Promise<ClientSide> {
-  const security = resources.adopt(await Security.open(config, options.log), (opened) => opened.close());
+  const repaired = (): void => options.repairs.count("certificate");
+  const security = resources.adopt(await Security.open(config, options.log, repaired), (opened) => opened.close());
   const ports = await openPorts(config, security, resources, options.log);
   const monitoring = new Monitoring(config, { ...options, security });
   return { security, monitoring, api: new ClientApi({ ...options, config, ports, monitoring }) };

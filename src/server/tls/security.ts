@@ -19,6 +19,8 @@ import { withSelfSigned } from "./self-signed.ts";
 import { type CertificateExpiry, createTlsContext, type TlsContext, tlsFilesOf } from "./tls-context.ts";
 import { weaknessesOf } from "./weaknesses.ts";
 
+const RENEWAL_CHECK_MS = 3_600_000;
+
 /** TLS for clients, or for peers. */
 interface Side {
   readonly sockets: SecureSockets;
@@ -30,6 +32,8 @@ interface SecurityParts {
   readonly clients: Side;
   readonly peers: Side;
   readonly secret: Reloaded<ClusterSecret | undefined>;
+  /** Creates self-signed certificates again, if they need it. */
+  readonly renew: () => Promise<unknown>;
 }
 
 export class Security {
@@ -37,6 +41,8 @@ export class Security {
   readonly peers: PeerAccess;
   readonly #parts: SecurityParts;
   readonly #warnings: ExpiryWarnings;
+  readonly #renewals: NodeJS.Timeout;
+  #renewal: Promise<void> | undefined;
   readonly #hangUp = (): void => void this.reload();
 
   private constructor(parts: SecurityParts, { security, peerLocalAddress }: ServerConfig, log: Logger) {
@@ -55,18 +61,21 @@ export class Security {
       refused: (host, reason) => refusals.refused(host, reason),
     };
     this.#warnings = new ExpiryWarnings(() => this.expiries, log);
+    this.#renewals = setInterval(() => this.#renew(log), RENEWAL_CHECK_MS).unref();
     // Without files there is nothing to reload, and the signal terminates the process as usual, for example when its
     // terminal is closed.
     if (this.#reloaded.some(({ hasFiles }) => hasFiles)) process.on("SIGHUP", this.#hangUp);
   }
 
-  /** Throws ServerConfigError if a file can't be used. */
-  static async open(config: ServerConfig, log: Logger): Promise<Security> {
+  /** Throws ServerConfigError if a file can't be used. `repaired`: a self-signed certificate was replaced. */
+  static async open(config: ServerConfig, log: Logger, repaired?: () => void): Promise<Security> {
     const { clients, peers, peerSecretFile } = config.security;
     for (const weakness of weaknessesOf(config)) log.warn(weakness);
+    const certified = (side: TlsSettings): Promise<TlsSettings> => withSelfSigned(side, config, { log, repaired });
     const parts = {
-      clients: await openSide(await withSelfSigned(clients, config), log),
-      peers: await openSide(await withSelfSigned(peers, config), log),
+      renew: () => Promise.all([clients, peers].map(certified)),
+      clients: await openSide(await certified(clients), log),
+      peers: await openSide(await certified(peers), log),
       secret: await openFiles("--peer-secret-file", {
         files: peerSecretFile === undefined ? [] : [peerSecretFile],
         make: (files) => secretIn(files, config.security, (warning) => log.warn(warning)),
@@ -103,7 +112,21 @@ export class Security {
     this.#warnings.check();
   }
 
+  /** The new files are noticed like any other change. Open connections continue. */
+  #renew(log: Logger): void {
+    this.#renewal ??= this.#parts
+      .renew()
+      .then(
+        () => undefined,
+        (error) => log.error({ error: messageOf(error) }, "cannot create the self-signed certificate again"),
+      )
+      .finally(() => {
+        this.#renewal = undefined;
+      });
+  }
+
   close(): void {
+    clearInterval(this.#renewals);
     process.off("SIGHUP", this.#hangUp);
     this.#warnings.close();
     for (const files of this.#reloaded) files.close();

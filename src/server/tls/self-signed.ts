@@ -1,38 +1,84 @@
-// The certificates of --auto-tls and --peer-auto-tls, in the data directory, where etcd keeps them too.
+// The certificates of --auto-tls and --peer-auto-tls, in the data directory, where etcd keeps them too. A member creates
+// one again when it is damaged or expires soon: at the start, and while it runs.
 
-import { existsSync, readFileSync, rmSync } from "node:fs";
+import { mkdir, readFile, rename, writeFile } from "node:fs/promises";
 import path from "node:path";
-import { certificatesIn } from "../../platform/pki/index.ts";
-import { DAY_MS, hostsOf, isHost, selfSigned, writeCredentials } from "../certificates/index.ts";
+import { messageOf } from "../../base/index.ts";
+import type { EventLog } from "../../db/member/index.ts";
+import { type CertifiedKey, DAY_MS, hostsOf, isHost, selfSigned } from "../certificates/index.ts";
 import type { ServerConfig } from "../config/server-config.ts";
 import type { KeyPairFiles, TlsSettings } from "../config/tls-flags.ts";
+import { expiryOfKeyPair } from "./tls-context.ts";
 
-/** A certificate that expires sooner is replaced at the start. */
+/** A certificate that expires sooner is replaced. */
 const LEFT_DAYS_MIN = 90;
 
+/** Receives the news of a certificate that was replaced. */
+export interface RenewalReport {
+  readonly log: Pick<EventLog, "info" | "warn">;
+  readonly repaired?: (() => void) | undefined;
+}
+
+/** Why a certificate must be created. */
+type Need = { readonly type: "missing" | "expiring" } | { readonly type: "damaged"; readonly problem: string };
+
 /**
- * The settings with a certificate, which is created if there is none. Settings that don't ask for one are returned as
- * they are.
+ * The settings with a certificate, which is created unless there is a sound one. Settings that don't ask for one are
+ * returned as they are. Rejects with the system's error if there is no usable certificate, and none can be written.
  */
-export async function withSelfSigned(settings: TlsSettings, config: ServerConfig): Promise<TlsSettings> {
+export async function withSelfSigned(
+  settings: TlsSettings,
+  config: ServerConfig,
+  { log, repaired }: RenewalReport,
+): Promise<TlsSettings> {
   if (settings.selfSigned === undefined) return settings;
   const directory = path.resolve(config.dataDir, "fixtures", settings.side);
   const certificate = { certFile: path.join(directory, "cert.pem"), keyFile: path.join(directory, "key.pem") };
-  if (!isUsable(certificate)) {
-    for (const file of [certificate.certFile, certificate.keyFile]) rmSync(file, { force: true });
-    const days = 365 * settings.selfSigned.years;
-    writeCredentials(
-      await selfSigned({ name: config.name.slice(0, 64), hosts: hosts(settings, config), days }),
-      certificate,
-    );
+  const need = await needOf(certificate);
+  if (need === undefined) return { ...settings, certificate };
+  const days = 365 * settings.selfSigned.years;
+  const created = await selfSigned({ name: config.name.slice(0, 64), hosts: hosts(settings, config), days });
+  const file = certificate.certFile;
+  try {
+    await replaceKeyPair(certificate, created);
+  } catch (error) {
+    if (need.type !== "expiring") throw error;
+    log.warn({ file, error: messageOf(error) }, "cannot renew the self-signed certificate; the old one stays in use");
+    return { ...settings, certificate };
   }
+  if (need.type === "damaged") log.warn({ problem: need.problem }, "created the self-signed certificate again");
+  if (need.type === "expiring") log.info({ file }, "renewed the self-signed certificate");
+  if (need.type !== "missing") repaired?.();
   return { ...settings, certificate };
 }
 
-function isUsable({ certFile, keyFile }: KeyPairFiles): boolean {
-  if (!existsSync(certFile) || !existsSync(keyFile)) return false;
-  const [{ validToDate }] = certificatesIn(readFileSync(certFile));
-  return validToDate.getTime() - Date.now() > LEFT_DAYS_MIN * DAY_MS;
+async function needOf(pair: KeyPairFiles): Promise<Need | undefined> {
+  const files = new Map<string, Buffer>();
+  for (const file of [pair.certFile, pair.keyFile]) {
+    try {
+      files.set(file, await readFile(file));
+    } catch (error) {
+      // Any other failure says nothing about the file. The code that loads it reports that.
+      if (Object(error).code !== "ENOENT") return undefined;
+    }
+  }
+  if (files.size < 2) return { type: "missing" };
+  try {
+    return expiryOfKeyPair(pair, files) - Date.now() > LEFT_DAYS_MIN * DAY_MS ? undefined : { type: "expiring" };
+  } catch (error) {
+    return { type: "damaged", problem: messageOf(error) };
+  }
+}
+
+/**
+ * Both files are complete before either is replaced, so a full disk leaves the old pair. A crash between the renames
+ * leaves a key that doesn't fit the certificate, which counts as damage.
+ */
+async function replaceKeyPair({ certFile, keyFile }: KeyPairFiles, { cert, key }: CertifiedKey): Promise<void> {
+  await mkdir(path.dirname(certFile), { recursive: true });
+  await writeFile(`${keyFile}.new`, key, { mode: 0o600, flush: true });
+  await writeFile(`${certFile}.new`, cert, { mode: 0o644, flush: true });
+  for (const file of [keyFile, certFile]) await rename(`${file}.new`, file);
 }
 
 /** The hosts at which others reach this member. */

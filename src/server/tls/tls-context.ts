@@ -83,6 +83,11 @@ export function createTlsContext(
   };
 }
 
+/** When a certificate expires, in Unix ms. Throws an Error of one line if it, or its key, can't be used. */
+export function expiryOfKeyPair(pair: KeyPairFiles, files: FileContents): number {
+  return Math.min(...expiriesOf([readKeyPair(pair, files)], undefined).map(({ expiresMs }) => expiresMs));
+}
+
 /** In both forms, as in Go, an intermediate CA is trusted without its root. */
 function trustIn({ certificates }: CertificateFile, trustedPem: TrustedPemWriter | undefined): SecureContextOptions {
   if (trustedPem !== undefined) return { ca: certificates.map(({ x509 }) => trustedPem(x509)) };
