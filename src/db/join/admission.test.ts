@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import type { ClusterMember } from "../../base/index.ts";
-import { nextJoinStep } from "./admission.ts";
+import { addressRefusal, nextJoinStep } from "./admission.ts";
 
 const peerUrls = ["http://c:2380"];
 const former: ClusterMember = { id: 3n, name: "c", peerUrls, clientUrls: [], isLearner: false };
@@ -37,4 +37,13 @@ test("a request that was meant for another cluster is refused", () => {
 test("adding waits for the cluster version; removing doesn't, because a lost member may be what holds it back", () => {
   assert.match(stepFor([], { clusterVersion: 3 }), /^the cluster has version 3, and joining needs 4/);
   assert.equal(stepFor([former], { clusterVersion: 1 }), "member-remove, admits undefined");
+});
+
+test("the process that asks must be the only one that answers at its URLs", () => {
+  const request = { name: "c", peerUrls, replaces: undefined, isLearner: false, processId: 5n };
+  assert.equal(addressRefusal(request, [5n, 5n]), undefined);
+  assert.equal(addressRefusal({ ...request, processId: undefined }, [undefined]), undefined);
+  for (const answering of [[], [6n], [5n, 6n], [undefined]])
+    assert.equal(addressRefusal(request, answering)?.type, "refused");
+  assert.equal(addressRefusal({ ...request, processId: undefined }, [5n])?.type, "refused");
 });

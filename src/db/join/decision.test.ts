@@ -71,3 +71,25 @@ test("a member of any cluster forbids a new one", () => {
   assert.equal(causeOf([cluster([b]), cluster([c], { clusterId: 4n })]), "two-clusters");
   assert.equal(causeOf([cluster([b], { servesJoin: false }), empty(4n)]), "leader-without-auto");
 });
+
+test("an explicit token must be that of some member or of the restore, unless the directory knows the cluster", () => {
+  const [one, other] = [cluster([b, c], { tokens: ["t"] }), cluster([b, c], { tokens: ["u", "v"], isLeader: false })];
+  assert.equal(causeOf([one, other]), "join");
+  assert.equal(causeOf([one, other], { explicitToken: "v" }), "join");
+  assert.equal(causeOf([one, other], { explicitToken: "w" }), "other-token");
+  assert.equal(causeOf([one, other], { explicitToken: "w", formerClusterId: 7n }), "join");
+  assert.equal(causeOf([cluster([b, c])], { explicitToken: "w" }), "join");
+});
+
+test("data is given up only to the leader of its own epoch", () => {
+  const self = { id: undefined, former: { clusterId: 7n, memberId: 1n } };
+  const forced = cluster([b], { epoch: 9n });
+  assert.equal(causeOf([forced, undefined], self), "other-epoch");
+  assert.equal(causeOf([forced, cluster([a, b, c], { isLeader: false })], self), "no-leader");
+  assert.equal(causeOf([empty(2n), empty(4n)], self), "no-leader");
+  assert.partialDeepStrictEqual(decide([forced, cluster([a, b, c])], self), {
+    leader: peer("c"),
+    request: { formerId: 1n },
+  });
+  assert.equal(causeOf([forced, cluster([a, b, c])], { id: 8n }), "two-clusters");
+});

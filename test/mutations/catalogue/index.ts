@@ -24,6 +24,7 @@ import { wholeMemberBugs } from "./members.ts";
 import { membershipBugs } from "./memberships.ts";
 import { bugsReadAfresh } from "./read-afresh.ts";
 import { readBugs } from "./reads.ts";
+import { repairBugs } from "./repairs.ts";
 import { replicationBugs } from "./replication.ts";
 import { shellBugs } from "./shells.ts";
 import { snapshotBugs } from "./snapshots.ts";
@@ -59,6 +60,7 @@ export const plantedBugs: readonly PlantedBug[] = [
   ...clientAndApiBugs,
   ...bugsWrittenBlind,
   ...joinBugs,
+  ...repairBugs,
   ...diskBugs,
 ].sort((one, other) => one.number - other.number);
 

@@ -1,53 +1,14 @@
 // --initial-cluster-state=auto with real processes. The simulator's system "join" covers the races; these tests cover files, ports and guards.
 import assert from "node:assert/strict";
-import { existsSync, readdirSync, rmSync, writeFileSync } from "node:fs";
+import { existsSync, readdirSync, writeFileSync } from "node:fs";
 import path from "node:path";
 import { describe, test } from "node:test";
-import { Client, type ClientOptions } from "../../../src/client/index.ts";
-import { Cluster, type ClusterOptions } from "../../support/cluster/cluster.ts";
-import type { MemberProcess } from "../../support/cluster/member-process.ts";
+import { clientOf, createAuto, idsIn, read, wipe } from "../../support/cluster/auto-cluster.ts";
 import { eventually } from "../../support/eventually.ts";
-import { certificatesFor } from "../../support/wire/certificates.ts";
-
-/** Members with the same flags. The first `seeds` are in --initial-cluster. */
-async function create({ seeds, ...options }: Omit<ClusterOptions, "product"> & { readonly seeds?: number }) {
-  const cluster = await Cluster.create({ product: "keelson", size: 3, ...options });
-  const secretFile = path.join(cluster.directory, "secret");
-  writeFileSync(secretFile, "s".repeat(32));
-  const list = cluster.members.slice(0, seeds).map(({ name, peerUrl }) => `${name}=${peerUrl}`);
-  for (const member of cluster.members) {
-    member.addFlags("--initial-cluster-state=auto", `--initial-cluster=${list}`);
-    if (!options.secure) member.addFlags(`--peer-secret-file=${secretFile}`);
-  }
-  return cluster;
-}
-
-function clientOf(member: MemberProcess, options: Partial<ClientOptions> = {}): Client {
-  const tls = certificatesFor(member.clientUrl);
-  return new Client({ endpoints: [member.clientUrl], ...(tls && { tls }), ...options });
-}
-
-/** By name. A member is healthy before it has published its name. */
-function idsIn(client: Client): Promise<Record<string, bigint>> {
-  return eventually("every member has a name", async () => {
-    const members = await client.cluster.members();
-    return members.every(({ name }) => name !== "") && Object.fromEntries(members.map(({ name, id }) => [name, id]));
-  });
-}
-
-async function wipe(member: MemberProcess): Promise<void> {
-  await member.kill();
-  rmSync(member.dataDir, { recursive: true });
-}
-
-async function read(member: MemberProcess, key: string, options: Partial<ClientOptions> = {}) {
-  await using client = clientOf(member, options);
-  return (await client.getKey(key))?.text;
-}
 
 describe("auto", { concurrency: 2 }, () => {
   test("a cluster begins when all seeds run; with users, a lost disk is replaced under a new id", async () => {
-    await using cluster = await create({});
+    await using cluster = await createAuto({});
     const [m1, m2, m3] = [cluster.member(0), cluster.member(1), cluster.member(2)];
     for (const member of [m1, m2]) member.start();
     await m1.logs(/no answer from peers that may have data/);
@@ -81,7 +42,7 @@ describe("auto", { concurrency: 2 }, () => {
   });
 
   test("with certificates: one member grows to three; removed members return, running or not", async () => {
-    await using cluster = await create({ secure: true });
+    await using cluster = await createAuto({ secure: true });
     const [m1, m2, m3] = [cluster.member(0), cluster.member(1), cluster.member(2)];
     m1.addFlags(`--initial-cluster=m1=${m1.peerUrl}`);
     const walDir = path.join(cluster.directory, "wal");
@@ -112,7 +73,7 @@ describe("auto", { concurrency: 2 }, () => {
   });
 
   test("a member that was added by hand takes that id and role", async () => {
-    await using cluster = await create({ size: 2, seeds: 1 });
+    await using cluster = await createAuto({ size: 2, seeds: 1 });
     const [m1, m2] = [cluster.member(0), cluster.member(1)];
     await cluster.startMembers([m1]);
     await using client = clientOf(m1);
@@ -125,7 +86,7 @@ describe("auto", { concurrency: 2 }, () => {
   });
 
   test("the only seed loses its disk: it finds the others, and begins no second cluster", async () => {
-    await using cluster = await create({ seeds: 1 });
+    await using cluster = await createAuto({ seeds: 1 });
     const [m1, m2, m3] = [cluster.member(0), cluster.member(1), cluster.member(2)];
     await cluster.startMembers();
     await using client = clientOf(m2);
@@ -144,7 +105,7 @@ describe("auto", { concurrency: 2 }, () => {
   });
 
   test("only the secret authorizes joining, also on a port that accepts peers without it", async () => {
-    await using cluster = await create({ size: 2, seeds: 1, flags: ["--peer-allow-insecure"] });
+    await using cluster = await createAuto({ size: 2, seeds: 1, flags: ["--peer-allow-insecure"] });
     const [m1, m2] = [cluster.member(0), cluster.member(1)];
     await cluster.startMembers([m1]);
     const body = JSON.stringify({ peerUrls: [m2.peerUrl] });

@@ -1,0 +1,23 @@
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { livingPeers } from "./force.ts";
+import type { IdentifiedReport } from "./reports.ts";
+
+/** The number of peers that keep member 1 of three from being forced. */
+function living(...reports: readonly Partial<IdentifiedReport>[]): number {
+  const base = { type: "member", clusterId: 7n, members: [], voters: [], isLeader: false, servesJoin: true } as const;
+  const answers = reports.map((more) => ({
+    peer: { name: "", peerUrls: [] },
+    isSeed: true,
+    report: { ...base, ...more },
+  }));
+  return livingPeers({ clusterId: 7n, memberId: 1n, voters: [1n, 2n, 3n] }, answers).length;
+}
+
+test("forcing is refused beside a leader of the same cluster, or a majority without this member", () => {
+  assert.equal(living({ memberId: 2n, hasLeader: true }), 1);
+  assert.equal(living({ memberId: 2n, isLeader: true, epoch: 5n }), 1);
+  assert.equal(living({ memberId: 2n }, { memberId: 3n }), 2);
+  assert.equal(living({ memberId: 2n }, { memberId: 2n }, { memberId: 1n }), 0);
+  assert.equal(living({ memberId: 2n, isLeader: true, clusterId: 8n }), 0);
+});

@@ -1,0 +1,62 @@
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { type ClusterHealth, nextRepair, type RepairPolicy, replacementObstacle } from "./repair.ts";
+
+const ALL = [1n, 2n, 3n];
+const corrupt = (...ids: readonly bigint[]) => ids.map((memberId) => ({ memberId, type: "corrupt" }) as const);
+const health = (more: Partial<ClusterHealth>): ClusterHealth => ({
+  leader: 1n,
+  members: ALL,
+  voters: ALL,
+  joining: [],
+  connected: ALL,
+  rolledBack: [],
+  alarms: [],
+  agreeing: ALL,
+  ...more,
+});
+const repair = (more: Partial<ClusterHealth>, policy: Partial<RepairPolicy> = {}) =>
+  nextRepair(health(more), { isAuto: true, clusterSize: undefined, dead: [], ...policy });
+
+test("a member gives up its data only to a sound majority that agrees, and one at a time", () => {
+  assert.equal(replacementObstacle(3n, health({ connected: [1n, 2n], agreeing: [1n, 2n] })), undefined);
+  for (const more of [{ connected: [1n, 3n] }, { rolledBack: [2n] }, { alarms: corrupt(2n) }])
+    assert.match(replacementObstacle(3n, health(more)) ?? "", /no majority; start those/);
+  assert.match(replacementObstacle(3n, health({ agreeing: [1n, 3n] })) ?? "", /known to have equal data/);
+  assert.match(replacementObstacle(3n, health({ alarms: corrupt(1n) })) ?? "", /its own data is in doubt/);
+  assert.match(
+    replacementObstacle(3n, health({ joining: [4n], connected: [...ALL, 4n] })) ?? "",
+    /4 is still catching up/,
+  );
+});
+
+test("a rolled-back member stops voting at once, and a corrupt one only if it can be replaced", () => {
+  const connected = [1n, 3n];
+  assert.deepEqual(repair({ rolledBack: [3n], connected }), { type: "notify", id: 3n, unfitness: "rolled-back" });
+  assert.deepEqual(repair({ alarms: corrupt(3n) }), { type: "notify", id: 3n, unfitness: "corrupt" });
+  assert.deepEqual(repair({ alarms: corrupt(1n) }), { type: "hand-over" });
+  for (const more of [
+    { alarms: corrupt(3n), connected },
+    { alarms: corrupt(1n), connected },
+    { alarms: corrupt(2n, 3n) },
+  ])
+    assert.equal(repair(more), undefined);
+  assert.equal(repair({ rolledBack: [3n], alarms: corrupt(9n) }, { isAuto: false }), undefined);
+});
+
+test("an alarm ends with its member; one for no member ends only with such an alarm, and if all agree", () => {
+  assert.deepEqual(repair({ alarms: corrupt(9n) }), { type: "disarm", alarm: corrupt(9n)[0] });
+  assert.deepEqual(repair({ alarms: corrupt(0n, 9n) }), { type: "disarm", alarm: corrupt(0n)[0] });
+  assert.equal(repair({ alarms: corrupt(0n, 9n), agreeing: [1n, 2n] }), undefined);
+  assert.equal(repair({ alarms: corrupt(0n) }), undefined);
+  assert.equal(repair({ alarms: [{ memberId: 9n, type: "nospace" }] }), undefined);
+});
+
+test("a dead voter is removed only with --cluster-size, and once that many others vote and answer", () => {
+  const [four, policy] = [{ voters: [...ALL, 4n] }, { isAuto: false, clusterSize: 3, dead: [4n] }];
+  assert.deepEqual(repair(four, policy), { type: "remove", id: 4n });
+  assert.equal(repair(four, { dead: [4n] }), undefined);
+  assert.equal(repair(four, { ...policy, dead: [] }), undefined);
+  assert.equal(repair({ ...four, rolledBack: [2n] }, policy), undefined);
+  assert.equal(repair({ voters: [1n, 2n, 4n], joining: [3n] }, policy), undefined);
+});

@@ -1,0 +1,32 @@
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import type { IdentifiedReport } from "./reports.ts";
+import { type Claimed, findRival } from "./rival.ts";
+
+const peer = (name: string) => ({ name, peerUrls: [`http://${name}`] });
+const listed = (name: string) => ({ id: 1n, ...peer(name), clientUrls: [], isLearner: false });
+
+/** Whether a, of cluster 5, yields to the report of b. */
+function yields(more: Partial<IdentifiedReport>, self: Partial<Claimed> = {}): boolean {
+  const cluster = { clusterId: 7n, members: ["a", "b", "c"].map(listed), voters: [1n, 2n, 3n] };
+  const report = { type: "member", ...cluster, isLeader: true, servesJoin: true, ...more } as const;
+  const claimed = { ...peer("a"), clusterId: 5n, members: [peer("a")], runningVoters: 1, ...self };
+  return findRival(claimed, [{ peer: peer("b"), isSeed: true, report }]) !== undefined;
+}
+
+test("a member yields only to another cluster or epoch that lists it, has a leader, and isn't smaller", () => {
+  assert.equal(yields({}), true);
+  assert.equal(yields({ clusterId: 5n, epoch: 9n, isLeader: false, hasLeader: true }), true);
+  assert.equal(yields({ clusterId: 5n }), false);
+  assert.equal(yields({ isLeader: false }), false);
+  assert.equal(yields({ members: [{ ...listed("a"), name: "x" }] }), false);
+  assert.equal(yields({ members: [{ ...listed("x"), name: "a" }] }), false);
+  assert.equal(yields({ runningVoters: 2 }, { runningVoters: 3 }), false);
+});
+
+test("of two clusters of one size, exactly one yields", () => {
+  const mutual = { members: [peer("a"), peer("b")], runningVoters: 2 };
+  assert.equal(yields({ clusterId: 7n }, { ...mutual, clusterId: 5n }), false);
+  assert.equal(yields({ clusterId: 5n }, { ...mutual, clusterId: 7n }), true);
+  assert.equal(yields({}, { runningVoters: 2 }), true);
+});

@@ -1,0 +1,95 @@
+// Planted bugs of the repairs under --initial-cluster-state=auto, and of the rules that keep clusters apart.
+import type { PlantedBug } from "../planted-bug.ts";
+
+const NEWCOMER = "src/db/join/newcomer.ts";
+const REPAIR = "src/db/join/repair.ts";
+
+const BUGS: readonly Pick<PlantedBug, "name" | "kind" | "does" | "patches">[] = [
+  {
+    name: "newcomer-not-called-back",
+    kind: "S",
+    does: "the leader admits a process that can't be called at the URL that it claims",
+    patches: [
+      {
+        file: "src/db/join/admission.ts",
+        find: "answering.length > 0 && answering.every((id) => id === processId)",
+        replace: "true",
+      },
+    ],
+  },
+  {
+    name: "announcement-for-any-name",
+    kind: "S",
+    does: "a newcomer believes an announcement that means another name or token",
+    patches: [{ file: NEWCOMER, find: "if (to === name && isOwnCluster)", replace: "if (true)" }],
+  },
+  {
+    name: "moved-directory-restarts",
+    kind: "S",
+    does: "a directory at a new address restarts like any other",
+    patches: [
+      {
+        file: "src/server/start/open-member.ts",
+        find: "if (mayRepair) return movedData(config, data, host);",
+        replace: "",
+      },
+    ],
+  },
+  {
+    name: "clone-replaces-running-original",
+    kind: "S",
+    does: "the leader removes a connected member at the request of its clone",
+    patches: [{ file: "src/db/join/admission.ts", find: "if (isConnected(formerId))", replace: "if (false)" }],
+  },
+  {
+    name: "epoch-not-compared",
+    kind: "D",
+    does: "members of different epochs accept each other",
+    patches: [
+      {
+        file: "src/server/peers/peers.ts",
+        find: "return peerClusterId(self.identity);",
+        replace: "return self.identity.clusterId;",
+      },
+    ],
+  },
+  {
+    name: "rival-ignored",
+    kind: "S",
+    does: "a member stays ready beside a larger cluster that lists it",
+    patches: [
+      { file: "src/db/join/rival.ts", find: "return runningVoters > self.runningVoters;", replace: "return false;" },
+    ],
+  },
+  {
+    name: "rolled-back-member-not-notified",
+    kind: "L",
+    does: "the leader leaves a member alone that has lost acknowledged entries",
+    patches: [{ file: REPAIR, find: "if (lost !== undefined)", replace: "if (false)" }],
+  },
+  {
+    name: "corrupt-alarm-outlives-its-member",
+    kind: "L",
+    does: "the CORRUPT alarm stays after its member was replaced",
+    patches: [{ file: REPAIR, find: " ?? outlivedAlarm(health)", replace: "" }],
+  },
+  {
+    name: "move-id-not-stored",
+    kind: "L",
+    does: "a moved member draws another random id at each start, so it misses the epoch that counted it",
+    patches: [
+      {
+        file: "src/server/start/last-settings.ts",
+        find: "const identity = { ...data.identity, moveId };",
+        replace: "const identity = data.identity;",
+      },
+    ],
+  },
+];
+
+export const repairBugs: readonly PlantedBug[] = BUGS.map((bug, at) => ({
+  ...bug,
+  system: "join",
+  number: 540 + at,
+  ceiling: 1000,
+}));

@@ -1,0 +1,114 @@
+// The repairs of --initial-cluster-state=auto with real processes and files. The system "join" covers their races.
+import assert from "node:assert/strict";
+import { globSync, readdirSync, readFileSync, renameSync, rmSync, truncateSync, writeFileSync } from "node:fs";
+import path from "node:path";
+import { describe, test } from "node:test";
+import {
+  clientOf,
+  copyVolume,
+  createAuto,
+  createLike,
+  fetchText,
+  idsIn,
+  leaderFirst,
+  read,
+  wipe,
+  write,
+} from "../../support/cluster/auto-cluster.ts";
+import type { MemberProcess } from "../../support/cluster/member-process.ts";
+import { eventually } from "../../support/eventually.ts";
+
+const VALUE = "v".repeat(200);
+
+/** Flips a bit in every copy of the value. */
+function flipIn(files: string): void {
+  for (const file of globSync(files)) {
+    const bytes = readFileSync(file);
+    for (let at = bytes.indexOf(VALUE); at >= 0; at = bytes.indexOf(VALUE, at + VALUE.length)) bytes[at] = 0x77;
+    writeFileSync(file, bytes);
+  }
+}
+
+const DAMAGES: Readonly<Record<string, (directory: string) => void>> = {
+  "a bit of the log": (directory) => flipIn(`${directory}/wal/*.wal`),
+  "a bit of the store": (directory) => flipIn(`${directory}/store/*/*.mdb`),
+  "a missing log": (directory) => rmSync(`${directory}/wal`, { recursive: true }),
+  "a truncated identity": (directory) => truncateSync(`${directory}/identity.json`, 20),
+};
+
+const setAside = ({ dataDir }: MemberProcess) => readdirSync(dataDir).filter((name) => name.startsWith("member."));
+
+describe("repairs", { concurrency: 2 }, () => {
+  test("a damaged member is replaced, and keeps its files; without a majority it waits, and alone it exits", async () => {
+    await using cluster = await createAuto({});
+    await cluster.startMembers();
+    const [m1, m2, m3] = [cluster.member(0), cluster.member(1), cluster.member(2)];
+    for (const [round, [name, damage]] of Object.entries(DAMAGES).entries()) {
+      await write(m3, name, VALUE);
+      await write(m3, "later");
+      await m3.stop();
+      damage(path.join(m3.dataDir, "member"));
+      if (round === 0) await m2.stop();
+      m3.start();
+      if (round === 0) {
+        await m3.logs(/\.wal: .* has no leader .*Recover without a majority/);
+        assert.deepEqual(setAside(m3), []);
+        m2.start();
+      }
+      await m3.ready();
+      assert.equal(await read(m3, name), VALUE, name);
+      assert.equal(setAside(m3).length, round + 1, name);
+      assert.match(await fetchText(m3, "/metrics"), /^keelson_repairs_total\{kind="member-replaced"\} 1$/m);
+    }
+    await using client = clientOf(m1);
+    assert.equal((await client.cluster.members()).length, 3);
+
+    await using lone = await createAuto({ size: 1 });
+    await lone.startMembers();
+    const only = lone.member(0);
+    for (const key of ["a", "b"]) await write(only, key, VALUE);
+    await only.stop();
+    flipIn(`${only.dataDir}/member/wal/*.wal`);
+    only.start();
+    assert.equal(await only.ended(), 2);
+    assert.deepEqual(setAside(only), []);
+  });
+
+  test("an older volume, a CORRUPT leader and a machine with a new name are replaced", async () => {
+    await using cluster = await createAuto({ flags: ["--cluster-size=3", "--election-timeout=2000"] });
+    await cluster.startMembers();
+    const [leader, follower, other] = await leaderFirst(cluster);
+    await using client = clientOf(other);
+    const before = await idsIn(client);
+    const snapshot = path.join(cluster.directory, "snapshot");
+    await copyVolume(follower, snapshot);
+    for (const key of ["a", "b", "c"]) await write(follower, key);
+    await wipe(follower);
+    renameSync(snapshot, follower.dataDir);
+    await cluster.startMembers([follower]);
+    assert.equal(await read(follower, "c"), "1");
+    // Only the leader that received its acknowledgements can know. After an election it just catches up.
+    if (leader.log.includes("has lost its log") && !/became leader/.test(other.log))
+      assert.deepEqual(setAside(follower), [`member.removed-${before[follower.name]?.toString(16)}`]);
+
+    const memberID = `${before[leader.name]}`;
+    const alarm = { method: "POST", body: JSON.stringify({ action: "ACTIVATE", alarm: "CORRUPT", memberID }) };
+    await eventually(
+      "the alarm is raised",
+      async () => (await fetch(`${other.clientUrl}/v3/maintenance/alarm`, alarm)).ok,
+    );
+    assert.equal(await fetchText(other, "/readyz/data_corruption"), "ok\n");
+    await leader.logs(/moved the data of the removed member aside/);
+    await leader.ready();
+    await write(leader, "after the alarm");
+
+    await follower.kill();
+    const successor = await createLike(cluster, follower, "m4");
+    successor.addFlags("--name=m4", "--cluster-size=3");
+    await cluster.startMembers([successor]);
+    const names = [leader.name, other.name, "m4"].sort();
+    await eventually("the dead voter is removed", async () =>
+      assert.deepEqual(Object.keys(await idsIn(client)).sort(), names),
+    );
+  });
+});
