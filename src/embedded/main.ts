@@ -56,6 +56,11 @@ function eventsOf(config: ServerConfig): ServerEvents {
   let wasReady = false;
   return {
     waiting: () => report({ type: "listening" }),
+    // The wrong `name` or `dir` looks like a move, which would replace a member.
+    moved(cluster) {
+      const { error } = compareCluster(config, cluster);
+      if (error !== undefined) throw new ServerConfigError(error);
+    },
     recovered(cluster) {
       const { error, warning } = compareCluster(config, cluster);
       if (warning !== undefined) console.error(warning);

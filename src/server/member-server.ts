@@ -26,6 +26,8 @@ import { nodeStorage } from "./storage/node-storage.ts";
 export interface ServerEvents {
   /** The peer port is open, and the member waits for its peers before it has an identity. */
   waiting?(): void;
+  /** The data records other peer URLs for this member than the flags. Throw ServerConfigError to refuse the start. */
+  moved?(cluster: RecordedCluster): void;
   /** Precedes `started` at a restart. */
   recovered?(cluster: RecordedCluster): void;
   started(member: string, clientPorts: readonly number[]): void;
@@ -84,7 +86,7 @@ export async function startServer(config: ServerConfig, options: StartOptions): 
     });
     const onAssembled = (replica: Replica): void => {
       logStart(log, { ...bootstrapped, config, files, replica });
-      if (bootstrapped.start === "restart")
+      if (bootstrapped.start === "restart" && bootstrapped.identity.isRelocating !== true)
         events.recovered?.(recordedCluster(bootstrapped.identity, replica.members()));
     };
     const running = startMember(
@@ -124,6 +126,7 @@ function startEvents(config: ServerConfig, { monitoring, api, log, events }: Ope
       for (const warning of firstStartWarnings(config)) log.warn(warning);
     },
     waiting: () => events.waiting?.(),
+    moved: (identity, members) => events.moved?.(recordedCluster(identity, members)),
     step: (step, wait) => api.reportStep(step, wait),
     reading() {
       api.reportStep("opening its data", { isLong: false });

@@ -25,7 +25,10 @@ export interface RecordedCluster {
   readonly beganAndIsAlone: boolean;
 }
 
-export function recordedCluster(identity: Identity, members: readonly ClusterMember[]): RecordedCluster {
+export function recordedCluster(
+  identity: Identity,
+  members: readonly Pick<ClusterMember, "id" | "peerUrls">[],
+): RecordedCluster {
   // A restored member has no member list until it applies its first entries.
   const known = members.length > 0 ? members : [...identity.firstMembers, ...identity.foundMembers];
   return {

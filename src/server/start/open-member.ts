@@ -19,6 +19,7 @@ import {
   dataLayout,
   type FormerData,
   isForcing,
+  type MemberIdentity,
   type PeerAccess,
   type Resolve,
   type StartConfig,
@@ -55,6 +56,8 @@ export interface StartEvents extends AutoStartEvents {
   step?(step: string, wait: { readonly isLong: boolean }): void;
   /** The data files are about to be read. Returns a function that is called when they have been read or refused. */
   reading?(): () => void;
+  /** The directory has moved, and nothing was written yet. An error ends the start. */
+  moved?(identity: MemberIdentity, members: RecordedMembership["members"]): void;
   /** A peer has answered a ping. This continues after the start. */
   roundTrip?(peer: string, seconds: number): void;
 }
@@ -114,6 +117,7 @@ async function openData(
     return { identity, problem: error instanceof CorruptionError ? error.damage : "the log is missing", damage: error };
   }
   if (!hasOldFlags && !data.isForced && (await hasMoved(config, data, host.resolve))) {
+    host.events.moved?.(identity, data.recorded().members);
     if (mayRepair) return movedData(config, data, host);
     host.log.warn(MOVED_WITHOUT_AUTO);
   }
