@@ -1,7 +1,7 @@
 // A member as a process: configuration, ports, files, and the services over a replica.
 export { ETCD_VERSION } from "../db/api/index.ts";
 export { type OfflineBackup, withOfflineBackup } from "./backup/offline-backup.ts";
-export { type Restored, restoreSnapshot } from "./backup/restore.ts";
+export { type Restored, readOrigin, restoreSnapshot } from "./backup/restore.ts";
 export { ServerConfigError } from "./config/config-error.ts";
 export { flagsHelp } from "./config/help.ts";
 export { type LoadedConfig, loadConfig, type ServerConfig } from "./config/server-config.ts";

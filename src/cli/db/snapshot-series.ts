@@ -1,29 +1,78 @@
 // A directory of snapshots that are named by their time. Files with other names are never touched.
-import { readdirSync, rmSync } from "node:fs";
+import { readdirSync, rmSync, statfsSync, statSync } from "node:fs";
 import path from "node:path";
 import { messageOf } from "../../base/index.ts";
-import { writeStdout } from "../../platform/terminal/index.ts";
+import { writeStderr, writeStdout } from "../../platform/terminal/index.ts";
+import { readOrigin, ServerConfigError } from "../../server/index.ts";
 import { CommandFailure } from "./session.ts";
+import { expendable, type Snapshot, toDeleteForRoom } from "./snapshot-retention.ts";
 
 const NAME = /^snapshot-\d{8}T\d{6}Z\.db$/;
+/** A file needs a little more than its size, for the file system's own records. */
+const OVERHEAD_FACTOR = 1.01;
+
+/** The file that a save writes. */
+export interface SaveTarget {
+  readonly path: string;
+  /** Must be called with the snapshot's size, before the first write. Throws CommandFailure. */
+  readonly reserve?: ((bytes: number) => void) | undefined;
+}
+
+interface SeriesOptions {
+  readonly keep: number;
+  /** Deletes old snapshots before the save, if it wouldn't fit otherwise. */
+  readonly makeRoom: boolean;
+  /** Must reject unless the file is complete and synced. */
+  readonly save: (target: SaveTarget) => Promise<void>;
+}
 
 /**
- * Saves a snapshot into `directory`, and then deletes all but the newest `keep`. `save` must reject unless the file is
- * complete and synced, so that a failed backup costs no earlier one. Two saves into one directory must not overlap.
+ * Saves a snapshot into `directory`, and then deletes all but the newest `keep` and the last one of each cluster. Two
+ * saves into one directory must not overlap. Throws CommandFailure.
  */
-export async function saveInSeries(
-  directory: string,
-  { keep, save }: { readonly keep: number; readonly save: (file: string) => Promise<void> },
-): Promise<void> {
+export async function saveInSeries(directory: string, { keep, makeRoom, save }: SeriesOptions): Promise<void> {
   // The remains of killed saves would fill the disk.
   for (const name of namesIn(directory))
     if (name.endsWith(".part") && NAME.test(path.parse(name).name)) remove(path.join(directory, name));
   const file = path.join(directory, `snapshot-${new Date().toISOString().replace(/[-:]|\.\d+/g, "")}.db`);
-  await save(file);
-  // The new file stays even if the clock was set back.
-  const earlier = seriesIn(directory).filter((other) => other !== file);
-  for (const other of earlier.slice(0, keep - 1)) writeStdout(`Kept ${other}\n`);
-  for (const other of earlier.slice(keep - 1)) remove(other);
+  await save({ path: file, reserve: makeRoom ? (bytes) => reserve(directory, bytes) : undefined });
+  // The new file comes first even if the clock was set back.
+  const series = [file, ...seriesIn(directory).filter((other) => other !== file)].map(snapshotAt);
+  const superseded = new Set(expendable(series));
+  for (const [position, snapshot] of series.entries()) {
+    if (position === 0) continue;
+    if (position < keep) writeStdout(`Kept ${snapshot.file}\n`);
+    else if (superseded.has(snapshot)) remove(snapshot.file);
+    else writeStdout(`Kept ${snapshot.file}: the last snapshot of ${formatOrigin(snapshot)}; delete it by hand\n`);
+  }
+}
+
+/** If deleting can't make enough room, the save is still tried: some file systems don't know their free space. */
+function reserve(directory: string, bytes: number): void {
+  const { bavail, bsize } = statfsSync(directory);
+  const lackingBytes = bytes * OVERHEAD_FACTOR - bavail * bsize;
+  if (lackingBytes <= 0) return;
+  const doomed = toDeleteForRoom(seriesIn(directory).map(snapshotAt), lackingBytes);
+  const outcome = doomed === undefined ? "even without the older ones" : "so fewer than --keep remain";
+  writeStderr(`warning: ${directory} has no room for a snapshot of ${bytes} bytes, ${outcome}; enlarge the disk\n`);
+  for (const { file } of doomed ?? []) remove(file);
+}
+
+/** A file that can't be read may be a good snapshot, and must not stop further ones. */
+function snapshotAt(file: string): Snapshot {
+  const bytes = statSync(file, { throwIfNoEntry: false })?.size ?? 0;
+  try {
+    return { file, bytes, origin: readOrigin(file) };
+  } catch (error) {
+    if (!(error instanceof ServerConfigError)) throw error;
+    writeStderr(`warning: ${error.message}\n`);
+    return { file, bytes, origin: "unknown" };
+  }
+}
+
+function formatOrigin({ origin }: Snapshot): string {
+  if (typeof origin === "string") return "an unknown cluster";
+  return `cluster ${origin.clusterId.toString(16)}, at revision ${origin.revision}`;
 }
 
 /** The paths of the snapshots, newest first. Throws CommandFailure. */

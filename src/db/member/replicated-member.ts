@@ -161,7 +161,7 @@ export class ReplicatedMember implements Member {
     };
     this.maintenance = {
       defragment: () => this.defragment(),
-      snapshot: () => this.replica.backup(),
+      snapshot: () => this.replica.backup(this.clusterId),
     };
   }
 

@@ -3,7 +3,7 @@
 import { PAGE_BYTES } from "./bolt/pages.ts";
 import { BoltError, BoltFile, type ReadFile } from "./bolt/reader.ts";
 import { type BucketRows, boltPages, writeBolt } from "./bolt/writer.ts";
-import { bytesOf, compareBytes } from "./bytes.ts";
+import { bytesOf, compareBytes, textOf } from "./bytes.ts";
 import { decodeKeyValue } from "./key-value.ts";
 import { RESTORED_REVISION_MAX, revisionKey, revisionOf } from "./revision.ts";
 import type { Engine, EngineView, Row, Write } from "./storage/engine.ts";
@@ -15,6 +15,15 @@ const BUCKETS = ["key", "lease", "meta"];
 const REVISIONS: readonly StoreNumber[] = ["finishedCompactRev", "scheduledCompactRev"];
 /** A restore commits after this many bytes. */
 const COMMIT_BYTES = 4 * 1024 * 1024;
+
+/** A bucket that etcd doesn't have, and ignores. No restore reads it. */
+const ORIGIN_BUCKET = "keelson";
+
+/** The cluster that wrote a backup, and its revision at that moment. */
+export interface BackupOrigin {
+  readonly clusterId: bigint;
+  readonly revision: number;
+}
 
 /** A file as a stream of chunks. */
 export interface Backup {
@@ -41,6 +50,21 @@ export function backupOf(
     sizeBytes: sizeBytes + metaBytes + otherBytes,
   });
   return { totalBytes: pages * PAGE_BYTES, chunks: closing(view, writeBolt(bucketsOf(view, others), { pages })) };
+}
+
+/** The bucket that records a backup's origin, in decimal digits. */
+export function originBucket({ clusterId, revision }: BackupOrigin): BucketRows {
+  const row = (name: string, value: bigint | number): Row => [bytesOf(name), bytesOf(`${value}`)];
+  return { name: ORIGIN_BUCKET, rows: [row("clusterId", clusterId), row("revision", revision)] };
+}
+
+/** Undefined for a backup of etcd, or of a release before 0.3.0. Throws BoltError if the file is damaged. */
+export function originIn(read: ReadFile): BackupOrigin | undefined {
+  const rows = new Map([...new BoltFile(read).rows(ORIGIN_BUCKET)].map(([key, value]) => [textOf(key), textOf(value)]));
+  if (rows.size === 0) return undefined;
+  const [clusterId = "", revision = ""] = [rows.get("clusterId"), rows.get("revision")];
+  if (![clusterId, revision].every((text) => /^\d+$/.test(text))) throw new BoltError("its origin is damaged");
+  return { clusterId: BigInt(clusterId), revision: Number(revision) };
 }
 
 function* closing(view: EngineView, chunks: Iterable<Uint8Array>): Generator<Uint8Array, void, undefined> {

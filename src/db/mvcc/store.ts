@@ -1,6 +1,6 @@
 // The datastore of a member: a function from a state and a command to the next state, a result and events.
 import { assert, finish, type Steps } from "../../base/index.ts";
-import { type Backup, backupOf } from "./backup.ts";
+import { type Backup, backupOf, originBucket } from "./backup.ts";
 import type { BucketRows } from "./bolt/writer.ts";
 import { bytesOf, END_OF_KEYS, type KeyText } from "./bytes.ts";
 import { isReadOnly, TXN_VISITS_MAX } from "./check-request.ts";
@@ -472,11 +472,12 @@ export class Store {
   }
 
   /**
-   * The store as an etcd snapshot file, after `others`: buckets whose names come before "key". Nothing may have changed
-   * since the last `commit`, but the store may change meanwhile.
+   * The store as an etcd snapshot file, after `others`: buckets whose names come before "keelson". With `clusterId`, it
+   * records its origin. Nothing may have changed since the last `commit`, but the store may change meanwhile.
    */
-  backup(others: readonly BucketRows[] = []): Backup {
-    return backupOf(this.engine.view(), this.state.buffer, others);
+  backup(others: readonly BucketRows[] = [], clusterId?: bigint): Backup {
+    const origin = clusterId === undefined ? [] : [originBucket({ clusterId, revision: this.revision })];
+    return backupOf(this.engine.view(), this.state.buffer, [...others, ...origin]);
   }
 
   /**

@@ -470,10 +470,10 @@ export class Replica {
     return { appliedIndex: store.appliedIndex, chunks: store.snapshot(this.context.limits.storeChunkBytes) };
   }
 
-  /** The store as an etcd snapshot file. Not allowed while it `isApplying`. */
-  backup(): Backup {
+  /** The store as an etcd snapshot file, marked as one of `clusterId`. Not allowed while it `isApplying`. */
+  backup(clusterId?: bigint): Backup {
     this.maintenance.commit(this.now, this.appliedIndex);
-    return this.watchable.store.backup(bucketsOf(this.state.auth));
+    return this.watchable.store.backup(bucketsOf(this.state.auth), clusterId);
   }
 
   /** Does everything that is possible without waiting for the disk or the peers. */

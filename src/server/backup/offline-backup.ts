@@ -6,7 +6,7 @@ import { AuthState, bucketsOf } from "../../db/auth/index.ts";
 import { offlineReplica, replayLog } from "../../db/member/index.ts";
 import { type Backup, Store } from "../../db/mvcc/index.ts";
 import { type Replica, withAllCommitted } from "../../db/replica/index.ts";
-import { dataLayout, lockDataForReading, readIdentity } from "../bootstrap/index.ts";
+import { dataLayout, lockDataForReading, type MemberIdentity, readIdentity } from "../bootstrap/index.ts";
 import { ServerConfigError } from "../config/config-error.ts";
 import type { ServerConfig } from "../config/server-config.ts";
 import { memoryBudget } from "../process/memory-limit.ts";
@@ -58,12 +58,13 @@ async function readBackup<Result>(config: ServerConfig, use: (backup: OfflineBac
     await using attempt = new AsyncDisposableStack();
     const log = readLog(layout, identity);
     const engines = attempt.adopt(readStores(layout, identity), (opened) => opened.close());
-    if ("error" in log) return use({ ...backupOf(newestStore(engines)), logError: log.error, unapplied });
+    if ("error" in log) return use({ ...backupOf(newestStore(engines), identity), logError: log.error, unapplied });
     const entries = log.recovered.entries.filter(({ index }) => unapplied === undefined || index < unapplied.from);
     const recovered = withAllCommitted({ ...log.recovered, entries });
     const replica = offlineReplica({ ...config, memory: memoryBudget() }, { ...identity, ...log, recovered, engines });
     const failed = tryReplay(replica);
-    if (failed === undefined) return use({ ...backupOf(replica.watchable.store), logError: undefined, unapplied });
+    if (failed === undefined)
+      return use({ ...backupOf(replica.watchable.store, identity), logError: undefined, unapplied });
     unapplied = { ...failed, to: unapplied?.to ?? failed.to };
   }
 }
@@ -84,8 +85,9 @@ function tryReplay(replica: Replica): UnappliedEntries | undefined {
   }
 }
 
-function backupOf(store: Store): Omit<OfflineBackup, "logError" | "unapplied"> {
-  return { ...store.backup(bucketsOf(new AuthState(store))), revision: store.revision, keys: store.liveKeys };
+function backupOf(store: Store, { clusterId }: MemberIdentity): Omit<OfflineBackup, "logError" | "unapplied"> {
+  const backup = store.backup(bucketsOf(new AuthState(store)), clusterId);
+  return { ...backup, revision: store.revision, keys: store.liveKeys };
 }
 
 /** Without the log it isn't known which store is in use. A store that was still being received has applied less. */

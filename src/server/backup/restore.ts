@@ -6,7 +6,15 @@ import { pino } from "pino";
 import { AssertionError, finish, messageOf } from "../../base/index.ts";
 import { EngineDirectory, type LmdbEngine, NodeDisk } from "../../db/adapters/index.ts";
 import { restoreUsers } from "../../db/auth/index.ts";
-import { BoltError, BoltFile, RESTORED_REVISION_MAX, restoreBackup, type Store } from "../../db/mvcc/index.ts";
+import {
+  type BackupOrigin,
+  BoltError,
+  BoltFile,
+  originIn,
+  RESTORED_REVISION_MAX,
+  restoreBackup,
+  type Store,
+} from "../../db/mvcc/index.ts";
 import { beginRestoredLog, FIRST_ENGINE, openingStore, StoreTooLargeError } from "../../db/replica/index.ts";
 import { Wal } from "../../db/wal/index.ts";
 import {
@@ -189,6 +197,23 @@ function openStore(engine: LmdbEngine, file: string): Store {
   } catch (error) {
     if (error instanceof StoreTooLargeError) throw cannotRestore(file, explainTooLarge(error));
     throw cannotRestore(file, messageOf(error));
+  }
+}
+
+/**
+ * The origin of the backup in `file`, without a check of its hash. "unknown": it records none. "damaged": it isn't a
+ * backup. Throws ServerConfigError if it can't be opened.
+ */
+export function readOrigin(file: string): BackupOrigin | "unknown" | "damaged" {
+  const descriptor = openFile(file);
+  try {
+    const { size } = fstatSync(descriptor);
+    return originIn((at, length) => readAt(descriptor, { at, length: Math.min(length, size - at) })) ?? "unknown";
+  } catch (error) {
+    if (error instanceof BoltError) return "damaged";
+    throw new ServerConfigError(`cannot read ${file}: ${messageOf(error)}`);
+  } finally {
+    closeSync(descriptor);
   }
 }
 

@@ -20,7 +20,7 @@ import {
   untilInterrupted,
 } from "../session.ts";
 import { SnapshotFile } from "../snapshot-file.ts";
-import { saveInSeries, seriesIn } from "../snapshot-series.ts";
+import { type SaveTarget, saveInSeries, seriesIn } from "../snapshot-series.ts";
 
 const HELP = `
 The file appears under its name only when it is complete, verified and synced.
@@ -29,7 +29,11 @@ Give exactly one endpoint: a snapshot is the store of one member.
 --data-dir reads the store and the log of a stopped member, and changes neither.
 
 With --keep, <file> is a directory, and the snapshot is named by the time in UTC.
-Older ones are deleted only after the new one is saved.
+Older ones are deleted only after the new one is saved. The last snapshot of
+another cluster stays, so an empty cluster never displaces the data of a lost one.
+
+With --make-room, the oldest ones are deleted first if the new one wouldn't fit.
+The last snapshot of each cluster always stays.
 
 Examples:
   keelson snapshot save backup.db
@@ -49,21 +53,23 @@ function saveCommand(): Command {
     .description("Saves the current store of a member to a file.")
     .argument("<file>", "file to write; an existing one is replaced")
     .option("--keep <n>", "save into a directory, and keep its newest n snapshots", integer({ from: 1, to: 1e6 }))
+    .option("--make-room", "with --keep: keep fewer snapshots if the disk has no room for the new one", false)
     .option("--data-dir <directory>", "read the data directory of a stopped member instead of an endpoint")
     .option("--wal-dir <directory>", "with --data-dir: --wal-dir of that member, if set")
     .addHelpText("after", HELP)
-    .action(async (file: string, flags: DatabaseFlags & OfflineFlags & { readonly keep?: number }) => {
-      const { keep } = flags;
+    .action(async (file: string, flags: DatabaseFlags & OfflineFlags & SeriesFlags) => {
+      const { keep, makeRoom } = flags;
+      if (makeRoom && keep === undefined) throw new ConfigError("snapshot save: --make-room needs --keep");
       if (keep === undefined && isDirectory(file))
         throw new ConfigError(`snapshot save: ${file} is a directory; name a file, or add --keep`);
       if (flags.walDir !== undefined && flags.dataDir === undefined)
         throw new ConfigError("snapshot save: --wal-dir needs --data-dir");
-      const saveBy = (write: (path: string) => Promise<void>): Promise<void> =>
-        keep === undefined ? write(file) : saveInSeries(file, { keep, save: write });
-      if (flags.dataDir !== undefined) return saveBy((path) => saveOffline(path, flags));
+      const saveBy = (write: (target: SaveTarget) => Promise<void>): Promise<void> =>
+        keep === undefined ? write({ path: file }) : saveInSeries(file, { keep, makeRoom, save: write });
+      if (flags.dataDir !== undefined) return saveBy((target) => saveOffline(target, flags));
       await inSession(flags, async (session) => {
         const { endpoints } = session.flags;
-        if (endpoints.length === 1) return saveBy((path) => save(session, path));
+        if (endpoints.length === 1) return saveBy((target) => save(session, target));
         throw new ConfigError(
           `snapshot save needs exactly one endpoint, not ${endpoints.length}: ${endpoints.join(", ")}`,
         );
@@ -71,14 +77,20 @@ function saveCommand(): Command {
     });
 }
 
+interface SeriesFlags {
+  readonly keep?: number;
+  readonly makeRoom: boolean;
+}
+
 interface OfflineFlags {
   readonly dataDir?: string;
   readonly walDir?: string;
 }
 
-async function saveOffline(path: string, { dataDir = "", walDir = "" }: OfflineFlags): Promise<void> {
+async function saveOffline({ path, reserve }: SaveTarget, { dataDir = "", walDir = "" }: OfflineFlags): Promise<void> {
   const { config } = loadConfig([`--data-dir=${dataDir}`, `--wal-dir=${walDir}`], {});
-  await withOfflineBackup(config, ({ chunks, revision, keys, logError, unapplied }) => {
+  await withOfflineBackup(config, ({ chunks, totalBytes, revision, keys, logError, unapplied }) => {
+    reserve?.(totalBytes);
     const file = openFile(path);
     try {
       const hash = createHash("sha256");
@@ -102,13 +114,14 @@ async function saveOffline(path: string, { dataDir = "", walDir = "" }: OfflineF
   });
 }
 
-async function save({ connection, read }: Session, path: string): Promise<void> {
+async function save({ connection, read }: Session, { path, reserve }: SaveTarget): Promise<void> {
   await connection.unary(Maintenance.method.status, {}, read); // a member that cannot be reached leaves no file behind
   const { signal, stop } = untilInterrupted();
   const display = new TransferDisplay(process.stderr);
   const file = openFile(path);
   try {
     for await (const { blob, remainingBytes } of new MaintenanceCalls(connection).snapshot({ signal })) {
+      if (file.bytes === 0) reserve?.(blob.length + Number(remainingBytes));
       file.write(blob);
       display.show({ doneBytes: file.bytes, totalBytes: file.bytes + Number(remainingBytes) });
     }

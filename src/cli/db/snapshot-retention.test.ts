@@ -1,0 +1,30 @@
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { expendable, type Snapshot, toDeleteForRoom } from "./snapshot-retention.ts";
+
+/** Snapshots of 10 bytes, newest first. "1@5" is one of cluster 1 at revision 5. Each is named by its position. */
+function seriesOf(...origins: readonly string[]): readonly Snapshot[] {
+  return origins.map((text, position) => {
+    const [id = "", revision] = text.split("@");
+    const origin =
+      text === "unknown" || text === "damaged" ? text : { clusterId: BigInt(id), revision: Number(revision) };
+    return { file: `${position}`, bytes: 10, origin };
+  });
+}
+
+const positionsOf = (snapshots: readonly Snapshot[] | undefined) => snapshots?.map(({ file }) => Number(file));
+
+for (const [name, origins, expected] of [
+  ["the newest snapshot of a cluster stays", ["1@9", "1@9", "1@5"], [1, 2]],
+  ["the last one of another cluster stays, whatever its revision", ["2@90", "2@80", "1@9", "1@5"], [1, 3]],
+  ["a cluster that began again under its id displaces nothing", ["1@2", "1@1", "1@9", "1@5"], [1, 3]],
+  ["the last one of unknown origin stays", ["1@2", "unknown", "unknown"], [2]],
+  ["a damaged file supersedes nothing", ["damaged", "1@9", "damaged"], [0, 2]],
+] as const)
+  test(name, () => assert.deepEqual(positionsOf(expendable(seriesOf(...origins))), expected));
+
+test("room is made from the oldest, and only if that is enough", () => {
+  const series = seriesOf("2@3", "2@2", "2@1", "1@9", "1@5");
+  const results = [1, 10, 11, 30, 31].map((bytes) => positionsOf(toDeleteForRoom(series, bytes)));
+  assert.deepEqual(results, [[4], [4], [4, 2], [4, 2, 1], undefined]);
+});
