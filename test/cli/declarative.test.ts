@@ -1,9 +1,11 @@
 // The commands that a scheduler repeats: member trim, auth apply, and snapshot save --keep.
 import assert from "node:assert/strict";
-import { mkdirSync, readdirSync, writeFileSync } from "node:fs";
+import { execFileSync } from "node:child_process";
+import { copyFileSync, mkdirSync, readdirSync, writeFileSync } from "node:fs";
 import path from "node:path";
 import { test } from "node:test";
 import { Client } from "../../src/client/index.ts";
+import { fixtureOf } from "../releases/releases.ts";
 import { Cluster } from "../support/cluster/cluster.ts";
 import { freePorts } from "../support/cluster/ports.ts";
 import { eventually } from "../support/eventually.ts";
@@ -36,6 +38,13 @@ test("member trim removes stopped members from a number upwards, and --check cou
     assertFails(await trim(1, "--peer-url=https://127.0.0.1:{n}", ...flags), 1, /matches no member; their peer URLs/);
   assertFails(await trim(portOf(middle), "--check"), 1, /leaves 1 of 3 voting members running.*keep at least 2/);
   assert.match((await trim(portOf(high), "--check")).stdout, /^Safe: stopping m\d leaves 2 of 3/);
+  const checkRollout = (rollout: string, count = portOf(high) + 1): Promise<Outcome> =>
+    trim(count, "--check", `--rollout=${rollout}`, "--dial-timeout=1s");
+  await eventually("a restart is safe", async () => /^Safe: .* leaves 2 of 3/.test((await checkRollout("a:b")).stdout));
+  assertFails(await checkRollout("a:b", portOf(high)), 1, /leaves 1 of 3 .*in two steps/);
+  assertFails(await trim(1, "--rollout=a:b"), 2, /need --check/);
+  for (const flag of ["--cacert=missing.crt", "--user=root"])
+    assertFails(await trim(1, "--check", "--skip-without-secrets", flag), 0, /not checked, because .* is missing/);
   await eventually("it refuses a running member", async () => {
     assertFails(await trim(portOf(high), "--command-timeout=1s"), 1, new RegExp(`still run; stop ${high.name}`));
   });
@@ -44,11 +53,22 @@ test("member trim removes stopped members from a number upwards, and --check cou
   await eventually("it counts the stopped member out", async () => {
     assertFails(await trim(portOf(high), "--check", "--dial-timeout=1s"), 1, new RegExp(`start ${middle.name} first`));
   });
+  await eventually("a restart would end the quorum", async () => {
+    assertFails(
+      await checkRollout("a:b"),
+      1,
+      new RegExp(`stopping ${high.name} leaves 1 .* start ${middle.name} first`),
+    );
+  });
+  assert.equal((await checkRollout("a:a")).status, 0);
   await high.stop();
   const unchecked = await trim(portOf(middle), "--check", "--command-timeout=300ms");
   assertFails(unchecked, 0, /not checked, because no quorum answers/);
 
   await cluster.startMembers([middle]);
+  await eventually("the stopped member restarts first, as in the repair of a failed rollout", async () =>
+    (await checkRollout("a:b")).stdout.startsWith("Safe"),
+  );
   assert.equal((await trim(portOf(high))).status, 0);
   const remaining = (await client.cluster.members()).flatMap(({ peerUrls }) => peerUrls);
   assert.deepEqual(remaining.sort(), [low.peerUrl, middle.peerUrl, stranger].sort());
@@ -128,4 +148,25 @@ test("snapshot save --keep deletes older snapshots only after a success, and res
     runKeelson(["snapshot", "restore", from, `--data-dir=${temporaryDirectory()}`]);
   assert.match((await restore(directory)).stdout, new RegExp(`^Restoring .*${newest}\nRestored member`));
   assertFails(await restore(temporaryDirectory()), 2, /the directory has no file of snapshot save --keep/);
+});
+
+test("snapshot save --keep spares the last snapshot of another cluster, and of an earlier release", async () => {
+  const directory = temporaryDirectory();
+  const fileOf = (year: number): string => path.join(directory, `snapshot-${year}0101T000000Z.db`);
+  await using lost = await Cluster.start({ product: "keelson" });
+  await using empty = await Cluster.start({ product: "keelson" });
+  const save = (cluster: Cluster, ...words: readonly string[]): Promise<Outcome> =>
+    runKeelson(["snapshot", "save", ...words, `--endpoints=${cluster.endpoints}`], { env: PATIENT });
+  const released = execFileSync("tar", ["-xzOf", fixtureOf("59485f49", "stored.tar.gz"), "./backup.db"], {
+    maxBuffer: 1 << 26,
+  });
+  for (const year of [2001, 2002]) writeFileSync(fileOf(year), released);
+  await save(lost, fileOf(2003));
+  copyFileSync(fileOf(2003), fileOf(2004));
+  await save(empty, fileOf(2005));
+
+  const { stdout } = await save(empty, directory, "--keep=1");
+  assert.match(stdout, /Kept .*2004.*: the last snapshot of cluster [0-9a-f]+, at revision 1;/);
+  const files = readdirSync(directory).map((name) => path.join(directory, name));
+  assert.deepEqual(files.sort().slice(0, -1), [fileOf(2002), fileOf(2004)]);
 });

@@ -1,17 +1,33 @@
 // `keelson member trim`: shrinks a cluster whose hosts are numbered, such as the pods of a StatefulSet.
+import { existsSync } from "node:fs";
 import { type Command, InvalidArgumentError } from "commander";
 import { printable } from "../../../base/index.ts";
+import type { Connection } from "../../../client/index.ts";
 import { writeStderr, writeStdout } from "../../../platform/terminal/index.ts";
-import { Cluster, Maintenance, type Member } from "../../../protocol/etcd/proto/index.ts";
-import { integer } from "../../flags.ts";
+import {
+  Cluster,
+  Maintenance,
+  type Member,
+  type MemberListResponse,
+  type StatusResponse,
+} from "../../../protocol/etcd/proto/index.ts";
+import { ConfigError, integer } from "../../flags.ts";
 import { askEach } from "../each-endpoint.ts";
 import { memberRemovedRendering } from "../output/member-renderings.ts";
-import { CommandFailure, DatabaseCommand, type DatabaseFlags, type Session } from "../session.ts";
+import { CommandFailure, DatabaseCommand, type DatabaseFlags, inSession, type Session } from "../session.ts";
 import { isTransient, NotYet, untilSettled } from "../until-settled.ts";
 
 interface TrimFlags extends DatabaseFlags {
   readonly peerUrl: string;
   readonly check: boolean;
+  readonly rollout?: Rollout;
+  readonly skipWithoutSecrets: boolean;
+}
+
+/** Two versions of the hosts' settings. If they differ, the hosts restart one at a time, from the highest number. */
+interface Rollout {
+  readonly from: string;
+  readonly to: string;
 }
 
 /** The hosts that remain: those that `pattern` gives for the numbers below `count`. */
@@ -23,6 +39,8 @@ interface Hosts {
 const PLACEHOLDER = "{n}";
 /** A member that accepts no connection for this long counts as stopped. */
 const STOPPED_MS = 2000;
+/** A smaller cluster has no quorum during any restart. */
+const TOLERANT_SIZE_MIN = 3;
 
 const HELP = `
 Stop the surplus members first: with --initial-cluster-state=auto, a removed member
@@ -31,6 +49,11 @@ to --command-timeout. It never removes a member with another peer URL.
 
 Run --check before you stop them. It fails if the other members would have no
 quorum. It passes with a warning if no quorum answers now.
+
+With --rollout, the check also covers a restart of the remaining hosts, one at a
+time from the highest number, as in a StatefulSet. FROM and TO are any names for
+the present and the new settings; if they are equal, nothing restarts. A cluster of
+one or two members always pauses during a restart, so that is not refused.
 
 Example, from five members to db-0, db-1 and db-2:
   keelson member trim 3 --peer-url "https://db-{n}.example:2380" --check
@@ -47,11 +70,19 @@ export function trimCommand(): Command {
     )
     .requiredOption("--peer-url <pattern>", `peer URL of the hosts, with ${PLACEHOLDER} for the number`, urlPattern)
     .option("--check", "remove nothing; check that stopping these members keeps the quorum", false)
+    .option("--rollout <from:to>", "with --check: the hosts also restart, unless the two names are equal", rolloutOf)
+    .option("--skip-without-secrets", "with --check: pass if a certificate file or the password is missing", false)
     .addHelpText("after", HELP)
-    .sessionAction(async (session, count: number, flags: TrimFlags) => {
+    .action(async (count: number, flags: TrimFlags) => {
+      if (!flags.check && (flags.rollout !== undefined || flags.skipWithoutSecrets))
+        throw new ConfigError("member trim: --rollout and --skip-without-secrets need --check");
+      const missing = flags.skipWithoutSecrets ? missingSecret(flags) : undefined;
+      if (missing !== undefined) return warnUnchecked(`${missing} is missing`);
       const hosts = { pattern: flags.peerUrl, count };
-      if (flags.check) await check(session, hosts);
-      else await untilSettled(session, () => trim(session, hosts));
+      const restarts = flags.rollout?.from !== flags.rollout?.to;
+      await inSession(flags, (session) =>
+        flags.check ? check(session, hosts, { restarts }) : untilSettled(session, () => trim(session, hosts)),
+      );
     });
 }
 
@@ -59,34 +90,66 @@ async function trim(session: Session, hosts: Hosts): Promise<void> {
   const { connection, flags, write, print } = session;
   const surplus = surplusMembers(await listMembers(session), hosts);
   if (surplus.length === 0) writeStderr("No member to remove\n");
-  const running = await runningMembers(surplus, { ...session, flags: { ...flags, dialTimeout: STOPPED_MS } });
+  const running = await answeringMembers(surplus, { ...session, flags: { ...flags, dialTimeout: STOPPED_MS } }, status);
   if (running.length > 0) throw new NotYet(`cannot remove members that still run; stop ${formatNames(running)}`);
   for (const { ID } of surplus)
     print(memberRemovedRendering(ID, await connection.unary(Cluster.method.memberRemove, { ID }, write)));
 }
 
-async function check(session: Session, hosts: Hosts): Promise<void> {
+async function check(session: Session, hosts: Hosts, { restarts }: { readonly restarts: boolean }): Promise<void> {
   const members = await listMembers(session).catch((error: unknown) => {
     if (!isTransient(error)) throw error;
-    writeStderr(`keelson: warning: not checked, because no quorum answers: ${printable(error.message)}\n`);
+    warnUnchecked(`no quorum answers: ${error.message}`);
   });
   if (members === undefined) return;
   const voters = members.filter(({ isLearner }) => !isLearner);
   const surplus = surplusMembers(members, hosts).filter((member) => voters.includes(member));
-  if (surplus.length === 0) return void writeStdout("No voting member has to stop\n");
-  const others = voters.filter((voter) => !surplus.includes(voter));
-  const running = await runningMembers(others, session);
+  const remaining = voters.filter((voter) => !surplus.includes(voter));
+  // The first restart is the worst: each later one begins only when the hosts before it are back.
+  const restarting = restarts && members.length >= TOLERANT_SIZE_MIN ? highest(remaining, hosts) : [];
+  const stopping = [...surplus, ...restarting];
+  if (stopping.length === 0) return void writeStdout("No voting member has to stop\n");
+  const others = remaining.filter((voter) => !restarting.includes(voter));
+  const running = await answeringMembers(others, session, linearizableList);
   const quorum = Math.floor(voters.length / 2) + 1;
-  const outcome = `stopping ${formatNames(surplus)} leaves ${running.length} of ${voters.length} voting members running, and the quorum is ${quorum}`;
+  const outcome = `stopping ${formatNames(stopping)} leaves ${running.length} of ${voters.length} voting members running, and the quorum is ${quorum}`;
   if (running.length >= quorum) return void writeStdout(`Safe: ${printable(outcome)}\n`);
-  const silent = others.filter((other) => !running.includes(other));
-  const advice =
-    others.length >= quorum ? `start ${formatNames(silent)} first` : `keep at least ${quorum} in this step`;
-  throw new CommandFailure(`${outcome}; ${advice}`);
+  const failure = (advice: string) => new CommandFailure(`${outcome}; ${advice}`);
+  if (others.length >= quorum)
+    throw failure(`start ${formatNames(others.filter((one) => !running.includes(one)))} first`);
+  if (remaining.length < quorum) throw failure(`keep at least ${quorum} in this step`);
+  throw failure(surplus.length > 0 ? "remove and restart in two steps" : "wait until the learners vote");
+}
+
+function warnUnchecked(reason: string): void {
+  writeStderr(`keelson: warning: not checked, because ${printable(reason)}\n`);
+}
+
+/** Argo CD runs the check before its first sync, which may be the one that creates the secrets. */
+function missingSecret({ cacert, cert, key, user, password }: TrimFlags): string | undefined {
+  if (user && password === undefined && !user.includes(":")) return `the password of ${user}`;
+  return [cacert, cert, key].find((file) => file && !existsSync(file));
+}
+
+/** The member of the host with the highest number, if any member has one. */
+function highest(members: readonly Member[], { pattern }: Hosts): readonly Member[] {
+  const numberOf = ({ peerURLs }: Member): number => Math.max(...peerURLs.map((url) => numberIn(url, pattern) ?? -1));
+  const numbered = members.filter((member) => numberOf(member) >= 0);
+  return numbered.sort((a, b) => numberOf(a) - numberOf(b)).slice(-1);
+}
+
+/** Only a member that has caught up with a leader answers it. */
+function linearizableList(connection: Connection, read: Session["read"]): Promise<MemberListResponse> {
+  return connection.unary(Cluster.method.memberList, { linearizable: true }, read);
+}
+
+/** Every running member answers it. */
+function status(connection: Connection, read: Session["read"]): Promise<StatusResponse> {
+  return connection.unary(Maintenance.method.status, {}, read);
 }
 
 async function listMembers({ connection, read }: Session): Promise<readonly Member[]> {
-  return (await connection.unary(Cluster.method.memberList, { linearizable: true }, read)).members;
+  return (await linearizableList(connection, read)).members;
 }
 
 /** Throws CommandFailure if the pattern fits no member: with a misspelt one, every step would look safe. */
@@ -97,10 +160,14 @@ function surplusMembers(members: readonly Member[], { pattern, count }: Hosts): 
   return members.filter(({ peerURLs }) => peerURLs.some((url) => (numberIn(url, pattern) ?? 0) >= count));
 }
 
-/** The members that answer at one of their client URLs, under their own id. */
-async function runningMembers(members: readonly Member[], { flags, read }: Session): Promise<readonly Member[]> {
+/** The members that answer `call` at one of their client URLs, under their own id. */
+async function answeringMembers(
+  members: readonly Member[],
+  { flags, read }: Session,
+  call: (connection: Connection, read: Session["read"]) => Promise<MemberListResponse | StatusResponse>,
+): Promise<readonly Member[]> {
   const urls = members.flatMap(({ clientURLs }) => clientURLs);
-  const answers = await askEach(urls, flags, (connection) => connection.unary(Maintenance.method.status, {}, read));
+  const answers = await askEach(urls, flags, (connection) => call(connection, read));
   return members.filter(({ ID }) => answers.some((one) => "answer" in one && one.answer.header?.memberId === ID));
 }
 
@@ -119,4 +186,10 @@ function formatNames(members: readonly Member[]): string {
 function urlPattern(text: string): string {
   if (/^https?:\/\//.test(text) && text.split(PLACEHOLDER).length === 2) return text;
   throw new InvalidArgumentError(`Allowed: a URL with one ${PLACEHOLDER}, such as https://db-{n}.example:2380.`);
+}
+
+function rolloutOf(text: string): Rollout {
+  const [from, to, ...rest] = text.split(":");
+  if (from !== undefined && to && rest.length === 0) return { from, to };
+  throw new InvalidArgumentError("Allowed: two names with a colon between them, such as v1:v2.");
 }
