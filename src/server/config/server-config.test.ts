@@ -256,3 +256,13 @@ test("auto needs a secret, or certificates of a CA on all peer URLs", () => {
   for (const words of [["--peer-secret-file=s"], [https, ...certificates]])
     assert.equal(config(auto, ...words).initialClusterState, "auto");
 });
+
+test("$(NAME) in ETCD_INITIAL_CLUSTER is that variable", () => {
+  const environment = { ETCD_INITIAL_CLUSTER: "a=http://a.$(ZONE):2380,b=http://b.$(ZONE):2380" };
+  const { initialCluster } = loadConfig([], { ...environment, ZONE: "test" }).config;
+  assert.deepEqual(
+    initialCluster.flatMap(({ peerUrls }) => peerUrls),
+    ["http://a.test:2380", "http://b.test:2380"],
+  );
+  assert.match(refusal([], environment), /contains \$\(ZONE\), but ZONE is not set/);
+});

@@ -41,10 +41,22 @@ function readEnvironment(environment: Environment): GatheredSettings {
       const hint = didYouMean(similarNames(variable, names.keys()));
       warnings.push(`ignoring the environment variable ${variable}: there is no such flag${hint}`);
     } else {
-      settings.set(name, { text, source: variable });
+      settings.set(name, { text: name === "initial-cluster" ? expanded(text, environment) : text, source: variable });
     }
   }
   return { settings, warnings };
+}
+
+/**
+ * Replaces $(NAME) by that variable. Kubernetes does so in a pod's own values, but not in those from a ConfigMap. The
+ * chart keeps its seeds there, and they must name the pod's namespace: a copy of the manifests would call the original.
+ */
+function expanded(seeds: string, environment: Environment): string {
+  return seeds.replace(/\$\((\w+)\)/g, (reference, name: string) => {
+    const value = environment[name];
+    if (!value) throw new ServerConfigError(`ETCD_INITIAL_CLUSTER contains ${reference}, but ${name} is not set`);
+    return value;
+  });
 }
 
 function variableOf(name: string): string {
