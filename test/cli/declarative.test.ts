@@ -166,7 +166,7 @@ test("snapshot save --keep spares the last snapshot of another cluster, and of a
   await save(empty, fileOf(2005));
 
   const { stdout } = await save(empty, directory, "--keep=1");
-  assert.match(stdout, /Kept .*2004.*: the last snapshot of cluster [0-9a-f]+, at revision 1;/);
+  assert.match(stdout, /Kept .*2004.*: the last snapshot of cluster [0-9a-f]+, at revision 1\n/);
   const files = readdirSync(directory).map((name) => path.join(directory, name));
   assert.deepEqual(files.sort().slice(0, -1), [fileOf(2002), fileOf(2004)]);
 });

@@ -41,9 +41,10 @@ export async function saveInSeries(directory: string, { keep, makeRoom, save }: 
   const superseded = new Set(expendable(series));
   for (const [position, snapshot] of series.entries()) {
     if (position === 0) continue;
-    if (position < keep) writeStdout(`Kept ${snapshot.file}\n`);
-    else if (superseded.has(snapshot)) remove(snapshot.file);
-    else writeStdout(`Kept ${snapshot.file}: the last snapshot of ${formatOrigin(snapshot)}; delete it by hand\n`);
+    if (!superseded.has(snapshot))
+      writeStdout(`Kept ${snapshot.file}: the last snapshot of ${formatOrigin(snapshot)}\n`);
+    else if (position < keep) writeStdout(`Kept ${snapshot.file}\n`);
+    else remove(snapshot.file);
   }
 }
 
