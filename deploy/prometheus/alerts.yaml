@@ -19,6 +19,14 @@ groups:
         annotations:
           summary: "At least half of the members of {{ $labels.job }} don't answer Prometheus."
 
+      # Pods that are pending or deleted are no targets, so the rules above have no series. Prometheus remembers them for a day.
+      - alert: KeelsonMembersGone
+        expr: count by (job, namespace) (max_over_time(up{job=~".*keelson.*"}[1d])) unless count by (job, namespace) (up{job=~".*keelson.*"})
+        for: 5m
+        labels: { severity: critical }
+        annotations:
+          summary: "Prometheus no longer finds any member of {{ $labels.job }}."
+
       - alert: KeelsonNoLeader
         expr: etcd_server_has_leader{job=~".*keelson.*"} == 0
         for: 1m
@@ -106,3 +114,24 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: "{{ $labels.instance }} refuses connections, because it is at its limit of open files."
+
+      # From kube-state-metrics, because only the Job knows whether its file was saved and copied. Line by line:
+      #   no success for 12 hours;
+      #   the CronJob is the chart's, by its name or by the job of its PodMonitor;
+      #   and the reason isn't a slow schedule, whose last run has succeeded and whose next one is still ahead.
+      # A run may take an hour.
+      - alert: KeelsonBackupsStopped
+        expr: |
+          time() - max by (namespace, cronjob) (kube_cronjob_status_last_successful_time{cronjob=~".+-backup"} or kube_cronjob_created{cronjob=~".+-backup"}) > 12 * 3600
+          and on (namespace, cronjob) (
+            kube_cronjob_status_last_successful_time{cronjob=~".*keelson.*"} or kube_cronjob_created{cronjob=~".*keelson.*"}
+            or label_replace(max_over_time(up{job=~"keelson/.+"}[1d]), "cronjob", "$1-backup", "job", "keelson/(.+)")
+          )
+          unless on (namespace, cronjob) (
+            kube_cronjob_next_schedule_time{cronjob=~".+-backup"} > time()
+            unless kube_cronjob_status_last_schedule_time{cronjob=~".+-backup"} > (kube_cronjob_status_last_successful_time{cronjob=~".+-backup"} or kube_cronjob_created{cronjob=~".+-backup"})
+          )
+        for: 70m
+        labels: { severity: warning }
+        annotations:
+          summary: "The CronJob {{ $labels.cronjob }} has had no success for more than 12 hours."

@@ -249,3 +249,73 @@ tests:
           - exp_labels: { job: keelson, instance: a, severity: warning }
             exp_annotations:
               summary: "a refuses connections, because it is at its limit of open files."
+
+  - name: all members have left service discovery, but not one of them, and not for a moment
+    interval: 1m
+    input_series:
+      - series: 'up{job="keelson", instance="a", namespace="prod"}'
+        values: 1 1 stale _ 1x5 stale
+      - series: 'up{job="keelson", instance="b", namespace="test"}'
+        values: 1 1 stale
+      - series: 'up{job="keelson", instance="c", namespace="test"}'
+        values: 1x20
+    alert_rule_test:
+      - { alertname: KeelsonMembersGone, eval_time: 9m, exp_alerts: [] }
+      - alertname: KeelsonMembersGone
+        eval_time: 16m
+        exp_alerts:
+          - exp_labels: { job: keelson, namespace: prod, severity: critical }
+            exp_annotations:
+              summary: "Prometheus no longer finds any member of keelson."
+
+  - name: backups that fail, never succeeded or are suspended, but not weekly ones or those of another application
+    interval: 1m
+    input_series:
+      - series: 'kube_cronjob_created{namespace="n", cronjob="failing-keelson-backup"}'
+        values: 0x900
+      - series: 'kube_cronjob_status_last_successful_time{namespace="n", cronjob="failing-keelson-backup"}'
+        values: 60x900
+      - series: 'kube_cronjob_status_last_schedule_time{namespace="n", cronjob="failing-keelson-backup"}'
+        values: 600x900
+      - series: 'kube_cronjob_next_schedule_time{namespace="n", cronjob="failing-keelson-backup"}'
+        values: 604800x900
+      - series: 'kube_cronjob_created{namespace="n", cronjob="never-keelson-backup"}'
+        values: 0x900
+      - series: 'kube_cronjob_status_last_schedule_time{namespace="n", cronjob="never-keelson-backup"}'
+        values: 600x900
+      - series: 'kube_cronjob_next_schedule_time{namespace="n", cronjob="never-keelson-backup"}'
+        values: 604800x900
+      - series: 'kube_cronjob_status_last_successful_time{namespace="n", cronjob="suspended-backup"}'
+        values: 60x900
+      - series: 'kube_cronjob_status_last_schedule_time{namespace="n", cronjob="suspended-backup"}'
+        values: 0x900
+      - series: 'up{job="keelson/suspended", namespace="n", instance="a"}'
+        values: 1 stale
+      - series: 'kube_cronjob_created{namespace="n", cronjob="weekly-keelson-backup"}'
+        values: 0x900
+      - series: 'kube_cronjob_status_last_successful_time{namespace="n", cronjob="weekly-keelson-backup"}'
+        values: 60x900
+      - series: 'kube_cronjob_status_last_schedule_time{namespace="n", cronjob="weekly-keelson-backup"}'
+        values: 30x900
+      - series: 'kube_cronjob_next_schedule_time{namespace="n", cronjob="weekly-keelson-backup"}'
+        values: 604800x900
+      - series: 'kube_cronjob_created{namespace="n", cronjob="new-keelson-backup"}'
+        values: 0x900
+      - series: 'kube_cronjob_next_schedule_time{namespace="n", cronjob="new-keelson-backup"}'
+        values: 604800x900
+      - series: 'kube_cronjob_status_last_successful_time{namespace="n", cronjob="postgres-backup"}'
+        values: 60x900
+    alert_rule_test:
+      - { alertname: KeelsonBackupsStopped, eval_time: 13h, exp_alerts: [] }
+      - alertname: KeelsonBackupsStopped
+        eval_time: 14h
+        exp_alerts:
+          - exp_labels: { namespace: n, cronjob: failing-keelson-backup, severity: warning }
+            exp_annotations:
+              summary: "The CronJob failing-keelson-backup has had no success for more than 12 hours."
+          - exp_labels: { namespace: n, cronjob: never-keelson-backup, severity: warning }
+            exp_annotations:
+              summary: "The CronJob never-keelson-backup has had no success for more than 12 hours."
+          - exp_labels: { namespace: n, cronjob: suspended-backup, severity: warning }
+            exp_annotations:
+              summary: "The CronJob suspended-backup has had no success for more than 12 hours."

@@ -80,7 +80,8 @@ test("a member serves every metric, label and label value of the rules", async (
       const isTwice = (metric: string): boolean => series.filter(({ name }) => name === metric).length === 2;
       return LATE_METRICS.every(isTwice) && series;
     });
-    for (const rule of rules) assertServed(rule, served);
+    // kube-state-metrics serves the metrics of CronJobs.
+    for (const rule of rules.filter(({ expr }) => !expr.includes("kube_cronjob_"))) assertServed(rule, served);
   }
 });
 
