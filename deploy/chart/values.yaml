@@ -1,7 +1,13 @@
 # The chart's values. docs/kubernetes.md has the procedures. A name that isn't listed here is refused.
 
+# For a parent chart, with `condition: keelson.enabled` in its dependency.
+# enabled: true
+
 # The number of members. Each step down must keep a majority of them. 0 stops all members, and keeps the cluster.
 replicas: 3
+
+# Upgrade even if the restart of a pod would end the quorum, such as while another pod is down.
+allowQuorumLoss: false
 
 # Build it from deploy/Containerfile, and push it to your registry.
 image:
@@ -15,7 +21,7 @@ image:
 # Further flags of `keelson serve`, without the dashes. Example: {auto-compaction-retention: 1h}
 flags: {}
 
-# The claim of each member. Kubernetes doesn't let a StatefulSet change it after the install.
+# The claim of each member. An upgrade that changes it prints the commands to run first.
 storage:
   size: 8Gi
   # Empty: the default class.
@@ -28,6 +34,25 @@ resources:
     memory: 1Gi
   limits:
     memory: 1Gi
+
+# The clients' Service.
+service:
+  type: ClusterIP
+  port: 2379
+  # 0: Kubernetes chooses one.
+  nodePort: 0
+  labels: {}
+  annotations: {}
+  loadBalancerClass: ""
+  loadBalancerSourceRanges: []
+  externalTrafficPolicy: ""
+
+# No pod needs the Kubernetes API, or gets its token. Jobs that run before an install or upgrade use the account only if `create` is false.
+serviceAccount:
+  create: false
+  # Empty: the release's name with `create`, otherwise the namespace's default account.
+  name: ""
+  annotations: {}
 
 # Members always use TLS and a shared secret among themselves.
 peers:
@@ -54,21 +79,34 @@ auth:
 backup:
   enabled: true
   schedule: "0 */6 * * *"
-  # The number of backups to keep.
+  # The number of backups to keep. The last backup of each earlier cluster stays in addition.
   keep: 28
   # A claim that you manage. Empty: the chart creates one, which `helm uninstall` leaves in place.
   existingClaim: ""
-  # Room for `keep` + 1 copies of the store.
+  # With room for fewer than `keep` + 1 copies of the store, fewer are kept. It needs room for two.
   size: 16Gi
   className: ""
+  # s3://BUCKET/PREFIX, or a path of rclone. Every backup is copied to NAMESPACE/NAME below it. Nothing is ever deleted there.
+  copyTo: ""
   # After a lost majority, with `replicas: 0`: the number of a pod whose claim is saved as survivor-NUMBER.db.
   # survivor: 0
-# Acts only in `helm install`.
+# Fills a new cluster, once. It needs Helm itself, not `helm template`.
 restore:
-  # A file on the backup claim, or `latest`.
+  # A running etcd or Keelson, as http://HOST:PORT or https://HOST:PORT. Or a file: s3://BUCKET/FILE, https://HOST/FILE, or a path of rclone.
+  from: ""
+  # For a running cluster with TLS: a secret with ca.crt, and with tls.crt and tls.key if it asks for a client certificate.
+  tlsSecret: ""
+  # Instead of `from`: a file on the backup claim, or `latest`.
   file: ""
   # Above 0: raises the revision by this much and compacts the history, for clients that cache revisions.
   bumpRevision: 0
+
+# For backup.copyTo, and for a file in restore.from.
+rclone:
+  # Empty: docker.io/rclone/rclone:1.73.3.
+  image: ""
+  # A secret whose keys become rclone's variables, such as AWS_ACCESS_KEY_ID and RCLONE_S3_ENDPOINT.
+  existingSecret: ""
 
 # Every member serves /metrics on the port `metrics`, without TLS.
 metrics:
@@ -87,6 +125,13 @@ antiAffinityTopologyKey: kubernetes.io/hostname
 podAnnotations: {}
 podLabels: {}
 topologySpreadConstraints: []
+# For files that `flags` name, such as a revocation list.
+extraVolumes: []
+extraVolumeMounts: []
+
+# For the pods of Jobs only, such as the settings of a mesh's sidecar.
+jobPodAnnotations: {}
+jobPodLabels: {}
 
 # For members and Jobs.
 nodeSelector: {}
@@ -101,6 +146,9 @@ podSecurityContext:
   fsGroupChangePolicy: OnRootMismatch
   seccompProfile:
     type: RuntimeDefault
+# true: leaves out the three ids above, unless you have changed them, so that OpenShift assigns its own.
+# auto: true on OpenShift, unless the members already run with a fixed user.
+openShift: auto
 
 jobResources:
   requests:
@@ -116,6 +164,8 @@ dnsCacheSeconds: 30
 # Listen on [::] instead of 0.0.0.0. Images before 0.3.0 need this if a pod's first address is IPv6.
 ipv6: false
 
-# Both are part of the members' addresses, so set them at the install only.
+# These are part of the members' addresses, so set them at the install only.
+# Objects are named RELEASE-NAME. NAME is nameOverride, else the alias in a parent chart, else keelson. fullnameOverride replaces it all.
+nameOverride: ""
 fullnameOverride: ""
 clusterDomain: cluster.local

@@ -5,9 +5,10 @@ import path from "node:path";
 
 const INSTALL_KUBERNETES = "micromamba create -p /opt/k8s -c conda-forge kubernetes-server=1.34.3";
 const INSTALL_DEPLOY_TOOLS = "micromamba create -p /opt/deploy-tools -c conda-forge kubernetes-helm docker-compose";
+const INSTALL_S3_TOOLS = "micromamba create -p /opt/s3-tools -c conda-forge rclone seaweedfs";
 
 /** Where .ci/run puts the programs that Debian lacks. */
-const CONDA_FOLDERS = ["/opt/k8s/bin", "/opt/deploy-tools/bin"];
+const CONDA_FOLDERS = ["/opt/k8s/bin", "/opt/deploy-tools/bin", "/opt/s3-tools/bin"];
 
 const INSTALL_COMMANDS: Readonly<Record<string, string>> = {
   buildah: "apt-get install buildah netavark",
@@ -18,6 +19,8 @@ const INSTALL_COMMANDS: Readonly<Record<string, string>> = {
   "kube-scheduler": INSTALL_KUBERNETES,
   kubectl: INSTALL_KUBERNETES,
   promtool: "apt-get install prometheus",
+  rclone: INSTALL_S3_TOOLS,
+  weed: INSTALL_S3_TOOLS,
   strace: "apt-get install strace",
   "systemd-analyze": "apt-get install systemd",
   etcd: "apt-get install etcd-server",

@@ -17,6 +17,9 @@ metadata:
   {{- end }}
 spec:
   {{- include "keelson.podSettings" . | nindent 2 }}
+  {{- with include "keelson.serviceAccount" . }}
+  serviceAccountName: {{ quote . }}
+  {{- end }}
   {{- $members := dict "matchLabels" (include "keelson.memberLabels" . | fromYaml) }}
   {{- $term := dict "topologyKey" .Values.antiAffinityTopologyKey "labelSelector" $members }}
   {{- if eq .Values.antiAffinity "required" }}
@@ -76,6 +79,7 @@ spec:
         - name: POD_NAME
           valueFrom:
             fieldRef: {fieldPath: metadata.name}
+        {{- include "keelson.namespaceEnv" . | nindent 8 }}
         - name: ETCD_INITIAL_CLUSTER
           valueFrom:
             configMapKeyRef: {name: {{ $name }}, key: initial-cluster}
@@ -116,8 +120,10 @@ spec:
         {{- range $volume, $secret := $secrets }}
         - {name: {{ $volume }}, mountPath: /etc/keelson/{{ $volume }}, readOnly: true}
         {{- end }}
+        {{- with .Values.extraVolumeMounts }}{{ toYaml . | nindent 8 }}{{ end }}
   volumes:
     {{- range $volume, $secret := $secrets }}
     - {name: {{ $volume }}, secret: {secretName: {{ quote $secret }}, defaultMode: 0440}}
     {{- end }}
+    {{- with .Values.extraVolumes }}{{ toYaml . | nindent 4 }}{{ end }}
 {{- end -}}

@@ -1,9 +1,35 @@
 {{/* Names, labels and addresses. */}}
 
+{{/*
+The application's name in labels and in the names of objects. Under an alias, it is the alias: two aliases are two clusters.
+
+Chart 0.2.0 used "keelson" under every alias, and neither a selector nor a claim's name can change. So such a release keeps that name. Its
+ConfigMap identifies it: `chart` is missing there, or names the alias that has upgraded it.
+*/}}
+{{- define "keelson.app" -}}
+{{- if not (hasKey . "keelsonApp") -}}
+  {{- $app := .Values.nameOverride | default (.Chart.Name | lower | replace "_" "-") -}}
+  {{- if and (ne $app "keelson") (not .Values.nameOverride) -}}
+    {{- $former := lookup "v1" "ConfigMap" .Release.Namespace (include "keelson.nameFor" (list . "keelson")) -}}
+    {{- $labels := dig "metadata" "labels" dict $former -}}
+    {{- $isOwn := and (eq (get $labels "app.kubernetes.io/instance") .Release.Name) (eq (dig "data" "chart" .Chart.Name $former) .Chart.Name) -}}
+    {{- if and $isOwn (eq (get $labels "app.kubernetes.io/name") "keelson") }}{{ $app = "keelson" }}{{ end -}}
+  {{- end -}}
+  {{- /* Every label needs it, and a lookup is a request. */ -}}
+  {{- $_ := set . "keelsonApp" $app -}}
+{{- end -}}
+{{- .keelsonApp -}}
+{{- end -}}
+
+{{/* Takes (list $ APPLICATION). */}}
+{{- define "keelson.nameFor" -}}
+{{- $release := (first .).Release.Name -}}
+{{- (first .).Values.fullnameOverride | default (contains (last .) $release | ternary $release (printf "%s-%s" $release (last .))) -}}
+{{- end -}}
+
 {{/* The longest suffixes must fit into 63 characters, and a CronJob's name into 52. */}}
 {{- define "keelson.name" -}}
-{{- $name := contains "keelson" .Release.Name | ternary .Release.Name (printf "%s-keelson" .Release.Name) -}}
-{{- $name = .Values.fullnameOverride | default $name -}}
+{{- $name := include "keelson.nameFor" (list . (include "keelson.app" .)) -}}
 {{- if gt (len $name) 40 -}}
 {{- fail (printf "the name %s has more than 40 characters; set fullnameOverride" $name) -}}
 {{- end -}}
@@ -15,7 +41,7 @@
 {{- end -}}
 
 {{- define "keelson.labels" -}}
-app.kubernetes.io/name: keelson
+app.kubernetes.io/name: {{ include "keelson.app" . | quote }}
 app.kubernetes.io/instance: {{ .Release.Name | quote }}
 {{- end -}}
 
@@ -36,9 +62,22 @@ labels:
   app.kubernetes.io/managed-by: {{ $.Release.Service }}
 {{- end -}}
 
+{{/* Not empty if the image is older than 0.3.0, and lacks its flags. */}}
+{{- define "keelson.isOldImage" -}}
+{{ regexFind "^v?0\\.[12]\\." .Values.image.tag }}
+{{- end -}}
+
+{{/*
+The domain of the Services, for a pod that has keelson.namespaceEnv. The pod fills in its own namespace. Otherwise manifests that are copied
+into another namespace would join, back up and trim the original cluster.
+*/}}
+{{- define "keelson.domain" -}}
+{{ empty (include "keelson.isOldImage" .) | ternary "$(POD_NAMESPACE)" .Release.Namespace }}.svc.{{ .Values.clusterDomain }}
+{{- end -}}
+
 {{/* A pod's host name is its name, a dot, and this. */}}
 {{- define "keelson.podDomain" -}}
-{{ include "keelson.name" . }}-peers.{{ .Release.Namespace }}.svc.{{ .Values.clusterDomain }}
+{{ include "keelson.name" . }}-peers.{{ include "keelson.domain" . }}
 {{- end -}}
 
 {{/* Takes (list $ POD). */}}
@@ -51,9 +90,35 @@ https://{{ last . }}.{{ include "keelson.podDomain" (first .) }}:2380
 {{- end -}}
 
 {{- define "keelson.serviceUrl" -}}
-{{ include "keelson.clientScheme" . }}://{{ include "keelson.name" . }}.{{ .Release.Namespace }}.svc.{{ .Values.clusterDomain }}:2379
+{{ include "keelson.clientScheme" . }}://{{ include "keelson.name" . }}.{{ include "keelson.domain" . }}:{{ include "keelson.servicePort" . }}
+{{- end -}}
+
+{{/* `helm upgrade --reuse-values` has no defaults for values that the earlier chart lacked. Hence the parentheses, here and elsewhere. */}}
+{{- define "keelson.servicePort" -}}
+{{ (.Values.service).port | default 2379 }}
+{{- end -}}
+
+{{/* Empty: the namespace's default account. */}}
+{{- define "keelson.serviceAccount" -}}
+{{- $account := .Values.serviceAccount | default dict -}}
+{{ $account.name | default ($account.create | default false | ternary (include "keelson.name" .) "") }}
+{{- end -}}
+
+{{/* The annotations of an object that neither Helm nor Argo CD may delete. */}}
+{{- define "keelson.keep" -}}
+helm.sh/resource-policy: keep
+argocd.argoproj.io/sync-options: Prune=false,Delete=false
 {{- end -}}
 
 {{- define "keelson.backupClaim" -}}
 {{ .Values.backup.existingClaim | default (printf "%s-backups" (include "keelson.name" .)) }}
+{{- end -}}
+
+{{/* The names of the existing claims of a StatefulSet's pods, with spaces between them. Takes (list $ STATEFULSET). */}}
+{{- define "keelson.memberClaims" -}}
+{{- $claims := list -}}
+{{- range (lookup "v1" "PersistentVolumeClaim" (first .).Release.Namespace "").items -}}
+  {{- if regexMatch (printf "^data-%s-[0-9]+$" (regexQuoteMeta (last $))) .metadata.name }}{{ $claims = append $claims .metadata.name }}{{ end -}}
+{{- end -}}
+{{- join " " $claims -}}
 {{- end -}}

@@ -1,10 +1,33 @@
 {{/* The parts that members and Jobs share. */}}
 
+{{/*
+OpenShift assigns the ids from the namespace's range, and refuses others. So the default ids are left out there, unless the members already
+run with them: their files belong to that user.
+*/}}
+{{- define "keelson.podSecurityContext" -}}
+{{- $context := .Values.podSecurityContext | default dict -}}
+{{- $isOpenShift := .Values.openShift -}}
+{{- if not (kindIs "bool" $isOpenShift) -}}
+  {{- $isOpenShift = and (.Capabilities.APIVersions.Has "security.openshift.io/v1") (not (include "keelson.hasRunningIds" .)) -}}
+{{- end -}}
+{{- range $id := list "runAsUser" "runAsGroup" "fsGroup" -}}
+  {{- if and $isOpenShift (eq (get $context $id | int) 65532) }}{{ $context = omit $context $id }}{{ end -}}
+{{- end -}}
+{{- toYaml $context -}}
+{{- end -}}
+
+{{/* Not empty if the running members have a fixed user. A StatefulSet whose pods OpenShift has refused doesn't count. */}}
+{{- define "keelson.hasRunningIds" -}}
+{{- $present := lookup "apps/v1" "StatefulSet" .Release.Namespace (include "keelson.name" .) -}}
+{{- $isAdmitted := or (dig "status" "replicas" 0 $present) (not (dig "spec" "replicas" 0 $present)) -}}
+{{- if $isAdmitted }}{{ dig "spec" "template" "spec" "securityContext" "runAsUser" "" $present }}{{ end -}}
+{{- end -}}
+
 {{- define "keelson.podSettings" -}}
 automountServiceAccountToken: false
 {{- /* A Service named etcd would set variables such as ETCD_PORT, and a member reads every ETCD_ variable as a flag. */}}
 enableServiceLinks: false
-securityContext: {{- toYaml .Values.podSecurityContext | nindent 2 }}
+securityContext: {{- include "keelson.podSecurityContext" . | nindent 2 }}
 {{- with .Values.image.pullSecrets }}
 imagePullSecrets:
   {{- range . }}
@@ -20,6 +43,10 @@ imagePullSecrets:
 
 {{- define "keelson.containerSettings" -}}
 image: {{ printf "%s:%s" .Values.image.repository (.Values.image.tag | default .Chart.AppVersion) | quote }}
+{{ include "keelson.containerPolicies" . }}
+{{- end -}}
+
+{{- define "keelson.containerPolicies" -}}
 imagePullPolicy: {{ .Values.image.pullPolicy }}
 terminationMessagePolicy: FallbackToLogsOnError
 securityContext:
@@ -40,95 +67,11 @@ securityContext:
 {{- end }}
 {{- end -}}
 
-{{/* Takes (list VARIABLE PASSWORD), with a user's `password` of the values. */}}
-{{- define "keelson.passwordEnv" -}}
-- name: {{ first . }}
+{{/* It must come before the variables that refer to it. */}}
+{{- define "keelson.namespaceEnv" -}}
+- name: POD_NAMESPACE
   valueFrom:
-    secretKeyRef: {name: {{ quote (last .).secret }}, key: {{ quote (last .).key }}}
-{{- end -}}
-
-{{/*
-The pod template of a Job that runs one command. Takes a dict:
-  root        the chart's context
-  component   its label, and the container's name
-  args        the command's words
-  timeout     if it calls the cluster, as root: how long it waits for a member, and for each answer
-  passwords   further variables, with a user's `password` each
-  claims      claims by mount path
-  configMap   mounted at /etc/keelson/config
-  resources   instead of jobResources
-*/}}
-{{- define "keelson.jobTemplate" -}}
-{{- $job := . -}}
-{{- $ := .root -}}
-{{- $tlsSecret := and .timeout $.Values.clients.tlsSecret -}}
-metadata:
-  labels:
-    {{- include "keelson.labels" $ | nindent 4 }}
-    app.kubernetes.io/component: {{ .component }}
-spec:
-  restartPolicy: Never
-  {{- include "keelson.podSettings" $ | nindent 2 }}
-  containers:
-    - name: {{ .component }}
-      {{- include "keelson.containerSettings" $ | nindent 6 }}
-      args: {{- toYaml .args | nindent 8 }}
-      resources: {{- toYaml (.resources | default $.Values.jobResources) | nindent 8 }}
-      {{- with .timeout }}
-      env:
-        - {name: ETCDCTL_ENDPOINTS, value: {{ include "keelson.serviceUrl" $ | quote }}}
-        - {name: ETCDCTL_DIAL_TIMEOUT, value: {{ . }}}
-        - {name: ETCDCTL_COMMAND_TIMEOUT, value: {{ . }}}
-        {{- with include "keelson.clientTlsEnv" $ }}{{ trim . | nindent 8 }}{{ end }}
-        {{- with dig "root" "password" nil $.Values.auth.users }}
-        - {name: ETCDCTL_USER, value: root}
-        {{- include "keelson.passwordEnv" (list "ETCDCTL_PASSWORD" .) | nindent 8 }}
-        {{- end }}
-        {{- range $variable, $password := $job.passwords }}
-        {{- include "keelson.passwordEnv" (list $variable $password) | nindent 8 }}
-        {{- end }}
-      {{- end }}
-      {{- if or $tlsSecret .configMap .claims }}
-      volumeMounts:
-        {{- if $tlsSecret }}
-        - {name: client-tls, mountPath: /etc/keelson/client-tls, readOnly: true}
-        {{- end }}
-        {{- if .configMap }}
-        - {name: config, mountPath: /etc/keelson/config, readOnly: true}
-        {{- end }}
-        {{- range $path, $claim := .claims }}
-        - {name: {{ base $path }}, mountPath: {{ $path }}}
-        {{- end }}
-  volumes:
-    {{- with $tlsSecret }}
-    - {name: client-tls, secret: {secretName: {{ quote . }}, defaultMode: 0440}}
-    {{- end }}
-    {{- with .configMap }}
-    - {name: config, configMap: {name: {{ . }}}}
-    {{- end }}
-    {{- range $path, $claim := .claims }}
-    - {name: {{ base $path }}, persistentVolumeClaim: {claimName: {{ quote $claim }}}}
-    {{- end }}
-      {{- end }}
-{{- end -}}
-
-{{/*
-A Job that Helm runs and waits for. Takes the dict of keelson.jobTemplate, with `hooks`, and `isKept` if its log is a result.
-The pod of a kept Job prevents the deletion of its claims.
-*/}}
-{{- define "keelson.hookJob" -}}
-apiVersion: batch/v1
-kind: Job
-metadata:
-  {{- include "keelson.metadata" (list .root (printf "-%s" .component)) | nindent 2 }}
-  annotations:
-    helm.sh/hook: {{ .hooks }}
-    helm.sh/hook-delete-policy: before-hook-creation{{ if not .isKept }},hook-succeeded{{ end }}
-    helm.sh/hook-output-log-policy: hook-failed
-spec:
-  {{- /* The commands retry by themselves. A Job that outlived its Helm command could act on outdated values. */}}
-  backoffLimit: 0
-  template: {{- include "keelson.jobTemplate" . | nindent 4 }}
+    fieldRef: {fieldPath: metadata.namespace}
 {{- end -}}
 
 {{/* Takes a dict with `size` and `className`. */}}
@@ -140,4 +83,13 @@ storageClassName: {{ quote . }}
 resources:
   requests:
     storage: {{ .size }}
+{{- end -}}
+
+{{/* The number of bytes in a quantity. Kubernetes returns 1024Mi as 1Gi, so the texts can't be compared. */}}
+{{- define "keelson.bytes" -}}
+{{- $suffix := regexFind "[kKMGTP]i?$" (toString .) -}}
+{{- $bytes := toString . | trimSuffix $suffix | float64 -}}
+{{- $power := get (dict "" 0 "K" 1 "M" 2 "G" 3 "T" 4 "P" 5) (trunc 1 $suffix | upper) -}}
+{{- range until $power }}{{ $bytes = mulf $bytes (hasSuffix "i" $suffix | ternary 1024 1000) }}{{ end -}}
+{{- $bytes -}}
 {{- end -}}

@@ -3,6 +3,10 @@
 {{- $isStopped := eq (int .Values.replicas) 0 -}}
 {{- $claims := dict "/backups" (include "keelson.backupClaim" .) -}}
 
+{{- if and $backup.copyTo (not $backup.enabled) -}}
+  {{- fail "backup.copyTo needs backup.enabled" -}}
+{{- end -}}
+
 {{- if $backup.enabled -}}
 apiVersion: batch/v1
 kind: CronJob
@@ -17,7 +21,21 @@ spec:
       {{- /* A backup that hangs would block all later ones. */}}
       activeDeadlineSeconds: 3600
       {{- $save := list "snapshot" "save" "/backups" (printf "--keep=%d" (int $backup.keep)) }}
-      template: {{- include "keelson.jobTemplate" (dict "root" . "component" "backup" "args" $save "timeout" "1m" "claims" $claims) | nindent 8 }}
+      {{- if not (include "keelson.isOldImage" .) }}{{ $save = append $save "--make-room" }}{{ end }}
+      {{- $job := dict "root" . "component" "backup" "args" $save "timeout" "1m" "claims" $claims }}
+      {{- with $backup.copyTo }}
+      {{- /* It never deletes there: after the loss of the claim, the copies are all that is left. Each cluster has its own folder. */}}
+      {{- $folder := printf "%s/$(POD_NAMESPACE)/%s" (include "keelson.rclonePath" . | trimSuffix "/") (include "keelson.name" $) }}
+      {{- $copy := list "copy" "/backups" $folder "--include=/snapshot-*.db" "--order-by=name,descending" "--transfers=1" }}
+      {{- $mounts := list (dict "name" "backups" "mountPath" "/backups" "readOnly" true) }}
+      {{- $_ := set $job "after" (include "keelson.rcloneContainer" (dict "root" $ "component" "copy" "args" $copy "mounts" $mounts)) }}
+      {{- /* rclone retries by itself, and the next run copies what is missing. Each further pod would save again, and displace an older backup. */}}
+      podFailurePolicy:
+        rules:
+          - action: FailJob
+            onExitCodes: {containerName: copy, operator: NotIn, values: [0]}
+      {{- end }}
+      template: {{- include "keelson.jobTemplate" $job | nindent 8 }}
 
 {{- if not $backup.existingClaim }}
 ---
@@ -25,9 +43,7 @@ apiVersion: v1
 kind: PersistentVolumeClaim
 metadata:
   {{- include "keelson.metadata" (list . "-backups") | nindent 2 }}
-  annotations:
-    helm.sh/resource-policy: keep
-    argocd.argoproj.io/sync-options: Prune=false,Delete=false
+  annotations: {{- include "keelson.keep" . | nindent 4 }}
 spec: {{- include "keelson.claimSpec" $backup | nindent 2 }}
 ---
 {{- /*

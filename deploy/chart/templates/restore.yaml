@@ -1,45 +1,56 @@
 {{- /*
 The restore of a backup into the claim of pod 0, as a cluster of one. The other pods start empty, and join it.
 
-It is a hook of `helm install`, and no part of a pod. So it doesn't run again when pod 0 loses its volume, even if the value stays set.
+It is a hook, and no part of a pod. So it doesn't run again when pod 0 loses its volume, even if the value stays set. It is rendered only
+while the cluster doesn't exist: in an install, or in the upgrade in which a parent chart adds this one.
 It is refused while any pod has a claim: old members could have a quorum of their own, and would serve clients behind the same Service.
 */ -}}
 {{- $restore := .Values.restore -}}
 {{- $name := include "keelson.name" . -}}
 {{- $namespace := .Release.Namespace -}}
+{{- $source := include "keelson.restoreSource" . -}}
+{{- $previous := (lookup "v1" "ConfigMap" $namespace $name).data -}}
 
-{{- if and $restore.bumpRevision (not $restore.file) -}}
-  {{- fail "restore.bumpRevision needs restore.file" -}}
+{{- if and $restore.file $restore.from -}}
+  {{- fail "set either restore.file or restore.from" -}}
+{{- else if and $restore.bumpRevision (not $source) -}}
+  {{- fail "restore.bumpRevision needs restore.file or restore.from" -}}
 {{- end -}}
 
-{{- if and $restore.file .Release.IsUpgrade -}}
-  {{- if ne $restore.file (lookup "v1" "ConfigMap" $namespace $name | dig "data" "restored-from" "") -}}
-    {{- fail "restore.file acts only in `helm install`: uninstall the release, delete the members' claims, and install it again" -}}
+{{- if and $source $previous -}}
+  {{- if ne $source (get $previous "restored-from") -}}
+    {{- fail "a restore acts only in `helm install`: uninstall the release, delete the members' claims, and install it again" -}}
   {{- end -}}
 
-{{- else if $restore.file -}}
-{{- $backups := include "keelson.backupClaim" . -}}
-{{- $claims := list -}}
-{{- range (lookup "v1" "PersistentVolumeClaim" $namespace "").items }}{{ $claims = append $claims .metadata.name }}{{ end -}}
-{{- /* This also stops tools that run the hooks of an install at every sync: they render without a connection. */ -}}
-{{- if not (has $backups $claims) -}}
-  {{- fail (printf "cannot restore: the claim %s was not found. A restore needs `helm install`; `helm template` can't look it up" $backups) -}}
+{{- else if $source -}}
+{{- /* Tools that render without a connection may run the hooks of an install at every sync. */ -}}
+{{- if not (lookup "v1" "PersistentVolumeClaim" $namespace "") -}}
+  {{- fail "cannot restore: the claims can't be looked up. A restore needs `helm install`, not `helm template`" -}}
 {{- end -}}
-{{- range $claims -}}
-  {{- if regexMatch (printf "^data-%s-[0-9]+$" (regexQuoteMeta $name)) . -}}
-    {{- fail (printf "cannot restore: the claim %s exists, and its member could form a second cluster. Delete the claims of all members, or install under another name" .) -}}
-  {{- end -}}
+{{- with include "keelson.memberClaims" (list . $name) -}}
+  {{- fail (printf "cannot restore: the claim %s exists, and its member could form a second cluster. Delete the claims of all members, or install under another name" (splitList " " . | first)) -}}
 {{- end -}}
 
 {{- $pod := printf "%s-0" $name -}}
 {{- $url := include "keelson.peerUrl" (list . $pod) -}}
-{{- $file := eq $restore.file "latest" | ternary "/backups" (printf "/backups/%s" $restore.file) -}}
+{{- $hooks := "pre-install,pre-upgrade" -}}
+{{- $claims := dict "/var/lib/keelson" (printf "data-%s" $pod) -}}
+{{- $job := dict "root" . "component" "restore" "hooks" $hooks "claims" $claims "resources" .Values.resources -}}
+{{- $file := "/scratch/backup.db" -}}
+{{- if $restore.from -}}
+  {{- $_ := set $job "before" (include "keelson.fetchContainer" .) -}}
+  {{- with $restore.tlsSecret }}{{ $_ := set $job "volumes" (list (dict "name" "source-tls" "secret" (dict "secretName" . "defaultMode" 0440))) }}{{ end -}}
+{{- else -}}
+  {{- $backups := include "keelson.backupClaim" . -}}
+  {{- if not (lookup "v1" "PersistentVolumeClaim" $namespace $backups) }}{{ fail (printf "cannot restore: the claim %s was not found" $backups) }}{{ end -}}
+  {{- $_ := set $claims "/backups" $backups -}}
+  {{- $file = eq $restore.file "latest" | ternary "/backups" (printf "/backups/%s" $restore.file) -}}
+{{- end -}}
 {{- $args := list "snapshot" "restore" $file (printf "--name=%s" $pod) "--data-dir=/var/lib/keelson" -}}
 {{- $args = concat $args (list (printf "--initial-cluster=%s=%s" $pod $url) (printf "--initial-advertise-peer-urls=%s" $url)) -}}
 {{- /* Each restore gets its own cluster id, also from the same file. */ -}}
 {{- $args = append $args (printf "--initial-cluster-token=%s" uuidv4) -}}
 {{- with $restore.bumpRevision }}{{ $args = concat $args (list (printf "--bump-revision=%d" (int64 .)) "--mark-compacted") }}{{ end -}}
-{{- $both := dict "/backups" $backups "/var/lib/keelson" (printf "data-%s" $pod) -}}
 apiVersion: v1
 kind: PersistentVolumeClaim
 metadata:
@@ -47,11 +58,11 @@ metadata:
   namespace: {{ quote $namespace }}
   labels: {{- include "keelson.memberLabels" . | nindent 4 }}
   annotations:
-    helm.sh/hook: pre-install
+    helm.sh/hook: {{ $hooks }}
     helm.sh/hook-weight: "-1"
     {{- /* The default policy would delete a claim of this name first. */}}
     helm.sh/hook-delete-policy: hook-failed
 spec: {{- include "keelson.claimSpec" .Values.storage | nindent 2 }}
 ---
-{{ include "keelson.hookJob" (dict "root" . "component" "restore" "hooks" "pre-install" "args" $args "claims" $both "resources" .Values.resources) }}
+{{ include "keelson.hookJob" (set $job "args" $args) }}
 {{- end }}

@@ -1,5 +1,5 @@
 {{- /*
-The list of members, and everything that guards a change of `replicas`.
+The list of members, and everything that guards the quorum during an upgrade.
 
 Up: --initial-cluster lists all pods, and reaches them as a variable. New pods find the cluster and join it. A new cluster begins only if
 every pod is empty.
@@ -9,6 +9,9 @@ join again. In between, the remaining pods must be a quorum of the old cluster: 
 
 Two checks refuse such a step. The one in this template compares with the previous values, so it also works while all pods are stopped.
 A Job asks the cluster itself, so it also covers a rollback, `helm template`, a member that is down, and a removal that has failed.
+
+That Job also refuses a rolling restart that would end the quorum. It learns whether the pods change from this ConfigMap, which still has the
+previous template's hash when it runs. A lookup would be outdated in a rollback.
 */ -}}
 {{- $name := include "keelson.name" . -}}
 {{- $replicas := int .Values.replicas -}}
@@ -22,13 +25,13 @@ A Job asks the cluster itself, so it also covers a rollback, `helm template`, a 
     {{- $advice := le $size 2 | ternary "To get a single member, restore a backup" (printf "Go to %d first" $quorum) -}}
     {{- fail (printf "replicas=%d would lose the quorum: the cluster has %d members, and needs %d running to remove the others. %s" $replicas $size $quorum $advice) -}}
   {{- end -}}
-  {{- if and (eq $replicas $quorum) (ne $template (get $previous "pod-template")) -}}
+  {{- if and (eq $replicas $quorum) (ne $template (get $previous "pod-template")) (not .Values.allowQuorumLoss) -}}
     {{- fail (printf "replicas=%d together with a change of the pods would lose the quorum: a restart would leave %d of %d members running. Use two upgrades" $replicas (sub $replicas 1) $size) -}}
   {{- end -}}
 {{- end -}}
 
 {{- $seeds := list -}}
-{{- range $number := until $replicas -}}
+{{- range $number := until ($replicas | default $size) -}}
   {{- $pod := printf "%s-%d" $name $number -}}
   {{- $seeds = append $seeds (printf "%s=%s" $pod (include "keelson.peerUrl" (list $ $pod))) -}}
 {{- end -}}
@@ -37,17 +40,32 @@ kind: ConfigMap
 metadata: {{- include "keelson.metadata" (list . "") | nindent 2 }}
 data:
   {{- /* Stopping all pods leaves the cluster as it is. Without a list, a pod that `kubectl scale` starts must not run. */}}
-  {{- with join "," $seeds | default (get $previous "initial-cluster") }}
+  {{- with join "," $seeds }}
   initial-cluster: {{ quote . }}
   {{- end }}
   size: {{ $replicas | default $size | quote }}
   pod-template: {{ quote $template }}
-  restored-from: {{ .Values.restore.file | default (get $previous "restored-from") | quote }}
+  restored-from: {{ include "keelson.restoreSource" . | default (get $previous "restored-from") | quote }}
+  chart: {{ quote .Chart.Name }}
 
 {{- if gt $replicas 0 }}
 {{- $trim := list "member" "trim" (toString $replicas) (printf "--peer-url=%s" (include "keelson.peerUrl" (list . (printf "%s-{n}" $name)))) }}
+{{- $check := dict "root" . "component" "check-quorum" "hooks" "pre-upgrade,pre-rollback" "timeout" "10s" }}
+{{- $args := append $trim "--check" }}
+{{- if not (include "keelson.isOldImage" .) }}
+  {{- if not .Values.allowQuorumLoss }}
+    {{- $args = append $args (printf "--rollout=$(POD_TEMPLATE):%s" $template) }}
+    {{- $reference := dict "name" $name "key" "pod-template" "optional" true }}
+    {{- $_ := set $check "env" (list (dict "name" "POD_TEMPLATE" "valueFrom" (dict "configMapKeyRef" $reference))) }}
+  {{- end }}
+  {{- /* Argo CD runs this Job before every sync, and a parent chart may create the secrets in the upgrade that enables this one. */}}
+  {{- if not $previous }}
+    {{- $args = append $args "--skip-without-secrets" }}
+    {{- $_ := set $check "isOptional" true }}
+  {{- end }}
+{{- end }}
 ---
-{{ include "keelson.hookJob" (dict "root" . "component" "check-quorum" "hooks" "pre-upgrade,pre-rollback" "args" (append $trim "--check") "timeout" "10s") }}
+{{ include "keelson.hookJob" (set $check "args" $args) }}
 ---
 {{ include "keelson.hookJob" (dict "root" . "component" "trim" "hooks" "post-upgrade,post-rollback" "args" $trim "timeout" "4m") }}
 {{- end }}

@@ -6,7 +6,7 @@
 {{- end -}}
 {{- $name := printf "%s-users" (include "keelson.name" .) -}}
 {{- $users := dict -}}
-{{- $passwords := dict -}}
+{{- $passwords := list -}}
 {{- range $user, $given := $auth.users -}}
   {{- $roles := $given.roles | default list -}}
   {{- range without $roles "root" -}}
@@ -15,7 +15,7 @@
   {{- $entry := dict "roles" (eq $user "root" | ternary (append $roles "root") $roles | uniq) -}}
   {{- with $given.password -}}
     {{- $variable := printf "PASSWORD_%d" (len $passwords) -}}
-    {{- $_ := set $passwords $variable . -}}
+    {{- $passwords = append $passwords (dict "name" $variable "valueFrom" (dict "secretKeyRef" (dict "name" .secret "key" .key))) -}}
     {{- $_ := set $entry "passwordEnv" $variable -}}
   {{- end -}}
   {{- $_ := set $users $user $entry -}}
@@ -28,6 +28,6 @@ data:
 {{- if gt (int .Values.replicas) 0 }}
 {{- $apply := list "auth" "apply" "/etc/keelson/config/users.json" }}
 ---
-{{ include "keelson.hookJob" (dict "root" . "component" "users" "hooks" "post-install,post-upgrade,post-rollback" "args" $apply "timeout" "4m" "passwords" $passwords "configMap" $name) }}
+{{ include "keelson.hookJob" (dict "root" . "component" "users" "hooks" "post-install,post-upgrade,post-rollback" "args" $apply "timeout" "4m" "env" $passwords "configMap" $name) }}
 {{- end }}
 {{- end }}

@@ -7,9 +7,18 @@ import { installs } from "./installs.ts";
 import { type Kubernetes, Namespace, type Scenario, skipWithoutKubernetes, startKubernetes } from "./kubernetes.ts";
 import { lifeCycle } from "./life-cycle.ts";
 import { enterOwnNetwork } from "./node/network.ts";
+import { offCluster } from "./off-cluster.ts";
 import { secured } from "./secured.ts";
+import { upgrades } from "./upgrades.ts";
 
-const SCENARIOS: Readonly<Record<string, Scenario>> = { "life-cycle": lifeCycle, installs, secured, campaign };
+const SCENARIOS: Readonly<Record<string, Scenario>> = {
+  "life-cycle": lifeCycle,
+  upgrades,
+  secured,
+  "off-cluster": offCluster,
+  installs,
+  campaign,
+};
 
 /** Each wait has its own timeout, which names its condition. A step doesn't inherit this one: it would get the runner's. */
 const LIMIT = { timeout: 1_500_000 };
@@ -18,7 +27,7 @@ const skip = skipWithoutKubernetes();
 if (!skip) enterOwnNetwork(await buildImage());
 
 // The scenarios mostly wait, for probes and controllers. The longest runs beside the others.
-describe("Kubernetes", { skip, concurrency: 2 }, () => {
+describe("Kubernetes", { skip, concurrency: 3 }, () => {
   let kubernetes: Kubernetes;
 
   before(async () => {

@@ -2,6 +2,7 @@
 import assert from "node:assert/strict";
 import { messageOf } from "../../../src/base/index.ts";
 import { KubeApiServer } from "../../etcd/clients/kube-apiserver.ts";
+import { skipWithout as skipWithoutRelease } from "../../releases/releases.ts";
 import { Cluster } from "../../support/cluster/cluster.ts";
 import { eventually } from "../../support/eventually.ts";
 import { type Outcome, RunningProgram, runProgram } from "../../support/run-program.ts";
@@ -24,7 +25,7 @@ const COMMAND_TIMEOUT_MS = 280_000;
 /** The `skip` option of a test. */
 export function skipWithoutKubernetes(): string | false {
   const programs = ["helm", "kubectl", "kube-apiserver", "kube-controller-manager", "kube-scheduler"];
-  return skipWithoutImage() || skipWithout(...programs);
+  return skipWithoutImage() || skipWithout(...programs, "etcd", "rclone", "weed") || skipWithoutRelease("59485f49");
 }
 
 interface Job {

@@ -14,9 +14,11 @@ type Values = Readonly<Record<string, unknown>>;
 
 export class Release {
   readonly namespace: Namespace;
+  readonly #chart: string;
 
-  constructor(namespace: Namespace) {
+  constructor(namespace: Namespace, chart = CHART) {
     this.namespace = namespace;
+    this.#chart = chart;
   }
 
   /** The pods of the StatefulSet. */
@@ -35,13 +37,15 @@ export class Release {
 
   /** Installs the chart, or upgrades it and keeps the other values. Resolves when Helm's hooks have run. */
   async apply(command: "install" | "upgrade", values: Values, ...flags: readonly string[]): Promise<void> {
-    await this.namespace.succeeds("helm", [...wordsOf(command), ...flags], inputOf(values));
+    await this.namespace.succeeds("helm", wordsOf(command, this.#chart, flags), inputOf(values));
   }
 
-  async assertRefuses(command: "install" | "upgrade", values: Values, reason: RegExp): Promise<void> {
-    const { status, stderr } = await this.namespace.run("helm", wordsOf(command), inputOf(values));
+  /** Resolves with the error. */
+  async assertRefuses(command: "install" | "upgrade", values: Values, reason: RegExp): Promise<string> {
+    const { status, stderr } = await this.namespace.run("helm", wordsOf(command, this.#chart, []), inputOf(values));
     assert.match(stderr, reason);
     assert.equal(status, 1);
+    return stderr;
   }
 
   /** Waits until there are exactly `count` pods, all ready, and none of them one of `replaced`. */
@@ -72,8 +76,8 @@ export class Release {
   }
 }
 
-function wordsOf(command: "install" | "upgrade"): readonly string[] {
-  return [command, NAME, CHART, "--values=-", ...(command === "upgrade" ? ["--reuse-values"] : [])];
+function wordsOf(command: "install" | "upgrade", chart: string, flags: readonly string[]): readonly string[] {
+  return [command, NAME, chart, "--values=-", ...(command === "upgrade" ? ["--reuse-values"] : []), ...flags];
 }
 
 /** The test's name server has no cache. */

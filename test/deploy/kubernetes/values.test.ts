@@ -3,19 +3,32 @@ import assert from "node:assert/strict";
 import { describe, test } from "node:test";
 import { parseAllDocuments } from "yaml";
 import { checkOut, skipWithout as skipWithoutRelease } from "../../releases/releases.ts";
-import { ROOT } from "../../support/repository.ts";
 import { type Outcome, runKeelson, runProgram } from "../../support/run-program.ts";
 import { condaProgram, skipWithout } from "../../support/system-programs.ts";
+import { parentChart } from "./parent-chart.ts";
+import { CHART } from "./release.ts";
 
-function render(values: string, checkout = ROOT): Promise<Outcome> {
-  const words = ["template", "db", "deploy/chart", `--set=${values}`];
-  return runProgram(condaProgram("helm"), words, { cwd: checkout, input: "", env: { KUBECONFIG: "/dev/null" } });
+function render(values: string, chart = CHART, ...flags: readonly string[]): Promise<Outcome> {
+  const words = ["template", "db", chart, `--set=${values}`, ...flags];
+  return runProgram(condaProgram("helm"), words, { input: "", env: { KUBECONFIG: "/dev/null" } });
 }
 
-async function objectOf(kind: string, values: string, checkout = ROOT) {
-  const { stdout, stderr } = await render(values, checkout);
-  const objects = parseAllDocuments(stdout).map((document) => document.toJS());
-  return objects.find((object) => object?.kind === kind) ?? assert.fail(`no ${kind}: ${stderr}`);
+async function objectsOf(...words: Parameters<typeof render>) {
+  const { status, stdout, stderr } = await render(...words);
+  assert.equal(status, 0, stderr);
+  return parseAllDocuments(stdout).flatMap((document) => document.toJS() ?? []);
+}
+
+async function objectOf(kind: string, values: string, chart = CHART) {
+  return (await objectsOf(values, chart)).find((object) => object.kind === kind) ?? assert.fail(`no ${kind}`);
+}
+
+/** The pod templates, by their component. */
+async function podsOf(...words: Parameters<typeof render>) {
+  const templates = (await objectsOf(...words)).flatMap(
+    ({ spec }) => (spec?.jobTemplate?.spec ?? spec)?.template ?? [],
+  );
+  return Object.fromEntries(templates.map((pod) => [pod.metadata.labels["app.kubernetes.io/component"], pod] as const));
 }
 
 describe("the chart's values", { skip: skipWithout("helm") }, () => {
@@ -34,6 +47,12 @@ describe("the chart's values", { skip: skipWithout("helm") }, () => {
     ["backup.survivor=0", /needs an upgrade with replicas=0/],
     ["restore.bumpRevision=5", /needs restore.file/],
     ["restore.file=latest", /A restore needs `helm install`/],
+    ["restore.from=http://etcd:2379", /A restore needs `helm install`/],
+    ["restore.from=etcd://etcd", /restore.from.*does not match/],
+    ["restore.from=s3://b/f,restore.file=latest", /either restore.file or restore.from/],
+    ["backup.copyTo=bucket/prefix", /copyTo.*does not match/],
+    ["backup.copyTo=s3://b,backup.enabled=false", /needs backup.enabled/],
+    ["enabled=false", /condition: keelson.enabled/],
   ] as const)
     test(`${values} is refused`, async () => {
       const { status, stderr } = await render(values);
@@ -50,11 +69,93 @@ describe("the chart's values", { skip: skipWithout("helm") }, () => {
   test("an upgrade changes no immutable field of the StatefulSet", {
     skip: skipWithoutRelease("59485f49"),
   }, async () => {
-    const immutableFields = async (checkout: string) => {
-      const { metadata, spec } = await objectOf("StatefulSet", "ipv6=false", checkout);
+    const immutableFields = async (chart: string) => {
+      const { metadata, spec } = await objectOf("StatefulSet", "ipv6=false", chart);
       return [metadata.name, spec.selector, spec.serviceName, spec.podManagementPolicy, spec.volumeClaimTemplates];
     };
-    assert.deepEqual(await immutableFields(ROOT), await immutableFields(checkOut("59485f49")));
+    assert.deepEqual(await immutableFields(CHART), await immutableFields(`${checkOut("59485f49")}/deploy/chart`));
+  });
+
+  test("two aliases share no name, and no selector takes the other's pods; a condition removes one", async () => {
+    const parent = parentChart(CHART, "locks", "config");
+    const objects = await objectsOf("locks.enabled=true", parent);
+    assert.equal(new Set(objects.map(({ kind, metadata }) => `${kind}/${metadata.name}`)).size, objects.length);
+    for (const { metadata, spec } of objects.filter((object) => object.spec?.selector))
+      assert.equal((spec.selector.matchLabels ?? spec.selector)["app.kubernetes.io/name"], metadata.name.split("-")[1]);
+    assert.equal((await objectsOf("locks.enabled=false", parent)).length, objects.length / 2);
+  });
+
+  test("the namespace is named only in the objects' metadata", async () => {
+    const { stdout } = await render(`${root},backup.copyTo=s3://b`, CHART, "--namespace=production");
+    assert.deepEqual(
+      stdout.split("\n").filter((line) => /production/.test(line) && !/^ {2}namespace:/.test(line)),
+      [],
+    );
+  });
+
+  test("an image of 0.2.0 gets nothing that it can't read", async () => {
+    const { stdout } = await render("image.tag=0.2.0");
+    assert.doesNotMatch(stdout, /\$\(POD_NAMESPACE\)|--make-room|--rollout|--skip-without|under-pressure/);
+  });
+
+  test("on OpenShift, pods have only the ids that the user has chosen", async () => {
+    const idsWith = async (values: string) => {
+      const { member, backup } = await podsOf(values, CHART, "--api-versions=security.openshift.io/v1");
+      const pods = [member, backup];
+      return [
+        ...new Set(
+          pods.map(({ spec: { securityContext: ids } }) => `${ids.runAsUser}:${ids.runAsGroup}:${ids.fsGroup}`),
+        ),
+      ];
+    };
+    assert.deepEqual(await idsWith(""), ["undefined:undefined:undefined"]);
+    assert.deepEqual(await idsWith("podSecurityContext.fsGroup=7"), ["undefined:undefined:7"]);
+    assert.deepEqual(await idsWith("openShift=false"), ["65532:65532:65532"]);
+  });
+
+  test("the check that Argo CD runs before its first sync needs no object of that sync", async () => {
+    const { spec } = (await podsOf(`${root},clients.tlsSecret=tls,serviceAccount.create=true`))["check-quorum"];
+    const references = JSON.stringify(spec).match(/"(secret|secretKeyRef|configMapKeyRef)":{.*?}/g) ?? [];
+    assert.deepEqual(
+      references.map((text) => text.includes('"optional":true')),
+      [true, true, true],
+    );
+    assert.ok(spec.containers[0].args.includes("--skip-without-secrets"));
+    assert.equal(spec.serviceAccountName, undefined);
+  });
+
+  test("allowQuorumLoss ends the check of restarts, but not that of a step down", async () => {
+    const { args } = (await podsOf("allowQuorumLoss=true"))["check-quorum"].spec.containers[0];
+    assert.deepEqual(args.join(" ").match(/--check|--rollout/g), ["--check"]);
+  });
+
+  test("values reach the Service, the account, the members' volumes and the pods of Jobs", async () => {
+    const service = await objectOf(
+      "Service",
+      "service.type=NodePort,service.port=80,service.nodePort=30000,service.annotations.a=b",
+    );
+    const ports = [{ port: 80, nodePort: 30_000 }];
+    assert.partialDeepStrictEqual(service, {
+      metadata: { annotations: { a: "b" } },
+      spec: { type: "NodePort", ports },
+    });
+    const account = await objectOf("ServiceAccount", "serviceAccount.create=true,serviceAccount.annotations.a=b");
+    assert.partialDeepStrictEqual(account.metadata, { name: "db-keelson", annotations: { a: "b" } });
+
+    const volume = "extraVolumes[0].name=crl,extraVolumeMounts[0].name=crl";
+    const { member, ...jobs } = await podsOf(
+      `${root},${volume},service.port=80,serviceAccount.name=mine,jobPodLabels.a=b,jobPodAnnotations.c=d`,
+    );
+    const crl = [{ name: "crl" }];
+    assert.partialDeepStrictEqual(member.spec, {
+      serviceAccountName: "mine",
+      volumes: crl,
+      containers: [{ volumeMounts: crl }],
+    });
+    assert.deepEqual(Object.keys(jobs).sort(), ["backup", "bind", "check-quorum", "trim", "users"]);
+    const marked = { metadata: { labels: { a: "b" }, annotations: { c: "d" } }, spec: { serviceAccountName: "mine" } };
+    for (const job of Object.values(jobs)) assert.partialDeepStrictEqual(job, marked);
+    assert.match(JSON.stringify(jobs["trim"]), /svc\.cluster\.local:80"/);
   });
 
   test("two restarts in a row outlast the caches of DNS", async () => {

@@ -4,9 +4,9 @@ import { chmodSync, chownSync, writeFileSync } from "node:fs";
 import path from "node:path";
 import { temporaryDirectory } from "../../../support/temporary-directory.ts";
 import type { ContainerOptions, Mount } from "../../image.ts";
-import { type Api, type ApiObject, pathOf } from "../api.ts";
+import { type Api, ApiError, type ApiObject, pathOf } from "../api.ts";
 import { RESOLV_CONF } from "./network.ts";
-import type { PodSpec } from "./pod-spec.ts";
+import type { ContainerSpec, PodSpec } from "./pod-spec.ts";
 import type { Storage } from "./storage.ts";
 
 interface PodContext {
@@ -14,6 +14,8 @@ interface PodContext {
   readonly spec: PodSpec;
   readonly api: Api;
   readonly storage: Storage;
+  /** The pod's emptyDir volumes by name. Each is added at its first use. */
+  readonly emptyDirs: Map<string, string>;
 }
 
 interface Service extends ApiObject {
@@ -21,16 +23,20 @@ interface Service extends ApiObject {
 }
 
 /** Reads secrets and ConfigMaps as they are now, so call it for each start. */
-export async function containerOptionsOf(pod: PodContext): Promise<ContainerOptions> {
-  const { containers, securityContext, hostname = pod.metadata.name } = pod.spec;
-  const [{ args, env: variables, volumeMounts }] = containers;
+export async function containerOptionsOf(pod: PodContext, container: ContainerSpec): Promise<ContainerOptions> {
+  const { securityContext, hostname = pod.metadata.name } = pod.spec;
+  const { args, env: variables, envFrom, volumeMounts } = container;
   const { runAsUser: uid, runAsGroup: gid, fsGroup } = securityContext;
   assert.equal(fsGroup, gid, "supplementary groups are not implemented");
 
   const env = pod.spec.enableServiceLinks ? await serviceLinks(pod) : {};
   const expand = (text: string): string => text.replace(/\$\((\w+)\)/g, (whole, name: string) => env[name] ?? whole);
-  for (const { name, value = "", valueFrom } of variables)
-    env[name] = valueFrom === undefined ? expand(value) : await referencedValue(pod, valueFrom);
+  for (const { secretRef } of envFrom)
+    for (const [name, bytes] of await contentOf(pod, "secrets", secretRef)) env[name] = bytes.toString();
+  for (const { name, value = "", valueFrom } of variables) {
+    const text = valueFrom === undefined ? expand(value) : await referencedValue(pod, valueFrom);
+    if (text !== undefined) env[name] = text;
+  }
 
   const mounts: Mount[] = [{ source: RESOLV_CONF, target: RESOLV_CONF, readOnly: true }];
   for (const { name, mountPath, readOnly } of volumeMounts)
@@ -40,18 +46,21 @@ export async function containerOptionsOf(pod: PodContext): Promise<ContainerOpti
 
 async function referencedValue(
   pod: PodContext,
-  from: NonNullable<PodSpec["containers"][0]["env"][number]["valueFrom"]>,
-): Promise<string> {
+  from: NonNullable<ContainerSpec["env"][number]["valueFrom"]>,
+): Promise<string | undefined> {
   if ("fieldRef" in from) return fieldOf(pod, from.fieldRef.fieldPath);
-  const [kind, { name, key }] =
+  const [kind, reference] =
     "secretKeyRef" in from
       ? (["secrets", from.secretKeyRef] as const)
       : (["configmaps", from.configMapKeyRef] as const);
-  return (await contentOf(pod, kind, name)).get(key)?.toString() ?? assert.fail(`${kind}/${name} has no key ${key}`);
+  const value = (await contentOf(pod, kind, reference)).get(reference.key)?.toString();
+  assert.ok(value !== undefined || reference.optional, `${kind}/${reference.name} has no key ${reference.key}`);
+  return value;
 }
 
 function fieldOf({ metadata }: PodContext, fieldPath: string): string {
   if (fieldPath === "metadata.name") return metadata.name;
+  if (fieldPath === "metadata.namespace") return metadata.namespace;
   const [, map, key = ""] = /^metadata\.(labels|annotations)\['(.*)'\]$/.exec(fieldPath) ?? [];
   assert.ok(map === "labels" || map === "annotations", `the field ${fieldPath} is not implemented`);
   return metadata[map]?.[key] ?? "";
@@ -84,10 +93,15 @@ async function directoryOf(pod: PodContext, name: string): Promise<string> {
     const claim = { namespace: pod.metadata.namespace, name: volume.persistentVolumeClaim.claimName };
     return giveToGroup(await pod.storage.directoryOf(claim), 0o2775);
   }
+  if ("emptyDir" in volume) {
+    const directory = pod.emptyDirs.get(name) ?? giveToGroup(temporaryDirectory(), 0o2777);
+    pod.emptyDirs.set(name, directory);
+    return directory;
+  }
   const [content, { defaultMode }] =
     "secret" in volume
-      ? [await contentOf(pod, "secrets", volume.secret.secretName), volume.secret]
-      : [await contentOf(pod, "configmaps", volume.configMap.name), volume.configMap];
+      ? [await contentOf(pod, "secrets", { ...volume.secret, name: volume.secret.secretName }), volume.secret]
+      : [await contentOf(pod, "configmaps", volume.configMap), volume.configMap];
   const directory = temporaryDirectory();
   for (const [key, bytes] of content) {
     writeFileSync(path.join(directory, key), bytes);
@@ -99,10 +113,15 @@ async function directoryOf(pod: PodContext, name: string): Promise<string> {
 async function contentOf(
   { api, metadata: { namespace } }: PodContext,
   kind: "secrets" | "configmaps",
-  name: string,
+  { name, optional = false }: { readonly name: string; readonly optional?: boolean },
 ): Promise<ReadonlyMap<string, Buffer>> {
   const resource = pathOf(kind, { namespace, name });
-  const { data = {} } = await api.call<{ readonly data?: Readonly<Record<string, string>> }>("GET", resource);
+  const { data = {} } = await api
+    .call<{ readonly data?: Readonly<Record<string, string>> }>("GET", resource)
+    .catch((error: unknown) => {
+      if (optional && error instanceof ApiError && error.status === 404) return { data: {} };
+      throw error;
+    });
   const encoding = kind === "secrets" ? "base64" : "utf8";
-  return new Map(Object.entries(data).map(([key, text]) => [key, Buffer.from(text, encoding)]));
+  return new Map(Object.entries<string>(data).map(([key, text]) => [key, Buffer.from(text, encoding)]));
 }

@@ -16,7 +16,7 @@ const elsewhere = z.unknown().optional();
 /** Accepted without effect. docs/kubernetes.md lists what the tests therefore can't show. */
 const notEnforced = z.unknown().optional();
 
-const keyRef = z.strictObject({ name: z.string(), key: z.string() });
+const keyRef = z.strictObject({ name: z.string(), key: z.string(), optional: z.boolean().default(false) });
 const variable = z.strictObject({
   name: z.string(),
   value: z.string().optional(),
@@ -43,6 +43,7 @@ const container = z.strictObject({
   image: z.string(),
   args: z.array(z.string()),
   env: z.array(variable).default([]),
+  envFrom: z.array(z.strictObject({ secretRef: z.strictObject({ name: z.string() }) })).default([]),
   ports: z
     .array(z.strictObject({ name: z.string(), containerPort: z.number(), protocol: z.literal("TCP") }))
     .default([]),
@@ -66,11 +67,16 @@ const container = z.strictObject({
 
 const volume = z.union([
   z.strictObject({ name: z.string(), persistentVolumeClaim: z.strictObject({ claimName: z.string() }) }),
-  z.strictObject({ name: z.string(), secret: z.strictObject({ secretName: z.string(), defaultMode: z.number() }) }),
+  z.strictObject({ name: z.string(), emptyDir: z.strictObject({}) }),
+  z.strictObject({
+    name: z.string(),
+    secret: z.strictObject({ secretName: z.string(), defaultMode: z.number(), optional: z.boolean().default(false) }),
+  }),
   z.strictObject({ name: z.string(), configMap: z.strictObject({ name: z.string(), defaultMode: z.number() }) }),
 ]);
 
 export const podSpecSchema = z.strictObject({
+  initContainers: z.array(container).default([]),
   containers: z.tuple([container]),
   volumes: z.array(volume).default([]),
   restartPolicy: z.enum(["Always", "Never"]),
@@ -100,6 +106,7 @@ export const podSpecSchema = z.strictObject({
 });
 
 export type PodSpec = z.infer<typeof podSpecSchema>;
+export type ContainerSpec = z.infer<typeof container>;
 export type Probe = z.infer<typeof probe>;
 
 export function isReady({ metadata, status }: Pod): boolean {

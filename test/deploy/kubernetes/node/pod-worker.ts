@@ -6,12 +6,11 @@ import type { Outcome } from "../../../support/run-program.ts";
 import type { Container, ContainerOptions, Image } from "../../image.ts";
 import { type Api, ApiError, pathOf } from "../api.ts";
 import { containerOptionsOf } from "./container-options.ts";
-import type { PodNetwork } from "./network.ts";
-import { type Pod, type PodSpec, type Probe, podSpecSchema } from "./pod-spec.ts";
+import { withImage } from "./images.ts";
+import type { PodNetwork, Sandbox } from "./network.ts";
+import { type ContainerSpec, type Pod, type PodSpec, type Probe, podSpecSchema } from "./pod-spec.ts";
 import type { Storage } from "./storage.ts";
 
-/** The only image that the nodes have. */
-const IMAGE_NAME = "keelson:0.3.0";
 const KILLED_STATUS = 137;
 const RESTART_PAUSE_MS = 1000;
 
@@ -33,6 +32,7 @@ export class PodWorker {
   /** unshare exits with 1 when its child gets SIGKILL, so the status doesn't show it. */
   readonly #killed = new Set<Container>();
   readonly #terminating = new AbortController();
+  readonly #emptyDirs = new Map<string, string>();
   #options: ContainerOptions | undefined;
   #missing = "";
 
@@ -40,7 +40,7 @@ export class PodWorker {
   constructor({ metadata, spec }: Pod, parts: NodeParts) {
     const { data, error } = podSpecSchema.safeParse(spec);
     if (data === undefined) throw new Error(`cannot run the pod ${metadata.name}:\n${z.prettifyError(error)}`);
-    assert.equal(data.containers[0].image, IMAGE_NAME);
+    assert.ok(data.restartPolicy === "Never" || data.initContainers.length === 0, "init containers never restart here");
     this.metadata = metadata;
     this.#spec = data;
     this.#parts = parts;
@@ -48,7 +48,7 @@ export class PodWorker {
   }
 
   get log(): string {
-    return this.#containers.map(({ output }) => output).join("--- restarted\n") || this.#missing;
+    return this.#containers.map(({ output }) => output).join("--- next container\n") || this.#missing;
   }
 
   /** As `kubectl exec`, but in a second container with the same network, variables and mounts. */
@@ -75,17 +75,14 @@ export class PodWorker {
   }
 
   async #run(): Promise<void> {
-    const { image, network } = this.#parts;
     const { signal } = this.#terminating;
-    await using sandbox = await network.addSandbox();
+    await using sandbox = await this.#parts.network.addSandbox();
+    if (!(await this.#initialize(sandbox))) return this.#report({ phase: "Failed" });
     const addresses = { podIP: sandbox.address, podIPs: [{ ip: sandbox.address }] };
     let exitCode = KILLED_STATUS;
-    while (!signal.aborted) {
-      const options = await this.#optionsOrPause();
-      if (options === undefined || signal.aborted) continue;
-      this.#options = { ...options, network: sandbox.namespace };
-      const container = image.start(this.#options);
-      this.#containers.push(container);
+    for (;;) {
+      const container = await this.#start(this.#spec.containers[0], sandbox);
+      if (container === undefined) break;
       await this.#report({ phase: "Running", ...addresses, ...this.#stateOf({ running: {} }) });
       await this.#supervise(container, sandbox.address);
       exitCode = this.#killed.has(container) ? KILLED_STATUS : ((await container.ended()) ?? KILLED_STATUS);
@@ -97,15 +94,37 @@ export class PodWorker {
     await this.#report({ phase, ...this.#stateOf({ terminated: { exitCode } }) });
   }
 
-  /** As a kubelet, it waits for a missing secret or ConfigMap. An uninstall deletes them before the pod. */
-  async #optionsOrPause(): Promise<ContainerOptions | undefined> {
-    try {
-      return await containerOptionsOf({ ...this.#parts, metadata: this.metadata, spec: this.#spec });
-    } catch (error) {
-      if (!(error instanceof ApiError && error.status === 404)) throw error;
-      this.#missing = error.message;
-      return delay(RESTART_PAUSE_MS, undefined);
+  /** Runs the init containers in order. Resolves with false as soon as one fails. */
+  async #initialize(sandbox: Sandbox): Promise<boolean> {
+    for (const spec of this.#spec.initContainers) {
+      const container = await this.#start(spec, sandbox);
+      if ((await container?.ended()) !== 0) return false;
     }
+    return true;
+  }
+
+  /**
+   * As a kubelet, it waits for a missing secret or ConfigMap: an uninstall deletes them before the pod. Resolves with
+   * undefined if the pod is terminating.
+   */
+  async #start(spec: ContainerSpec, sandbox: Sandbox): Promise<Container | undefined> {
+    const { signal } = this.#terminating;
+    const pod = { ...this.#parts, metadata: this.metadata, spec: this.#spec, emptyDirs: this.#emptyDirs };
+    while (!signal.aborted) {
+      try {
+        const options = await withImage(spec.image, await containerOptionsOf(pod, spec));
+        if (signal.aborted) break;
+        this.#options = { ...options, network: sandbox.namespace };
+        const container = this.#parts.image.start(this.#options);
+        this.#containers.push(container);
+        return container;
+      } catch (error) {
+        if (!(error instanceof ApiError && error.status === 404)) throw error;
+        this.#missing = error.message;
+        await delay(RESTART_PAUSE_MS);
+      }
+    }
+    return undefined;
   }
 
   /** Runs the probes until the container has exited. */
@@ -148,9 +167,10 @@ export class PodWorker {
   #stateOf(state: { readonly running: object } | { readonly terminated: object }, ready = false): object {
     const [{ name, image }] = this.#spec.containers;
     const lastTransitionTime = new Date().toISOString();
+    const restartCount = Math.max(0, this.#containers.length - this.#spec.initContainers.length - 1);
     return {
       conditions: [{ type: "Ready", status: ready ? "True" : "False", lastTransitionTime }],
-      containerStatuses: [{ name, image, ready, state, restartCount: Math.max(0, this.#containers.length - 1) }],
+      containerStatuses: [{ name, image, ready, state, restartCount }],
     };
   }
 

@@ -24,6 +24,7 @@ export class Storage {
       metadata: { name: CLASS, annotations: { "storageclass.kubernetes.io/is-default-class": "true" } },
       provisioner: `keelson.test/${CLASS}`,
       volumeBindingMode: "WaitForFirstConsumer",
+      allowVolumeExpansion: true,
     });
     this.#api.mirror<Claim>("/api/v1/persistentvolumeclaims", (claim) => void this.#provision(claim).catch(onFailure));
   }

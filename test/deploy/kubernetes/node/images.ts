@@ -1,0 +1,38 @@
+// The images that the nodes have. Only today's is built; the others are that one, with other programs mounted into it.
+import assert from "node:assert/strict";
+import path from "node:path";
+import { checkOut } from "../../../releases/releases.ts";
+import { runProgram } from "../../../support/run-program.ts";
+import { condaProgram } from "../../../support/system-programs.ts";
+import type { ContainerOptions } from "../../image.ts";
+
+let released: Promise<string> | undefined;
+
+/** A checkout of the release 0.2.0, with its programs bundled. */
+export function releasedCheckout(): Promise<string> {
+  released ??= bundle(checkOut("59485f49"));
+  return released;
+}
+
+/** The options that run a container of the image `name`. */
+export async function withImage(name: string, options: ContainerOptions): Promise<ContainerOptions> {
+  const mounted = (source: string, target: string) => [...(options.mounts ?? []), { source, target, readOnly: true }];
+  switch (name) {
+    case "keelson:0.3.0":
+      return options;
+    case "keelson:0.2.0": {
+      const programs = path.join(await releasedCheckout(), "dist", "programs");
+      return { ...options, mounts: mounted(programs, "/opt/keelson/dist/programs") };
+    }
+    case "docker.io/rclone/rclone:1.73.3":
+      return { ...options, entrypoint: ["rclone"], mounts: mounted(condaProgram("rclone"), "/usr/local/bin/rclone") };
+    default:
+      return assert.fail(`the nodes have no image ${name}`);
+  }
+}
+
+async function bundle(checkout: string): Promise<string> {
+  const { status, stderr } = await runProgram(process.execPath, ["scripts/bundle/main.mjs"], { cwd: checkout });
+  assert.equal(status, 0, stderr);
+  return checkout;
+}
