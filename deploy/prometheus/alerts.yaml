@@ -102,6 +102,21 @@ groups:
         annotations:
           summary: "The members of {{ $labels.job }} have different data. The alarm names member {{ $labels.server_id }}."
 
+      # A restore replaces the id, and Prometheus may still have the series of the old members for 5 minutes.
+      - alert: KeelsonSeveralClusters
+        expr: count by (job, namespace) (count by (job, namespace, cluster_id) (keelson_cluster_info{job=~".*keelson.*"})) > 1
+        for: 6m
+        labels: { severity: critical }
+        annotations:
+          summary: "The members of {{ $labels.job }} belong to different clusters."
+
+      - alert: KeelsonClusterConflict
+        expr: keelson_cluster_conflict{job=~".*keelson.*"} == 1
+        for: 1m
+        labels: { severity: critical }
+        annotations:
+          summary: "{{ $labels.instance }} is unready, because another cluster lists it as a member."
+
       # Automatic renewal usually begins 30 days before the end.
       - alert: KeelsonCertificateExpiring
         expr: keelson_certificate_expiry_timestamp_seconds{job=~".*keelson.*"} - time() < 14 * 86400

@@ -319,3 +319,34 @@ tests:
           - exp_labels: { namespace: n, cronjob: suspended-backup, severity: warning }
             exp_annotations:
               summary: "The CronJob suspended-backup has had no success for more than 12 hours."
+
+  - name: two cluster ids in one namespace, of which one member has noticed it
+    interval: 1m
+    input_series:
+      - series: 'keelson_cluster_info{job="keelson", namespace="prod", instance="a", cluster_id="1"}'
+        values: 1x10
+      - series: 'keelson_cluster_info{job="keelson", namespace="prod", instance="b", cluster_id="2"}'
+        values: 1x10
+      - series: 'keelson_cluster_info{job="keelson", namespace="test", instance="c", cluster_id="3"}'
+        values: 1x10
+      - series: 'keelson_cluster_info{job="keelson", namespace="test", instance="d", cluster_id="3"}'
+        values: 1x10
+      - series: 'keelson_cluster_conflict{job="keelson", instance="a"}'
+        values: 0x10
+      - series: 'keelson_cluster_conflict{job="keelson", instance="b"}'
+        values: 0x5 1x4
+    alert_rule_test:
+      - { alertname: KeelsonSeveralClusters, eval_time: 5m, exp_alerts: [] }
+      - { alertname: KeelsonClusterConflict, eval_time: 5m, exp_alerts: [] }
+      - alertname: KeelsonSeveralClusters
+        eval_time: 8m
+        exp_alerts:
+          - exp_labels: { job: keelson, namespace: prod, severity: critical }
+            exp_annotations:
+              summary: "The members of keelson belong to different clusters."
+      - alertname: KeelsonClusterConflict
+        eval_time: 8m
+        exp_alerts:
+          - exp_labels: { job: keelson, instance: b, severity: critical }
+            exp_annotations:
+              summary: "b is unready, because another cluster lists it as a member."
