@@ -29,6 +29,8 @@ x-settings: &settings
   ETCD_LISTEN_PEER_URLS: https://0.0.0.0:2380
   ETCD_INITIAL_CLUSTER: a=https://a:2380,b=https://b:2380,c=https://c:2380
   ETCD_INITIAL_CLUSTER_STATE: auto
+  # A cluster that began with this setting drops its oldest history before the quota fills. "true": also an older one. "false": never.
+  ETCD_AUTO_COMPACTION_UNDER_PRESSURE: if-new
   ETCD_PEER_AUTO_TLS: "true"
   ETCD_PEER_SECRET_FILE: /run/keelson/secret
 

@@ -19,6 +19,7 @@ image:
   pullSecrets: []
 
 # Further flags of `keelson serve`, without the dashes. Example: {auto-compaction-retention: 1h}
+# auto-compaction-under-pressure is if-new unless you set it: true also compacts a cluster that began before 0.3.0, and false never does.
 flags: {}
 
 # The claim of each member. An upgrade that changes it prints the commands to run first.

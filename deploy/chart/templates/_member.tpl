@@ -71,6 +71,10 @@ spec:
         {{- if .Values.metrics.extensive }}
         - --metrics=extensive
         {{- end }}
+        {{- if not (or (hasKey (.Values.flags | default dict) "auto-compaction-under-pressure") (include "keelson.isOldImage" .)) }}
+        {{- /* The cluster remembers whether it began with this, so an upgrade deletes no history. */}}
+        - --auto-compaction-under-pressure=if-new
+        {{- end }}
         {{- range $flag, $value := .Values.flags }}
         {{- /* Helm would print a large number with an exponent. */}}
         - {{ printf "--%s=%s" $flag (kindIs "string" $value | ternary $value (toJson $value)) | quote }}

@@ -158,6 +158,13 @@ describe("the chart's values", { skip: skipWithout("helm") }, () => {
     assert.match(JSON.stringify(jobs["trim"]), /svc\.cluster\.local:80"/);
   });
 
+  test("a new cluster compacts under pressure, unless `flags` decides", async () => {
+    const flag = "auto-compaction-under-pressure";
+    const settingsWith = async (values: string) =>
+      (await render(values)).stdout.match(new RegExp(`(?<=--${flag}=)[\\w-]+`, "g"));
+    assert.deepEqual(await Promise.all(["", `flags.${flag}=false`].map(settingsWith)), [["if-new"], ["false"]]);
+  });
+
   test("two restarts in a row outlast the caches of DNS", async () => {
     const delayWith = async (values: string): Promise<number> =>
       (await objectOf("StatefulSet", values)).spec.template.spec.containers[0].readinessProbe.initialDelaySeconds;
