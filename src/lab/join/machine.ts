@@ -1,6 +1,7 @@
 // One host over all its processes and data directories, with the supervisor that restarts its server.
 import type { Prng } from "../../base/index.ts";
 import { type Peer, peerClusterId } from "../../db/join/index.ts";
+import type { MemberConfig } from "../../db/member/index.ts";
 import type { MemberIdentity, ServerConfigError } from "../../server/start/index.ts";
 import {
   type DiskCondition,
@@ -61,6 +62,8 @@ export class JoinMachine implements Peer {
   directory = new WatchedDirectory();
   /** It outlasts crashes. See bad-disks.ts. */
   readonly diskCondition: DiskCondition = { logDelayMs: 0, storeHangs: false };
+  /** Further settings of its processes. See scarce-space.ts. */
+  settings: Partial<MemberConfig> = {};
   /** The secret and the --initial-cluster-state of its next process. */
   secret = PEER_SECRET;
   state: InitialCluster["state"];
@@ -106,7 +109,7 @@ export class JoinMachine implements Peer {
     const seeds = machines.filter(({ name }) => this.#context.initialPeers().includes(name));
     const replicaLimits = plan.hasShortLogs ? SHORT_LOGS : {};
     return {
-      ...virtualConfig(this.name, { names: [], state: this.state }, { replicaLimits }),
+      ...virtualConfig(this.name, { names: [], state: this.state }, { replicaLimits, ...this.settings }),
       name: this.memberName,
       initialAdvertisePeerUrls: this.peerUrls,
       initialCluster: seeds.map(({ memberName, peerUrls }) => ({ name: memberName, peerUrls })),

@@ -12,6 +12,7 @@ import { playEpisodes } from "./episodes.ts";
 import { JoinFaults } from "./faults.ts";
 import { recoveryWithOperator } from "./operator.ts";
 import { drawJoinPlan } from "./plan.ts";
+import { scheduleScarceSpace } from "./scarce-space.ts";
 import { JoinStage } from "./stage.ts";
 import { STRANGER } from "./stranger.ts";
 
@@ -52,6 +53,7 @@ async function runAndJudge(
     replay: replayCommand("join", seed, size),
   });
   const faults = new JoinFaults(stage);
+  scheduleScarceSpace(stage);
   const phases = afterFaults(stage, faults, new BadDisks(stage));
   let isOver = false;
   const look = (): void => {

@@ -89,7 +89,7 @@ export function mountStorage(
     scheduler,
     capacityBytes: Number.POSITIVE_INFINITY,
     segmentBytes: SEGMENT_BYTES,
-    requireFreeSpace: () => undefined,
+    requireFreeSpace: (directory) => disk.requireRoom(directory),
     async replaceFile(file, text) {
       await sleep(incarnation, pace.drawSyncMs(random));
       requireAlive(incarnation);

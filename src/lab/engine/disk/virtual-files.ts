@@ -33,6 +33,8 @@ interface Link {
 }
 
 export class VirtualFiles implements Omit<FileSystem, "move"> {
+  /** No file can be written. Names can still be changed. */
+  isFull = false;
   readonly #root = new Directory();
   /** The changes of names that aren't durable, the oldest first. Each is atomic. */
   #journal: (readonly Link[])[] = [];
@@ -49,7 +51,13 @@ export class VirtualFiles implements Omit<FileSystem, "move"> {
     return this.#require(file, TextFile).text;
   }
 
+  /** Throws the system's error if the disk is full. */
+  requireRoom(file: string): void {
+    if (this.isFull) throw systemError("ENOSPC", file);
+  }
+
   write(file: string, text: string): void {
+    this.requireRoom(file);
     if (!this.exists(file)) this.#change([this.#link(file, new TextFile())]);
     this.#require(file, TextFile).text = text;
   }

@@ -1,7 +1,7 @@
 // One simulated server process. It runs the shipped start, transport, member and gRPC services, and replaces only the
 // clock, the sockets and the files. server/member-server.ts is its counterpart on Node.
 import { inspect } from "node:util";
-import { stackOf } from "../../../base/index.ts";
+import { isSystemError, stackOf } from "../../../base/index.ts";
 import type { FileSystem } from "../../../db/adapters/files/index.ts";
 import type { ClusterSecret } from "../../../db/adapters/peers/index.ts";
 import { type ApiHost, apiOptions, createApiHost, GrpcServer, type GrpcServerOptions } from "../../../db/api/index.ts";
@@ -61,7 +61,7 @@ export interface StartedMember {
 }
 
 /** Why a process exits. A ServerConfigError is a refusal to start. */
-export type ServerExit = ExitReason | "stopped" | ServerConfigError;
+export type ServerExit = ExitReason | "stopped" | "full disk" | ServerConfigError;
 
 export class VirtualServer {
   readonly incarnation: Incarnation;
@@ -102,6 +102,7 @@ export class VirtualServer {
     runAndRejoin(this.config, { files: this.#files, log: this.#log }, runMember).then(
       (why) => incarnation.nextTurn(() => exit(why)),
       (error) => {
+        if (isSystemError(error) && error.code === "ENOSPC") return incarnation.nextTurn(() => exit("full disk"));
         if (!(error instanceof ServerConfigError)) return incarnation.fail(error);
         this.#log.error(error.message);
         incarnation.nextTurn(() => exit(error));
