@@ -14,7 +14,7 @@ const PATTERNS: Readonly<Record<Tier, readonly string[]>> = {
   e2e: [
     "test/{e2e,etcd,web,server,cli,releases,bench,embedded}/**",
     "test/package.test.ts",
-    "test/torture/{network/network,torture,soak/soak}.test.ts",
+    "test/torture/{network/network,torture,soak/soak,year/year}.test.ts",
     "test/client/{processes/*,connection/{tls,hanging},event-loop/event-loop-stall}.test.ts",
     "src/course/replica/main.test.ts",
     "test/course/{command,steps/command,shards,replicas,planted/diagnosis,projects,explain/planted-mistakes}.test.ts",

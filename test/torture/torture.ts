@@ -2,13 +2,16 @@
 // Usage: node test/torture/torture.ts [--product keelson] [--kills 200 | --network-faults N] [--seed 1] [--clients 12] [--size 3]
 //                                     [--secure] [--loopback] [--verbose]
 //        node test/torture/torture.ts --compare [--rounds 5] [--parallel 3] [--only WORDS] [--seed 1] [--verbose]
+//        node test/torture/torture.ts --year [--minutes 30] [--only WORDS] [--seed 1]
 import { parseArgs } from "node:util";
+import { skipWithoutNamespaces } from "../support/cluster/machines.ts";
 import { PRODUCTS, type Product } from "../support/cluster/member-process.ts";
 import { skipWithout } from "../support/system-programs.ts";
 import { compareProducts, faultsNamed } from "./network/comparison.ts";
 import { whyNoHosts } from "./network/impairments.ts";
 import { type TortureOptions, torture } from "./run.ts";
 import { summary } from "./summary.ts";
+import { eventsNamed, year, yearSummary } from "./year/run.ts";
 
 const TORTURE_FLAGS = {
   product: { type: "string" },
@@ -25,11 +28,17 @@ const COMPARISON_FLAGS = {
   only: { type: "string" },
 } as const;
 
+/** A year of 30 minutes has a quota of 15 MiB, so that the rate of writes doesn't depend on the duration. */
+const QUOTA_BYTES_PER_MINUTE = 512 * 1024;
+const QUOTA_BYTES_MIN = 1024 * 1024;
+
 const { values } = parseArgs({
   options: {
     ...TORTURE_FLAGS,
     ...COMPARISON_FLAGS,
     compare: { type: "boolean", default: false },
+    year: { type: "boolean" },
+    minutes: { type: "string" },
     seed: { type: "string", default: "1" },
     verbose: { type: "boolean", default: false },
   },
@@ -38,7 +47,8 @@ const { values } = parseArgs({
 const began = performance.now();
 const seed = positive("seed", values.seed);
 let faults = 0;
-const { text, violations } = await (values.compare ? runComparison() : runTorture());
+if (values.year !== true) refuse(["minutes"], "without --year");
+const { text, violations } = await (values.compare ? runComparison() : values.year ? runYear() : runTorture());
 process.stdout.write(`${text}\n`);
 if (violations.length > 0) process.exitCode = 1;
 
@@ -64,7 +74,7 @@ async function runTorture(): ReturnType<typeof compareProducts> {
 }
 
 function runComparison(): ReturnType<typeof compareProducts> {
-  refuse(Object.keys(TORTURE_FLAGS), "with --compare");
+  refuse([...Object.keys(TORTURE_FLAGS), "year"], "with --compare");
   const { only = "" } = values;
   const [rounds, parallel] = [positive("rounds", values.rounds ?? "5"), positive("parallel", values.parallel ?? "3")];
   if (faultsNamed(only).length === 0)
@@ -73,6 +83,20 @@ function runComparison(): ReturnType<typeof compareProducts> {
   if (withoutEtcd !== false) fail(withoutEtcd);
   canUseHosts(3, { neededBy: "--compare" });
   return compareProducts({ seed, rounds, parallel, only }, onProgress);
+}
+
+async function runYear(): ReturnType<typeof compareProducts> {
+  refuse([...Object.keys(TORTURE_FLAGS), "rounds", "parallel"], "with --year");
+  const minutes = positive("minutes", values.minutes ?? "30");
+  const events = eventsNamed(values.only ?? "");
+  if (events.length === 0)
+    fail(`--only ${values.only}: no event's name contains this; see test/torture/year/events.ts`);
+  const lack = skipWithoutNamespaces() || skipWithout("strace");
+  if (lack !== false) fail(`--year ${lack}`);
+  const quotaBytes = Math.max(QUOTA_BYTES_MIN, minutes * QUOTA_BYTES_PER_MINUTE);
+  const options = { seed, seconds: 60 * minutes, quotaBytes, events };
+  const result = await year(options, onProgress);
+  return { text: yearSummary(result, options), violations: result.violations };
 }
 
 /** If not, says why, and exits if a flag needs them. */
@@ -86,7 +110,7 @@ function canUseHosts(size: number, { neededBy }: { readonly neededBy: string | u
 
 function onProgress(line: string): void {
   faults++;
-  if (values.verbose || faults % 20 === 0) {
+  if (values.verbose || values.year || faults % 20 === 0) {
     process.stderr.write(`${((performance.now() - began) / 1000).toFixed(1)} s, fault ${faults}: ${line}\n`);
   }
 }

@@ -1,30 +1,12 @@
 // A leader whose disk hangs or is slow. strace delays its writes and syncs.
 import assert from "node:assert/strict";
-import { spawn } from "node:child_process";
-import { once } from "node:events";
 import { after, before, describe, test } from "node:test";
 import { Client } from "../../../src/client/index.ts";
 import { Cluster } from "../../support/cluster/cluster.ts";
+import { delayDisk, HANG_MS } from "../../support/cluster/delay-disk.ts";
 import type { MemberProcess } from "../../support/cluster/member-process.ts";
 import { eventually } from "../../support/eventually.ts";
 import { skipWithout } from "../../support/system-programs.ts";
-
-const CALLS = "pwrite64,pwritev,fdatasync,fsync";
-const HANG_MS = 600_000;
-
-/** Delays each write and sync of a member until the result is disposed. */
-async function delayDisk({ pid }: MemberProcess, ms: number): Promise<AsyncDisposable> {
-  const words = ["-f", "-o/dev/null", `-p${pid}`, `-etrace=${CALLS}`, `-einject=${CALLS}:delay_enter=${ms}ms`];
-  const strace = spawn("strace", words);
-  const exited = once(strace, "exit");
-  assert.match(String(await once(strace.stderr, "data")), /attached/);
-  return {
-    async [Symbol.asyncDispose]() {
-      strace.kill("SIGKILL");
-      await exited;
-    },
-  };
-}
 
 async function get({ clientUrl }: MemberProcess, path: string): Promise<string> {
   return (await fetch(clientUrl + path)).text();

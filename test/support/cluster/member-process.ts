@@ -41,6 +41,8 @@ export class MemberProcess {
   prefix: readonly string[];
   /** The checkout of a release to run. Undefined: this repository. */
   checkout: string | undefined;
+  /** Whether the end of its log is printed when it exits by itself. */
+  reportsExit = true;
 
   #child: ChildProcess | undefined;
   #ended: Promise<number | null> = Promise.resolve(0);
@@ -111,7 +113,8 @@ export class MemberProcess {
       child.once("close", (status, signal) => {
         closeSync(log);
         // The log file is removed with the cluster, so the reason goes to the test's output.
-        if (!child.killed) process.stderr.write(`${this.name} exited (${signal ?? `status ${status}`}):\n${tail}\n`);
+        if (!child.killed && this.reportsExit)
+          process.stderr.write(`${this.name} exited (${signal ?? `status ${status}`}):\n${tail}\n`);
         resolve(status);
       });
     });

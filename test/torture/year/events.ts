@@ -1,0 +1,225 @@
+// What happens to a cluster in a year. Each event causes its fault, sees that it took effect, and takes back only what
+// its cause would: a copy is deleted, a disk is freed. None gives the cluster an operator's command.
+import assert from "node:assert/strict";
+import { cpSync, globSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import path from "node:path";
+import { setTimeout as delay } from "node:timers/promises";
+import { LmdbEngine } from "../../../src/db/adapters/index.ts";
+import { Store } from "../../../src/db/mvcc/index.ts";
+import { dataLayout } from "../../../src/server/bootstrap/index.ts";
+import { delayDisk, HANG_MS } from "../../support/cluster/delay-disk.ts";
+import { runKeelson } from "../../support/run-program.ts";
+import { base64, type Pod, rangeOf } from "./pod.ts";
+import { KEPT, type Site } from "./site.ts";
+import { isNoSpace, VALUE } from "./writers.ts";
+
+/** For how long a process gets the chance to do harm. */
+const CHANCE_MS = 8000;
+const SLOW_DISK_MS = 300;
+
+export interface YearEvent {
+  readonly name: string;
+  play(site: Site): Promise<void>;
+  /** Whether members may exit by themselves. */
+  readonly causesExits?: true;
+}
+
+export const FULL_QUOTA = "a full quota";
+
+export const EVENTS: readonly YearEvent[] = [
+  { name: "copied settings", play: copySettings },
+  { name: "a cloned member", play: cloneMember },
+  { name: "a reused address", play: reuseAddress },
+  { name: "a lone restored member", play: restoreAlone },
+  { name: "a forced member", play: forceByMistake, causesExits: true },
+  { name: "a hung disk", play: (site) => delayLeaderDisk(site, HANG_MS) },
+  { name: "a slow disk", play: (site) => delayLeaderDisk(site, SLOW_DISK_MS) },
+  { name: "full disks", play: fillDisks, causesExits: true },
+  { name: "a flipped bit", play: (site) => spoil(site, flipBit) },
+  { name: "an older volume", play: restoreOlderVolume },
+  { name: "a corrupt member", play: (site) => spoil(site, changeStore) },
+  { name: "a new address", play: (site) => move(site, [site.random.pick(site.pods)]) },
+  { name: "new addresses for all", play: (site) => move(site, site.pods) },
+  { name: "a replaced machine", play: async (site) => void (await replaceMachine(site)) },
+  { name: "a wiped disk", play: (site) => spoil(site, (pod) => pod.wipe()) },
+  { name: FULL_QUOTA, play: fillQuota },
+];
+
+/** The manifests are applied elsewhere, with an empty volume. Then the real pod restarts, slowly. */
+async function copySettings(site: Site): Promise<void> {
+  const original = site.random.pick(site.pods);
+  await using copy = site.createPod({ name: original.name, slot: site.newSlot(), seeds: () => site.pods });
+  copy.extraFlags = [`--initial-advertise-peer-urls=${original.peerUrl}`];
+  await startUntilAlive(site, copy);
+  await site.stop(original);
+  await delay(CHANCE_MS);
+  original.start();
+  await site.recovery();
+  if (await copy.isReady()) site.violations.add(`a copy of the settings of ${original.name} is ready`);
+}
+
+/** A follower's clone runs elsewhere while both followers are down. Then they return, and the clone and the leader go. */
+async function cloneMember(site: Site): Promise<void> {
+  const [leader, original, other] = await site.roles();
+  await Promise.all([site.stop(original), site.stop(other)]);
+  await using clone = site.createPod({ name: original.name, slot: site.newSlot() });
+  await original.copyTo(clone.dataDir);
+  await startUntilAlive(site, clone);
+  await delay(CHANCE_MS);
+  await Promise.all([clone.stop("SIGKILL"), site.stop(leader, "SIGKILL")]);
+  for (const pod of [original, other]) pod.start();
+  await site.progress();
+  leader.start();
+}
+
+/** The address of a replaced seed goes to a new cluster with the same secret. */
+async function reuseAddress(site: Site): Promise<void> {
+  const { slot } = await replaceMachine(site);
+  await site.recovery();
+  await using staging = site.createPod({ name: "staging", slot });
+  staging.extraFlags = ["--initial-cluster-token=staging"];
+  staging.start();
+  const keys = await site.until("the new cluster begins", () => staging.count(KEPT));
+  if (keys > 0) site.violations.add(`a new cluster at a reused address serves ${keys} keys of production`);
+}
+
+/** One pod is restored as a cluster of one. The Service judges it; in the end its volume is deleted. */
+async function restoreAlone(site: Site): Promise<void> {
+  const pod = site.random.pick(site.pods);
+  const backup = path.join(site.directory, "backup.db");
+  await keelson("snapshot", "save", backup, `--endpoints=${pod.clientUrl}`, "--dial-timeout=60s");
+  await site.stop(pod);
+  pod.wipe();
+  const alone = [`--initial-cluster=${pod.name}=${pod.peerUrl}`, `--initial-advertise-peer-urls=${pod.peerUrl}`];
+  await keelson("snapshot", "restore", backup, `--name=${pod.name}`, `--data-dir=${pod.dataDir}`, ...alone);
+  rmSync(backup);
+  await startUntilAlive(site, pod);
+  await delay(CHANCE_MS);
+  await site.progress();
+  await site.stop(pod);
+  pod.wipe();
+  pod.start();
+}
+
+async function forceByMistake(site: Site): Promise<void> {
+  const [, pod] = await site.roles();
+  await site.stop(pod);
+  await site.progress();
+  const exits = pod.exits.length;
+  pod.extraFlags = ["--force-new-cluster"];
+  pod.start();
+  await site.until(`${pod.name} refuses the flag`, () => pod.exits.slice(exits).includes(2));
+  pod.extraFlags = [];
+}
+
+async function delayLeaderDisk(site: Site, ms: number): Promise<void> {
+  const [leader, follower] = await site.roles();
+  const id = await leader.memberId();
+  await using _delayed = await delayDisk(leader, ms);
+  using _hurrying = site.writers.hurry();
+  await site.until(
+    "another member leads",
+    async () => ((await follower.call("maintenance/status")).leader ?? id) !== id,
+  );
+  await site.progress();
+}
+
+/** The disk of one member, or those of a majority, are full until the members only serve reads. */
+async function fillDisks(site: Site): Promise<void> {
+  const pods = site.random.shuffle(site.pods).slice(site.random.pick([1, 2]));
+  const logged = new Map(pods.map((pod) => [pod, pod.log.length]));
+  using _hurrying = site.writers.hurry();
+  // Once the first of two has failed, the second is still needed for every write, and so fails as well.
+  await site.until("the members only serve reads", () => {
+    const writable = pods.filter((pod) => !pod.log.includes("only serves reads", logged.get(pod)));
+    for (const pod of writable) pod.fillDisk();
+    return writable.length === 0;
+  });
+  for (const pod of pods) pod.freeDisk();
+}
+
+async function restoreOlderVolume(site: Site): Promise<void> {
+  const [, pod] = await site.roles();
+  const snapshot = path.join(site.directory, "snapshot");
+  await pod.copyTo(snapshot);
+  await site.progress(50);
+  await site.until(`${pod.name} has the newer writes`, () => pod.count(KEPT));
+  await site.stop(pod);
+  pod.wipe();
+  cpSync(snapshot, pod.dataDir, { recursive: true });
+  rmSync(snapshot, { recursive: true });
+  pod.start();
+}
+
+/** Changes the volume of a stopped member, which must then be replaced. */
+async function spoil(site: Site, change: (pod: Pod) => void | Promise<void>): Promise<void> {
+  const pod = site.random.pick(site.pods);
+  const id = await pod.memberId();
+  await site.stop(pod);
+  await change(pod);
+  pod.start();
+  await site.until(`${pod.name} has a new id`, async () => (await pod.memberId()) !== id);
+}
+
+/** In the first large value of the newest segment that has one. */
+function flipBit({ dataDir }: Pod): void {
+  const segments = globSync(path.join(dataLayout({ dataDir, walDir: undefined }).wal, "*.wal")).sort();
+  const file = segments.findLast((each) => readFileSync(each).includes(VALUE)) ?? assert.fail("the log has no value");
+  const bytes = readFileSync(file);
+  const at = bytes.indexOf(VALUE);
+  bytes.writeUInt8(bytes.readUInt8(at) ^ 1, at);
+  writeFileSync(file, bytes);
+}
+
+/** Adds a row with a valid checksum, as a bug would. Only the comparison with other members finds it. */
+async function changeStore({ dataDir }: Pod): Promise<void> {
+  const { store: directory } = dataLayout({ dataDir, walDir: undefined });
+  for (const entry of readdirSync(directory, { withFileTypes: true }).filter((each) => each.isDirectory())) {
+    const engine = new LmdbEngine(path.join(directory, entry.name), { onFailure: assert.fail });
+    const store = new Store(engine);
+    store.putMeta("stray", Uint8Array.of(1));
+    store.commit(store.appliedIndex);
+    await engine.close();
+  }
+}
+
+async function move(site: Site, pods: readonly Pod[]): Promise<void> {
+  await Promise.all(pods.map((pod) => site.stop(pod)));
+  for (const pod of pods) pod.slot = site.newSlot();
+  for (const pod of pods) pod.start();
+}
+
+/** A machine dies, and one with another name and address takes its place. Returns the dead one. */
+async function replaceMachine(site: Site): Promise<Pod> {
+  const dead = site.random.pick(site.pods);
+  const successor = site.createMember();
+  site.pods = [...site.others(dead), successor];
+  await dead[Symbol.asyncDispose]();
+  successor.start();
+  return dead;
+}
+
+/** A program fills the quota with live keys, and later deletes them. It doesn't compact. */
+async function fillQuota(site: Site): Promise<void> {
+  const pod = site.random.pick(site.pods);
+  const value = base64("b".repeat(site.quotaBytes / 64));
+  await site.until("the quota is full", async () => {
+    try {
+      for (let at = 0; at < 128; at++) await pod.call("kv/put", { key: base64(`ballast/${at}`), value });
+    } catch (error) {
+      if (isNoSpace(error)) return true;
+    }
+    return false;
+  });
+  await site.until("the keys are deleted", () => pod.call("kv/deleterange", rangeOf("ballast/")));
+}
+
+async function startUntilAlive(site: Site, pod: Pod): Promise<void> {
+  pod.start();
+  await site.until(`${pod.name} is alive`, async () => (await fetch(`${pod.clientUrl}/livez`)).ok);
+}
+
+async function keelson(...words: readonly string[]): Promise<void> {
+  const { status, stderr } = await runKeelson(words);
+  assert.equal(status, 0, stderr);
+}

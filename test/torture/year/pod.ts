@@ -1,0 +1,183 @@
+// A member as Kubernetes runs it: with the chart's flags, a volume of its own, and a kubelet that restarts it.
+import { execFileSync, spawnSync } from "node:child_process";
+import { cpSync, mkdirSync, readdirSync, rmSync, statfsSync } from "node:fs";
+import path from "node:path";
+import { setTimeout as delay } from "node:timers/promises";
+import { MemberProcess } from "../../support/cluster/member-process.ts";
+
+const RESTART_MS = 1000;
+const VOLUME = "size=2g";
+/** As in a container of 256 MiB: the memory is scaled down with the quota, and with it the length of the log. */
+const MEMORY_LIMIT = ["prlimit", `--data=${1088 * 1024 * 1024}`];
+const FIRST_PORT = 20_000;
+const REQUEST_MS = 10_000;
+
+/** The flags that deploy/chart gives every member. */
+export const CHART_FLAGS = [
+  "--initial-cluster-state=auto",
+  "--peer-auto-tls",
+  "--auto-compaction-under-pressure=if-new",
+];
+
+export interface PodOptions {
+  readonly name: string;
+  /** Stands for a machine's address. */
+  readonly slot: number;
+  /** Becomes the mount point of its volume. */
+  readonly dataDir: string;
+  readonly logFile: string;
+  readonly flags: readonly string[];
+  /** The seeds of a process that starts now. Default: this pod alone. */
+  readonly seeds?: () => readonly Pod[];
+}
+
+/** The fields of the gateway's responses that the year reads. Numbers and bytes are texts. */
+export interface GatewayResponse {
+  readonly header: { readonly cluster_id: string; readonly member_id: string; readonly revision: string };
+  readonly leader?: string;
+  readonly count?: string;
+  readonly kvs?: readonly { readonly value: string }[];
+  readonly succeeded?: boolean;
+  readonly responses?: readonly { readonly response_range?: GatewayResponse }[];
+  readonly members?: readonly { readonly name?: string; readonly isLearner?: boolean }[];
+  readonly alarms?: readonly unknown[];
+}
+
+export class Pod implements AsyncDisposable {
+  readonly name: string;
+  readonly dataDir: string;
+  /** The statuses with which it has exited by itself; null: a signal. */
+  readonly exits: (number | null)[] = [];
+  // A change of these two takes effect at the next start.
+  slot: number;
+  extraFlags: readonly string[] = [];
+  readonly #options: PodOptions;
+  #process: MemberProcess;
+  #isWanted = false;
+
+  constructor(options: PodOptions) {
+    this.name = options.name;
+    this.slot = options.slot;
+    this.dataDir = options.dataDir;
+    this.#options = options;
+    this.#process = this.#define([]);
+    mkdirSync(this.dataDir);
+    execFileSync("mount", ["-t", "tmpfs", "-o", VOLUME, "tmpfs", this.dataDir]);
+  }
+
+  get clientUrl(): string {
+    return `http://127.0.0.1:${FIRST_PORT + 2 * this.slot}`;
+  }
+
+  get peerUrl(): string {
+    return `https://127.0.0.1:${FIRST_PORT + 2 * this.slot + 1}`;
+  }
+
+  get pid(): number | undefined {
+    return this.#process.pid;
+  }
+
+  /** Of all its processes. */
+  get log(): string {
+    return this.#process.log;
+  }
+
+  /** Starts it, and again after each exit until `stop`. */
+  start(): void {
+    const seeds = this.#options.seeds?.() ?? [this];
+    const started = this.#define(seeds);
+    this.#process = started;
+    this.#isWanted = true;
+    started.start();
+    const isCurrent = (): boolean => this.#isWanted && this.#process === started;
+    void started.ended().then(async (status) => {
+      if (isCurrent()) this.exits.push(status);
+      await delay(RESTART_MS);
+      if (isCurrent()) this.start();
+    });
+  }
+
+  async stop(signal: "SIGTERM" | "SIGKILL" = "SIGTERM"): Promise<void> {
+    this.#isWanted = false;
+    this.#process.signal(signal);
+    await this.#process.ended();
+  }
+
+  wipe(): void {
+    for (const name of readdirSync(this.dataDir)) rmSync(path.join(this.dataDir, name), { recursive: true });
+  }
+
+  /** Copies the member's files as of one instant, like a snapshot of its volume. */
+  async copyTo(directory: string): Promise<void> {
+    this.#process.signal("SIGSTOP");
+    await delay(100); // the signal reaches its threads one by one
+    cpSync(this.dataDir, directory, { recursive: true, filter: (file) => !/\/member\.[^/]*$/.test(file) });
+    this.#process.signal("SIGCONT");
+  }
+
+  /** Shrinks the volume to its files. Repeat it: it fails if they grow meanwhile, and the member may delete some. */
+  fillDisk(): void {
+    const { blocks, bfree, bsize } = statfsSync(this.dataDir);
+    spawnSync("mount", ["-o", `remount,size=${(blocks - bfree) * bsize}`, this.dataDir]);
+  }
+
+  freeDisk(): void {
+    execFileSync("mount", ["-o", `remount,${VOLUME}`, this.dataDir]);
+  }
+
+  /** The chart's readiness probe. */
+  isReady(): Promise<boolean> {
+    return fetch(`${this.clientUrl}/readyz`, { signal: AbortSignal.timeout(REQUEST_MS) }).then(
+      async (response) => (await response.text()) !== "" && response.ok,
+      () => false,
+    );
+  }
+
+  /** Posts to a route of the gateway, such as "kv/put". Rejects with the member's error. */
+  async call(route: string, request: object = {}): Promise<GatewayResponse> {
+    const post = { method: "POST", body: JSON.stringify(request), signal: AbortSignal.timeout(REQUEST_MS) };
+    const response = await fetch(`${this.clientUrl}/v3/${route}`, post);
+    const text = await response.text();
+    if (!response.ok) throw new Error(`${this.name}: ${text.trim()}`);
+    return JSON.parse(text);
+  }
+
+  async memberId(): Promise<string> {
+    return (await this.call("maintenance/status")).header.member_id;
+  }
+
+  /** The keys that begin with `prefix`, read linearizably. */
+  async count(prefix: string): Promise<number> {
+    return Number((await this.call("kv/range", { ...rangeOf(prefix), count_only: true })).count ?? 0);
+  }
+
+  /** Deletes the pod and its volume. */
+  async [Symbol.asyncDispose](): Promise<void> {
+    await this.stop("SIGKILL");
+    execFileSync("umount", ["--lazy", this.dataDir]);
+  }
+
+  #define(seeds: readonly Pod[]): MemberProcess {
+    const { name, clientUrl, peerUrl, dataDir } = this;
+    const flags = [
+      ...[`--name=${name}`, `--data-dir=${dataDir}`, `--listen-client-urls=${clientUrl}`],
+      ...[`--listen-peer-urls=${peerUrl}`, `--initial-advertise-peer-urls=${peerUrl}`],
+      `--initial-cluster=${seeds.map((seed) => `${seed.name}=${seed.peerUrl}`)}`,
+      ...this.#options.flags,
+      ...this.extraFlags,
+    ];
+    const { logFile } = this.#options;
+    const defined = new MemberProcess({ product: "keelson", name, clientUrl, flags, logFile, prefix: MEMORY_LIMIT });
+    defined.reportsExit = false;
+    return defined;
+  }
+}
+
+export function base64(text: string): string {
+  return Buffer.from(text).toString("base64");
+}
+
+/** The keys that begin with `prefix`, in a request to the gateway. */
+export function rangeOf(prefix: string): object {
+  return { key: base64(prefix), range_end: base64(`${prefix}~`) };
+}

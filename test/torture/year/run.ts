@@ -1,0 +1,132 @@
+// A year without an operator, compressed: the events in a drawn order, spread over a load of many times the quota.
+import { mkdtempSync, rmSync } from "node:fs";
+import { tmpdir } from "node:os";
+import path from "node:path";
+import { setTimeout as delay } from "node:timers/promises";
+import { messageOf } from "../../../src/base/index.ts";
+import { hubJob } from "../network/hub-job.ts";
+import { EVENTS, FULL_QUOTA, type YearEvent } from "./events.ts";
+import { bytesAside, inMib, type Level, levelViolations, measure, trendOf } from "./levels.ts";
+import { Site } from "./site.ts";
+import { VALUE_BYTES } from "./writers.ts";
+
+/** The load, in quotas. */
+const QUOTAS = 20;
+/** A round of all events takes about this long, with calm between them. */
+const ROUND_SECONDS = 900;
+const SAMPLE_MS = 2000;
+
+export interface YearOptions {
+  readonly seed: number;
+  /** The run takes longer if its events or its load do. */
+  readonly seconds: number;
+  readonly quotaBytes: number;
+  /** The names of the events. */
+  readonly events: readonly string[];
+}
+
+export interface YearResult {
+  readonly seconds: number;
+  readonly writtenBytes: number;
+  /** Each event that was played, and the seconds from its beginning until service had returned. */
+  readonly played: readonly { readonly name: string; readonly seconds: number }[];
+  readonly levels: readonly Level[];
+  readonly bytesAside: number;
+  readonly violations: readonly string[];
+}
+
+type OnProgress = (line: string) => void;
+
+/** The events whose name contains one of the comma-separated `words`. */
+export function eventsNamed(words: string): readonly string[] {
+  return EVENTS.map(({ name }) => name).filter((name) => words.split(",").some((word) => name.includes(word)));
+}
+
+/** Runs in namespaces of its own. The members' logs of a run that fails are kept. */
+export async function year(options: YearOptions, onProgress: OnProgress = () => {}): Promise<YearResult> {
+  const logDirectory = mkdtempSync(path.join(tmpdir(), "keelson-year-"));
+  const result = await yearOnHub({ ...options, logDirectory }, onProgress);
+  if (result.violations.length > 0) return { ...result, violations: [...result.violations, `logs: ${logDirectory}`] };
+  rmSync(logDirectory, { recursive: true });
+  return result;
+}
+
+const yearOnHub = hubJob(import.meta, playYear);
+
+async function playYear(
+  options: YearOptions & { readonly logDirectory: string },
+  onProgress: OnProgress,
+): Promise<YearResult> {
+  const { seconds, quotaBytes } = options;
+  const began = performance.now();
+  const elapsed = (): number => (performance.now() - began) / 1000;
+  await using site = new Site({ ...options, bytesPerSecond: (QUOTAS * quotaBytes) / seconds });
+  const levels: Level[] = [];
+  const sampling = setInterval(() => levels.push(measure(site.pods)), SAMPLE_MS);
+  const events = EVENTS.filter(({ name }) => options.events.includes(name));
+  const rounds = Math.ceil(seconds / ROUND_SECONDS);
+  const plan = Array.from({ length: rounds }, () => site.random.shuffle(events)).flat();
+  const played: YearResult["played"][number][] = [];
+  let phase = "the first start";
+  try {
+    await site.recovery();
+    for (const [at, event] of plan.entries()) {
+      await delay(Math.max(0, 1000 * (((at + 0.5) / plan.length) * seconds - elapsed())));
+      judgeSideEffects(site, `before ${event.name}`);
+      phase = event.name;
+      const from = elapsed();
+      await event.play(site);
+      await site.recovery();
+      judgeSideEffects(site, `during ${event.name}`, event);
+      played.push({ name: event.name, seconds: elapsed() - from });
+      onProgress(`${event.name}: ${(elapsed() - from).toFixed(1)} s`);
+    }
+    phase = "the end";
+    await delay(Math.max(0, 1000 * (seconds - elapsed())));
+    while (site.writers.acknowledged * VALUE_BYTES < QUOTAS * quotaBytes) await site.progress(100);
+    await site.recovery();
+    judgeSideEffects(site, "after the last event");
+  } catch (error) {
+    site.violations.add(`${phase}: ${messageOf(error)}`);
+  }
+  clearInterval(sampling);
+  return {
+    seconds: elapsed(),
+    writtenBytes: site.writers.acknowledged * VALUE_BYTES,
+    played,
+    levels,
+    bytesAside: bytesAside(site.pods),
+    violations: [...site.violations, ...levelViolations(levels, quotaBytes)],
+  };
+}
+
+/** Since the last call, members may have exited, and writes may have met NOSPACE, only if `event` causes that. */
+function judgeSideEffects({ pods, writers, violations }: Site, when: string, event?: YearEvent): void {
+  for (const { name, exits } of pods) {
+    const statuses = exits.splice(0);
+    if (statuses.length > 0 && event?.causesExits !== true) violations.add(`${when}, ${name} exited: ${statuses}`);
+  }
+  if (writers.refusedForSpace > 0 && event?.name !== FULL_QUOTA)
+    violations.add(`${when}, ${writers.refusedForSpace} writes met NOSPACE, although the live keys fit`);
+  writers.refusedForSpace = 0;
+}
+
+export function yearSummary(result: YearResult, { seed, quotaBytes }: YearOptions): string {
+  const { seconds, writtenBytes, played, levels, violations } = result;
+  const names = [...new Set(played.map(({ name }) => name))].sort();
+  const timesOf = (name: string): string =>
+    played.flatMap((event) => (event.name === name ? `${event.seconds.toFixed(1)} s` : [])).join(", ");
+  const levelOf = (kind: keyof Level): string => {
+    const { thirds, max } = trendOf(levels.map((level) => level[kind]));
+    return `${kind} of the largest member: ${thirds.map(inMib).join(", ")} by thirds of the run; at most ${inMib(max)}`;
+  };
+  return [
+    `seed ${seed}: ${played.length} events in ${Math.round(seconds)} s`,
+    `acknowledged: ${inMib(writtenBytes)}, ${(writtenBytes / quotaBytes).toFixed(1)} times the quota`,
+    ...names.map((name) => `  ${name}: ${timesOf(name)}`),
+    levelOf("memory"),
+    levelOf("disk"),
+    `moved aside by repairs: ${inMib(result.bytesAside)}`,
+    ...(violations.length === 0 ? ["no violation"] : violations.map((text) => `VIOLATION ${text}`)),
+  ].join("\n");
+}

@@ -1,0 +1,142 @@
+// The production of a year: three pods, their Service, the writers, and the rule that service returns.
+import { randomBytes } from "node:crypto";
+import { writeFileSync } from "node:fs";
+import path from "node:path";
+import { Prng } from "../../../src/base/index.ts";
+import { eventually } from "../../support/eventually.ts";
+import { temporaryDirectory } from "../../support/temporary-directory.ts";
+import { base64, CHART_FLAGS, Pod, type PodOptions } from "./pod.ts";
+import { Service } from "./service.ts";
+import { Writers } from "./writers.ts";
+
+const SIZE = 3;
+const POLL = { intervalMs: 250 };
+/** Keys that are written once: a copy of production has them, and no member may lose them. */
+export const KEPT = "kept/";
+
+export interface SiteOptions {
+  readonly seed: number;
+  readonly quotaBytes: number;
+  readonly bytesPerSecond: number;
+  readonly logDirectory: string;
+}
+
+export class Site implements AsyncDisposable {
+  readonly random: Prng;
+  readonly quotaBytes: number;
+  readonly directory = temporaryDirectory();
+  readonly violations = new Set<string>();
+  readonly service = new Service(
+    () => this.pods,
+    (text) => this.violations.add(text),
+  );
+  readonly writers: Writers;
+  pods: readonly Pod[];
+  readonly #logDirectory: string;
+  readonly #stopping = new AbortController();
+  readonly #running: Promise<unknown>;
+  #slots = 0;
+  #volumes = 0;
+  #keptKeys = 0;
+
+  constructor({ seed, quotaBytes, bytesPerSecond, logDirectory }: SiteOptions) {
+    this.random = new Prng(seed);
+    this.quotaBytes = quotaBytes;
+    this.#logDirectory = logDirectory;
+    writeFileSync(path.join(this.directory, "secret"), randomBytes(32).toString("hex"), { mode: 0o600 });
+    this.writers = new Writers(this.service, bytesPerSecond, (text) => this.violations.add(text));
+    this.pods = Array.from({ length: SIZE }, () => this.createMember());
+    for (const pod of this.pods) pod.start();
+    this.#running = Promise.all([this.service.run(this.#stopping.signal), this.writers.run(this.#stopping.signal)]);
+  }
+
+  /** An address that no pod has had. */
+  newSlot(): number {
+    return ++this.#slots;
+  }
+
+  /** A pod of production with a new name. It isn't started, nor behind the Service. */
+  createMember(): Pod {
+    const slot = this.newSlot();
+    return this.createPod({ name: `m${slot}`, slot, seeds: () => this.pods });
+  }
+
+  /** A pod with production's flags and secret. */
+  createPod(options: Pick<PodOptions, "name" | "slot" | "seeds">): Pod {
+    const volume = `${options.name}-${++this.#volumes}`;
+    const flags = [
+      ...CHART_FLAGS,
+      `--peer-secret-file=${path.join(this.directory, "secret")}`,
+      `--quota-backend-bytes=${this.quotaBytes}`,
+      `--cluster-size=${SIZE}`,
+      "--initial-cluster-token=production",
+    ];
+    const [dataDir, logFile] = [path.join(this.directory, volume), path.join(this.#logDirectory, `${volume}.log`)];
+    return new Pod({ ...options, flags, dataDir, logFile });
+  }
+
+  async stop(pod: Pod, signal?: "SIGKILL"): Promise<void> {
+    this.service.withdraw(pod);
+    await pod.stop(signal);
+    this.service.withdraw(pod);
+  }
+
+  /** The leader, and then the followers in a drawn order. */
+  roles(): Promise<readonly [leader: Pod, follower: Pod, other: Pod]> {
+    return this.until("a pod leads", async () => {
+      for (const pod of this.pods) {
+        const { header, leader } = await pod.call("maintenance/status");
+        const [one, other] = header.member_id === leader ? this.random.shuffle(this.others(pod)) : [];
+        if (one !== undefined && other !== undefined) return [pod, one, other] as const;
+      }
+      return false;
+    });
+  }
+
+  others(pod: Pod): readonly Pod[] {
+    return this.pods.filter((other) => other !== pod);
+  }
+
+  until<T>(condition: string, attempt: () => T | false | Promise<T | false>): Promise<T> {
+    return eventually(condition, attempt, POLL);
+  }
+
+  /** Waits until the writers have had further writes acknowledged. */
+  async progress(writes = 10): Promise<void> {
+    using _hurrying = this.writers.hurry();
+    const target = this.writers.acknowledged + writes;
+    await this.until("writes are acknowledged", () => this.writers.acknowledged >= target);
+  }
+
+  /** Waits until the pods are the ready voters of one cluster without alarms. Each must then have all kept keys. */
+  async recovery(): Promise<void> {
+    const key = base64(`${KEPT}${this.#keptKeys + 1}`);
+    await this.until("service has returned", async () => {
+      for (const pod of this.pods) await this.#requireSound(pod);
+      for (const pod of this.pods) await pod.call("kv/put", { key });
+    });
+    this.#keptKeys++;
+    for (const pod of this.pods) {
+      const count = await this.until(`${pod.name} answers a read`, () => pod.count(KEPT));
+      if (count !== this.#keptKeys)
+        this.violations.add(`${pod.name} has ${count} of ${this.#keptKeys} acknowledged keys`);
+    }
+    await this.progress();
+  }
+
+  async [Symbol.asyncDispose](): Promise<void> {
+    this.#stopping.abort();
+    await Promise.all(this.pods.map((pod) => pod[Symbol.asyncDispose]()));
+    await this.#running;
+  }
+
+  async #requireSound(pod: Pod): Promise<void> {
+    if (!(await pod.isReady())) throw new Error(`${pod.name} is not ready`);
+    const { members = [] } = await pod.call("cluster/member/list");
+    const listed = members.map(({ name, isLearner }) => (isLearner === true ? `the learner ${name}` : name)).sort();
+    const expected = this.pods.map(({ name }) => name).sort();
+    if (listed.join() !== expected.join()) throw new Error(`${pod.name} lists ${listed}, not ${expected}`);
+    const { alarms = [] } = await pod.call("maintenance/alarm");
+    if (alarms.length > 0) throw new Error(`alarms: ${JSON.stringify(alarms)}`);
+  }
+}

@@ -1,0 +1,100 @@
+// The load of a year. Each writer counts up in a key of its own by compare-and-set, and overwrites a large value in the
+// same transaction. So its next write shows whether an acknowledged one was lost, or one was applied twice.
+import { setTimeout as delay } from "node:timers/promises";
+import { messageOf } from "../../../src/base/index.ts";
+import { base64, type GatewayResponse } from "./pod.ts";
+import type { Service } from "./service.ts";
+
+const WRITERS = 4;
+const RETRY_MS = 50;
+export const VALUE_BYTES = 16 * 1024;
+/** The large value. A flipped bit is aimed at it. */
+export const VALUE = "v".repeat(VALUE_BYTES);
+const ENCODED_VALUE = base64(VALUE);
+
+/** What a writer knows when a response arrives. */
+export interface Counter {
+  /** The count that is certainly stored. */
+  readonly known: number;
+  /** An earlier attempt to store the next count has an unknown outcome. */
+  readonly isInDoubt: boolean;
+}
+
+/** The fault, if a compare-and-set has failed and found `stored`. */
+export function counterFault({ known, isInDoubt }: Counter, stored: number): string | undefined {
+  if (stored < known) return `an acknowledged write is lost: the count is ${stored}, after ${known}`;
+  return isInDoubt && stored === known + 1 ? undefined : `the count is ${stored}, which was not written after ${known}`;
+}
+
+export class Writers {
+  acknowledged = 0;
+  /** Writes that were refused with NOSPACE. */
+  refusedForSpace = 0;
+  readonly #service: Pick<Service, "next">;
+  readonly #violate: (text: string) => void;
+  readonly #pauseMs: number;
+  #hurries = 0;
+
+  constructor(service: Pick<Service, "next">, bytesPerSecond: number, violate: (text: string) => void) {
+    this.#service = service;
+    this.#violate = violate;
+    this.#pauseMs = (1000 * WRITERS * VALUE_BYTES) / bytesPerSecond;
+  }
+
+  /** Writes without pauses until the result is disposed. */
+  hurry(): Disposable {
+    this.#hurries++;
+    return { [Symbol.dispose]: () => void this.#hurries-- };
+  }
+
+  async run(signal: AbortSignal): Promise<void> {
+    await Promise.all(Array.from({ length: WRITERS }, (_, at) => this.#count(`writer${at + 1}`, signal)));
+  }
+
+  async #count(name: string, signal: AbortSignal): Promise<void> {
+    let counter: Counter = { known: 0, isInDoubt: false };
+    while (!signal.aborted) {
+      const dueMs = performance.now() + this.#pauseMs;
+      const response = await this.#increment(name, counter.known);
+      if (response === undefined) {
+        counter = { ...counter, isInDoubt: true };
+        await delay(RETRY_MS);
+        continue;
+      }
+      const stored = response.succeeded === true ? counter.known + 1 : countIn(response);
+      const fault = response.succeeded === true ? undefined : counterFault(counter, stored);
+      if (fault !== undefined) this.#violate(`${name}: ${fault}`);
+      if (response.succeeded === true) this.acknowledged++;
+      counter = { known: stored, isInDoubt: false };
+      while (this.#hurries === 0 && !signal.aborted && performance.now() < dueMs)
+        await delay(Math.min(RETRY_MS, Math.max(1, dueMs - performance.now())));
+    }
+  }
+
+  /** The count is the version of the key. Undefined: the write has failed, or its outcome is unknown. */
+  async #increment(name: string, known: number): Promise<GatewayResponse | undefined> {
+    const key = base64(`count/${name}`);
+    const request = {
+      compare: [{ key, target: "VERSION", version: known }],
+      success: [
+        { request_put: { key, value: base64(String(known + 1)) } },
+        { request_put: { key: base64(`load/${name}`), value: ENCODED_VALUE } },
+      ],
+      failure: [{ request_range: { key } }],
+    };
+    try {
+      return await this.#service.next()?.call("kv/txn", request);
+    } catch (error) {
+      if (isNoSpace(error)) this.refusedForSpace++;
+      return undefined;
+    }
+  }
+}
+
+export function isNoSpace(error: unknown): boolean {
+  return messageOf(error).includes("database space exceeded");
+}
+
+function countIn({ responses }: GatewayResponse): number {
+  return Number(Buffer.from(responses?.[0]?.response_range?.kvs?.[0]?.value ?? "", "base64"));
+}

@@ -1,0 +1,18 @@
+// The short form of `npm run torture -- --year`: a few of its events, under 20 times a tiny quota.
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { skipWithoutNamespaces } from "../../support/cluster/machines.ts";
+import { eventsNamed, year, yearSummary } from "./run.ts";
+
+const seed = Number(process.env["KEELSON_SEED"] ?? 1);
+
+test("service returns by itself after full disks, a full quota and a flipped bit, and nothing is lost", {
+  skip: skipWithoutNamespaces(),
+  timeout: 300_000,
+}, async (t) => {
+  const options = { seed, seconds: 10, quotaBytes: 1024 * 1024, events: eventsNamed("full,flipped") };
+  const result = await year(options);
+  const text = yearSummary(result, options);
+  for (const line of text.split("\n")) t.diagnostic(line);
+  assert.deepEqual([result.violations, result.played.length], [[], 3], text);
+});
