@@ -139,7 +139,7 @@ export class StartProbe {
     return host;
   }
 
-  /** Raft's invariants don't hold for an older volume. It may only answer the leader that knows better. */
+  /** Raft's invariants don't hold for an older volume. It may only refuse the entries of the leader that knows better. */
   #rolledBack(host: MemberHost, knownInTerm: number): MemberHost {
     const isHarmful = (message: PeerMessage): boolean =>
       ("term" in message &&
@@ -147,6 +147,7 @@ export class StartProbe {
         message.type !== "PreVote" &&
         message.type !== "PreVoteResponse") ||
       message.type === "RequestVote" ||
+      message.type === "InstallSnapshotResponse" ||
       (message.type === "RequestVoteResponse" && message.voteGranted);
     const send = (messages: readonly PeerMessage[]): void => {
       if (this.#incarnation.isDead) return;

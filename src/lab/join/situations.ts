@@ -125,7 +125,7 @@ const EXCLUSIONS = [
   "excluded: all seeds wiped, the other members down or cut off",
   "excluded: a directory of another cluster or epoch",
   "excluded: a name listed at another address",
-  "excluded: an older volume that votes, or meets another leader",
+  "excluded: an older volume that no leader notices",
 ] as const;
 
 export type Exclusion = (typeof EXCLUSIONS)[number];
