@@ -97,7 +97,7 @@ export interface FormerData {
   /** In words. Undefined: the member was removed. */
   readonly problem?: string | undefined;
   /** The error that ends the start if the member has no peer to get the data from. */
-  readonly damage?: Error;
+  readonly damage?: unknown;
   readonly moved?: MovedReport;
 }
 

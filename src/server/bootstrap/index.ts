@@ -43,7 +43,7 @@ export { awaitOwnAddress } from "./own-address.ts";
 export { areSameAddresses, type Resolve } from "./peer-address.ts";
 export { ask, coveredParts, credentials, credentialsIn, type PeerAccess } from "./peer-request.ts";
 export { callBack, PROCESS_PATH, type RemoteProcess } from "./process-request.ts";
-export { beginReading } from "./reading-mark.ts";
+export { beginReading, interruptedReadings } from "./reading-mark.ts";
 export { type AskPeers, askBy, MEMBERS_PATH, type RemoteMember, reportIn, withDecimalIds } from "./remote-cluster.ts";
 export type { StartConfig } from "./start-config.ts";
 export type { WaitOptions } from "./wait-reporter.ts";

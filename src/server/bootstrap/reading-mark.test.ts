@@ -2,13 +2,15 @@ import assert from "node:assert/strict";
 import { readdirSync } from "node:fs";
 import test from "node:test";
 import { temporaryDirectory } from "../../../test/support/temporary-directory.ts";
-import { beginReading } from "./reading-mark.ts";
+import { NODE_FILES } from "../../db/adapters/files/index.ts";
+import { beginReading, interruptedReadings } from "./reading-mark.ts";
 
 test("an interrupted reading is noticed at the next start, a finished one is not", () => {
   const member = temporaryDirectory();
   assert.equal(beginReading({ member }).wasInterrupted, false);
   const second = beginReading({ member });
   assert.equal(second.wasInterrupted, true);
+  assert.equal(interruptedReadings({ member }, NODE_FILES), 2);
   second.end();
   assert.deepEqual(readdirSync(member), []);
   assert.equal(beginReading({ member }).wasInterrupted, false);

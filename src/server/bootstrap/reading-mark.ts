@@ -1,10 +1,13 @@
 // A file that exists while the data files are being read. lmdb trusts its pages, and some kinds of damage crash the
-// process before it can report them.
-import { existsSync, rmSync, writeFileSync } from "node:fs";
+// process before it can report them. It has one byte for each start in a row that has begun to read.
+import { appendFileSync, existsSync, rmSync } from "node:fs";
 import path from "node:path";
 import { messageOf } from "../../base/index.ts";
+import type { FileSystem } from "../../db/adapters/files/index.ts";
 import { StorageError } from "../../db/wal/index.ts";
 import type { DataLayout } from "./bootstrap.ts";
+
+const MARK_FILE = "reading";
 
 interface ReadingMark {
   /** The last start crashed, or was killed, while it read the files. */
@@ -12,12 +15,21 @@ interface ReadingMark {
   readonly end: () => void;
 }
 
+/** The number of starts in a row that crashed, or were killed, while they read the files. */
+export function interruptedReadings(
+  { member }: Pick<DataLayout, "member">,
+  files: Pick<FileSystem, "exists" | "read">,
+): number {
+  const mark = path.join(member, MARK_FILE);
+  return files.exists(mark) ? files.read(mark).length : 0;
+}
+
 /** Call `end` when the files have been read or refused. Throws StorageError. */
 export function beginReading({ member }: Pick<DataLayout, "member">): ReadingMark {
-  const mark = path.join(member, "reading");
+  const mark = path.join(member, MARK_FILE);
   const wasInterrupted = existsSync(mark);
   try {
-    writeFileSync(mark, "");
+    appendFileSync(mark, "\n");
   } catch (error) {
     throw new StorageError(`cannot write ${mark}: ${messageOf(error)}`, {
       cause: error,

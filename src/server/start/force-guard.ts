@@ -1,20 +1,18 @@
 // The steps before --force-new-cluster changes the log: the refusal beside a living cluster, and the new epoch.
 import type { FileSystem } from "../../db/adapters/files/index.ts";
 import type { Runtime } from "../../db/adapters/peers/index.ts";
-import { livingPeers, type Peer, sharesUrl } from "../../db/join/index.ts";
+import { livingPeers } from "../../db/join/index.ts";
 import type { RecordedMembership } from "../../db/replica/index.ts";
 import {
-  askBy,
-  askMemberBy,
   dataLayout,
   drawId,
   type MemberIdentity,
   type PeerAccess,
-  reportIn,
   type StartConfig,
   writeIdentity,
 } from "../bootstrap/index.ts";
 import { ServerConfigError } from "../config/config-error.ts";
+import { askKnownPeers } from "./known-peers.ts";
 
 interface ForceParts {
   readonly identity: MemberIdentity;
@@ -50,13 +48,7 @@ export async function beginForcing(config: StartConfig, parts: ForceParts): Prom
 }
 
 async function requireLost(config: StartConfig, { identity, recorded, access }: ForceParts): Promise<void> {
-  const members = [...recorded.members, ...identity.foundMembers].filter(({ id }) => id !== identity.memberId);
-  const known: readonly Peer[] = [...members, ...config.initialCluster.filter(({ name }) => name !== config.name)];
-  const peers = known.filter((peer, at) => known.findIndex((other) => sharesUrl(other, peer)) === at);
-  const ask = askMemberBy(askBy(access));
-  const answers = await Promise.all(
-    peers.map(async (peer) => ({ peer, isSeed: false, report: reportIn(await ask(peer)) })),
-  );
+  const answers = await askKnownPeers(config, { identity, members: recorded.members, access });
   const living = livingPeers({ ...identity, voters: recorded.voters }, answers);
   if (living.length === 0) return;
   throw new ServerConfigError(

@@ -4,9 +4,9 @@
 // a StartHost, and src/lab/engine runs them under faults.
 import type { FileSystem } from "../../db/adapters/files/index.ts";
 import type { Runtime } from "../../db/adapters/peers/index.ts";
+import { isSameEpoch } from "../../db/join/index.ts";
 import type { EventLog } from "../../db/member/index.ts";
 import type { RecordedMembership } from "../../db/replica/index.ts";
-import { CorruptionError } from "../../db/wal/index.ts";
 import {
   AutoStart,
   type AutoStartEvents,
@@ -18,6 +18,7 @@ import {
   bootstrap,
   dataLayout,
   type FormerData,
+  interruptedReadings,
   isForcing,
   type MemberIdentity,
   type PeerAccess,
@@ -27,10 +28,13 @@ import {
   writeIdentity,
 } from "../bootstrap/index.ts";
 import { Peers } from "../peers/peers.ts";
+import { damageIn } from "../storage/damage.ts";
 import { type DataFiles, openDataFiles, type StorageAdapters } from "../storage/data-files.ts";
-import { LostLogError } from "../storage/lost-log-error.ts";
 import { beginForcing } from "./force-guard.ts";
+import { askKnownPeers } from "./known-peers.ts";
 import { hasMoved, MOVED_WITHOUT_AUTO, movedData, withSettings } from "./last-settings.ts";
+
+const CRASHES_MAX = 3;
 
 interface StartHost {
   readonly runtime: Runtime;
@@ -107,14 +111,17 @@ async function openData(
     mayRepair && hasOldFlags
       ? await awaitOwnAddress(config, found, { ...waitOptions(host), access, files, processId: peers.processId })
       : found;
+  if (mayRepair && (await keepsCrashing(config, identity, { ...host, access })))
+    return { identity, problem: `${CRASHES_MAX} starts in a row have crashed while they read the data files` };
   const force = (recorded: RecordedMembership) => beginForcing(config, { identity, recorded, access, files });
   const endReading = host.events.reading?.();
   let data: DataFiles;
   try {
     data = await openDataFiles(config, { ...host, identity, start, beginForcing: force }).finally(endReading);
   } catch (error) {
-    if (!mayRepair || !(error instanceof CorruptionError || error instanceof LostLogError)) throw error;
-    return { identity, problem: error instanceof CorruptionError ? error.damage : "the log is missing", damage: error };
+    const problem = mayRepair ? damageIn(error) : undefined;
+    if (problem === undefined) throw error;
+    return { identity, problem, damage: error };
   }
   if (!hasOldFlags && !data.isForced && (await hasMoved(config, data, host.resolve))) {
     host.events.moved?.(identity, data.recorded().members);
@@ -122,6 +129,20 @@ async function openData(
     host.log.warn(MOVED_WITHOUT_AUTO);
   }
   return withSettings(config, data, files);
+}
+
+/**
+ * Some damaged pages crash the process instead of causing an error. Too little memory does so, too, and then on all
+ * members. So the files count as damaged only while the cluster has a leader without them.
+ */
+async function keepsCrashing(
+  config: StartConfig,
+  identity: MemberIdentity,
+  { files, access }: StartHost,
+): Promise<boolean> {
+  if (interruptedReadings(dataLayout(config), files) < CRASHES_MAX) return false;
+  const answers = await askKnownPeers(config, { identity, members: identity.firstMembers, access });
+  return answers.some(({ report }) => report?.type === "member" && report.hasLeader && isSameEpoch(report, identity));
 }
 
 function search(newcomer: AutoStart, host: StartHost, { processId }: Peers): Promise<Bootstrapped> {

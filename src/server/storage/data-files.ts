@@ -31,7 +31,7 @@ import {
   noteStart,
   updateIdentity,
 } from "../bootstrap/index.ts";
-import { LostLogError } from "./lost-log-error.ts";
+import { LostLogError } from "./damage.ts";
 import { openNotes } from "./note-files.ts";
 
 /** The directory of a log. Failures are StorageErrors. */

@@ -32,6 +32,7 @@ function flipIn(files: string): void {
 const DAMAGES: Readonly<Record<string, (directory: string) => void>> = {
   "a bit of the log": (directory) => flipIn(`${directory}/wal/*.wal`),
   "a bit of the store": (directory) => flipIn(`${directory}/store/*/*.mdb`),
+  "a store that crashes every start": (directory) => writeFileSync(`${directory}/reading`, "\n".repeat(3)),
   "a missing log": (directory) => rmSync(`${directory}/wal`, { recursive: true }),
   "a truncated identity": (directory) => truncateSync(`${directory}/identity.json`, 20),
 };
