@@ -10,6 +10,7 @@ import type { CheckReport } from "../http/health.ts";
 import { openFiles, openFilesMax } from "../process/open-files.ts";
 import { DISK_BUCKETS, ROUND_TRIP_BUCKETS } from "./buckets.ts";
 import { FrequentHistogram } from "./frequent-histogram.ts";
+import { metricsText } from "./metrics-text.ts";
 import type { Repairs } from "./repairs.ts";
 
 /** The current values of all metrics. Counts are since the start. */
@@ -233,10 +234,12 @@ export interface MetricsText {
  */
 export class MemberMetrics {
   readonly registry = new Registry();
-  /** The text of this turn. */
+  /** The text that is being written, or was finished in this turn. */
   #text: Promise<MetricsText> | undefined;
   /** Undefined while the member starts. */
   #sample: (() => MemberSample) | undefined;
+  /** The sample that the metrics of one text share. Taking it visits every lease and every watch stream. */
+  #shared: MemberSample | undefined;
   readonly walSync = new FrequentHistogram(this.registry, {
     name: "etcd_disk_wal_fsync_duration_seconds",
     help: "Time to write and sync the write-ahead log.",
@@ -312,7 +315,11 @@ export class MemberMetrics {
   }
 
   /** Adds the metrics of the member, once it has started. */
-  readFrom(sample: () => MemberSample): void {
+  readFrom(takeSample: () => MemberSample): void {
+    const sample = (): MemberSample => {
+      this.#shared ??= takeSample();
+      return this.#shared;
+    };
     this.#sample = sample;
     this.#label("keelson_cluster_info", "cluster_id", sample().clusterId.toString(16));
     this.#label("etcd_server_id", "server_id", idText(sample().memberId));
@@ -328,9 +335,8 @@ export class MemberMetrics {
   }
 
   /**
-   * Requests in one turn of the event loop share one text. Writing it takes long enough that a hundred of them would
-   * cost a leader its leadership. It is finished before Node reads the next connection, so it is kept until the end of
-   * the turn.
+   * Requests that overlap, or arrive in one turn of the event loop, share one text. A hundred texts at once would cost a
+   * leader its leadership.
    */
   text(): Promise<MetricsText> {
     this.#text ??= this.#write().finally(() => {
@@ -342,7 +348,8 @@ export class MemberMetrics {
   }
 
   async #write(): Promise<MetricsText> {
-    return { type: this.registry.contentType, body: await this.registry.metrics() };
+    this.#shared = undefined;
+    return { type: this.registry.contentType, body: await metricsText(this.registry) };
   }
 
   #read([name, kind, help, read]: Reading, sample: () => MemberSample): void {
