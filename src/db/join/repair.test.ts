@@ -34,10 +34,10 @@ test("a rolled-back member stops voting at once, and a corrupt one only if it ca
   const connected = [1n, 3n];
   assert.deepEqual(repair({ rolledBack: [3n], connected }), { type: "notify", id: 3n, unfitness: "rolled-back" });
   assert.deepEqual(repair({ alarms: corrupt(3n) }), { type: "notify", id: 3n, unfitness: "corrupt" });
-  assert.deepEqual(repair({ alarms: corrupt(1n) }), { type: "hand-over" });
+  assert.deepEqual(repair({ alarms: corrupt(1n, 2n) }), { type: "hand-over", to: 3n });
   for (const more of [
     { alarms: corrupt(3n), connected },
-    { alarms: corrupt(1n), connected },
+    { alarms: corrupt(1n, 3n), connected },
     { alarms: corrupt(2n, 3n) },
   ])
     assert.equal(repair(more), undefined);

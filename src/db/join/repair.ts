@@ -34,8 +34,8 @@ export interface RepairPolicy {
 
 export type Repair =
   | { readonly type: "notify"; readonly id: MemberId; readonly unfitness: Unfitness }
-  /** The leader itself is corrupt, and its successor must decide. */
-  | { readonly type: "hand-over" }
+  /** The leader itself is corrupt. It would send its store to newcomers, and can't replace itself. */
+  | { readonly type: "hand-over"; readonly to: MemberId }
   | { readonly type: "disarm"; readonly alarm: Alarm }
   | { readonly type: "remove"; readonly id: MemberId };
 
@@ -70,8 +70,8 @@ function unfitMember(health: ClusterHealth): Repair | undefined {
   const lost = rolledBack.find((id) => connected.includes(id));
   if (lost !== undefined) return { type: "notify", id: lost, unfitness: "rolled-back" };
   const corrupt = namedByAlarms(health).filter((id) => health.members.includes(id) && connected.includes(id));
-  if (corrupt.includes(leader))
-    return soundVoters(health).length >= majorityOf(health.voters) ? { type: "hand-over" } : undefined;
+  const [to] = soundVoters(health);
+  if (corrupt.includes(leader)) return to === undefined ? undefined : { type: "hand-over", to };
   // Its log is sound, so it keeps voting until the others can do without it.
   const [id] = corrupt;
   if (id === undefined || replacementObstacle(id, health) !== undefined) return undefined;

@@ -15,6 +15,7 @@ export function* recoveryWithOperator(stage: JoinStage): Generator<void, void> {
   yield* awaitUnready(stage);
   for (const _ of recovery(stage)) {
     for (const machine of stage.machines) tend(stage, machine);
+    disarmWithoutMajority(stage);
     yield;
   }
 }
@@ -35,6 +36,22 @@ function* awaitUnready(stage: JoinStage): Generator<void, void> {
     }
     stage.counts["members unready beside another cluster"]++;
   }
+}
+
+/** A corrupt member is replaced only by a sound majority, and so is a damaged or moved one. */
+function disarmWithoutMajority(stage: JoinStage): void {
+  const leader = stage.leaderOf();
+  const replica = leader?.member?.served.replica;
+  const alarm = replica?.alarms().find(({ type }) => type === "corrupt");
+  if (leader === undefined || replica === undefined || alarm === undefined) return;
+  const voters = replica.voters();
+  const others = stage.machines
+    .flatMap(({ directory }) => directory.identity ?? [])
+    .filter(({ memberId }) => voters.includes(memberId) && memberId !== alarm.memberId);
+  const sound = others.filter(({ doubt }) => doubt === undefined);
+  if (sound.length === others.length || sound.length > voters.length / 2 || !voters.includes(alarm.memberId)) return;
+  stage.judge.exclude("excluded: a CORRUPT alarm without a sound majority");
+  stage.operate({ type: "alarm", action: "deactivate", alarm, by: "cluster" }, leader);
 }
 
 function tend(stage: JoinStage, machine: JoinMachine): void {

@@ -124,6 +124,7 @@ const EXCLUSIONS = [
   "excluded: a member removed before all seeds have connected",
   "excluded: all seeds wiped, the other members down or cut off",
   "excluded: a directory of another cluster or epoch",
+  "excluded: a CORRUPT alarm without a sound majority",
   "excluded: a name listed at another address",
   "excluded: an older volume that no leader notices",
 ] as const;

@@ -7,7 +7,6 @@ import { idText } from "../ids.ts";
 import type { EventLog, MemberObserver, MemberPeers } from "../ports.ts";
 import type { ReplicatedMember } from "../replicated-member.ts";
 import { sleep } from "../sleep.ts";
-import { handOver } from "./hand-over.ts";
 
 const INTERVAL_MS = 300;
 /** A voter counts as dead after this many election timeouts without a connection to the leader. */
@@ -54,7 +53,7 @@ async function perform(repair: Repair, member: ReplicatedMember, parts: RepairPa
     case "notify":
       return await peers.notifyUnfit?.(repair.id, repair.unfitness);
     case "hand-over":
-      return await handOver({ ...parts, replica: member.replica, moveLeader: (to) => member.cluster.moveLeader(to) });
+      return await member.cluster.moveLeader(repair.to);
     case "disarm":
       await member.alarms.deactivate(repair.alarm, "cluster");
       log.info({ member: idText(repair.alarm.memberId) }, "ended the CORRUPT alarm, because its member has left");
