@@ -7,11 +7,11 @@ const peer = (name: string) => ({ name, peerUrls: [`http://${name}`] });
 const listed = (name: string) => ({ id: 1n, ...peer(name), clientUrls: [], isLearner: false });
 
 /** Whether a, of cluster 5, yields to the report of b. */
-function yields(more: Partial<IdentifiedReport>, self: Partial<Claimed> = {}): boolean {
+function yields(more: Partial<IdentifiedReport>, self: Partial<Claimed> = {}, isSeed = false): boolean {
   const cluster = { clusterId: 7n, members: ["a", "b", "c"].map(listed), voters: [1n, 2n, 3n] };
   const report = { type: "member", ...cluster, isLeader: true, servesJoin: true, ...more } as const;
   const claimed = { ...peer("a"), clusterId: 5n, members: [peer("a")], runningVoters: 1, ...self };
-  return findRival(claimed, [{ peer: peer("b"), isSeed: true, report }]) !== undefined;
+  return findRival(claimed, [{ peer: peer("b"), isSeed, report }]) !== undefined;
 }
 
 test("a member yields only to another cluster or epoch that lists it, has a leader, and isn't smaller", () => {
@@ -29,4 +29,11 @@ test("of two clusters of one size, exactly one yields", () => {
   assert.equal(yields({ clusterId: 7n }, { ...mutual, clusterId: 5n }), false);
   assert.equal(yields({ clusterId: 5n }, { ...mutual, clusterId: 7n }), true);
   assert.equal(yields({}, { runningVoters: 2 }), true);
+});
+
+test("of two forced members that are each other's seeds, exactly one yields", () => {
+  const forced = (epoch: bigint) => ({ clusterId: 0n, epoch, members: [listed("b")], runningVoters: 1 });
+  assert.equal(yields(forced(1n), { clusterId: 0n, epoch: 2n }, true), true);
+  assert.equal(yields(forced(2n), { clusterId: 0n, epoch: 1n }, true), false);
+  assert.equal(yields(forced(1n), { clusterId: 0n, epoch: 2n }, false), false);
 });

@@ -2,6 +2,7 @@
 // else.
 import path from "node:path";
 import * as z from "zod";
+import { crc32c, encodeText } from "../../base/index.ts";
 import { type FileSystem, NODE_FILES } from "../../db/adapters/files/index.ts";
 import type { Relocation, Unfitness } from "../../db/join/index.ts";
 import type { MemberAttributes } from "../../db/replica/index.ts";
@@ -122,7 +123,7 @@ export function readIdentity(
       `${file} has format version ${head.version}, but this program supports only version ${FORMAT_VERSION}; start the member with a newer program`,
     );
   const content = contentSchema.safeParse(json).data;
-  if (content === undefined) throw damaged;
+  if (content === undefined || !isIntact(json)) throw damaged;
   const { firstMembers, foundMembers, forced, catchingUp, ...rest } = content;
   const optional = {
     ...(forced !== undefined && { forced }),
@@ -144,7 +145,8 @@ export function writeIdentity(file: string, identity: MemberIdentity, files: Fil
     ...rest,
   };
   const withHexIds = (_: string, value: unknown): unknown => (typeof value === "bigint" ? value.toString(16) : value);
-  writeDurably(file, `${JSON.stringify(content, withHexIds, 2)}\n`, files);
+  const checksum = checksumOf(JSON.stringify(content, withHexIds));
+  writeDurably(file, `${JSON.stringify({ ...content, checksum }, withHexIds, 2)}\n`, files);
 }
 
 /** Replaces a small file atomically. Only its owner can read it. */
@@ -206,6 +208,16 @@ export function unstarted({ id, peerUrls }: Pick<MemberAttributes, "id" | "peerU
 
 function written({ id, peerUrls }: MemberAttributes): Pick<MemberAttributes, "id" | "peerUrls"> {
   return { id, peerUrls };
+}
+
+/** A changed digit of an id would still parse. Earlier releases write no checksum. */
+function isIntact(json: unknown): boolean {
+  const { checksum, ...content } = Object(json);
+  return checksum === undefined || checksum === checksumOf(JSON.stringify(content));
+}
+
+function checksumOf(text: string): string {
+  return crc32c(encodeText(text)).toString(16);
 }
 
 function jsonOf(text: string): unknown {

@@ -4,12 +4,13 @@
 // only while the original answers there. The directory remembers that, and waits until the URL leads to itself.
 import type { FileSystem } from "../../db/adapters/files/index.ts";
 import type { Runtime } from "../../db/adapters/peers/index.ts";
-import { peerClusterId } from "../../db/join/index.ts";
+import { isSameEpoch, peerClusterId } from "../../db/join/index.ts";
 import { sleep } from "../../db/member/index.ts";
 import { dataLayout } from "./bootstrap.ts";
 import { type MemberIdentity, writeIdentity } from "./identity-file.ts";
 import type { PeerAccess } from "./peer-request.ts";
 import { processesAt } from "./process-request.ts";
+import { askBy } from "./remote-cluster.ts";
 import type { StartConfig } from "./start-config.ts";
 import { type WaitOptions, WaitReporter } from "./wait-reporter.ts";
 
@@ -29,19 +30,14 @@ export async function awaitOwnAddress(
   identity: MemberIdentity,
   ports: OwnAddressPorts,
 ): Promise<MemberIdentity> {
-  const { access, files, processId } = ports;
+  const { access, files } = ports;
   const { clock } = access.runtime;
   const urls = config.initialAdvertisePeerUrls;
   const reporter = new WaitReporter(ports, { quietMs: 0, clock });
   const { isCopy: wasCopy = false, ...original } = identity;
   for (let isCopy = wasCopy; ; await sleep(clock, POLL_MS)) {
-    const { sockets, secret, runtime } = access; // a member that can't call itself isn't worth a warning
-    const answers = await processesAt(urls, { sockets, secret, runtime, timeoutMs: TIMEOUT_MS });
-    const same = answers.filter(
-      (answer) => answer.memberId === identity.memberId && answer.peerClusterId === peerClusterId(identity),
-    );
-    const hasTwin = same.some((answer) => answer.processId !== processId);
-    if (!hasTwin && (!isCopy || same.length > 0)) {
+    const { hasTwin, leadHere } = await callOwnUrls(urls, identity, ports);
+    if (!hasTwin && (!isCopy || leadHere)) {
       if (isCopy) writeIdentity(dataLayout(config).identity, original, files);
       return original;
     }
@@ -54,4 +50,23 @@ export async function awaitOwnAddress(
         "another process has answered under this member's id at its peer URL, so the data directory is a copy. Waiting until the URL leads here. For a separate cluster, give each copy its own --initial-advertise-peer-urls and --initial-cluster. If the original is gone for good, start once with --initial-cluster-state=existing",
     });
   }
+}
+
+/** `hasTwin`: another process answers under this member's id. `leadHere`: this process answers at every URL. */
+async function callOwnUrls(
+  urls: readonly string[],
+  identity: MemberIdentity,
+  { access: { sockets, secret, runtime }, processId }: OwnAddressPorts,
+): Promise<{ readonly hasTwin: boolean; readonly leadHere: boolean }> {
+  // A member that can't call itself isn't worth a warning.
+  const quiet = { sockets, secret, runtime, timeoutMs: TIMEOUT_MS };
+  const deadlineMs = runtime.clock.now() + TIMEOUT_MS;
+  const answers = await processesAt(urls, quiet);
+  const others = answers.filter((answer) => answer.processId !== processId);
+  // An original of an earlier release, or without `auto`, has no /process. This process has no /members yet.
+  const members = answers.length < urls.length && runtime.clock.now() < deadlineMs ? await askBy(quiet)(urls) : [];
+  const hasTwin =
+    others.some((other) => other.memberId === identity.memberId && other.peerClusterId === peerClusterId(identity)) ||
+    members.some((other) => other.memberId === identity.memberId && isSameEpoch(other, identity));
+  return { hasTwin, leadHere: answers.length === urls.length && others.length === 0 };
 }

@@ -384,7 +384,7 @@ function reportOf(self: Self, isFirstStart: boolean): RemoteMember | undefined {
       voters: replica.voters(),
       servesJoin: isAuto,
       // A member that is still replaying the log from before its joining has the members of that time.
-      hasLeader: replica.leader !== undefined && members.some(({ id }) => id === memberId),
+      hasLeader: reachesLeader(self) && members.some(({ id }) => id === memberId),
       runningVoters: runningVoters(self),
       appliedIndex: replica.appliedIndex,
       tokens: tokensOf(self),
@@ -396,6 +396,12 @@ function reportOf(self: Self, isFirstStart: boolean): RemoteMember | undefined {
   if (empty !== undefined) return { clusterId, memberId: empty.id, isBlank: true, members: [], seen: empty.seen };
   const members = identity.firstMembers.map((member) => ({ ...member, isLearner: false }));
   return isFirstStart ? { clusterId, memberId, backup, isBlank: true, members } : undefined;
+}
+
+/** A learner never forgets its leader, so the connection decides. */
+function reachesLeader({ listener, isConnected }: Self): boolean {
+  const leader = listener?.replica.leader;
+  return leader !== undefined && isConnected(memberIdOf(leader));
 }
 
 function runningVoters({ listener, isConnected }: Self): number {

@@ -41,7 +41,7 @@ export class RivalWatch {
   /** Why this member must not be ready. Without a recent round, it first waits for one, which takes up to 2 s. */
   async conflict(): Promise<string | undefined> {
     if (this.#ports.clock.now() - this.#askedMs > RECENT_MS) await this.#look();
-    return this.#rival && `another cluster (${idText(this.#rival.clusterId)}) with a leader lists this member`;
+    return this.#rival && `another cluster (${idText(this.#rival.clusterId)}) with a leader claims this member`;
   }
 
   /** A member of another cluster has announced itself to this one. */
@@ -64,18 +64,27 @@ export class RivalWatch {
 
   /** Fewer silent seeds than running voters can't be a rival by themselves, so a healthy cluster asks no one. */
   #suspects(): readonly Peer[] {
-    const { clock, self, silentSeeds } = this.#ports;
+    const { self, silentSeeds } = this.#ports;
     const own = self();
     if (own === undefined) return [];
-    const announcers = this.#announcers.flatMap(({ peer, atMs }) => (clock.now() - atMs < RECENT_MS ? peer : []));
+    const announcers = this.#recentAnnouncers();
     const seeds = silentSeeds();
     const unannounced = seeds.filter((seed) => !announcers.some((peer) => sharesUrl(peer, seed)));
     return seeds.length < own.runningVoters ? announcers : [...announcers, ...unannounced];
   }
 
+  #recentAnnouncers(): readonly Peer[] {
+    const now = this.#ports.clock.now();
+    return this.#announcers.flatMap(({ peer, atMs }) => (now - atMs < RECENT_MS ? peer : []));
+  }
+
   async #ask(peers: readonly Peer[]): Promise<void> {
-    const { clock, log, self, ask } = this.#ports;
-    const answers = await Promise.all(peers.map(async (peer) => ({ peer, isSeed: true, report: await ask(peer) })));
+    const { clock, log, self, silentSeeds, ask } = this.#ports;
+    const isMutual = (peer: Peer): boolean =>
+      [silentSeeds(), this.#recentAnnouncers()].every((some) => some.some((one) => sharesUrl(one, peer)));
+    const answers = await Promise.all(
+      peers.map(async (peer) => ({ peer, isSeed: isMutual(peer), report: await ask(peer) })),
+    );
     const [own, atMs] = [self(), clock.now()];
     if (own !== undefined && peers.length > 0) this.#askedMs = atMs;
     const found = own && findRival(own, answers);
@@ -84,7 +93,7 @@ export class RivalWatch {
       if (this.#rival === undefined)
         log.error(
           { cluster: idText(clusterId), peer: `${found.peer.name}=${found.peer.peerUrls.join()}` },
-          "not ready: another cluster lists this member, and has a leader and at least as many running voters. To join it, restart this member with an empty data directory. To keep this member's data instead, stop that cluster's members, and restart them with empty data directories",
+          "not ready: another cluster claims this member, and has a leader and at least as many running voters. To join it, restart this member with an empty data directory. To keep this member's data instead, stop that cluster's members, and restart them with empty data directories",
         );
       this.#rival = { clusterId, atMs };
     } else if (this.#rival !== undefined && atMs - this.#rival.atMs > RIVAL_MS) {

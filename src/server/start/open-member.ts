@@ -107,10 +107,9 @@ async function openData(
   const mayRepair = isAuto && start === "restart" && !isForcing(found, config);
   const hasOldFlags =
     (found.peerUrls ?? config.initialAdvertisePeerUrls).join() === config.initialAdvertisePeerUrls.join();
-  const identity =
-    mayRepair && hasOldFlags
-      ? await awaitOwnAddress(config, found, { ...waitOptions(host), access, files, processId: peers.processId })
-      : found;
+  const identity = mayRepair
+    ? await awaitOwnAddress(config, found, { ...waitOptions(host), access, files, processId: peers.processId })
+    : found;
   if (mayRepair && (await keepsCrashing(config, identity, { ...host, access })))
     return { identity, problem: `${CRASHES_MAX} starts in a row have crashed while they read the data files` };
   const force = (recorded: RecordedMembership) => beginForcing(config, { identity, recorded, access, files });

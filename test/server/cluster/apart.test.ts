@@ -30,13 +30,18 @@ describe("clusters stay apart", { concurrency: 2 }, () => {
       await createLike(cluster, m3, "clone"),
       await createLike(cluster, m3, "foreign"),
     ];
+    m3.addFlags("--initial-cluster-state=existing"); // like an earlier release, it doesn't answer /process
     await copyVolume(m3, full.dataDir);
     cpSync(full.dataDir, clone.dataDir, { recursive: true });
     for (const copy of [empty, full]) copy.addFlags(`--initial-advertise-peer-urls=${m3.peerUrl}`);
     foreign.addFlags("--name=x", "--initial-cluster-token=staging");
-    for (const process of [empty, full, clone, foreign]) process.start();
-    await empty.logs(/the leader refuses: another process answers at/);
+    full.start();
     await full.logs(/the data directory is a copy/);
+    await m3.stop();
+    m3.addFlags("--initial-cluster-state=auto");
+    await cluster.startMembers([m3]);
+    for (const process of [empty, clone, foreign]) process.start();
+    await empty.logs(/the leader refuses: another process answers at/);
     await clone.logs(/is running, so this directory is a copy of its data/);
     await foreign.logs(/a cluster with another --initial-cluster-token/);
 
@@ -93,8 +98,8 @@ describe("clusters stay apart", { concurrency: 2 }, () => {
 
     m1.addFlags("--force-new-cluster-despite-leader");
     m1.start();
-    await m1.logs(/not ready: another cluster lists this member/);
-    assert.match(await fetchText(m1, "/readyz"), /another cluster \([0-9a-f]+\) with a leader lists this member/);
+    await m1.logs(/not ready: another cluster claims this member/);
+    assert.match(await fetchText(m1, "/readyz"), /another cluster \([0-9a-f]+\) with a leader claims this member/);
     assert.match(await fetchText(m1, "/metrics"), /^keelson_cluster_conflict 1$/m);
     await m3.stop();
     await cluster.startMembers([m3]);
@@ -113,5 +118,22 @@ describe("clusters stay apart", { concurrency: 2 }, () => {
     );
     assert.match(ids[0] ?? "", /cluster_id="[0-9a-f]+"\} 1/);
     assert.equal(ids[1], ids[0]);
+  });
+
+  test("of two members that are forced together, one is ready", async () => {
+    await using cluster = await createAuto({ size: 2 });
+    await cluster.startMembers();
+    await Promise.all(cluster.members.map((member) => member.stop()));
+    for (const member of cluster.members) {
+      member.addFlags("--force-new-cluster", "--force-new-cluster-despite-leader");
+      member.start();
+    }
+    await eventually("one member yields", async () => {
+      const answers = await Promise.all(cluster.members.map((member) => fetchText(member, "/readyz")));
+      assert.deepEqual(answers.map((text) => (/claims this member/.test(text) ? "claimed" : text)).sort(), [
+        "claimed",
+        "ok\n",
+      ]);
+    });
   });
 });

@@ -1,6 +1,6 @@
 // The repairs of --initial-cluster-state=auto with real processes and files. The system "join" covers their races.
 import assert from "node:assert/strict";
-import { globSync, readdirSync, readFileSync, renameSync, rmSync, truncateSync, writeFileSync } from "node:fs";
+import { globSync, readdirSync, readFileSync, renameSync, rmSync, writeFileSync } from "node:fs";
 import path from "node:path";
 import { describe, test } from "node:test";
 import {
@@ -34,7 +34,13 @@ const DAMAGES: Readonly<Record<string, (directory: string) => void>> = {
   "a bit of the store": (directory) => flipIn(`${directory}/store/*/*.mdb`),
   "a store that crashes every start": (directory) => writeFileSync(`${directory}/reading`, "\n".repeat(3)),
   "a missing log": (directory) => rmSync(`${directory}/wal`, { recursive: true }),
-  "a truncated identity": (directory) => truncateSync(`${directory}/identity.json`, 20),
+  "a digit of the identity": (directory) => {
+    const text = readFileSync(`${directory}/identity.json`, "utf8");
+    writeFileSync(
+      `${directory}/identity.json`,
+      text.replace(/(?<="memberId": ")./, (digit) => (digit === "2" ? "3" : "2")),
+    );
+  },
 };
 
 const setAside = ({ dataDir }: MemberProcess) => readdirSync(dataDir).filter((name) => name.startsWith("member."));
