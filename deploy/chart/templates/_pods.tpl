@@ -7,20 +7,21 @@ run with them: their files belong to that user.
 {{- define "keelson.podSecurityContext" -}}
 {{- $context := .Values.podSecurityContext | default dict -}}
 {{- $isOpenShift := .Values.openShift -}}
+{{- $running := dict -}}
 {{- if not (kindIs "bool" $isOpenShift) -}}
-  {{- $isOpenShift = and (.Capabilities.APIVersions.Has "security.openshift.io/v1") (not (include "keelson.hasRunningIds" .)) -}}
+  {{- $isOpenShift = .Capabilities.APIVersions.Has "security.openshift.io/v1" -}}
+  {{- if $isOpenShift -}}
+    {{- $present := lookup "apps/v1" "StatefulSet" .Release.Namespace (include "keelson.name" .) -}}
+    {{- /* If it should have pods and has none, OpenShift has refused these ids. */ -}}
+    {{- if or (dig "status" "replicas" 0 $present) (not (dig "spec" "replicas" 0 $present)) -}}
+      {{- $running = dig "spec" "template" "spec" "securityContext" dict $present -}}
+    {{- end -}}
+  {{- end -}}
 {{- end -}}
 {{- range $id := list "runAsUser" "runAsGroup" "fsGroup" -}}
-  {{- if and $isOpenShift (eq (get $context $id | int) 65532) }}{{ $context = omit $context $id }}{{ end -}}
+  {{- if and $isOpenShift (eq (get $context $id | int) 65532) (ne (get $running $id | int) 65532) }}{{ $context = omit $context $id }}{{ end -}}
 {{- end -}}
 {{- toYaml $context -}}
-{{- end -}}
-
-{{/* Not empty if the running members have a fixed user. A StatefulSet whose pods OpenShift has refused doesn't count. */}}
-{{- define "keelson.hasRunningIds" -}}
-{{- $present := lookup "apps/v1" "StatefulSet" .Release.Namespace (include "keelson.name" .) -}}
-{{- $isAdmitted := or (dig "status" "replicas" 0 $present) (not (dig "spec" "replicas" 0 $present)) -}}
-{{- if $isAdmitted }}{{ dig "spec" "template" "spec" "securityContext" "runAsUser" "" $present }}{{ end -}}
 {{- end -}}
 
 {{- define "keelson.podSettings" -}}
