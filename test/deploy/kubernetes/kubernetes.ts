@@ -117,6 +117,14 @@ export class Namespace {
     assert.equal(end.type, "Complete", `the Job ${job}: ${end.message}`);
   }
 
+  /** The output of the last pod of a Job, also if that is gone. */
+  logOf(job: string): string {
+    const workers = this.kubernetes.kubelet.workersIn(this.name);
+    return (
+      workers.findLast(({ metadata }) => metadata.labels?.["job-name"] === job)?.log ?? assert.fail(`no Job ${job}`)
+    );
+  }
+
   /** Runs part of a test. It ends early if the stand-in fails, and a failure includes the pods' states and logs. */
   async explaining(action: () => Promise<void>): Promise<void> {
     try {

@@ -6,7 +6,7 @@ import { eventually } from "../../support/eventually.ts";
 import { runKeelson } from "../../support/run-program.ts";
 import { temporaryDirectory } from "../../support/temporary-directory.ts";
 import type { Scenario } from "./kubernetes.ts";
-import { NAME, Release } from "./release.ts";
+import { CHART, NAME, Release } from "./release.ts";
 import { Witness } from "./witness.ts";
 
 const VALUES = {
@@ -72,6 +72,13 @@ export const secured: Scenario = async (namespace, step) => {
     await eventually("the new permission holds", () => client.getKey("k"));
     await namespace.kubectl("create", "job", "now", `--from=cronjob/${NAME}-backup`);
     await namespace.completes("now");
+  });
+
+  await step("restore.from signs in at a running cluster, with a certificate", async () => {
+    const restore = { from: `https://${release.serviceHost}:2379`, tlsSecret: "tls" };
+    const values = JSON.stringify({ replicas: 0, backup: { enabled: false }, auth: VALUES.auth, restore });
+    await namespace.succeeds("helm", ["install", "copy", CHART, "--values=-"], values);
+    assert.match(namespace.logOf("copy-keelson-restore"), /Restored member copy-keelson-0 .* \d+ keys?/);
   });
 
   let survived: readonly string[] = [];

@@ -87,16 +87,22 @@ export const upgrades: Scenario = async (namespace, step) => {
     await release.apply("install", NO_BACKUPS);
     await release.ready(3);
     assert.deepEqual((await witness.verify()).slice(1), ids.slice(1));
-    await release.uninstall();
   });
 
-  await step("an alias of 0.2.0's chart keeps its names, and a second alias gets its own", async () => {
-    const values = JSON.stringify({ locks: { ...NO_BACKUPS, replicas: 0 }, config: { ...NO_BACKUPS, replicas: 0 } });
-    const apply = (command: string, chart: string) =>
-      namespace.succeeds("helm", [command, "app", chart, "--values=-"], values);
-    await apply("install", parentChart(releasedChart, "locks"));
-    await apply("upgrade", parentChart(CHART, "locks"));
-    await apply("upgrade", parentChart(CHART, "locks", "config"));
-    assert.equal(await get("statefulsets", ".items[*].metadata.name"), "app-config app-keelson");
-  });
+  await step(
+    "an alias of 0.2.0's chart keeps its names; a second one gets its own, and a restore in that upgrade",
+    async () => {
+      const stopped = { ...NO_BACKUPS, replicas: 0 };
+      const restore = { from: `http://${release.serviceHost}:2379` };
+      const values = JSON.stringify({ locks: stopped, config: { ...stopped, restore } });
+      const apply = (command: string, chart: string) =>
+        namespace.succeeds("helm", [command, "app", chart, "--values=-"], values);
+      await apply("install", parentChart(releasedChart, "locks"));
+      await apply("upgrade", parentChart(CHART, "locks"));
+      await apply("upgrade", parentChart(CHART, "locks", "config"));
+      assert.equal(await get("statefulsets", ".items[*].metadata.name"), `app-config app-keelson ${NAME}`);
+      assert.match(namespace.logOf("app-config-restore"), /Restored member app-config-0 .* \d+ keys/);
+      await release.uninstall();
+    },
+  );
 };
