@@ -179,7 +179,7 @@ export function answerHello(
   if (own.isStarting()) return STARTING;
   if (hello.clusterId !== own.clusterId)
     return refused(
-      `this is a member of cluster ${own.clusterId.toString(16)}, not of ${hello.clusterId.toString(16)}; all first members need the same --initial-cluster and --initial-cluster-token, and after a restore the same backup. Forcing or moving a cluster also changes this id`,
+      `this is a member of cluster ${own.clusterId.toString(16)}, not of ${hello.clusterId.toString(16)}; forcing or moving a cluster also changes this id; all first members need the same --initial-cluster and --initial-cluster-token, and after a restore the same backup`,
     );
   if (hello.to !== own.memberId) {
     // A removed member may know only peers that have been replaced since. It must still learn of its removal.
