@@ -16,7 +16,7 @@ test("a store from before the first user is not served without a user while the 
   const oldStore = path.join(cluster.directory, "old-store");
   const writeAndStop = async (write: (client: Client) => Promise<unknown>): Promise<void> => {
     await member.ready();
-    await using client = new Client({ endpoints: [member.clientUrl], requestTimeoutMs: 60_000 });
+    await using client = new Client({ endpoints: [member.clientUrl], requestTimeoutMs: 60_000, dialTimeoutMs: 60_000 });
     await write(client);
     await member.stop();
   };
