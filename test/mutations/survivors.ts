@@ -12,7 +12,7 @@ export const SURVIVORS: ReadonlyMap<string, string> = new Map([
   ["lagging-peer-vouches-for-newness", "a wiped member without `auto` that reaches only a peer that is catching up"],
   ["join-trusts-first-answer", "a wiped member without `auto` whose first peer missed its earlier start"],
   ["force-applied-at-every-start", "a restart with --force-new-cluster, which stays set in no seed"],
-  // Earlier draws of `join` found these. A search of the present draws within their ceilings is still to be made.
+  // These have not been hunted up to their ceilings.
   ["removal-without-replaces", "a duplicate of a request to join that arrives while its successor is down"],
   ["admission-without-quorum", "a request to join that reaches a leader just after its quorum was lost"],
   ["unlisted-seed-not-notified", "a lone seed that is wiped between the removal of its former id and its addition"],
