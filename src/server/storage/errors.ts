@@ -1,13 +1,14 @@
 // The errors of a member's files at its start. A full disk is distinguished from the others: the member can still serve
 // reads (read-only-server.ts).
+import { constants } from "node:os";
 import { isSystemError } from "../../base/index.ts";
 import { diskFullMessage } from "../../db/adapters/index.ts";
 import { CorruptionError, IncompatibleError, StorageError } from "../../db/wal/index.ts";
 import { ServerConfigError } from "../config/config-error.ts";
 import type { ServerConfig } from "../config/server-config.ts";
 
-/** The system's errors for missing space: on the disk, in a quota, or under `ulimit -f`. */
-const DISK_FULL_CODES: readonly unknown[] = ["ENOSPC", "EDQUOT", "EFBIG"];
+/** The system's errors for missing space: on the disk, or under `ulimit -f`. */
+const DISK_FULL_CODES: readonly unknown[] = ["ENOSPC", "EFBIG"];
 
 class DiskFullError extends StorageError {}
 
@@ -19,11 +20,12 @@ export function requireFreeSpace(directory: string): void {
 
 /** Whether a full disk kept a member from starting. */
 export function isDiskFull(error: unknown): boolean {
+  if (error instanceof DiskFullError) return true;
   const cause = error instanceof StorageError ? error.cause : error;
-  return (
-    error instanceof DiskFullError ||
-    (cause instanceof Error && "code" in cause && DISK_FULL_CODES.includes(cause.code))
-  );
+  if (!(cause instanceof Error)) return false;
+  const { code, errno }: NodeJS.ErrnoException = cause;
+  // Node has no code for an exceeded disk quota. It reports "Unknown system error -122".
+  return DISK_FULL_CODES.includes(code) || errno === -constants.errno.EDQUOT;
 }
 
 /**
