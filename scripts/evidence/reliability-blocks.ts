@@ -14,6 +14,7 @@ export const RELIABILITY_PAGE: Page<ReliabilityResults> = {
   blocks: [
     { name: "campaigns", needs: CAMPAIGNS, write: campaigns },
     { name: "runs", needs: ["exhaustive", "kills", "network", "soak", "differential"], write: otherRuns },
+    { name: "year", needs: ["year"], write: year },
     { name: "bugs", needs: HUNTS, write: bugs },
   ],
 };
@@ -67,6 +68,17 @@ function otherRuns({ exhaustive, kills, network, soak, differential }: Reliabili
     ]),
   ];
   return [markdownTable(["run", "checked", "violations", "command"], rows)];
+}
+
+function year({ year: run }: ReliabilityResults): string[] {
+  const row = summaryRow(run, (find) => [
+    find(/: (\d+) events in /),
+    find(/^acknowledged: (.*)$/m),
+    find(/^memory of the largest member: (.*) by thirds/m),
+    find(/^disk of the largest member: (.*) by thirds/m),
+    find(/^violations: (\d+)/m),
+  ]);
+  return [markdownTable(["events", "written", "memory", "disk", "violations", "command"], [row])];
 }
 
 /** `find` gives the first group of a pattern. The pattern must match once: lines of progress resemble the summary. */

@@ -39,6 +39,7 @@ export interface ReliabilityResults {
   readonly kills: Printed;
   readonly network: Printed;
   readonly soak: Printed;
+  readonly year: Printed;
   readonly "bugs-core": readonly HuntedBug[];
   readonly "bugs-members": readonly HuntedBug[];
   readonly "bugs-full": readonly HuntedBug[];
@@ -89,6 +90,7 @@ export const RELIABILITY_PARTS: Parts<ReliabilityResults> = {
     run: (command) => runCommand(command, { verdict: VIOLATIONS }),
     hasFailed,
   }),
+  year: torturePart(32, { real: "--year --minutes 30 --seed 7", tiny: "--year --minutes 1 --only wiped --seed 7" }),
   "bugs-core": bugsPart("core", 10),
   "bugs-members": bugsPart("members", 30),
   "bugs-full": bugsPart("full", 10),

@@ -22,6 +22,8 @@ export interface YearEvent {
   play(site: Site): Promise<void>;
   /** Whether members may exit by themselves. */
   readonly causesExits?: true;
+  /** Whether one member may get a new id. */
+  readonly causesReplacement?: true;
 }
 
 export const FULL_QUOTA = "a full quota";
@@ -29,19 +31,19 @@ export const FULL_QUOTA = "a full quota";
 export const EVENTS: readonly YearEvent[] = [
   { name: "copied settings", play: copySettings },
   { name: "a cloned member", play: cloneMember },
-  { name: "a reused address", play: reuseAddress },
-  { name: "a lone restored member", play: restoreAlone },
+  { name: "a reused address", play: reuseAddress, causesReplacement: true },
+  { name: "a lone restored member", play: restoreAlone, causesReplacement: true },
   { name: "a forced member", play: forceByMistake, causesExits: true },
   { name: "a hung disk", play: (site) => delayLeaderDisk(site, HANG_MS) },
   { name: "a slow disk", play: (site) => delayLeaderDisk(site, SLOW_DISK_MS) },
   { name: "full disks", play: fillDisks, causesExits: true },
-  { name: "a flipped bit", play: (site) => spoil(site, flipBit) },
-  { name: "an older volume", play: restoreOlderVolume },
-  { name: "a corrupt member", play: (site) => spoil(site, changeStore) },
-  { name: "a new address", play: (site) => move(site, [site.random.pick(site.pods)]) },
+  { name: "a flipped bit", play: (site) => spoil(site, flipBit), causesReplacement: true },
+  { name: "an older volume", play: restoreOlderVolume, causesReplacement: true },
+  { name: "a corrupt member", play: (site) => spoil(site, changeStore), causesReplacement: true },
+  { name: "a new address", play: (site) => move(site, [site.random.pick(site.pods)]), causesReplacement: true },
   { name: "new addresses for all", play: (site) => move(site, site.pods) },
-  { name: "a replaced machine", play: async (site) => void (await replaceMachine(site)) },
-  { name: "a wiped disk", play: (site) => spoil(site, (pod) => pod.wipe()) },
+  { name: "a replaced machine", play: async (site) => void (await replaceMachine(site)), causesReplacement: true },
+  { name: "a wiped disk", play: (site) => spoil(site, (pod) => pod.wipe()), causesReplacement: true },
   { name: FULL_QUOTA, play: fillQuota },
 ];
 

@@ -39,7 +39,7 @@ export interface GatewayResponse {
   readonly kvs?: readonly { readonly value: string }[];
   readonly succeeded?: boolean;
   readonly responses?: readonly { readonly response_range?: GatewayResponse }[];
-  readonly members?: readonly { readonly name?: string; readonly isLearner?: boolean }[];
+  readonly members?: readonly { readonly ID: string; readonly name?: string; readonly isLearner?: boolean }[];
   readonly alarms?: readonly unknown[];
 }
 

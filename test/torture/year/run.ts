@@ -33,6 +33,8 @@ export interface YearResult {
   readonly levels: readonly Level[];
   readonly bytesAside: number;
   readonly violations: readonly string[];
+  /** The members' logs, if there are violations. */
+  readonly logDirectory?: string;
 }
 
 type OnProgress = (line: string) => void;
@@ -46,7 +48,7 @@ export function eventsNamed(words: string): readonly string[] {
 export async function year(options: YearOptions, onProgress: OnProgress = () => {}): Promise<YearResult> {
   const logDirectory = mkdtempSync(path.join(tmpdir(), "keelson-year-"));
   const result = await yearOnHub({ ...options, logDirectory }, onProgress);
-  if (result.violations.length > 0) return { ...result, violations: [...result.violations, `logs: ${logDirectory}`] };
+  if (result.violations.length > 0) return { ...result, logDirectory };
   rmSync(logDirectory, { recursive: true });
   return result;
 }
@@ -100,8 +102,13 @@ async function playYear(
   };
 }
 
-/** Since the last call, members may have exited, and writes may have met NOSPACE, only if `event` causes that. */
-function judgeSideEffects({ pods, writers, violations }: Site, when: string, event?: YearEvent): void {
+/**
+ * Since the last call, members may have exited or been replaced, and writes may have met NOSPACE, only if `event` causes
+ * that. Otherwise a repair would hide a bug that damages the files.
+ */
+function judgeSideEffects({ pods, replaced, writers, violations }: Site, when: string, event?: YearEvent): void {
+  const names = replaced.splice(0);
+  if (names.length > (event?.causesReplacement ? 1 : 0)) violations.add(`${when}, ${names} got a new id`);
   for (const { name, exits } of pods) {
     const statuses = exits.splice(0);
     if (statuses.length > 0 && event?.causesExits !== true) violations.add(`${when}, ${name} exited: ${statuses}`);
@@ -127,6 +134,8 @@ export function yearSummary(result: YearResult, { seed, quotaBytes }: YearOption
     levelOf("memory"),
     levelOf("disk"),
     `moved aside by repairs: ${inMib(result.bytesAside)}`,
-    ...(violations.length === 0 ? ["no violation"] : violations.map((text) => `VIOLATION ${text}`)),
+    ...violations.map((text) => `VIOLATION ${text}`),
+    ...(result.logDirectory === undefined ? [] : [`logs: ${result.logDirectory}`]),
+    `violations: ${violations.length}`,
   ].join("\n");
 }

@@ -32,6 +32,9 @@ export class Site implements AsyncDisposable {
   );
   readonly writers: Writers;
   pods: readonly Pod[];
+  /** The names of the members that have got a new id since the first recovery. The judge empties it. */
+  readonly replaced: string[] = [];
+  readonly #memberIds = new Set<string>();
   readonly #logDirectory: string;
   readonly #stopping = new AbortController();
   readonly #running: Promise<unknown>;
@@ -138,5 +141,9 @@ export class Site implements AsyncDisposable {
     if (listed.join() !== expected.join()) throw new Error(`${pod.name} lists ${listed}, not ${expected}`);
     const { alarms = [] } = await pod.call("maintenance/alarm");
     if (alarms.length > 0) throw new Error(`alarms: ${JSON.stringify(alarms)}`);
+    for (const { ID, name = "" } of members) {
+      if (this.#memberIds.size >= SIZE && !this.#memberIds.has(ID)) this.replaced.push(name);
+      this.#memberIds.add(ID);
+    }
   }
 }
