@@ -34,7 +34,7 @@ const BUGS: readonly Pick<PlantedBug, "name" | "kind" | "does" | "patches">[] = 
     patches: [
       {
         file: "src/db/adapters/peers/known-members.ts",
-        find: "ofCluster.some(({ memberId }) => memberId !== this.#options.memberId())",
+        find: "informed.some(({ memberId }) => memberId !== this.#options.memberId())",
         replace: "ofCluster.length > 0",
       },
     ],

@@ -40,13 +40,14 @@ test("unknown ids are refused, new leaders are not, and removed members get the 
 test("a member that was away while all others were replaced accepts any caller of its cluster", async () => {
   const answers = async (members: readonly ReturnType<typeof member>[], caller: string): Promise<boolean> => {
     const own = { clusterId: 7n, memberId: 3n, members };
+    const newcomer = { clusterId: 7n, memberId: 5n, members: [] }; // at the address of a replaced member
     const known = new KnownMembers({
       clock: { now: () => 0 },
       clusterId: () => 7n,
       memberId: () => 3n,
       members: () => members,
       wasRemoved: () => false,
-      ask: () => Promise.resolve([own]),
+      ask: () => Promise.resolve([own, newcomer]),
       onChange: () => undefined,
     });
     assert.notEqual(known.refusalOf(caller), undefined);

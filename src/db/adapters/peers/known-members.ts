@@ -75,7 +75,9 @@ export class KnownMembers {
     this.#isAsking = false;
     this.#askedMs = this.#options.clock.now();
     const ofCluster = answers.filter(({ clusterId }) => clusterId === this.#options.clusterId());
-    const isAnswered = ofCluster.some(({ memberId }) => memberId !== this.#options.memberId());
+    // A member that has just joined doesn't list even itself, so its list rules out no caller.
+    const informed = ofCluster.filter(({ memberId, members }) => members.some(({ id }) => id === (memberId ?? id)));
+    const isAnswered = informed.some(({ memberId }) => memberId !== this.#options.memberId());
     const isAlone = this.#options.members().every(({ id }) => id === this.#options.memberId());
     const callers = isAnswered || isAlone ? [] : [...this.#introduced, unlocated(memberIdOf(from))];
     this.#introduced = [
