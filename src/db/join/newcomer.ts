@@ -8,6 +8,7 @@
 // cluster.
 //
 // An address may have gone to another cluster since. So an announcement names its addressee and its cluster's tokens.
+// A cluster that has moved may be a copy, so it also names the URLs that it has left. A seed there means the original.
 import type { MemberId } from "../../base/index.ts";
 import { decideStart, type FormerSelf, type StartDecision } from "./decision.ts";
 import { isSameEpoch } from "./epoch.ts";
@@ -47,6 +48,8 @@ export interface Announcement extends Peer {
   readonly tokens?: readonly string[] | undefined;
   /** See peerClusterId. */
   readonly peerClusterId?: bigint | undefined;
+  /** The peer URLs from which its voters have moved, and which none of its members has now. */
+  readonly leftUrls?: readonly string[] | undefined;
 }
 
 /** Rounds must not overlap: ask all `peers`, wait for every answer or its timeout, and then call `decide`. */
@@ -88,8 +91,9 @@ export class Newcomer {
 
   /** A member of a cluster has announced itself to this address. */
   announced(announcement: Announcement): void {
-    const { name, token, formerClusterId } = this.self;
-    const { to = name, tokens } = announcement;
+    const { name, token, formerClusterId, seeds } = this.self;
+    const { to = name, tokens, leftUrls = [] } = announcement;
+    if (seeds.some((seed) => sharesUrl(seed, { peerUrls: leftUrls }))) return;
     // With data, the cluster's id decides which peers count.
     const isOwnCluster = formerClusterId !== undefined || token === undefined || (tokens?.includes(token) ?? true);
     if (to === name && isOwnCluster) this.heardOf(announcement);

@@ -30,6 +30,7 @@ const requestSchema = peerSchema.extend({
 });
 const announcementSchema = peerSchema.extend({
   to: z.string().optional(),
+  leftUrls: z.array(z.string()).optional(),
   tokens: z.array(z.string()).optional(),
   peerClusterId: decimalId.optional(),
 });

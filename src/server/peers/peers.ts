@@ -227,9 +227,17 @@ export class Peers implements MemberPeers {
       seeds: this.#config.initialCluster,
       members: () => membersOf(this.#self),
       clock: runtime.clock,
-      announce: (peer, announcement) => announce(peer, { ...announcement, ...cluster }, quiet),
+      announce: (peer, announcement) =>
+        announce(peer, { ...announcement, ...cluster, leftUrls: this.#leftUrls() }, quiet),
       silentForMs: (id) => this.#transport.silentForMs(nodeIdOf(id)),
     });
+  }
+
+  /** See Announcement.leftUrls. A URL of a seed is in use, too: its member may be between its removal and its addition. */
+  #leftUrls(): readonly string[] | undefined {
+    const used = [...membersOf(this.#self), ...this.#config.initialCluster];
+    const former = this.#self.identity.relocation?.flatMap(({ from }) => from);
+    return former?.filter((url) => !used.some((peer) => sharesUrl(peer, { peerUrls: [url] })));
   }
 
   #watchRivals(): RivalWatch {
