@@ -1,4 +1,6 @@
 // The operator's work after the faults: only what docs/guarantees.md leaves to a person. Each case is an exclusion.
+import { type Peer, sharesUrl } from "../../db/join/index.ts";
+import { peerUrlOf } from "../engine/index.ts";
 import { RuleBroken } from "../simulator/index.ts";
 import { WatchedDirectory } from "./directory.ts";
 import { recovery } from "./ending.ts";
@@ -9,11 +11,18 @@ import type { JoinStage } from "./stage.ts";
 const RIVAL_MS_MAX = 12_000;
 /** The cluster may have no leader for good. */
 const LEADERLESS_MS_MAX = 5000;
+/** The operator's routine work comes this late, so that the cluster has had its chance. */
+const UNATTENDED_MS = 20_000;
 
 /** The recovery of a cluster after its faults and incidents. Throws RuleBroken. */
 export function* recoveryWithOperator(stage: JoinStage): Generator<void, void> {
   yield* awaitUnready(stage);
+  const lateMs = stage.nowMs + UNATTENDED_MS;
   for (const _ of recovery(stage)) {
+    if (stage.nowMs > lateMs) {
+      finishMove(stage);
+      removeDeletedClone(stage);
+    }
     for (const machine of stage.machines) tend(stage, machine);
     disarmWithoutMajority(stage);
     yield;
@@ -36,6 +45,30 @@ function* awaitUnready(stage: JoinStage): Generator<void, void> {
     }
     stage.counts["members unready beside another cluster"]++;
   }
+}
+
+/** A moved member calls only its seeds. If it has no other, a member must restart with the new flags, and call it. */
+function finishMove({ machines, timeline }: JoinStage): void {
+  const moved = machines.find(
+    ({ name, initialPeers, directory }) => directory.identity?.doubt === "moved" && initialPeers.join() === name,
+  );
+  if (moved === undefined) return;
+  const isOutdated = ({ server }: JoinMachine): boolean =>
+    server?.config.initialCluster.some((seed) => sharesUrl(seed, moved)) === false;
+  for (const machine of machines.filter(isOutdated)) machine.crash("new flags", timeline.random("operator"))();
+}
+
+/** A clone may have taken the place of a machine whose successor has another name. */
+function removeDeletedClone(stage: JoinStage): void {
+  const leader = stage.leaderOf();
+  const isCopy = ({ name }: { name: string }, member: Peer) => sharesUrl(member, { peerUrls: [peerUrlOf(name)] });
+  const clone = leader?.member?.served.replica
+    .members()
+    .find((one) => stage.bystanders.some((host) => isCopy(host, one)));
+  if (leader === undefined || clone === undefined) return;
+  stage.judge.exclude("excluded: a name listed at another address");
+  stage.judge.removedByHand.add(clone.id);
+  stage.operate({ type: "member-remove", id: clone.id, by: "cluster" }, leader);
 }
 
 /** A corrupt member is replaced only by a sound majority, and so is a damaged or moved one. */

@@ -147,6 +147,7 @@ export class StartProbe {
         message.type !== "PreVote" &&
         message.type !== "PreVoteResponse") ||
       message.type === "RequestVote" ||
+      message.type === "AppendEntries" || // the only voter of its old configuration needs no vote
       message.type === "InstallSnapshotResponse" ||
       (message.type === "RequestVoteResponse" && message.voteGranted);
     const send = (messages: readonly PeerMessage[]): void => {
