@@ -31,3 +31,9 @@ test("recently used records stay, and the size is bounded", () => {
   assert.ok(kept.includes(999));
   assert.ok(kept.length <= 20, `${kept.length} records of 1,000 bytes are kept`);
 });
+
+test("the changes of one huge revision aren't mistaken for each other", () => {
+  const cache = new RecordCache();
+  cache.set({ main: 1e15, sub: 0 }, ABSENT);
+  assert.equal(cache.get({ main: 1e15, sub: 1 }), undefined);
+});

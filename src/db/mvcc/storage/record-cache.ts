@@ -34,7 +34,9 @@ export class RecordCache {
   }
 
   set({ main, sub }: Revision, record: StoredKeyValue): void {
-    if (sub < SUBS_MAX) this.keep(main * SUBS_MAX + sub, record);
+    const number = main * SUBS_MAX + sub;
+    // A restore may bump the revision so far that two records would share a number.
+    if (sub < SUBS_MAX && Number.isSafeInteger(number)) this.keep(number, record);
   }
 
   private keep(number: number, record: StoredKeyValue): void {
