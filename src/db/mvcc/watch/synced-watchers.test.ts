@@ -35,7 +35,7 @@ test("each watcher gets exactly the events that it wants, in order", () => {
   }
 });
 
-test("a range that contains all events of a deletion, or none, is looked at once", () => {
+test("a range that contains all events of a deletion is looked at once, and the others not at all", () => {
   const index = new SyncedWatchers<WatchFilter>();
   let looks = 0;
   for (const range of [
@@ -57,5 +57,5 @@ test("a range that contains all events of a deletion, or none, is looked at once
   index.forMatching(events, (_, wanted) => told.push(wanted));
   assert.equal(told.length, 1);
   assert.equal(told[0], events);
-  assert.equal(looks, 3);
+  assert.equal(looks, 1);
 });

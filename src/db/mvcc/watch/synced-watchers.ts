@@ -1,20 +1,22 @@
 // A set of watchers at the same position in the history, indexed so that an event finds the watchers of its key.
-import { END_OF_KEYS, type KeyText, textOf } from "../bytes.ts";
+import { type KeyText, textOf } from "../bytes.ts";
 import { inRange } from "../key-index.ts";
 import type { KeyEvent } from "../requests.ts";
+import { IntervalTree } from "./interval-tree.ts";
 import { type WatchFilter, wantsType } from "./watch.ts";
 
-const NO_EVENTS: readonly KeyEvent[] = [];
-
-/** Watchers of a single key are found by the key; those of ranges are all checked. */
+/** Watchers of a single key are found by the key; those of ranges by an interval tree. */
 export class SyncedWatchers<Watcher extends WatchFilter> {
   private readonly ofKeys = new Map<KeyText, Set<Watcher>>();
   private readonly ofRanges = new Set<Watcher>();
+  private readonly byRange = new IntervalTree<Set<Watcher>>();
 
   add(watcher: Watcher): void {
     const { from, to } = watcher.range;
     if (to !== undefined) {
       this.ofRanges.add(watcher);
+      if (this.byRange.get({ from, to })?.add(watcher) === undefined)
+        this.byRange.add({ from, to }, new Set([watcher]));
       return;
     }
     const others = this.ofKeys.get(from);
@@ -26,6 +28,8 @@ export class SyncedWatchers<Watcher extends WatchFilter> {
     const { from, to } = watcher.range;
     if (to !== undefined) {
       this.ofRanges.delete(watcher);
+      const same = this.byRange.get({ from, to });
+      if (same?.delete(watcher) === true && same.size === 0) this.byRange.delete({ from, to });
       return;
     }
     const others = this.ofKeys.get(from);
@@ -43,6 +47,7 @@ export class SyncedWatchers<Watcher extends WatchFilter> {
 
   clear(): void {
     this.ofRanges.clear();
+    this.byRange.clear();
     this.ofKeys.clear();
   }
 
@@ -65,8 +70,10 @@ export class SyncedWatchers<Watcher extends WatchFilter> {
         if (wantsType(watcher.request, event.type)) note(ofKeys, watcher, event);
     }
     for (const [watcher, wanted] of ofKeys) notify(watcher, wanted.length === events.length ? events : wanted);
-    const wantedBy = selectorOf(events, keyed);
-    for (const watcher of this.ofRanges) {
+    if (this.ofRanges.size === 0) return;
+    const keys = keyed.map(({ key }) => key).sort();
+    const wantedBy = selectorOf(events, keyed, { lowest: keys[0] ?? "", highest: keys.at(-1) ?? "" });
+    for (const watcher of this.byRange.containing(keys).flatMap((same) => [...same])) {
       const wanted = wantedBy(watcher);
       if (wanted.length > 0) notify(watcher, wanted.length === events.length ? events : wanted);
     }
@@ -75,27 +82,21 @@ export class SyncedWatchers<Watcher extends WatchFilter> {
   private forEach({ type, kv }: KeyEvent, act: (watcher: Watcher) => void): void {
     const key = textOf(kv.key);
     for (const watcher of this.ofKeys.get(key) ?? []) if (wantsType(watcher.request, type)) act(watcher);
-    for (const watcher of this.ofRanges) {
-      if (inRange(watcher.range, key) && wantsType(watcher.request, type)) act(watcher);
-    }
+    for (const same of this.byRange.containing([key]))
+      for (const watcher of same) if (wantsType(watcher.request, type)) act(watcher);
   }
 }
 
 /**
  * Finds the events that the watcher of a range wants. A part of a long deletion has neighbouring keys, so most ranges
- * contain all of them or none, and the lowest and the highest key decide.
+ * contain all of them, and the lowest and the highest key decide.
  */
 function selectorOf(
   events: readonly KeyEvent[],
   keyed: readonly { readonly event: KeyEvent; readonly key: KeyText }[],
+  { lowest, highest }: { readonly lowest: KeyText; readonly highest: KeyText },
 ): (watcher: WatchFilter) => readonly KeyEvent[] {
-  let [lowest, highest] = [END_OF_KEYS, ""];
-  for (const { key } of keyed) {
-    if (key < lowest) lowest = key;
-    if (key > highest) highest = key;
-  }
   return ({ range, request }) => {
-    if (highest < range.from || (range.to !== undefined && range.to <= lowest)) return NO_EVENTS;
     const isFiltered = request.noPut === true || request.noDelete === true;
     if (!isFiltered && inRange(range, lowest) && inRange(range, highest)) return events;
     return keyed
