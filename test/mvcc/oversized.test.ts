@@ -59,7 +59,7 @@ test("reads that are in progress when the keys are freed are refused, not answer
   const store = filled(20_000);
   const compare = [{ ...everything, target: "version", result: "equal", operand: 1 }] as const;
   const reads = [
-    store.ranging({ ...everything, countOnly: true }),
+    store.ranging({ ...everything, countOnly: true, revision: 2 }),
     store.readTxn({ compare, success: [], failure: [] }),
     store.hashKv(0),
   ];
@@ -77,7 +77,7 @@ test("a client's read waits for the next store", async () => {
   const answer = readStore(
     member,
     new Scheduler(systemClock),
-    (store) => store.ranging({ ...everything, countOnly: true }),
+    (store) => store.ranging({ ...everything, countOnly: true, revision: 2 }),
     { onCancel() {} },
   );
   member.watchable.replaceStore(filled(3));

@@ -45,8 +45,8 @@ export function* hashKv(state: StoreState, revision: number, budget = new StepBu
 function* isAnyAlive({ index }: StoreState, revision: number, budget: StepBudget): Steps<boolean> {
   let isAny = false;
   for (let from: string | undefined = EVERY_KEY.from; from !== undefined && !isAny; ) {
-    from = index.visit({ ...EVERY_KEY, from }, VISITED_KEYS, (history) => {
-      isAny ||= history.existsAt(revision);
+    from = index.visit({ ...EVERY_KEY, from }, { at: revision, keysMax: VISITED_KEYS }, () => {
+      isAny = true;
     });
     if (budget.spend(VISITED_KEYS * COST.visitKey)) yield;
   }

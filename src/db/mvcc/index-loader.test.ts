@@ -4,7 +4,6 @@ import { finish, Prng } from "../../base/index.ts";
 import { END_OF_KEYS } from "./bytes.ts";
 import { IndexLoader, PARTITION_KEYS_MAX } from "./index-loader.ts";
 import { KeyIndex } from "./key-index.ts";
-import { sortedByText } from "./sorted-map.ts";
 
 const KEYS = 5 * PARTITION_KEYS_MAX;
 const prng = new Prng("index-loader");
@@ -19,15 +18,18 @@ const ORDERS: Readonly<Record<string, (change: number) => string>> = {
 
 function contentOf(index: KeyIndex, revisions: readonly number[]): object {
   const versions: unknown[] = [];
-  index.visit({ from: "", to: END_OF_KEYS }, Number.POSITIVE_INFINITY, ({ key }) => {
-    versions.push([key, ...revisions.map((revision) => index.at(key, revision))]);
-  });
+  const all = { from: "", to: END_OF_KEYS };
+  for (const at of revisions) {
+    const chunk = { at, keysMax: Number.POSITIVE_INFINITY };
+    index.visit(all, chunk, (version) => versions.push(version));
+    versions.push(index.count(all, chunk));
+  }
   return { versions, liveKeys: index.liveKeys, memoryBytes: index.memoryBytes };
 }
 
 for (const [order, keyAt] of Object.entries(ORDERS)) {
   test(`an index loaded from keys in ${order} order equals the one that wrote them, also after more changes`, () => {
-    const written = new KeyIndex(sortedByText(), { liveKeys: 0, keyBytes: 0 });
+    const written = new KeyIndex();
     const loader = new IndexLoader();
     const last = 2 * KEYS;
     let splits = 0;

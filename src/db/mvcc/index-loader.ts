@@ -8,10 +8,10 @@
 // sorted.
 import { assert, countWhile, type Steps } from "../../base/index.ts";
 import { END_OF_KEYS, type KeyText } from "./bytes.ts";
+import { HistoryTree } from "./history-tree.ts";
 import { KeyHistory } from "./key-history.ts";
 import { HISTORY_BYTES, KeyIndex } from "./key-index.ts";
 import type { Revision } from "./revision.ts";
-import { sortedByText, withAppended } from "./sorted-map.ts";
 
 /** Sorting this many keys takes about 1 ms. */
 export const PARTITION_KEYS_MAX = 2048;
@@ -26,7 +26,6 @@ export class IndexLoader {
   private current = 0;
   private lastKey: KeyText = "";
   private keys = 0;
-  private liveKeys = 0;
   private keyBytes = 0;
 
   /** The `memoryBytes` of the index, if it were built now. */
@@ -41,7 +40,6 @@ export class IndexLoader {
     record: "tombstone" | { readonly created: number; readonly version: number },
   ): KeyText {
     const history = this.historyOf(key);
-    if (history.isLive) this.liveKeys--;
     if (record === "tombstone") {
       if (history.isLive) history.tombstone(revision);
       else history.restoreTombstone(revision);
@@ -50,7 +48,6 @@ export class IndexLoader {
     } else {
       history.restore(revision, record);
     }
-    if (history.isLive) this.liveKeys++;
     return history.key;
   }
 
@@ -76,13 +73,11 @@ export class IndexLoader {
 
   /** Builds the index, one partition per step. The loader can't be used afterwards. */
   *building(): Steps<KeyIndex> {
-    let tree = sortedByText<KeyHistory>();
-    for (const partition of this.partitions) {
-      if (tree.size > 0) yield;
-      const values = partition.takeSorted();
-      tree = withAppended(tree, { keys: values.map(({ key }) => key), values });
-    }
-    return new KeyIndex(tree, { liveKeys: this.liveKeys, keyBytes: this.keyBytes });
+    return new KeyIndex(yield* HistoryTree.building(this.sortedRuns()), this.keyBytes);
+  }
+
+  private *sortedRuns(): Generator<KeyHistory[], void, undefined> {
+    for (const partition of this.partitions) yield partition.takeSorted();
   }
 
   private historyOf(key: KeyText): KeyHistory {

@@ -59,6 +59,15 @@ export class KeyHistory {
     return this.main === 0;
   }
 
+  /** The revision that last created or deleted the key. */
+  get stableSince(): number {
+    return this.isLive ? this.created : this.main;
+  }
+
+  isNewest({ main, sub }: Revision): boolean {
+    return main === this.main && sub === this.sub;
+  }
+
   /** Whether anything is left of the key once it was compacted at `at`; the same before and after that. */
   outlives(at: number): boolean {
     return this.isLive || (!this.isEmpty && this.main >= at);

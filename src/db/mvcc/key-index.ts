@@ -1,10 +1,10 @@
 // The in-memory index: all keys in order, each with its history. It is rebuilt from the engine's records when a store
-// is opened (index-loader.ts).
+// is opened (index-loader.ts), because keeping it in the engine would add a read to every put.
 import { assert } from "../../base/index.ts";
 import { END_OF_KEYS, type KeyText, textOf } from "./bytes.ts";
+import { HistoryTree, type Summary } from "./history-tree.ts";
 import { type Dropped, KeyHistory, type Version } from "./key-history.ts";
 import type { Revision } from "./revision.ts";
-import type { SortedMap } from "./sorted-map.ts";
 
 /** One key (`to` undefined), or the keys from `from` (included) to `to` (excluded). */
 export interface KeyInterval {
@@ -31,80 +31,123 @@ export function inRange({ from, to }: KeyInterval, key: KeyText): boolean {
 /** The memory of a key besides its bytes and its revisions (`npm test -- mvcc/memory` compares it with the heap). */
 export const HISTORY_BYTES = 110;
 
+/** One step of a walk over a range. */
+interface Chunk {
+  /** The revision that is read. */
+  readonly at: number;
+  /** How many keys it may visit. */
+  readonly keysMax: number;
+}
+
+/** The result of one step of counting. */
+interface Tally {
+  readonly count: number;
+  /** The key to continue from; undefined at the end. */
+  readonly next: KeyText | undefined;
+}
+
+/** Which keys count. */
+interface Criterion {
+  /** Undefined: the summary doesn't show it. */
+  ofSummary(summary: Summary): number | undefined;
+  counts(history: KeyHistory): boolean;
+}
+
 /** The index of a store. */
 export class KeyIndex {
-  private readonly histories: SortedMap<KeyText, KeyHistory>;
-  private _liveKeys: number;
+  private histories: HistoryTree;
   /** Of all keys that have a history. */
   private keyBytes: number;
+  private releasedKeys = 0;
   /** A put looks its key up twice in a row. */
   private recent: KeyHistory | undefined;
 
-  constructor(
-    histories: SortedMap<KeyText, KeyHistory>,
-    { liveKeys, keyBytes }: { readonly liveKeys: number; readonly keyBytes: number },
-  ) {
+  constructor(histories = new HistoryTree(), keyBytes = 0) {
     this.histories = histories;
-    this._liveKeys = liveKeys;
     this.keyBytes = keyBytes;
   }
 
   /** How many keys exist now. */
   get liveKeys(): number {
-    return this._liveKeys;
+    return this.histories.summary.liveKeys + this.releasedKeys;
+  }
+
+  /** How many keys have a history. */
+  get size(): number {
+    return this.histories.summary.size;
   }
 
   /** The estimated memory of the keys, without their revisions. */
   get memoryBytes(): number {
-    return this.keyBytes + this.histories.size * HISTORY_BYTES;
+    return this.keyBytes + this.size * HISTORY_BYTES;
   }
 
   at(key: KeyText, revision: number): Version | undefined {
     return this.find(key)?.at(revision);
   }
 
+  /** Whether its key hasn't changed since this version. */
+  isNewest(version: Version): boolean {
+    return this.find(version.key)?.isNewest(version) === true;
+  }
+
   /**
-   * Calls `act` with the histories of at most `keysMax` keys of a range, in order. Returns the key to continue from, or
+   * Calls `act` with the next versions that a reader sees in a range, in order. Returns the key to continue from, or
    * undefined at the end. The index may change between calls.
    */
-  visit({ from, to }: KeyInterval, keysMax: number, act: (history: KeyHistory) => void): KeyText | undefined {
-    if (to === undefined) {
-      const only = this.histories.get(from);
-      if (only !== undefined) act(only);
-      return undefined;
-    }
-    let [left, next] = [keysMax, undefined as KeyText | undefined];
-    if (from < to) {
-      this.histories.forRange(from, to, false, (key, history) => {
-        if (left-- === 0) {
-          next = key;
-          return { break: key };
-        }
-        act(history);
-        return undefined;
-      });
-    }
-    return next;
+  visit({ from, to }: KeyInterval, { at, keysMax }: Chunk, act: (version: Version) => void): KeyText | undefined {
+    const visit = (history: KeyHistory | undefined): undefined => {
+      const version = history?.at(at);
+      if (version !== undefined) act(version);
+    };
+    if (to === undefined) return visit(this.find(from));
+    const skips = ({ liveKeys, stableSince }: Summary): boolean => liveKeys === 0 && stableSince <= at;
+    return this.histories.walk({ from, to, left: keysMax, skips, visit });
+  }
+
+  /** Counts the next keys that a reader sees in a range. At the newest revision, it only visits keys near the ends. */
+  count(range: KeyInterval, { at, keysMax }: Chunk): Tally {
+    return this.tally(range, keysMax, {
+      ofSummary: ({ liveKeys, stableSince }) => (stableSince <= at ? liveKeys : undefined),
+      counts: (history) => history.existsAt(at),
+    });
+  }
+
+  /**
+   * Counts the next keys of a range that outlive the compaction at `at`, deleted ones included. `isFinished`: that
+   * compaction has already removed all others.
+   */
+  countRetained(range: KeyInterval, { at, keysMax }: Chunk, { isFinished }: { readonly isFinished: boolean }): Tally {
+    return this.tally(range, keysMax, {
+      ofSummary: ({ size, liveKeys }) => (isFinished || size === liveKeys ? size : undefined),
+      counts: (history) => history.outlives(at),
+    });
   }
 
   /** Returns the index's own copy of the key. Keep that one: an equal string takes the memory again. */
   put(key: KeyText, revision: Revision): KeyText {
-    const history = this.historyOf(key);
-    if (!history.isLive) this._liveKeys++;
+    const known = this.find(key);
+    const history = known ?? new KeyHistory(key);
+    const wasLive = history.isLive;
     history.put(revision);
+    if (known === undefined) {
+      this.histories.add(history);
+      this.keyBytes += key.length;
+    } else if (!wasLive) this.histories.existenceChanged(history);
     return history.key;
   }
 
   tombstone(key: KeyText, revision: Revision): void {
-    const history = this.histories.get(key);
+    const history = this.find(key);
     assert(history !== undefined, "only a key that exists is deleted");
     history.tombstone(revision);
-    this._liveKeys--;
+    this.histories.existenceChanged(history);
   }
 
   /** Frees the memory of all keys. `liveKeys` keeps its value. */
   release(): void {
-    this.histories.clear();
+    this.releasedKeys = this.liveKeys;
+    this.histories = new HistoryTree();
     this.keyBytes = 0;
     this.recent = undefined;
   }
@@ -122,18 +165,16 @@ export class KeyIndex {
   } {
     const dropped: Dropped[] = [];
     const empty: KeyText[] = [];
-    let [left, next] = [chunkSize, undefined as KeyText | undefined];
-    for (const [key, history] of this.histories.entries(from)) {
-      if (left-- === 0 || dropped.length >= chunkSize) {
-        next = key;
-        break;
-      }
+    const visit = (history: KeyHistory): void => {
       history.compact(at, dropped);
-      if (history.isEmpty) empty.push(key);
-    }
+      if (history.isEmpty) empty.push(history.key);
+      if (dropped.length >= chunkSize) walk.left = 0;
+    };
+    const walk = { from, to: END_OF_KEYS, left: chunkSize, skips: () => false, visit };
+    const next = this.histories.walk(walk);
     this.recent = undefined;
     for (const key of empty) {
-      this.histories.delete(key);
+      this.histories.remove(key);
       this.keyBytes -= key.length;
     }
     return { dropped, next };
@@ -144,12 +185,18 @@ export class KeyIndex {
     return this.recent;
   }
 
-  private historyOf(key: KeyText): KeyHistory {
-    const known = this.find(key);
-    if (known !== undefined) return known;
-    const created = new KeyHistory(key);
-    this.histories.set(key, created);
-    this.keyBytes += key.length;
-    return created;
+  private tally(range: KeyInterval, keysMax: number, { ofSummary, counts }: Criterion): Tally {
+    const { from, end: to } = spanOf(range);
+    let count = 0;
+    const skips = (summary: Summary): boolean => {
+      const known = ofSummary(summary);
+      count += known ?? 0;
+      return known !== undefined;
+    };
+    const visit = (history: KeyHistory): void => {
+      if (counts(history)) count++;
+    };
+    const next = this.histories.walk({ from, to, left: keysMax, skips, visit });
+    return { count, next };
   }
 }

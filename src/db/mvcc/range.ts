@@ -1,13 +1,13 @@
 // Range reads at a revision, with filters, order and limit. They proceed in chunks, so that a large range doesn't block
 // the event loop.
 //
-// A range has two phases, because `count` and `more` must be known before the first record is returned. `prepare` walks
+// A range has two phases, because `count` and `more` must be known before the first record is returned. `prepare` asks
 // the index, and `next` then reads the records. Writes in between have higher revisions, so the cursor doesn't see
 // them. Compaction waits until the cursor is released.
 
 import type { Steps } from "../../base/index.ts";
 import { compareBytes, type KeyText, NO_BYTES } from "./bytes.ts";
-import type { KeyHistory, Version } from "./key-history.ts";
+import type { Version } from "./key-history.ts";
 import { type KeyInterval, keyInterval } from "./key-index.ts";
 import type { StoredKeyValue } from "./key-value.ts";
 import {
@@ -21,10 +21,8 @@ import {
 import type { ResponseRecords } from "./response-records.ts";
 import { sortInSteps } from "./sort-in-steps.ts";
 import { COST, type StepBudget } from "./step-budget.ts";
-import { fetch, type StoreState } from "./store-state.ts";
+import { fetch, newestKey, type StoreState } from "./store-state.ts";
 
-/** How many versions are kept while keys are counted in order. Later ones are looked up when they are read. */
-const NOTED_MAX = 1000;
 /** Keys visited at once to find the next versions. */
 const VISITED_MAX = 500;
 /** How much `executeRange` reads at once. */
@@ -102,27 +100,28 @@ export class RangeCursor {
   /** Counts the keys, and sorts them as requested. */
   *prepare(budget: StepBudget): Steps<void> {
     const { countOnly = false, limit = 0 } = this.request;
-    const isInOrder = isInOrderOfKeys(this.request);
-    const wanted = limit > 0 && !sortsAll(this.request) ? limit + 1 : Number.POSITIVE_INFINITY;
-    const notedMax = countOnly ? 0 : isInOrder ? Math.min(wanted, NOTED_MAX) : wanted;
-    const noted: Version[] = [];
-    const isFiltered = hasFilter(this.request);
-    const note = (history: KeyHistory): void => {
-      const isNoted = noted.length < notedMax;
-      const version = isNoted ? history.at(this.at) : undefined;
-      if (isNoted ? version === undefined : !history.existsAt(this.at)) return;
-      this.count++;
-      if (version === undefined) this.from ??= history.key;
-      else if (!isFiltered || passes(version, this.request)) noted.push(version);
-    };
     const { from, to } = this.range;
+    if (to !== undefined && (countOnly || isInOrderOfKeys(this.request))) {
+      const { counts, revision } = this.state;
+      const counted = { from, to, at: this.at };
+      const isPage = limit > 0 && this.at < revision;
+      this.count = yield* isPage ? counts.countingPage(counted, budget) : counts.counting(counted, budget);
+      this.more = limit > 0 && !countOnly && this.count > limit;
+      if (!countOnly) this.start = { found: [], from };
+      return this.rewind();
+    }
+    const wanted = countOnly ? 0 : limit > 0 && !sortsAll(this.request) ? limit + 1 : Number.POSITIVE_INFINITY;
+    const noted: Version[] = [];
+    const note = (version: Version): void => {
+      this.count++;
+      if (noted.length < wanted && passes(version, this.request)) noted.push(version);
+    };
     for (let next: KeyText | undefined = from; next !== undefined; ) {
-      next = this.state.index.visit({ from: next, to }, VISITED_MAX, note);
+      next = this.state.index.visit({ from: next, to }, { at: this.at, keysMax: VISITED_MAX }, note);
       if (next !== undefined && budget.spend(VISITED_MAX * COST.visitKey)) yield;
     }
-    this.more = limit > 0 && !countOnly && (isInOrder ? this.count : noted.length) > limit;
-    const found = isInOrder ? noted : yield* this.sorted(noted, budget);
-    this.start = { found, from: countOnly || !isInOrder ? undefined : this.from };
+    this.more = limit > 0 && noted.length > limit;
+    this.start = { found: noted.length > 1 ? yield* this.sorted(noted, budget) : noted, from: undefined };
     this.rewind();
   }
 
@@ -132,7 +131,7 @@ export class RangeCursor {
     this.found = this.start.found;
     this.from = this.start.from;
     this.given = 0;
-    this.left = limit > 0 ? limit : Number.POSITIVE_INFINITY;
+    this.left = limit > 0 ? Math.min(limit, this.count) : this.count;
   }
 
   /** Whether `next` has returned everything. */
@@ -151,9 +150,10 @@ export class RangeCursor {
       const found = this.found[this.given];
       if (found === undefined) break;
       this.given++;
-      const kv = "value" in found ? found : fetch(this.state, found);
+      const known = this.request.keysOnly === true && !("value" in found) ? newestKey(this.state, found) : undefined;
+      const kv = known ?? ("value" in found ? found : fetch(this.state, found));
       bytes += kv.key.length + kv.value.length;
-      kvs.push(this.request.keysOnly === true ? withoutValue(kv) : kv);
+      kvs.push(known ?? (this.request.keysOnly === true ? withoutValue(kv) : kv));
     }
     return kvs;
   }
@@ -177,10 +177,8 @@ export class RangeCursor {
   private findMore(): void {
     if (this.from === undefined || this.left === 0) return;
     const found: Version[] = [];
-    this.from = this.state.index.visit({ from: this.from, to: this.range.to }, VISITED_MAX, (history) => {
-      const version = history.at(this.at);
-      if (version !== undefined) found.push(version);
-    });
+    const chunk = { at: this.at, keysMax: VISITED_MAX };
+    this.from = this.state.index.visit({ from: this.from, to: this.range.to }, chunk, (version) => found.push(version));
     this.found = found;
     this.given = 0;
   }
@@ -204,7 +202,7 @@ export function* executeRange(
     while (!cursor.isDone && answer?.areWanted !== false) {
       const chunk = cursor.next(CHUNK);
       if (isRefused(chunk)) return chunk;
-      let cost = 0;
+      let cost = cursor.isDone ? 0 : CHUNK.keysMax * COST.visitKey;
       for (const kv of chunk) {
         kvs.push(kv);
         answer?.note(kv);

@@ -1,11 +1,12 @@
 // The parts of a store, their recovery from the engine, and the store's numbers in the table "meta".
 import { assert, MessageReader, MessageWriter, type Steps, unshared } from "../../base/index.ts";
-import { bytesOf, type KeyText, textOf } from "./bytes.ts";
+import { bytesOf, type KeyText, NO_BYTES, textOf } from "./bytes.ts";
 import { IndexLoader } from "./index-loader.ts";
 import type { Dropped, Version } from "./key-history.ts";
 import { HISTORY_BYTES, type KeyIndex } from "./key-index.ts";
 import { decodeKeyValue, type StoredKeyValue } from "./key-value.ts";
 import { ATTACHED_KEY_BYTES, LEASE_BYTES, Lessor } from "./lessor.ts";
+import { RangeCounts } from "./range-counts.ts";
 import { isTombstone, revisionKey, revisionOf } from "./revision.ts";
 import { StepBudget } from "./step-budget.ts";
 import type { Engine, EngineReader, Row, Write } from "./storage/engine.ts";
@@ -16,6 +17,7 @@ import { WriteBuffer } from "./storage/write-buffer.ts";
 export interface StoreState {
   readonly buffer: WriteBuffer;
   readonly index: KeyIndex;
+  readonly counts: RangeCounts;
   readonly records: RecordCache;
   readonly lessor: Lessor;
   /** The revision of the last transaction that changed something; 1 in a new store. Never decreases. */
@@ -116,7 +118,7 @@ export function* openingState(engine: Engine, memoryBytesMax: number): Steps<Sto
   const compaction = scheduled > finished ? { from: "", dropped: [] } : undefined;
   const records = new RecordCache();
   const state = { buffer, index, records, lessor, revision: saved, compactRevision: scheduled, compaction };
-  return { ...state, openReads: new Set(), isReplaced: false };
+  return { ...state, counts: new RangeCounts(index), openReads: new Set(), isReplaced: false };
 }
 
 /** The estimated memory of keys, revisions and leases. */
@@ -181,6 +183,14 @@ export function fetch({ buffer, records }: StoreState, version: Version): Stored
   const kv = decodeKeyValue(unshared(record));
   records.set(version, kv);
   return kv;
+}
+
+/** The same without the value, from memory. Undefined for an older version, whose lease only its record has. */
+export function newestKey(state: StoreState, found: Version): StoredKeyValue | undefined {
+  if (!state.index.isNewest(found)) return undefined;
+  const { key, createRevision, main: modRevision, version } = found;
+  const lease = state.lessor.leaseOf(key);
+  return { key: bytesOf(key), value: NO_BYTES, createRevision, modRevision, version, lease };
 }
 
 export function readNumber(rows: EngineReader, name: StoreNumber): number | undefined {

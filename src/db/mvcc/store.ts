@@ -189,11 +189,8 @@ export class Store {
 
   /** How many keys exist in a range. */
   countKeys({ key, rangeEnd }: Pick<RangeRequest, "key" | "rangeEnd">): number {
-    let count = 0;
-    this.state.index.visit(keyInterval(key, rangeEnd), Number.POSITIVE_INFINITY, ({ isLive }) => {
-      if (isLive) count++;
-    });
-    return count;
+    const newest = { at: Number.POSITIVE_INFINITY, keysMax: Number.POSITIVE_INFINITY };
+    return this.state.index.count(keyInterval(key, rangeEnd), newest).count;
   }
 
   /** Reads a small range at once. */

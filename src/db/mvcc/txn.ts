@@ -22,7 +22,7 @@ import {
 } from "./requests.ts";
 import type { ResponseRecords } from "./response-records.ts";
 import { COST, type StepBudget } from "./step-budget.ts";
-import { fetch, type StoreState } from "./store-state.ts";
+import { fetch, newestKey, type StoreState } from "./store-state.ts";
 import type { WriteTxn } from "./write-txn.ts";
 
 /** The keys that a comparison visits between two checks of the budget. */
@@ -45,11 +45,12 @@ export interface TxnRun {
   readonly answer: ResponseRecords;
 }
 
-/**
- * Keys that a transaction may still visit. Compacted ones don't count, because members drop them at different times.
- */
+/** The keys that a transaction visits. */
 interface Visits {
-  left: number;
+  readonly max: number;
+  /** The ranges that its comparisons have covered, and the existing keys in them. */
+  readonly ranges: KeyInterval[];
+  compared: number;
 }
 
 /**
@@ -64,14 +65,13 @@ export function* executeTxn(
 ): Steps<StoreTxnResult | Refused> {
   const { revision, compactRevision } = state;
   const window = { revision, compactRevision };
-  const visits = { left: visitsMax };
+  const visits = { max: visitsMax, ranges: [], compared: 0 };
   const by = { window, budget: run.budget, visits };
   const branch = yield* choose(state, request, by);
   const ops = operationsOf(branch);
   const refused = check(state, ops, window);
   if (refused !== undefined) return refused;
-  if (visitsMax < Number.POSITIVE_INFINITY) yield* countVisits(state, ops, by);
-  if (visits.left < 0) return refuse("txn-too-large");
+  if (yield* visitsTooMany(state, ops, by)) return refuse("txn-too-large");
   if (yield* keepsDeleted(ops, run.budget)) return refuse("duplicate-key");
   const result = yield* execute(state, branch, { run, compactRevision });
   if (isRefused(result)) return result;
@@ -102,16 +102,18 @@ function* choose(state: StoreState, { compare, success, failure }: TxnRequest, b
 function* holds(state: StoreState, compare: Compare, { window, budget, visits }: Evaluation): Steps<boolean> {
   const { from, to } = keyInterval(compare.key, compare.rangeEnd);
   let [isEmpty, holdsForAll] = [true, true];
-  for (let next: KeyText | undefined = from; next !== undefined && holdsForAll && visits.left >= 0; ) {
-    next = state.index.visit({ from: next, to }, COMPARED_MAX, (history) => {
-      if (holdsForAll && history.outlives(window.compactRevision)) visits.left--;
-      const version = holdsForAll ? history.at(window.revision) : undefined;
-      if (version === undefined) return;
+  let end = to;
+  for (let next: KeyText | undefined = from; next !== undefined && holdsForAll && visits.compared <= visits.max; ) {
+    next = state.index.visit({ from: next, to }, { at: window.revision, keysMax: COMPARED_MAX }, (version) => {
+      if (!holdsForAll) return;
+      visits.compared++;
       isEmpty = false;
       holdsForAll = matches(difference(state, compare, version), compare);
+      if (!holdsForAll && to !== undefined) end = `${version.key}\0`;
     });
     if (budget.spend(to === undefined ? COST.visitKey : COMPARED_MAX * COST.readRecord)) yield;
   }
+  visits.ranges.push({ from, to: end });
   // As in etcd, a missing key compares as zero, but every comparison of its value fails.
   if (isEmpty) return compare.target !== "value" && matches(difference(state, compare, undefined), compare);
   return holdsForAll;
@@ -127,7 +129,8 @@ function difference(state: StoreState, compare: Compare, version: Version | unde
     case "mod":
       return (version?.main ?? 0) - compare.operand;
     default: {
-      const kv = version === undefined ? ABSENT : fetch(state, version);
+      const known = version && compare.target === "lease" ? newestKey(state, version) : undefined;
+      const kv = version === undefined ? ABSENT : (known ?? fetch(state, version));
       if (compare.target === "value") return compareBytes(kv.value, compare.operand);
       return kv.lease < compare.operand ? -1 : kv.lease > compare.operand ? 1 : 0;
     }
@@ -165,24 +168,30 @@ function operationsOf({ ops }: Branch, found: Operation[] = []): readonly Operat
   return found;
 }
 
-/** Subtracts the keys that these operations would visit. Stops when the limit is exceeded. */
-function* countVisits(
+/**
+ * Whether the comparisons and these operations cover too many keys. Deleted keys count, because members of earlier
+ * releases must decide the same. Compacted ones don't, because members drop them at different times.
+ */
+function* visitsTooMany(
   state: StoreState,
   ops: readonly Operation[],
   { window, budget, visits }: Evaluation,
-): Steps<void> {
-  for (const op of ops) {
-    if (op.type === "put") continue;
-    const { from, to } = keyInterval(op.request.key, op.request.rangeEnd);
-    for (let next: KeyText | undefined = from; next !== undefined && visits.left >= 0; ) {
-      let visited = 0;
-      next = state.index.visit({ from: next, to }, VISITED_MAX, (history) => {
-        visited++;
-        if (history.outlives(window.compactRevision)) visits.left--;
-      });
-      if (budget.spend(visited * COST.visitKey)) yield;
+): Steps<boolean> {
+  const { index } = state;
+  if ((visits.ranges.length + ops.length) * index.size <= visits.max) return false;
+  const read = ops.flatMap((op) => (op.type === "put" ? [] : keyInterval(op.request.key, op.request.rangeEnd)));
+  const chunk = { at: window.compactRevision, keysMax: VISITED_MAX };
+  const progress = { isFinished: state.compaction === undefined };
+  let left = visits.max;
+  for (const { from, to } of [...visits.ranges, ...read]) {
+    for (let rest: KeyText | undefined = from; rest !== undefined && left >= 0; ) {
+      const { count, next } = index.countRetained({ from: rest, to }, chunk, progress);
+      left -= count;
+      rest = next;
+      if (budget.spend(next === undefined ? COST.readRecord : VISITED_MAX * COST.visitKey)) yield;
     }
   }
+  return left < 0;
 }
 
 /**

@@ -85,9 +85,9 @@ export class WriteTxn {
     const before = this.deletes;
     for (let next: KeyText | undefined = from; next !== undefined; ) {
       const doomed: KeyText[] = [];
-      next = this.state.index.visit({ from: next, to }, DOOMED_MAX, ({ isLive, key }) => {
-        if (isLive) doomed.push(key);
-      });
+      next = this.state.index.visit({ from: next, to }, { at: this.next, keysMax: DOOMED_MAX }, ({ key }) =>
+        doomed.push(key),
+      );
       if (this.budget.spend(DOOMED_MAX * COST.visitKey)) yield;
       yield* this.deleteAll(doomed, request.prevKv === true ? prevKvs : undefined);
     }
