@@ -2,21 +2,31 @@
 import { hasCommittedInTerm } from "./commit.ts";
 import { voteProtectionMs } from "./election.ts";
 import type { LogIndex, NodeId } from "./entry.ts";
-import { quorumValue } from "./quorum.ts";
+import { isQuorum, quorumValue } from "./quorum.ts";
 import { type Raft, send } from "./raft.ts";
 import type { ReadState } from "./ready.ts";
 
 /**
- * The leader accepts a read. Under a valid lease it is answered immediately; otherwise it waits for a round of
- * heartbeats.
+ * The leader accepts a read. It waits for a round of heartbeats, unless there is a valid lease, or its own request
+ * confirms the leader.
  */
 export function enqueueRead(raft: Raft, read: { context: string; from: NodeId | undefined }): void {
   const { leader, stateMachine } = raft;
   if (leader === undefined) return;
   // §8: until an entry of this term is committed the leader may not know everything that is committed.
   const readIndex = hasCommittedInTerm(raft) ? stateMachine.commitIndex : leader.termStartIndex;
+  if (hasCommittedInTerm(raft) && isConfirmedBy(raft, read.from)) return answerRead(raft, { ...read, readIndex });
   leader.pendingReads.push({ context: read.context, from: read.from, readIndex, round: undefined });
   releaseReads(raft);
+}
+
+/**
+ * A follower's request has the leader's term (receive.ts), so the follower was in that term after its read began. The
+ * answer to a heartbeat would prove no more. If the two are a quorum, no later leader had been elected by then.
+ */
+function isConfirmedBy({ node, stateMachine }: Raft, follower: NodeId | undefined): boolean {
+  const has = (id: NodeId) => id === node.id || id === follower;
+  return follower !== undefined && isQuorum(stateMachine.memberships.current, { has });
 }
 
 /** Answers the reads whose round a quorum has confirmed; under a valid lease all of them. */

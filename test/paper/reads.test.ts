@@ -220,22 +220,23 @@ test("pendingReadsMax: a follower remembers its latest questions, and refuses mo
   assert.equal(refusal.accepted ? "" : refusal.reason, "too-many-reads");
 });
 
-test("dissertation §6.4 the leader confirms a follower's read like its own before it answers", () => {
+test("dissertation §6.4 a follower's request confirms the leader, if the two are a quorum in the same term", () => {
   const replica = leader();
   const request = { type: "ReadIndexRequest", from: "C", to: "A", term: 1, context: "r" } as const;
-  const round = replica.step(request);
-  assert.deepEqual(only(round, "ReadIndexResponse"), []);
-  const answer = one(settle(replica, round, ["B"]), "ReadIndexResponse", "C");
-  assert.deepEqual([answer.context, answer.readIndex], ["r", 1]);
+  assert.deepEqual(replica.step({ ...request, term: 0 }), []);
+  assert.deepEqual(replica.step(request), [
+    { ...request, type: "ReadIndexResponse", from: "A", to: "C", readIndex: 1 },
+  ]);
 });
 
-test("dissertation §6.4 a follower's read that comes during a round waits for the next one", () => {
+test("dissertation §6.4 any other read that comes during a round waits for the next one", () => {
   const replica = leader();
   const round = replica.read("own");
-  const next = replica.step({ type: "ReadIndexRequest", from: "C", to: "A", term: 1, context: "r" });
-  assert.deepEqual(only(replica.step(accepted(one(round, "AppendEntries", "B"))), "ReadIndexResponse"), []);
+  const next = replica.step({ type: "ReadIndexRequest", from: "no voter", to: "A", term: 1, context: "r" });
+  const confirmed = replica.step(accepted(one(round, "AppendEntries", "B")));
+  assert.deepEqual(only([...next, ...confirmed], "ReadIndexResponse"), []);
   assert.deepEqual(replica.reads, [{ context: "own", readIndex: 1 }]);
-  assert.equal(one(settle(replica, next, ["B"]), "ReadIndexResponse", "C").context, "r");
+  assert.equal(one(settle(replica, next, ["B"]), "ReadIndexResponse", "no voter").context, "r");
 });
 
 test("dissertation §6.4 a replica that knows no leader refuses reads", () => {
