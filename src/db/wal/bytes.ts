@@ -1,4 +1,5 @@
 // Byte and number formatting for the log's files.
+import { viewOf } from "../../base/index.ts";
 
 /** `value` as zero-padded hexadecimal, so that names sort numerically. */
 export function hex(value: number | bigint, digits: number): string {
@@ -7,6 +8,11 @@ export function hex(value: number | bigint, digits: number): string {
 
 /** Whether all bytes are zero. */
 export function isZero(bytes: Uint8Array, { from = 0, to = bytes.length } = {}): boolean {
-  for (let at = from; at < to; at++) if (bytes[at] !== 0) return false;
+  const view = viewOf(bytes);
+  let at = from;
+  // A start checks up to 16 MiB, so this takes eight bytes at a time.
+  for (const end = Math.min(to, bytes.length) - 8; at <= end; at += 8)
+    if ((view.getInt32(at) | view.getInt32(at + 4)) !== 0) return false;
+  for (; at < to; at++) if (bytes[at] !== 0) return false;
   return true;
 }
