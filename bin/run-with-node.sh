@@ -7,14 +7,15 @@ run_with_node() {
   bundle=$2
   source=$3
   shift 3
-  find_node
   if [ -d "$root/src" ]; then
+    find_node
     keep_compiled "$root/node_modules/.cache/compile"
     . "$root/bin/is-current.sh"
     is_current bundle && exec "$node" "$root/$built/$bundle.mjs" "$@"
     exec "$node" "$root/src/$source.ts" "$@"
   fi
   [ -z "$HOME" ] || keep_compiled "${XDG_CACHE_HOME:-$HOME/.cache}/keelson"
+  recall_node
   exec "$node" "$root/dist/programs/$bundle.mjs" "$@"
 }
 
@@ -27,6 +28,21 @@ keep_compiled() {
   esac
   NODE_COMPILE_CACHE=${NODE_COMPILE_CACHE:-$cache}
   export NODE_COMPILE_CACHE
+}
+
+# Like find_node, but asks the Node on PATH only once. The cache has a note with that file's time of modification, and with the path of
+# the binary that ran. A version manager's shim is another file than that binary, and may start another version next time.
+recall_node() {
+  note=$NODE_COMPILE_CACHE/node-24
+  on_path=$(command -v node)
+  if [ -r "$note" ] && [ -n "$on_path" ] && [ ! "$note" -nt "$on_path" ] && [ ! "$note" -ot "$on_path" ]; then
+    read -r node <"$note"
+    [ "$node" -ef "$on_path" ] && node=node || find_node
+    return
+  fi
+  find_node
+  [ "$node" = node ] && [ -w "$NODE_COMPILE_CACHE" ] || return 0
+  { NODE_OPTIONS= node -p process.execPath >"$note" && touch -r "$on_path" "$note"; } 2>/dev/null
 }
 
 # Sets $node to the clone's own Node, else the one on PATH. Each is asked for its version, because a file that is there may not run:

@@ -137,6 +137,27 @@ test("a clone whose own Node cannot run, as on Alpine, uses the one on PATH", ()
   assert.match(stdout, /^ran .*src\/cli\/main\.ts --help\n$/);
 });
 
+test("a package asks its Node for the version once, and again when that file has changed or is a shim", () => {
+  const home = temporaryDirectory();
+  cpSync(path.join(root, "bin"), path.join(home, "bin"), { recursive: true });
+  const install = (binary: string, seconds: number): void => {
+    const script = `#!/bin/sh\ncase $1 in --version) echo v24.0.0; printf x >>${home}/asked;; -p) echo ${binary};; esac\n`;
+    writeFileSync(path.join(home, "node"), script, { mode: 0o755 });
+    utimesSync(path.join(home, "node"), seconds, seconds);
+  };
+  const questionsAfterTwoRuns = (): number => {
+    const env = { PATH: `${home}:/usr/bin:/bin`, NODE_COMPILE_CACHE: home };
+    for (const _ of [1, 2]) assert.equal(run(path.join(home, "bin", "keelson"), ["get"], env).status, 0);
+    return readFileSync(path.join(home, "asked")).length;
+  };
+  install("$0", 2000);
+  assert.equal(questionsAfterTwoRuns(), 1);
+  install("$0", 1000);
+  assert.equal(questionsAfterTwoRuns(), 2);
+  install(process.execPath, 3000);
+  assert.equal(questionsAfterTwoRuns(), 4);
+});
+
 /** A clone whose Node only says what it was to run, with a bundle that was just made. Gives what `keelson` and `3700kvstore` run in it. */
 function bundledClone(): { readonly clone: string; readonly ran: (clone: string) => readonly string[] } {
   const clone = temporaryDirectory();
