@@ -143,7 +143,7 @@ function stepsFor(storeBytes: number, rules: readonly Rule[], limits: ProcessLim
   });
 }
 
-function processLimits(): ProcessLimits {
+export function processLimits(): ProcessLimits {
   const [data, addressSpace] = [softLimitBytes("data size"), softLimitBytes("address space")];
   // Node reports the lowest of these two and the container's limit; 0 if there is none.
   const constrained = process.constrainedMemory();

@@ -1,6 +1,7 @@
 // V8 flags for a member; the defaults suit a browser. bin/keelson limits the young generation, because V8 fixes its
 // size at startup.
 import { setFlagsFromString } from "node:v8";
+import { processLimits } from "./memory-limit.ts";
 
 const FLAGS = [
   // How far the heap grows between two collections of its old space; the default is up to 300. With 50, and half the
@@ -12,9 +13,18 @@ const FLAGS = [
 ];
 
 /**
+ * Without this flag, V8 collects its whole heap after every 64 MiB of buffers, so large values cost twice the time. With
+ * it, dead buffers stay longer, which a small container can't afford. Other versions of V8 may not know it.
+ */
+const LARGE_VALUES = { flag: "--external-memory-accounted-in-global-limit", v8: "13.", memoryBytesMin: 2 * 1024 ** 3 };
+
+/**
  * Sets the flags. Call it when the store has been read: until then, all that the heap holds is alive, and collections
  * would free nothing.
  */
 export function configureV8(): void {
   for (const flag of FLAGS) setFlagsFromString(flag);
+  const { memory, data, addressSpace } = processLimits();
+  const hasRoom = memory >= LARGE_VALUES.memoryBytesMin && !Number.isFinite(Math.min(data, addressSpace));
+  if (hasRoom && process.versions.v8.startsWith(LARGE_VALUES.v8)) setFlagsFromString(LARGE_VALUES.flag);
 }
