@@ -47,6 +47,21 @@ const plantedBugs: Plugin = {
     });
   },
 };
+
+/** Every schema of zod has methods that write it as JSON Schema. The playground calls none, and its download is limited. */
+const withoutJsonSchema: Plugin = {
+  name: "without-json-schema",
+  setup({ onResolve, onLoad }) {
+    onResolve({ filter: /core\/to-json-schema\.js$/ }, ({ path: asked, importer }) =>
+      path.basename(importer) === "schemas.js" ? { path: asked, namespace: "json-schema" } : undefined,
+    );
+    onLoad({ filter: /./, namespace: "json-schema" }, () => ({
+      contents: `const absent = () => () => { throw new Error("this page was built without JSON Schema"); };
+        export { absent as createStandardJSONSchemaMethod, absent as createToJSONSchemaMethod };`,
+    }));
+  },
+};
+
 const PLAYGROUND_WORKER = path.join(web, "playground", "worker.ts");
 
 /** `import { script } from "./file.ts?script"` gives the bundled file as text, and `import { style } from "./file.css?style"` a style sheet. */
@@ -60,7 +75,7 @@ const fileText: Plugin = {
     onLoad({ filter: /./, namespace: "script" }, (file) => textOf("script", file));
     onLoad({ filter: /./, namespace: "style" }, (file) => textOf("style", file));
     const textOf = async (name: string, { path: file }: { readonly path: string }): Promise<OnLoadResult> => {
-      const plugins = file === PLAYGROUND_WORKER ? [plantedBugs, withoutUnusedReexports] : [];
+      const plugins = file === PLAYGROUND_WORKER ? [plantedBugs, withoutJsonSchema, withoutUnusedReexports] : [];
       const { outputFiles, metafile } = await build({
         ...options,
         entryPoints: [file],
