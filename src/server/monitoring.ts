@@ -121,7 +121,7 @@ function sampleOf(member: ReplicatedMember, peers: PeerStates): MemberSample {
     liveKeys: store.liveKeys,
     storeBytes: store.sizeBytes,
     spaceUsed: member.replica.space.used,
-    leases: store.leases().length,
+    leases: store.leaseCount,
     authRevision: member.auth.revision,
     appendedBytes: member.replica.appendedBytes,
     isInstallingSnapshot: member.replica.isInstallingSnapshot,

@@ -133,6 +133,23 @@ export const command: fc.Arbitrary<Command> = fc.oneof(
       { requiredKeys: ["type", "request"] },
     ),
   },
+  {
+    weight: 3,
+    arbitrary: fc.record({
+      type: fc.constant("put" as const),
+      request: fc.record({ key, value, lease: leaseId, ttlSeconds: fc.constantFrom(1, 2) }),
+      timeMs: fc.constantFrom(0, 1000),
+    }),
+  },
+  {
+    weight: 1,
+    arbitrary: fc.record({
+      type: fc.constant("lease-expire" as const),
+      timeMs: fc.constantFrom(1000, 2000, 2001),
+      countMax: fc.nat(3),
+      orphans: fc.array(leaseId, { maxLength: 2 }),
+    }),
+  },
   { weight: 1, arbitrary: fc.record({ type: fc.constant("compact" as const), revision }) },
   {
     weight: 2,

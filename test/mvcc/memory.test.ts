@@ -39,6 +39,11 @@ const cases: Readonly<Record<string, (store: Store, key: number) => void>> = {
     store.apply({ type: "lease-grant", id: BigInt(key + 1), ttlSeconds: 60 });
     put(store, key, BigInt(key + 1));
   },
+  "keys with a TTL": (store, key) => {
+    const request = { key: bytesOf(`/sessions/${key}`), value: bytesOf(""), lease: BigInt(key + 1), ttlSeconds: 60 };
+    store.apply({ type: "put", request, timeMs: 1e10 + key });
+  },
+  "keys in no order": (store, key) => put(store, (key * 2654435761) % 1_000_003),
   "long keys that are put again with a lease": (store, key) => {
     if (key === 0) store.apply({ type: "lease-grant", id: 1n, ttlSeconds: 60 });
     for (const lease of [0n, 1n])

@@ -77,7 +77,7 @@ test("a client's read waits for the next store", async () => {
   const answer = readStore(
     member,
     new Scheduler(systemClock),
-    (store) => store.ranging({ ...everything, countOnly: true, revision: 2 }),
+    (store) => store.ranging({ ...everything, countOnly: true }),
     { onCancel() {} },
   );
   member.watchable.replaceStore(filled(3));

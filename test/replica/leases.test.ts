@@ -113,6 +113,22 @@ test("what is left of a long lease survives a change of the leader by checkpoint
   assert.deepEqual(next.replica.watchable.store.leases(), []);
 });
 
+test("checkpoints of many leases are spread over ticks, and their revocations have no fixed rate", () => {
+  const cluster = started({ voters: 1, limits: { leaseCheckpointMs: 5000 } });
+  const leader = leaderOf(cluster);
+  leader.turn((replica, now) => {
+    for (let id = 1n; id <= 2500n; id++) replica.propose({ type: "lease-grant", id, ttlSeconds: 7 }, now);
+  });
+  const counts = new Set<number>();
+  for (let ms = 0; ms < 6900; ms += 50) {
+    cluster.run(50);
+    counts.add(leader.replica.watchable.store.leases().filter(({ remainingSeconds }) => remainingSeconds > 0).length);
+  }
+  assert.deepEqual([...counts], [0, 500, 1000, 1500, 2000, 2500]);
+  cluster.run(400);
+  assert.equal(leader.replica.watchable.store.leaseCount, 0);
+});
+
 test("the leader answers time-to-live without waiting for the next heartbeat", () => {
   for (const voters of [1, 3]) {
     const cluster = started({ voters });

@@ -70,6 +70,7 @@ const extremeCommand = unionOf<MemberCommand>({
     ttlSeconds: number.filter((ttlSeconds) => checkLeaseGrant({ ttlSeconds }) === undefined),
   },
   "lease-revoke": { id: leaseId },
+  "lease-expire": { timeMs: fc.nat(), countMax: fc.nat(3), orphans: fc.array(leaseId, { maxLength: 2 }) },
   "lease-checkpoint": { checkpoints: fc.tuple(fc.record({ id: leaseId, remainingSeconds: fc.constantFrom(0, 9e9) })) },
   "member-add": { id: fc.constantFrom(1n, 4n), peerUrls: texts, isLearner: fc.boolean() },
   "member-remove": { id: fc.oneof(stranger, fc.constant(4n)) },

@@ -32,6 +32,8 @@ export class ReplicaLoop {
   private readonly driver: Driver;
   private readonly timer: Timer;
   private readonly slowMs: number;
+  private readonly replica: Pick<Replica, "readsDueAt">;
+  private readTimer: Timer | undefined;
   private turnIsDue = false;
   private ended = false;
 
@@ -41,6 +43,7 @@ export class ReplicaLoop {
     { tickMs, slowMs }: { readonly tickMs: number; readonly slowMs: number },
   ) {
     this.slowMs = slowMs;
+    this.replica = replica;
     this.ports = ports;
     const { clock } = ports;
     this.clock = clock;
@@ -107,6 +110,7 @@ export class ReplicaLoop {
     this.ended = true;
     this.driver.end();
     this.timer.cancel();
+    this.readTimer?.cancel();
   }
 
   private schedule(): void {
@@ -123,10 +127,20 @@ export class ReplicaLoop {
     try {
       const now = this.clock.now();
       this.driver.turn();
+      this.planReads(now);
       this.noteTime(now);
     } catch (error) {
       this.fail(error);
     }
+  }
+
+  private planReads(now: number): void {
+    const { readsDueAt = now } = this.replica;
+    if (readsDueAt <= now || this.ended) return;
+    this.readTimer ??= this.clock.after(Math.ceil(readsDueAt - now), () => {
+      this.readTimer = undefined;
+      this.schedule();
+    });
   }
 
   private noteTime(began: number): void {

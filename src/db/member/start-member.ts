@@ -12,11 +12,13 @@ import { type Effects, memberIdOf, Replica, type ReplicaOptions } from "../repli
 import { admitNewcomer } from "./admit-newcomer.ts";
 import { configFor, electionTicksOf, type MemberConfig, replicaOptions } from "./config.ts";
 import { alarmLog } from "./duties/alarm-log.ts";
+import { ClockNote } from "./duties/clock-note.ts";
 import { DiskWatch } from "./duties/disk-watch.ts";
 import { startDuties } from "./duties/duties.ts";
 import { FirstCatchUp } from "./duties/first-catch-up.ts";
 import { hastenFirstElection } from "./duties/first-election.ts";
 import { handOver } from "./duties/hand-over.ts";
+import { Note } from "./note.ts";
 import type { EventLog, MemberObserver, MemberPeers, MemberStorage, PeerListener } from "./ports.ts";
 import { raftLogger } from "./raft-logger.ts";
 import { type LoopPorts, ReplicaLoop } from "./replica-loop.ts";
@@ -72,10 +74,12 @@ export function startMember(configured: MemberConfig, host: MemberHost): Running
   const config = configFor(configured, host.storage);
   const { clock, storage, peers, api, log, observer = {}, createNode } = host;
   const { clusterId, memberId, engines } = storage;
+  const clockNote = new ClockNote(new Note("cluster-clock", storage.notes, log), clock);
   const replica = new Replica(
     {
       ...replicaOptions(config, memberId, host.random),
       logger: raftLogger(log, clock),
+      clock: clockNote.restored,
       observer: observer.replica,
       ...(createNode && { createNode }),
     },
@@ -92,6 +96,7 @@ export function startMember(configured: MemberConfig, host: MemberHost): Running
     loopPorts(parts, (effects) => {
       member.deliver(effects);
       disk.observe();
+      clockNote.keep(replica.clockState);
       space?.turnEnded(effects);
     }),
     { tickMs: config.heartbeatIntervalMs, slowMs: config.warningApplyMs },

@@ -7,6 +7,7 @@ import { PAGE_BYTES } from "./bolt/pages.ts";
 import { BoltError, BoltFile } from "./bolt/reader.ts";
 import { bytesOf } from "./bytes.ts";
 import { ABSENT, lengthOfKeyValue, writeKeyValue } from "./key-value.ts";
+import { decodeLease } from "./lease-record.ts";
 import { RESTORED_REVISION_MAX, revisionKey } from "./revision.ts";
 import { MemoryEngine } from "./storage/memory-engine.ts";
 import { Store } from "./store.ts";
@@ -42,6 +43,18 @@ test("a store comes back from its backup: keys, revisions, leases and what was c
   assert.equal(copy.compactRevision, store.compactRevision);
   assert.deepEqual(finish(copy.hashKv(0)), finish(store.hashKv(0)));
   assert.deepEqual(copy.leaseKeys(77n), store.leaseKeys(77n));
+});
+
+test("key leases come back with their deadlines, and other readers find ordinary leases", () => {
+  const store = new Store(new MemoryEngine());
+  for (let lease = 1n; lease <= 3000n; lease++) {
+    const request = { key: bytesOf(`${lease}`), value: bytesOf(""), lease: -lease, ttlSeconds: 9e9 };
+    store.apply({ type: "put", request, timeMs: 5 });
+  }
+  const file = fileOf(store);
+  assert.deepEqual(restored(file).leases(), store.leases());
+  const rows = [...new BoltFile((at, length) => file.subarray(at, at + length)).rows("lease")];
+  assert.equal(rows.filter(([, record]) => decodeLease(record).deadlineMs === undefined).length, 3000);
 });
 
 test("an empty store has a backup", () => {

@@ -5,11 +5,12 @@ import { BoltError, BoltFile, type ReadFile } from "./bolt/reader.ts";
 import { type BucketRows, boltPages, writeBolt } from "./bolt/writer.ts";
 import { bytesOf, compareBytes, textOf } from "./bytes.ts";
 import { decodeKeyValue } from "./key-value.ts";
+import { decodeLease, encodeLease } from "./lease-record.ts";
 import { RESTORED_REVISION_MAX, revisionKey, revisionOf } from "./revision.ts";
 import type { Engine, EngineView, Row, Write } from "./storage/engine.ts";
 import { encodeNumber, readNumber, type StoreNumber } from "./store-state.ts";
 
-/** The buckets "key" and "lease" are identical to our tables. "meta" has different rows, in a different encoding. */
+/** The buckets "key" and "lease" have the rows of our tables. "meta" has different rows, in a different encoding. */
 const BUCKETS = ["key", "lease", "meta"];
 /** The numbers in "meta" that etcd encodes as revision keys. */
 const REVISIONS: readonly StoreNumber[] = ["finishedCompactRev", "scheduledCompactRev"];
@@ -18,6 +19,13 @@ const COMMIT_BYTES = 4 * 1024 * 1024;
 
 /** A bucket that etcd doesn't have, and ignores. No restore reads it. */
 const ORIGIN_BUCKET = "keelson";
+
+/**
+ * The leases with their deadlines, if some are key leases. In "lease", all are ordinary: etcd and earlier releases would
+ * keep a deadline that they don't know, while they renew the lease or attach keys to it.
+ */
+const DEADLINES_BUCKET = "leaseDeadlines";
+const LEASE_ROW_BYTES_MAX = 48;
 
 /** The cluster that wrote a backup, and its revision at that moment. */
 export interface BackupOrigin {
@@ -33,11 +41,11 @@ export interface Backup {
 
 /**
  * Streams the store in `view`, which has `rows` rows of `sizeBytes` in total. Closes the view at the end, even if
- * iteration stops early.
+ * iteration stops early. `leases`: their number if some are key leases, and otherwise 0.
  */
 export function backupOf(
   view: EngineView,
-  { rows, sizeBytes }: { readonly rows: number; readonly sizeBytes: number },
+  { rows, sizeBytes, leases = 0 }: { readonly rows: number; readonly sizeBytes: number; readonly leases?: number },
   others: readonly BucketRows[] = [],
 ): Backup {
   // `sizeBytes` counts our "meta" rows, but etcd's are written instead, and may be a few bytes longer.
@@ -45,11 +53,12 @@ export function backupOf(
   const otherRows = others.flatMap((bucket) => [...bucket.rows]);
   const otherBytes = otherRows.reduce((sum, [key, value]) => sum + key.length + value.length, 0);
   const pages = boltPages({
-    buckets: BUCKETS.length + others.length,
-    rows: rows + REVISIONS.length + otherRows.length,
-    sizeBytes: sizeBytes + metaBytes + otherBytes,
+    buckets: BUCKETS.length + others.length + Math.sign(leases),
+    rows: rows + REVISIONS.length + otherRows.length + leases,
+    sizeBytes: sizeBytes + metaBytes + otherBytes + leases * LEASE_ROW_BYTES_MAX,
   });
-  return { totalBytes: pages * PAGE_BYTES, chunks: closing(view, writeBolt(bucketsOf(view, others), { pages })) };
+  const buckets = bucketsOf(view, others, { hasDeadlines: leases > 0 });
+  return { totalBytes: pages * PAGE_BYTES, chunks: closing(view, writeBolt(buckets, { pages })) };
 }
 
 /** The bucket that records a backup's origin, in decimal digits. */
@@ -75,15 +84,34 @@ function* closing(view: EngineView, chunks: Iterable<Uint8Array>): Generator<Uin
   }
 }
 
-function* bucketsOf(view: EngineView, others: readonly BucketRows[]): Generator<BucketRows, void, undefined> {
+function* bucketsOf(
+  view: EngineView,
+  others: readonly BucketRows[],
+  { hasDeadlines }: { readonly hasDeadlines: boolean },
+): Generator<BucketRows, void, undefined> {
   yield* others;
   yield { name: "key", rows: view.range("key", {}) };
-  yield { name: "lease", rows: view.range("lease", {}) };
+  yield { name: "lease", rows: withoutDeadlines(view.range("lease", {})) };
+  if (hasDeadlines) yield { name: DEADLINES_BUCKET, rows: view.range("lease", {}) };
   const meta = REVISIONS.flatMap((name): readonly Row[] => {
     const main = readNumber(view, name);
     return main === undefined ? [] : [[bytesOf(name), revisionKey({ main, sub: 0 })]];
   });
   yield { name: "meta", rows: meta };
+}
+
+function* withoutDeadlines(leases: Iterable<Row>): Generator<Row, void, undefined> {
+  for (const [key, record] of leases) {
+    const { deadlineMs, ...lease } = decodeLease(record);
+    yield [key, deadlineMs === undefined ? record : encodeLease(lease)];
+  }
+}
+
+/** etcd keeps unknown buckets. Once it has used the file, which its applied index shows, the deadlines are outdated. */
+function leaseBucketOf(file: BoltFile): string {
+  const [first] = file.rows(DEADLINES_BUCKET);
+  const isFromEtcd = [...file.rows("meta")].some(([name]) => textOf(name) === "consistent_index");
+  return first === undefined || isFromEtcd ? "lease" : DEADLINES_BUCKET;
 }
 
 /**
@@ -94,7 +122,7 @@ export function* restoreBackup(engine: Engine, read: ReadFile): Generator<void, 
   const file = new BoltFile(read);
   let [writes, bytes, revision] = [[] as Write[], 0, 1];
   for (const table of ["lease", "key"] as const) {
-    for (const [key, value] of file.rows(table)) {
+    for (const [key, value] of file.rows(table === "lease" ? leaseBucketOf(file) : table)) {
       if (table === "key") revision = checkedRevision(key, value);
       if (value.length === 0) continue; // etcd's own --bump-revision adds a record without a key
       writes.push({ table, key, value });

@@ -29,10 +29,13 @@ export function checkDeleteRange({ key }: DeleteRangeRequest): Refused | undefin
   return key.length === 0 ? refuse("key-not-provided") : undefined;
 }
 
-export function checkPut({ key, value, lease = 0n, ignoreValue, ignoreLease }: PutRequest): Refused | undefined {
+export function checkPut(request: PutRequest): Refused | undefined {
+  const { key, value, lease = 0n, ttlSeconds, ignoreValue, ignoreLease } = request;
   if (key.length === 0) return refuse("key-not-provided");
   if (ignoreValue === true && value.length > 0) return refuse("value-provided");
-  return ignoreLease === true && lease !== 0n ? refuse("lease-provided") : undefined;
+  if (ignoreLease === true && lease !== 0n) return refuse("lease-provided");
+  if (ttlSeconds === undefined) return undefined;
+  return lease === 0n ? refuse("lease-not-found") : checkLeaseGrant({ ttlSeconds });
 }
 
 export function checkLeaseGrant({ ttlSeconds }: { readonly ttlSeconds: number }): Refused | undefined {

@@ -87,7 +87,7 @@ function isCounted(
 }
 
 /** Rows that track a store's own progress. They may differ between members with equal data. */
-const PROGRESS: readonly StoreNumber[] = ["finishedCompactRev", "consistent_index", "revision"];
+const PROGRESS: readonly StoreNumber[] = ["finishedCompactRev", "consistent_index", "revision", "clusterTimeMs"];
 
 /**
  * A hash of everything that the log determines: keys with their history, leases, the compaction revision, and the

@@ -16,8 +16,10 @@ export {
 } from "./check-request.ts";
 export type { HashKv } from "./hash.ts";
 export { type KeyInterval, keyInterval, spanOf } from "./key-index.ts";
+export { KEY_LEASES_VERSION } from "./key-leases.ts";
 export { type LeaseId, lengthOfKeyValue, type StoredKeyValue, writeKeyValue } from "./key-value.ts";
-export type { Lease, LeaseTtl } from "./lessor.ts";
+export type { Lease } from "./lease-record.ts";
+export type { LeaseTtl } from "./lessor.ts";
 export type { ChunkLimits, RangeCursor } from "./range.ts";
 export * from "./requests.ts";
 export { RESTORED_REVISION_MAX } from "./revision.ts";
@@ -36,7 +38,7 @@ export {
 export { MemoryEngine } from "./storage/memory-engine.ts";
 export { findWrite, rowsWithin } from "./storage/sorted-writes.ts";
 export { type ApplyingOptions, type OperationCounts, type OversizedStore, Store } from "./store.ts";
-export { partsOf, type TxnPart } from "./txn-parts.ts";
+export { hasTtl, partsOf, type TxnPart } from "./txn-parts.ts";
 export type { RevisionEvents } from "./watch/history.ts";
 export {
   type EncodedEvents,

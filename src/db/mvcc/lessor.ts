@@ -1,22 +1,18 @@
 // The leases and their keys. The lessor has no clock: the leader decides that a lease has expired, and revokes it by a
 // command.
-import { assert, MessageReader, MessageWriter } from "../../base/index.ts";
+//
+// The lease of a put with a TTL is a key lease (key-leases.ts). It becomes an ordinary one when it is renewed, or when a
+// put attaches a key to it.
+import { assert } from "../../base/index.ts";
 import type { KeyText } from "./bytes.ts";
+import { type KeyLease, KeyLeases } from "./key-leases.ts";
 import type { LeaseId } from "./key-value.ts";
+import { decodeLease, encodeLease, type Lease, leaseKey } from "./lease-record.ts";
 import { compareTexts, type SortedMap, sortedByText } from "./sorted-map.ts";
 import type { WriteBuffer } from "./storage/write-buffer.ts";
 
 /** The longest TTL, in seconds. */
 export const TTL_SECONDS_MAX = 9_000_000_000;
-
-/** A lease, as its client sees it. */
-export interface Lease {
-  readonly id: LeaseId;
-  /** The TTL that was granted. */
-  readonly ttlSeconds: number;
-  /** The time left at the last checkpoint; 0 without one: ttlSeconds. */
-  readonly remainingSeconds: number;
-}
 
 /** The time that a lease has left on the leader, in whole seconds. */
 export interface LeaseTtl {
@@ -33,11 +29,18 @@ interface HeldLease {
 
 /** Memory, estimated. */
 export const LEASE_BYTES = 400;
+export const KEY_LEASE_BYTES = 150;
 export const ATTACHED_KEY_BYTES = 100;
 
 /** All leases. Invariant: a key is attached to at most one, and that one exists. */
 export class Lessor {
+  readonly keyLeases = new KeyLeases();
+  /** The key leases that the current command has made ordinary, as they were before. */
+  converted: Lease[] = [];
+  /** The TTLs of the key leases that the current command has granted, in seconds. */
+  grantedTtls: number[] = [];
   private readonly buffer: WriteBuffer;
+  /** The ordinary leases. */
   private readonly leasesById = new Map<LeaseId, HeldLease>();
   /** A tree, because a Map copies all its entries at once when it grows or shrinks: 60 ms for a million. */
   private readonly leaseByKey = sortedByText<LeaseId>();
@@ -51,29 +54,48 @@ export class Lessor {
   /** Adds a lease from a store that is being opened; its keys are attached afterwards. */
   restore(record: Uint8Array): void {
     const lease = decodeLease(record);
-    this.leasesById.set(lease.id, { lease, keys: sortedByText() });
+    const { id, ttlSeconds, deadlineMs } = lease;
+    if (deadlineMs === undefined) this.leasesById.set(id, { lease, keys: sortedByText() });
+    else this.keyLeases.set({ id, ttlSeconds, deadlineMs, key: undefined, orphan: 0 });
+  }
+
+  /** Attaches a key of a store that is being opened. */
+  restoreKey(key: KeyText, id: LeaseId): void {
+    const own = this.keyLeases.get(id);
+    if (own !== undefined) own.key = key;
+    this.attach(key, id);
   }
 
   /** The estimated memory of leases and their keys. */
   get memoryBytes(): number {
-    return this.leasesById.size * LEASE_BYTES + this.leaseByKey.size * ATTACHED_KEY_BYTES;
+    const leaseBytes = this.leasesById.size * LEASE_BYTES + this.keyLeases.size * KEY_LEASE_BYTES;
+    return leaseBytes + this.leaseByKey.size * ATTACHED_KEY_BYTES;
   }
 
   lookup(id: LeaseId): Lease | undefined {
-    return this.leasesById.get(id)?.lease;
+    const own = this.keyLeases.get(id);
+    return own === undefined ? this.leasesById.get(id)?.lease : asLease(own);
+  }
+
+  get size(): number {
+    return this.leasesById.size + this.keyLeases.size;
   }
 
   /**
-   * All leases in the order in which they were granted. Those that the store had when it was opened come first, by
-   * their ids.
+   * The ordinary leases in the order in which they were granted. Those that the store had when it was opened come
+   * first, by their ids. They can be read in steps: leases that are granted or revoked meanwhile may be missing.
    */
-  leases(): readonly Lease[] {
-    return [...this.leasesById.values()].map(({ lease }) => lease);
+  *ordinary(): Generator<Lease, void, undefined> {
+    for (const { lease } of this.leasesById.values()) yield lease;
   }
 
-  /** The ids in the same order, to be read in steps. Leases that are granted or revoked meanwhile may be missing. */
+  leases(): readonly Lease[] {
+    return [...this.ordinary(), ...Array.from(this.keyLeases.all(), asLease)];
+  }
+
+  /** The ids of all leases, in the same order, to be read in steps. Later changes don't affect the result. */
   ids(): Iterable<LeaseId> {
-    return this.leasesById.keys();
+    return idsOf([...this.leasesById.keys()], this.keyLeases.all());
   }
 
   /** All attached keys with their leases, sorted. Takes constant time; later changes don't affect the result. */
@@ -82,17 +104,18 @@ export class Lessor {
   }
 
   keyCount(id: LeaseId): number {
-    return this.leasesById.get(id)?.keys.size ?? 0;
+    return this.leasesById.get(id)?.keys.size ?? this.keysOfKeyLease(id).length;
   }
 
   /** The first key of a lease that isn't below `from`. */
   keyFrom(id: LeaseId, from: KeyText): KeyText | undefined {
-    return this.leasesById.get(id)?.keys.getPairOrNextHigher(from)?.[0];
+    const held = this.leasesById.get(id);
+    return held ? held.keys.getPairOrNextHigher(from)?.[0] : this.keysOfKeyLease(id).find((key) => key >= from);
   }
 
   /** The keys that are attached to a lease, sorted. Takes constant time; later changes don't affect the result. */
   keysOf(id: LeaseId): Iterable<KeyText> {
-    return this.leasesById.get(id)?.keys.clone().keys() ?? [];
+    return this.leasesById.get(id)?.keys.clone().keys() ?? this.keysOfKeyLease(id);
   }
 
   /** The keys of a lease, sorted, as they were before the transaction that is being applied. */
@@ -101,6 +124,11 @@ export class Lessor {
     const unchanged = [...this.keysOf(id)].filter((key) => !this.seen.has(key));
     const changed = this.seen.toArray().flatMap(([key, before]) => (before === id ? [key] : []));
     return [...unchanged, ...changed].sort(compareTexts);
+  }
+
+  beginCommand(): void {
+    if (this.converted.length > 0) this.converted = [];
+    if (this.grantedTtls.length > 0) this.grantedTtls = [];
   }
 
   /** The transaction is complete. */
@@ -119,7 +147,21 @@ export class Lessor {
     this.buffer.put("lease", leaseKey(lease.id), encodeLease(lease));
   }
 
+  /** Moves the deadline of the key's own lease, or grants `id` if it has none. Returns the id to attach the key to. */
+  grantToKey(key: KeyText, { id, ttlSeconds, deadlineMs }: Omit<KeyLease, "key" | "orphan">): LeaseId {
+    const before = this.keyLeases.get(this.leaseOf(key));
+    const lease = { id: before?.id ?? id, ttlSeconds, deadlineMs, key: before?.key ?? key, orphan: 0 };
+    this.keyLeases.set(lease, before);
+    if (before === undefined) this.grantedTtls.push(ttlSeconds);
+    const write = { table: "lease", key: leaseKey(lease.id), value: encodeLease(asLease(lease)) } as const;
+    this.buffer.change(write, before && encodeLease(asLease(before)));
+    return lease.id;
+  }
+
+  /** 0 seconds stand for a renewal. */
   checkpoint(id: LeaseId, remainingSeconds: number): void {
+    const own = this.keyLeases.get(id);
+    if (own !== undefined && remainingSeconds === 0) return this.makeOrdinary(own);
     const held = this.leasesById.get(id);
     if (held === undefined) return; // it was revoked meanwhile
     held.lease = { ...held.lease, remainingSeconds };
@@ -127,7 +169,13 @@ export class Lessor {
   }
 
   revoke(id: LeaseId): void {
-    assert(this.leasesById.get(id)?.keys.size === 0, "a lease is revoked after its keys were deleted");
+    const own = this.keyLeases.get(id);
+    const isEmpty = own === undefined ? this.leasesById.get(id)?.keys.size === 0 : own.key === undefined;
+    assert(isEmpty, "a lease is revoked after its keys were deleted");
+    if (own !== undefined) {
+      this.keyLeases.delete(own);
+      return this.buffer.change({ table: "lease", key: leaseKey(id), value: undefined }, encodeLease(asLease(own)));
+    }
     this.leasesById.delete(id);
     this.buffer.remove("lease", leaseKey(id));
   }
@@ -138,10 +186,19 @@ export class Lessor {
     if (before === id) return;
     this.seen.setIfNotPresent(key, before);
     this.leasesById.get(before)?.keys.delete(key);
+    const left = before === 0n ? undefined : this.keyLeases.get(before);
+    if (left !== undefined) this.keyLeases.markOrphan(left);
     if (id === 0n) {
       this.leaseByKey.delete(key);
       return;
     }
+    const own = this.keyLeases.get(id);
+    if (own?.key === key) {
+      own.key = key; // the index's copy
+      this.leaseByKey.set(key, own.id);
+      return;
+    }
+    if (own !== undefined) this.makeOrdinary(own);
     const held = this.leasesById.get(id);
     assert(held !== undefined, "a key is attached to a lease that exists");
     held.keys.set(key, undefined);
@@ -151,37 +208,29 @@ export class Lessor {
   /** Frees the memory of all leases. */
   release(): void {
     this.leasesById.clear();
+    this.keyLeases.clear();
     this.leaseByKey.clear();
   }
-}
 
-function leaseKey(id: LeaseId): Uint8Array {
-  const key = new Uint8Array(8);
-  new DataView(key.buffer).setBigInt64(0, id);
-  return key;
-}
-
-/** protobuf's leasepb.Lease, as etcd writes it. */
-function encodeLease({ id, ttlSeconds, remainingSeconds }: Lease): Uint8Array {
-  const length =
-    MessageWriter.int64Length(id) +
-    MessageWriter.numberLength(ttlSeconds) +
-    MessageWriter.numberLength(remainingSeconds);
-  const writer = new MessageWriter(new Uint8Array(length));
-  writer.int64(1, id);
-  writer.number(2, ttlSeconds);
-  writer.number(3, remainingSeconds);
-  return writer.finish();
-}
-
-function decodeLease(record: Uint8Array): Lease {
-  const reader = new MessageReader(record);
-  const lease = { id: 0n, ttlSeconds: 0, remainingSeconds: 0 };
-  for (let field = reader.next(); field !== 0; field = reader.next()) {
-    if (field === 1) lease.id = reader.int64();
-    else if (field === 2) lease.ttlSeconds = reader.number();
-    else if (field === 3) lease.remainingSeconds = reader.number();
-    else reader.skip();
+  private keysOfKeyLease(id: LeaseId): readonly KeyText[] {
+    const key = this.keyLeases.get(id)?.key;
+    return key === undefined ? [] : [key];
   }
-  return lease;
+
+  private makeOrdinary(own: KeyLease): void {
+    const { id, ttlSeconds, key } = own;
+    this.keyLeases.delete(own);
+    this.converted.push(asLease(own));
+    this.grant({ id, ttlSeconds, remainingSeconds: 0 });
+    if (key !== undefined) this.leasesById.get(id)?.keys.set(key, undefined);
+  }
+}
+
+function asLease({ id, ttlSeconds, deadlineMs }: KeyLease): Lease {
+  return { id, ttlSeconds, remainingSeconds: 0, deadlineMs };
+}
+
+function* idsOf(ordinary: readonly LeaseId[], keyLeases: Iterable<KeyLease>): Generator<LeaseId, void, undefined> {
+  yield* ordinary;
+  for (const { id } of keyLeases) yield id;
 }

@@ -35,6 +35,11 @@ export interface PutRequest {
   readonly key: Uint8Array;
   readonly value: Uint8Array;
   readonly lease?: LeaseId;
+  /**
+   * If `lease` doesn't exist, the key expires after this time. It keeps its key lease if it has one, and otherwise gets
+   * one with the id `lease`.
+   */
+  readonly ttlSeconds?: number;
   readonly prevKv?: boolean;
   /** Keep the key's value, or its lease; refused if the key doesn't exist. */
   readonly ignoreValue?: boolean;
@@ -135,15 +140,31 @@ export function isRefused(answer: object): answer is Refused {
 
 /** A command in the log. Applying it is a function of the state and the command. */
 export type Command =
-  | { readonly type: "put"; readonly request: PutRequest }
+  | ({ readonly type: "put"; readonly request: PutRequest } & Partial<Timed>)
   | { readonly type: "delete-range"; readonly request: DeleteRangeRequest }
   | TxnCommand
   | { readonly type: "compact"; readonly revision: number }
   | { readonly type: "lease-grant"; readonly id: LeaseId; readonly ttlSeconds: number }
   | { readonly type: "lease-revoke"; readonly id: LeaseId }
-  | { readonly type: "lease-checkpoint"; readonly checkpoints: readonly LeaseCheckpoint[] };
+  | { readonly type: "lease-checkpoint"; readonly checkpoints: readonly LeaseCheckpoint[] }
+  | ExpireCommand;
 
-export interface TxnCommand {
+/** A command that sets or checks the deadline of a key lease. */
+interface Timed {
+  /** The cluster's time, which the leader fills in. */
+  readonly timeMs: number;
+}
+
+/** Ends key leases, and deletes their keys in one revision. */
+export interface ExpireCommand extends Timed {
+  readonly type: "lease-expire";
+  /** It ends so many of those whose deadline is before `timeMs`, the earliest first. */
+  readonly countMax: number;
+  /** It also ends these, if they are still key leases without a key. */
+  readonly orphans: readonly LeaseId[];
+}
+
+export interface TxnCommand extends Partial<Timed> {
   readonly type: "txn";
   readonly request: TxnRequest;
   /** How many keys its comparisons, ranges and deletions may visit; unlimited if omitted, as in old logs. */
@@ -162,6 +183,7 @@ export type CommandResult =
   | ({ readonly type: "delete-range" } & StoreDeleteResult & Cut)
   | ({ readonly type: "txn" } & StoreTxnResult & Cut)
   | { readonly type: "compact" | "lease-revoke" | "lease-checkpoint"; readonly revision: number }
+  | { readonly type: "lease-expire"; readonly revision: number; readonly expired: number }
   | { readonly type: "lease-grant"; readonly revision: number; readonly id: LeaseId; readonly ttlSeconds: number };
 
 interface Cut {

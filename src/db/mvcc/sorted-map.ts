@@ -5,12 +5,16 @@ import { compareBytes, type KeyText } from "./bytes.ts";
 /** A map in the order of its keys. `clone()` takes constant time: the two share nodes until one of them changes. */
 export type SortedMap<K, V> = InstanceType<typeof sortedBTree.default<K, V>>;
 
+export function sortedBy<K, V>(compare: (a: K, b: K) => number): SortedMap<K, V> {
+  return new sortedBTree.default<K, V>(undefined, compare);
+}
+
 export function sortedByText<V>(): SortedMap<KeyText, V> {
-  return new sortedBTree.default<KeyText, V>(undefined, compareTexts);
+  return sortedBy(compareTexts);
 }
 
 export function sortedByBytes<V>(): SortedMap<Uint8Array, V> {
-  return new sortedBTree.default<Uint8Array, V>(undefined, compareBytes);
+  return sortedBy(compareBytes);
 }
 
 export const compareTexts = (a: KeyText, b: KeyText): number => (a < b ? -1 : a > b ? 1 : 0);

@@ -5,7 +5,8 @@ import { IndexLoader } from "./index-loader.ts";
 import type { Dropped, Version } from "./key-history.ts";
 import { HISTORY_BYTES, type KeyIndex } from "./key-index.ts";
 import { decodeKeyValue, type StoredKeyValue } from "./key-value.ts";
-import { ATTACHED_KEY_BYTES, LEASE_BYTES, Lessor } from "./lessor.ts";
+import { decodeLease } from "./lease-record.ts";
+import { ATTACHED_KEY_BYTES, KEY_LEASE_BYTES, LEASE_BYTES, Lessor } from "./lessor.ts";
 import { RangeCounts } from "./range-counts.ts";
 import { isTombstone, revisionKey, revisionOf } from "./revision.ts";
 import { StepBudget } from "./step-budget.ts";
@@ -36,7 +37,12 @@ export interface StoreState {
 }
 
 /** The store's own values in the table "meta". */
-export type StoreNumber = "revision" | "scheduledCompactRev" | "finishedCompactRev" | "consistent_index";
+export type StoreNumber =
+  | "revision"
+  | "scheduledCompactRev"
+  | "finishedCompactRev"
+  | "consistent_index"
+  | "clusterTimeMs";
 
 /** Memory of each revision of a key. */
 const REVISION_BYTES = 48;
@@ -105,12 +111,17 @@ export function* openingState(engine: Engine, memoryBytesMax: number): Steps<Sto
   requireChecksum(buffer);
   const index = yield* loader.building();
   for (const [key, id] of leaseOf) {
-    lessor.attach(key, id);
+    lessor.restoreKey(key, id);
     if (!budget.spend(1)) continue;
     lessor.reveal(); // otherwise it would keep a second entry for every key
     yield;
   }
   lessor.reveal();
+  lessor.keyLeases.noteTime(readNumber(buffer, "clusterTimeMs") ?? 0);
+  for (const lease of lessor.keyLeases.all()) {
+    if (lease.key === undefined) lessor.keyLeases.markOrphan(lease);
+    if (budget.spend(1)) yield;
+  }
   const scheduled = readNumber(buffer, "scheduledCompactRev") ?? -1;
   const finished = readNumber(buffer, "finishedCompactRev") ?? -1;
   const saved = readNumber(buffer, "revision") ?? 1;
@@ -144,7 +155,7 @@ export function* measuringState(engine: Engine): Steps<number> {
     for (const row of view.range("meta", {})) buffer.restored("meta", row);
     for (const row of view.range("lease", {})) {
       buffer.restored("lease", row);
-      bytes += LEASE_BYTES;
+      bytes += decodeLease(row[1]).deadlineMs === undefined ? LEASE_BYTES : KEY_LEASE_BYTES;
       if (budget.spend(1)) yield;
     }
     const compacted = readNumber(view, "scheduledCompactRev") ?? -1;

@@ -7,13 +7,16 @@ import { isReadOnly, TXN_VISITS_MAX } from "./check-request.ts";
 import { continueCompaction, isCompactionHeld, isRetained, startCompaction } from "./compaction.ts";
 import { type HashKv, hashKv, hashState } from "./hash.ts";
 import { type KeyInterval, keyInterval } from "./key-index.ts";
+import type { KeyLeaseSchedule } from "./key-leases.ts";
 import type { LeaseId, StoredKeyValue } from "./key-value.ts";
-import { type Lease, TTL_SECONDS_MAX } from "./lessor.ts";
+import type { Lease } from "./lease-record.ts";
+import { TTL_SECONDS_MAX } from "./lessor.ts";
 import { executeRange, RangeCursor } from "./range.ts";
 import {
   type Applied,
   type Command,
   type CommandResult,
+  type ExpireCommand,
   isRefused,
   type KeyEvent,
   type RangeRequest,
@@ -26,7 +29,7 @@ import {
 import { ResponseRecords } from "./response-records.ts";
 import { revisionKey } from "./revision.ts";
 import { writeSnapshot } from "./snapshot.ts";
-import { StepBudget } from "./step-budget.ts";
+import { COST, StepBudget } from "./step-budget.ts";
 import type { Engine } from "./storage/engine.ts";
 import {
   measuringState,
@@ -229,7 +232,7 @@ export class Store {
   /** `applying` in one call. Puts bypass the generators, which would take as long as the put itself. */
   apply(command: Command, options: ApplyingOptions = {}): Applied {
     if (command.type !== "put") return finish(this.applying(command, options));
-    const run = this.begin(options);
+    const run = this.begin(command, options);
     return this.end(run, answer(command.type, run.txn.put(command.request)));
   }
 
@@ -238,17 +241,19 @@ export class Store {
    * nothing may be applied, committed or hashed.
    */
   *applying(command: Command, options: ApplyingOptions = {}): Steps<Applied> {
-    const run = this.begin(options);
+    const run = this.begin(command, options);
     const result = yield* this.execute(command, run);
     if (command.type === "txn") this.operations.txns++;
     return this.end(run, result);
   }
 
-  private begin({ budget = new StepBudget(), isAnswered = true }: ApplyingOptions): TxnRun {
+  private begin(command: Command, { budget = new StepBudget(), isAnswered = true }: ApplyingOptions): TxnRun {
     assert(!this._isApplying, "commands are applied one after the other");
     this._isApplying = true;
     const answer = new ResponseRecords({ isAnswered });
-    return { budget, answer, txn: new WriteTxn(this.state, { budget, answer }) };
+    this.state.lessor.beginCommand();
+    const timeMs = "timeMs" in command ? command.timeMs : undefined;
+    return { budget, answer, txn: new WriteTxn(this.state, { budget, answer }, timeMs) };
   }
 
   private end({ txn, answer }: TxnRun, whole: CommandResult | Refused): Applied {
@@ -279,6 +284,8 @@ export class Store {
         return this.grant(command);
       case "lease-revoke":
         return yield* this.revoke(command.id, run);
+      case "lease-expire":
+        return yield* this.expire(command, run);
       default:
         for (const { id, remainingSeconds } of command.checkpoints) this.state.lessor.checkpoint(id, remainingSeconds);
         return { type: command.type, revision: this.state.revision };
@@ -301,6 +308,43 @@ export class Store {
     yield* txn.deleteAll(lessor.keysOf(id));
     lessor.revoke(id);
     return { type: "lease-revoke", revision: txn.revision };
+  }
+
+  private *expire({ timeMs, countMax, orphans }: ExpireCommand, { txn, budget }: TxnRun): Steps<CommandResult> {
+    const { lessor } = this.state;
+    const { keyLeases } = lessor;
+    const keyless = orphans.filter((id) => (keyLeases.get(id)?.orphan ?? 0) > 0);
+    const ended = new Set([...keyLeases.overdueAt(timeMs, countMax), ...keyless]);
+    for (const id of ended) {
+      yield* txn.deleteAll(lessor.keysOf(id));
+      if (budget.spend(COST.changeKey)) yield;
+    }
+    // In one step, because readers must find the lease of every key that they still see.
+    for (const id of ended) lessor.revoke(id);
+    return { type: "lease-expire", revision: txn.revision, expired: ended.size };
+  }
+
+  get keyLeases(): KeyLeaseSchedule {
+    return this.state.lessor.keyLeases;
+  }
+
+  /** The key leases that the last command has made ordinary, as they were before. */
+  get convertedLeases(): readonly Lease[] {
+    return this.state.lessor.converted;
+  }
+
+  /** The TTLs of the key leases that the last command has granted, in seconds. */
+  get grantedTtls(): readonly number[] {
+    return this.state.lessor.grantedTtls;
+  }
+
+  get leaseCount(): number {
+    return this.state.lessor.size;
+  }
+
+  /** See Lessor.ordinary. */
+  ordinaryLeases(): Generator<Lease, void, undefined> {
+    return this.state.lessor.ordinary();
   }
 
   lease(id: LeaseId): Lease | undefined {
@@ -449,6 +493,8 @@ export class Store {
     this._appliedIndex = appliedIndex;
     writeNumber(this.state.buffer, "consistent_index", appliedIndex);
     writeNumber(this.state.buffer, "revision", this.state.revision);
+    const { latestTimeMs } = this.keyLeases;
+    if (latestTimeMs > 0) writeNumber(this.state.buffer, "clusterTimeMs", latestTimeMs);
     this.state.buffer.commit();
     this.committedRevision = this.state.revision;
     this._isCommitting = false;
@@ -474,7 +520,9 @@ export class Store {
    */
   backup(others: readonly BucketRows[] = [], clusterId?: bigint): Backup {
     const origin = clusterId === undefined ? [] : [originBucket({ clusterId, revision: this.revision })];
-    return backupOf(this.engine.view(), this.state.buffer, [...others, ...origin]);
+    const { rows, sizeBytes } = this.state.buffer;
+    const leases = this.keyLeases.size > 0 ? this.leaseCount : 0;
+    return backupOf(this.engine.view(), { rows, sizeBytes, leases }, [...others, ...origin]);
   }
 
   /**

@@ -11,6 +11,12 @@ export function partsOf(request: TxnRequest): readonly TxnPart[] {
   return parts;
 }
 
+/** Whether an operation is a put with a TTL, or contains one. */
+export function hasTtl(op: RequestOp): boolean {
+  if (op.type === "txn") return op.request.success.some(hasTtl) || op.request.failure.some(hasTtl);
+  return op.type === "put" && op.request.ttlSeconds !== undefined;
+}
+
 function addParts({ compare, success, failure }: TxnRequest, parts: TxnPart[]): void {
   for (const request of compare) parts.push({ type: "compare", request });
   for (const op of success.concat(failure)) {

@@ -218,7 +218,7 @@ function* keepsDeleted(ops: readonly Operation[], budget: StepBudget): Steps<boo
 function checkPut({ index, lessor, revision }: StoreState, request: PutRequest): Refused | undefined {
   const keeps = needsExistingKey(request);
   if (keeps && index.at(textOf(request.key), revision) === undefined) return refuse("key-not-found");
-  const lease = request.lease ?? 0n;
+  const lease = request.ttlSeconds === undefined ? (request.lease ?? 0n) : 0n;
   return lease !== 0n && lessor.lookup(lease) === undefined ? refuse("lease-not-found") : undefined;
 }
 

@@ -28,6 +28,8 @@ export class WriteTxn {
   private readonly budget: StepBudget;
   private readonly answer: ResponseRecords;
   private readonly next: number;
+  /** The cluster's time, from which TTLs count. */
+  private readonly timeMs: number;
   private events: KeyEvent[] = [];
   puts = 0;
   deletes = 0;
@@ -35,7 +37,9 @@ export class WriteTxn {
   constructor(
     state: StoreState,
     { budget, answer }: { readonly budget: StepBudget; readonly answer: ResponseRecords },
+    timeMs = 0,
   ) {
+    this.timeMs = timeMs;
     this.state = state;
     this.budget = budget;
     this.answer = answer;
@@ -56,18 +60,20 @@ export class WriteTxn {
    */
   put(request: PutRequest): StorePutResult | Refused {
     const { index, lessor } = this.state;
-    const { ignoreValue = false, ignoreLease = false } = request;
+    const { lease: id = 0n, ttlSeconds, ignoreValue = false, ignoreLease = false } = request;
     const prevKv = request.prevKv === true && this.answer.areWanted;
     const key = textOf(request.key);
     const before = index.at(key, this.next);
     // Here the lease is checked first; in a transaction's checks the key is.
-    if ((request.lease ?? 0n) !== 0n && lessor.lookup(request.lease ?? 0n) === undefined)
-      return refuse("lease-not-found");
+    const isMissing = id !== 0n && lessor.lookup(id) === undefined;
+    if (isMissing && ttlSeconds === undefined) return refuse("lease-not-found");
     if ((ignoreValue || ignoreLease) && before === undefined) return refuse("key-not-found");
     const previous =
       before !== undefined && (ignoreValue || ignoreLease || prevKv) ? fetch(this.state, before) : undefined;
     if (prevKv && previous !== undefined) this.answer.note(previous);
-    const lease = (ignoreLease ? previous?.lease : request.lease) ?? 0n;
+    let lease = (ignoreLease ? previous?.lease : request.lease) ?? 0n;
+    if (isMissing && ttlSeconds !== undefined)
+      lease = lessor.grantToKey(key, { id, ttlSeconds, deadlineMs: this.timeMs + 1000 * ttlSeconds });
     this.change("put", key, {
       key: request.key,
       value: (ignoreValue ? previous?.value : request.value) ?? NO_BYTES,

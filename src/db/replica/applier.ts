@@ -8,9 +8,10 @@ import type { Entry, LogIndex, Membership, Term } from "../../raft/index.ts";
 import type { Attributed } from "../auth/index.ts";
 import { type Command, StepBudget } from "../mvcc/index.ts";
 import { IncompatibleError } from "../wal/index.ts";
-import { decodeProposal } from "./commands/command-codec.ts";
+import { decodeProposal, timeOfEntry } from "./commands/command-codec.ts";
 import type { ClusterCommand, ClusterRefusal, MemberCommand, MemberCommandResult } from "./commands/member-command.ts";
 import type { ReplicaContext } from "./context.ts";
+import type { ClockReading } from "./leases/cluster-clock.ts";
 import type { Claim } from "./writes/proposals.ts";
 import { spaceFor } from "./writes/quota.ts";
 import type { Writes } from "./writes/writes.ts";
@@ -21,6 +22,9 @@ export interface ApplyListener {
   reached(term: Term): void;
   applied(command: MemberCommand, result: MemberCommandResult): void;
   membershipApplied(membership: Membership): void;
+  // These two are called before an entry is applied, also if the store has it already.
+  termBegan(term: Term): void;
+  timed(reading: ClockReading): void;
   /** The entry at this index is completely applied. */
   entryApplied(index: LogIndex): void;
 }
@@ -85,11 +89,14 @@ export class Applier {
     if (term > this.appliedTerm) {
       this.appliedTerm = term;
       this.writes.proposals.termBegan(term);
+      this.listener.termBegan(term);
     }
+    const timeMs = timeOfEntry(entry);
+    if (timeMs !== undefined) this.listener.timed({ term, timeMs });
     // A store received from the leader may be ahead of the log that came with it.
     if (index <= this._appliedIndex) return;
     assert(index === this._appliedIndex + 1, "entries are applied in order, each once");
-    if (entry.type === "command") this.execute(entry);
+    if (entry.type === "command") this.execute(entry, timeMs);
     else this.end(entry, undefined);
   }
 
@@ -105,12 +112,13 @@ export class Applier {
     if (this.inFlight?.next().done === true) this.inFlight = undefined;
   }
 
-  private execute(entry: CommandEntry): void {
+  private execute(entry: CommandEntry, timeMs: number | undefined): void {
     const { command: bytes, index } = entry;
     const { auth, watchable, observer } = this.context;
     observer.applying?.();
     const claim = this.writes.proposals.claim(bytes);
-    const command = claim?.command ?? decodeProposal(bytes);
+    // The leader has changed a timed command.
+    const command = (timeMs === undefined ? claim?.command : undefined) ?? decodeProposal(bytes);
     if (command === undefined) {
       throw new IncompatibleError(`entry ${index} of the log is a command that this version does not know`);
     }
@@ -151,7 +159,10 @@ export class Applier {
     { index, term }: { index: LogIndex; term: Term },
   ): void {
     this.listener.applied(command, result);
-    this.context.observer.applied?.(command, result);
+    const { observer, watchable } = this.context;
+    observer.applied?.(command, result);
+    if ("timeMs" in command && !("refused" in result))
+      for (const ttlSeconds of watchable.store.grantedTtls) observer.keyLeaseGranted?.(ttlSeconds);
     if (isMembershipCommand(command) && !("refused" in result)) {
       this.pendingChange = { index: index + 1, term, claim };
     } else if (claim !== undefined) {

@@ -6,6 +6,7 @@ import type { AuthState } from "../auth/index.ts";
 import type { WatchableStore } from "../mvcc/index.ts";
 import type { ClusterState } from "./cluster/cluster-state.ts";
 import type { ReplicaOutbox } from "./effects.ts";
+import type { ClusterClock } from "./leases/cluster-clock.ts";
 import type { ReplicaObserver } from "./observer.ts";
 import type { ReplicaLimits } from "./options.ts";
 
@@ -21,6 +22,7 @@ export interface ReplicaContext {
   readonly self: Self;
   readonly node: RaftNode;
   readonly watchable: WatchableStore;
+  readonly clock: ClusterClock;
   readonly outbox: ReplicaOutbox;
   readonly observer: ReplicaObserver;
   readonly config: RaftConfig;

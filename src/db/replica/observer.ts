@@ -15,10 +15,12 @@ export interface ReplicaObserver {
   applied?(command: MemberCommand, result: MemberCommandResult): void;
   /** The latest compaction of the history has deleted its records. */
   compacted?(): void;
+  /** A put has granted its key a lease. */
+  keyLeaseGranted?(ttlSeconds: number): void;
   /** This leader has renewed a lease. */
   leaseRenewed?(): void;
-  /** This leader has appended the revocation of an expired lease. */
-  leaseExpired?(): void;
+  /** This leader has ended so many expired leases. */
+  leaseExpired?(count: number): void;
   /** A snapshot is about to be saved, so that the log can be compacted. */
   savingSnapshot?(): void;
   savedSnapshot?(): void;

@@ -13,6 +13,7 @@ import {
 import { EVENTS_MAX, STEP_UNITS } from "../mvcc/index.ts";
 import type { Recovered, Wal } from "../wal/index.ts";
 import type { Engines } from "./engines.ts";
+import type { ClockState } from "./leases/cluster-clock.ts";
 import type { ReplicaObserver } from "./observer.ts";
 
 /** The limits beyond which a member refuses writes that take space. */
@@ -52,8 +53,10 @@ export interface ReplicaLimits extends SpaceLimits {
   /** Bytes of a chunk of a store that is sent to a follower, and chunks in flight to one follower. */
   readonly storeChunkBytes: number;
   readonly chunksInFlightMax: number;
-  /** Expired leases revoked per second. */
-  readonly leaseRevokesPerSecond: number;
+  /** Revocations of expired leases in flight, and key leases that one entry ends. */
+  readonly leaseBatchSize: number;
+  /** How long the lease of a put with a TTL outlives its key. */
+  readonly orphanLeaseMs: number;
   /** How often the remaining time of long leases is written to the log. Only leases longer than this need it. */
   readonly leaseCheckpointMs: number;
   readonly learnersMax: number;
@@ -85,7 +88,8 @@ const DEFAULT_LIMITS: ReplicaLimits = {
   syncedEvents: 500,
   storeChunkBytes: 65_536,
   chunksInFlightMax: 16,
-  leaseRevokesPerSecond: 1000,
+  leaseBatchSize: 500,
+  orphanLeaseMs: 60_000,
   leaseCheckpointMs: 300_000,
   learnersMax: 1,
   strictReconfigCheck: true,
@@ -107,6 +111,8 @@ export interface ReplicaOptions {
   readonly limits?: Partial<ReplicaLimits>;
   /** After a restart, the member may lead at once if its log names no other member. See recovery/leader-contact.ts. */
   readonly isAlone?: boolean | undefined;
+  /** The last `clockState` before a restart, for the new monotonic clock. Without it, TTLs pause during the downtime. */
+  readonly clock?: ClockState | undefined;
   readonly observer?: ReplicaObserver | undefined;
   /** Receives the log lines of the Raft node. */
   readonly logger?: Logger;

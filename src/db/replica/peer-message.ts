@@ -3,6 +3,7 @@
 
 import type { LogIndex, Message, NodeId, Term } from "../../raft/index.ts";
 import type { LeaseId, LeaseTtl } from "../mvcc/index.ts";
+import type { ClockReading } from "./leases/cluster-clock.ts";
 import { PROPOSAL_REFUSALS } from "./outcome.ts";
 
 interface Envelope {
@@ -34,8 +35,8 @@ export interface ProposalsRefused extends Envelope {
 }
 
 /**
- * "not-leader": it doesn't lead in that term, or is about to hand over. The origin proposes the command again by
- * itself.
+ * "not-leader": it doesn't lead in that term, is about to hand over, or doesn't know the cluster's time yet. The origin
+ * proposes the command again by itself.
  */
 export const REFUSALS_BY_LEADER = [...PROPOSAL_REFUSALS, "not-leader"] as const;
 
@@ -61,6 +62,11 @@ export interface LeaseAnswer {
   readonly id: number;
   /** Undefined: the lease doesn't exist, or has expired. */
   readonly time: LeaseTtl | undefined;
+}
+
+/** The leader's reading of the cluster's clock. Sent regularly while there are keys with a TTL. */
+export interface ClockReported extends Envelope, ClockReading {
+  readonly type: "ClockReported";
 }
 
 /** A chunk of the leader's store, for a follower that needs entries that were compacted. */
@@ -95,5 +101,6 @@ export type PeerMessage =
   | ProposalsRefused
   | LeasesAsked
   | LeasesAnswered
+  | ClockReported
   | StoreChunk
   | StoreChunkResponse;

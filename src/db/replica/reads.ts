@@ -7,6 +7,9 @@
 //   reads B, C   round 1 is in flight: they form batch 2
 //   1 -> 2       round 1 has index 7. A is served once 2 has applied entry 7, and round 2 is sent
 //
+// On a slow link, B and C would wait for up to two round trips. So the next round may begin after ROUND_GAP_MS, while
+// the last is still in flight.
+//
 // A round also confirms all older batches, because it began after their reads had arrived. So only the newest is ever
 // retried. A lagging follower gets its responses only when it has the entries, and retrying every round would fill the
 // link that it needs to catch up.
@@ -17,6 +20,9 @@ import type { RequestId } from "./outcome.ts";
 
 /** Pending batches; each holds the reads that share one round. */
 const BATCHES_MAX = 10_000;
+const ROUND_GAP_MS = 2;
+/** The rounds in flight are spread over the age of the oldest, so a silent leader receives ever fewer. */
+const ROUNDS_PER_TRIP = 16;
 
 export class Reads {
   private readonly node: RaftNode;
@@ -32,6 +38,7 @@ export class Reads {
   /** Confirmed by the leader; waiting until the store has applied `readIndex`. */
   private confirmed: { readonly id: RequestId; readonly readIndex: LogIndex }[] = [];
   private lastId = 0;
+  private gapEndsAt = 0;
   private askedInTerm: Term = 0;
 
   constructor({ node, outbox, retryMs }: ReplicaContext) {
@@ -50,6 +57,11 @@ export class Reads {
     return id;
   }
 
+  /** When a batch that waits for the gap can be sent. */
+  get dueAt(): number | undefined {
+    return this.open.length > 0 && this.asked.size > 0 ? this.gapEndsAt : undefined;
+  }
+
   abandon(id: RequestId): void {
     this.open = this.open.filter((batch) => batch.id !== id);
     this.asked.delete(id);
@@ -57,12 +69,12 @@ export class Reads {
   }
 
   /**
-   * Sends the open batches, unless a round is in flight. Retries after a timeout or a change of term. Called once per
+   * Sends the open batches, unless a round has just begun. Retries after a timeout or a change of term. Called once per
    * turn.
    */
   askLeader(now: number): void {
     if (this.asked.size > 0) this.askAgain(now);
-    if (this.open.length === 0 || this.isRoundInFlight(now)) return;
+    if (this.open.length === 0 || (this.asked.size > 0 && now < this.gapEndsAt)) return;
     const refused = this.open.findIndex(({ id }) => !this.ask(id, now));
     if (refused === 0) return;
     this.askedInTerm = this.node.term;
@@ -92,8 +104,11 @@ export class Reads {
   /** Requests a read index. Returns false if Raft refuses. */
   private ask(id: RequestId, now: number): boolean {
     const { accepted } = this.node.readIndex(String(id), now);
-    if (accepted) this.asked.set(id, now);
-    return accepted;
+    if (!accepted) return false;
+    this.asked.set(id, now);
+    const [oldestAt = now] = this.asked.values();
+    this.gapEndsAt = now + Math.min(Math.max(ROUND_GAP_MS, (now - oldestAt) / ROUNDS_PER_TRIP), this.retryMs / 5);
+    return true;
   }
 
   private askAgain(now: number): void {
@@ -103,11 +118,5 @@ export class Reads {
     if (askedAt === undefined) return;
     const isDue = this.node.term !== this.askedInTerm || now - askedAt >= this.retryMs;
     if (isDue && this.ask(id, now)) this.askedInTerm = this.node.term;
-  }
-
-  /** An overdue round doesn't count, so that it doesn't delay the next one. */
-  private isRoundInFlight(now: number): boolean {
-    for (const askedAt of this.asked.values()) if (now - askedAt < this.retryMs / 5) return true;
-    return false;
   }
 }

@@ -9,7 +9,6 @@ import { type Alarm, assert, type ClusterMember, finish, type MemberId, type Ste
 import {
   type Entry,
   type LogIndex,
-  type Membership,
   type Message,
   type NodeId,
   RaftNode,
@@ -20,7 +19,7 @@ import {
   type Term,
 } from "../../raft/index.ts";
 import { type AuthState, bucketsOf } from "../auth/index.ts";
-import { type Backup, type LeaseId, TXN_VISITS_MAX, type WatchableStore } from "../mvcc/index.ts";
+import { type Backup, hasTtl, type LeaseId, TXN_VISITS_MAX, type WatchableStore } from "../mvcc/index.ts";
 import type { StorageError, Wal, Work } from "../wal/index.ts";
 import { AppliedState } from "./applied-state.ts";
 import { Applier, type ApplyListener } from "./applier.ts";
@@ -28,7 +27,9 @@ import { Background } from "./background.ts";
 import type { AlarmCommand, MemberCommand } from "./commands/member-command.ts";
 import type { ReplicaContext } from "./context.ts";
 import { type Effects, ReplicaOutbox } from "./effects.ts";
+import { type ClockState, ClusterClock } from "./leases/cluster-clock.ts";
 import { Leases } from "./leases/leases.ts";
+import { OverdueKeys } from "./leases/overdue-keys.ts";
 import { Maintenance } from "./maintenance.ts";
 import { peerMessageFault } from "./message-fault.ts";
 import { limitsOf, memberIdOf, nodeIdOf, type ReplicaOptions, type ReplicaStorage, raftConfigOf } from "./options.ts";
@@ -37,7 +38,7 @@ import type { PeerMessage } from "./peer-message.ts";
 import { Reads } from "./reads.ts";
 import { ReadyPipeline, type StateMachine } from "./ready-pipeline.ts";
 import { leaderContactAt } from "./recovery/leader-contact.ts";
-import { recoveringStore } from "./recovery/recover-store.ts";
+import { lastAppliedTermOf, recoveringStore } from "./recovery/recover-store.ts";
 import type { OwnStore } from "./snapshots/snapshot-receiver.ts";
 import { decodeSnapshotRef } from "./snapshots/snapshot-ref.ts";
 import type { StoreStream } from "./snapshots/snapshot-sender.ts";
@@ -63,6 +64,7 @@ export class Replica {
   private readonly writes: Writes;
   private readonly reads: Reads;
   private readonly leases: Leases;
+  private readonly overdueKeys: OverdueKeys;
   private readonly snapshots: Snapshots;
   private readonly pipeline: ReadyPipeline;
   private readonly maintenance: Maintenance;
@@ -108,6 +110,7 @@ export class Replica {
       self,
       node,
       watchable,
+      clock: new ClusterClock(options.clock, now),
       outbox: new ReplicaOutbox(),
       observer: options.observer ?? {},
       config,
@@ -119,6 +122,8 @@ export class Replica {
     this.writes = new Writes(this.context);
     this.reads = new Reads(this.context);
     this.leases = new Leases(this.context, this.writes.proposals);
+    this.overdueKeys = new OverdueKeys(this.context);
+    this.storeOpened(lastAppliedTermOf(opened.initial));
     this.snapshots = new Snapshots(this.context, {
       wal,
       engines,
@@ -147,7 +152,7 @@ export class Replica {
     this.node.tick(now);
     this.isBackgroundDue = true;
     this.writes.tick(now);
-    this.leases.tick(now);
+    this.leases.tick(now, this.appliedIndex);
     this.snapshots.tick();
     this.watchable.tick(this.context.config.tickMs);
     this.maintenance.tick(now, this.appliedIndex);
@@ -181,6 +186,8 @@ export class Replica {
       case "LeasesAnswered":
         if (message.incarnation === self.incarnation) this.leases.requests.answered(message.answers);
         return;
+      case "ClockReported":
+        return this.context.clock.reported(message, now);
       case "StoreChunk":
         return receiver.receive(message);
       case "StoreChunkResponse":
@@ -242,7 +249,9 @@ export class Replica {
     if (this.state.isRemoved) return { accepted: false, reason: "removed" };
     const reason = quota.refusalOf(command);
     if (reason !== undefined) return { accepted: false, reason };
-    if (command.type === "txn") return proposals.enqueue({ visitsMax: TXN_VISITS_MAX, ...command });
+    const time = (command.type === "put" || command.type === "txn") && hasTtl(command) ? { timeMs: 0 } : undefined;
+    if (command.type === "txn") return proposals.enqueue({ visitsMax: TXN_VISITS_MAX, ...command, ...time });
+    if (time !== undefined) return proposals.enqueue({ ...time, ...command });
     if (command.type !== "lease-grant") return proposals.enqueue(command);
     return proposals.enqueue({ ...command, ttlSeconds: Math.max(command.ttlSeconds, this.leases.secondsMin) });
   }
@@ -262,6 +271,11 @@ export class Replica {
   readIndex(now: number): RequestId | undefined {
     this.now = now;
     return this.reads.join(now);
+  }
+
+  /** When reads that wait for their round can be sent. Without a turn at that time, they wait for the next event. */
+  get readsDueAt(): number | undefined {
+    return this.reads.dueAt;
   }
 
   abandonRead(id: RequestId): void {
@@ -284,6 +298,11 @@ export class Replica {
    */
   get leaseExpiries(): Leases["leader"]["expiries"] {
     return this.leases.leader.expiries;
+  }
+
+  /** To be kept for the next start: see ReplicaOptions.clock. */
+  get clockState(): ClockState {
+    return this.context.clock.state;
   }
 
   abandonLease(id: RequestId): void {
@@ -482,7 +501,7 @@ export class Replica {
     const now = this.now;
     let append: Work | undefined;
     do {
-      this.writes.proposals.sendToLeader(now);
+      if (this.overdueKeys.areGone(now)) this.writes.proposals.sendToLeader(now);
       this.reads.askLeader(now);
       this.leases.exchange(now, this.appliedIndex);
       this.takeReadys();
@@ -491,6 +510,7 @@ export class Replica {
     if (append !== undefined || this.pipeline.isIdle) this.isFlushDue = false;
     for (const message of this.released) outbox.messages.push(message);
     this.released = [];
+    if (!this.overdueKeys.areGone(now)) return append;
     if (this.state.cluster.hasFinalRole(self.node) && !this.watchable.store.isReplaced)
       this.reads.serve(this.appliedIndex);
     return append;
@@ -512,11 +532,19 @@ export class Replica {
   }
 
   /** The snapshot is durable, and with it the name of the engine that it refers to. */
-  private install({ membership, state }: Snapshot): void {
-    const ref = decodeSnapshotRef(state);
+  private install(snapshot: Snapshot): void {
+    const ref = decodeSnapshotRef(snapshot.state);
     assert(ref !== undefined, "a snapshot refers to a store");
     this.writes.proposals.snapshotInstalled();
-    if (ref.engine !== this.state.engine) this.applier.begin(this.replacingStore(ref.engine, membership));
+    if (ref.engine !== this.state.engine) this.applier.begin(this.replacingStore(ref.engine, snapshot));
+    else this.storeOpened(snapshot.lastIncludedTerm);
+  }
+
+  /** The store has entries up to this term that the applier will never see. */
+  private storeOpened(term: Term): void {
+    const { size, latestTimeMs } = this.watchable.store.keyLeases;
+    if (size > 0 || latestTimeMs > 0) this.context.clock.committed({ term, timeMs: latestTimeMs }, this.now);
+    this.overdueKeys.reached(term);
   }
 
   private ownStore(): OwnStore {
@@ -525,11 +553,12 @@ export class Replica {
     return { engine: this.state.engine, appliedIndex: this.appliedIndex, durableIndex, spareBytes };
   }
 
-  private *replacingStore(engine: string, membership: Membership): Steps<void> {
+  private *replacingStore(engine: string, { membership, lastIncludedTerm }: Snapshot): Steps<void> {
     const { outbox } = this.context;
     const store = yield* this.snapshots.receiver.take(engine, (received) => this.state.openingInstead(received));
     this.state.replace(store, { engine, membership });
     this.applier.storeReplaced();
+    this.storeOpened(lastIncludedTerm);
     outbox.membersChanged = true;
     outbox.storeReplaced = true;
     outbox.watchersHaveResponses = true;
@@ -550,13 +579,20 @@ export class Replica {
         outbox.membersChanged = true;
         this.state.membershipApplied(membership);
       },
+      termBegan: (term) => this.overdueKeys.reached(term),
+      timed: (reading) => {
+        this.watchable.store.keyLeases.noteTime(reading.timeMs);
+        this.context.clock.committed(reading, this.now);
+      },
       entryApplied: (index) => this.state.hashes.applied(index, this.watchable.store),
     };
   }
 
   /** A leader has applied every entry of earlier terms once it reaches the first of its own. */
   private reached(term: Term): void {
-    if (this.leases.leader.takeOver(term, this.now)) this.writes.leaderMembership.tookOver(this.now);
+    if (!this.leases.leader.takeOver(term, this.now)) return;
+    this.writes.leaderMembership.tookOver(this.now);
+    this.leases.keys.takeOver(this.now);
   }
 
   private leaderChange(): Effects["leaderChange"] {

@@ -72,7 +72,7 @@ export const DATABASE_RULES = {
     meaning: "A lease lasts for its TTL after the last renewal.",
   },
   "no lease ends late": {
-    meaning: "A leader proposes to revoke a lease at the first tick after its deadline, within the rate limit.",
+    meaning: "A leader proposes to revoke a lease at the first tick after its deadline, unless too many are in flight.",
   },
   "long leases are checkpointed": {
     meaning: "A leader regularly logs the remaining time of a long lease.",

@@ -1,6 +1,6 @@
 // etcd's metrics of applied commands, leases, compactions and snapshots, from the events of a replica.
 import { Counter, Gauge, Histogram, type Registry } from "prom-client";
-import type { MemberCommand, ReplicaObserver, SnapshotTransfer } from "../../db/replica/index.ts";
+import type { MemberCommand, MemberCommandResult, ReplicaObserver, SnapshotTransfer } from "../../db/replica/index.ts";
 import { APPLY_BUCKETS, COMPACTION_BUCKETS, DISK_BUCKETS, TRANSFER_BUCKETS, TTL_BUCKETS } from "./buckets.ts";
 import { FrequentHistogram } from "./frequent-histogram.ts";
 
@@ -14,6 +14,7 @@ const OPS: Readonly<Partial<Record<MemberCommand["type"] | AuthChange, string>>>
   compact: "Compaction",
   "lease-grant": "LeaseGrant",
   "lease-revoke": "LeaseRevoke",
+  "lease-expire": "LeaseRevoke",
   "lease-checkpoint": "LeaseCheckpoint",
   alarm: "Alarm",
   enable: "AuthEnable",
@@ -47,7 +48,7 @@ export function measureReplica(registry: Registry, now: () => number): ReplicaOb
       const series = applies.get(command.type === "auth" ? command.change.type : command.type);
       (isRefused ? series?.refused : series?.succeeded)?.observe((now() - applyingSince) / 1000);
       if (isRefused) return;
-      appliedToLeases(command);
+      appliedToLeases(command, result);
       if (command.type === "compact") compactions.began();
     },
   };
@@ -77,14 +78,18 @@ function measureLeases(registry: Registry) {
     help: "TTLs of granted leases in seconds.",
     buckets: TTL_BUCKETS,
   }).series({});
+  const countGrant = (ttlSeconds: number): void => {
+    granted.inc();
+    ttls.observe(ttlSeconds);
+  };
   return {
+    keyLeaseGranted: countGrant,
     leaseRenewed: () => renewed.inc(),
-    leaseExpired: () => expired.inc(),
-    applied(command: MemberCommand): void {
+    leaseExpired: (count: number) => expired.inc(count),
+    applied(command: MemberCommand, result: MemberCommandResult): void {
       if (command.type === "lease-revoke") revoked.inc();
-      if (command.type !== "lease-grant") return;
-      granted.inc();
-      ttls.observe(command.ttlSeconds);
+      else if (command.type === "lease-grant") countGrant(command.ttlSeconds);
+      else if ("expired" in result) revoked.inc(result.expired);
     },
   };
 }

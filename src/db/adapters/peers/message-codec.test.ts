@@ -127,6 +127,7 @@ const anyMessage: fc.Arbitrary<PeerMessage> = fc.oneof(
       fc.record({ id: count, action: fc.constantFrom("keep-alive" as const, "time-to-live" as const), lease }),
     ),
   }),
+  fc.record({ type: fc.constant("ClockReported" as const), ...head, term: count, timeMs: count }),
   fc.record({
     type: fc.constant("LeasesAnswered" as const),
     ...head,
@@ -198,7 +199,7 @@ test(`every message comes back as it was (KEELSON_SEED=${seed})`, () => {
     }),
     RUNS,
   );
-  assert.equal(seen.size, 17, "every type was tried");
+  assert.equal(seen.size, 18, "every type was tried");
 });
 
 test(`a message that was cut off is refused, at every place, and never throws (KEELSON_SEED=${seed})`, () => {

@@ -21,6 +21,7 @@ export const REPLICA_MESSAGE_NUMBERS = {
   LeasesAnswered: 67,
   StoreChunk: 68,
   StoreChunkResponse: 69,
+  ClockReported: 70,
 } as const satisfies Readonly<Record<ReplicaMessage["type"], number>>;
 
 const LEASE_ACTIONS = ["keep-alive", "time-to-live"] as const satisfies readonly LeaseRequest["action"][];
@@ -63,6 +64,9 @@ export function writeReplicaMessage(writer: ByteWriter, message: ReplicaMessage)
       writer.float64(message.stream);
       writer.float64(message.nextSequence);
       return writer.uint8(STREAM_STATES.indexOf(message.state));
+    case "ClockReported":
+      writer.float64(message.term);
+      return writer.float64(message.timeMs);
     default:
       return unreachable(message);
   }
@@ -108,6 +112,8 @@ export function readReplicaMessage(
       const place = { term: reader.integer(), stream: reader.integer(), nextSequence: reader.integer() };
       return { type, ...envelope, ...place, state: reader.oneOf(STREAM_STATES) };
     }
+    case "ClockReported":
+      return { type, ...envelope, term: reader.integer(), timeMs: reader.integer() };
     default:
       return unreachable(type);
   }

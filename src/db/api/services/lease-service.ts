@@ -2,8 +2,8 @@
 
 import { create, type MessageInitShape, toBinary } from "@bufbuild/protobuf";
 import { MessageWriter, type Steps, viewOf } from "../../../base/index.ts";
-import { Lease, LeaseTimeToLiveResponseSchema } from "../../../protocol/etcd/proto/index.ts";
-import { checkLeaseGrant, isRefused } from "../../mvcc/index.ts";
+import { Lease, LeaseLeasesResponseSchema, LeaseTimeToLiveResponseSchema } from "../../../protocol/etcd/proto/index.ts";
+import { checkLeaseGrant, isRefused, type Refused, refuse, type Store } from "../../mvcc/index.ts";
 import { authError, refusalOnStream, requireAuth, requirePermission } from "../access/authorization.ts";
 import type { Caller } from "../access/caller.ts";
 import type { ApiHost } from "../host.ts";
@@ -12,8 +12,8 @@ import type { ApiContext } from "../options.ts";
 import { type BoundMethod, bind, Encoded } from "../service.ts";
 import { execute, type ResultOf, tryExecute } from "./execute.ts";
 import { headerOf } from "./headers.ts";
-import { linearizeStore } from "./read-store.ts";
-import { refusalError, throwIfRefused } from "./refusals.ts";
+import { linearizeStore, readStore } from "./read-store.ts";
+import { accepted, refusalError, throwIfRefused } from "./refusals.ts";
 
 /** In etcdserverpb.LeaseTimeToLiveResponse. */
 const KEYS_FIELD = 5;
@@ -64,13 +64,7 @@ export function leaseService(member: Member, options: ApiContext): readonly Boun
     },
     async leaseLeases(_request, call) {
       await linearizeStore(member);
-      const ids = member.watchable.store.leases().map(({ id }) => id);
-      requirePermission(
-        member,
-        call,
-        ids.map((lease) => ({ mode: "read", lease })),
-      );
-      return { header: headerOf(member), leases: ids.map((ID) => ({ ID })) };
+      return accepted(await readStore(member, host.scheduler, (store) => listLeases(member, store, call), call));
     },
   });
 }
@@ -89,6 +83,30 @@ export async function grantLease(
     if (!isRefused(result)) return result;
     if (result.refused !== "lease-exists") throw refusalError(result);
   }
+}
+
+/** etcdserverpb.LeaseLeasesResponse. There may be a million leases. */
+function* listLeases(member: Member, store: Store, caller: Caller): Steps<Encoded | Refused> {
+  const encode = (part: MessageInitShape<typeof LeaseLeasesResponseSchema>): Uint8Array =>
+    toBinary(LeaseLeasesResponseSchema, create(LeaseLeasesResponseSchema, part));
+  const chunks = [encode({ header: headerOf(member) })];
+  const add = (ids: readonly bigint[]): void => {
+    requirePermission(
+      member,
+      caller,
+      ids.map((lease) => ({ mode: "read", lease })),
+    );
+    chunks.push(encode({ leases: ids.map((ID) => ({ ID })) }));
+  };
+  const part: bigint[] = [];
+  for (const id of store.leaseIds()) {
+    if (part.push(id) < KEYS_PER_STEP) continue;
+    add(part.splice(0));
+    yield;
+    if (store.isReplaced) return refuse("store-replaced");
+  }
+  add(part);
+  return Encoded.whole(chunks);
 }
 
 /** etcdserverpb.LeaseTimeToLiveResponse. A lease may have a million keys. */

@@ -40,11 +40,8 @@ export class WriteBuffer implements EngineReader {
   }
 
   /** Counts a row that the engine holds. */
-  restored(table: Table, [key, value]: Row): void {
-    this._sizeBytes += key.length + value.length;
-    this._rows++;
-    if (table === "key") this._keyRows++;
-    this._checksum = (this._checksum + checksumOf(table, key, value)) >>> 0;
+  restored(table: Table, row: Row): void {
+    this.count(table, row, 1);
   }
 
   /**
@@ -89,7 +86,7 @@ export class WriteBuffer implements EngineReader {
     return this._rows;
   }
 
-  /** How many of `rows` are versions of keys. `put` isn't used for those. */
+  /** How many of `rows` are versions of keys. */
   get keyRows(): number {
     return this._keyRows;
   }
@@ -114,12 +111,15 @@ export class WriteBuffer implements EngineReader {
   }
 
   put(table: Table, key: Uint8Array, value: Uint8Array): void {
-    const replaced = this.get(table, key);
-    this._sizeBytes += value.length - (replaced?.length ?? -key.length);
-    if (replaced === undefined) this._rows++;
-    const before = replaced === undefined ? 0 : checksumOf(table, key, replaced);
-    this._checksum = (this._checksum + checksumOf(table, key, value) - before) >>> 0;
-    this.pending[table].set(key, { table, key, value });
+    this.change({ table, key, value }, this.get(table, key));
+  }
+
+  /** A put or a removal whose caller knows the row's present value, which saves reading it. */
+  change(write: Write, before: Uint8Array | undefined): void {
+    const { table, key, value } = write;
+    if (before !== undefined) this.count(table, [key, before], -1);
+    if (value !== undefined) this.count(table, [key, value], 1);
+    this.pending[table].set(key, write);
   }
 
   /** Adds a row to "key", with a key above all others there. */
@@ -135,12 +135,7 @@ export class WriteBuffer implements EngineReader {
 
   remove(table: Table, key: Uint8Array): void {
     const removed = this.get(table, key);
-    if (removed === undefined) return;
-    this._sizeBytes -= key.length + removed.length;
-    this._rows--;
-    if (table === "key") this._keyRows--;
-    this._checksum = (this._checksum - checksumOf(table, key, removed)) >>> 0;
-    this.pending[table].set(key, { table, key, value: undefined });
+    if (removed !== undefined) this.change({ table, key, value: undefined }, removed);
   }
 
   /**
@@ -168,6 +163,13 @@ export class WriteBuffer implements EngineReader {
       this.pending[table].clear();
     }
     this.engine.commit(writes);
+  }
+
+  private count(table: Table, [key, value]: Row, sign: 1 | -1): void {
+    this._sizeBytes += sign * (key.length + value.length);
+    this._rows += sign;
+    if (table === "key") this._keyRows += sign;
+    this._checksum = (this._checksum + sign * checksumOf(table, key, value)) >>> 0;
   }
 
   private dropAppended(count: number): void {

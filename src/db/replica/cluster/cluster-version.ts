@@ -4,13 +4,14 @@
 
 import type { NodeId } from "../../../raft/index.ts";
 import type { AuthState } from "../../auth/index.ts";
+import { KEY_LEASES_VERSION, type Store } from "../../mvcc/index.ts";
 import { IncompatibleError } from "../../wal/index.ts";
 import type { MemberCommand } from "../commands/member-command.ts";
 
 /**
  * The newest version that this binary supports, in the log and with its peers. Version 1 is that of the first release.
  */
-export const NEWEST_VERSION = 4;
+export const NEWEST_VERSION = 5;
 
 /**
  * The command as members of `version` know it, without later fields; undefined if they don't know it. This is the only
@@ -18,6 +19,7 @@ export const NEWEST_VERSION = 4;
  */
 export function commandAt(version: number, signed: MemberCommand): MemberCommand | undefined {
   const command = version < 3 && signed.by !== undefined ? { ...signed, by: undefined } : signed;
+  if (version < KEY_LEASES_VERSION && "timeMs" in command) return undefined;
   switch (command.type) {
     case "auth":
       return version >= (command.change.type === "rotate-token-key" ? 4 : 3) ? command : undefined;
@@ -32,9 +34,13 @@ export function commandAt(version: number, signed: MemberCommand): MemberCommand
 
 /**
  * The initial version of a cluster that is restored from a backup. With authentication it is 3: an older binary doesn't
- * know users, and would accept every caller.
+ * know users, and would accept every caller. Nor would it know key leases.
  */
-export function versionFor({ isEnabled }: Pick<AuthState, "isEnabled">): number {
+export function versionFor(
+  { isEnabled }: Pick<AuthState, "isEnabled">,
+  { keyLeases }: Pick<Store, "keyLeases">,
+): number {
+  if (keyLeases.size > 0) return KEY_LEASES_VERSION;
   return isEnabled ? 3 : 1;
 }
 

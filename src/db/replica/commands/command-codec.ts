@@ -7,8 +7,11 @@ import {
   ByteWriter,
   type MemberAttributes,
   type MemberId,
+  setUint64,
+  uint64,
   unreachable,
   unshared,
+  viewOf,
 } from "../../../base/index.ts";
 import type { Entry } from "../../../raft/index.ts";
 import { readChange, readPrincipal, writeChange, writePrincipal } from "../../auth/index.ts";
@@ -20,6 +23,8 @@ import { readDeleteRange, readPut, readTxn, writeDeleteRange, writePut, writeTxn
 const FORMAT_VERSION = 1;
 /** Version, type; then the proposal id: member (8), incarnation (4), number (8). */
 const HEADER_BYTES = 22;
+/** Added to the type if the cluster's time (8) follows the header. There, the leader can set it without decoding. */
+const TIMED = 0x80;
 
 const TYPES = [
   "put",
@@ -38,6 +43,7 @@ const TYPES = [
   "alarm",
   "cluster-version",
   "auth",
+  "lease-expire",
 ] as const satisfies readonly MemberCommand["type"][];
 
 const TYPE_NUMBERS: ReadonlyMap<string, number> = new Map(TYPES.map((type, number) => [type, number]));
@@ -61,10 +67,12 @@ export function encodeProposal(id: ProposalId, command: MemberCommand): Uint8Arr
   const writer = scratch;
   if (writer.length > 0) writer.take(); // left by an exception
   writer.uint8(FORMAT_VERSION);
-  writer.uint8(TYPE_NUMBERS.get(command.type) ?? 0);
+  const timeMs = "timeMs" in command ? command.timeMs : undefined;
+  writer.uint8((TYPE_NUMBERS.get(command.type) ?? 0) + (timeMs === undefined ? 0 : TIMED));
   writer.int64(id.member);
   writer.uint32(id.incarnation);
   writer.uint64(id.number);
+  if (timeMs !== undefined) writer.uint64(timeMs);
   writeCommand(writer, command);
   if (command.by !== undefined) writePrincipal(writer, command.by);
   return unshared(writer.finish());
@@ -84,14 +92,32 @@ export function isAuthEntry(entry: Entry): boolean {
   return entry.type === "command" && TYPES[entry.command[1] ?? 0] === "auth";
 }
 
+/** The cluster's time in an entry, if it has one. It reads only the header. */
+export function timeOfEntry(entry: Entry): number | undefined {
+  return entry.type === "command" && isTimed(entry.command) ? uint64(viewOf(entry.command), HEADER_BYTES) : undefined;
+}
+
+export function isTimed(proposal: Uint8Array): boolean {
+  return (proposal[1] ?? 0) >= TIMED;
+}
+
+/** A copy of a timed proposal, with this time. The original may still be in a message, or in the log of an older term. */
+export function withTime(proposal: Uint8Array, timeMs: number): Uint8Array {
+  const copy = new Uint8Array(proposal);
+  setUint64(viewOf(copy), HEADER_BYTES, timeMs);
+  return copy;
+}
+
 /** Decodes a command; its keys and values are views of `bytes`. Undefined if the bytes are malformed. */
 export function decodeProposal(bytes: Uint8Array): MemberCommand | undefined {
   if (bytes.length < HEADER_BYTES || bytes[0] !== FORMAT_VERSION) return undefined;
-  const type = TYPES[bytes[1] ?? 0];
+  const type = TYPES[(bytes[1] ?? 0) % TIMED];
   if (type === undefined) return undefined;
   const reader = new ByteReader(bytes);
   reader.skip(HEADER_BYTES);
+  const time = isTimed(bytes) ? { timeMs: reader.uint64() } : undefined;
   const command = readCommand(reader, type);
+  if (time !== undefined) Object.assign(command, time);
   const signed = reader.isWhole ? command : { ...command, by: readPrincipal(reader) };
   return reader.isWhole ? signed : undefined;
 }
@@ -139,6 +165,11 @@ function writeCommand(writer: ByteWriter, command: MemberCommand): void {
       return writer.varint(command.version);
     case "auth":
       return writeChange(writer, command.change);
+    case "lease-expire":
+      writer.varint(command.countMax);
+      writer.count(command.orphans.length);
+      for (const id of command.orphans) writer.int64(id);
+      return;
     default:
       return unreachable(command);
   }
@@ -182,6 +213,8 @@ function readCommand(reader: ByteReader, type: MemberCommand["type"]): MemberCom
       return { type, version: reader.varint() };
     case "auth":
       return { type, change: readChange(reader) };
+    case "lease-expire":
+      return { type, timeMs: 0, countMax: reader.varint(), orphans: reader.list(() => reader.int64()) };
     default:
       return unreachable(type);
   }

@@ -14,19 +14,21 @@ import type {
 /** Maximum nesting of transactions. No request that passed check-request.ts exceeds it. */
 const DEPTH_MAX = 1000;
 
-const PUT = { lease: 1, prevKv: 2, ignoreValue: 4, ignoreLease: 8 } as const;
+const PUT = { lease: 1, prevKv: 2, ignoreValue: 4, ignoreLease: 8, ttl: 16 } as const;
 
 export function writePut(writer: ByteWriter, request: PutRequest): void {
-  const { key, value, lease = 0n, prevKv, ignoreValue, ignoreLease } = request;
+  const { key, value, lease = 0n, ttlSeconds, prevKv, ignoreValue, ignoreLease } = request;
   writer.uint8(
     (lease === 0n ? 0 : PUT.lease) |
       (prevKv === true ? PUT.prevKv : 0) |
       (ignoreValue === true ? PUT.ignoreValue : 0) |
-      (ignoreLease === true ? PUT.ignoreLease : 0),
+      (ignoreLease === true ? PUT.ignoreLease : 0) |
+      (ttlSeconds === undefined ? 0 : PUT.ttl),
   );
   writer.bytes(key);
   writer.sharedBytes(value);
   if (lease !== 0n) writer.int64(lease);
+  if (ttlSeconds !== undefined) writer.float64(ttlSeconds);
 }
 
 export function readPut(reader: ByteReader): PutRequest {
@@ -34,7 +36,7 @@ export function readPut(reader: ByteReader): PutRequest {
   const key = reader.bytes();
   const value = reader.bytes();
   if (flags === 0) return { key, value };
-  return {
+  const request = {
     key,
     value,
     lease: (flags & PUT.lease) === 0 ? 0n : reader.int64(),
@@ -42,6 +44,7 @@ export function readPut(reader: ByteReader): PutRequest {
     ignoreValue: (flags & PUT.ignoreValue) !== 0,
     ignoreLease: (flags & PUT.ignoreLease) !== 0,
   };
+  return (flags & PUT.ttl) === 0 ? request : Object.assign(request, { ttlSeconds: reader.integer() });
 }
 
 const DELETE = { rangeEnd: 1, prevKv: 2 } as const;

@@ -16,16 +16,19 @@
 //
 // With every new leader a lease of a day would get another day. So the leader regularly appends what is left of long
 // leases (a checkpoint).
+//
+// The leases of puts with a TTL end by another rule (key-expiry.ts), until their first renewal makes them ordinary.
 
 import type { LogIndex, NodeId, RaftNode, Term } from "../../../raft/index.ts";
 import type { Lease, LeaseCheckpoint, LeaseId, LeaseTtl, Store } from "../../mvcc/index.ts";
 import type { MemberCommand, MemberCommandResult } from "../commands/member-command.ts";
 import type { ReplicaObserver } from "../observer.ts";
 import type { LeaseAnswer, LeaseRequest } from "../peer-message.ts";
+import type { ClusterClock } from "./cluster-clock.ts";
 import { LeaseClock } from "./lease-clock.ts";
 
-/** Checkpoints in one command (etcd: maxLeaseCheckpointBatchSize). */
-const CHECKPOINTS_MAX = 1000;
+/** The leases that one tick considers for a checkpoint. */
+const CHECKPOINTS_MAX = 500;
 /** Maximum of queued requests. Beyond it the oldest are dropped, and their senders retry. */
 const REQUESTS_MAX = 100_000;
 /** Clients, ours and etcd's, renew a lease when this share of its TTL has passed. */
@@ -46,7 +49,8 @@ interface QueuedRequest {
 }
 
 export interface LeaseSettings {
-  readonly revokesPerSecond: number;
+  /** Revocations in flight. */
+  readonly revokesMax: number;
   readonly checkpointMs: number;
   /** Added to every lease by a new leader: the time that its election may have taken. */
   readonly graceMs: number;
@@ -55,6 +59,7 @@ export interface LeaseSettings {
 /** The parts of the replica that LeaderLeases acts on. */
 export interface LeaseActions {
   readonly observer: Pick<ReplicaObserver, "leaseRenewed" | "leaseExpired">;
+  readonly clusterClock: Pick<ClusterClock, "state">;
   store(): Store;
   /** Appends a command to the log. False: it was refused. */
   append(command: MemberCommand, now: number): boolean;
@@ -76,12 +81,13 @@ export class LeaderLeases {
   private expired: LeaseId[] = [];
   /** Expired, but refused under the alarm CORRUPT: revoked when an alarm is disarmed. */
   private refused: LeaseId[] = [];
-  /** A token bucket: the number of leases that may be revoked now. */
-  private revokesLeft = 0;
-  private lastRefillAt = 0;
+  /** The indexes of the revocations that may not be applied yet. */
+  private revocations: LogIndex[] = [];
   /** The time of the last event. */
   private lastSeenAt = 0;
   private nextCheckpointAt = 0;
+  /** The leases that the current round of checkpoints has yet to visit. */
+  private unvisited: Iterator<Lease> | undefined;
   /** Renewed leases whose checkpoint is being cleared. */
   private readonly clearing = new Set<LeaseId>();
   /** Leases with a checkpoint that is appended, but not applied yet. */
@@ -100,9 +106,8 @@ export class LeaderLeases {
   takeOver(term: Term, now: number): boolean {
     if (this.node.role !== "leader" || this.node.term !== term) return false;
     this.term = term;
-    this.clock = new LeaseClock(this.actions.store().leases(), { now, graceMs: this.settings.graceMs });
-    this.revokesLeft = 0;
-    this.lastRefillAt = now;
+    this.clock = new LeaseClock(this.actions.store().ordinaryLeases(), { now, graceMs: this.settings.graceMs });
+    this.revocations = [];
     this.lastSeenAt = now;
     this.nextCheckpointAt = now + this.settings.checkpointMs;
     return true;
@@ -110,16 +115,23 @@ export class LeaderLeases {
 
   /** When each lease expires; undefined while inactive. */
   get expiries(): Pick<LeaseClock, "expiryOf"> | undefined {
-    return this.clock;
+    return this.clock && { expiryOf: (id) => this.expiryOf(this.actions.store().lease(id)) };
   }
 
   /** Updates the deadlines after a command was applied. */
   applied(command: MemberCommand, result: MemberCommandResult, now: number): void {
     if (this.clock === undefined) return;
     if ("refused" in result) {
-      const isExpired = command.type === "lease-revoke" && this.clock.expiryOf(command.id) === undefined;
+      const isExpired = command.type === "lease-revoke" && this.expiries?.expiryOf(command.id) === undefined;
       if (isExpired && result.refused === "corrupt") this.refused.push(command.id);
       return;
+    }
+    if (result.type === "lease-expire") this.actions.observer.leaseExpired?.(result.expired);
+    if (command.type === "put" || command.type === "txn" || command.type === "lease-checkpoint") {
+      for (const lease of this.actions.store().convertedLeases) {
+        const isRenewed = command.type === "lease-checkpoint";
+        this.clock.grant(lease.id, isRenewed ? now + 1000 * lease.ttlSeconds : (this.expiryOf(lease) ?? now));
+      }
     }
     if (command.type === "alarm" && command.action === "deactivate")
       this.expired = this.expired.concat(this.refused.splice(0));
@@ -175,12 +187,28 @@ export class LeaderLeases {
   }
 
   /** Revokes expired leases and checkpoints long ones. Called at each tick. */
-  tick(now: number): void {
+  tick(now: number, appliedIndex: LogIndex): void {
     this.stopUnlessLeading();
     this.forgiveStall(now);
     if (this.clock === undefined) return;
-    this.revokeExpired(this.clock, now);
-    if (now >= this.nextCheckpointAt) this.checkpoint(this.clock, now);
+    this.revokeExpired(this.clock, { now, appliedIndex });
+    if (now >= this.nextCheckpointAt && this.unvisited === undefined) {
+      this.nextCheckpointAt = now + this.settings.checkpointMs;
+      this.unvisited = this.actions.store().ordinaryLeases();
+    }
+    this.checkpoint(this.clock, now);
+  }
+
+  /** After a full batch of revocations, the next one doesn't wait for a tick. Call it after `answerRequests`. */
+  continueRevoking(now: number, appliedIndex: LogIndex): void {
+    if (this.clock === undefined || this.revocations.length < this.settings.revokesMax) return;
+    if ((this.revocations[0] ?? 0) <= appliedIndex) this.revokeExpired(this.clock, { now, appliedIndex });
+  }
+
+  /** By this member's monotonic clock. Undefined: the lease doesn't exist, or is being revoked. */
+  private expiryOf(lease: Lease | undefined): number | undefined {
+    if (lease?.deadlineMs === undefined) return lease && this.clock?.expiryOf(lease.id);
+    return lease.deadlineMs + 1 - this.actions.clusterClock.state.offsetMs; // the deadline was rounded down
   }
 
   private stopUnlessLeading(): void {
@@ -190,6 +218,7 @@ export class LeaderLeases {
     this.queue = [];
     this.expired = [];
     this.refused = [];
+    this.unvisited = undefined;
     this.clearing.clear();
     this.inCheckpoint.clear();
   }
@@ -203,7 +232,7 @@ export class LeaderLeases {
     this.lastSeenAt = now;
     const { graceMs } = this.settings;
     if (this.clock === undefined || stalledMs <= graceMs) return;
-    for (const { id, ttlSeconds } of this.actions.store().leases()) {
+    for (const { id, ttlSeconds } of this.actions.store().ordinaryLeases()) {
       const expiresAt = this.clock.expiryOf(id);
       if (expiresAt === undefined) continue;
       const forgivenUntil = Math.min(expiresAt + stalledMs, now + graceMs + 1000 * ttlSeconds * RENEWAL_SHARE);
@@ -215,7 +244,7 @@ export class LeaderLeases {
    * The answer to a request, or undefined if it must wait. There are two reasons to wait.
    *
    * A renewal waits until the lease's checkpoint is cleared. Otherwise the next leader would start from the checkpoint,
-   * and grant less time than is promised here.
+   * and grant less time than is promised here. The same entry makes a key lease ordinary.
    *
    * Every other answer waits until a majority has confirmed this leader after the request arrived. Suppose members 2
    * and 3 wrongly conclude that member 1 has died, and elect 2 at once. A renewal by 1 is still safe, because 2 gives
@@ -225,13 +254,19 @@ export class LeaderLeases {
     { request, askedAt }: QueuedRequest,
     { now, clearings }: { now: number; clearings: LeaseCheckpoint[] },
   ): LeaseAnswer | undefined {
-    const lease = this.actions.store().lease(request.lease);
-    const expiresAt = this.clock?.expiryOf(request.lease) ?? 0;
-    const isAlive = lease !== undefined && expiresAt > now;
+    const store = this.actions.store();
+    // Such a lease has lost its deadline, and gets its place in `clock` at the end of the command.
+    if (store.isApplying && store.convertedLeases.some(({ id }) => id === request.lease)) return undefined;
+    const lease = store.lease(request.lease);
+    const expiresAt = this.expiryOf(lease) ?? 0;
+    // A put may still move the deadline of a key lease, so that one lives until the log ends it.
+    const isKeyLease = lease?.deadlineMs !== undefined;
+    const isAlive = lease !== undefined && (isKeyLease || expiresAt > now);
     if (!(isAlive && request.action === "keep-alive") && askedAt > this.node.ledAt) return undefined;
     if (!isAlive) return { id: request.id, time: undefined };
     if (request.action === "keep-alive" && this.inCheckpoint.has(lease.id)) return undefined;
-    if (request.action === "keep-alive" && lease.remainingSeconds > 0) {
+    if (request.action === "keep-alive" && expiresAt <= now) return undefined; // it must not revive an overdue key
+    if (request.action === "keep-alive" && (isKeyLease || lease.remainingSeconds > 0)) {
       if (!this.clearing.has(lease.id)) clearings.push({ id: lease.id, remainingSeconds: 0 });
       this.clearing.add(lease.id);
       return undefined;
@@ -257,39 +292,40 @@ export class LeaderLeases {
     { action, expiresAt, now }: { action: LeaseRequest["action"]; expiresAt: number; now: number },
   ): LeaseTtl {
     if (action === "time-to-live") {
-      return { id, grantedSeconds: ttlSeconds, remainingSeconds: Math.floor((expiresAt - now) / 1000) };
+      return { id, grantedSeconds: ttlSeconds, remainingSeconds: Math.floor(Math.max(0, expiresAt - now) / 1000) };
     }
     this.clock?.renew(id, Math.max(expiresAt, now + 1000 * ttlSeconds));
     this.actions.observer.leaseRenewed?.();
     return { id, grantedSeconds: ttlSeconds, remainingSeconds: ttlSeconds };
   }
 
-  private revokeExpired(clock: LeaseClock, now: number): void {
-    const { revokesPerSecond } = this.settings;
-    const gained = ((now - this.lastRefillAt) * revokesPerSecond) / 1000;
-    this.revokesLeft = Math.min(revokesPerSecond, this.revokesLeft + gained);
-    this.lastRefillAt = now;
-    this.expired.push(...clock.takeExpired(now, Math.max(0, Math.floor(this.revokesLeft) - this.expired.length)));
-    while (this.expired.length > 0 && this.revokesLeft >= 1) {
-      const [id] = this.expired;
-      if (id === undefined || !this.actions.append({ type: "lease-revoke", id, by: "cluster" }, now)) return;
+  private revokeExpired(clock: LeaseClock, { now, appliedIndex }: { now: number; appliedIndex: LogIndex }): void {
+    this.revocations = this.revocations.filter((index) => index > appliedIndex);
+    const room = this.settings.revokesMax - this.revocations.length;
+    this.expired.push(...clock.takeExpired(now, Math.max(0, room - this.expired.length)));
+    for (const id of this.expired.slice(0, room)) {
+      if (!this.actions.append({ type: "lease-revoke", id, by: "cluster" }, now)) return;
       this.expired.shift();
-      this.revokesLeft--;
-      this.actions.observer.leaseExpired?.();
+      this.revocations.push(this.node.lastIndex);
+      this.actions.observer.leaseExpired?.(1);
     }
   }
 
+  /** Continues the current round, if there is one. */
   private checkpoint(clock: LeaseClock, now: number): void {
-    this.nextCheckpointAt = now + this.settings.checkpointMs;
     const checkpoints: LeaseCheckpoint[] = [];
-    for (const { id, ttlSeconds } of this.actions.store().leases()) {
+    for (let left = CHECKPOINTS_MAX; left > 0 && this.unvisited !== undefined; left--) {
+      const next = this.unvisited.next();
+      if (next.done === true) {
+        this.unvisited = undefined;
+        break;
+      }
+      const { id, ttlSeconds } = next.value;
       const expiresAt = clock.expiryOf(id);
       if (expiresAt === undefined || ttlSeconds * 1000 <= this.settings.checkpointMs) continue;
       checkpoints.push({ id, remainingSeconds: Math.max(1, Math.ceil((expiresAt - now) / 1000)) });
     }
-    for (let from = 0; from < checkpoints.length; from += CHECKPOINTS_MAX) {
-      this.appendCheckpoints(checkpoints.slice(from, from + CHECKPOINTS_MAX), now);
-    }
+    this.appendCheckpoints(checkpoints, now);
   }
 
   private appendCheckpoints(checkpoints: readonly LeaseCheckpoint[], now: number): void {

@@ -1,4 +1,4 @@
-// The deadlines of all leases, by the leader's monotonic clock.
+// The deadlines of the ordinary leases, by the leader's monotonic clock.
 
 import { assert, Heap } from "../../../base/index.ts";
 import type { Lease, LeaseId } from "../../mvcc/index.ts";
@@ -9,14 +9,16 @@ interface Deadline {
   readonly at: number;
 }
 
+const isEarlier = (one: Deadline, other: Deadline): boolean => one.at < other.at;
+
 /** Used only while the replica leads. */
 export class LeaseClock {
   private readonly expiresAt = new Map<LeaseId, number>();
   /** Renewing doesn't touch the heap: a renewed lease is pushed again when its old deadline comes up. */
-  private readonly deadlines = new Heap<Deadline>((one, other) => one.at < other.at);
+  private deadlines = new Heap(isEarlier);
 
   /** Each lease starts with its TTL, or with what the last checkpoint left of it, plus `graceMs`. */
-  constructor(leases: readonly Lease[], { now, graceMs }: { readonly now: number; readonly graceMs: number }) {
+  constructor(leases: Iterable<Lease>, { now, graceMs }: { readonly now: number; readonly graceMs: number }) {
     for (const { id, ttlSeconds, remainingSeconds } of leases) {
       this.grant(id, now + graceMs + 1000 * (remainingSeconds > 0 ? remainingSeconds : ttlSeconds));
     }
@@ -39,8 +41,12 @@ export class LeaseClock {
     this.expiresAt.set(lease, expiresAt);
   }
 
+  /** The deadlines of revoked leases stay in the heap until they are half of it. */
   revoked(lease: LeaseId): void {
     this.expiresAt.delete(lease);
+    if (this.deadlines.size <= 2 * this.expiresAt.size) return;
+    this.deadlines = new Heap(isEarlier);
+    for (const [id, at] of this.expiresAt) this.deadlines.push({ lease: id, at });
   }
 
   /** Removes and returns at most `countMax` expired leases, the earliest first. They can't be renewed any more. */

@@ -3,6 +3,7 @@
 import type { LogIndex } from "../../../raft/index.ts";
 import type { ReplicaContext } from "../context.ts";
 import type { Proposals } from "../writes/proposals.ts";
+import { KeyExpiry } from "./key-expiry.ts";
 import { LeaderLeases } from "./leader-leases.ts";
 import { LeaseRequests } from "./lease-requests.ts";
 
@@ -11,6 +12,7 @@ export class Leases {
   readonly requests: LeaseRequests;
   /** The leader's side: inactive on other members. */
   readonly leader: LeaderLeases;
+  readonly keys: KeyExpiry;
   /** The shortest TTL, as in etcd: longer than an election. */
   readonly secondsMin: number;
 
@@ -19,12 +21,13 @@ export class Leases {
     const electionTimeoutMs = config.electionTimeoutTicks * config.tickMs;
     this.secondsMin = Math.ceil((1.5 * electionTimeoutMs) / 1000);
     const settings = {
-      revokesPerSecond: limits.leaseRevokesPerSecond,
+      revokesMax: limits.leaseBatchSize,
       checkpointMs: limits.leaseCheckpointMs,
       graceMs: electionTimeoutMs,
     };
     this.leader = new LeaderLeases(node, settings, {
       observer,
+      clusterClock: context.clock,
       store: () => watchable.store,
       append: (command, at) => proposals.appendOwn(command, at),
       answer: (requester, answers) => {
@@ -34,10 +37,12 @@ export class Leases {
       },
     });
     this.requests = new LeaseRequests(context, this.leader);
+    this.keys = new KeyExpiry(context, proposals);
   }
 
-  tick(now: number): void {
-    this.leader.tick(now);
+  tick(now: number, appliedIndex: LogIndex): void {
+    this.leader.tick(now, appliedIndex);
+    this.keys.tick(now, appliedIndex);
     this.requests.tick(now);
   }
 
@@ -45,5 +50,7 @@ export class Leases {
   exchange(now: number, appliedIndex: LogIndex): void {
     this.requests.askLeader(now);
     this.leader.answerRequests(now, appliedIndex);
+    this.leader.continueRevoking(now, appliedIndex);
+    this.keys.expire(now, appliedIndex);
   }
 }

@@ -1,7 +1,7 @@
 // Recovery of a member's store: opens it, and checks it against the recovered log.
 
 import { messageOf, type Steps } from "../../../base/index.ts";
-import type { HardState, InitialState, LogIndex } from "../../../raft/index.ts";
+import type { HardState, InitialState, LogIndex, Term } from "../../../raft/index.ts";
 import type { Store } from "../../mvcc/index.ts";
 import { CorruptionError, type Recovered, StorageError } from "../../wal/index.ts";
 import type { Engines } from "../engines.ts";
@@ -43,6 +43,10 @@ export function* recoveringStore({
     ...(hardState !== undefined && { hardState: raised(hardState, lastApplied) }),
   };
   return { engine, store, initial };
+}
+
+export function lastAppliedTermOf({ entries, lastApplied, snapshot }: InitialState): Term {
+  return entries?.findLast(({ index }) => index === lastApplied)?.term ?? snapshot?.lastIncludedTerm ?? 0;
 }
 
 export function lastRecoveredIndex({ entries, snapshot }: Recovered): LogIndex {

@@ -15,7 +15,7 @@
 import type { MembershipChange, NodeId, RaftNode, Term } from "../../../raft/index.ts";
 import type { AuthState } from "../../auth/index.ts";
 import { MembershipRules } from "../cluster/membership-rules.ts";
-import { decodeProposal, proposalIdOf } from "../commands/command-codec.ts";
+import { decodeProposal, isTimed, proposalIdOf, withTime } from "../commands/command-codec.ts";
 import type { MemberCommand } from "../commands/member-command.ts";
 import type { ReplicaContext } from "../context.ts";
 import type { ReplicaOutbox } from "../effects.ts";
@@ -29,6 +29,7 @@ export class LeaderLog {
   private readonly node: RaftNode;
   private readonly rules: MembershipRules;
   private readonly authOf: () => AuthState;
+  private readonly clock: ReplicaContext["clock"];
   private readonly outbox: ReplicaOutbox;
   /** The last batch that was accepted in `term`, by follower and incarnation. */
   private readonly lastBatch = new Map<string, number>();
@@ -38,11 +39,12 @@ export class LeaderLog {
   /** The hard state at this start. It shows in which terms an earlier process of this member may have led. */
   private readonly began: { readonly term: Term; readonly votedFor: NodeId | undefined };
 
-  constructor({ self, node, cluster, auth, outbox, limits }: ReplicaContext) {
+  constructor({ self, node, cluster, auth, clock, outbox, limits }: ReplicaContext) {
     this.self = self.node;
     this.node = node;
     this.rules = new MembershipRules(node, cluster, limits);
     this.authOf = auth;
+    this.clock = clock;
     this.outbox = outbox;
     this.began = { term: node.term, votedFor: node.votedFor };
   }
@@ -53,7 +55,8 @@ export class LeaderLog {
   append(bytes: Uint8Array, command: MemberCommand, now: number): Appended {
     const changes = this.rules.changeOf(command);
     if (changes !== undefined) return this.appendChange(bytes, command, { changes, now });
-    const result = this.node.propose(bytes, now);
+    if (isTimed(bytes) && !this.clock.leads(this.node.term)) return { refused: "not-leader" };
+    const result = this.node.propose(isTimed(bytes) ? withTime(bytes, this.clock.timeAt(now)) : bytes, now);
     return result.accepted ? { term: result.term } : { refused: reasonOf(result.reason) };
   }
 

@@ -34,7 +34,7 @@ export type Query = (
 ) & { readonly isSerializable?: boolean };
 
 /** The commands that only replicas propose. */
-export type OwnCommandType = "lease-checkpoint" | "member-publish" | "bootstrap" | "cluster-version";
+export type OwnCommandType = "lease-checkpoint" | "lease-expire" | "member-publish" | "bootstrap" | "cluster-version";
 
 export type CalledCommand = Exclude<Command | ClusterCommand | AuthCommand, { readonly type: OwnCommandType }>;
 

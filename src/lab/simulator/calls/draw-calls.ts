@@ -69,6 +69,7 @@ export const COMMANDS: {
   ],
   auth: [0, (drawing) => ({ type: "auth", change: weighted(drawing.prng, Object.values(AUTH_CHANGES))[1](drawing) })],
   "lease-checkpoint": "proposed by replicas",
+  "lease-expire": "proposed by replicas",
   "member-publish": "proposed by replicas",
   bootstrap: "proposed by replicas",
   "cluster-version": "proposed by replicas",

@@ -231,7 +231,9 @@ export class SimulatedMember extends SimulatedMachine<MemberIncarnation> {
       node = new WatchedNode({ ...this.nodeListener, proposed }, ...args);
       return node;
     };
-    const options = { raft: { ...raft, id: this.id, seed }, incarnation, limits: this.limits, createNode };
+    // The machine's clock runs on while it is down. One start in four has lost its note of the cluster's clock.
+    const clock = incarnation % 4 === 0 ? undefined : this.previous?.replica.clockState;
+    const options = { raft: { ...raft, id: this.id, seed }, incarnation, limits: this.limits, clock, createNode };
     const past = { wal, recovered, firstMembers: this.#firstMembers, engines: this.#engines };
     const replica = new Replica(options, past, this.clock);
     if (node === undefined) throw new AssertionError("a replica makes its node at once");

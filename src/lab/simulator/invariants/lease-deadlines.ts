@@ -27,8 +27,9 @@
 //   18.0 s   2 is cut off, but leads for another election timeout          its first tick after 18.2 s must propose the
 //                                                                          revocation
 //
-// Revocations have a rate limit, and Raft may refuse a proposal. So a lease may be overdue while the leader keeps
-// proposing revocations at that rate.
+// The revocations in flight are limited, and Raft may refuse a proposal. Only then may a lease be overdue.
+//
+// A key lease has its own rules (key-lease-rules.ts). Once it is ordinary, it has at most its TTL left.
 //
 // Checkpoints bound a lease across leaders, so they are checked as well: each is on time, and leaves no more than the
 // deadline does.
@@ -42,7 +43,7 @@ import { violated } from "./ground-truth.ts";
 /** Allows for the rounding of clock readings. */
 const ROUNDING_MS = 0.001;
 
-interface DeadlineSettings extends Pick<ReplicaLimits, "leaseRevokesPerSecond" | "leaseCheckpointMs"> {
+interface DeadlineSettings extends Pick<ReplicaLimits, "leaseBatchSize" | "leaseCheckpointMs"> {
   readonly electionMs: number;
 }
 
@@ -79,8 +80,9 @@ export class LeaseDeadlines {
   /** The applied index and the time at the last tick or turn. */
   #appliedIndex: LogIndex;
   #activeAt = Number.POSITIVE_INFINITY;
-  /** When the rate limit allows the next revocation, at the latest. */
-  #mayRevokeAt = 0;
+  /** The indexes of this leader's revocations, and when Raft last refused one. */
+  readonly #revocations: LogIndex[] = [];
+  #refusedAt: number | undefined;
 
   constructor(leader: MemberIncarnation, log: ModelLog, settings: DeadlineSettings) {
     this.term = leader.node.term;
@@ -124,7 +126,8 @@ export class LeaseDeadlines {
   /** Checks that no revocation and no checkpoint is overdue. Throws RuleBroken. */
   ticked(now: number): void {
     this.#advance(now);
-    if (now < this.#mayRevokeAt + ROUNDING_MS) return;
+    const inFlight = this.#revocations.filter((index) => index > this.#appliedIndex);
+    if (inFlight.length >= this.#settings.leaseBatchSize || now === this.#refusedAt) return;
     for (const [id, { deadline, checkpointDue, revocationIndex, isBlocked }] of this.#leases) {
       if (revocationIndex > this.#appliedIndex || isBlocked === true) continue;
       if (now > deadline + ROUNDING_MS) {
@@ -161,8 +164,10 @@ export class LeaseDeadlines {
     return term === this.term && appliedIndex >= awaited && !hasCheckpoint && node.leadsByClock(now);
   }
 
+  /** The deadline of a key lease binds a successor in the same way. */
   #hasCheckpoint(id: LeaseId, index: LogIndex): boolean {
-    return this.#log.at(index).state.leases.some((lease) => lease.id === id && lease.remainingSeconds > 0);
+    const lease = this.#log.at(index).state.leases.find((each) => each.id === id);
+    return lease !== undefined && (lease.remainingSeconds > 0 || lease.deadlineMs !== undefined);
   }
 
   /** Accounts for everything since the last tick or turn. */
@@ -203,11 +208,15 @@ export class LeaseDeadlines {
     }
     if (command?.type === "lease-grant") this.#begin(command, { leftMs: 1000 * command.ttlSeconds, now });
     if (command?.type === "lease-revoke") this.#leases.delete(command.id);
+    for (const lease of state.leases) {
+      if (lease.deadlineMs !== undefined || this.#leases.has(lease.id)) continue;
+      this.#begin(lease, { leftMs: 1000 * lease.ttlSeconds + 1, now });
+    }
   }
 
   #takeOver(leases: readonly Lease[], now: number): void {
-    this.#restartRateLimit(now);
     for (const lease of leases) {
+      if (lease.deadlineMs !== undefined) continue;
       const seconds = lease.remainingSeconds > 0 ? lease.remainingSeconds : lease.ttlSeconds;
       this.#begin(lease, { leftMs: 1000 * seconds + this.#settings.electionMs, now });
     }
@@ -224,13 +233,10 @@ export class LeaseDeadlines {
   }
 
   #revocationProposed(id: LeaseId, { index, now }: Proposal): void {
-    this.#restartRateLimit(now);
+    if (index === undefined) this.#refusedAt = now;
+    else this.#revocations.push(index);
     const lease = this.#leases.get(id);
     if (lease !== undefined && index !== undefined) lease.revocationIndex = index;
-  }
-
-  #restartRateLimit(now: number): void {
-    this.#mayRevokeAt = now + 1000 / this.#settings.leaseRevokesPerSecond;
   }
 
   #checkpointProposed({ id, remainingSeconds }: LeaseCheckpoint, { index, now }: Proposal): void {

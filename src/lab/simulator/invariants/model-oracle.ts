@@ -17,6 +17,7 @@ import type { CallPorts, Calls, DatabaseObserver } from "../database/observer.ts
 import { ModelLog, type ReplayedEntry } from "../model/model-log.ts";
 import { electionMs, type RunSettings } from "../settings.ts";
 import { violated } from "./ground-truth.ts";
+import { KeyLeaseRules } from "./key-lease-rules.ts";
 import { LeaseDeadlines } from "./lease-deadlines.ts";
 import { ALL_KEYS, type Ledger } from "./ledger.ts";
 import { differenceOf, requireAnswer, requireState, requireStore } from "./model-difference.ts";
@@ -39,6 +40,7 @@ interface Notes {
 export class ModelOracle implements DatabaseObserver {
   readonly #log: ModelLog;
   readonly #proposals: ProposalRules;
+  readonly #keyLeases: KeyLeaseRules;
   #calls: CallRunner | undefined;
   readonly #electionMs: number;
   readonly #notes = new WeakMap<MemberIncarnation, Notes>();
@@ -50,6 +52,7 @@ export class ModelOracle implements DatabaseObserver {
   constructor(settings: RunSettings) {
     this.#log = new ModelLog(settings.voters);
     this.#proposals = new ProposalRules(this.#log);
+    this.#keyLeases = new KeyLeaseRules(this.#log, settings);
     this.#electionMs = electionMs(settings);
   }
 
@@ -65,6 +68,7 @@ export class ModelOracle implements DatabaseObserver {
   committed(entry: Entry): void {
     const replayed = this.#log.append(entry);
     this.#proposals.committed(entry);
+    this.#keyLeases.committed(entry.index);
     this.#calls?.committed(replayed);
   }
 
@@ -74,6 +78,7 @@ export class ModelOracle implements DatabaseObserver {
 
   ticked(member: SimulatedMember): void {
     this.#deadlinesOf(member)?.ticked(member.clock);
+    this.#keyLeases.ticked(member);
   }
 
   received(member: SimulatedMember, message: PeerMessage): void {
@@ -87,6 +92,7 @@ export class ModelOracle implements DatabaseObserver {
 
   proposed(member: SimulatedMember, command: Uint8Array, index: LogIndex | undefined): void {
     this.#deadlinesOf(member)?.proposed(command, index);
+    this.#keyLeases.proposed(member, command, index);
   }
 
   askedToRenew({ running }: SimulatedMember, request: RequestId, lease: bigint): void {

@@ -70,6 +70,7 @@ export function permissionsFor(
       return ofLease(request.id);
     case "lease-grant":
     case "lease-checkpoint":
+    case "lease-expire":
       return [];
   }
 }

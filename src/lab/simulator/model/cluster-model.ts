@@ -137,6 +137,7 @@ export class ModelCluster {
 
 /** The cluster version that introduced a command. */
 function requiredVersion(command: MemberCommand): number {
+  if ("timeMs" in command) return 5;
   if (command.type === "auth") return command.change.type === "rotate-token-key" ? 4 : 3;
   if (command.by !== undefined) return 3;
   return command.type === "txn" && command.visitsMax !== undefined ? 2 : 1;

@@ -5,6 +5,7 @@ import type {
   Applied,
   Command,
   Compare,
+  ExpireCommand,
   KeyEvent,
   Lease,
   LeaseId,
@@ -42,6 +43,8 @@ export class ModelStore {
   revision = 1;
   compactRevision = -1;
   readonly leases = new Map<bigint, Lease>();
+  /** The cluster's time in the current command. */
+  #timeMs = 0;
 
   /** The live keys that a reader at `at` sees, in order: all of them, or those in `range`. */
   seenAt(at: number, range?: ModelRange): StoredKeyValue[] {
@@ -108,6 +111,7 @@ export class ModelStore {
 
   apply(command: Command): Applied {
     const before = this.changes.length;
+    this.#timeMs = ("timeMs" in command && command.timeMs) || 0;
     const result = this.#carryOut(command);
     const events = this.changes.slice(before).map(({ event }) => event);
     if (events.length > 0) this.revision++;
@@ -132,8 +136,7 @@ export class ModelStore {
     const { revision } = this;
     switch (command.type) {
       case "put": {
-        const { lease = 0n } = command.request;
-        if (lease !== 0n && !this.leases.has(lease)) return { refused: "lease-not-found" };
+        if (this.#lacksLease(command.request)) return { refused: "lease-not-found" };
         const refused = this.#checkPut(command.request);
         return refused ?? { type: "put", ...this.#put(command.request) };
       }
@@ -159,16 +162,56 @@ export class ModelStore {
       case "lease-checkpoint":
         for (const { id, remainingSeconds } of command.checkpoints) {
           const lease = this.leases.get(id);
-          if (lease !== undefined) this.leases.set(id, { ...lease, remainingSeconds });
+          if (lease === undefined || (lease.deadlineMs !== undefined && remainingSeconds > 0)) continue;
+          this.leases.set(id, { id, ttlSeconds: lease.ttlSeconds, remainingSeconds });
         }
         return { type: "lease-checkpoint", revision };
+      case "lease-expire":
+        return this.#expire(command);
     }
   }
 
-  #checkPut({ key, lease = 0n, ignoreValue, ignoreLease }: PutRequest): Refused | undefined {
+  #expire({ timeMs, countMax, orphans }: ExpireCommand): Applied["result"] {
+    const { revision } = this;
+    const keyLeases = [...this.leases.values()]
+      .flatMap(({ id, deadlineMs }) =>
+        deadlineMs === undefined ? [] : { id, deadlineMs, keys: this.keysOf(id, revision) },
+      )
+      .sort((a, b) => a.deadlineMs - b.deadlineMs || Number(a.id - b.id));
+    const ended = keyLeases.filter(
+      ({ id, deadlineMs, keys }, place) =>
+        (deadlineMs < timeMs && place < countMax) || (keys.length === 0 && orphans.includes(id)),
+    );
+    const keys = ended.flatMap((lease) => lease.keys);
+    for (const key of keys) this.#delete(key);
+    for (const { id } of ended) this.leases.delete(id);
+    return { type: "lease-expire", revision: keys.length > 0 ? revision + 1 : revision, expired: ended.length };
+  }
+
+  #lacksLease({ lease = 0n, ttlSeconds }: PutRequest): boolean {
+    return lease !== 0n && ttlSeconds === undefined && !this.leases.has(lease);
+  }
+
+  /** The lease of a key after a put, given its lease before. Grants it, moves its deadline, or makes it ordinary. */
+  #leaseAfter({ lease = 0n, ignoreLease, ttlSeconds = 0 }: PutRequest, before: LeaseId): LeaseId {
+    if (ignoreLease === true || lease === before) return before;
+    if (lease === 0n) return 0n;
+    const named = this.leases.get(lease);
+    if (named !== undefined) {
+      const { deadlineMs: _, ...ordinary } = named;
+      this.leases.set(lease, ordinary);
+      return lease;
+    }
+    const id = this.leases.get(before)?.deadlineMs === undefined ? lease : before;
+    this.leases.set(id, { id, ttlSeconds, remainingSeconds: 0, deadlineMs: this.#timeMs + 1000 * ttlSeconds });
+    return id;
+  }
+
+  #checkPut(request: PutRequest): Refused | undefined {
+    const { key, ignoreValue, ignoreLease } = request;
     const exists = this.seenAt(this.revision, { key }).length > 0;
     if ((ignoreValue === true || ignoreLease === true) && !exists) return { refused: "key-not-found" };
-    return lease !== 0n && !this.leases.has(lease) ? { refused: "lease-not-found" } : undefined;
+    return this.#lacksLease(request) ? { refused: "lease-not-found" } : undefined;
   }
 
   #put(request: PutRequest): StorePutResult {
@@ -180,7 +223,7 @@ export class ModelStore {
       createRevision: old?.createRevision ?? main,
       modRevision: main,
       version: (old?.version ?? 0) + 1,
-      lease: (request.ignoreLease === true ? old?.lease : request.lease) ?? 0n,
+      lease: this.#leaseAfter(request, old?.lease ?? 0n),
     };
     this.#record({ main, event: { type: "put", kv } });
     return { revision: main, ...(request.prevKv === true && old !== undefined && { prevKv: old }) };

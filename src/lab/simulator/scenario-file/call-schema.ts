@@ -38,6 +38,7 @@ const put = typed(["put"], {
     key: writtenKey,
     value: text,
     lease: id.exactOptional(),
+    ttlSeconds: z.int().min(1).exactOptional(),
     prevKv: flag,
     ignoreValue: flag,
     ignoreLease: flag,

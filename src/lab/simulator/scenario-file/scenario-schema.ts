@@ -151,7 +151,10 @@ const limits = z.strictObject({
   syncedEvents: limit,
   storeChunkBytes: limit,
   chunksInFlightMax: limit,
+  // Scenarios of releases up to 0.2.0 have it. Revocations no longer have a rate.
   leaseRevokesPerSecond: limit,
+  leaseBatchSize: whole(1, 100_000).optional(),
+  orphanLeaseMs: limit,
   leaseCheckpointMs: limit,
   learnersMax: limit,
   strictReconfigCheck: z.boolean().optional(),

@@ -149,6 +149,8 @@ function summaryOf(message: Carried): string {
       return `${message.requests.length} leases`;
     case "LeasesAnswered":
       return `${message.answers.length} leases`;
+    case "ClockReported":
+      return `${message.timeMs} ms`;
     case "StoreChunk":
       return `piece ${message.sequence} of the store at ${message.appliedIndex}${message.isLast ? ", the last" : ""}`;
     case "StoreChunkResponse":

@@ -38,6 +38,7 @@ const FIELDS: Readonly<Record<MessageName, Readonly<Record<number, Field>>>> = {
     6: { name: "typeName", type: "string" },
     9: { name: "oneofIndex", type: "number" },
     10: { name: "jsonName", type: "string" },
+    17: { name: "proto3Optional", type: "boolean" },
   },
   Oneof: { 1: { name: "name", type: "string" } },
   Enum: { 1: { name: "name", type: "string" }, 2: { name: "value", type: "EnumValue" } },

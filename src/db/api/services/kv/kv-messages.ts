@@ -47,33 +47,42 @@ export function rangeRequest(message: pb.RangeRequest): RangeRequest {
   };
 }
 
-export function putRequest({ key, value, lease, prevKv, ignoreValue, ignoreLease }: pb.PutRequest): PutRequest {
-  return { key, value, lease, prevKv, ignoreValue, ignoreLease };
+/** `ttlSecondsMin`: the shortest TTL; undefined: the cluster can't grant key leases, so a TTL is ignored as in etcd. */
+export function putRequest(message: pb.PutRequest, ttlSecondsMin?: number): PutRequest {
+  const { key, value, lease, prevKv, ignoreValue, ignoreLease } = message;
+  if (message.ttlSeconds === undefined || (ttlSecondsMin === undefined && lease !== 0n))
+    return { key, value, lease, prevKv, ignoreValue, ignoreLease };
+  const ttlSeconds = Math.max(Number(message.ttlSeconds), ttlSecondsMin ?? 1, 1);
+  return { key, value, lease, prevKv, ignoreValue, ignoreLease, ttlSeconds };
 }
 
 export function deleteRangeRequest({ key, rangeEnd, prevKv }: pb.DeleteRangeRequest): DeleteRangeRequest {
   return { key, rangeEnd, prevKv };
 }
 
-export function txnRequest({ compare, success, failure }: pb.TxnRequest, depth = 0): TxnRequest {
+export function txnRequest(
+  { compare, success, failure }: pb.TxnRequest,
+  ttlSecondsMin?: number,
+  depth = 0,
+): TxnRequest {
   if (depth > NESTING_MAX) throw new RpcError("invalid-argument", "etcdserver: too many operations in txn request");
   return {
     compare: compare.map(comparison),
-    success: success.map((op) => requestOp(op, depth)),
-    failure: failure.map((op) => requestOp(op, depth)),
+    success: success.map((op) => requestOp(op, ttlSecondsMin, depth)),
+    failure: failure.map((op) => requestOp(op, ttlSecondsMin, depth)),
   };
 }
 
-function requestOp({ request }: pb.RequestOp, depth: number): RequestOp {
+function requestOp({ request }: pb.RequestOp, ttlSecondsMin: number | undefined, depth: number): RequestOp {
   switch (request.case) {
     case "requestRange":
       return { type: "range", request: rangeRequest(request.value) };
     case "requestPut":
-      return { type: "put", request: putRequest(request.value) };
+      return { type: "put", request: putRequest(request.value, ttlSecondsMin) };
     case "requestDeleteRange":
       return { type: "delete-range", request: deleteRangeRequest(request.value) };
     case "requestTxn":
-      return { type: "txn", request: txnRequest(request.value, depth + 1) };
+      return { type: "txn", request: txnRequest(request.value, ttlSecondsMin, depth + 1) };
     default:
       throw new RpcError("invalid-argument", "etcdserver: key not found");
   }

@@ -10,6 +10,7 @@ import {
   checkRange,
   checkTxn,
   isReadOnly,
+  KEY_LEASES_VERSION,
   type Store,
   type StorePutResult,
   type StoreTxnResult,
@@ -34,7 +35,7 @@ const ENTRY_OVERHEAD_BYTES = 18;
 
 export function kvService(
   member: Member,
-  { host, requestBytesMax, txnOperationsMax }: ApiContext,
+  { host, requestBytesMax, txnOperationsMax, leaseTtlSecondsMin }: ApiContext,
 ): readonly BoundMethod[] {
   const { scheduler } = host;
   const headerAt = createHeaderAt(member);
@@ -42,6 +43,7 @@ export function kvService(
     if (requestBytes + ENTRY_OVERHEAD_BYTES <= requestBytesMax) return;
     throw new RpcError("invalid-argument", "etcdserver: request is too large");
   };
+  const ttlSecondsMin = () => (member.clusterVersion >= KEY_LEASES_VERSION ? leaseTtlSecondsMin : undefined);
   const putResponse = (result: StorePutResult): Encoded =>
     Encoded.whole([encodePutResponse(result, headerAt(result.revision))]);
   const handlers: Handlers<typeof KV> = {
@@ -56,7 +58,7 @@ export function kvService(
     },
     rangeStream: (message, responses, call) => streamRange(member, scheduler, { message, responses, call }),
     put(message, call) {
-      const request = putRequest(message);
+      const request = putRequest(message, ttlSecondsMin());
       throwIfRefused(checkPut(request));
       checkSize(call);
       return execute(member, { type: "put", request }, call).then(putResponse);
@@ -69,7 +71,7 @@ export function kvService(
       return scheduler.timeSliced(encodeDeletion(result, headerAt(result.revision)), call);
     },
     async txn(message, call) {
-      const request = readableTxn(message, txnOperationsMax);
+      const request = readableTxn(message, { operationsMax: txnOperationsMax, ttlSecondsMin: ttlSecondsMin() });
       throwIfRefused(checkTxn(request, { operationsMax: txnOperationsMax }));
       const isRead = isReadOnly(request);
       if (!isRead) checkSize(call);
@@ -91,9 +93,12 @@ export function kvService(
 }
 
 /** Converts a message to a request. If that fails, throws the refusal that etcd would report. */
-function readableTxn(message: TxnMessage, operationsMax: number): TxnRequest {
+function readableTxn(
+  message: TxnMessage,
+  { operationsMax, ttlSecondsMin }: { readonly operationsMax: number; readonly ttlSecondsMin: number | undefined },
+): TxnRequest {
   try {
-    return txnRequest(message);
+    return txnRequest(message, ttlSecondsMin);
   } catch (error) {
     throwIfRefused(firstRefusal(message, operationsMax));
     throw error;

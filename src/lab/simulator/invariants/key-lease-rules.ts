@@ -1,0 +1,106 @@
+// The rules of keys with a TTL. The model checks what an entry does with the time in it; these rules check that time.
+//
+// Never early: from the put to the end of its lease, at least the TTL passes on the fastest machine's clock.
+// Not late: a leader proposes to end a lease at its first tick after the deadline, and its time runs as its own clock
+// does. A change of the leader may lose as much time as a message was delayed, so no rule bounds that.
+import type { LeaseId } from "../../../db/mvcc/index.ts";
+import { decodeProposal, limitsOf } from "../../../db/replica/index.ts";
+import type { LogIndex, Term } from "../../../raft/index.ts";
+import type { SimulatedMember } from "../database/member.ts";
+import type { ModelLog } from "../model/model-log.ts";
+import type { RunSettings } from "../settings.ts";
+import { violated } from "./ground-truth.ts";
+
+/** The times in entries are rounded down to whole ms. */
+const ROUNDING_MS = 1.001;
+
+/** What the leader of a term has proposed. */
+interface Tenure {
+  /** The true time of each entry. */
+  readonly proposedAt: Map<LogIndex, number>;
+  readonly orphanLeaseMs: number;
+  /** The cluster's time minus the leader's clock, by its first entry with a time. */
+  offsetMs?: number;
+  /** Its last attempt to end leases, by its clock, and the last such entry. */
+  expiredAt?: number;
+  expiryIndex: LogIndex;
+}
+
+export class KeyLeaseRules {
+  readonly #log: ModelLog;
+  readonly #clocks: RunSettings["clocks"];
+  readonly #speedMax: number;
+  readonly #tenures = new Map<Term, Tenure>();
+  /** For each key lease, the true time of the put that set its deadline, and of the entry that took its key. */
+  #leases = new Map<LeaseId, { readonly deadlineMs: number; readonly putAt: number; orphanedAt?: number }>();
+
+  constructor(log: ModelLog, { clocks }: RunSettings) {
+    this.#log = log;
+    this.#clocks = clocks;
+    this.#speedMax = Math.max(1, ...Object.values(clocks).map(({ speed }) => speed));
+  }
+
+  proposed({ id, running, clock, limits }: SimulatedMember, bytes: Uint8Array, index: LogIndex | undefined): void {
+    if (running?.node.role !== "leader") return;
+    const { term } = running.node;
+    const tenure: Tenure = this.#tenures.get(term) ?? {
+      proposedAt: new Map(),
+      orphanLeaseMs: limitsOf({ limits }).orphanLeaseMs,
+      expiryIndex: 0,
+    };
+    this.#tenures.set(term, tenure);
+    const { offsetMs = 0, speed = 1 } = this.#clocks[id] ?? {};
+    if (index !== undefined) tenure.proposedAt.set(index, (clock - offsetMs) / speed);
+    const command = decodeProposal(bytes);
+    if (command === undefined || !("timeMs" in command)) return;
+    tenure.offsetMs ??= command.timeMs - clock;
+    if (command.type !== "lease-expire") return;
+    tenure.expiredAt = clock;
+    tenure.expiryIndex = index ?? tenure.expiryIndex;
+  }
+
+  /** The model has replayed this entry. Throws RuleBroken. */
+  committed(index: LogIndex): void {
+    const { term, command, state } = this.#log.at(index);
+    const tenure = this.#tenures.get(term);
+    const now = tenure?.proposedAt.get(index);
+    if (tenure === undefined || now === undefined) return;
+    const before = this.#leases;
+    this.#leases = new Map();
+    for (const { id, deadlineMs } of state.leases) {
+      if (deadlineMs === undefined) continue;
+      const known = before.get(id);
+      const lease = known?.deadlineMs === deadlineMs ? known : { deadlineMs, putAt: now };
+      if (this.#log.history.keysOf(id, state.revision).length === 0) lease.orphanedAt ??= now;
+      this.#leases.set(id, lease);
+    }
+    if (command?.type !== "lease-expire") return;
+    for (const { id, ttlSeconds } of this.#log.at(index - 1).state.leases) {
+      const ended = this.#leases.has(id) ? undefined : before.get(id);
+      if (ended === undefined) continue;
+      const { putAt, orphanedAt = Number.POSITIVE_INFINITY } = ended;
+      const leftOf = (ms: number, since: number) => ms - (now - since) * this.#speedMax;
+      const leftMs = Math.min(leftOf(1000 * ttlSeconds, putAt), leftOf(tenure.orphanLeaseMs, orphanedAt));
+      if (leftMs > ROUNDING_MS)
+        violated("no lease ends early", `entry ${index} ends key lease ${id} ${Math.floor(leftMs)} ms before its time`);
+    }
+  }
+
+  /** Throws RuleBroken. */
+  ticked({ running, clock }: SimulatedMember): void {
+    const tenure = running?.node.role === "leader" ? this.#tenures.get(running.node.term) : undefined;
+    if (running === undefined || tenure?.offsetMs === undefined || tenure.expiredAt === clock) return;
+    const { appliedIndex, watchable } = running.replica;
+    const { state, cluster } = this.#log.at(appliedIndex);
+    if (tenure.expiryIndex > appliedIndex || watchable.store.isApplying) return;
+    if (cluster.alarms.some(({ type }) => type === "corrupt")) return;
+    for (const { id, deadlineMs = Number.POSITIVE_INFINITY } of state.leases) {
+      const lateMs = clock + tenure.offsetMs - deadlineMs;
+      if (lateMs > ROUNDING_MS)
+        violated(
+          "no lease ends late",
+          `the leader has not proposed to end key lease ${id}, due ${Math.ceil(lateMs)} ms ago`,
+        );
+    }
+  }
+}
