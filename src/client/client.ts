@@ -31,6 +31,7 @@ import type { DeleteResult, GetResult, PutResult } from "./kv/results.ts";
 import { TXN_PARTS, Txn, type TxnParts } from "./kv/txn.ts";
 import {
   grantOptionsOf,
+  isLeaseMissing,
   KeptLease,
   type LeaseOptions,
   type LeaseTime,
@@ -39,6 +40,7 @@ import {
 } from "./lease.ts";
 import { MaintenanceCalls } from "./maintenance.ts";
 import { requireNode } from "./node-version.ts";
+import { performance, RealDate } from "./real-time.ts";
 import { KeyedMutex } from "./recipes/conflict.ts";
 import type { Duty } from "./recipes/duty.ts";
 import { elect } from "./recipes/elect.ts";
@@ -51,14 +53,16 @@ import {
   type LockedAction,
   type LockHolder,
   type LockOptions,
+  type LockSession,
   lockArguments,
   lockHolder,
   whileHeld,
 } from "./recipes/lock.ts";
 import { type OnceOptions, type OnceResult, once } from "./recipes/once.ts";
 import type { KvClient } from "./recipes/recipe-client.ts";
+import { SpareLeases } from "./recipes/spare-leases.ts";
 import { type ClientTransaction, transaction } from "./recipes/transaction.ts";
-import { type Change, update } from "./recipes/update.ts";
+import { type Change, type UpdateOptions, update } from "./recipes/update.ts";
 import { firstInQueue } from "./recipes/wait-queue.ts";
 import { type HistoryOptions, history } from "./watch/history.ts";
 import { WATCH_RULES, type WatchedChange, Watcher, type WatchOptions } from "./watch/watch.ts";
@@ -80,11 +84,13 @@ export class Client implements AsyncDisposable {
   readonly auth: AuthCalls;
   readonly maintenance: MaintenanceCalls;
   readonly #updates = new KeyedMutex();
+  readonly #spares: SpareLeases;
 
   /** Connects with the first call. Throws EndpointError, TlsOptionsError, and an Error if Node.js is too old. */
   constructor(options: ClientOptions | ClientOptions["endpoints"]) {
     requireNode(process.versions.node);
     this.connection = new Connection(options);
+    this.#spares = new SpareLeases(this.connection);
     this.cluster = new ClusterCalls(this.connection);
     this.auth = new AuthCalls(this.connection);
     this.maintenance = new MaintenanceCalls(this.connection);
@@ -101,7 +107,7 @@ export class Client implements AsyncDisposable {
 
   async put(key: Bytes, value: Bytes, options: ClientPutOptions = {}): Promise<PutResult> {
     checkLeniently("client.put", options, CLIENT_PUT_RULES);
-    const ttlSeconds = ttlOf(options);
+    const ttlSeconds = ttlOf("client.put", options);
     if (ttlSeconds !== undefined) return await putExpiring(this.connection, { key, value, ttlSeconds }, options);
     return await put(this.connection, toPutRequest(key, value, options), { signal: options.signal });
   }
@@ -124,13 +130,15 @@ export class Client implements AsyncDisposable {
 
   /**
    * Computes a key's new value from its current one: `client.update("n", (kv) => String(Number(kv?.text ?? 0) +
-   * 1))`. Runs `change` again if the key changed concurrently. If `change` returns undefined, nothing is written. The
-   * key keeps its lease. Resolves with its resulting state.
+   * 1))`. Runs `change` again if the key changed concurrently. If `change` returns undefined, nothing is written.
+   * Without `ttlSeconds`, the key keeps its lease. Resolves with its resulting state.
    */
-  async update(key: Bytes, change: Change, options: Cancellable = {}): Promise<KeyValue | undefined> {
+  async update(key: Bytes, change: Change, options: UpdateOptions = {}): Promise<KeyValue | undefined> {
     checkValue("client.update", "the change", change, is.callback);
-    const signal = signalOf("client.update", options);
-    return await update(this.#withoutOverrides(), { key, change, mutex: this.#updates, signal });
+    checkLeniently("client.update", options, { ttlSeconds: is.anything, signal: is.signal });
+    const ttlSeconds = ttlOf("client.update", { ttlSeconds: options.ttlSeconds });
+    const { signal } = options;
+    return await update(this.#withoutOverrides(), { key, change, mutex: this.#updates, ttlSeconds, signal });
   }
 
   /**
@@ -223,7 +231,7 @@ export class Client implements AsyncDisposable {
   lock<T>(name: Bytes, options: LockOptions | undefined, action: LockedAction<T>): Promise<T>;
   async lock(name: Bytes, ...rest: readonly LockArgument[]): Promise<unknown> {
     const { options, action } = lockArguments("client.lock", name, rest);
-    const lock = Lock.acquire(this.connection, { name, lease: await this.#session(options), signal: options.signal });
+    const lock = this.#withLease(name, options, Lock.acquire);
     return action === undefined ? lock : whileHeld(await lock, action);
   }
 
@@ -242,7 +250,7 @@ export class Client implements AsyncDisposable {
     const { options, action } = lockArguments("client.tryLock", name, rest);
     const { signal } = options;
     if ((await this.lockHolder(name, { signal })) !== undefined) return undefined; // saves granting a lease
-    const lock = await Lock.tryAcquire(this.connection, { name, lease: await this.#session(options), signal });
+    const lock = await this.#withLease(name, options, Lock.tryAcquire);
     return lock === undefined || action === undefined ? lock : whileHeld(lock, action);
   }
 
@@ -304,6 +312,28 @@ export class Client implements AsyncDisposable {
   #withoutOverrides(): KvClient {
     const { get, txn } = Client.prototype;
     return { connection: this.connection, get: get.bind(this), txn: txn.bind(this) };
+  }
+
+  /** Contends for a lock with a spare lease, or else with a new one. */
+  async #withLease<Result>(
+    name: Bytes,
+    options: LockOptions,
+    contend: (connection: Connection, session: LockSession) => Promise<Result>,
+  ): Promise<Result> {
+    const { signal } = options;
+    const spares = this.#spares;
+    const wantedSeconds = options.ttlSeconds ?? LOCK_TTL_SECONDS;
+    const spare = spares.take(wantedSeconds);
+    try {
+      if (spare !== undefined) return await contend(this.connection, { name, signal, spares, ...spare });
+    } catch (error) {
+      // Another client may have revoked the lease while it was spare.
+      if (!isLeaseMissing(error) || spare?.lease.lost.aborted) throw error;
+    }
+    const asked = { wantedSeconds, askedMs: performance.now(), askedWallMs: RealDate.now() };
+    const lease = await this.#session(options);
+    const grant = { id: lease.id, ttlSeconds: lease.ttlSeconds, ...asked };
+    return await contend(this.connection, { name, signal, spares, grant, lease });
   }
 
   /**

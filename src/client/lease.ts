@@ -38,6 +38,12 @@ const RETRY_PAUSE_MS = 100;
 /** The codes of a refused renewal that are no reason to switch members: every member would send the same. */
 const REFUSALS: readonly RpcCode[] = ["not-found", "permission-denied", "unauthenticated"];
 const ALREADY_EXISTS = "etcdserver: lease already exists";
+const NOT_FOUND = "etcdserver: requested lease not found";
+
+/** Whether a member has refused a request because its lease doesn't exist. */
+export function isLeaseMissing(error: unknown): boolean {
+  return error instanceof RpcError && error.message === NOT_FOUND;
+}
 
 /**
  * @internal Renews a lease once. Rejects with RpcError "not-found" if there is no such lease.
@@ -77,7 +83,7 @@ async function requestRenewal(
       stream.on("error", (error) => reject(error instanceof StreamError ? rpcErrorOf(error) : error));
       stream.once("end", () => reject(new RpcError("unavailable", "the stream ended without an answer")));
     });
-    if (response.TTL <= 0n) throw new RpcError("not-found", "etcdserver: requested lease not found");
+    if (response.TTL <= 0n) throw new RpcError("not-found", NOT_FOUND);
     return response;
   } catch (error) {
     if (!(error instanceof RpcError) || !REFUSALS.includes(error.code)) connection.moveOn(endpoint);
@@ -214,7 +220,7 @@ export async function requestLease(
 }
 
 /** Positive, like the ids that servers choose. */
-export function randomLeaseId(): bigint {
+function randomLeaseId(): bigint {
   const [random = 0n] = crypto.getRandomValues(new BigUint64Array(1));
   return (random >> 1n) | 1n;
 }
@@ -266,10 +272,15 @@ export class KeptLease implements AsyncDisposable {
   /** Ends the lease and deletes its keys. */
   async revoke(options: Cancellable = {}): Promise<void> {
     const signal = signalOf("lease.revoke", options);
-    this.close();
-    this.#expiry.release();
+    this.detach();
     const cancelCleanup = this.revokeAtClose(); // closing the client ends the call in flight
     await revokeLease(this.#connection, this.id, { signal }).finally(cancelCleanup);
+  }
+
+  /** @internal Stops renewing, and reports no loss from now on. */
+  detach(): void {
+    this.close();
+    this.#expiry.release();
   }
 
   /** Stops renewing. The lease expires after its TTL. */

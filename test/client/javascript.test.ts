@@ -75,7 +75,7 @@ describe("a key with a time to live", () => {
   });
 
   test("keeps its lease if the put is indeterminate", async () => {
-    using _ = loseAnswer(2);
+    using _ = loseAnswer(1);
     await assert.rejects(client.put("unsure", "v", { ttlSeconds: 100 }), IndeterminateError);
     assert.equal(await grantedTtlOf("unsure"), 100);
   });
@@ -85,7 +85,8 @@ describe("a key with a time to live", () => {
     assert.match(takeWarnings().join(), /"id" is ignored/);
   });
 
-  test("isn't indeterminate if only the grant is", async (t) => {
+  test("isn't indeterminate if only the grant is, which an older cluster needs", async (t) => {
+    t.mock.getter(client.connection.keyLeases, "isLikely", () => false);
     const cancel = new AbortController();
     t.mock.method(served.member, "execute", () => new Promise(() => cancel.abort()), { times: 1 });
     const put = client.put("unwritten", "v", { ttlSeconds: 100, signal: cancel.signal });
@@ -228,7 +229,7 @@ describe("what worked in earlier releases still works", () => {
       [
         "client.put: ttlSeconds is ignored beside lease or ignoreLease",
         'op.put: the unknown option "ttlSeconds" is ignored',
-        'tx.put: the unknown option "ttlSeconds" is ignored',
+        "tx.put: ttlSeconds is ignored beside lease or ignoreLease",
       ],
     );
   });
@@ -340,7 +341,7 @@ describe("a mistake fails with one line, and sends nothing", () => {
     [() => client.put("k", "v", { ttlSeconds: -1 }), /ttlSeconds must be above 0/],
     [() => js.client.put("k", "v", { lease: 2 ** 60 }), /lease must be a bigint, or an object with the id/],
     [() => js.op.put("k", "v", { ttlSeconds: 5 }), /^op.put: a transaction can't grant the lease/],
-    [() => js.client.transaction((tx: Untyped) => tx.put("k", "v", { ttlSeconds: 5 })), /^tx.put: a transaction can't/],
+    [() => js.client.transaction((tx: Untyped) => tx.put("k", "v", { ttlSeconds: -5 })), /^tx.put: ttlSeconds must be/],
     [() => js.client.get("k", nothing), /it takes no callback/],
     [() => js.client.delete("", { prefix: "users/" }), /prefix must be true or false, not "users\/"/],
     [() => js.client.get("k", { sortBy: "modRevision" }), /sortBy must be one of "key", /],

@@ -26,6 +26,7 @@ import { performance } from "../real-time.ts";
 import { TlsConnector } from "../tls/tls-connector.ts";
 import { type ClientOptions, type ConnectionOptions, connectionOptionsOf, msOf } from "./connection-options.ts";
 import { isSameTarget, type MemberLink } from "./dial.ts";
+import { KeyLeaseSupport } from "./key-lease-support.ts";
 import { dialerNetwork, type Network, tcpNetwork } from "./network.ts";
 import { type CleanupRequest, PickFirst } from "./pick-first.ts";
 import { openStream, type Request, sendWithRetries } from "./request.ts";
@@ -56,6 +57,8 @@ export interface CallOptions extends Cancellable {
   /** Additional gRPC metadata, with names in lower case. */
   readonly metadata?: Readonly<Record<string, string>> | undefined;
 }
+
+export type RequestOptions = CallOptions & Pick<Request, "onUnknown">;
 
 interface StreamOptions extends Omit<CallOptions, "kind"> {
   readonly owesAnswer?: boolean | undefined;
@@ -102,6 +105,8 @@ export class Connection {
     renewals: new ConcurrencyLimiter(CONCURRENCY_LIMITS),
     watches: new ConcurrencyLimiter(CONCURRENCY_LIMITS),
   };
+  /** @internal */
+  readonly keyLeases = new KeyLeaseSupport();
   readonly #streamFailures = new SpreadQueue();
   readonly #signIn: SignIn | undefined;
   readonly #end = new AbortController();
@@ -203,7 +208,7 @@ export class Connection {
   async request(
     path: string,
     message: Uint8Array,
-    options: CallOptions & { readonly key?: Uint8Array | undefined },
+    options: RequestOptions & { readonly key?: Uint8Array | undefined },
   ): Promise<Uint8Array> {
     const call = (metadata: CallOptions["metadata"], earlier?: IndeterminateError) =>
       sendWithRetries(this.#members, this.#requestOf(path, message, { ...options, metadata }), earlier);
@@ -310,7 +315,7 @@ export class Connection {
     return fromBinary(authenticate.output, await sendWithRetries(this.#members, request)).token;
   }
 
-  #requestOf(path: string, message: Uint8Array, options: CallOptions): Request {
+  #requestOf(path: string, message: Uint8Array, options: RequestOptions): Request {
     const nowMs = performance.now();
     const deadlineMs = nowMs + (options.timeoutMs ?? this.requestTimeoutMs);
     return {
@@ -322,6 +327,7 @@ export class Connection {
       dialDeadlineMs: Math.min(deadlineMs, nowMs + this.#dialTimeoutMs),
       deadlineMs,
       signal: options.signal,
+      onUnknown: options.onUnknown,
       closed: this.#end.signal,
     };
   }

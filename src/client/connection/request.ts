@@ -42,6 +42,8 @@ export interface Request {
   readonly deadlineMs: number;
   /** The caller's signal. */
   readonly signal?: AbortSignal | undefined;
+  /** Called after each attempt that may still be applied. */
+  readonly onUnknown?: (() => void) | undefined;
   /** Aborted when the client is closed. */
   readonly closed: AbortSignal;
 }
@@ -87,6 +89,7 @@ export async function sendWithRetries(
     if (meaning === "refused") throw refusalAfter(indeterminate, rpcErrorOf(outcome));
 
     const error = cancellation(request) ?? rpcErrorOf(outcome);
+    if (meaning === "unknown") request.onUnknown?.();
     if (meaning === "not-now") refusal = error;
     if (meaning === "unknown" && kind !== "read") indeterminate = new IndeterminateError(error.code, error.message);
     const isFinal = (meaning === "unknown" && kind === "write") || nowMs >= deadlineMs || error.code === "cancelled";

@@ -28,6 +28,7 @@ export function encodePutRequest(request: MessageInitShape<typeof PutRequestSche
   writer.number(4, Number(request.prevKv ?? false));
   writer.number(5, Number(request.ignoreValue ?? false));
   writer.number(6, Number(request.ignoreLease ?? false));
+  if (request.ttlSeconds !== undefined) writer.explicitInt64(1000, request.ttlSeconds);
   return writer.written();
 }
 

@@ -8,7 +8,7 @@ import {
   type RangeResponse,
   type TxnRequestSchema,
 } from "../../protocol/etcd/proto/index.ts";
-import type { CallOptions, Connection } from "../connection/connection.ts";
+import type { CallOptions, Connection, RequestOptions } from "../connection/connection.ts";
 import { responsesOf } from "../connection/server-stream.ts";
 import { decodeDeleteResponse, decodePutResponse, decodeRangeResponse, decodeTxnResponse } from "./decode.ts";
 import { encodeDeleteRequest, encodePutRequest, encodeRangeRequest, encodeTxnRequest } from "./encode.ts";
@@ -68,7 +68,7 @@ export async function deleteRange(
 export async function commitTxn(
   connection: Connection,
   request: MessageInitShape<typeof TxnRequestSchema>,
-  call: Call & Pick<CallOptions, "kind">,
+  call: Call & Pick<RequestOptions, "kind" | "onUnknown">,
 ): Promise<TxnResult> {
   const message = encodeTxnRequest(request);
   try {

@@ -140,12 +140,12 @@ export function checkKeyOptions<T extends object>(method: string, options: T, ru
   if (typeof options !== "number") checkLeniently<T>(method, options, rules);
 }
 
-/** Throws TypeError if a put inside a transaction has a TTL, but no lease: a transaction can't grant one. */
+/** Throws TypeError if an operation has a TTL, but no lease: it has no client that could grant one on etcd. */
 export function refuseTtl(method: string, options: PutOperationOptions): void {
   if (!isObject(options) || options.lease || isOn(options.ignoreLease)) return;
   const ttlSeconds: unknown = Reflect.get(options, "ttlSeconds");
   if (!ttlSeconds || ttlSeconds === Number.POSITIVE_INFINITY) return;
   throw new TypeError(
-    `${method}: a transaction can't grant the lease for ttlSeconds; pass { lease: await client.grantLease(ttlSeconds) }`,
+    `${method}: a transaction can't grant the lease for ttlSeconds in this form; use client.transaction, or pass { lease: await client.grantLease(ttlSeconds) }`,
   );
 }

@@ -94,6 +94,14 @@ export const compare = {
     }),
 };
 
+const conjunctions = new WeakMap<Comparison, readonly Comparison[]>();
+
+/** @internal One condition that stands for two. In a raw request, it is only the first. */
+export function both(first: Comparison, second: Comparison): Comparison {
+  conjunctions.set(first, [first, second]);
+  return first;
+}
+
 /** Operations. They are applied in order, so a get sees earlier writes of its transaction. */
 export const op = {
   put: (key: Bytes, value: Bytes, options: PutOperationOptions = {}): Operation => {
@@ -182,7 +190,7 @@ export function kindOf(request: MessageInitShape<typeof TxnRequestSchema>): "rea
 
 export function toTxnRequest({ when, do: then, otherwise }: TxnParts): MessageInitShape<typeof TxnRequestSchema> {
   return {
-    compare: listOf("a condition", when, COMPARISON),
+    compare: listOf("a condition", when, COMPARISON).flatMap((one) => conjunctions.get(one) ?? one),
     success: listOf("an operation", then, OPERATION),
     failure: listOf("an operation", otherwise, OPERATION),
   };

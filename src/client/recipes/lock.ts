@@ -5,10 +5,24 @@ import { UNNEEDED } from "../abort.ts";
 import { checkLeniently, checkOptions, checkValue, is, type OptionRules, signalOf } from "../arguments.ts";
 import type { Cancellable, Connection } from "../connection/connection.ts";
 import { type Bytes, type Header, toText } from "../kv/key-value.ts";
-import { type Comparison, compare } from "../kv/txn.ts";
+import type { Comparison } from "../kv/txn.ts";
 import type { KeptLease } from "../lease.ts";
+import { clearTimeout, setTimeout } from "../real-time.ts";
 import type { Turn } from "./duty.ts";
-import { type Acquisition, acquire, awaitRemoval, firstInQueue, tryAcquire } from "./wait-queue.ts";
+import type { Grant, SpareLeases } from "./spare-leases.ts";
+import {
+  type Acquisition,
+  acquire,
+  awaitRemoval,
+  dequeue,
+  firstInQueue,
+  isQueued,
+  type QueueEntry,
+  tryAcquire,
+} from "./wait-queue.ts";
+
+/** Most locks are released sooner, and need no watch. It starts at the lock's revision, so it misses nothing. */
+const WATCH_AFTER_MS = 20;
 
 export interface LockOptions {
   /** How long the lock outlives a holder that has crashed. Default: 60. */
@@ -38,6 +52,10 @@ export interface LockHolder {
 export interface LockSession {
   readonly name: Bytes;
   readonly lease: KeptLease;
+  /** @internal With both, the lease may serve another lock after the release. */
+  readonly grant?: Grant;
+  /** @internal */
+  readonly spares?: SpareLeases;
   readonly signal?: AbortSignal | undefined;
 }
 
@@ -54,38 +72,36 @@ export class Lock implements Turn, AsyncDisposable {
   /** The same as `lost`, under the name that `once`, `elect` and `fetch` use. */
   readonly signal: AbortSignal;
   readonly #lease: KeptLease;
-  /** The key as bytes: a name need not be UTF-8. */
-  readonly #key: Uint8Array;
-  readonly #released = new AbortController();
+  readonly #connection: Connection;
+  readonly #session: LockSession;
+  readonly #entry: QueueEntry;
+  #stopWatching: () => void;
+  /** Set by the first release. True: the lease may belong to another lock by now, and must not be revoked. */
+  #passedOn: Promise<boolean> | false | undefined;
 
-  private constructor(connection: Connection, lease: KeptLease, acquisition: Acquisition) {
+  private constructor(connection: Connection, session: LockSession, acquisition: Acquisition) {
     const { entry, header } = acquisition;
-    this.#lease = lease;
-    this.#key = entry.key;
+    this.#lease = session.lease;
+    this.#connection = connection;
+    this.#session = session;
+    this.#entry = entry;
     this.key = toText(entry.key);
     this.revision = entry.revision;
     this.header = header;
-    this.signal = lease.lost;
-    // Deleting the key ends the lock, even though the lease is still alive.
-    awaitRemoval(connection, acquisition, this.#released.signal).then(
-      () => lease.lose(new RpcError("not-found", "the lock's key was deleted")),
-      () => undefined, // if the watch is refused, the lease's expiry still reports a loss
-    );
+    this.signal = session.lease.lost;
+    const timer = setTimeout(() => this.#watch(acquisition), WATCH_AFTER_MS);
+    this.#stopWatching = () => clearTimeout(timer);
   }
 
-  /** @internal Waits for the lock. The lock owns the session's lease, and revokes it on release. */
+  /** @internal Waits for the lock. The lock owns the session's lease. */
   static async acquire(connection: Connection, session: LockSession): Promise<Lock> {
-    return new Lock(
-      connection,
-      session.lease,
-      await acquire(connection, { ...session, value: holderValue(connection) }),
-    );
+    return new Lock(connection, session, await acquire(connection, { ...session, value: holderValue(connection) }));
   }
 
   /** @internal Takes the lock if it is free. Otherwise revokes the lease, and resolves with undefined. */
   static async tryAcquire(connection: Connection, session: LockSession): Promise<Lock | undefined> {
     const acquisition = await tryAcquire(connection, { ...session, value: holderValue(connection) });
-    return acquisition && new Lock(connection, session.lease, acquisition);
+    return acquisition && new Lock(connection, session, acquisition);
   }
 
   /** Aborted when the lock is lost. Stop immediately: another client may hold it. */
@@ -98,18 +114,45 @@ export class Lock implements Turn, AsyncDisposable {
    * loss.
    */
   get held(): Comparison {
-    // A put without the lease ends the lock, but keeps the key's create revision. No other holder has this lease.
-    return compare.lease(this.#key, "=", this.#lease.id);
+    return isQueued(this.#entry);
   }
 
   async release(options: Cancellable = {}): Promise<void> {
     const signal = signalOf("lock.release", options);
-    this.#released.abort(UNNEEDED);
+    this.#stopWatching();
+    const earlier = this.#passedOn ? this.#passedOn.catch(() => false) : undefined;
+    this.#passedOn ??= this.#passOn({ signal });
+    if (this.#passedOn !== false && (await (earlier ?? this.#passedOn))) return;
     await this.#lease.revoke({ signal }); // deletes the key, too
   }
 
   async [Symbol.asyncDispose](): Promise<void> {
     await this.release();
+  }
+
+  /** Deleting the key ends the lock, even though the lease is still alive. */
+  #watch(acquisition: Acquisition): void {
+    if (this.#connection.ended.aborted) return;
+    const released = new AbortController();
+    this.#stopWatching = () => released.abort(UNNEEDED);
+    awaitRemoval(this.#connection, acquisition, released.signal).then(
+      () => this.#lease.lose(new RpcError("not-found", "the lock's key was deleted")),
+      () => undefined, // if the watch is refused, the lease's expiry still reports a loss
+    );
+  }
+
+  /** Deletes only the key, and keeps the lease for the next lock. False: it isn't fit for that, and nothing was done. */
+  #passOn(options: Cancellable): Promise<boolean> | false {
+    const { grant, spares } = this.#session;
+    if (grant === undefined || spares?.wants(grant) !== true || this.#entry.mayReappear || this.lost.aborted)
+      return false;
+    this.#lease.detach();
+    const cancelCleanup = this.#lease.revokeAtClose(); // closing the client ends the call in flight
+    const keep = (wasQueued: boolean): boolean => {
+      if (wasQueued) spares.keep(grant);
+      return wasQueued;
+    };
+    return dequeue(this.#connection, this.#entry, options).then(keep).finally(cancelCleanup);
   }
 }
 

@@ -7,9 +7,9 @@
 // A shutdown has opposite effects on the two marks. A claim is withdrawn, because its job won't run. A finished job is
 // still recorded, because it would run again.
 import { KV, Lease } from "../../protocol/etcd/proto/index.ts";
+import { commitExpiring, expiringPut, type KeyLease, newKeyLease } from "../expiring-put.ts";
 import type { KeyValue } from "../kv/key-value.ts";
 import { compare, op, toTxnRequest } from "../kv/txn.ts";
-import { randomLeaseId } from "../lease.ts";
 import { performance } from "../real-time.ts";
 import { DelayedAbort, within } from "../within.ts";
 import type { RecipeClient } from "./recipe-client.ts";
@@ -24,7 +24,7 @@ export class OnceMark {
   readonly #key: string;
   readonly #keepSeconds: number;
   readonly #token = crypto.randomUUID();
-  /** The leases that the key isn't known to have. Each attempt has its own, so an outage can't use up `keepSeconds`. */
+  /** The leases of attempts without an answer. Each attempt has its own, so an outage can't use up `keepSeconds`. */
   readonly #unused = new Set<bigint>();
   #mayExist = false;
 
@@ -43,7 +43,10 @@ export class OnceMark {
     const late = new DelayedAbort(signal, CLEANUP_MS);
     let own: KeyValue | undefined;
     try {
-      own = await retryThroughOutages(client, signal, async () => this.#create(await this.#grant(signal), late.signal));
+      own = await retryThroughOutages(client, signal, () => {
+        throwIfEnded(client, signal);
+        return this.#create(late.signal);
+      });
       // No `await` may come before `cancelCleanup`: a job must not run after `close` withdrew its claim.
       throwIfEnded(client, signal);
     } catch (error) {
@@ -65,7 +68,7 @@ export class OnceMark {
     const late = new DelayedAbort(signal, client.connection.requestTimeoutMs);
     try {
       const cancelCleanup = this.#createAtClose();
-      const attempt = async () => this.#create(await this.#grant(late.signal), late.signal);
+      const attempt = () => this.#create(late.signal);
       // After a failure all leases stay, because the key may have any of them.
       const own = await retryThroughOutages(client, late.signal, attempt).finally(cancelCleanup);
       this.#unused.delete(own?.lease ?? 0n);
@@ -75,26 +78,19 @@ export class OnceMark {
     }
   }
 
-  /** Resolves with 0n if the key is permanent. */
-  async #grant(signal: AbortSignal | undefined): Promise<bigint> {
-    throwIfEnded(this.#client, signal);
-    if (!Number.isFinite(this.#keepSeconds)) return 0n;
-    const { id } = await this.#client.grantLease(this.#keepSeconds, { signal });
-    this.#unused.add(id);
-    return id;
-  }
-
   /** Resolves with the key if this attempt or an earlier one has created it. */
-  async #create(lease: bigint, signal: AbortSignal | undefined): Promise<KeyValue | undefined> {
-    const { when, do: put } = this.#creation(lease);
+  async #create(signal: AbortSignal | undefined): Promise<KeyValue | undefined> {
+    const { when, do: put, leases } = this.#creation();
     const read = op.get(this.#key);
-    this.#mayExist = true;
-    const { responses } = await this.#client
+    const txn = this.#client
       .txn()
       .when(...when)
       .do(...put, read)
-      .otherwise(read)
-      .commit({ signal });
+      .otherwise(read);
+    this.#mayExist = true;
+    for (const { id } of leases) this.#unused.add(id);
+    const { responses } = await commitExpiring(this.#client.connection, txn, { leases, signal });
+    for (const { id } of leases) this.#unused.delete(id);
     const kv = responses.find((response) => response.type === "get")?.kvs[0];
     return kv?.text === this.#token ? kv : undefined;
   }
@@ -102,21 +98,25 @@ export class OnceMark {
   /** Makes `client.close()` send a last attempt, until the returned function is called. */
   #createAtClose(): () => void {
     const { connection } = this.#client;
-    const cancels: (() => void)[] = [];
-    const lease = Number.isFinite(this.#keepSeconds) ? randomLeaseId() : 0n;
-    if (lease !== 0n)
-      cancels.push(connection.atClose(Lease.method.leaseGrant, { ID: lease, TTL: BigInt(this.#keepSeconds) }));
-    cancels.push(connection.atClose(KV.method.txn, toTxnRequest(this.#creation(lease))));
+    const { leases, ...parts } = this.#creation();
+    // No answer is awaited, so this can't depend on whether the cluster grants the lease by itself.
+    const cancels = leases.map(({ id, ttlSeconds }) =>
+      connection.atClose(Lease.method.leaseGrant, { ID: id, TTL: BigInt(ttlSeconds) }),
+    );
+    cancels.push(connection.atClose(KV.method.txn, toTxnRequest(parts)));
     return () => {
       for (const cancel of cancels) cancel();
     };
   }
 
-  #creation(lease: bigint) {
-    return { when: [compare.createRevision(this.#key, "=", 0)], do: [op.put(this.#key, this.#token, { lease })] };
+  #creation() {
+    const leases: KeyLease[] = [];
+    if (Number.isFinite(this.#keepSeconds)) leases.push(newKeyLease(this.#client.connection, this.#keepSeconds));
+    const put = leases[0] ? expiringPut(this.#key, this.#token, leases[0]) : op.put(this.#key, this.#token);
+    return { when: [compare.createRevision(this.#key, "=", 0)], do: [put], leases };
   }
 
-  /** Revokes the unused leases. A delayed attempt then can't create the key any more. */
+  /** Revokes the unused leases. That also deletes a key that such an attempt has created. */
   async #cleanUp(signal: AbortSignal | undefined, withdrawal?: Promise<unknown>): Promise<void> {
     const done = Promise.allSettled([withdrawal, ...[...this.#unused].map((id) => this.#client.revokeLease(id))]);
     await within(done, { timeMs: performance.now() + CLEANUP_MS, signals: [signal] });

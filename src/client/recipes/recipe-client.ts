@@ -10,11 +10,10 @@ import type { Lock, LockOptions } from "./lock.ts";
 
 export interface RecipeClient {
   /** `ended` is aborted when the client is closed. */
-  readonly connection: Pick<Connection, "ended" | "requestTimeoutMs" | "atClose">;
+  readonly connection: Connection;
   get(key: Bytes, options: GetOptions & Cancellable): Promise<GetResult>;
   txn(): Txn;
   watch(key: Bytes, options: WatchOptions): Watcher;
-  grantLease(ttlSeconds: number, options: Cancellable): Promise<{ readonly id: bigint }>;
   revokeLease(id: bigint): Promise<unknown>;
   lock(name: Bytes, options: LockOptions): Promise<Lock>;
 }

@@ -6,12 +6,20 @@
 // Calls may overlap, as in `Promise.all([tx.get("a"), tx.get("b")])`. The first read's answer chooses the revision,
 // so the others wait for it, and are then sent together. Each call sees the writes that were made before it began.
 import { RpcError } from "../../protocol/etcd/index.ts";
-import { checkLeniently, type Identified } from "../arguments.ts";
+import { checkLeniently, is } from "../arguments.ts";
 import type { Cancellable } from "../connection/connection.ts";
 import { isOutage } from "../errors.ts";
+import {
+  type ClientPutOptions,
+  commitExpiring,
+  expiringPut,
+  type KeyLease,
+  newKeyLease,
+  ttlOf,
+} from "../expiring-put.ts";
 import { type Bytes, type KeyValue, toBytes, toMapKey, toText } from "../kv/key-value.ts";
 import { TOO_MANY_OPERATIONS, withDetail } from "../kv/limits.ts";
-import { checkKeyOptions, PUT_RULES, refuseTtl } from "../kv/options.ts";
+import { checkKeyOptions, PUT_RULES } from "../kv/options.ts";
 import { compare, type Operation, op } from "../kv/txn.ts";
 import { performance } from "../real-time.ts";
 import { backOff } from "./conflict.ts";
@@ -31,12 +39,14 @@ export interface Transaction {
 }
 
 /**
- * The Transaction that the client provides. Its `put` also takes the lease itself, which a program's own implementation
- * need not.
+ * The Transaction that the client provides. Its `put` also takes the lease itself or a TTL, which a program's own
+ * implementation need not.
  */
 export interface ClientTransaction extends Transaction {
-  put(key: Bytes, value: Bytes, options?: { readonly lease?: Identified | undefined }): void;
+  put(key: Bytes, value: Bytes, options?: WriteOptions): void;
 }
+
+type WriteOptions = Pick<ClientPutOptions, "lease" | "ttlSeconds">;
 
 /**
  * Runs `action` and commits its writes atomically. It runs again after a conflict, so it should have no other side
@@ -64,6 +74,8 @@ interface BufferedWrite {
   /** Undefined: a deletion. */
   readonly value: Uint8Array | undefined;
   readonly operation: Operation;
+  /** Set for a put with a TTL. */
+  readonly lease?: KeyLease | undefined;
 }
 
 /** One run of the function. */
@@ -116,11 +128,12 @@ class Attempt implements ClientTransaction {
     return value && toText(value);
   }
 
-  put(key: Bytes, value: Bytes, options: { readonly lease?: Identified | undefined } = {}): void {
-    refuseTtl("tx.put", options);
-    checkLeniently("tx.put", options, { lease: PUT_RULES.lease });
-    const { lease } = options;
-    this.#write("tx.put", key, { value: toBytes(value, "value"), operation: op.put(key, value, { lease }) });
+  put(key: Bytes, value: Bytes, options: WriteOptions = {}): void {
+    checkLeniently("tx.put", options, { lease: PUT_RULES.lease, ttlSeconds: is.anything });
+    const ttlSeconds = ttlOf("tx.put", options);
+    const lease = ttlSeconds === undefined ? undefined : newKeyLease(this.#client.connection, ttlSeconds);
+    const operation = lease ? expiringPut(key, value, lease) : op.put(key, value, { lease: options.lease });
+    this.#write("tx.put", key, { value: toBytes(value, "value"), operation, lease });
   }
 
   delete(key: Bytes, options = {}): void {
@@ -138,8 +151,9 @@ class Attempt implements ClientTransaction {
     // One by one: there may be more than a call takes as arguments.
     for (const { key, kv } of this.#reads.values()) txn.when(compare.modRevision(key, "=", kv?.modRevision ?? 0));
     for (const { operation } of this.#writes.values()) txn.do(operation);
+    const leases = [...this.#writes.values()].flatMap(({ lease }) => lease ?? []);
     try {
-      return (await txn.commit({ signal: this.#signal })).succeeded;
+      return (await commitExpiring(this.#client.connection, txn, { leases, signal: this.#signal })).succeeded;
     } catch (error) {
       if (!(error instanceof RpcError && error.message.startsWith(TOO_MANY_OPERATIONS))) throw error;
       throw withDetail(error, `keys read by client.transaction: ${this.#reads.size}, written: ${this.#writes.size}`);

@@ -1,5 +1,7 @@
 // Read-modify-write of one key, by compare-and-swap.
 
+import type { Cancellable } from "../connection/connection.ts";
+import { commitExpiring, expiringPut, newKeyLease } from "../expiring-put.ts";
 import { type Bytes, KeyValue, toBytes, toMapKey } from "../kv/key-value.ts";
 import { compare, op } from "../kv/txn.ts";
 import { performance } from "../real-time.ts";
@@ -9,14 +11,19 @@ import type { KvClient } from "./recipe-client.ts";
 /** Computes the new value from the key's current state. Undefined leaves the key unchanged. */
 export type Change = (kv: KeyValue | undefined) => Bytes | undefined | Promise<Bytes | undefined>;
 
+export interface UpdateOptions extends Cancellable {
+  /** Deletes the key this long after the write, as for `put`. Default: the key keeps its lease, and so its deadline. */
+  readonly ttlSeconds?: number | undefined;
+}
+
 /**
  * Writes the result of `change`, and resolves with the key's resulting state. `change` runs again if the key changed
- * concurrently. The key keeps its lease. If the outcome of the write is unknown, rejects with IndeterminateError and
- * doesn't retry.
+ * concurrently. Without `ttlSeconds`, the key keeps its lease. If the outcome of the write is unknown, rejects with
+ * IndeterminateError and doesn't retry.
  */
 export function update(
   client: KvClient,
-  { key, change, mutex, signal }: { key: Bytes; change: Change; mutex: KeyedMutex; signal: AbortSignal | undefined },
+  { key, change, mutex, ttlSeconds, signal }: UpdateOptions & { key: Bytes; change: Change; mutex: KeyedMutex },
 ): Promise<KeyValue | undefined> {
   const attempts = async (): Promise<KeyValue | undefined> => {
     for (let conflicts = 1; ; conflicts++) {
@@ -24,26 +31,36 @@ export function update(
       const [kv] = (await client.get(key, { signal })).kvs;
       const value = await change(kv);
       if (value === undefined) return kv;
-      const { succeeded, header } = await client
-        .txn()
-        .when(compare.modRevision(key, "=", kv?.modRevision ?? 0))
-        .do(op.put(key, value, { lease: kv?.lease }))
-        .commit({ signal });
-      if (succeeded) return written({ key, value, before: kv, revision: header.revision });
+      const txn = client.txn().when(compare.modRevision(key, "=", kv?.modRevision ?? 0));
+      const asked = ttlSeconds === undefined ? undefined : newKeyLease(client.connection, ttlSeconds);
+      if (asked === undefined) txn.do(op.put(key, value, { lease: kv?.lease }));
+      else txn.do(expiringPut(key, value, asked), op.get(key, { keysOnly: true }));
+      const leases = asked === undefined ? [] : [asked];
+      const { succeeded, header, responses } = await commitExpiring(client.connection, txn, { leases, signal });
+      // Keelson may have kept the key's lease. etcd has granted the new one, and may omit it along with the value.
+      const read = responses.find((response) => response.type === "get")?.kvs[0];
+      const lease = read?.lease || (asked?.id ?? kv?.lease ?? 0n);
+      if (succeeded) return written({ key, value, before: kv, revision: header.revision, lease });
       await backOff(client, { conflicts, beganMs, signal });
     }
   };
   return mutex.run(toMapKey(key), attempts, [signal, client.connection.ended]);
 }
 
-function written(put: { key: Bytes; value: Bytes; before: KeyValue | undefined; revision: number }): KeyValue {
-  const { key, value, before, revision } = put;
+function written(put: {
+  key: Bytes;
+  value: Bytes;
+  before: KeyValue | undefined;
+  revision: number;
+  lease: bigint;
+}): KeyValue {
+  const { key, value, before, revision, lease } = put;
   return new KeyValue({
     key: toBytes(key),
     value: toBytes(value),
     createRevision: before?.createRevision ?? revision,
     modRevision: revision,
     version: (before?.version ?? 0) + 1,
-    lease: before?.lease ?? 0n,
+    lease,
   });
 }

@@ -10,7 +10,7 @@
 // services use the same keys, so programs in any language can share a queue. Other keys under the prefix are ignored
 // (queue-keys.ts).
 
-import { assert } from "../../base/index.ts";
+import { assert, isSameBytes } from "../../base/index.ts";
 import { RpcError } from "../../protocol/etcd/index.ts";
 import { LinkedAbort } from "../abort.ts";
 import type { Cancellable, Connection } from "../connection/connection.ts";
@@ -19,7 +19,7 @@ import { commitTxn, range } from "../kv/index.ts";
 import type { Bytes, Header, KeyValue } from "../kv/key-value.ts";
 import { toRangeRequest } from "../kv/options.ts";
 import type { GetResult } from "../kv/results.ts";
-import { compare, op, toTxnRequest } from "../kv/txn.ts";
+import { both, type Comparison, compare, op, toTxnRequest } from "../kv/txn.ts";
 import type { KeptLease } from "../lease.ts";
 import { Watcher } from "../watch/watch.ts";
 import { QueueKeys } from "./queue-keys.ts";
@@ -32,6 +32,8 @@ export interface QueueEntry {
   /** The revision that created the key. It grows from holder to holder, so it is a fencing token. */
   readonly revision: number;
   readonly header: Header;
+  /** An attempt to create the key had no answer. A late copy of it could create the key again while the lease exists. */
+  readonly mayReappear: boolean;
 }
 
 export interface Contender {
@@ -78,6 +80,7 @@ async function contend(
     const source = { connection, keys: new QueueKeys(name), signal: ended };
     const { entry, place, search } = await enqueue(source, value, lease.id);
     const header = await waitUntilFirst({ ...source, entry, search, waits }, place);
+    lease.lost.throwIfAborted(); // the last event may have waited in the socket of a paused process
     if (header !== undefined) acquisition = { entry, header };
     return acquisition;
   } catch (error) {
@@ -93,6 +96,8 @@ async function contend(
 interface Place {
   /** The contender just before it. Undefined: it is at the head. */
   readonly ahead: KeyValue | undefined;
+  /** All contenders before it, if they are known, and the range has few keys and no data. */
+  readonly allAhead?: readonly KeyValue[] | undefined;
   /** Set by a scan: the entry and all contenders before it. No other can get ahead, so later reads need only these. */
   readonly remaining?: readonly KeyValue[];
   readonly header: Header;
@@ -100,6 +105,9 @@ interface Place {
 
 /** The cheapest way to find an entry's place, judging by the range's first page. Any of them gives the right place. */
 type Search = keyof typeof NEWEST | "scan";
+
+/** Up to this length, a waiter follows all changes of its queue. That saves a read, but multiplies the events. */
+const SHORT_QUEUE = 8;
 
 const NEWEST = {
   "newest keys": { limit: PAGE_KEYS.first, keysOnly: true, sortBy: "create", order: "descend" },
@@ -126,15 +134,36 @@ async function enqueue(
     do: [op.put(key, value, { lease }), ...reads],
     otherwise: reads,
   });
-  const { header, responses } = await commitTxn(connection, request, { kind: "idempotent write", signal });
+  let mayReappear = false;
+  const onUnknown = (): void => {
+    mayReappear = true;
+  };
+  const { header, responses } = await commitTxn(connection, request, { kind: "idempotent write", signal, onUnknown });
   const [read, page] = responses.filter((response) => response.type === "get");
   const own = read?.kvs[0];
   if (own === undefined || page === undefined)
     throw new RpcError("internal", "a transaction answered without its operation's answer");
-  const entry = { key, lease, revision: own.createRevision, header };
-  const place = page.more ? undefined : placeAmong(keys, entry, { ...page, header });
+  const entry = { key, lease, revision: own.createRevision, header, mayReappear };
+  const found = page.more ? undefined : placeAmong(keys, entry, { ...page, header });
+  const isShort = found?.ahead && page.kvs.length <= SHORT_QUEUE && page.kvs.every((kv) => keys.isContender(kv));
+  const allAhead = isShort ? page.kvs.filter(({ createRevision }) => createRevision < entry.revision) : undefined;
+  const place = found && { ...found, allAhead };
   const isMostlyData = page.more && page.kvs.filter((kv) => keys.isContender(kv)).length < page.kvs.length / 2;
   return { entry, place, search: own.lease === 0n ? "newest pairs" : isMostlyData ? "scan" : "newest keys" };
+}
+
+/**
+ * A condition that holds while the entry is in the queue. A later entry may have the same key and lease, and a put
+ * without the lease keeps the create revision.
+ */
+export function isQueued({ key, lease, revision }: QueueEntry): Comparison {
+  return both(compare.createRevision(key, "=", revision), compare.lease(key, "=", lease));
+}
+
+/** Deletes an entry's key, but not its lease. False: it wasn't in the queue. A late copy spares any later entry. */
+export async function dequeue(connection: Connection, entry: QueueEntry, { signal }: Cancellable): Promise<boolean> {
+  const request = toTxnRequest({ when: [isQueued(entry)], do: [op.delete(entry.key)] });
+  return (await commitTxn(connection, request, { kind: "idempotent write", signal })).succeeded;
 }
 
 interface Wait extends QueueSource {
@@ -159,11 +188,38 @@ async function waitUntilFirst(wait: Wait, first: Place | undefined): Promise<Hea
       remaining = place.remaining ?? remaining;
       if (ahead === undefined) return header;
       if (!waits) return undefined;
-      await awaitDeparture(connection, ahead, { startRevision: header.revision + 1, signal });
+      const startRevision = header.revision + 1;
+      if (place.allAhead === undefined) await awaitDeparture(connection, ahead, { startRevision, signal });
+      const reached = place.allAhead && (await followQueue(wait, place.allAhead, startRevision));
+      if (reached !== undefined) return reached;
     } catch (error) {
       if (!isOutage(error) || !waits) throw error;
     }
   }
+}
+
+/** Resolves with a revision at which the entry was first. Undefined: only a read can show its place. */
+async function followQueue(
+  { connection, keys, entry, signal }: Wait,
+  allAhead: readonly KeyValue[],
+  startRevision: number,
+): Promise<Header | undefined> {
+  const watcher = new Watcher(connection, keys.start, { rangeEnd: keys.rangeEnd, startRevision, signal });
+  let left = allAhead;
+  try {
+    for await (const { header, events } of watcher) {
+      for (const { type, kv } of events) {
+        if (isSameBytes(kv.key, entry.key) || (type === "put" && !keys.isContender(kv))) return undefined;
+        if (type === "delete") left = left.filter(({ key }) => !isSameBytes(key, kv.key));
+      }
+      if (left.length === 0) return { ...header, revision: events.at(-1)?.kv.modRevision ?? entry.revision };
+    }
+  } catch (error) {
+    if (!(error instanceof CompactedError)) throw error;
+  } finally {
+    watcher.close();
+  }
+  return undefined;
 }
 
 /** Rejects as `placeAmong` throws. */

@@ -28,6 +28,8 @@ const SITUATIONS = [
   "leases kept",
   "locks acquired",
   "nested locks acquired",
+  "locks on a spare lease",
+  "queues disturbed",
   "writes under a lock",
   "writes stopped by a fence",
   "campaigns won",

@@ -37,6 +37,11 @@ const GOAWAY = Uint8Array.of(0, 0, 8, 7, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0);
 export class ClientTraffic {
   /** Each receives a sample of the requests, in the incarnation of their caller. */
   readonly listeners = new Set<(request: LeavingRequest) => void>();
+  /**
+   * Texts with delays in ms. The first attempt of the next idempotent write that contains one stays in a proxy for that
+   * long, and its repetition overtakes it.
+   */
+  readonly overtaken = new Map<string, number>();
   readonly #run: SeedRun;
   readonly #random: Prng;
   readonly #observer: TrafficObserver;
@@ -76,6 +81,12 @@ export class ClientTraffic {
     connection.request = (path, message, call) => {
       isSampled ||= this.#sample(`${path} ${call.kind}`);
       const invokedAt = this.#run.nowMs;
+      const delayMs = call.kind === "idempotent write" ? this.#takeDelay(message) : undefined;
+      if (delayMs !== undefined) {
+        call.onUnknown?.();
+        const arrive = () => request(path, message, { kind: "write" }).catch(() => undefined);
+        void this.#run.sleep(delayMs).then(arrive);
+      }
       const answer = request(path, message, { ...call, ...overrides });
       answer.catch((error: unknown) => {
         if (!(error instanceof RpcError)) return; // its caller fails the run
@@ -94,6 +105,12 @@ export class ClientTraffic {
       return answer;
     };
     return client;
+  }
+
+  #takeDelay(message: Uint8Array): number | undefined {
+    const [text = "", delayMs] = this.overtaken.entries().find(([one]) => Buffer.from(message).includes(one)) ?? [];
+    this.overtaken.delete(text);
+    return delayMs;
   }
 
   /** Prefers methods that are seldom called. Otherwise nearly all faults would hit gets. */

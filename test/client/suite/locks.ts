@@ -66,10 +66,11 @@ export function lockTests(transport: Transport): void {
     const one = testbed.client();
     const route = await testbed.addRoute();
     const other = testbed.client({ ...route.options, requestTimeoutMs: 1000 });
+    await one.put("name/1", "data, beside which a waiter must read its place");
     const held = await one.lock("name");
     const waiting = other.lock("name");
     waiting.catch(() => undefined); // awaited below
-    await awaitQueueLength(one, 2);
+    await awaitQueueLength(one, 3);
     const outage = holdAtNextRead(t, testbed, route); // the waiter's, when the key ahead is gone
     await held.release();
     await outage;

@@ -114,17 +114,13 @@ export function onceTests(transport: Transport): void {
     });
   }
 
-  test("a lease that ends between its grant and the claim is replaced", async (t) => {
+  test("below cluster version 5, a lease that ends between its grant and the claim is replaced", async (t) => {
     await using testbed = await Testbed.start(transport);
     const client = testbed.client();
-    const grantLease = client.grantLease.bind(client);
-    const grantExpired = async (ttlSeconds: number) => {
-      const lease = await grantLease(ttlSeconds);
-      await client.revokeLease(lease.id);
-      return lease;
-    };
-    t.mock.method(client, "grantLease", grantExpired, { times: 1 });
+    t.mock.getter(testbed.cluster.at(0).member, "clusterVersion", () => 4);
+    const lostGrant = t.mock.method(client.connection, "unary", async () => ({ TTL: 60n }), { times: 1 });
     assert.deepEqual(await client.once("k", job, { keepSeconds: 59.5 }), RAN);
+    assert.equal(lostGrant.mock.callCount(), 1);
     assert.equal((await client.leaseTime((await client.getKey("k"))?.lease ?? 0n)).grantedTtlSeconds, 60);
   });
 

@@ -9,6 +9,7 @@ import { portableLimitTests } from "./limits.ts";
 import { portableLiveTests } from "./live.ts";
 import { portableLockNameTests } from "./lock-names.ts";
 import { portableOnceTests } from "./once.ts";
+import { portableShortCutTests } from "./short-cuts.ts";
 import type { Backend } from "./testbed.ts";
 
 export function portableTests(start: () => Promise<Backend>): void {
@@ -138,6 +139,7 @@ export function portableTests(start: () => Promise<Backend>): void {
   portableLimitTests(start);
   portableLockNameTests(start);
   portableOnceTests(start);
+  portableShortCutTests(start);
   portableElectTests(start);
   portableLiveTests(start);
 }

@@ -3,7 +3,7 @@ import assert from "node:assert/strict";
 import { readFileSync } from "node:fs";
 import { type TestContext, test } from "node:test";
 import { setTimeout as delay } from "node:timers/promises";
-import { Client } from "../../../src/client/index.ts";
+import { Client, type Lock } from "../../../src/client/index.ts";
 import { NEWEST_VERSION } from "../../../src/db/replica/index.ts";
 import { checkOut, RELEASES, type Release, skipWithout } from "../../releases/releases.ts";
 import { Cluster } from "../../support/cluster/cluster.ts";
@@ -85,6 +85,43 @@ async function signIn(member: MemberProcess): Promise<string> {
   return String((await call(member, "Authenticate", ROOT_USER)).token);
 }
 
+/** Two callers put keys with a TTL under one lock, until `finish` checks the fences and the keys. */
+function useLocksAndTtls(client: Client): { finish(): Promise<void> } {
+  const fences: number[] = [];
+  const acknowledged: string[] = [];
+  let isOver = false;
+  const hold = async ({ revision }: Lock): Promise<void> => {
+    fences.push(revision);
+    await client.put(`brief/${revision}`, "", { ttlSeconds: 2 });
+    await client.put(`session/${revision}`, "", { ttlSeconds: 3600 });
+    acknowledged.push(`session/${revision}`);
+    fences.push(revision);
+  };
+  const callers = [1, 2].map(async () => {
+    while (!isOver && !client.connection.ended.aborted) await client.lock("lock", hold).catch(() => delay(20));
+  });
+  return {
+    async finish() {
+      const before = acknowledged.length;
+      await eventually("the callers continue", () => acknowledged.length > before + 2);
+      isOver = true;
+      await Promise.all(callers);
+      assert.deepEqual(
+        fences,
+        fences.toSorted((one, other) => one - other),
+        "one holder at a time",
+      );
+      const { kvs } = await client.get("session/", { prefix: true });
+      const leased = new Set(kvs.flatMap(({ keyText, lease }) => (lease === 0n ? [] : keyText)));
+      assert.deepEqual(
+        acknowledged.filter((key) => !leased.has(key)),
+        [],
+      );
+      await eventually("the brief keys expire", async () => (await client.get("brief/", { prefix: true })).count === 0);
+    },
+  };
+}
+
 for (const release of RELEASES) {
   test(`a cluster of ${release} is upgraded one member at a time, under load`, { skip: skipWithout(release) }, (t) =>
     upgrade(t, release),
@@ -112,6 +149,9 @@ async function upgrade(t: TestContext, release: Release): Promise<void> {
     }
   };
   for (const writer of writers) writer.start();
+  const credentials = hasAuth ? { user: ROOT_USER.name, password: ROOT_USER.password } : undefined;
+  await using client = new Client({ endpoints: cluster.clientUrls, credentials, requestTimeoutMs: 60_000 });
+  const sessions = useLocksAndTtls(client);
 
   const restart = async (at: number, checkout?: string): Promise<void> => {
     const [member, writer] = [cluster.member(at), writers[at]];
@@ -137,9 +177,11 @@ async function upgrade(t: TestContext, release: Release): Promise<void> {
   );
   await assertTokensValid();
 
-  const endpoints = cluster.clientUrls;
-  const credentials = hasAuth ? { user: ROOT_USER.name, password: ROOT_USER.password } : undefined;
-  await using client = new Client({ endpoints, credentials });
+  await eventually("a TTL put moves the key's lease, instead of granting another", async () => {
+    const options = { ttlSeconds: 3600, prevKv: true };
+    return (await client.put("moved", "", options)).prevKv?.lease === (await client.getKey("moved"))?.lease;
+  });
+  await sessions.finish();
   const { kvs } = await client.get("load/", { prefix: true, keysOnly: true });
   const present = new Set(kvs.map(({ key }) => Buffer.from(key).toString()));
   const acknowledged = writers.flatMap((writer) => writer.acknowledged);

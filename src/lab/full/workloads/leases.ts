@@ -12,6 +12,7 @@ import type { RunStage } from "../stage.ts";
 import { ELECTION_NAME, FENCED_KEY, LEASED_PREFIX, LOCK_NAME } from "../users.ts";
 import { type Actor, overlapping, rest } from "./actor.ts";
 import { noteKeys } from "./answers.ts";
+import { disturbQueue, lockInBurst } from "./quick-locks.ts";
 
 const LEADER = {
   query: { key: `${ELECTION_NAME}/`, prefix: true, sortBy: "create", limit: 1 },
@@ -65,6 +66,11 @@ export async function leaseOnce(actor: Actor): Promise<void> {
  */
 export async function lockOnce(actor: Actor): Promise<void> {
   const { stage, app, client, random } = actor;
+  if (stage.phase === "faults" && random.chance(stage.plan.isCalm ? 0.6 : 0.2)) {
+    const mayDisturb = stage.plan.isCalm && stage.plan.shortage === undefined;
+    const episode = mayDisturb && random.chance(0.5) ? disturbQueue : lockInBurst;
+    await stage.unlessFailed(episode(actor), ...lossCodes(actor));
+  }
   if (stage.phase !== "faults" || random.chance(0.6)) await contend(actor);
   else if (random.chance(0.3)) await takeTurn(actor);
   else if (random.chance(0.5)) await Promise.all([contend(actor), contend(actor)]);

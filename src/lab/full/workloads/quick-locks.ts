@@ -1,0 +1,93 @@
+// The workloads of a lock's short cuts: the reuse of leases, the late watch, and the hand-over without a read.
+import { type Lock, op } from "../../../client/index.ts";
+import { LEASED_PREFIX } from "../users.ts";
+import type { Actor } from "./actor.ts";
+
+/** No other lock asks for this TTL, so none takes these spare leases. Members round it up. */
+const OPTIONS = { ttlSeconds: 2.5 };
+/** A client reuses leases from its fourth release on. */
+const WARM_LOCKS = 4;
+/** A request is held back until the next lock has begun, which waits for its arrival. */
+const DELAY_MS = { held: 200, arrival: 400 };
+/** More than the TTL. */
+const LONG_BURST_MS = 3300;
+
+/** Locks and releases in a row, under a name of its own. It rejects at the first failure of a call. */
+export async function lockInBurst(actor: Actor): Promise<void> {
+  const { stage, client, random } = actor;
+  const { run, plan } = stage;
+  const prefix = ownPrefix(actor);
+  const names = random.pick([["a"], ["a", "b"]]);
+  const untilMs = run.nowMs + (plan.isCalm && random.chance(0.3) ? LONG_BURST_MS : 0);
+  const delayed = plan.isCalm ? undefined : random.pick(["lock", "release"] as const);
+  let previous: Lock | undefined;
+  for (let round = 0; round < WARM_LOCKS + 2 || run.nowMs < untilMs; round++) {
+    if (round === WARM_LOCKS && delayed === "lock") stage.traffic.overtaken.set(prefix, DELAY_MS.held);
+    const lock = await client.lock(`${prefix}${names[round % names.length]}`, OPTIONS);
+    try {
+      if (round > WARM_LOCKS) await run.sleep(delayed === undefined ? 100 : DELAY_MS.arrival);
+      if (round >= WARM_LOCKS && previous !== undefined) await judgeSuccessor(actor, { prefix, previous, lock });
+      if (round === WARM_LOCKS && delayed === "release") stage.traffic.overtaken.set(prefix, DELAY_MS.held);
+    } finally {
+      await lock.release();
+    }
+    if (round === WARM_LOCKS && plan.isCalm && random.chance(0.3))
+      await stage.unlessFailed(client.revokeLease(leaseOf(lock)), "not-found");
+    previous = lock;
+  }
+}
+
+/** A released lock has no effect on the next one, although they may share their lease and their key. */
+async function judgeSuccessor(
+  { stage, client }: Actor,
+  { prefix, previous, lock }: { readonly prefix: string; readonly previous: Lock; readonly lock: Lock },
+): Promise<void> {
+  if (leaseOf(previous) === leaseOf(lock)) stage.counts["locks on a spare lease"]++;
+  await previous.release();
+  const { succeeded, responses } = await client
+    .txn({ when: [previous.held], otherwise: [op.get(prefix, { prefix: true })] })
+    .commit();
+  stage.predict("whether a released lock is held", succeeded, false);
+  // Only the client's own clocks may end the lock: no program deletes its key.
+  if (lock.lost.aborted && !/deleted|not found/.test(lock.lost.reason.message)) return;
+  const keys = responses.flatMap((response) => (response.type === "get" ? response.kvs : []));
+  stage.predict("the keys of a burst of locks", keys.map(({ keyText }) => keyText).join(), lock.key);
+}
+
+/** Takes a key out of a queue of three, behind the back of its owner. Only for runs without faults. */
+export async function disturbQueue(actor: Actor): Promise<void> {
+  const { stage, client, random } = actor;
+  const name = `${ownPrefix(actor)}queue`;
+  const settle = () => stage.run.sleep(150);
+  const victim = random.pick(["holder", "waiter"] as const);
+  const remove = (key: string) => (random.chance(0.5) ? client.delete(key) : client.put(key, "without its lease"));
+  const holder = await client.lock(name, OPTIONS);
+  if (victim === "holder" && random.chance(0.5)) await remove(holder.key);
+  const served: string[] = [];
+  const wait = (waiter: string) =>
+    stage.unlessFailed(
+      client.lock(name, OPTIONS, () => served.push(waiter)),
+      "not-found",
+    );
+  const waits = [wait("first")];
+  await settle();
+  const [, first] = (await client.get(`${name}/`, { prefix: true, sortBy: "create" })).kvs;
+  waits.push(wait("second"));
+  await settle();
+  await (victim === "holder" ? remove(holder.key) : client.delete(first?.key ?? name));
+  await settle();
+  stage.predict("whether a holder has noticed its loss", holder.lost.aborted, victim === "holder");
+  stage.predict("the waiters served before a release", served.join(), victim === "holder" ? "first,second" : "");
+  await holder.release();
+  await Promise.all(waits);
+  stage.predict("the waiters served", served.join(), victim === "holder" ? "first,second" : "second");
+  stage.counts["queues disturbed"]++;
+}
+
+function ownPrefix({ stage, app }: Actor): string {
+  return `${LEASED_PREFIX}quick/${app.name}/${stage.run.nowMs}/`;
+}
+
+function leaseOf({ key }: Lock): bigint {
+  return BigInt(`0x${key.slice(key.lastIndexOf("/") + 1)}`);
+}
