@@ -1,7 +1,9 @@
 // Deletes many watched keys in a cluster of three processes, by range and by revoking their lease, and compacts them afterwards. Prints the
 // elections and the longest turn of an event loop in each phase. Exits with status 1 after an election.
 //
-//   node bench/large-deletion.ts [--keys 1000000] [--watchers 1] [--only range|lease]
+//   node bench/large-deletion.ts [--keys 1000000] [--watchers 1] [--only range|lease|ttl]
+//
+// With `--only ttl`, it instead puts keys with a TTL, and measures how late the last of them is deleted.
 //
 // On each member, the watchers divide the keys among themselves.
 import { existsSync, readFileSync, rmSync } from "node:fs";
@@ -15,6 +17,7 @@ import type { MemberProcess } from "../test/support/cluster/member-process.ts";
 import { temporaryDirectory } from "../test/support/temporary-directory.ts";
 import { LeanClient } from "./peer/lean-client.ts";
 import { encodeWatch, eventsIn, keyOf, METHODS } from "./peer/requests.ts";
+import { repeat, times } from "./repeat.ts";
 import { DIRECTORY_VARIABLE } from "./turn-probe.ts";
 
 const PUTS_PER_TXN = 125;
@@ -40,8 +43,9 @@ const client = new Client({ endpoints: cluster.clientUrls });
 try {
   console.log(`${keys} keys, ${watchers} watcher(s) on each member`);
   console.log("| phase | seconds | elections | longest turn of each member, ms of CPU |\n|---|---:|---:|---|");
-  if (flags.only !== "lease") await run("delete the range", { isLeased: false });
-  if (flags.only !== "range") await run("revoke the lease", { isLeased: true });
+  if ((flags.only ?? "range") === "range") await run("delete the range", { isLeased: false });
+  if ((flags.only ?? "lease") === "lease") await run("revoke the lease", { isLeased: true });
+  if (flags.only === "ttl") await expire();
   console.log("\ndone");
 } finally {
   await client.close();
@@ -66,6 +70,33 @@ async function run(name: string, { isLeased }: { readonly isLeased: boolean }): 
     for (const member of cluster.members)
       while ((await metric(member, "etcd_mvcc_db_total_size_in_use_in_bytes")) > 2 ** 20) await delay(10 * POLL_MS);
   });
+}
+
+/** All keys exist at once, and expire as fast as they were put. A trial of a tenth shows how long their TTL must be. */
+async function expire(): Promise<void> {
+  const put = (count: number, ttlSeconds: number) =>
+    repeat(WRITERS, times(count / PUTS_PER_TXN), (txn) =>
+      client.transaction((tx) => {
+        for (let at = 0; at < PUTS_PER_TXN; at++) tx.put(keyOf(txn * PUTS_PER_TXN + at), "value", { ttlSeconds });
+      }),
+    );
+  const count = async () => (await client.get(keyOf(0), { rangeEnd: keyOf(keys), countOnly: true })).count;
+  const began = performance.now();
+  await put(keys / 10, 3600);
+  const ttlSeconds = 2 + Math.ceil((10 * (performance.now() - began)) / 1000);
+  let dueAt = 0;
+  await phase(`put the keys with a TTL of ${ttlSeconds} s`, async () => {
+    await put(keys, ttlSeconds);
+    dueAt = performance.now() + 1000 * ttlSeconds;
+  });
+  await phase(`wait for the last deadline of ${await count()} keys`, () => delay(dueAt - performance.now()));
+  await phase(
+    "wait until all are gone",
+    async () => {
+      while ((await count()) > 0) await delay(POLL_MS);
+    },
+    dueAt,
+  );
 }
 
 async function fill(options: { readonly lease?: bigint }): Promise<void> {
@@ -105,10 +136,10 @@ async function watch({ clientUrl }: MemberProcess): Promise<{ readonly done: Pro
   return { done: done.promise.finally(() => connection.close()) };
 }
 
-async function phase(name: string, work: () => Promise<unknown>): Promise<void> {
+async function phase(name: string, work: () => Promise<unknown>, since?: number): Promise<void> {
   const termBefore = await term();
   await Promise.all(cluster.members.map(longestTurnMs));
-  const began = performance.now();
+  const began = since ?? performance.now();
   await work();
   const seconds = ((performance.now() - began) / 1000).toFixed(1);
   const turns = await Promise.all(cluster.members.map(longestTurnMs));

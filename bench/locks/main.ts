@@ -39,7 +39,6 @@ const { values } = parseArgs({
 const rounds = wholeNumber("rounds", values.rounds);
 const seconds = wholeNumber("seconds", values.seconds);
 const sides: Side[] = [];
-const rows: string[][] = [];
 
 if (values.help) console.log(HELP);
 else await run();
@@ -53,12 +52,10 @@ async function run(): Promise<void> {
 
   await using started = new AsyncDisposableStack();
   for (const setup of SETUPS) sides.push(started.use(await Side.start(setup)));
-  for (const [part, runPart] of Object.entries(PARTS)) if (values.only.includes(part)) await runPart();
-
   progress(`Redis ${redisVersion()}, Node ${process.versions.node}, rounds: ${rounds}\n`);
   console.log(`| row | ${SETUPS.map(({ name }) => name).join(" | ")} |`);
   console.log(`|---|${"---:|".repeat(SETUPS.length)}`);
-  for (const cells of rows) console.log(`| ${cells.join(" | ")} |`);
+  for (const [part, runPart] of Object.entries(PARTS)) if (values.only.includes(part)) await runPart();
 }
 
 async function runLoads(): Promise<void> {
@@ -109,7 +106,7 @@ async function inTurns<Result>(name: string, measure: (side: Side) => Promise<Re
 }
 
 function addRow<Result>(name: string, results: readonly Result[][], cellOf: (all: Result[]) => string): void {
-  rows.push([name, ...results.map(cellOf)]);
+  console.log(`| ${[name, ...results.map(cellOf)].join(" | ")} |`);
 }
 
 function formatMedian(samples: readonly number[]): string {

@@ -1,6 +1,7 @@
 // A program that keeps 100 calls in flight through a typed client, and prints their rate and CPU cost.
 // Usage: node client-program.ts keelson|etcd3|nats put|get SECONDS CERTIFICATES ENDPOINT... (CERTIFICATES is JSON, {} without TLS)
 import type { CallerCertificates } from "../../test/support/wire/certificates.ts";
+import { during, repeat } from "../repeat.ts";
 
 const IN_FLIGHT = 100;
 const KEYS = 10_000;
@@ -51,28 +52,20 @@ const calls = await LIBRARIES[library]?.(endpoints, certificates === "{}" ? unde
 if (calls === undefined || (method !== "put" && method !== "get")) throw new Error("see the first line of this file");
 
 // Keys are put in order, so the last one shows whether an earlier round has put them all.
-if (method === "get" && !(await calls.get(numberedKey(KEYS - 1)))) await repeat(calls.put, (made) => made < KEYS);
-await repeat(calls[method], during(Math.min(Number(seconds), WARM_UP_SECONDS_MAX)));
+if (method === "get" && !(await calls.get(numberedKey(KEYS - 1)))) await callEach(calls.put, (made) => made < KEYS);
+await callEach(calls[method], during(Math.min(Number(seconds), WARM_UP_SECONDS_MAX)));
 const cpu = process.cpuUsage();
 const begin = performance.now();
-const total = await repeat(calls[method], during(Number(seconds)));
+const total = await callEach(calls[method], during(Number(seconds)));
 const { user, system } = process.cpuUsage(cpu);
 console.log(JSON.stringify({ perSecond: (1000 * total) / (performance.now() - begin), cpu: (user + system) / total }));
 await calls.close();
 
 /** Returns the number of calls. A get that finds nothing would be cheaper, so it is an error. */
-async function repeat(call: (key: string) => Promise<unknown>, goesOn: (made: number) => boolean): Promise<number> {
-  let made = 0;
-  const caller = async (): Promise<void> => {
-    while (goesOn(made)) if (!(await call(numberedKey(made++)))) throw new Error("a call had no result");
-  };
-  await Promise.all(Array.from({ length: IN_FLIGHT }, caller));
-  return made;
-}
-
-function during(length: number): () => boolean {
-  const end = performance.now() + 1000 * length;
-  return () => performance.now() < end;
+function callEach(call: (key: string) => Promise<unknown>, goesOn: (made: number) => boolean): Promise<number> {
+  return repeat(IN_FLIGHT, goesOn, async (number) => {
+    if (!(await call(numberedKey(number)))) throw new Error("a call had no result");
+  });
 }
 
 function numberedKey(number: number): string {

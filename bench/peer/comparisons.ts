@@ -13,6 +13,7 @@ import type { Figure } from "./report.ts";
 import { measureInTurns, type Pair, type Reading, type Row } from "./row.ts";
 import { measureCommand, measureStart } from "./start-rows.ts";
 import type { Measured } from "./throughput.ts";
+import { useRows } from "./use-rows.ts";
 import { measureFanOut, measureWatchLatency, type WatchMeasured } from "./watch-rows.ts";
 
 const WARM_UP_SECONDS_MAX = 2;
@@ -30,6 +31,8 @@ export interface Settings {
   /** Only the rows whose name contains this. */
   readonly only: string;
   readonly secure: boolean;
+  /** Receives the figures of each row when it is done. */
+  readonly onRow: (figures: readonly Figure[]) => void;
 }
 
 export interface Comparison {
@@ -72,6 +75,7 @@ async function besideProduct(peer: Product, settings: Settings): Promise<Figure[
       ...(await measureChosen(delayedRows(links, settings), (servers) => clusters(servers, links), settings)),
     );
   }
+  if (!secure) figures.push(...(await measureChosen(useRows(settings.seconds), clusters, settings)));
   const products = async (): Promise<Pair<Product>> => ({ keelson: "keelson", peer });
   return [...figures, ...(await measureChosen(newClusterRows(settings), products, settings))];
 }
@@ -89,7 +93,7 @@ function besideNats(settings: Settings): Promise<Figure[]> {
 }
 
 function besideFloor(settings: Settings): Promise<Figure[]> {
-  type Side = (seconds: number) => Promise<Pick<Measured, "perSecond" | "p50" | "p99">>;
+  type Side = (seconds: number) => Promise<Pick<Measured, "perSecond" | "p50" | "p99" | "latencies">>;
   const put = loopRow("put, 1 client");
   const start = async (servers: AsyncDisposableStack): Promise<Pair<Side>> => {
     const cluster = servers.use(await Cluster.start({ product: "keelson", size: 3 }));
@@ -105,12 +109,12 @@ function besideFloor(settings: Settings): Promise<Figure[]> {
 async function measureChosen<Side>(
   rows: readonly Row<Side>[],
   start: (servers: AsyncDisposableStack) => Promise<Pair<Side>>,
-  { only, rounds }: Settings,
+  { only, rounds, onRow }: Settings,
 ): Promise<Figure[]> {
   const chosen = rows.filter(({ name }) => name.includes(only));
   if (chosen.length === 0) return [];
   await using servers = new AsyncDisposableStack();
-  return await measureInTurns(chosen, await start(servers), rounds);
+  return await measureInTurns(chosen, await start(servers), { rounds, onRow });
 }
 
 /** The outage comes last: a restarted member has to compile its code again. */
@@ -139,7 +143,7 @@ function clusterRows(settings: Settings): Row<Cluster>[] {
       ),
     ),
     warmedRow("watch, one watcher at 500 puts/s", settings, async (cluster: Cluster, seconds) =>
-      watchReadings(await measureWatchLatency(cluster, { rate: 500, seconds })),
+      watchReadings(await measureWatchLatency(cluster, { rate: 500, seconds: 3 * seconds })),
     ),
     ...(settings.secure ? [] : [command]), // with TLS it would need the flags for certificates
     {
@@ -194,6 +198,13 @@ function newClusterRows({ keys, secure, seconds }: Settings): Row<Product>[] {
   return [
     { name: "start: a new member", measure: async (product) => [["ready after", await measureStart(product), "s"]] },
     {
+      name: "cold: the first puts of 1 client",
+      async measure(product) {
+        await using cluster = await Cluster.start({ product, secure, size: 3 });
+        return rateAndLatency(await measureRow(cluster, loopRow("put, 1 client"), seconds));
+      },
+    },
+    {
       name: "an idle member",
       async measure(product) {
         const { residentBytes, anonymousBytes } = await measureIdle({ product, secure }, seconds);
@@ -217,11 +228,16 @@ function warmedRow<Side>(
   return { name, measure: (side) => measure(side, seconds), warmUp: (side) => measure(side, warmUpSeconds) };
 }
 
-function rateAndLatency({ perSecond, p50, p99 }: Pick<Measured, "perSecond" | "p50" | "p99">): Reading[] {
+function rateAndLatency({
+  perSecond,
+  p50,
+  p99,
+  latencies,
+}: Pick<Measured, "perSecond" | "p50" | "p99" | "latencies">): Reading[] {
   return [
     ["throughput", perSecond, "/s"],
     ["p50", p50, "ms"],
-    ["p99", p99, "ms"],
+    ["p99", p99, "ms", latencies],
   ];
 }
 

@@ -40,7 +40,7 @@ export class Floor implements AsyncDisposable {
   }
 
   /** Writes one record after the other. */
-  async measure(seconds: number): Promise<Pick<Measured, "operations" | "perSecond" | "p50" | "p99">> {
+  async measure(seconds: number): Promise<Pick<Measured, "operations" | "perSecond" | "p50" | "p99" | "latencies">> {
     const latencies: number[] = [];
     const begin = performance.now();
     for (let now = begin; now - begin < 1000 * seconds; now = performance.now()) {

@@ -4,7 +4,7 @@ import os from "node:os";
 import { parseArgs } from "node:util";
 import { fail, positiveNumber, wholeNumber } from "../command-line.ts";
 import { COMPARISONS } from "./comparisons.ts";
-import { compare, markdownOf, tableOf } from "./report.ts";
+import { type Compared, compare, type Figure, markdownOf, tableOf } from "./report.ts";
 import { TIMELINES, timelineOf } from "./timeline.ts";
 
 const HELP = `Usage: npm run bench -- --peer etcd|nats|floor [--quick] [options]
@@ -23,9 +23,10 @@ Compares a cluster of three with a peer's on this machine: the same client progr
   --only WORD       only the rows whose name holds the word
   --tls             clients and members of both sides all show certificates
   --timeline CALL   instead: where the time of a lone client's call goes (put, linearizable get, serializable get, range of 10,000 keys)
-  --json FILE       write everything as JSON
+  --json FILE       write everything as JSON, again after each row
   --markdown        print the table as Markdown
 
+Each row is printed when it is done. A p99 is that of all rounds together, and needs 2,000 samples.
 Ratios above 1 mean that keelson is better. Whether a figure means anything depends on how idle the machine is.
 `;
 
@@ -70,10 +71,20 @@ async function run(peer: string): Promise<void> {
     fail(`--peer ${peer} has no rows for --tls or --keys`);
   const missing = comparison.missing();
   if (missing !== false) fail(missing);
-  const compared = (await comparison.run({ rounds, seconds, keys, only, secure })).map(compare);
-  if (compared.length === 0) fail(`--only ${only}: no row's name contains this`);
   const name = comparison.title();
-  console.log(values.markdown ? markdownOf(compared, name) : tableOf(compared, name));
+  const compared: Compared[] = [];
+  const onRow = (figures: readonly Figure[]): void => {
+    const row = figures.map(compare);
+    const isFirst = compared.length === 0;
+    compared.push(...row);
+    console.log(values.markdown ? markdownOf(row, isFirst ? name : undefined) : tableOf(row, name));
+    writeJson(name, compared);
+  };
+  const figures = await comparison.run({ rounds, seconds, keys, only, secure, onRow });
+  if (figures.length === 0) fail(`--only ${only}: no row's name contains this`);
+}
+
+function writeJson(name: string, compared: readonly Compared[]): void {
   if (values.json === undefined) return;
   const machine = { cpu: os.cpus()[0]?.model, cores: os.cpus().length, kernel: os.release(), node: process.version };
   writeFileSync(

@@ -12,6 +12,8 @@ export interface Figure {
   /** One value per round. */
   readonly keelson: readonly number[];
   readonly peer: readonly number[];
+  /** A value of all rounds together, which takes the place of the median. */
+  readonly pooled?: { readonly keelson: number; readonly peer: number };
 }
 
 export interface Compared extends Figure {
@@ -22,8 +24,8 @@ export interface Compared extends Figure {
 }
 
 export function compare(figure: Figure): Compared {
-  const keelsonMedian = median(figure.keelson) ?? Number.NaN;
-  const peerMedian = median(figure.peer) ?? Number.NaN;
+  const keelsonMedian = figure.pooled?.keelson ?? median(figure.keelson) ?? Number.NaN;
+  const peerMedian = figure.pooled?.peer ?? median(figure.peer) ?? Number.NaN;
   const ratio = figure.higherIsBetter ? keelsonMedian / peerMedian : peerMedian / keelsonMedian;
   return { ...figure, keelsonMedian, peerMedian, ratio };
 }
@@ -47,10 +49,12 @@ export function tableOf(figures: readonly Compared[], peer: string): string {
   return table.toString();
 }
 
-export function markdownOf(figures: readonly Compared[], peer: string): string {
+/** Without `peer`, it continues a table. */
+export function markdownOf(figures: readonly Compared[], peer: string | undefined): string {
   const lines = figures.map(({ row, figure, unit, keelsonMedian, peerMedian, ratio }) => {
     return `| ${row} | ${figure} | ${short(keelsonMedian)} ${unit} | ${short(peerMedian)} ${unit} | ${times(ratio)} |`;
   });
+  if (peer === undefined) return lines.join("\n");
   return [`| row | figure | keelson | ${peer} | times as good |`, "|---|---|---:|---:|---:|", ...lines].join("\n");
 }
 
@@ -61,6 +65,7 @@ function times(ratio: number): string {
 
 /** A figure with three significant digits, or all digits before the point. */
 export function short(value: number): string {
+  if (!Number.isFinite(value)) return "-";
   if (value >= 1000) return Math.round(value).toLocaleString("en-US");
   if (value >= 100) return value.toFixed(0);
   if (value >= 10) return value.toFixed(1);

@@ -1,9 +1,13 @@
 // A row of the benchmark, and its measurement on two sides in turns.
+import { quantile } from "../../src/base/index.ts";
 import { progress } from "../command-line.ts";
 import type { Figure } from "./report.ts";
 
-/** The value of one figure in one round. More is better only for a rate, whose unit is "/s". */
-export type Reading = readonly [figure: string, value: number, unit: string];
+/** The value of one figure in one round. More is better only for a rate, whose unit is "/s". A p99 has its samples. */
+export type Reading = readonly [figure: string, value: number, unit: string, samples?: readonly number[]];
+
+/** A p99 of fewer samples would rest on fewer than 20 slow ones. */
+const P99_SAMPLES_MIN = 2000;
 
 export interface Row<Side> {
   readonly name: string;
@@ -24,7 +28,7 @@ export interface Pair<Side> {
 export async function measureInTurns<Side>(
   rows: readonly Row<Side>[],
   sides: Pair<Side>,
-  rounds: number,
+  { rounds, onRow }: { readonly rounds: number; readonly onRow: (figures: readonly Figure[]) => void },
 ): Promise<Figure[]> {
   for (const { name, warmUp } of rows) {
     if (warmUp === undefined) continue;
@@ -32,8 +36,11 @@ export async function measureInTurns<Side>(
     for (const side of [sides.keelson, sides.peer]) await warmUp(side);
   }
   const figures: Figure[] = [];
-  for (const row of rows)
-    figures.push(...(await measureFigures(row, sides, Math.min(rounds, row.roundsMax ?? rounds))));
+  for (const row of rows) {
+    const own = await measureFigures(row, sides, Math.min(rounds, row.roundsMax ?? rounds));
+    onRow(own);
+    figures.push(...own);
+  }
   return figures;
 }
 
@@ -53,6 +60,13 @@ async function measureFigures<Side>(
     const valuesOf = (all: readonly Reading[]) => all.flatMap(([one, value]) => (one === figure ? [value] : []));
     const keelson = valuesOf(readings.keelson);
     const peer = valuesOf(readings.peer);
-    return { row: name, figure, unit, higherIsBetter: unit === "/s", keelson, peer };
+    const pooled = figure === "p99" && { pooled: { keelson: p99Of(readings.keelson), peer: p99Of(readings.peer) } };
+    return { row: name, figure, unit, higherIsBetter: unit === "/s", keelson, peer, ...pooled };
   });
+}
+
+/** Of all rounds together. NaN: they have too few samples. */
+function p99Of(readings: readonly Reading[]): number {
+  const all = readings.flatMap(([, , , samples = []]) => samples);
+  return all.length < P99_SAMPLES_MIN ? Number.NaN : (quantile(all, 0.99) ?? Number.NaN);
 }

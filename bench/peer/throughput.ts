@@ -12,6 +12,7 @@ export interface Measured {
   readonly perSecond: number;
   readonly p50: number;
   readonly p99: number;
+  readonly latencies: readonly number[];
   readonly serverCpu: number;
   readonly clientCpu: number;
 }
@@ -81,8 +82,8 @@ export async function measureLoop(
   };
 }
 
-export function percentiles(latencies: readonly number[]): { readonly p50: number; readonly p99: number } {
-  return { p50: quantile(latencies, 0.5) ?? Number.NaN, p99: quantile(latencies, 0.99) ?? Number.NaN };
+export function percentiles(latencies: readonly number[]): Pick<Measured, "p50" | "p99" | "latencies"> {
+  return { p50: quantile(latencies, 0.5) ?? Number.NaN, p99: quantile(latencies, 0.99) ?? Number.NaN, latencies };
 }
 
 /** The listener of a unary call whose answer does not matter. */

@@ -14,6 +14,7 @@ export interface WatchMeasured {
   /** From a put's call to its event at the last of the watchers, ms. */
   readonly p50: number;
   readonly p99: number;
+  readonly latencies: readonly number[];
   readonly serverCpu: number;
 }
 
@@ -28,7 +29,7 @@ export async function measureFanOut(
   let awaited = 0;
   let wake: () => void = () => undefined;
   const created = await openWatchers(connections, {
-    key,
+    requestOf: () => encodeWatch(key),
     watchers,
     onEvents: (events) => {
       seen += events;
@@ -72,7 +73,7 @@ export async function measureWatchLatency(
   const calledAt: number[] = [];
   const latencies: number[] = [];
   await openWatchers(connections, {
-    key,
+    requestOf: () => encodeWatch(key),
     watchers: 1,
     onEvents: (events) => {
       for (let event = 0; event < events; event++)
@@ -109,18 +110,33 @@ export async function measureWatchLatency(
   };
 }
 
+/** Watches the prefixes `watched/N/`, on all members in turn, until the result is disposed of. */
+export async function watchPrefixes(cluster: Cluster, watchers: number): Promise<Disposable> {
+  const connections = await connectTo(cluster, STREAMS);
+  const requestOf = (at: number) => encodeWatch(Buffer.from(`watched/${at}/`), Buffer.from(`watched/${at}0`));
+  await openWatchers(connections, { requestOf, watchers, onEvents: () => undefined });
+  return {
+    [Symbol.dispose]() {
+      for (const connection of connections) connection.close();
+    },
+  };
+}
+
 /** Resolves with the number of watchers when all are created. */
 async function openWatchers(
   connections: readonly LeanClient[],
   {
-    key,
+    requestOf,
     watchers,
     onEvents,
-  }: { readonly key: Uint8Array; readonly watchers: number; readonly onEvents: (events: number) => void },
+  }: {
+    readonly requestOf: (watcher: number) => Uint8Array;
+    readonly watchers: number;
+    readonly onEvents: (events: number) => void;
+  },
 ): Promise<number> {
   let created = 0;
   let wake: () => void = () => undefined;
-  const request = encodeWatch(key);
   const streams = Math.min(STREAMS, watchers);
   for (let at = 0; at < streams; at++) {
     const connection = connections[at % connections.length];
@@ -135,7 +151,7 @@ async function openWatchers(
         if (status > 0) throw new Error(`a watch stream ended with status ${status}`);
       },
     });
-    for (let watcher = at; watcher < watchers; watcher += streams) send?.(request);
+    for (let watcher = at; watcher < watchers; watcher += streams) send?.(requestOf(watcher));
   }
   while (created < watchers)
     await new Promise<void>((resolve) => {

@@ -25,7 +25,8 @@ export const PERFORMANCE_PAGE: Page<PerformanceResults> = {
     { name: "floor", needs: ["floor"], write: ({ floor }) => [introduce(floor), sideBySide(floor, /./)] },
     { name: "delays", needs: ["etcd"], write: delays },
     { name: "program", needs: ["etcd"], write: ({ etcd }) => [sideBySide(etcd, /^one Node program: /, "etcd3")] },
-    { name: "start", needs: ["etcd"], write: ({ etcd }) => [sideBySide(etcd, /^start: /)] },
+    { name: "use", needs: ["use"], write: ({ use }) => [introduce(use), sideBySide(use, /^use: /)] },
+    { name: "start", needs: ["etcd"], write: ({ etcd }) => [sideBySide(etcd, /^(start|cold): /)] },
     { name: "outage", needs: ["etcd", "etcd-tls"], write: outage },
     { name: "memory", needs: ["etcd"], write: memory },
     { name: "behind", needs: ["etcd"], write: behind },
@@ -40,6 +41,8 @@ export const PERFORMANCE_PAGE: Page<PerformanceResults> = {
     },
     printed("embedded", ["open", "stop"]),
     printed("deletion", ["seconds", "elections", "longest turn of each member, ms of CPU"]),
+    printed("expiry"),
+    printed("bystanders"),
     printed("simulator", ["operations", "x real time", "x by CPU time"]),
     printed("testing"),
     printed("checker", ["verdict", "operations", "steps", "median ms"]),
@@ -172,7 +175,7 @@ function readme(results: PerformanceResults): string[] {
 
 /** The table that a part printed: its first column and the named ones, by default all. */
 function printed(
-  part: "embedded" | "deletion" | "simulator" | "testing" | "checker",
+  part: "embedded" | "deletion" | "expiry" | "bystanders" | "simulator" | "testing" | "checker",
   columns?: readonly string[],
 ): Block<PerformanceResults> {
   const write = ({ command, head, rows }: Tabulated): string[] => {

@@ -25,11 +25,14 @@ export interface Tabulated {
 export interface PerformanceResults {
   readonly etcd: Compare;
   readonly "etcd-tls": Compare;
+  readonly use: Compare;
   readonly floor: Compare;
   readonly nats: Compare;
   readonly redlock: Tabulated & { readonly redis: string };
   readonly embedded: Tabulated;
   readonly deletion: Tabulated;
+  readonly expiry: Tabulated;
+  readonly bystanders: Tabulated;
   readonly simulator: Tabulated;
   readonly testing: Tabulated;
   readonly checker: Tabulated;
@@ -41,6 +44,7 @@ const SERVER = commandFiles("server/commands/serve");
 export const PERFORMANCE_PARTS: Parts<PerformanceResults> = {
   etcd: comparison(20, "--peer etcd", { trialFlags: "--keys 1000" }),
   "etcd-tls": comparison(15, "--peer etcd --tls --keys 0"),
+  use: comparison(6, "--peer etcd --only use:"),
   floor: comparison(1, "--peer floor"),
   nats: comparison(2, "--peer nats"),
   redlock: programPart({
@@ -60,12 +64,14 @@ export const PERFORMANCE_PARTS: Parts<PerformanceResults> = {
       return tableFrom(command);
     },
   }),
-  deletion: programPart({
-    minutes: 5,
-    command: "node bench/large-deletion.ts",
-    size: { real: "--keys 1000000", tiny: "--keys 500" },
-    files: ["bench/large-deletion.ts", "bench/turn-probe.ts", ...SERVER],
-    run: (command) => tableFrom(command, { verdict: /^done$/m }),
+  deletion: largeDeletion("node bench/large-deletion.ts"),
+  expiry: largeDeletion("node bench/large-deletion.ts --only ttl"),
+  bystanders: programPart({
+    minutes: 2,
+    command: "node bench/bystanders.ts",
+    size: { real: "0.5 1", tiny: "0.01 0.01" },
+    files: ["bench/bystanders.ts", ...SERVER],
+    run: tableFrom,
   }),
   simulator: programPart({
     minutes: 2,
@@ -110,6 +116,16 @@ function comparison(minutes: number, flags: string, { trialFlags = "" } = {}): P
       const { peer, figures }: Compare = JSON.parse(readFileSync(file, "utf8"));
       return { command, peer, figures };
     },
+  });
+}
+
+function largeDeletion(program: string): Part<Tabulated> {
+  return programPart({
+    minutes: 5,
+    command: program,
+    size: { real: "--keys 1000000", tiny: "--keys 500" },
+    files: ["bench/large-deletion.ts", "bench/turn-probe.ts", ...SERVER],
+    run: (command) => tableFrom(command, { verdict: /^done$/m }),
   });
 }
 

@@ -8,6 +8,8 @@ import { DelayedLinks } from "../../bench/peer/delayed-links.ts";
 import { Floor, RECORD } from "../../bench/peer/floor.ts";
 import { loopRow, measureRow } from "../../bench/peer/loop-rows.ts";
 import { skipWithoutNats, startNats } from "../../bench/peer/nats.ts";
+import { useRows } from "../../bench/peer/use-rows.ts";
+import { Cluster } from "../support/cluster/cluster.ts";
 import { eventually } from "../support/eventually.ts";
 
 test("the program's puts reach a bucket of NATS with three replicas in files", {
@@ -42,4 +44,12 @@ test("the floor acknowledges a record when the leader and a follower have writte
   assert.ok(operations > 0);
   assert.equal(recordsOf("leader"), operations);
   assert.equal(Math.max(recordsOf("follower-1"), recordsOf("follower-2")), operations);
+});
+
+test("the rows of a store in use run, at a hundredth of their sizes", async () => {
+  await using cluster = await Cluster.start({ product: "keelson" });
+  for (const { name, measure } of useRows(0.02)) {
+    const [[, perSecond = 0] = []] = await measure(cluster);
+    assert.ok(perSecond > 0, name);
+  }
 });
