@@ -88,3 +88,22 @@ test("a list of keys reads only the records of versions that were overwritten si
   assert.deepEqual(isRefused(list) || list.kvs.map(({ lease }) => lease), [0n, 7n, 7n]);
   assert.equal(reads.mock.callCount(), 1);
 });
+
+test("a compaction reads no large value, also after a restart, and keeps the totals right", (t) => {
+  const engine = new MemoryEngine();
+  const putLarge = (store: Store, index: number) => {
+    for (let at = 0; at < 5; at++)
+      store.apply({ type: "put", request: { key: keyOf(0), value: new Uint8Array(100_000).fill(at) } });
+    store.commit(index);
+  };
+  putLarge(new Store(engine), 1);
+  const store = new Store(engine);
+  putLarge(store, 2);
+  const get = t.mock.method(engine, "get");
+  store.apply({ type: "compact", revision: store.revision });
+  while (!store.continueCompaction());
+  store.commit(3);
+  assert.equal(get.mock.calls.filter((call) => call.arguments[0] === "key").length, 0);
+  assert.ok(store.sizeBytes < 101_000);
+  assert.equal(new Store(engine).sizeBytes, store.sizeBytes); // opening it verifies the checksum
+});

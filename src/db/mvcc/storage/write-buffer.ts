@@ -1,6 +1,6 @@
 // Writes that aren't committed to the engine yet. Reads see the engine with these writes on top.
 import { crc32c } from "../../../base/index.ts";
-import { bytesOf, compareBytes } from "../bytes.ts";
+import { bytesOf, compareBytes, type KeyText, textOf } from "../bytes.ts";
 import type { StoredKeyValue } from "../key-value.ts";
 import { entriesWithin, type SortedMap, sortedByBytes } from "../sorted-map.ts";
 import { AppendedRows } from "./appended-rows.ts";
@@ -11,6 +11,14 @@ type Pending = SortedMap<Uint8Array, Write>;
 
 /** The row of the table "meta" that holds the checksum of all others. */
 const CHECKSUM_KEY = bytesOf("checksum");
+/** The summaries of up to so many large versions stay in memory: about 2 MiB. */
+const LARGE = { bytesMin: 16 * 1024, rowsMax: 20_000 };
+
+/** What a row adds to the totals. */
+interface RowSummary {
+  readonly bytes: number;
+  readonly checksum: number;
+}
 
 /** Collects writes for one large commit. Acknowledgements wait for the log, not for the engine. */
 export class WriteBuffer implements EngineReader {
@@ -28,6 +36,8 @@ export class WriteBuffer implements EngineReader {
     lease: sortedByBytes(),
     meta: sortedByBytes(),
   };
+  /** With its summary, a compaction removes a row of "key" without reading it. */
+  private readonly largeVersions = new Map<KeyText, RowSummary>();
   private _sizeBytes = 0;
   private _appendedBytes = 0;
   private _rows = 0;
@@ -40,8 +50,8 @@ export class WriteBuffer implements EngineReader {
   }
 
   /** Counts a row that the engine holds. */
-  restored(table: Table, row: Row): void {
-    this.count(table, row, 1);
+  restored(table: Table, [key, value]: Row): void {
+    this.count(table, key, summaryOf(table, key, value), 1);
   }
 
   /**
@@ -117,8 +127,8 @@ export class WriteBuffer implements EngineReader {
   /** A put or a removal whose caller knows the row's present value, which saves reading it. */
   change(write: Write, before: Uint8Array | undefined): void {
     const { table, key, value } = write;
-    if (before !== undefined) this.count(table, [key, before], -1);
-    if (value !== undefined) this.count(table, [key, value], 1);
+    if (before !== undefined) this.count(table, key, summaryOf(table, key, before), -1);
+    if (value !== undefined) this.count(table, key, summaryOf(table, key, value), 1);
     this.pending[table].set(key, write);
   }
 
@@ -126,16 +136,17 @@ export class WriteBuffer implements EngineReader {
   append(key: Uint8Array, kv: StoredKeyValue): void {
     const row = this.appended.add(key, kv);
     this._appendedBytes += row.length;
-    this._sizeBytes += row.length;
-    this._rows++;
-    this._keyRows++;
     // The same as checksumOf, in one pass over key and record.
-    this._checksum = (this._checksum + crc32c(row, { before: TABLES.indexOf("key") })) >>> 0;
+    this.count("key", key, { bytes: row.length, checksum: crc32c(row, { before: TABLES.indexOf("key") }) }, 1);
   }
 
   remove(table: Table, key: Uint8Array): void {
-    const removed = this.get(table, key);
-    if (removed !== undefined) this.change({ table, key, value: undefined }, removed);
+    const known = table === "key" && this.largeVersions.size > 0 ? this.largeVersions.get(textOf(key)) : undefined;
+    const value = known === undefined ? this.get(table, key) : undefined;
+    const removed = known ?? (value && summaryOf(table, key, value));
+    if (removed === undefined) return;
+    this.count(table, key, removed, -1);
+    this.pending[table].set(key, { table, key, value: undefined });
   }
 
   /**
@@ -165,11 +176,15 @@ export class WriteBuffer implements EngineReader {
     this.engine.commit(writes);
   }
 
-  private count(table: Table, [key, value]: Row, sign: 1 | -1): void {
-    this._sizeBytes += sign * (key.length + value.length);
+  private count(table: Table, key: Uint8Array, row: RowSummary, sign: 1 | -1): void {
+    this._sizeBytes += sign * row.bytes;
     this._rows += sign;
-    if (table === "key") this._keyRows += sign;
-    this._checksum = (this._checksum + sign * checksumOf(table, key, value)) >>> 0;
+    this._checksum = (this._checksum + sign * row.checksum) >>> 0;
+    if (table !== "key") return;
+    this._keyRows += sign;
+    if (row.bytes < LARGE.bytesMin) return;
+    if (sign < 0) this.largeVersions.delete(textOf(key));
+    else if (this.largeVersions.size < LARGE.rowsMax) this.largeVersions.set(textOf(key), row);
   }
 
   private dropAppended(count: number): void {
@@ -180,6 +195,10 @@ export class WriteBuffer implements EngineReader {
 
 function* pendingWithin(pending: Pending, bounds: Bounds): Generator<Write, void, undefined> {
   for (const [, write] of entriesWithin(pending, bounds)) yield write;
+}
+
+function summaryOf(table: Table, key: Uint8Array, value: Uint8Array): RowSummary {
+  return { bytes: key.length + value.length, checksum: checksumOf(table, key, value) };
 }
 
 /** The CRC of the key followed by the value; it begins with the table's number. 0 for the row that holds the sum. */
