@@ -327,6 +327,16 @@ export const RAFT_RULES = {
     meaning: "Without loss, a large value crosses each link about once.",
     words: FULL_LINK,
   },
+  "R22 a quorum confirms a read": {
+    meaning: "Without a lease, a leader answers a read only after it has heard from a quorum.",
+    words: {
+      name: "confirmed reads",
+      did: "answered a read without hearing from a majority",
+      harm: "Another leader may have committed newer writes.",
+      toChange: "Hear from a majority before answering a read.",
+      paper: "Raft §8",
+    },
+  },
 
   "M1 configurations overlap": {
     meaning: "Any two quorums of consecutive configurations share a node.",

@@ -131,6 +131,19 @@ export function repeatsItsVote(
   violated("R2 a vote is repeated", `${id} refused ${from} the vote that it had given it in term ${term}`);
 }
 
+/** R22, §8: without a lease, a leader answers a read at once only if it forms a quorum with the node that asks. */
+export function confirmsReads(
+  { id }: WatchedReplica,
+  { node }: ObservedNode,
+  { request, messages }: { request: Message | undefined; messages: readonly Message[] },
+): void {
+  if (request?.type !== "ReadIndexRequest" || request.to !== id || node.lease) return;
+  const { from, context } = request;
+  if (!messages.some((one) => one.type === "ReadIndexResponse" && one.to === from && one.context === context)) return;
+  if (!isQuorumOf(node.membership, new Set([id, from])))
+    violated("R22 a quorum confirms a read", `${id} answered a read of ${from} at once, but the two are no quorum`);
+}
+
 /** Notes where a candidate's log ends; it does not change while it is a candidate. */
 export function noteCandidate(truth: GroundTruth, { number }: WatchedReplica, message: Message): void {
   if (message.type !== "RequestVote") return;

@@ -159,6 +159,8 @@ export class RaftInvariants {
       elections.votesForUpToDateLogs(truth, replica, { message, handed, inputs });
       if (inputs === 1) elections.repeatsItsVote(replica, { running, message, request: this.#lastMessage });
     }
+    if (inputs === 1)
+      elections.confirmsReads(replica, running, { request: this.#lastMessage, messages: ready.messages });
     this.#listener.handedOut(replica, running, ready);
   }
 
