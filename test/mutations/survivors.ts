@@ -20,4 +20,8 @@ export const SURVIVORS: ReadonlyMap<string, string> = new Map([
   ["removed-learner-keeps-its-leader", "a removal of a member that is still catching up"],
   ["silent-newcomer-promoted", "a request to join that arrives before the leader's first commit"],
   ["identity-moved-with-the-rest", "a crash between the move of the identity and that of the store"],
+  ["announcements-need-the-store", "all seeds return empty while the only other member still has an empty store"],
+  ["announcement-for-any-name", "an announcement that reaches a reused address before its new cluster has begun"],
+  ["lease-denied-by-replaced-leader", "a grant by the successor of a living leader; test/replay stages that"],
+  ["read-shares-batch-in-flight", "a write that completes elsewhere while a member's read round is in flight"],
 ]);

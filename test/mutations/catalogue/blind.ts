@@ -88,9 +88,9 @@ const BUGS: readonly Pick<PlantedBug, "name" | "system" | "kind" | "does" | "pat
     patches: [
       {
         file: "src/db/replica/replica.ts",
-        find: "    this.writes.proposals.snapshotInstalled();\n    if (ref.engine !== this.state.engine) this.applier.begin(this.replacingStore(ref.engine, membership));",
+        find: "    this.writes.proposals.snapshotInstalled();\n    if (ref.engine !== this.state.engine) this.applier.begin(this.replacingStore(ref.engine, snapshot));",
         replace:
-          "    if (ref.engine !== this.state.engine) return this.applier.begin(this.replacingStore(ref.engine, membership));\n    this.writes.proposals.snapshotInstalled();",
+          "    if (ref.engine !== this.state.engine) return this.applier.begin(this.replacingStore(ref.engine, snapshot));\n    this.writes.proposals.snapshotInstalled();\n    if (false);",
       },
     ],
   },
@@ -141,8 +141,8 @@ const BUGS: readonly Pick<PlantedBug, "name" | "system" | "kind" | "does" | "pat
     patches: [
       {
         file: "src/db/mvcc/txn.ts",
-        find: "const version = holdsForAll ? history.at(window.revision) : undefined;",
-        replace: "const version = history.at(window.revision);",
+        find: "if (!holdsForAll) return;",
+        replace: "",
       },
     ],
   },
@@ -154,8 +154,8 @@ const BUGS: readonly Pick<PlantedBug, "name" | "system" | "kind" | "does" | "pat
     patches: [
       {
         file: "src/db/mvcc/range.ts",
-        find: "!history.existsAt(this.at)",
-        replace: "!history.isLive",
+        find: "{ from, to, at: this.at }",
+        replace: "{ from, to, at: limit > 0 ? Infinity : this.at }",
       },
     ],
   },

@@ -35,8 +35,8 @@ export const callBugs: readonly PlantedBug[] = [
   ]),
   callBug(335, "last-key-decides-comparison", "a comparison of a range holds if it does for the last key", [
     "db/mvcc/txn.ts",
-    "const version = holdsForAll ? history.at(window.revision) : undefined;",
-    "const version = history.at(window.revision);",
+    "if (!holdsForAll) return;",
+    "",
   ]),
   callBug(336, "compaction-ends-open-range", "a range fails if its revision is compacted while it is being read", [
     "db/mvcc/range.ts",

@@ -11,11 +11,7 @@ export const commandBugs: readonly PlantedBug[] = [
       kind: "S",
       ceiling: 200,
     },
-    [
-      "db/mvcc/write-txn.ts",
-      "visit({ from: next, to }, DOOMED_MAX",
-      'visit({ from: next, to: to?.concat("\\0") }, DOOMED_MAX',
-    ],
+    ["db/mvcc/write-txn.ts", "visit({ from: next, to }, { at", 'visit({ from: next, to: to?.concat("\\0") }, { at'],
   ),
   memberBug(
     {

@@ -85,8 +85,8 @@ export const controls: readonly Control[] = [
     "checkpoints-twice-as-often",
     "a leader checkpoints its leases twice as often",
     "src/db/replica/leases/leader-leases.ts",
-    "this.settings.checkpointMs;\n    const checkpoints",
-    "this.settings.checkpointMs / 2;\n    const checkpoints",
+    "this.settings.checkpointMs;\n      this.unvisited",
+    "this.settings.checkpointMs / 2;\n      this.unvisited",
   ),
   memberControl(
     "mark-seldom-raised",

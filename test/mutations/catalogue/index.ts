@@ -27,6 +27,7 @@ import { readBugs } from "./reads.ts";
 import { repairBugs } from "./repairs.ts";
 import { replicationBugs } from "./replication.ts";
 import { shellBugs } from "./shells.ts";
+import { shortCutBugs } from "./short-cuts.ts";
 import { snapshotBugs } from "./snapshots.ts";
 import { storeBugs } from "./stores.ts";
 import { watchBugs } from "./watches.ts";
@@ -62,6 +63,7 @@ export const plantedBugs: readonly PlantedBug[] = [
   ...joinBugs,
   ...repairBugs,
   ...diskBugs,
+  ...shortCutBugs,
 ].sort((one, other) => one.number - other.number);
 
 /** Whom faults and oracles may be tuned on. */

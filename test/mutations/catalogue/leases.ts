@@ -27,8 +27,8 @@ export const leaseBugs: readonly PlantedBug[] = [
     },
     [
       "db/replica/leases/leader-leases.ts",
-      '      if (id === undefined || !this.actions.append({ type: "lease-revoke", id, by: "cluster" }, now)) return;\n      this.expired.shift();\n',
-      '      this.expired.shift();\n      if (id === undefined || !this.actions.append({ type: "lease-revoke", id, by: "cluster" }, now)) return;\n',
+      '      if (!this.actions.append({ type: "lease-revoke", id, by: "cluster" }, now)) return;\n      this.expired.shift();\n',
+      '      this.expired.shift();\n      if (!this.actions.append({ type: "lease-revoke", id, by: "cluster" }, now)) return;\n',
     ],
   ),
   memberBug(
@@ -79,8 +79,8 @@ export const leaseBugs: readonly PlantedBug[] = [
     },
     [
       "db/replica/leases/leader-leases.ts",
-      'if (request.action === "keep-alive" && lease.remainingSeconds > 0) {',
-      'if (request.action === "keep-alive" && lease.remainingSeconds < 0) {',
+      'if (request.action === "keep-alive" && (isKeyLease || lease.remainingSeconds > 0)) {',
+      'if (request.action === "keep-alive" && isKeyLease) {',
     ],
   ),
   memberBug(
@@ -127,8 +127,8 @@ export const leaseBugs: readonly PlantedBug[] = [
     },
     [
       "db/replica/leases/leader-leases.ts",
-      "    this.nextCheckpointAt = now + this.settings.checkpointMs;\n    const checkpoints",
-      "    this.nextCheckpointAt = Number.POSITIVE_INFINITY;\n    const checkpoints",
+      "    this.nextCheckpointAt = now + this.settings.checkpointMs;\n      this.unvisited",
+      "    this.nextCheckpointAt = Number.POSITIVE_INFINITY;\n      this.unvisited",
     ],
   ),
   memberBug(

@@ -233,8 +233,8 @@ export const wholeMemberBugs: readonly PlantedBug[] = [
     ],
     [
       "db/replica/applier.ts",
-      "claim?.command ?? decodeProposal(bytes);",
-      "claim?.command ?? this.writes.leaderLog.decoded.get(index) ?? decodeProposal(bytes);",
+      "undefined) ?? decodeProposal(bytes);",
+      "undefined) ?? this.writes.leaderLog.decoded.get(index) ?? decodeProposal(bytes);",
     ],
   ),
   memberBug(
