@@ -101,7 +101,7 @@ test("a compaction reads no large value, also after a restart, and keeps the tot
   putLarge(store, 2);
   const get = t.mock.method(engine, "get");
   store.apply({ type: "compact", revision: store.revision });
-  while (!store.continueCompaction());
+  while (!store.continueCompaction(100));
   store.commit(3);
   assert.equal(get.mock.calls.filter((call) => call.arguments[0] === "key").length, 0);
   assert.ok(store.sizeBytes < 101_000);

@@ -108,7 +108,7 @@ export class ClientTraffic {
   }
 
   #takeDelay(message: Uint8Array): number | undefined {
-    const [text = "", delayMs] = this.overtaken.entries().find(([one]) => Buffer.from(message).includes(one)) ?? [];
+    const [text = "", delayMs] = [...this.overtaken].find(([one]) => Buffer.from(message).includes(one)) ?? [];
     this.overtaken.delete(text);
     return delayMs;
   }
