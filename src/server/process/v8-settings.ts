@@ -13,7 +13,7 @@ const FLAGS = [
 ];
 
 /**
- * Without this flag, V8 collects its whole heap after every 64 MiB of buffers, so large values cost twice the time. With
+ * Without this flag, V8 collects its whole heap after every 64 MiB of buffers, which makes large values expensive. With
  * it, dead buffers stay longer, which a small container can't afford. Other versions of V8 may not know it.
  */
 const LARGE_VALUES = { flag: "--external-memory-accounted-in-global-limit", v8: "13.", memoryBytesMin: 2 * 1024 ** 3 };
