@@ -29,7 +29,6 @@ import type { ReplicaContext } from "./context.ts";
 import { type Effects, ReplicaOutbox } from "./effects.ts";
 import { type ClockState, ClusterClock } from "./leases/cluster-clock.ts";
 import { Leases } from "./leases/leases.ts";
-import { OverdueKeys } from "./leases/overdue-keys.ts";
 import { Maintenance } from "./maintenance.ts";
 import { peerMessageFault } from "./message-fault.ts";
 import { limitsOf, memberIdOf, nodeIdOf, type ReplicaOptions, type ReplicaStorage, raftConfigOf } from "./options.ts";
@@ -64,7 +63,6 @@ export class Replica {
   private readonly writes: Writes;
   private readonly reads: Reads;
   private readonly leases: Leases;
-  private readonly overdueKeys: OverdueKeys;
   private readonly snapshots: Snapshots;
   private readonly pipeline: ReadyPipeline;
   private readonly maintenance: Maintenance;
@@ -122,8 +120,7 @@ export class Replica {
     this.writes = new Writes(this.context);
     this.reads = new Reads(this.context);
     this.leases = new Leases(this.context, this.writes.proposals);
-    this.overdueKeys = new OverdueKeys(this.context);
-    this.storeOpened(lastAppliedTermOf(opened.initial));
+    this.leases.storeOpened(lastAppliedTermOf(opened.initial), now);
     this.snapshots = new Snapshots(this.context, {
       wal,
       engines,
@@ -501,7 +498,7 @@ export class Replica {
     const now = this.now;
     let append: Work | undefined;
     do {
-      if (this.overdueKeys.areGone(now)) this.writes.proposals.sendToLeader(now);
+      if (this.leases.overdueKeys.areGone(now)) this.writes.proposals.sendToLeader(now);
       this.reads.askLeader(now);
       this.leases.exchange(now, this.appliedIndex);
       this.takeReadys();
@@ -510,7 +507,7 @@ export class Replica {
     if (append !== undefined || this.pipeline.isIdle) this.isFlushDue = false;
     for (const message of this.released) outbox.messages.push(message);
     this.released = [];
-    if (!this.overdueKeys.areGone(now)) return append;
+    if (!this.leases.overdueKeys.areGone(now)) return append;
     if (this.state.cluster.hasFinalRole(self.node) && !this.watchable.store.isReplaced)
       this.reads.serve(this.appliedIndex);
     return append;
@@ -537,14 +534,7 @@ export class Replica {
     assert(ref !== undefined, "a snapshot refers to a store");
     this.writes.proposals.snapshotInstalled();
     if (ref.engine !== this.state.engine) this.applier.begin(this.replacingStore(ref.engine, snapshot));
-    else this.storeOpened(snapshot.lastIncludedTerm);
-  }
-
-  /** The store has entries up to this term that the applier will never see. */
-  private storeOpened(term: Term): void {
-    const { size, latestTimeMs } = this.watchable.store.keyLeases;
-    if (size > 0 || latestTimeMs > 0) this.context.clock.committed({ term, timeMs: latestTimeMs }, this.now);
-    this.overdueKeys.reached(term);
+    else this.leases.storeOpened(snapshot.lastIncludedTerm, this.now);
   }
 
   private ownStore(): OwnStore {
@@ -558,7 +548,7 @@ export class Replica {
     const store = yield* this.snapshots.receiver.take(engine, (received) => this.state.openingInstead(received));
     this.state.replace(store, { engine, membership });
     this.applier.storeReplaced();
-    this.storeOpened(lastIncludedTerm);
+    this.leases.storeOpened(lastIncludedTerm, this.now);
     outbox.membersChanged = true;
     outbox.storeReplaced = true;
     outbox.watchersHaveResponses = true;
@@ -579,11 +569,8 @@ export class Replica {
         outbox.membersChanged = true;
         this.state.membershipApplied(membership);
       },
-      termBegan: (term) => this.overdueKeys.reached(term),
-      timed: (reading) => {
-        this.watchable.store.keyLeases.noteTime(reading.timeMs);
-        this.context.clock.committed(reading, this.now);
-      },
+      termBegan: (term) => this.leases.overdueKeys.reached(term),
+      timed: (reading) => this.leases.timed(reading, this.now),
       entryApplied: (index) => this.state.hashes.applied(index, this.watchable.store),
     };
   }

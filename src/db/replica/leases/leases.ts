@@ -1,11 +1,13 @@
 // Lease renewals and time-to-live queries. Only the leader tracks time, so every member sends them to the leader, which
 // may be itself.
-import type { LogIndex } from "../../../raft/index.ts";
+import type { LogIndex, Term } from "../../../raft/index.ts";
 import type { ReplicaContext } from "../context.ts";
 import type { Proposals } from "../writes/proposals.ts";
+import type { ClockReading } from "./cluster-clock.ts";
 import { KeyExpiry } from "./key-expiry.ts";
 import { LeaderLeases } from "./leader-leases.ts";
 import { LeaseRequests } from "./lease-requests.ts";
+import { OverdueKeys } from "./overdue-keys.ts";
 
 export class Leases {
   /** The requests of this member's clients. */
@@ -13,8 +15,10 @@ export class Leases {
   /** The leader's side: inactive on other members. */
   readonly leader: LeaderLeases;
   readonly keys: KeyExpiry;
+  readonly overdueKeys: OverdueKeys;
   /** The shortest TTL, as in etcd: longer than an election. */
   readonly secondsMin: number;
+  private readonly context: ReplicaContext;
 
   constructor(context: ReplicaContext, proposals: Proposals) {
     const { self, node, outbox, watchable, config, limits, observer } = context;
@@ -38,6 +42,21 @@ export class Leases {
     });
     this.requests = new LeaseRequests(context, this.leader);
     this.keys = new KeyExpiry(context, proposals);
+    this.overdueKeys = new OverdueKeys(context);
+    this.context = context;
+  }
+
+  /** The store has entries up to this term that the applier will never see. */
+  storeOpened(term: Term, now: number): void {
+    const { size, latestTimeMs } = this.context.watchable.store.keyLeases;
+    if (size > 0 || latestTimeMs > 0) this.context.clock.committed({ term, timeMs: latestTimeMs }, now);
+    this.overdueKeys.reached(term);
+  }
+
+  /** An entry with the cluster's time is being applied. */
+  timed(reading: ClockReading, now: number): void {
+    this.context.watchable.store.keyLeases.noteTime(reading.timeMs);
+    this.context.clock.committed(reading, now);
   }
 
   tick(now: number, appliedIndex: LogIndex): void {
