@@ -96,7 +96,10 @@ export const compare = {
 
 const conjunctions = new WeakMap<Comparison, readonly Comparison[]>();
 
-/** @internal One condition that stands for two. In a raw request, it is only the first. */
+/** The default of --max-txn-ops. */
+const CONDITIONS_MAX = 128;
+
+/** @internal One condition that stands for two. In a raw request or a full transaction, it is only the first. */
 export function both(first: Comparison, second: Comparison): Comparison {
   conjunctions.set(first, [first, second]);
   return first;
@@ -189,8 +192,10 @@ export function kindOf(request: MessageInitShape<typeof TxnRequestSchema>): "rea
 }
 
 export function toTxnRequest({ when, do: then, otherwise }: TxnParts): MessageInitShape<typeof TxnRequestSchema> {
+  const conditions = listOf("a condition", when, COMPARISON);
+  const expanded = conditions.flatMap((one) => conjunctions.get(one) ?? one);
   return {
-    compare: listOf("a condition", when, COMPARISON).flatMap((one) => conjunctions.get(one) ?? one),
+    compare: expanded.length > CONDITIONS_MAX ? conditions : expanded,
     success: listOf("an operation", then, OPERATION),
     failure: listOf("an operation", otherwise, OPERATION),
   };

@@ -7,9 +7,10 @@
 // A shutdown has opposite effects on the two marks. A claim is withdrawn, because its job won't run. A finished job is
 // still recorded, because it would run again.
 import { KV, Lease } from "../../protocol/etcd/proto/index.ts";
-import { commitExpiring, expiringPut, type KeyLease, newKeyLease } from "../expiring-put.ts";
+import { commitExpiring, expiringPut, newKeyLease } from "../expiring-put.ts";
 import type { KeyValue } from "../kv/key-value.ts";
 import { compare, op, toTxnRequest } from "../kv/txn.ts";
+import { requestLease } from "../lease.ts";
 import { performance } from "../real-time.ts";
 import { DelayedAbort, within } from "../within.ts";
 import type { RecipeClient } from "./recipe-client.ts";
@@ -24,7 +25,7 @@ export class OnceMark {
   readonly #key: string;
   readonly #keepSeconds: number;
   readonly #token = crypto.randomUUID();
-  /** The leases of attempts without an answer. Each attempt has its own, so an outage can't use up `keepSeconds`. */
+  /** The leases that the key isn't known to have. Each attempt has its own, so an outage can't use up `keepSeconds`. */
   readonly #unused = new Set<bigint>();
   #mayExist = false;
 
@@ -43,9 +44,9 @@ export class OnceMark {
     const late = new DelayedAbort(signal, CLEANUP_MS);
     let own: KeyValue | undefined;
     try {
-      own = await retryThroughOutages(client, signal, () => {
+      own = await retryThroughOutages(client, signal, async () => {
         throwIfEnded(client, signal);
-        return this.#create(late.signal);
+        return this.#create(late.signal, signal && (await this.#grant(signal)));
       });
       // No `await` may come before `cancelCleanup`: a job must not run after `close` withdrew its claim.
       throwIfEnded(client, signal);
@@ -78,9 +79,20 @@ export class OnceMark {
     }
   }
 
+  /**
+   * The lease of a claim that can be cancelled. Once it is revoked, a delayed claim is refused; a put with a TTL would
+   * grant it again. Undefined if the key is permanent.
+   */
+  async #grant(signal: AbortSignal): Promise<bigint | undefined> {
+    if (!Number.isFinite(this.#keepSeconds)) return undefined;
+    const { id } = await requestLease(this.#client.connection, { ttlSeconds: this.#keepSeconds, signal });
+    this.#unused.add(id);
+    return id;
+  }
+
   /** Resolves with the key if this attempt or an earlier one has created it. */
-  async #create(signal: AbortSignal | undefined): Promise<KeyValue | undefined> {
-    const { when, do: put, leases } = this.#creation();
+  async #create(signal: AbortSignal | undefined, granted?: bigint): Promise<KeyValue | undefined> {
+    const { when, do: put, leases } = this.#creation(granted);
     const read = op.get(this.#key);
     const txn = this.#client
       .txn()
@@ -109,11 +121,12 @@ export class OnceMark {
     };
   }
 
-  #creation() {
-    const leases: KeyLease[] = [];
-    if (Number.isFinite(this.#keepSeconds)) leases.push(newKeyLease(this.#client.connection, this.#keepSeconds));
-    const put = leases[0] ? expiringPut(this.#key, this.#token, leases[0]) : op.put(this.#key, this.#token);
-    return { when: [compare.createRevision(this.#key, "=", 0)], do: [put], leases };
+  #creation(granted?: bigint) {
+    const [key, token] = [this.#key, this.#token];
+    const needsLease = granted === undefined && Number.isFinite(this.#keepSeconds);
+    const leases = needsLease ? [newKeyLease(this.#client.connection, this.#keepSeconds)] : [];
+    const put = leases[0] ? expiringPut(key, token, leases[0]) : op.put(key, token, { lease: granted });
+    return { when: [compare.createRevision(key, "=", 0)], do: [put], leases };
   }
 
   /** Revokes the unused leases. That also deletes a key that such an attempt has created. */

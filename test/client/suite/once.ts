@@ -159,6 +159,25 @@ export function onceTests(transport: Transport): void {
     await assert.rejects(client.once("c", never), { code: "cancelled", message: "the client is closed" });
   });
 
+  test("skip: a claim that arrives after its call was cancelled is refused", async (t) => {
+    await using testbed = await Testbed.start(transport);
+    const client = testbed.client();
+    const cancel = new AbortController();
+    const { member } = testbed.cluster.at(0);
+    const execute = member.execute.bind(member);
+    let arrive: (() => Promise<unknown>) | undefined;
+    t.mock.method(member, "execute", (...args: Parameters<typeof execute>) => {
+      if (args[0].type !== "txn" || cancel.signal.aborted) return execute(...args);
+      arrive = () => execute(...args);
+      cancel.abort(new Error("enough"));
+      return new Promise(() => undefined);
+    });
+    await assert.rejects(client.once("k", never, { signal: cancel.signal }), /enough/);
+    await eventually("no lease remains", async () => (await client.leases()).length === 0);
+    assert.deepEqual(await arrive?.(), { refused: "lease-not-found" });
+    assert.deepEqual(await client.once("k", job), RAN);
+  });
+
   test("wrong arguments are refused before the key is claimed", async () => {
     await using testbed = await Testbed.start(transport);
     const client = testbed.client();

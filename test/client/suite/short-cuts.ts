@@ -1,7 +1,7 @@
 // Puts with a TTL and locks in quick succession, which take other paths on Keelson than on etcd.
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import type { Lock } from "../../../src/client/index.ts";
+import { compare, type Lock } from "../../../src/client/index.ts";
 import { eventually } from "../../support/eventually.ts";
 import { holds } from "./once.ts";
 import type { Backend } from "./testbed.ts";
@@ -23,6 +23,17 @@ export function portableShortCutTests(start: () => Promise<Backend>): void {
     for (const lease of leases) await client.revokeLease(lease);
     assert.equal((await client.get("ttl/", { prefix: true })).count, 0);
     await eventually("no lease remains", async () => (await client.leases()).every((id) => earlier.includes(id)));
+  });
+
+  test("lock.held fits into a transaction with 127 other conditions", async () => {
+    await using backend = await start();
+    const client = backend.client();
+    const lock = await client.lock("crowded");
+    const others = Array.from({ length: 127 }, (_, at) => compare.version(`missing/${at}`, "=", 0));
+    const txn = client.txn().when(lock.held, ...others);
+    assert.equal((await txn.commit()).succeeded, true);
+    await lock.release();
+    assert.equal((await txn.commit()).succeeded, false);
   });
 
   test("a lock reuses the lease of a released one, which has no power over it", async () => {

@@ -44,7 +44,7 @@ async function callJob(actor: Actor, key: string, mode: JobCall["mode"]): Promis
     ifInterrupted: mode,
     keepSeconds: random.pick(KEEP_SECONDS),
     ttlSeconds: DRAWN_TTL_SECONDS_MAX,
-    signal,
+    signal: closing !== undefined && mode === "skip" ? undefined : signal, // a claim without one is a single write
   };
   try {
     call.owesRecord = (await client.once(key, job, options)).ran;
