@@ -45,6 +45,7 @@ import { KeyedMutex } from "./recipes/conflict.ts";
 import type { Duty } from "./recipes/duty.ts";
 import { elect } from "./recipes/elect.ts";
 import { Leadership, observeLeader } from "./recipes/election.ts";
+import { type IncrementOptions, increment } from "./recipes/increment.ts";
 import { type Live, LiveMap, type LiveOptions } from "./recipes/live.ts";
 import {
   LOCK_OPTIONS,
@@ -59,6 +60,7 @@ import {
   whileHeld,
 } from "./recipes/lock.ts";
 import { type OnceOptions, type OnceResult, once } from "./recipes/once.ts";
+import { list } from "./recipes/read-prefix.ts";
 import type { KvClient } from "./recipes/recipe-client.ts";
 import { SpareLeases } from "./recipes/spare-leases.ts";
 import { type ClientTransaction, transaction } from "./recipes/transaction.ts";
@@ -123,6 +125,15 @@ export class Client implements AsyncDisposable {
     return (await this.get(key, options)).kvs[0];
   }
 
+  /**
+   * The keys under `prefix` in order, read in pages at one revision: `for await (const kv of client.list("users/"))`.
+   * Throws RpcError "out-of-range" if that revision is compacted before the last page.
+   */
+  list(prefix: Bytes, options: Cancellable = {}): AsyncGenerator<KeyValue, void, undefined> {
+    checkValue("client.list", "the prefix", prefix, is.bytes);
+    return list(this.#withoutOverrides(), prefix, { signal: signalOf("client.list", options) });
+  }
+
   async delete(key: Bytes, options: DeleteOptions & Cancellable = {}): Promise<DeleteResult> {
     checkLeniently("client.delete", options, CLIENT_DELETE_RULES);
     return await deleteRange(this.connection, toDeleteRequest(key, options), { signal: options.signal });
@@ -139,6 +150,14 @@ export class Client implements AsyncDisposable {
     const ttlSeconds = ttlOf("client.update", { ttlSeconds: options.ttlSeconds });
     const { signal } = options;
     return await update(this.#withoutOverrides(), { key, change, mutex: this.#updates, ttlSeconds, signal });
+  }
+
+  /**
+   * Adds to a counter atomically, and resolves with its new value. A missing key counts as 0. Rejects with TypeError if
+   * the value is no whole number, and with RangeError beyond the safe integers.
+   */
+  async increment(key: Bytes, options: IncrementOptions = {}): Promise<number> {
+    return await increment(this.#withoutOverrides(), { key, mutex: this.#updates }, options);
   }
 
   /**
@@ -306,8 +325,8 @@ export class Client implements AsyncDisposable {
   }
 
   /**
-   * For `update` and `transaction`. With a subclass's `get` that caches, or prefixes keys, their comparisons would
-   * never hold.
+   * For methods that build on their reads. With a subclass's `get` that caches, or prefixes keys, comparisons would
+   * never hold, and pages wouldn't continue each other.
    */
   #withoutOverrides(): KvClient {
     const { get, txn } = Client.prototype;
@@ -342,7 +361,7 @@ export class Client implements AsyncDisposable {
    */
   async #session({ ttlSeconds, signal }: LockOptions): Promise<KeptLease> {
     try {
-      return await this.lease(ttlSeconds ?? LOCK_TTL_SECONDS, { signal });
+      return await this.lease(ttlSeconds ?? LOCK_TTL_SECONDS, { signal, id: this.connection.lockLeaseId?.() });
     } catch (error) {
       throw signal?.aborted === true ? signal.reason : error;
     }

@@ -107,6 +107,8 @@ export class Connection {
   };
   /** @internal */
   readonly keyLeases = new KeyLeaseSupport();
+  /** @internal Chooses the id of the lease of each lock and election. Default: a random one. */
+  lockLeaseId: (() => bigint) | undefined;
   readonly #streamFailures = new SpreadQueue();
   readonly #signIn: SignIn | undefined;
   readonly #end = new AbortController();

@@ -64,6 +64,17 @@ export class KeyValue {
   get text(): string {
     return toText(this.value);
   }
+
+  /** The value, parsed as JSON. Nothing checks that it is a `T`. Throws a SyntaxError that names the key. */
+  json<T = unknown>(): T {
+    try {
+      return JSON.parse(this.text);
+    } catch (cause) {
+      throw new SyntaxError(`the value of ${JSON.stringify(this.keyText)} is not JSON; read it with kv.text`, {
+        cause,
+      });
+    }
+  }
 }
 
 const ENCODER = new TextEncoder();

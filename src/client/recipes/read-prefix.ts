@@ -1,7 +1,9 @@
 // A consistent read of all keys under a prefix, in pages. One response with all of them could exceed gRPC's limit, and
 // would block the event loop.
 import { RpcError } from "../../protocol/etcd/index.ts";
-import { type KeyValue, keyRange } from "../kv/key-value.ts";
+import type { Cancellable } from "../connection/connection.ts";
+import { type Bytes, type KeyValue, keyRange } from "../kv/key-value.ts";
+import type { GetResult } from "../kv/results.ts";
 import type { RecipeClient } from "./recipe-client.ts";
 
 /**
@@ -10,30 +12,58 @@ import type { RecipeClient } from "./recipe-client.ts";
  */
 const PAGE = { firstKeys: 32, keysMax: 1000, bytes: 4 * 1024 * 1024 };
 
+type Reader = Pick<RecipeClient, "get">;
+
+/** See `Client.list`. */
+export async function* list(
+  client: Reader,
+  prefix: Bytes,
+  options: Cancellable,
+): AsyncGenerator<KeyValue, void, undefined> {
+  for await (const { kvs } of pagesOf(client, prefix, options)) yield* kvs;
+}
+
 /**
- * The keys under `prefix`, as of one linearizable read. Starts again if that revision is compacted before the last
- * page.
+ * The keys under `prefix`, as of one linearizable read. Starts again if that revision is gone before the last page.
  */
 export async function readPrefix(
-  client: RecipeClient,
+  client: Reader,
   prefix: string,
   signal: AbortSignal,
 ): Promise<{ readonly kvs: readonly KeyValue[]; readonly revision: number }> {
+  const kvs: KeyValue[] = [];
+  let revision = 0;
+  try {
+    for await (const page of pagesOf(client, prefix, { signal })) {
+      revision ||= page.header.revision;
+      kvs.push(...page.kvs);
+    }
+  } catch (error) {
+    if (revision === 0 || !(error instanceof RpcError) || error.code !== "out-of-range") throw error;
+    return readPrefix(client, prefix, signal);
+  }
+  return { kvs, revision };
+}
+
+/** All at the revision of the first. Throws RpcError "out-of-range" after a compaction of it, or a restore. */
+async function* pagesOf(
+  client: Reader,
+  prefix: Bytes,
+  { signal }: Cancellable,
+): AsyncGenerator<GetResult, void, undefined> {
   const { key, rangeEnd } = keyRange(prefix, { prefix: true });
   let page = await client.get(key, { rangeEnd, limit: PAGE.firstKeys, signal });
   const { revision, clusterId } = page.header;
-  const kvs = [...page.kvs];
-  for (let last = kvs.at(-1); page.more && last !== undefined; last = kvs.at(-1)) {
+  yield page;
+  for (let last = page.kvs.at(-1); page.more && last !== undefined; last = page.kvs.at(-1)) {
     const largest = Math.max(...page.kvs.map((kv) => kv.key.length + kv.value.length));
     const limit = Math.min(PAGE.keysMax, Math.ceil(PAGE.bytes / largest));
-    try {
-      page = await client.get(Buffer.concat([last.key, Uint8Array.of(0)]), { rangeEnd, limit, revision, signal });
-    } catch (error) {
-      if (!(error instanceof RpcError) || error.code !== "out-of-range") throw error;
-      return readPrefix(client, prefix, signal);
-    }
-    if (page.header.clusterId !== clusterId) return readPrefix(client, prefix, signal); // restored from a backup
-    kvs.push(...page.kvs);
+    page = await client.get(Buffer.concat([last.key, Uint8Array.of(0)]), { rangeEnd, limit, revision, signal });
+    if (page.header.clusterId !== clusterId)
+      throw new RpcError(
+        "out-of-range",
+        "the cluster was restored from a backup between two pages; list the keys again",
+      );
+    yield page;
   }
-  return { kvs, revision };
 }

@@ -16,6 +16,14 @@ export interface UpdateOptions extends Cancellable {
   readonly ttlSeconds?: number | undefined;
 }
 
+interface Update extends UpdateOptions {
+  readonly key: Bytes;
+  readonly change: Change;
+  readonly mutex: KeyedMutex;
+  /** `ttlSeconds` only applies if the write creates the key. */
+  readonly keepsDeadline?: boolean;
+}
+
 /**
  * Writes the result of `change`, and resolves with the key's resulting state. `change` runs again if the key changed
  * concurrently. Without `ttlSeconds`, the key keeps its lease. If the outcome of the write is unknown, rejects with
@@ -23,7 +31,7 @@ export interface UpdateOptions extends Cancellable {
  */
 export function update(
   client: KvClient,
-  { key, change, mutex, ttlSeconds, signal }: UpdateOptions & { key: Bytes; change: Change; mutex: KeyedMutex },
+  { key, change, mutex, ttlSeconds, keepsDeadline = false, signal }: Update,
 ): Promise<KeyValue | undefined> {
   const attempts = async (): Promise<KeyValue | undefined> => {
     for (let conflicts = 1; ; conflicts++) {
@@ -32,7 +40,8 @@ export function update(
       const value = await change(kv);
       if (value === undefined) return kv;
       const txn = client.txn().when(compare.modRevision(key, "=", kv?.modRevision ?? 0));
-      const asked = ttlSeconds === undefined ? undefined : newKeyLease(client.connection, ttlSeconds);
+      const keepsLease = ttlSeconds === undefined || (keepsDeadline && kv !== undefined);
+      const asked = keepsLease ? undefined : newKeyLease(client.connection, ttlSeconds);
       if (asked === undefined) txn.do(op.put(key, value, { lease: kv?.lease }));
       else txn.do(expiringPut(key, value, asked), op.get(key, { keysOnly: true }));
       const leases = asked === undefined ? [] : [asked];

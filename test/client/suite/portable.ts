@@ -5,6 +5,7 @@ import { setTimeout as delay } from "node:timers/promises";
 import { compare, op, RpcError } from "../../../src/client/index.ts";
 import { eventually } from "../../support/eventually.ts";
 import { portableElectTests } from "./elect.ts";
+import { portableEverydayTests } from "./everyday.ts";
 import { portableLimitTests } from "./limits.ts";
 import { portableLiveTests } from "./live.ts";
 import { portableLockNameTests } from "./lock-names.ts";
@@ -140,6 +141,7 @@ export function portableTests(start: () => Promise<Backend>): void {
   portableLockNameTests(start);
   portableOnceTests(start);
   portableShortCutTests(start);
+  portableEverydayTests(start);
   portableElectTests(start);
   portableLiveTests(start);
 }
