@@ -5,6 +5,7 @@ import { execFileSync } from "node:child_process";
 import os from "node:os";
 import path from "node:path";
 import Table from "cli-table3";
+import { open } from "../src/embedded/index.ts";
 import { ROOT } from "../test/support/repository.ts";
 import { temporaryDirectory } from "../test/support/temporary-directory.ts";
 
@@ -20,10 +21,10 @@ const PROGRAM = `
   const beganMs = performance.now();
   const beganCpu = process.cpuUsage();
   const { open } = await import("keelson/embedded");
-  const db = await open({ dir: process.argv[1] });
+  const db = await open({ dir: process.argv[1], shared: process.argv[2] === "true" });
   const openedMs = performance.now();
   const { user, system } = process.cpuUsage(beganCpu);
-  const member = read("/proc/self/task/" + process.pid + "/children").trim();
+  const member = parseInt(read(process.argv[1] + "/member/lock"));
   const ticks = read("/proc/" + member + "/stat").split(") ")[1].split(" ").slice(11, 13);
   await db.put("key", "value");
   const stoppingMs = performance.now();
@@ -34,8 +35,8 @@ const PROGRAM = `
 const folder = temporaryDirectory();
 const env = { ...process.env, NODE_COMPILE_CACHE: undefined, XDG_CACHE_HOME: path.join(folder, "cache") };
 
-function measure(dir: string): number[] {
-  const words = ["--input-type=module", "-e", PROGRAM, path.join(folder, dir)];
+function measure(dir: string, { shared = false } = {}): number[] {
+  const words = ["--input-type=module", "-e", PROGRAM, path.join(folder, dir), `${shared}`];
   return JSON.parse(execFileSync(process.execPath, words, { cwd: ROOT, env, encoding: "utf8" }));
 }
 
@@ -53,6 +54,10 @@ const table = new Table({
 });
 const directories = Array.from({ length: rounds }, (_, round) => `data-${round}`);
 table.push(["without the compile cache", ...summary([measure("first")])]);
-table.push(["new directory", ...summary(directories.map(measure))]);
-table.push(["existing directory", ...summary(directories.map(measure))]);
+table.push(["new directory", ...summary(directories.map((dir) => measure(dir)))]);
+table.push(["existing directory", ...summary(directories.map((dir) => measure(dir)))]);
+table.push(["shared: a start", ...summary(directories.map((dir) => measure(dir, { shared: true })))]);
+await using _running = await open({ dir: path.join(folder, "first"), shared: true });
+const attaching = summary(directories.map(() => measure("first", { shared: true })));
+table.push(["shared: attaching", ...attaching.with(2, "-")]); // the member's CPU time counts from its start
 console.log(`${os.cpus()[0]?.model}, Node ${process.versions.node}, ${rounds} rounds\n${table}`);

@@ -43,7 +43,7 @@ const MAY_IMPORT: Readonly<Record<string, readonly string[]>> = {
     "db/member",
   ],
   client: ["base", "platform/input", "platform/dns", "platform/pki", "protocol/etcd", "protocol/http2"],
-  embedded: ["base", "platform/package", "client", "server"],
+  embedded: ["base", "platform/package", "db/adapters", "db/member", "client", "server"],
 
   "lab/checker": ["base"],
   "lab/trace": ["base"],
@@ -105,6 +105,7 @@ const MAY_IMPORT: Readonly<Record<string, readonly string[]>> = {
     "protocol/etcd",
     "server",
     "client",
+    "embedded",
     ...TRACES,
     "lab/explain",
     "lab/analysis",

@@ -55,12 +55,17 @@ export function redisVersion(): string {
   return /\bv=(\S+)/.exec(stdout)?.[1] ?? "unknown";
 }
 
-class RedisServer {
+export class RedisServer {
+  readonly directory = temporaryDirectory("keelson-redis-");
   readonly #flags: readonly string[];
   #program: RunningProgram | undefined;
 
   constructor(port: number, flags: readonly string[]) {
-    this.#flags = ["--bind", "127.0.0.1", "--port", `${port}`, "--dir", temporaryDirectory("keelson-redis-"), ...flags];
+    this.#flags = ["--bind", "127.0.0.1", "--port", `${port}`, "--dir", this.directory, ...flags];
+  }
+
+  get pid(): number | undefined {
+    return this.#program?.pid;
   }
 
   async start(): Promise<void> {

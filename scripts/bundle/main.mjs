@@ -93,7 +93,8 @@ async function bundlePrograms(directory) {
     entryPoints: {
       keelson: "src/cli/main.ts",
       "3700kvstore": "src/course/replica/main.ts",
-      "keelson-member": "src/embedded/main.ts",
+      "keelson-member": "src/embedded/member/main.ts",
+      "keelson-detach": "src/embedded/member/detach.ts",
       worker: "src/cli/lab/simulate/worker.ts",
     },
     outdir: directory,

@@ -40,6 +40,7 @@ export const PERFORMANCE_PAGE: Page<PerformanceResults> = {
       ],
     },
     printed("embedded", ["open", "stop"]),
+    printed("logins"),
     printed("deletion", ["seconds", "elections", "longest turn of each member, ms of CPU"]),
     printed("expiry"),
     printed("bystanders"),
@@ -175,7 +176,7 @@ function readme(results: PerformanceResults): string[] {
 
 /** The table that a part printed: its first column and the named ones, by default all. */
 function printed(
-  part: "embedded" | "deletion" | "expiry" | "bystanders" | "simulator" | "testing" | "checker",
+  part: "embedded" | "logins" | "deletion" | "expiry" | "bystanders" | "simulator" | "testing" | "checker",
   columns?: readonly string[],
 ): Block<PerformanceResults> {
   const write = ({ command, head, rows }: Tabulated): string[] => {

@@ -30,6 +30,7 @@ export interface PerformanceResults {
   readonly nats: Compare;
   readonly redlock: Tabulated & { readonly redis: string };
   readonly embedded: Tabulated;
+  readonly logins: Tabulated;
   readonly deletion: Tabulated;
   readonly expiry: Tabulated;
   readonly bystanders: Tabulated;
@@ -54,16 +55,8 @@ export const PERFORMANCE_PARTS: Parts<PerformanceResults> = {
     files: ["bench/locks/*.ts", ...SERVER],
     run: async (command) => ({ ...(await tableFrom(command)), redis: redisVersion() }),
   }),
-  embedded: programPart({
-    minutes: 1,
-    command: "node bench/embedded.ts",
-    size: { real: "11", tiny: "1" },
-    files: ["bench/embedded.ts", "scripts/bundle/main.mjs", "src/embedded/index.ts", "src/embedded/main.ts"],
-    async run(command) {
-      await runCommand("node scripts/bundle/main.mjs");
-      return tableFrom(command);
-    },
-  }),
+  embedded: embedded(1, "bench/embedded.ts", { real: "11", tiny: "1" }),
+  logins: embedded(4, "bench/login-store.ts", { real: "100000", tiny: "100" }),
   deletion: largeDeletion("node bench/large-deletion.ts"),
   expiry: largeDeletion("node bench/large-deletion.ts --only ttl"),
   bystanders: programPart({
@@ -115,6 +108,19 @@ function comparison(minutes: number, flags: string, { trialFlags = "" } = {}): P
       await runCommand(command, { extraWords: ["--json", file] });
       const { peer, figures }: Compare = JSON.parse(readFileSync(file, "utf8"));
       return { command, peer, figures };
+    },
+  });
+}
+
+function embedded(minutes: number, file: string, size: Record<"real" | "tiny", string>): Part<Tabulated> {
+  return programPart({
+    minutes,
+    command: `node ${file}`,
+    size,
+    files: [file, "scripts/bundle/main.mjs", "src/embedded/index.ts", "src/embedded/member/main.ts"],
+    async run(command) {
+      await runCommand("node scripts/bundle/main.mjs");
+      return tableFrom(command);
     },
   });
 }

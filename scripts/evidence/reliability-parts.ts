@@ -40,6 +40,7 @@ export interface ReliabilityResults {
   readonly network: Printed;
   readonly soak: Printed;
   readonly year: Printed;
+  readonly pm2: Printed;
   readonly "bugs-core": readonly HuntedBug[];
   readonly "bugs-members": readonly HuntedBug[];
   readonly "bugs-full": readonly HuntedBug[];
@@ -91,6 +92,13 @@ export const RELIABILITY_PARTS: Parts<ReliabilityResults> = {
     hasFailed,
   }),
   year: torturePart(32, { real: "--year --minutes 30 --seed 7", tiny: "--year --minutes 1 --only wiped --seed 7" }),
+  pm2: programPart({
+    minutes: 12,
+    command: "node test/embedded/pm2/main.ts",
+    size: { real: "--seconds 600 --kills 100", tiny: "--seconds 1 --kills 1" },
+    files: ["test/embedded/pm2/*.ts", "src/embedded/member/main.ts"],
+    run: (command) => runCommand(command),
+  }),
   "bugs-core": bugsPart("core", 10),
   "bugs-members": bugsPart("members", 30),
   "bugs-full": bugsPart("full", 10),

@@ -1,24 +1,37 @@
 // `open`, and the client that owns its member.
 import { connect, type Socket } from "node:net";
-import { type Cancellable, Client, type Credentials } from "../client/index.ts";
-import { checkOptions, is, requireNode } from "../client/internal/index.ts";
-import { MemberProcess } from "./member-process.ts";
+import { messageOf } from "../base/index.ts";
+import { type Cancellable, Client, type Credentials, RpcError } from "../client/index.ts";
+import { checkOptions, checkValue, is, isOn, requireNode, SnapshotFile } from "../client/internal/index.ts";
+import type { MemberProcess } from "./member-process.ts";
 import { launchOf, type OpenOptions } from "./options.ts";
+import { PrivateMember } from "./private-member.ts";
+import { EMBEDDED_ENDPOINT, LockLeases, runDirectoryOf } from "./run/index.ts";
+import { SharedMember } from "./shared/shared-member.ts";
+
+type MemberHandle = Pick<MemberProcess, "socket" | "failed" | "listening" | "ready" | "stop">;
 
 /** A client gives up a slow member for another one. This client has no other, so it waits as long as a call does. */
 const SLOW_MEMBER_MS = 10_000;
 
+/** One for all calls of `open`, so that a process has one file in a directory however often it opens that. */
+const lockLeases = new LockLeases();
+
 /**
- * Starts a member, and resolves with its client. Alone, the member is ready then. In a cluster it listens for its
- * peers, which may start later: see `ready`. Rejects with one line if the options are invalid or the member can't
- * start.
+ * Starts a member, or attaches to a shared one, and resolves with its client. Alone, the member is ready then. In a
+ * cluster it listens for its peers, which may start later: see `ready`. Rejects with one line if the options are invalid
+ * or the member can't start.
  */
 export async function open(options: OpenOptions = {}): Promise<Embedded> {
   requireNode(process.versions.node);
-  const member = new MemberProcess(launchOf(options));
+  const launch = launchOf(options);
+  const member = launch.shared ? new SharedMember(launch, launch.shared) : new PrivateMember(launch);
   try {
-    await (options.cluster ? member.listening() : member.ready());
-    return new Embedded(member, options.credentials ?? undefined);
+    await (launch.isAlone ? member.ready() : member.listening());
+    const run = runDirectoryOf(member.dir);
+    const db = new Embedded(member, options.credentials ?? undefined);
+    if (isOn(options.releaseOnExit ?? options.shared)) db.connection.lockLeaseId = () => lockLeases.nextIn(run);
+    return db;
   } catch (error) {
     await member.stop();
     throw error;
@@ -26,23 +39,23 @@ export async function open(options: OpenOptions = {}): Promise<Embedded> {
 }
 
 /**
- * The client of a member that runs in a child process. Like every client, it keeps the program alive only while calls
+ * The client of a member that runs in another process. Like every client, it keeps the program alive only while calls
  * are pending.
  */
 export class Embedded extends Client {
   /**
-   * Aborted if the member fails, or exits without `stop`. The reason is an Error. The client is closed then, and
-   * nothing restarts.
+   * Aborted if the member fails, or exits without `stop`. The reason is an Error. The client is closed then. A shared
+   * member is restarted instead, until three starts in a row have failed.
    */
   readonly failed: AbortSignal;
-  readonly #member: MemberProcess;
+  readonly #member: MemberHandle;
   /** For each open connection: resolves when it is closed. */
   readonly #connections = new Set<Promise<unknown>>();
 
   /** Programs call `open` instead. */
-  constructor(member: MemberProcess, credentials: Credentials | undefined) {
+  constructor(member: MemberHandle, credentials: Credentials | undefined) {
     super({
-      endpoints: ["embedded:2379"], // only a name, for error messages
+      endpoints: [EMBEDDED_ENDPOINT],
       dialer: () => this.#connect(),
       credentials,
       dialTimeoutMs: SLOW_MEMBER_MS,
@@ -63,8 +76,30 @@ export class Embedded extends Client {
   }
 
   /**
-   * Closes the client, and resolves when the member has transferred its leadership and exited. Never rejects: see
-   * `failed`.
+   * Saves the member's store for `restoreFrom` or `keelson snapshot restore`. An existing file is replaced only by a
+   * complete, checked and synced one. Rejects with RpcError, or with an Error whose cause is the file system's.
+   */
+  async backup(file: string, options: Cancellable = {}): Promise<void> {
+    checkValue("db.backup", "the file", file, is.text);
+    checkOptions("db.backup", options, { signal: is.signal });
+    let saved: SnapshotFile | undefined;
+    try {
+      saved = await SnapshotFile.create({ file, part: `${file}.${crypto.randomUUID()}.part` }); // workers may save at once
+      for await (const { blob } of this.maintenance.snapshot(options)) await saved.write(blob);
+      if (options.signal?.aborted) throw new RpcError("cancelled", "the program gave up the backup");
+      await saved.finish();
+    } catch (cause) {
+      throw cause instanceof RpcError
+        ? cause
+        : new Error(`cannot save a backup at ${file}: ${messageOf(cause)}`, { cause });
+    } finally {
+      await saved?.close();
+    }
+  }
+
+  /**
+   * Closes the client, and resolves when the member has transferred its leadership and exited. A shared member exits
+   * only with its last program. Never rejects: see `failed`.
    */
   stop(): Promise<void> {
     super.close();

@@ -1,15 +1,9 @@
-// The child process of an embedded member, as its owner sees it.
-//
-// A worker thread would share libuv's four threads with the program, so the log's writes would wait behind the
-// program's work.
-import type { ChildProcess } from "node:child_process";
+// The process of an embedded member, as one program knows it from the member's reports and its log.
 import { EventEmitter, once } from "node:events";
-import { rm } from "node:fs/promises";
-import { createInterface } from "node:readline";
-import { messageOf } from "../base/index.ts";
-import { inTermsOfOptions, type Launch } from "./options.ts";
-import { type Report, STOP_MS_MAX } from "./protocol.ts";
-import { spawnMember } from "./spawn.ts";
+import { realpathSync } from "node:fs";
+import { inTermsOfOptions } from "./options.ts";
+import { lostDirectory, type Report } from "./protocol.ts";
+import { socketOf } from "./run/index.ts";
 
 /** The lines that explain an exit: the member's own, V8's when the heap is full, and an uncaught error. */
 const FATAL_LINE = /^(\S+ )?FATAL |^\{"level":"fatal"|^\w*Error\b|removed from the cluster; shutting down/;
@@ -18,79 +12,93 @@ const FATAL_LINE = /^(\S+ )?FATAL |^\{"level":"fatal"|^\w*Error\b|removed from t
 const PEER_GONE_LINE =
   /^\S+ WARN +(lost the connection to peer|cannot connect to peer|cannot transfer leadership|no leader)/;
 
-export class MemberProcess {
-  readonly socket: string;
-  readonly #child: ChildProcess;
+export abstract class MemberProcess {
   readonly #failed = new AbortController();
-  /** Aborted by a failure or by `stop`. */
   readonly #ended = new AbortController();
-  /** Resolves when the process has exited, and its directory is removed. */
-  readonly #gone: Promise<void>;
   readonly #changes = new EventEmitter().setMaxListeners(0);
-  #isListening = false;
+  #hasListened = false;
   #isReady = false;
   #fatalLine: string | undefined;
+  /** The data directory. Once the member listens, it has no links, which a deployment may point elsewhere. */
+  dir: string;
 
-  /** Starts the process. Throws if its program is missing. */
-  constructor(launch: Launch) {
-    this.socket = launch.socket;
-    this.#child = spawnMember(launch);
-    this.#child.on("message", (report: Report) => this.#receive(report));
-    this.#gone = this.#supervise(launch);
+  constructor(dir: string) {
+    this.dir = dir;
+  }
+
+  /** The member serves until `drained` has resolved. Never rejects. */
+  abstract stop(drained?: Promise<unknown>): Promise<void>;
+
+  /** Where the member serves clients now. Throws a system error if its directory is gone. */
+  get socket(): string {
+    return socketOf(this.dir, "client");
   }
 
   get failed(): AbortSignal {
     return this.#failed.signal;
   }
 
+  /** Aborted by a failure or by `stopped`. */
+  protected get ended(): AbortSignal {
+    return this.#ended.signal;
+  }
+
   listening(): Promise<void> {
-    return this.#until(() => this.#isListening);
+    return this.#until(() => this.#hasListened);
   }
 
   ready(signal?: AbortSignal): Promise<void> {
     return this.#until(() => this.#isReady, signal);
   }
 
-  /** The member serves until `drained` has resolved. */
-  async stop(drained?: Promise<unknown>): Promise<void> {
-    this.#end(new Error("the embedded member was stopped"));
-    const deadline = setTimeout(() => this.#child.kill("SIGKILL"), STOP_MS_MAX);
-    await Promise.race([drained, this.#gone]);
-    if (this.#child.connected) this.#child.disconnect();
-    await this.#gone;
-    clearTimeout(deadline);
-  }
-
-  async #until(isMet: () => boolean, signal?: AbortSignal): Promise<void> {
-    // The child doesn't keep the program alive, but a caller that waits for it does.
-    const keepAlive = setInterval(() => undefined, 3_600_000);
-    try {
-      for (;;) {
-        signal?.throwIfAborted();
-        this.#ended.signal.throwIfAborted();
-        if (isMet()) return;
-        await once(this.#changes, "change", { signal }).catch(() => undefined);
-      }
-    } finally {
-      clearInterval(keepAlive);
-    }
-  }
-
-  #receive(report: Report): void {
-    if (this.#ended.signal.aborted) return;
-    if (report.type === "refused") this.#fail(`cannot start: ${inTermsOfOptions(report.reason)}`);
-    if (report.type === "listening") this.#isListening = true;
+  protected receive(report: Report): void {
+    if (report.type === "log" && report.stream === "stdout") process.stdout.write(`${report.line}\n`);
+    else if (report.type === "log") this.print(report.line);
+    if (this.ended.aborted) return;
+    if ("reason" in report) this.fail(cannotStart(report.reason));
+    if (report.type === "failed") this.fail(this.exited(report.problem));
+    if (report.type === "listening" && !this.#hasListened) this.#listens();
     if (report.type === "ready") this.#isReady = report.isReady;
     this.#changes.emit("change");
   }
 
+  /** Prints a line of the member's standard error. */
+  protected print(text: string): void {
+    if (this.ended.aborted && PEER_GONE_LINE.test(text)) return;
+    const isJson = text.startsWith("{");
+    const line = isJson ? text : inTermsOfOptions(text);
+    if (FATAL_LINE.test(line)) this.#fatalLine = line;
+    console.error(isJson ? line : `keelson: ${line}`);
+  }
+
+  /** The process has ended. Returns `how` with the line that explains it, if there was one. */
+  protected exited(how: string): string {
+    const line = this.#fatalLine;
+    this.#fatalLine = undefined;
+    this.#isReady = false;
+    return line === undefined ? how : `${how}: ${line}`;
+  }
+
   /** Only the first problem counts: an exit follows a refusal. */
-  #fail(problem: string): void {
+  protected fail(problem: string): void {
     if (this.failed.aborted) return;
     const error = new Error(`the embedded member ${problem}`);
-    if (this.#isListening) console.error(`keelson: ${error.message}`); // until then, `open` rejects with it
+    if (this.#hasListened) console.error(`keelson: ${error.message}`); // until then, `open` rejects with it
     this.#end(error);
     this.#failed.abort(error);
+  }
+
+  protected stopped(): void {
+    this.#end(new Error("the embedded member was stopped"));
+  }
+
+  #listens(): void {
+    try {
+      this.dir = realpathSync(this.dir);
+      this.#hasListened = true;
+    } catch {
+      this.fail(lostDirectory(this.dir));
+    }
   }
 
   #end(reason: Error): void {
@@ -98,37 +106,25 @@ export class MemberProcess {
     this.#changes.emit("change");
   }
 
-  async #supervise({ directory }: Launch): Promise<void> {
-    const problem = await this.#exit().catch((error: unknown) => `cannot start: ${messageOf(error)}`);
-    // The member removes the directory itself, unless it was killed. A failure to remove it must not hide `problem`.
-    await rm(directory.path, { recursive: true, force: true }).catch(() => undefined);
-    if (problem !== undefined) this.#fail(problem);
-  }
-
-  /** Forwards the output until the process has exited. Resolves with the problem; with undefined after a clean stop. */
-  async #exit(): Promise<string | undefined> {
-    const child = this.#child;
-    // Node emits no "close" after `disconnect()`.
-    const [[status, signal]] = await Promise.all([
-      once(child, "exit"),
-      once(child, "disconnect"),
-      this.#forwardOutput(),
-    ]);
-    if (status === 0 && this.#ended.signal.aborted) return undefined;
-    const how = signal === null ? `exited with status ${status}` : `was killed by ${signal}`;
-    return this.#fatalLine === undefined ? how : `${how}: ${this.#fatalLine}`;
-  }
-
-  async #forwardOutput(): Promise<void> {
-    const { stdout, stderr } = this.#child;
-    if (!stdout || !stderr) return; // the system has refused to start a process
-    stdout.on("data", (bytes: Buffer) => process.stdout.write(bytes));
-    for await (const text of createInterface({ input: stderr })) {
-      if (this.#ended.signal.aborted && PEER_GONE_LINE.test(text)) continue;
-      const isJson = text.startsWith("{");
-      const line = isJson ? text : inTermsOfOptions(text);
-      if (FATAL_LINE.test(line)) this.#fatalLine = line;
-      console.error(isJson ? line : `keelson: ${line}`);
+  async #until(isMet: () => boolean, signal?: AbortSignal): Promise<void> {
+    // The member doesn't keep the program alive, but a caller that waits for it does.
+    const keepAlive = setInterval(() => undefined, 3_600_000);
+    try {
+      for (;;) {
+        signal?.throwIfAborted();
+        this.ended.throwIfAborted();
+        if (isMet()) return;
+        await once(this.#changes, "change", signal && { signal }).catch(() => undefined);
+      }
+    } finally {
+      clearInterval(keepAlive);
     }
   }
+}
+
+/** A member's refusal as a problem for `fail`. */
+export function cannotStart(reason: string): string {
+  const isInUse = /the data directory .* is in use by /.test(reason);
+  const advice = isInUse ? "; to share a directory, every program must open it with `shared: true`" : "";
+  return `cannot start: ${inTermsOfOptions(reason)}${advice}`;
 }

@@ -3,8 +3,9 @@ import assert from "node:assert/strict";
 import { once } from "node:events";
 import { test } from "node:test";
 import { loadConfig, type ServerConfig } from "../server/index.ts";
+import { compareCluster } from "./member/recorded-cluster.ts";
 import { inTermsOfOptions, launchOf, type OpenOptions } from "./options.ts";
-import { compareCluster } from "./recorded-cluster.ts";
+import { isNewer } from "./shared/answer.ts";
 
 const cluster = { a: "10.0.0.1:2380", b: "b.internal:2381", c: "[fd00::3]:2380" };
 const tls = { ca: { file: "ca.crt" }, cert: "certificate", key: Buffer.from("key") };
@@ -34,17 +35,18 @@ test("a member listens on its address in the cluster, or on all addresses if tha
   assert.equal(peerUrlsOf({ name: "b", cluster, flags: { "listen-peer-urls": "http://[::]:1" } }), "http://[::]:1");
 });
 
-test("secrets become files of the private directory, and files stay where they are", () => {
-  const { flags, directory } = launchOf({ name: "a", cluster, tls, secret: "hush" });
-  assert.deepEqual(directory.files, { secret: "hush", "tls.cert": "certificate", "tls.key": "key" });
-  assert.ok(flags.includes(`--peer-secret-file=${directory.path}/secret`));
-  assert.ok(flags.includes("--peer-trusted-ca-file=ca.crt"));
+test("secrets stay out of the flags, and files stay where they are", () => {
+  const { flags, secrets } = launchOf({ name: "a", cluster, tls, secret: "hush" });
+  assert.deepEqual(secrets, { "<secret>": "hush", "<tls.cert>": "certificate", "<tls.key>": "key" });
+  assert.ok(flags.includes("--peer-secret-file=<secret>"));
+  assert.ok(flags.includes(`--peer-trusted-ca-file=${process.cwd()}/ca.crt`));
 });
 
 test("invalid and contradictory options are refused", () => {
   const cases: readonly [unknown, RegExp][] = [
     ["./data", /the options must be an object/],
     [{ dir: "" }, /dir must be a string that is not empty/],
+    [{ shared: true, dir: undefined }, /shared needs dir/],
     [{ heapMb: 1.5 }, /heapMb must be a whole number/],
     [{ cluster }, /name is undefined; allowed: a member of cluster \(a, b, c\)/],
     [{ name: "toString", cluster }, /name is "toString"/],
@@ -69,6 +71,28 @@ test("an unknown option gives a warning that names the right one", async () => {
   launchOf({ dataDir: "./data" } as OpenOptions);
   const [{ message }] = await once(process, "warning");
   assert.match(message, /open: the unknown option "dataDir" is ignored.*\bdir\b/);
+});
+
+test("a dir that is given but undefined gives a warning", async () => {
+  launchOf({ dir: undefined });
+  const [{ message }] = await once(process, "warning");
+  assert.match(message, /^open: dir is undefined, so the data is deleted at the end/);
+});
+
+test("programs agree on a cluster whatever the order of its members, but not with another secret", () => {
+  const of = (options: OpenOptions) => launchOf({ dir: "data", shared: true, name: "a", cluster, ...options }).shared;
+  assert.deepEqual(of({ cluster: Object.fromEntries(Object.entries(cluster).reverse()) }), of({}));
+  assert.notEqual(of({ secret: "one" })?.cluster, of({ secret: "another" })?.cluster);
+});
+
+test("versions have the precedence of the specification's example", () => {
+  const early = ["alpha", "alpha.1", "alpha.beta", "beta", "beta.2", "beta.11", "rc.1"].map((tag) => `1.0.0-${tag}`);
+  const all = ["0.9.0", "0.10.0", ...early, "1.0.0", "1.0.1+build-1"].map((version) => ({ version }));
+  for (const [at, one] of all.entries())
+    assert.deepEqual(
+      all.filter((other) => isNewer(one, other)),
+      all.slice(0, at),
+    );
 });
 
 test("a member's messages name the options, and other flags as they are", () => {

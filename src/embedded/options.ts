@@ -1,15 +1,21 @@
 // The options of `open`, and their translation to the flags of a member.
-import { randomBytes } from "node:crypto";
+import { createHash } from "node:crypto";
 import { isIP } from "node:net";
-import { tmpdir } from "node:os";
 import path from "node:path";
 import { addressOf, type Credentials, type PemSource } from "../client/index.ts";
-import { checkOptions, checkValue, is, type OptionRules, rule } from "../client/internal/index.ts";
-import type { PrivateDirectory } from "./protocol.ts";
+import { checkOptions, checkValue, is, isOn, type OptionRules, rule, warnOnce } from "../client/internal/index.ts";
+import { type Fingerprint, type Launch, SOCKET_URL } from "./protocol.ts";
+import { newTemporaryPath } from "./run/index.ts";
 
 export interface OpenOptions {
   /** The data directory. Default: a temporary one, which is removed when the member stops. */
   readonly dir?: string | undefined;
+  /** Attaches to the member that runs in `dir`, or starts one that other programs can attach to. Default: false. */
+  readonly shared?: boolean | undefined;
+  /** Frees this program's locks and elections when its process has ended, instead of after their TTL. Default: `shared`. */
+  readonly releaseOnExit?: boolean | undefined;
+  /** A backup with which an empty `dir` begins. If `dir` has data, it is ignored with a warning. */
+  readonly restoreFrom?: string | undefined;
   /** This member's name in `cluster`. */
   readonly name?: string | undefined;
   /** The peer addresses of all members, as `host:port` by name. Default: the member is alone, and opens no port. */
@@ -26,16 +32,6 @@ export interface OpenOptions {
   readonly credentials?: Credentials | undefined;
 }
 
-/** Everything that the start of a member's process needs. */
-export interface Launch {
-  /** Every user of the machine can read them, so they hold no secret. */
-  readonly flags: readonly string[];
-  readonly directory: PrivateDirectory;
-  /** The socket for the owner's client. */
-  readonly socket: string;
-  readonly heapMb: number | undefined;
-}
-
 type Flags = Record<string, string>;
 
 const WORD = rule("a string that is not empty", (value) => typeof value === "string" && value !== "");
@@ -43,6 +39,9 @@ const RECORD = rule("a plain object", (value) => Object.prototype.toString.call(
 const FLAG_VALUE = rule("a string", (value) => ["string", "number", "bigint", "boolean"].includes(typeof value));
 const RULES: OptionRules<OpenOptions> = {
   dir: WORD,
+  shared: is.plainFlag,
+  releaseOnExit: is.plainFlag,
+  restoreFrom: WORD,
   name: WORD,
   cluster: RECORD,
   secret: WORD,
@@ -69,38 +68,54 @@ const DEFAULT_FLAGS: Flags = { "log-level": "warn", "log-format": "console" };
 /** Nor does one compact the history. A program that names a retention gets all of that history. */
 const COMPACTION_FLAGS: Flags = { "auto-compaction-retention": "1h", "auto-compaction-under-pressure": "true" };
 
-/** The path of a socket has at most 103 bytes on macOS, and stands in a list of URLs. */
-const USABLE_TMPDIR = /^\/[\w./+@-]{0,64}$/;
+/** A slow turn of a member without peers causes no election, and is normal on a busy machine. */
+const ALONE_FLAGS: Flags = { "warning-apply-duration": "24h" };
 
 /** Throws TypeError or EndpointError for options that are invalid or contradict each other. */
 export function launchOf(unchecked: OpenOptions): Launch {
   const options = checked(unchecked);
-  const parent = USABLE_TMPDIR.test(tmpdir()) ? tmpdir() : "/tmp";
-  const home = path.join(parent, `keelson-${randomBytes(8).toString("hex")}`);
-  const socket = path.join(home, "client.sock");
-  const given = givenFlags(options);
-  const { flags: security, files } = securityOf(options, home);
-  const own: Flags = {
-    "data-dir": options.dir ?? path.join(home, "data"),
-    name: options.name ?? "default",
-    ...security,
-  };
-  const { "listen-peer-urls": peerUrl = `unix://${home}/peer.sock`, ...cluster } = clusterFlags(options, given);
-  for (const flag of Object.keys(given)) {
-    if (Object.hasOwn(own, flag) || OPTION_OF_FLAG.get(flag) === "cluster")
-      throw invalid(`the flag ${flag} conflicts with the option ${OPTION_OF_FLAG.get(flag)}; set only the option`);
-  }
-  // If the program opens client ports, the member advertises only those.
-  const socketFlag = "listen-client-urls" in given ? "listen-client-http-urls" : "listen-client-urls";
-  const sockets = { [socketFlag]: `unix://${socket},${given[socketFlag] ?? ""}` };
-  const start = { "initial-cluster-state": (options.secret ?? options.tls) === undefined ? "new" : "auto" };
-  const defaults = { ...DEFAULT_FLAGS, ...(!("auto-compaction-retention" in given) && COMPACTION_FLAGS), ...start };
-  const flags = { ...defaults, "listen-peer-urls": peerUrl, ...given, ...own, ...cluster, ...sockets };
+  const { dir, heapMb, restoreFrom } = options;
+  const { flags: security, secrets } = securityOf(options);
+  const flags = flagsOf(options, security);
   return {
     flags: Object.entries(flags).map(([flag, value]) => `--${flag}=${value}`),
-    directory: { path: home, files },
-    socket,
-    heapMb: options.heapMb && Number(options.heapMb),
+    dir: dir === undefined ? newTemporaryPath() : path.resolve(dir),
+    isTemporary: dir === undefined,
+    isAlone: options.cluster === undefined,
+    secrets,
+    heapMb: heapMb && Number(heapMb),
+    restoreFrom: restoreFrom && path.resolve(restoreFrom),
+    shared: isOn(options.shared) ? fingerprintOf(options, flags) : undefined,
+  };
+}
+
+function flagsOf(options: OpenOptions, security: Flags): Flags {
+  const given = givenFlags(options);
+  const own: Flags = { name: options.name ?? "default", ...security };
+  const { "listen-peer-urls": peerUrl = SOCKET_URL, ...cluster } = clusterFlags(options, given);
+  for (const flag of Object.keys(given)) {
+    const option = OPTION_OF_FLAG.get(flag);
+    if (Object.hasOwn(own, flag) || option === "cluster" || option === "dir")
+      throw invalid(`the flag ${flag} conflicts with the option ${option}; set only the option`);
+  }
+  const defaults = {
+    ...DEFAULT_FLAGS,
+    ...(!("auto-compaction-retention" in given) && COMPACTION_FLAGS),
+    ...(options.cluster === undefined && !("experimental-warning-apply-duration" in given) && ALONE_FLAGS),
+    "initial-cluster-state": (options.secret ?? options.tls) === undefined ? "new" : "auto",
+    "listen-peer-urls": peerUrl,
+    "listen-client-urls": SOCKET_URL,
+  };
+  return { ...defaults, ...given, ...own, ...cluster };
+}
+
+/** Defaults are left out, because they may differ between releases. So are certificates, which are renewed. */
+function fingerprintOf(options: OpenOptions, flags: Flags): Fingerprint {
+  const hashOf = (...parts: readonly unknown[]) => createHash("sha256").update(JSON.stringify(parts)).digest("hex");
+  const { cluster, name, secret, heapMb, restoreFrom } = options;
+  return {
+    cluster: hashOf(flags["initial-cluster"]?.split(",").sort(), cluster && name, secret),
+    others: hashOf(Object.entries(givenFlags(options)).sort(), Number(heapMb), restoreFrom),
   };
 }
 
@@ -116,7 +131,10 @@ export function inTermsOfOptions(message: string): string {
 function checked(given: OpenOptions): OpenOptions {
   checkOptions("open", given, RULES);
   const options: OpenOptions = withoutAbsent(given);
-  const { cluster, secret, tls } = options;
+  const { dir, shared, cluster, secret, tls } = options;
+  if (dir === undefined && isOn(shared)) throw invalid("shared needs dir, by which the programs find their member");
+  if (dir === undefined && "dir" in given)
+    warnOnce(`open: dir is ${given.dir}, so the data is deleted at the end`, () => "; give a path, or leave dir out");
   if (tls !== undefined) checkOptions("open: tls", tls, { ca: is.anything, cert: is.anything, key: is.anything });
   if (cluster === undefined && (secret ?? tls) !== undefined)
     throw invalid(
@@ -160,26 +178,26 @@ function urlOf(member: string, address: string, isSecure: boolean): string {
   return `${isSecure || /^https:/i.test(address) ? "https" : "http"}://${addressOf(address)}`;
 }
 
-/** The member reads secrets from files. Those that the options give as text go into the private directory. */
-function securityOf({ secret, tls }: OpenOptions, home: string): { readonly flags: Flags; readonly files: Flags } {
+/** The member reads secrets from files. Those that the options give as text get their option's name. */
+function securityOf({ secret, tls }: OpenOptions): { readonly flags: Flags; readonly secrets: Flags } {
   const sources = {
     ...(secret !== undefined && { "peer-secret-file": secret }),
     ...(tls && { "peer-trusted-ca-file": tls.ca, "peer-cert-file": tls.cert, "peer-key-file": tls.key }),
   };
   const flags: Flags = {};
-  const files: Flags = {};
+  const secrets: Flags = {};
   for (const [flag, source] of Object.entries(sources)) {
     const option = OPTION_OF_FLAG.get(flag) ?? flag;
     if (typeof source === "string" || source instanceof Uint8Array) {
-      files[option] = Buffer.from(source).toString();
-      flags[flag] = path.join(home, option);
+      secrets[`<${option}>`] = Buffer.from(source).toString();
+      flags[flag] = `<${option}>`;
     } else if (source?.file) {
-      flags[flag] = source.file;
+      flags[flag] = path.resolve(String(source.file));
     } else {
       throw invalid(`${option} must be text in PEM format, or { file }`);
     }
   }
-  return { flags, files };
+  return { flags, secrets };
 }
 
 function withoutAbsent<T extends object>(record: T): Partial<T> {

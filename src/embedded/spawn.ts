@@ -1,34 +1,54 @@
 // The start of a member's process: its program, its environment, and its separation from the owner's process.
 import { type ChildProcess, spawn } from "node:child_process";
-import { existsSync } from "node:fs";
-import { Socket } from "node:net";
+import { existsSync, readFileSync } from "node:fs";
 import path from "node:path";
-import type { Launch } from "./options.ts";
+import type { Launch, MemberProgram } from "./protocol.ts";
 
 /** These are meant for the owner: a debugger's port, a loader, the settings of another member, systemd's socket. */
-const OWNERS_VARIABLE = /^(NODE_OPTIONS|NOTIFY_SOCKET|WATCH_REPORT_DEPENDENCIES|ETCD_.*)$/;
+const OWNERS_VARIABLE = /^((NODE|BUN)_OPTIONS|BUN_INSPECT.*|NOTIFY_SOCKET|WATCH_REPORT_DEPENDENCIES|ETCD_.*)$/;
+/** Under Yarn's Plug'n'Play, no package is found without these. */
+const YARN_OPTION = /--(require|experimental-loader|loader)[ =]("[^"]*\/\.pnp\.[\w.]+"|\S*\/\.pnp\.[\w.]+)/g;
 
-/** The process doesn't keep its owner alive. */
-export function spawnMember({ flags, directory, heapMb }: Launch): ChildProcess {
-  const heap = heapMb === undefined ? [] : [`--max-old-space-size=${heapMb}`];
+/** Paths from this file in a clone's sources, and from its bundle in the package. */
+const FILES = {
+  member: { source: "member/main.ts", bundle: "../../programs/keelson-member.mjs" },
+  detach: { source: "member/detach.ts", bundle: "../../programs/keelson-detach.mjs" },
+  manifest: { source: "../../package.json", bundle: "../../../package.json" },
+};
+
+/** The program that is on disk now, which an installation may have replaced since this one was loaded. */
+export function ownProgram(): MemberProgram {
+  const file = fileOf("member");
+  const { version } = JSON.parse(readFileSync(fileOf("manifest"), "utf8"));
+  return { version, file, nodeOptions: process.env["NODE_OPTIONS"]?.match(YARN_OPTION)?.join(" ") ?? "" };
+}
+
+/** The process doesn't keep its owner alive. For a shared member it exits at once, and leaves its pipes to the member. */
+export function spawnMember(launch: Launch, { file, nodeOptions }: MemberProgram): ChildProcess {
+  const heap = launch.heapMb === undefined ? [] : [`--max-old-space-size=${launch.heapMb}`];
+  // The last word only labels the process.
+  const words = ["--max-semi-space-size=16", ...heap, file, `--data-dir=${launch.dir}`];
   // In its own process group, so that Ctrl-C and Ctrl-Z in the terminal reach only the owner.
-  const child = spawn(process.execPath, ["--max-semi-space-size=16", ...heap, programFile(), ...flags], {
+  const child = spawn(process.execPath, launch.shared ? [fileOf("detach"), ...words] : words, {
     detached: true,
-    env: environment(),
-    stdio: ["pipe", "pipe", "pipe", "ipc"],
+    env: { ...environment(), ...(nodeOptions !== "" && { NODE_OPTIONS: nodeOptions }) },
+    stdio: launch.shared ? "pipe" : ["pipe", "pipe", "pipe", "ipc"],
   });
-  child.stdin?.on("error", () => undefined).end(JSON.stringify(directory)); // an early exit is reported as such
-  child.unref();
-  child.channel?.unref();
-  for (const pipe of [child.stdout, child.stderr]) if (pipe instanceof Socket) pipe.unref();
+  child.stdin?.on("error", () => undefined).end(JSON.stringify(launch)); // an early exit is reported as such
+  for (const handle of [child, child.channel, child.stdout, child.stderr]) unref(handle);
   return child;
 }
 
-/** The program in a clone's sources, or in the package. In a bundle this file has another place, or none. */
-function programFile(): string {
+/** Bun's channel has no such method. */
+function unref(handle: object | null | undefined): void {
+  if (handle && "unref" in handle && typeof handle.unref === "function") handle.unref();
+}
+
+/** In a program's own bundle this file has another place, or none. */
+function fileOf(name: keyof typeof FILES): string {
   const here: string | undefined = import.meta.filename;
-  const program = here?.endsWith("/embedded/spawn.ts") ? "main.ts" : "../../programs/keelson-member.mjs";
-  const file = here && path.resolve(path.dirname(here), program);
+  const relative = FILES[name][here?.endsWith("/embedded/spawn.ts") ? "source" : "bundle"];
+  const file = here && path.resolve(path.dirname(here), relative);
   if (file && existsSync(file)) return file;
   throw new Error(
     'keelson/embedded cannot find the program of its member, probably because a bundler has included the package. Keep "keelson" external: ' +

@@ -1,5 +1,6 @@
 // The client side of a server: its client ports and --listen-metrics-urls, and the services and endpoints on them.
 
+import type { Socket } from "node:net";
 import { stackOf } from "../base/index.ts";
 import {
   type AccessEvent,
@@ -132,6 +133,11 @@ class ClientApi {
   /** The client ports, in the order of --listen-client-urls. */
   get ports(): readonly number[] {
     return this.#parts.ports.clients.ports;
+  }
+
+  /** See Listeners.adopt. */
+  adopt(socket: Socket): void {
+    this.#parts.ports.clients.adopt(socket);
   }
 
   /** See ApiServer.delayHandshakes. */

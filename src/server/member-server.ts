@@ -2,6 +2,7 @@
 // them to startMember.
 import { randomBytes } from "node:crypto";
 import { existsSync } from "node:fs";
+import type { Socket } from "node:net";
 import { messageOf } from "../base/index.ts";
 import { NODE_FILES } from "../db/adapters/files/index.ts";
 import { systemClock } from "../db/adapters/index.ts";
@@ -24,6 +25,10 @@ import { nodeStorage } from "./storage/node-storage.ts";
 
 /** Events of a member, for the program that started it. Ids in hexadecimal. */
 export interface ServerEvents {
+  /** A start has begun, also a second one in this process. `adopt` serves a client that has connected elsewhere. */
+  starting?(adopt: (socket: Socket) => void): void;
+  /** Precedes `started`, for a program that runs in the member's process. */
+  serving?(member: RunningMember["member"]): void;
   /** The peer port is open, and the member waits for its peers before it has an identity. */
   waiting?(): void;
   /** The data records other peer URLs for this member than the flags. Throw ServerConfigError to refuse the start. */
@@ -69,6 +74,7 @@ export async function startServer(config: ServerConfig, options: StartOptions): 
     const clientSide = await openClientSide(config, options, resources);
     const { api, monitoring, security } = clientSide;
     const opened = { ...clientSide, log, events, resources };
+    events.starting?.((socket) => api.adopt(socket));
     await claimDirectory(config, opened);
     const {
       peers,
@@ -93,6 +99,7 @@ export async function startServer(config: ServerConfig, options: StartOptions): 
       { ...config, memory: memoryBudget() },
       processAsHost({ ...options, ...clientSide, files, peers, onAssembled }),
     );
+    events.serving?.(running.member);
     events.started(idText(running.member.memberId), api.ports);
     return supervise(running, { ...clientSide, resources });
   } catch (error) {

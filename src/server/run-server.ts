@@ -1,12 +1,12 @@
 // The life of a server process: it runs a member until a signal or a fatal error, and returns the exit status.
 
-import { flushCompileCache } from "node:module";
+import nodeModule from "node:module";
 import { stackOf } from "../base/index.ts";
 import { NODE_FILES } from "../db/adapters/files/index.ts";
 import type { ExitReason } from "../db/member/index.ts";
 import { awaitUnlocked, dataLayout } from "./bootstrap/index.ts";
 import type { ServerConfig } from "./config/server-config.ts";
-import { type Logger, openLog, writeLastLinesAtExit } from "./log/log.ts";
+import { type ForwardLog, type Logger, openLog, writeLastLinesAtExit } from "./log/log.ts";
 import { type MemberServer, type ServerEvents, type StartOptions, startServer } from "./member-server.ts";
 import { Repairs } from "./metrics/repairs.ts";
 import { collectBuffers } from "./process/collect-buffers.ts";
@@ -26,6 +26,7 @@ export interface RunOptions {
   readonly ownerGone: Promise<void>;
   /** The member is part of its owner's program, which handles the signals. See also `startEmbeddedServer`. */
   readonly isEmbedded?: boolean;
+  readonly forwardLog?: ForwardLog | undefined;
 }
 
 /** Enough for a shutdown whose transfer of leadership times out. */
@@ -39,10 +40,10 @@ const PREDECESSOR_MS = 2000;
  */
 export async function runServer(
   configured: ServerConfig,
-  { warnings, version, events, ownerGone, isEmbedded = false }: RunOptions,
+  { warnings, version, events, ownerGone, isEmbedded = false, forwardLog }: RunOptions,
 ): Promise<number> {
   const { config, warnings: ofLimits } = fitToLimits(configured);
-  const memberLog = openLog(config);
+  const memberLog = openLog(config, forwardLog);
   const log = memberLog.logger;
   for (const warning of [...warnings, ...ofLimits]) log.warn(warning);
   writeLastLinesAtExit(memberLog);
@@ -109,7 +110,7 @@ async function run(
   }
   // Node would save compiled code only at a clean exit, and under V8's flags of that time. The next start needs it,
   // also after a crash.
-  flushCompileCache();
+  nodeModule.flushCompileCache?.(); // Deno has none
   configureV8();
   const reason = await Promise.race([stopRequested, server.exited, server.hasRoom ?? server.exited]);
   if (reason !== undefined && reason !== "has-room") return reason;

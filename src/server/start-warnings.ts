@@ -58,7 +58,7 @@ function loopbackListeners(config: ServerConfig, peerUrls: readonly string[]): r
   ];
   return kinds.flatMap(({ flag, listening, advertised }) => {
     const unreachable = unreachableUrls(listening, advertised);
-    if (unreachable.length === 0) return [];
+    if (unreachable.length === 0 || listening.length === 0) return []; // an embedded member needs no port
     return `this member advertises ${unreachable.join(",")}, but listens only on ${urlsOf(listening)}; add its address to ${flag}, unless a proxy forwards the connections`;
   });
 }

@@ -1,15 +1,17 @@
 // The tests of keelson/embedded in the installed package: package managers, module systems and bundlers. They are part of
 // test/package.test.ts, because only one file of a tier may pack the package.
 import assert from "node:assert/strict";
-import { cpSync, globSync, mkdirSync, writeFileSync } from "node:fs";
+import { cpSync, mkdirSync, writeFileSync } from "node:fs";
 import path from "node:path";
-import { test } from "node:test";
+import { describe, test } from "node:test";
 import { buildSync } from "esbuild";
 import { freePorts } from "../support/cluster/ports.ts";
 import { eventually } from "../support/eventually.ts";
 import { env, project, run, workshop } from "../support/installed-package.ts";
 import { RunningProgram, runProgram } from "../support/run-program.ts";
+import { consumers, installConsumers, toolIn } from "./consumers.ts";
 import { EXAMPLES } from "./page.ts";
+import { testToolchains } from "./toolchains.ts";
 
 const BODY = `open().then(async (db) => {
   await db.put("greeting", "hello");
@@ -33,8 +35,6 @@ export async function GET() {
   }
 }`;
 
-/** A project with pnpm and Next.js. */
-const consumers = path.join(workshop, "consumers");
 const NEXT = path.join(consumers, "node_modules", "next", "dist", "bin", "next");
 const nextOptions = {
   cwd: consumers,
@@ -43,10 +43,7 @@ const nextOptions = {
 };
 
 export function testInstalledEmbedded(tarball: string): void {
-  cpSync(path.join(import.meta.dirname, "consumers"), consumers, { recursive: true });
-  const words = ["ci", "--ignore-scripts", "--no-audit", "--no-fund", "--prefer-offline"];
-  const install = new RunningProgram("npm", words, { cwd: consumers, env, inheritsEnv: false }); // while other tests run
-  const installed = async (): Promise<void> => assert.equal(await install.ended(), 0, install.output);
+  const installed = installConsumers();
 
   test("keelson/embedded works from ESM and CommonJS, installed by npm", () => runPrograms(project));
 
@@ -80,18 +77,19 @@ export function testInstalledEmbedded(tarball: string): void {
     const directory = path.join(workshop, "pnpm");
     mkdirSync(directory);
     writeFileSync(path.join(directory, "package.json"), "{}");
-    const [pnpm = ""] = globSync("node_modules/@pnpm/exe.*/pnpm", { cwd: consumers });
     const settings = [
       "--ignore-scripts",
       `--store-dir=${path.join(workshop, "store")}`,
       "--config.update-notifier=false",
     ];
-    run(path.join(consumers, pnpm), ["add", ...settings, tarball], directory);
+    run(toolIn("@pnpm/exe.*/pnpm"), ["add", ...settings, tarball], directory);
     runPrograms(directory);
   });
 
   const skip =
     process.env["KEELSON_REPEATED_TIER"] !== undefined && "its builds are slow, so it runs under one Node only";
+  describe("keelson/embedded under other tools", { skip }, () => testToolchains(tarball, installed));
+
   test("keelson/embedded in Next.js", { skip }, async (t) => {
     await installed();
     cpSync(path.join(project, "node_modules"), path.join(consumers, "node_modules"), {

@@ -4,35 +4,14 @@ import { once } from "node:events";
 import { existsSync, mkdirSync, readdirSync, readFileSync, readlinkSync, statSync } from "node:fs";
 import { createServer } from "node:net";
 import path from "node:path";
-import { type TestContext, test } from "node:test";
+import { test } from "node:test";
 import type * as embedded from "../../src/embedded/index.ts";
-import type * as keelson from "../../src/index.ts";
 import { createAuthority, issueCertificate } from "../../src/server/certificates/index.ts";
 import { freePorts, portOf } from "../support/cluster/ports.ts";
 import { eventually } from "../support/eventually.ts";
-import { RunningProgram } from "../support/run-program.ts";
 import { temporaryDirectory } from "../support/temporary-directory.ts";
-import { childrenOf, hasExited, library, project, withoutProc } from "./project.ts";
-
-const { open }: typeof embedded = await import(path.join(library, "embedded", "index.js"));
-const { Client, IndeterminateError }: typeof keelson = await import(path.join(library, "index.js"));
-
-const SECRET = "a secret of at least thirty-two characters";
-const linux = { skip: withoutProc };
-process.env["XDG_CACHE_HOME"] = temporaryDirectory();
-
-async function clusterOf(...names: readonly string[]): Promise<Record<string, string>> {
-  const ports = await freePorts(names.length);
-  return Object.fromEntries(names.map((name, at) => [name, `127.0.0.1:${ports[at]}`]));
-}
-
-/** Starts a program that has `open`, and a directory for temporary files of its own. */
-function start(code: string, env: NodeJS.ProcessEnv = {}): RunningProgram & { readonly temporary: string } {
-  const temporary = temporaryDirectory();
-  const words = ["--input-type=module", "-e", `import { open } from "keelson/embedded";\n${code}`];
-  const program = new RunningProgram(process.execPath, words, { cwd: project, env: { TMPDIR: temporary, ...env } });
-  return Object.assign(program, { temporary });
-}
+import { Client, clusterOf, IndeterminateError, linux, logOf, open, SECRET, start } from "./programs.ts";
+import { childrenOf, hasExited } from "./project.ts";
 
 /** The only member of a program, by default of this one. */
 function memberOf(pid: number | undefined = process.pid): number {
@@ -41,14 +20,8 @@ function memberOf(pid: number | undefined = process.pid): number {
   return member;
 }
 
-/** Collects what members log, instead of printing it. */
-function logOf(t: TestContext): () => string {
-  const { mock } = t.mock.method(console, "error", () => undefined);
-  return () => mock.calls.map(({ arguments: [line] }) => line).join("\n");
-}
-
-function privateDirectoryOf(member: number): string {
-  return /unix:\/\/([^\0]*)\/client\.sock/.exec(readFileSync(`/proc/${member}/cmdline`, "utf8"))?.[1] ?? assert.fail();
+function dataDirectoryOf(member: number): string {
+  return /--data-dir=([^\0]*)/.exec(readFileSync(`/proc/${member}/cmdline`, "utf8"))?.[1] ?? assert.fail();
 }
 
 /** The rows of /proc/net/tcp that belong to a process. Throws if it closes a descriptor meanwhile. */
@@ -70,7 +43,7 @@ test("a member that is alone opens no port, keeps its data, and admits one progr
     assert.deepEqual(await eventually("its descriptors hold still", () => tcpSocketsOf(member)), []);
     const secondMs = performance.now();
     await assert.rejects(open({ dir }), {
-      message: `the embedded member cannot start: \`dir\` ${dir}: the data directory ${dir}/member is in use by process ${member}`,
+      message: `the embedded member cannot start: \`dir\` ${dir}: the data directory ${dir}/member is in use by process ${member}; to share a directory, every program must open it with \`shared: true\``,
     });
     assert.ok(performance.now() - secondMs >= 2000, "it has waited for a predecessor that shuts down");
     assert.equal(memberOf(), member);
@@ -93,7 +66,7 @@ test("the death of the member aborts `failed`, and ends every call", linux, asyn
   const log = logOf(t);
   await using db = await open();
   const member = memberOf();
-  const directory = privateDirectoryOf(member);
+  const directory = dataDirectoryOf(member);
   const held = await db.lock("held");
   const waiter = assert.rejects(db.lock("held"));
   await eventually("the waiter is queued", async () => (await db.get("held", { prefix: true })).count === 2);
@@ -159,10 +132,10 @@ test("members with certificates and a secret start one by one, and keep both pri
   const dir = temporaryDirectory();
   await using a = await open({ ...options, name: "a", dir });
   const member = memberOf();
-  const directory = privateDirectoryOf(member);
+  const directory = path.join(dir, "run");
   await eventually("it has a peer port", () => tcpSocketsOf(member).length > 0);
   assert.equal(statSync(directory).mode & 0o777, 0o700);
-  for (const file of ["secret", "tls.key"]) assert.equal(statSync(path.join(directory, file)).mode & 0o777, 0o600);
+  assert.deepEqual(readdirSync(directory), ["client.sock", "lock.db"]);
   for (const file of ["cmdline", "environ"])
     assert.doesNotMatch(readFileSync(`/proc/${member}/${file}`, "utf8"), /thirty-two|PRIVATE KEY/);
   await assert.rejects(a.ready({ signal: AbortSignal.timeout(1) }), { name: "TimeoutError" });

@@ -6,12 +6,22 @@ import { test } from "node:test";
 import { freePorts } from "../support/cluster/ports.ts";
 import { ROOT } from "../support/repository.ts";
 import { RunningProgram, runProgram } from "../support/run-program.ts";
+import { temporaryDirectory } from "../support/temporary-directory.ts";
 import { EXAMPLES } from "./page.ts";
 import { project } from "./project.ts";
 
 const env = { XDG_CACHE_HOME: project };
 
-test("the first example prints what the page says, also from the sources of a clone", async () => {
+test("of four workers, one sends the report", async () => {
+  const cwd = temporaryDirectory();
+  const file = path.join(project, "worker.mjs");
+  const onOneDay = EXAMPLES.worker.replace("new Date()", "new Date(0)");
+  writeFileSync(file, `${onOneDay}await db.stop(); process.exit(0);`);
+  const workers = await Promise.all([1, 2, 3, 4].map(() => runProgram(process.execPath, [file], { cwd, env })));
+  assert.equal(workers.map(({ stdout, stderr }) => stdout + stderr).join(""), "one worker sends the report\n");
+});
+
+test("the example of one program prints what the page says, also from the sources of a clone", async () => {
   writeFileSync(path.join(project, "alone.mts"), EXAMPLES.alone);
   for (const words of [[], ["--import", path.join(ROOT, "test", "testing", "package-sources.ts")]]) {
     const { status, stdout, stderr } = await runProgram(process.execPath, [...words, "alone.mts"], {

@@ -6,7 +6,7 @@ import { ROOT } from "../support/repository.ts";
 
 const page = readFileSync(path.join(ROOT, "docs", "embedded.md"), "utf8");
 const blocks = [...page.matchAll(/^```[jt]s\n(.*?)^```/gms)].map(([, code = ""]) => code);
-assert.equal(blocks.length, 4, "every block has a test");
+assert.equal(blocks.length, 5, "every block has a test");
 
-const [alone = "", copy = "", nextConfig = "", nextDatabase = ""] = blocks;
-export const EXAMPLES = { alone, copy, nextConfig, nextDatabase };
+const [worker = "", alone = "", copy = "", nextConfig = "", nextDatabase = ""] = blocks;
+export const EXAMPLES = { worker, alone, copy, nextConfig, nextDatabase };

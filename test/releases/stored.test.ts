@@ -1,12 +1,13 @@
 // Everything that a release stored opens whole. The fixtures were written by the release's own code (record-stored.ts).
 import assert from "node:assert/strict";
 import { execFileSync } from "node:child_process";
-import { globSync, readFileSync } from "node:fs";
+import { cpSync, globSync, readFileSync } from "node:fs";
 import path from "node:path";
 import { describe, type TestContext, test } from "node:test";
 import { StateFile } from "../../src/course/replica/state-file.ts";
 import { open } from "../../src/embedded/index.ts";
 import type { MemberProcess } from "../support/cluster/member-process.ts";
+import { freePorts } from "../support/cluster/ports.ts";
 import { ROOT } from "../support/repository.ts";
 import { temporaryDirectory } from "../support/temporary-directory.ts";
 import { fixtureOf, RELEASES } from "./releases.ts";
@@ -127,10 +128,21 @@ for (const release of RELEASES) {
     });
 
     if (answers.embedded !== undefined) {
+      cpSync(path.join(directory, "embedded"), path.join(directory, "growing"), { recursive: true });
       test("an embedded directory has its keys, and its finished job doesn't run again", async () => {
         await using db = await open({ dir: path.join(directory, "embedded") });
         assert.deepEqual(await listKeys(db), answers.embedded);
         await db.once("job", () => assert.fail("the job ran again"));
+      });
+
+      test("an embedded directory grows into a cluster at its first start", async (t) => {
+        t.mock.method(console, "error", () => undefined);
+        const [a = "", b = ""] = (await freePorts(2)).map((port) => `127.0.0.1:${port}`);
+        const options = { cluster: { a, b }, secret: "s".repeat(32) };
+        await using _grown = await open({ ...options, name: "a", dir: path.join(directory, "growing") });
+        await using joined = await open({ ...options, name: "b" });
+        await joined.ready();
+        assert.deepEqual(await listKeys(joined), answers.embedded);
       });
     }
 

@@ -1,20 +1,25 @@
 // A connection made from a command's flags.
 import { Connection, type Credentials, TlsOptionsError } from "../../client/index.ts";
+import { connectToMember, EMBEDDED_ENDPOINT } from "../../embedded/run/index.ts";
 import { flagError, type TlsFlags, tlsFor } from "./tls-flags.ts";
 
 /** Times in milliseconds. */
 export interface ConnectionFlags extends TlsFlags {
   readonly dialTimeout: number;
   readonly commandTimeout: number;
+  /** The directory of an embedded member, for which EMBEDDED_ENDPOINT stands. */
+  readonly dataDir?: string;
   readonly credentials?: Credentials | undefined;
 }
 
 /** Throws ConfigError if the flags name certificates that cannot be used. */
 export function connectTo(endpoints: readonly string[], flags: ConnectionFlags): Connection {
+  const { dataDir } = flags;
+  const isEmbedded = dataDir !== undefined && endpoints.includes(EMBEDDED_ENDPOINT);
   try {
     return new Connection({
       endpoints,
-      ...tlsFor(endpoints, flags),
+      ...(isEmbedded ? { dialer: () => connectToMember(dataDir, "client") } : tlsFor(endpoints, flags)),
       dialTimeoutMs: flags.dialTimeout,
       requestTimeoutMs: flags.commandTimeout,
       credentials: flags.credentials,

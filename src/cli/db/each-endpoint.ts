@@ -6,7 +6,7 @@ import { writeStderr } from "../../platform/terminal/index.ts";
 import { Cluster } from "../../protocol/etcd/proto/index.ts";
 import { connectTo } from "./connect.ts";
 import { hintLine } from "./hints.ts";
-import type { DatabaseFlags, Session } from "./session.ts";
+import { CommandFailure, type DatabaseFlags, type Session } from "./session.ts";
 
 /** One endpoint's answer, or its error. */
 export type EndpointAnswer<T> = { readonly endpoint: string } & ({ readonly answer: T } | { readonly error: RpcError });
@@ -17,8 +17,12 @@ export async function endpointsToAsk(
   { cluster }: { readonly cluster: boolean },
 ): Promise<readonly string[]> {
   if (!cluster) return flags.endpoints;
-  const { members } = await connection.unary(Cluster.method.memberList, { linearizable: true }, read);
-  return members.flatMap(({ clientURLs }) => clientURLs);
+  const { members, header } = await connection.unary(Cluster.method.memberList, { linearizable: true }, read);
+  const isOwn = (id: bigint): boolean => flags.dataDir !== undefined && id === header?.memberId;
+  const endpoints = members.flatMap(({ ID, clientURLs }) => (isOwn(ID) ? flags.endpoints : clientURLs));
+  const socket = endpoints.find((url) => /^unixs?:/.test(url));
+  if (socket === undefined) return endpoints;
+  throw new CommandFailure(`--cluster cannot reach the socket ${socket}; run the command for each member instead`);
 }
 
 /** Calls `ask` with a connection to each endpoint alone, all at once; the answers are in the order of the endpoints. */

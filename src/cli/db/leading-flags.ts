@@ -5,6 +5,7 @@
 const BOOLEANS = ["--insecure-skip-tls-verify", "--insecure-transport", "--insecure-discovery"];
 const WITH_VALUE = [
   "--endpoints",
+  "--data-dir",
   "--write-out",
   "-w",
   "--dial-timeout",

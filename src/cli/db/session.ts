@@ -3,6 +3,7 @@
 import { Command, InvalidArgumentError, Option } from "commander";
 import { messageOf, printable } from "../../base/index.ts";
 import { addressOf, type Connection, EndpointError, IndeterminateError, RpcError } from "../../client/index.ts";
+import { EMBEDDED_ENDPOINT, hasRunningMember } from "../../embedded/run/index.ts";
 import { writeStderr } from "../../platform/terminal/index.ts";
 import { ConfigError } from "../flags.ts";
 import { type ConnectionFlags, connectTo } from "./connect.ts";
@@ -70,6 +71,10 @@ export function withDatabaseFlags(command: Command, environment: NodeJS.ProcessE
     new Option("--endpoints <list>", "client addresses of members, separated by commas; https:// for TLS")
       .argParser(endpointList)
       .default(from(endpoints, endpointList, DEFAULT_ENDPOINT), variable(endpoints) ?? DEFAULT_ENDPOINT),
+    new Option(
+      "--data-dir <directory>",
+      "call the embedded member that runs in this directory, instead of --endpoints",
+    ),
     new Option("-w, --write-out <format>", "output format")
       .choices(FORMATS)
       .default(from("ETCDCTL_WRITE_OUT", parseFormat, "simple")),
@@ -102,9 +107,15 @@ export function withDatabaseFlags(command: Command, environment: NodeJS.ProcessE
  */
 export async function inSession(given: DatabaseFlags, action: (session: Session) => Promise<void>): Promise<void> {
   for (const warning of misspeltVariables(process.env)) writeStderr(`keelson: warning: ${printable(warning)}\n`);
-  const flags = { ...given, ...(await discover(given)), credentials: await credentialsOf(given) };
+  const { dataDir } = given;
+  const target = dataDir === undefined ? await discover(given) : { endpoints: [EMBEDDED_ENDPOINT] };
+  const flags = { ...given, ...target, credentials: await credentialsOf(given) };
   const connection = connectTo(flags.endpoints, flags);
   try {
+    if (dataDir !== undefined && !(await hasRunningMember(dataDir)))
+      throw new CommandFailure(
+        `cannot reach an embedded member in ${dataDir}; start its program, and run this command as the same user. For keelson serve, use --endpoints`,
+      );
     await action({
       connection,
       flags,

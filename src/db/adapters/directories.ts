@@ -1,7 +1,8 @@
 // Durable directories. A file's name survives a crash only after its directory has been synced.
-import { closeSync, existsSync, fsyncSync, mkdirSync, openSync, statfsSync } from "node:fs";
+import { closeSync, existsSync, fsync, fsyncSync, mkdirSync, openSync, statfsSync } from "node:fs";
 import { open, rename, writeFile } from "node:fs/promises";
 import path from "node:path";
+import { promisify } from "node:util";
 
 /** Only the owner may read the data. */
 const DIRECTORY_MODE = 0o700;
@@ -12,7 +13,11 @@ export function makeDirectory(directory: string): void {
   const missing: string[] = [];
   for (let above = directory; !existsSync(above); above = path.dirname(above)) missing.unshift(above);
   for (const each of missing) {
-    mkdirSync(each, { mode: DIRECTORY_MODE });
+    try {
+      mkdirSync(each, { mode: DIRECTORY_MODE });
+    } catch (error) {
+      if (!existsSync(each)) throw error; // otherwise another process was faster
+    }
     syncNow(path.dirname(each));
   }
 }
@@ -46,7 +51,7 @@ export function syncNow(file: string): void {
 export async function sync(file: string): Promise<void> {
   const handle = await open(file, "r");
   try {
-    await handle.sync();
+    await promisify(fsync)(handle.fd); // Yarn's file handles have no `sync`
   } finally {
     await handle.close();
   }

@@ -21,7 +21,8 @@ const LOCK_FILE = "lock.db";
 /** Names the process that holds the lock, for error messages. Versions before `lock.db` lock this file itself. */
 const HOLDER_FILE = "lock";
 const FILE_MODE = 0o600;
-const SQLITE_BUSY = 5;
+/** By its text, because Deno's errors lack SQLite's code. */
+const SQLITE_BUSY = "database is locked";
 
 /** Keeps the databases reachable. Garbage collection would close them, and release their locks. */
 const held = new Set<DatabaseSync>();
@@ -74,6 +75,15 @@ export async function lockDirectoryForReading(directory: string): Promise<Direct
   throw inUse(directory);
 }
 
+/**
+ * Locks an existing directory that holds no data, so that no earlier release uses it. Undefined if another process has
+ * the lock, or tries at the same moment. Throws StorageError.
+ */
+export function tryLockDirectory(directory: string): DirectoryLock | undefined {
+  const database = tryLockDatabase(directory, "exclusive");
+  return database && lockOf(database, undefined);
+}
+
 function lockOf(database: DatabaseSync | undefined, legacy: Exclude<LegacyLock, "held"> | undefined): DirectoryLock {
   return {
     release: () => {
@@ -84,6 +94,12 @@ function lockOf(database: DatabaseSync | undefined, legacy: Exclude<LegacyLock, 
 }
 
 function lockDatabase(directory: string, mode: "exclusive" | "shared"): DatabaseSync {
+  const database = tryLockDatabase(directory, mode);
+  if (database === undefined) throw inUse(directory);
+  return database;
+}
+
+function tryLockDatabase(directory: string, mode: "exclusive" | "shared"): DatabaseSync | undefined {
   const sqlite = process.getBuiltinModule("node:sqlite");
   // Some builds of Node lack it. A weaker lock could miss a process that has this one.
   if (sqlite === undefined)
@@ -99,8 +115,8 @@ function lockDatabase(directory: string, mode: "exclusive" | "shared"): Database
     else database.exec("BEGIN; SELECT * FROM sqlite_schema");
   } catch (error) {
     database?.close();
-    const isHeld = error instanceof Error && "errcode" in error && error.errcode === SQLITE_BUSY;
-    throw isHeld ? inUse(directory) : storageError(`lock ${directory}`, error);
+    if (error instanceof Error && error.message === SQLITE_BUSY) return undefined;
+    throw storageError(`lock ${directory}`, error);
   }
   held.add(database);
   return database;
@@ -121,7 +137,8 @@ function noteHolder(file: string): void {
   }
 }
 
-function inUse(directory: string): StorageError {
+/** The error for a data directory that another process has locked. */
+export function inUse(directory: string): StorageError {
   return new StorageError(
     `the data directory ${directory} is in use by ${holderOf(path.join(directory, HOLDER_FILE))}`,
   );

@@ -4,6 +4,7 @@ import {
   closeSync,
   constants,
   existsSync,
+  fdatasync,
   fstatSync,
   openSync,
   readdirSync,
@@ -13,6 +14,7 @@ import {
 } from "node:fs";
 import { type FileHandle, open, rename, rm } from "node:fs/promises";
 import path from "node:path";
+import { promisify } from "node:util";
 import type { DiskOperation, DiskReader, Work } from "../wal/index.ts";
 import { makeDirectory, sync } from "./directories.ts";
 import { storageError, withStorageError } from "./storage-errors.ts";
@@ -151,7 +153,7 @@ export class NodeDisk implements DiskReader {
   private async sync(name: string): Promise<void> {
     const { handle, isDurable } = this.files.get(name) ?? (await this.open(name));
     if (isDurable && !this.unsynced.has(name)) return;
-    await handle.datasync();
+    await promisify(fdatasync)(handle.fd); // Yarn's file handles have no `datasync`
     this.unsynced.delete(name);
   }
 

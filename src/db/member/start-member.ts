@@ -173,7 +173,7 @@ function loopPorts(parts: Parts, answer: (effects: Effects) => void): LoopPorts 
       log.warn({ ms: Math.round(ms) }, "applying requests took too long; other requests had to wait");
     },
     observeLateTick(ms) {
-      if (replica.role !== "leader") return;
+      if (replica.role !== "leader" || replica.members().length <= 1) return; // no peer waits for a heartbeat
       observer.lateHeartbeat?.();
       log.warn(
         { ms: Math.round(ms) },

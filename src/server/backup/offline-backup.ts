@@ -37,7 +37,7 @@ interface UnappliedEntries {
  */
 export async function withOfflineBackup<Result>(
   config: ServerConfig,
-  use: (backup: OfflineBackup) => Result,
+  use: (backup: OfflineBackup) => Result | Promise<Result>,
 ): Promise<Result> {
   try {
     return await readBackup(config, use);
@@ -46,7 +46,10 @@ export async function withOfflineBackup<Result>(
   }
 }
 
-async function readBackup<Result>(config: ServerConfig, use: (backup: OfflineBackup) => Result): Promise<Result> {
+async function readBackup<Result>(
+  config: ServerConfig,
+  use: (backup: OfflineBackup) => Result | Promise<Result>,
+): Promise<Result> {
   const layout = dataLayout(config);
   const identity = readIdentity(layout.identity);
   if (identity === undefined) throw new ServerConfigError(`--data-dir ${config.dataDir} holds no member`);
@@ -58,13 +61,14 @@ async function readBackup<Result>(config: ServerConfig, use: (backup: OfflineBac
     await using attempt = new AsyncDisposableStack();
     const log = readLog(layout, identity);
     const engines = attempt.adopt(readStores(layout, identity), (opened) => opened.close());
-    if ("error" in log) return use({ ...backupOf(newestStore(engines), identity), logError: log.error, unapplied });
+    if ("error" in log)
+      return await use({ ...backupOf(newestStore(engines), identity), logError: log.error, unapplied });
     const entries = log.recovered.entries.filter(({ index }) => unapplied === undefined || index < unapplied.from);
     const recovered = withAllCommitted({ ...log.recovered, entries });
     const replica = offlineReplica({ ...config, memory: memoryBudget() }, { ...identity, ...log, recovered, engines });
     const failed = tryReplay(replica);
     if (failed === undefined)
-      return use({ ...backupOf(replica.watchable.store, identity), logError: undefined, unapplied });
+      return await use({ ...backupOf(replica.watchable.store, identity), logError: undefined, unapplied });
     unapplied = { ...failed, to: unapplied?.to ?? failed.to };
   }
 }

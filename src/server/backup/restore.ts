@@ -1,6 +1,6 @@
 // The restore of a backup into the data directory of an initial member of a new cluster.
 import { createHash, randomBytes } from "node:crypto";
-import { closeSync, existsSync, fstatSync, openSync, readdirSync, readSync, rmSync } from "node:fs";
+import { closeSync, existsSync, fstatSync, openSync, readdirSync, readSync, rmSync, writeFileSync } from "node:fs";
 import path from "node:path";
 import { pino } from "pino";
 import { AssertionError, finish, messageOf } from "../../base/index.ts";
@@ -42,6 +42,8 @@ const HASH_BYTES = 32;
 /** Files of etcd's storage engine consist of whole pages, so 32 more bytes are a hash (etcd uses the same rule). */
 const PAGE_BYTES_MIN = 512;
 const CHUNK_BYTES = 1 << 20;
+/** Marks the files of a restore that was killed, which the next one may delete. */
+const UNFINISHED_FILE = "restoring";
 
 export interface Restored {
   readonly identity: MemberIdentity;
@@ -99,21 +101,29 @@ export async function restoreSnapshot(
 
 async function restore(backup: HashedBackup, config: ServerConfig, options: RestoreOptions): Promise<Restored> {
   const layout = dataLayout(config);
+  const mark = path.join(layout.member, UNFINISHED_FILE);
+  const discard = (): void => {
+    for (const directory of [layout.store, layout.wal]) emptyDirectory(directory);
+    rmSync(mark, { force: true });
+  };
   const lock = await lockData(layout);
   try {
     if (existsSync(layout.identity))
       throw new ServerConfigError(`${config.dataDir} already has the data of a member; choose a new directory`);
+    if (existsSync(mark)) discard();
     requireUnused(config, layout);
     await requireSelf(config);
     const first = firstIdentity(config, originOf(backup, options));
     const identity = { ...first, restoreToken: config.initialClusterToken, logCreated: true };
     await requireNoPast(identity, config);
     try {
+      writeFileSync(mark, "");
       const { revision, keys } = await fillDirectory(layout, { identity, backup, options });
       writeIdentity(layout.identity, identity); // last: without it the directory holds no member
+      rmSync(mark);
       return { identity, revision, keys };
     } catch (error) {
-      for (const directory of [layout.store, layout.wal]) emptyDirectory(directory);
+      discard();
       throw error;
     }
   } finally {

@@ -46,4 +46,4 @@ export { callBack, PROCESS_PATH, type RemoteProcess } from "./process-request.ts
 export { beginReading, interruptedReadings } from "./reading-mark.ts";
 export { type AskPeers, askBy, MEMBERS_PATH, type RemoteMember, reportIn, withDecimalIds } from "./remote-cluster.ts";
 export type { StartConfig } from "./start-config.ts";
-export type { WaitOptions } from "./wait-reporter.ts";
+export { type WaitOptions, WaitReporter } from "./wait-reporter.ts";

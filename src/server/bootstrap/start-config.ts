@@ -6,6 +6,7 @@ export type StartConfig = Pick<
   | "name"
   | "dataDir"
   | "walDir"
+  | "growsFromOne"
   | "listenPeerUrls"
   | "initialAdvertisePeerUrls"
   | "initialCluster"

@@ -18,6 +18,8 @@ export interface ServerConfig extends Omit<MemberConfig, "memory" | "replicaLimi
   readonly dataDir: string;
   /** Undefined: in the data directory. */
   readonly walDir: string | undefined;
+  /** See start/growth.ts. No flag sets it. */
+  readonly growsFromOne?: boolean;
   readonly listenPeerUrls: readonly ParsedUrl[];
   readonly listenClientUrls: readonly ParsedUrl[];
   readonly listenMetricsUrls: readonly ParsedUrl[];

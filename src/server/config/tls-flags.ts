@@ -102,6 +102,8 @@ export interface SecuritySettings {
   /** The name in a client's certificate that is its user; undefined without --client-cert-auth. */
   readonly clientIdentity: "cn" | "uri" | "dns" | undefined;
   readonly peerSecretFile: string | undefined;
+  /** Contents that stand in for the files of these names, so that a secret needn't be written to disk. */
+  readonly inMemory?: ReadonlyMap<string, Buffer>;
   /** Peers without TLS or the secret are accepted, too. */
   readonly allowsInsecurePeers: boolean;
 }

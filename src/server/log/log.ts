@@ -24,22 +24,35 @@ export interface MemberLog {
   writeLast(): boolean;
 }
 
+/** Takes the lines for standard output and standard error, in a process whose own have no reader. It must not block. */
+export type ForwardLog = (line: string, stream: "stdout" | "stderr") => void;
+
+type Output = Pick<LogOutput, "write">;
+
 /** Opens the outputs of --log-outputs. Throws ServerConfigError. */
-export function openLog({
-  logLevel,
-  logOutputs,
-  logFormat,
-  accessLog = "",
-}: Pick<ServerConfig, "logLevel" | "logOutputs" | "logFormat"> & Partial<Pick<ServerConfig, "accessLog">>): MemberLog {
+export function openLog(
+  {
+    logLevel,
+    logOutputs,
+    logFormat,
+    accessLog = "",
+  }: Pick<ServerConfig, "logLevel" | "logOutputs" | "logFormat"> & Partial<Pick<ServerConfig, "accessLog">>,
+  forward?: ForwardLog,
+): MemberLog {
   const level = logLevel === "panic" ? "fatal" : logLevel;
-  const open = (name: string, flag: string, fileMode: number): LogOutput => {
+  const outputs: LogOutput[] = [];
+  const open = (name: string, flag: string, fileMode: number): Output => {
+    const place = placeOf(name, fileMode);
+    if (forward !== undefined && typeof place === "string") return { write: (line) => forward(line.trimEnd(), place) };
     const recovered = (lines: number, writes: number): void =>
       logger.warn(
         { output: name, lines, ...(writes > 0 && { writes }) },
         "dropped log lines: the output did not accept them",
       );
     try {
-      return openOutput(placeOf(name, fileMode), { recovered });
+      const output = openOutput(place, { recovered });
+      outputs.push(output);
+      return output;
     } catch (error) {
       throw new ServerConfigError(`--${flag}: cannot write to ${name}: ${messageOf(error)}`);
     }
@@ -47,7 +60,6 @@ export function openLog({
   const logs = logOutputs.map((name) => open(name, "log-outputs", 0o666));
   // The access log names users and keys, so only its owner may read it.
   const accesses = accessLog === "" ? undefined : open(accessLog, "access-log", 0o600);
-  const outputs = accesses === undefined ? logs : [...logs, accesses];
   const streams = logs.map(
     (output): StreamEntry => ({ level, stream: logFormat === "json" ? asJson(output) : asConsole(output) }),
   );
@@ -78,7 +90,7 @@ export function writeLastLinesAtExit(log: Pick<MemberLog, "writeLast">): void {
   });
 }
 
-function writeAccess(output: LogOutput, { isWrite, ...event }: AccessEvent): void {
+function writeAccess(output: Output, { isWrite, ...event }: AccessEvent): void {
   const line = printable(JSON.stringify({ ts: new Date().toISOString(), ...event }));
   output.write(`${line}\n`, { hasPriority: isWrite });
 }

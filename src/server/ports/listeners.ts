@@ -63,6 +63,7 @@ export class Listeners {
   #refused: RefusalReport | undefined;
   /** A connection has been refused since the count was last below RECOVERED_SHARE. */
   #isFull = false;
+  #isStopped = false;
 
   private constructor(connectionsMax: number, servers: readonly Server[]) {
     this.#servers = servers;
@@ -112,8 +113,15 @@ export class Listeners {
     for (const socket of this.#waiting.splice(0)) accept(socket);
   }
 
+  /** Treats a connection from another listener like one of its own, without TLS. */
+  adopt(socket: Socket): void {
+    if (this.#isStopped) socket.destroy();
+    else this.#connected(socket, () => this.#ready(socket));
+  }
+
   /** Accepts no new connections. */
   stop(): void {
+    this.#isStopped = true;
     for (const server of this.#servers) server.close();
   }
 

@@ -1,7 +1,7 @@
 // The settings of the last start, which the identity records: they show that a directory has moved.
 import type { FileSystem } from "../../db/adapters/files/index.ts";
 import type { Runtime } from "../../db/adapters/peers/index.ts";
-import { sharesUrl } from "../../db/join/index.ts";
+import { type MovedReport, sharesUrl } from "../../db/join/index.ts";
 import { RESTORED } from "../../db/replica/index.ts";
 import {
   areSameAddresses,
@@ -34,7 +34,7 @@ export function movedData(
   config: StartConfig,
   data: DataFiles,
   { files, runtime }: { readonly files: FileSystem; readonly runtime: Runtime },
-): FormerData {
+): FormerData & { readonly identity: MemberIdentity; readonly moved: MovedReport } {
   const { clusterId, epoch, memberId: id, moveId = drawId(runtime), peerUrls: last = [] } = data.identity;
   const identity = { ...data.identity, moveId };
   writeIdentity(dataLayout(config).identity, identity, files);

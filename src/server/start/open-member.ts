@@ -31,6 +31,7 @@ import { Peers } from "../peers/peers.ts";
 import { damageIn } from "../storage/damage.ts";
 import { type DataFiles, openDataFiles, type StorageAdapters } from "../storage/data-files.ts";
 import { beginForcing } from "./force-guard.ts";
+import { awaitEmptySeeds, isGrowing } from "./growth.ts";
 import { askKnownPeers } from "./known-peers.ts";
 import { hasMoved, MOVED_WITHOUT_AUTO, movedData, withSettings } from "./last-settings.ts";
 
@@ -122,12 +123,26 @@ async function openData(
     if (problem === undefined) throw error;
     return { identity, problem, damage: error };
   }
+  if (mayRepair && isGrowing(config, data)) return await grow(config, data, host);
   if (!hasOldFlags && !data.isForced && (await hasMoved(config, data, host.resolve))) {
     host.events.moved?.(identity, data.recorded().members);
     if (mayRepair) return movedData(config, data, host);
     host.log.warn(MOVED_WITHOUT_AUTO);
   }
   return withSettings(config, data, files);
+}
+
+/** A member that was alone usually has no address in its log. It gets one as a moved directory does. */
+async function grow(
+  config: StartConfig,
+  data: DataFiles,
+  host: StartHost & { readonly peers: Peers },
+): Promise<DataFiles | FormerData> {
+  const { identity, moved } = movedData(config, data, host);
+  host.peers.search(new AutoStart(config, { identity, moved }, host));
+  await awaitEmptySeeds(config, identity, { ...waitOptions(host), access: { ...host.access, runtime: host.runtime } });
+  const { from, to } = moved.mover;
+  return from.join() === to.join() ? withSettings(config, { ...data, identity }, host.files) : { identity, moved };
 }
 
 /**

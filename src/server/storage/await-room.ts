@@ -1,6 +1,9 @@
 // The wait of a read-only member for room on its disks.
+
+import { fsync } from "node:fs";
 import { open, rm, writeFile } from "node:fs/promises";
 import path from "node:path";
+import { promisify } from "node:util";
 import { type Clock, isSystemError } from "../../base/index.ts";
 import { freeBytes } from "../../db/adapters/index.ts";
 import { sleep } from "../../db/member/index.ts";
@@ -47,5 +50,5 @@ async function writeProbe(file: string): Promise<void> {
   await using probe = await open(file, "w", 0o600);
   await rm(file);
   await writeFile(probe, new Array<Uint8Array>(ROOM_MIB).fill(new Uint8Array(MIB)));
-  await probe.sync();
+  await promisify(fsync)(probe.fd); // Yarn's file handles have no `sync`
 }

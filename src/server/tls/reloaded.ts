@@ -9,6 +9,8 @@ const POLL_MS = 5000;
 
 export interface ReloadedOptions<T> {
   readonly files: readonly string[];
+  /** See SecuritySettings.inMemory. */
+  readonly inMemory?: FileContents | undefined;
   /** Throws an Error of one line if the contents can't be used. */
   readonly make: (contents: FileContents) => T;
   readonly changed?: (value: T) => void;
@@ -38,7 +40,7 @@ export class Reloaded<T> {
 
   /** Throws an Error of one line if a file can't be read or used. */
   static async open<T>(options: ReloadedOptions<T>): Promise<Reloaded<T>> {
-    const contents = await readFiles(options.files);
+    const contents = await readFiles(options);
     return new Reloaded(options, options.make(contents), contents);
   }
 
@@ -55,7 +57,7 @@ export class Reloaded<T> {
    * the log says why.
    */
   async reload(): Promise<void> {
-    const contents = await readFiles(this.#options.files).catch(asError);
+    const contents = await readFiles(this.#options).catch(asError);
     if (!isSame(contents, this.#used)) this.#use(contents);
   }
 
@@ -67,7 +69,7 @@ export class Reloaded<T> {
   async #poll(): Promise<void> {
     if (this.#isPolling) return; // the disk hangs
     this.#isPolling = true;
-    const found = await readFiles(this.#options.files).catch(asError);
+    const found = await readFiles(this.#options).catch(asError);
     if (!isSame(found, this.#used) && this.#seen !== undefined && isSame(found, this.#seen)) this.#use(found);
     this.#seen = found;
     this.#isPolling = false;
@@ -91,10 +93,9 @@ export class Reloaded<T> {
   }
 }
 
-async function readFiles(files: readonly string[]): Promise<FileContents> {
-  return new Map(
-    await Promise.all([...new Set(files)].map(async (file) => [file, await readCredentialFile(file)] as const)),
-  );
+async function readFiles<T>({ files, inMemory }: ReloadedOptions<T>): Promise<FileContents> {
+  const read = async (file: string) => [file, inMemory?.get(file) ?? (await readCredentialFile(file))] as const;
+  return new Map(await Promise.all([...new Set(files)].map(read)));
 }
 
 function isSame(one: Found, other: Found): boolean {

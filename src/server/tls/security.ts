@@ -16,7 +16,13 @@ import { Reloaded, type ReloadedOptions } from "./reloaded.ts";
 import { secretIn } from "./secret-file.ts";
 import { SecureSockets } from "./secure-sockets.ts";
 import { withSelfSigned } from "./self-signed.ts";
-import { type CertificateExpiry, createTlsContext, type TlsContext, tlsFilesOf } from "./tls-context.ts";
+import {
+  type CertificateExpiry,
+  createTlsContext,
+  type FileContents,
+  type TlsContext,
+  tlsFilesOf,
+} from "./tls-context.ts";
 import { weaknessesOf } from "./weaknesses.ts";
 
 const RENEWAL_CHECK_MS = 3_600_000;
@@ -69,15 +75,16 @@ export class Security {
 
   /** Throws ServerConfigError if a file can't be used. `repaired`: a self-signed certificate was replaced. */
   static async open(config: ServerConfig, log: Logger, repaired?: () => void): Promise<Security> {
-    const { clients, peers, peerSecretFile } = config.security;
+    const { clients, peers, peerSecretFile, inMemory } = config.security;
     for (const weakness of weaknessesOf(config)) log.warn(weakness);
     const certified = (side: TlsSettings): Promise<TlsSettings> => withSelfSigned(side, config, { log, repaired });
     const parts = {
       renew: () => Promise.all([clients, peers].map(certified)),
       clients: await openSide(await certified(clients), log),
-      peers: await openSide(await certified(peers), log),
+      peers: await openSide(await certified(peers), log, inMemory),
       secret: await openFiles("--peer-secret-file", {
         files: peerSecretFile === undefined ? [] : [peerSecretFile],
+        inMemory,
         make: (files) => secretIn(files, config.security, (warning) => log.warn(warning)),
         log,
       }),
@@ -133,7 +140,7 @@ export class Security {
   }
 }
 
-async function openSide(settings: TlsSettings, log: Logger): Promise<Side> {
+async function openSide(settings: TlsSettings, log: Logger, inMemory?: FileContents): Promise<Side> {
   const { side, checksCallerAddress } = settings;
   const failures = new RefusalLog((address, reason) =>
     log.warn({ address, reason }, `rejected connection on ${side} endpoint: TLS handshake failed`),
@@ -144,6 +151,7 @@ async function openSide(settings: TlsSettings, log: Logger): Promise<Side> {
   const trustedPem = side === "peer" && settings.caFile !== undefined ? await loadTrustedPemWriter() : undefined;
   const context = await openFiles<TlsContext>(`TLS for ${side}s`, {
     files: tlsFilesOf(settings),
+    inMemory,
     make: (files) => createTlsContext(settings, files, trustedPem),
     changed(changed) {
       logMistakes(changed);

@@ -4,6 +4,8 @@ import { existsSync, statSync } from "node:fs";
 import { Command } from "commander";
 import { isSystemError, messageOf, printable } from "../../../base/index.ts";
 import { MaintenanceCalls } from "../../../client/index.ts";
+import { SnapshotFile } from "../../../client/internal/index.ts";
+import { hasRunningMember } from "../../../embedded/run/index.ts";
 import { writeStderr, writeStdout } from "../../../platform/terminal/index.ts";
 import { Maintenance } from "../../../protocol/etcd/proto/index.ts";
 import { loadConfig, restoreSnapshot, withOfflineBackup } from "../../../server/index.ts";
@@ -19,14 +21,14 @@ import {
   type Session,
   untilInterrupted,
 } from "../session.ts";
-import { SnapshotFile } from "../snapshot-file.ts";
 import { type SaveTarget, saveInSeries, seriesIn } from "../snapshot-series.ts";
 
 const HELP = `
 The file appears under its name only when it is complete, verified and synced.
 Give exactly one endpoint: a snapshot is the store of one member.
 
---data-dir reads the store and the log of a stopped member, and changes neither.
+--data-dir asks the embedded member that runs there. If there is none, it reads
+the store and the log of a stopped member, and changes neither.
 
 With --keep, <file> is a directory, and the snapshot is named by the time in UTC.
 Older ones are deleted only after the new one is saved. The last snapshot of
@@ -54,7 +56,6 @@ function saveCommand(): Command {
     .argument("<file>", "file to write; an existing one is replaced")
     .option("--keep <n>", "save into a directory, and keep its newest n snapshots", integer({ from: 1, to: 1e6 }))
     .option("--make-room", "with --keep: keep fewer snapshots if the disk has no room for the new one", false)
-    .option("--data-dir <directory>", "read the data directory of a stopped member instead of an endpoint")
     .option("--wal-dir <directory>", "with --data-dir: --wal-dir of that member, if set")
     .addHelpText("after", HELP)
     .action(async (file: string, flags: DatabaseFlags & OfflineFlags & SeriesFlags) => {
@@ -66,7 +67,8 @@ function saveCommand(): Command {
         throw new ConfigError("snapshot save: --wal-dir needs --data-dir");
       const saveBy = (write: (target: SaveTarget) => Promise<void>): Promise<void> =>
         keep === undefined ? write({ path: file }) : saveInSeries(file, { keep, makeRoom, save: write });
-      if (flags.dataDir !== undefined) return saveBy((target) => saveOffline(target, flags));
+      if (flags.dataDir !== undefined && !(await hasRunningMember(flags.dataDir)))
+        return saveBy((target) => saveOffline(target, flags));
       await inSession(flags, async (session) => {
         const { endpoints } = session.flags;
         if (endpoints.length === 1) return saveBy((target) => save(session, target));
@@ -89,19 +91,19 @@ interface OfflineFlags {
 
 async function saveOffline({ path, reserve }: SaveTarget, { dataDir = "", walDir = "" }: OfflineFlags): Promise<void> {
   const { config } = loadConfig([`--data-dir=${dataDir}`, `--wal-dir=${walDir}`], {});
-  await withOfflineBackup(config, ({ chunks, totalBytes, revision, keys, logError, unapplied }) => {
+  await withOfflineBackup(config, async ({ chunks, totalBytes, revision, keys, logError, unapplied }) => {
     reserve?.(totalBytes);
-    const file = openFile(path);
+    const file = await openFile(path);
     try {
       const hash = createHash("sha256");
       for (const chunk of chunks) {
         hash.update(chunk);
-        file.write(chunk);
+        await file.write(chunk);
       }
-      file.write(hash.digest());
-      file.finish();
+      await file.write(hash.digest());
+      await file.finish();
     } finally {
-      file.close();
+      await file.close();
     }
     if (logError !== undefined)
       writeStderr(`warning: the log cannot be read (${logError}): the last writes are missing\n`);
@@ -118,15 +120,15 @@ async function save({ connection, read }: Session, { path, reserve }: SaveTarget
   await connection.unary(Maintenance.method.status, {}, read); // a member that cannot be reached leaves no file behind
   const { signal, stop } = untilInterrupted();
   const display = new TransferDisplay(process.stderr);
-  const file = openFile(path);
+  const file = await openFile(path);
   try {
     for await (const { blob, remainingBytes } of new MaintenanceCalls(connection).snapshot({ signal })) {
       if (file.bytes === 0) reserve?.(blob.length + Number(remainingBytes));
-      file.write(blob);
+      await file.write(blob);
       display.show({ doneBytes: file.bytes, totalBytes: file.bytes + Number(remainingBytes) });
     }
     if (signal.aborted) throw new CommandFailure("interrupted; no snapshot is saved");
-    file.finish();
+    await file.finish();
     display.close();
     writeStdout(`Snapshot saved at ${path}\n`);
   } catch (error) {
@@ -135,7 +137,7 @@ async function save({ connection, read }: Session, { path, reserve }: SaveTarget
     throw error;
   } finally {
     display.close();
-    file.close();
+    await file.close();
     stop();
   }
 }
@@ -229,9 +231,9 @@ function isDirectory(path: string): boolean {
   return existsSync(path) && statSync(path).isDirectory();
 }
 
-function openFile(path: string): SnapshotFile {
+async function openFile(path: string): Promise<SnapshotFile> {
   try {
-    return new SnapshotFile(path);
+    return await SnapshotFile.create({ file: path, part: `${path}.part` });
   } catch (error) {
     throw new CommandFailure(`could not open ${path}.part (${messageOf(error)})`);
   }

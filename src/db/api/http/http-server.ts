@@ -43,7 +43,7 @@ export function createHttpServer(
   const options = {
     requestTimeout: 0,
     headersTimeout: headersMsMax,
-    connectionsCheckingInterval: headersMsMax / 2,
+    connectionsCheckingInterval: (headersMsMax || HEADERS_MS_MAX) / 2, // Deno refuses 0
     keepAliveTimeout: 0,
     shouldUpgradeCallback: (request: http.IncomingMessage) => !hasBody(request) && upgrades?.accepts(request) === true,
   };

@@ -1,15 +1,18 @@
 // A comparison of the option `cluster` with the members that the data directory records. The option counts only at the
 // first start.
-import type { RecordedCluster, ServerConfig } from "../server/index.ts";
+import type { RecordedCluster, ServerConfig } from "../../server/index.ts";
 
-type Settings = Pick<ServerConfig, "dataDir" | "name" | "isAlone" | "initialCluster" | "forceNewCluster">;
+type Settings = Pick<
+  ServerConfig,
+  "dataDir" | "name" | "isAlone" | "initialCluster" | "initialClusterState" | "forceNewCluster"
+>;
 
 /**
  * An `error` keeps the member from starting. A mere difference is a `warning`: it is normal while members are added or
  * removed.
  */
 export function compareCluster(
-  { dataDir, name, isAlone, initialCluster, forceNewCluster }: Settings,
+  { dataDir, name, isAlone, initialCluster, initialClusterState, forceNewCluster }: Settings,
   { ownUrls, otherUrls, beganAndIsAlone }: RecordedCluster,
 ): { readonly error?: string; readonly warning?: string } {
   if (forceNewCluster) return {};
@@ -19,11 +22,13 @@ export function compareCluster(
     return otherUrls.length === 0
       ? {}
       : { error: `${dataDir} holds a member of the cluster ${recorded}; open it with its \`name\` and \`cluster\`` };
-  // Each copy of the program would lead a cluster of its own, and each would get every lock.
-  if (beganAndIsAlone && initialCluster.length > 1)
+  if (beganAndIsAlone && initialCluster.length > 1) {
+    if (initialClusterState === "auto") return {}; // it grows
+    // Each copy of the program would lead a cluster of its own, and each would get every lock.
     return {
-      error: `${dataDir} holds a member that is alone; to begin the cluster, give each member an empty \`dir\``,
+      error: `${dataDir} holds a member that is alone; to grow it into the cluster, give all members a \`secret\`, and the others an empty \`dir\``,
     };
+  }
   if (initialCluster.some((member) => member.name === name && member.peerUrls.some((url) => otherUrls.includes(url))))
     return {
       error: `${dataDir} holds the member at ${ownUrls.join(", ")}, not "${name}"; correct \`name\` or \`dir\``,

@@ -1,0 +1,107 @@
+// The programs of a shared member. Each holds a connection to the control socket, and the member runs while one does.
+import type { Socket } from "node:net";
+import type { ForwardLog } from "../../server/index.ts";
+import { encode, type Fingerprint, type MemberProgram, type Report, type Request, readMessages } from "../protocol.ts";
+import { connectToMember } from "../run/index.ts";
+import type { Owner } from "./owner.ts";
+
+/** A program that is restarted finds its member still running. */
+const LINGER_MS = 3000;
+/** A program that doesn't read misses log lines beyond this. */
+const UNREAD_BYTES_MAX = 1024 * 1024;
+const BACKLOG_LINES_MAX = 100;
+
+export class AttachedPrograms implements Owner {
+  readonly #program: MemberProgram;
+  readonly #fingerprint: Fingerprint;
+  readonly #gone = Promise.withResolvers<"released">();
+  /** The connections that keep the member running, and those of them whose programs have accepted the greeting. */
+  readonly #greeted = new Set<Socket>();
+  readonly #attached = new Set<Socket>();
+  /** The last report of each type, for programs that attach later. */
+  readonly #state = new Map<Report["type"], Report>();
+  /** The log lines since the last program has gone, for the next one. */
+  readonly #backlog: Report[] = [];
+  #phase: "new" | "used" | "leaving" = "new";
+  #linger = this.#leaveLater();
+  #onBreak = (): void => undefined;
+
+  constructor(program: MemberProgram, fingerprint: Fingerprint) {
+    this.#program = program;
+    this.#fingerprint = fingerprint;
+    // These lead to the program that has started this process, which may end first.
+    for (const stream of [process.stdout, process.stderr]) stream.on("error", () => undefined);
+  }
+
+  get gone(): Promise<"released"> {
+    return this.#gone.promise;
+  }
+
+  readonly accept = (socket: Socket): void => {
+    void readMessages<Request>(socket, (request) => this.#receive(socket, request)).then(() => this.#closed(socket));
+    if (this.#phase === "leaving") return; // the exit closes the connection, and its program then starts a successor
+    clearTimeout(this.#linger);
+    this.#greeted.add(socket);
+    const isIdle = this.#phase === "used" && this.#attached.size === 0;
+    const { pid } = process;
+    socket.write(encode({ type: "greeting", pid, program: this.#program, fingerprint: this.#fingerprint, isIdle }));
+  };
+
+  readonly forwardLog: ForwardLog = (line, stream) => {
+    const report = { type: "log", line, stream } as const;
+    if (this.#attached.size === 0 && this.#backlog.push(report) > BACKLOG_LINES_MAX) this.#backlog.shift();
+    for (const socket of this.#attached) if (socket.writableLength < UNREAD_BYTES_MAX) socket.write(encode(report));
+  };
+
+  async report(report: Report): Promise<void> {
+    this.#state.set(report.type, report);
+    for (const socket of this.#attached) socket.write(encode(report));
+    if ("reason" in report) await new Promise((resolve) => process.stdout.write(encode(report), resolve));
+  }
+
+  onBreak(listener: () => void): void {
+    this.#onBreak = listener;
+  }
+
+  #receive(socket: Socket, { type }: Request): void {
+    if (this.#phase === "leaving") return;
+    if (type === "attach") {
+      this.#phase = "used";
+      this.#attached.add(socket);
+      for (const report of [...this.#backlog.splice(0), ...this.#state.values()]) socket.write(encode(report));
+    } else if (type === "upgrade") {
+      void this.report({ type: "upgrading" });
+      this.#leave();
+    } else if (type === "stop") {
+      if (this.#phase === "used" && this.#greeted.size === 1) return this.#leave();
+      this.#remove(socket);
+      socket.end();
+    }
+  }
+
+  #closed(socket: Socket): void {
+    if (this.#attached.has(socket)) this.#onBreak();
+    this.#remove(socket);
+  }
+
+  #remove(socket: Socket): void {
+    this.#attached.delete(socket);
+    if (this.#greeted.delete(socket) && this.#greeted.size === 0) this.#linger = this.#leaveLater();
+  }
+
+  /** After a stall of the event loop, the connections that have arrived meanwhile come first. */
+  #leaveLater(): NodeJS.Timeout {
+    return setTimeout(() => setImmediate(() => this.#greeted.size === 0 && this.#leave()), LINGER_MS);
+  }
+
+  #leave(): void {
+    this.#phase = "leaving";
+    this.#gone.resolve("released");
+  }
+}
+
+/** Makes a shared member in `dir` exit now, if it has no programs left. */
+export function dismissIdleMember(dir: string): void {
+  const socket = connectToMember(dir, "control").on("error", () => undefined); // usually there is none
+  socket.resume().write(encode({ type: "stop" }));
+}

@@ -1,0 +1,56 @@
+// The release of the locks of programs that have ended (../run/holders.ts).
+//
+// A closed connection is only a reason to look: after `stop`, or the end of a worker thread, a duty may still run.
+import { rm } from "node:fs/promises";
+import { setTimeout as delay, setImmediate as nextTurn } from "node:timers/promises";
+import type { ReplicatedMember } from "../../db/member/index.ts";
+import { holdersIn, ownIdentity, seriesOf, stateOf } from "../run/index.ts";
+
+/** A process closes its connections shortly before it has ended. */
+const EXIT = { pollMs: 10, waitMs: 500 };
+const LEASES_PER_TURN = 10_000;
+const REVOCATIONS_MAX = 100;
+
+export class DeadHolders {
+  /** Undefined while none runs. */
+  member: ReplicatedMember | undefined;
+  readonly #run: string;
+  readonly #own = ownIdentity();
+
+  constructor(run: string) {
+    this.#run = run;
+  }
+
+  /** Revokes their leases, and resolves with whether a holder may be left. Never rejects: the next call retries. */
+  async release(): Promise<boolean> {
+    try {
+      const holders = await holdersIn(this.#run);
+      const { ended = [], unknown = [], running } = Object.groupBy(holders, (holder) => stateOf(holder, this.#own));
+      if (this.member === undefined) return holders.length > 0;
+      if (ended.length > 0) await revokeAll(this.member, new Set(ended.map(({ series }) => series)));
+      await Promise.all([...ended, ...unknown].map(({ file }) => rm(file, { force: true })));
+      return running !== undefined;
+    } catch {
+      return true; // no leader, or no directory
+    }
+  }
+
+  /** For a program that is probably ending. */
+  async releaseSoon(): Promise<void> {
+    const endMs = performance.now() + EXIT.waitMs;
+    while ((await this.release()) && performance.now() < endMs) await delay(EXIT.pollMs);
+  }
+}
+
+/** A grant that is still in flight may be missed, but its lease never gets a key. */
+async function revokeAll(member: ReplicatedMember, series: ReadonlySet<bigint>): Promise<void> {
+  await member.linearize();
+  const ids: bigint[] = [];
+  let visited = 0;
+  for (const { id } of member.watchable.store.ordinaryLeases()) {
+    if (series.has(seriesOf(id))) ids.push(id);
+    if (++visited % LEASES_PER_TURN === 0) await nextTurn();
+  }
+  const revoke = (id: bigint) => member.execute({ type: "lease-revoke", id, by: "cluster" });
+  while (ids.length > 0) await Promise.all(ids.splice(-REVOCATIONS_MAX).map(revoke));
+}

@@ -1,0 +1,54 @@
+// A member that belongs to one program, as its child process.
+//
+// A worker thread would share libuv's four threads with the program, so the log's writes would wait behind the
+// program's work.
+import type { ChildProcess } from "node:child_process";
+import { once } from "node:events";
+import { rm } from "node:fs/promises";
+import { messageOf } from "../base/index.ts";
+import { cannotStart, MemberProcess } from "./member-process.ts";
+import { type Launch, type Report, type Request, readLines, STOP_MS_MAX } from "./protocol.ts";
+import { ownProgram, spawnMember } from "./spawn.ts";
+
+export class PrivateMember extends MemberProcess {
+  readonly #child: ChildProcess;
+  /** Resolves when the process has exited, and a temporary directory is removed. */
+  readonly #gone: Promise<void>;
+
+  /** Starts the process. Throws if its program is missing. */
+  constructor(launch: Launch) {
+    super(launch.dir);
+    this.#child = spawnMember(launch, ownProgram());
+    this.#child.on("message", (report: Report) => this.receive(report));
+    this.#gone = this.#supervise(launch);
+  }
+
+  async stop(drained?: Promise<unknown>): Promise<void> {
+    this.stopped();
+    const deadline = setTimeout(() => this.#child.kill("SIGKILL"), STOP_MS_MAX);
+    await Promise.race([drained, this.#gone]);
+    if (this.#child.connected) this.#child.send({ type: "stop" } satisfies Request, () => undefined);
+    await this.#gone;
+    clearTimeout(deadline);
+  }
+
+  async #supervise({ dir, isTemporary }: Launch): Promise<void> {
+    const problem = await this.#exit().catch((error: unknown) => cannotStart(messageOf(error)));
+    // The member removes the directory itself, unless it was killed. A failure to remove it must not hide `problem`.
+    if (isTemporary) await rm(dir, { recursive: true, force: true }).catch(() => undefined);
+    if (problem !== undefined) this.fail(problem);
+  }
+
+  /** Forwards the output until the process has exited. Resolves with the problem; with undefined after a clean stop. */
+  async #exit(): Promise<string | undefined> {
+    const child = this.#child;
+    // There are no pipes if the system has refused to start a process.
+    child.stdout?.on("data", (bytes: Buffer) => process.stdout.write(bytes));
+    const printed = child.stderr && readLines(child.stderr, (line) => this.print(line));
+    // No report matters after `stop`, and Deno emits no "disconnect" if the member exits without reading that request.
+    const reported = Promise.race([once(child, "disconnect"), once(this.ended, "abort")]);
+    const [[status, signal]] = await Promise.all([once(child, "exit"), reported, printed]);
+    if (status === 0 && this.ended.aborted) return undefined;
+    return this.exited(signal === null ? `exited with status ${status}` : `was killed by ${signal}`);
+  }
+}

@@ -1,0 +1,72 @@
+// The start of a member that was alone, and whose flags now name other seeds.
+//
+// Problem: three copies of a service have each run alone, and now get the same seeds. If each continued, there would be
+// three clusters, and each would grant every lock.
+//
+// Idea: such a member continues only when every other seed has answered that it is empty. Until then it answers as a
+// moved directory (db/join/move.ts), which is never empty. So at most one continues, and the empty ones join it.
+import type { Runtime } from "../../db/adapters/peers/index.ts";
+import { type PeerAnswer, ROUND_INTERVAL_MS } from "../../db/join/index.ts";
+import { sleep } from "../../db/member/index.ts";
+import {
+  type MemberIdentity,
+  type PeerAccess,
+  type StartConfig,
+  type WaitOptions,
+  WaitReporter,
+} from "../bootstrap/index.ts";
+import { ServerConfigError } from "../config/config-error.ts";
+import { recordedCluster } from "../start-warnings.ts";
+import type { DataFiles } from "../storage/data-files.ts";
+import { askKnownPeers } from "./known-peers.ts";
+
+const QUIET_MS = 5000;
+/** A member that refuses still answers for this long, so that the other one refuses, too. */
+const LAST_ANSWERS_MS = 1000;
+
+interface GrowthPorts extends WaitOptions {
+  readonly access: PeerAccess & { readonly runtime: Runtime };
+  /** Called after each round that has decided nothing. */
+  waiting?(): void;
+}
+
+/** Whether the member must call `awaitEmptySeeds`. One that is relocating has done so. */
+export function isGrowing(config: StartConfig, { identity, recorded }: DataFiles): boolean {
+  if (config.growsFromOne !== true || config.initialCluster.length === 1 || identity.isRelocating === true)
+    return false;
+  return recordedCluster(identity, recorded().members).beganAndIsAlone;
+}
+
+/** Resolves when all other seeds are empty, however long they are silent. Throws ServerConfigError if one has data. */
+export async function awaitEmptySeeds(
+  config: StartConfig,
+  identity: MemberIdentity,
+  ports: GrowthPorts,
+): Promise<void> {
+  const { access } = ports;
+  const { clock } = access.runtime;
+  const reporter = new WaitReporter(ports, { quietMs: QUIET_MS, clock });
+  for (; ; await sleep(clock, ROUND_INTERVAL_MS)) {
+    const answers = await askKnownPeers(config, { identity, members: [], access: { ...access, isNewcomer: true } });
+    const others = answers.filter(({ report }) => report?.type !== "empty");
+    if (others.length === 0) return;
+    const withData = others.filter(({ report }) => report !== undefined);
+    if (withData.length > 0) {
+      await sleep(clock, LAST_ANSWERS_MS);
+      throw new ServerConfigError(
+        `${config.dataDir} holds a member that is alone, and there is other data at ${namesOf(withData)}; keep one of the directories, and give the other members an empty --data-dir`,
+      );
+    }
+    ports.waiting?.();
+    reporter.waits({
+      step: `it was alone, and waits for ${namesOf(others)}`,
+      peers: namesOf(others),
+      message:
+        "waiting to grow into a cluster: start all other members, with empty directories and the same secret or CA",
+    });
+  }
+}
+
+function namesOf(answers: readonly PeerAnswer[]): string {
+  return answers.map(({ peer }) => peer.name).join(", ");
+}

@@ -1,0 +1,157 @@
+// Several programs that share one embedded member.
+import assert from "node:assert/strict";
+import { existsSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import path from "node:path";
+import { test } from "node:test";
+import { eventually } from "../support/eventually.ts";
+import { runProgram } from "../support/run-program.ts";
+import { temporaryDirectory } from "../support/temporary-directory.ts";
+import { installAs } from "./install-as.ts";
+import { memberIn, processesIn } from "./processes.ts";
+import { clusterOf, IndeterminateError, linux, logOf, open, SECRET, start } from "./programs.ts";
+import { childrenOf, library, project } from "./project.ts";
+
+/** Longer than any test. */
+const ttlSeconds = 900;
+const newOptions = () => ({ dir: path.join(temporaryDirectory(), "data"), shared: true });
+const noneLeftIn = (dir: string) => eventually("no member is left", () => processesIn(dir).length === 0);
+
+async function release(version: string): Promise<{ open: typeof open; project: string }> {
+  const project = temporaryDirectory();
+  return { ...(await import(installAs(version, { from: path.join(library, "../.."), project }))), project };
+}
+
+test("racing opens get one member, which is no one's child, and exits with the last `stop`", linux, async (t) => {
+  const log = logOf(t);
+  const options = newOptions();
+  const [last, ...others] = await Promise.all([open(options), open(options), open(options)]);
+  assert.deepEqual((await Promise.all([last, ...others].map((db) => db.increment("n")))).sort(), [1, 2, 3]);
+  const member = memberIn(options.dir);
+  await eventually("it is no child", () => childrenOf(process.pid).length === 0);
+  await assert.rejects(open({ dir: options.dir }), new RegExp(`in use by process ${member};.*shared: true`));
+  await Promise.all(others.map((db) => db.stop()));
+  assert.deepEqual([await last.increment("n"), memberIn(options.dir)], [4, member]);
+  await last.stop();
+  assert.deepEqual([readdirSync(path.join(options.dir, "run")), log()], [["lock.db"], ""]);
+
+  await using _private = await open({ dir: options.dir });
+  await assert.rejects(open(options), /is in use by process \d+; .* every program must open it with `shared: true`$/);
+});
+
+test("workers of node:cluster and threads share a member, which exits after them", linux, async () => {
+  const options = newOptions();
+  writeFileSync(
+    path.join(project, "workers.mjs"),
+    `import cluster from "node:cluster";
+    import { isMainThread, Worker } from "node:worker_threads";
+    import { open } from "keelson/embedded";
+    if (cluster.isPrimary && isMainThread) for (const _ of [1, 2]) cluster.fork(), new Worker(import.meta.filename);
+    else console.log(await (await open(${JSON.stringify(options)})).increment("n"));
+    cluster.worker?.disconnect();`,
+  );
+  const { stdout, stderr } = await runProgram(process.execPath, ["workers.mjs"], { cwd: project });
+  assert.deepEqual(stdout.trim().split("\n").sort(), ["1", "2", "3", "4"], stderr);
+  await noneLeftIn(options.dir);
+});
+
+test(
+  "a killed member is restarted: a write in flight is indeterminate, and locks and watches continue",
+  linux,
+  async (t) => {
+    const log = logOf(t);
+    const options = newOptions();
+    await using db = await open(options);
+    const lock = await db.lock("held", { ttlSeconds });
+    const watcher = db.watch("after");
+    await watcher.ready();
+    const member = memberIn(options.dir);
+    await db.put("before", "");
+    process.kill(member, "SIGSTOP");
+    const write = assert.rejects(db.put("during", ""), IndeterminateError);
+    await new Promise(setImmediate);
+    process.kill(member, "SIGKILL");
+    await write;
+    await eventually("a write succeeds", () => db.put("after", "the restart"));
+    assert.equal((await watcher[Symbol.asyncIterator]().next()).value?.events[0]?.kv.text, "the restart");
+    assert.deepEqual([(await db.lockHolder("held"))?.revision, lock.lost.aborted], [lock.revision, false]);
+    assert.match(log(), /^keelson: restarting the embedded member, which has exited$/m);
+
+    writeFileSync(path.join(options.dir, "member", "identity.json"), "damaged");
+    process.kill(memberIn(options.dir), "SIGKILL");
+    await eventually("it fails", () => db.failed.aborted);
+    assert.match(db.failed.reason.message, /cannot start: .*identity\.json.* \(3 starts have failed\)$/);
+  },
+);
+
+test("a restart begins no empty database in the place of a deleted one", linux, async (t) => {
+  logOf(t);
+  const options = newOptions();
+  await using db = await open(options);
+  process.kill(memberIn(options.dir), "SIGKILL");
+  rmSync(options.dir, { recursive: true });
+  await eventually("it fails", () => db.failed.aborted);
+  assert.match(db.failed.reason.message, /has lost its data/);
+  assert.equal(existsSync(options.dir), false);
+});
+
+test("locks and elections end with their process, not with `stop`, and nothing else ends", linux, async (t) => {
+  logOf(t);
+  const options = newOptions();
+  await using db = await open(options);
+  const holder = (name: string, { releaseOnExit = true, next = "" }) =>
+    start(`const db = await open(${JSON.stringify({ ...options, releaseOnExit })});
+      await db.lock("${name}", { ttlSeconds: ${ttlSeconds} });
+      await db.campaign("${name}-election", "", { ttlSeconds: ${ttlSeconds} });
+      await db.put("leased/${name}", "", { lease: await db.lease(${ttlSeconds}) });
+      ${next}; console.log("holds"); process.stdin.resume();`);
+  await using killed = holder("killed", {});
+  await using stopped = holder("stopped", { next: "await db.stop()" });
+  await using optedOut = holder("opted-out", { releaseOnExit: false });
+  await Promise.all([killed, stopped, optedOut].map((program) => program.prints("holds")));
+  await optedOut.stop("SIGKILL");
+  await killed.stop("SIGKILL");
+  await Promise.all([db.lock("killed"), db.campaign("killed-election", "")]);
+  assert.equal(await db.tryLock("stopped"), undefined);
+
+  process.kill(memberIn(options.dir), "SIGKILL");
+  await stopped.stop("SIGKILL");
+  await eventually("its lock is free", () => db.lock("stopped"));
+  assert.deepEqual([await db.tryLock("opted-out"), (await db.get("leased/", { prefix: true })).count], [undefined, 3]);
+});
+
+test("a newer package replaces the member, and an older one never brings its own back", linux, async (t) => {
+  logOf(t);
+  const options = newOptions();
+  const [older, newer] = [await release("1.9.0"), await release("1.10.0")];
+  const runsNewer = () => readFileSync(`/proc/${memberIn(options.dir)}/cmdline`, "utf8").includes(newer.project);
+  await using first = await older.open(options);
+  const lock = await first.lock("held", { ttlSeconds });
+  assert.equal(runsNewer(), false);
+  await using second = await newer.open(options);
+  await using third = await older.open(options);
+  await first.ready();
+  await second.stop();
+  assert.equal(runsNewer(), true);
+  process.kill(memberIn(options.dir), "SIGKILL");
+  assert.equal((await eventually("it answers", () => third.lockHolder("held")))?.revision, lock.revision);
+  assert.equal(runsNewer(), true);
+});
+
+test("another secret is refused, and other flags cause a warning while the member has programs", linux, async (t) => {
+  const log = logOf(t);
+  const options = { ...newOptions(), name: "a", cluster: await clusterOf("a", "b"), secret: SECRET };
+  await using program = start(`await open(${JSON.stringify(options)}); console.log("open"); process.stdin.resume();`);
+  await program.prints("open");
+  await assert.rejects(open({ ...options, secret: `${SECRET}!` }), /with another `cluster`, `name`, `secret` or `tls`/);
+  const misspelt = { ...options, flags: { "snapshot-cuont": "5" } };
+  await (await open(misspelt)).stop();
+  assert.match(log(), /keeps the `flags`/);
+  await program.stop("SIGKILL");
+  await eventually("the flags count", () =>
+    assert.rejects(
+      open(misspelt).then((db) => db.stop()),
+      /no flag --snapshot-cuont/,
+    ),
+  );
+  await noneLeftIn(options.dir);
+});
