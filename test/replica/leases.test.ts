@@ -210,3 +210,25 @@ test("a lease is not renewed while a checkpoint with less time is uncommitted", 
   cluster.until(() => answers === 2, { what: "the answer" });
   assert.equal(remaining(), 0, "another leader gives the whole time");
 });
+
+for (const [subject, ttlSeconds] of [
+  ["checkpoint", 9],
+  ["expiry", 5],
+] as const) {
+  test(`the ${subject} of a lease doesn't reach the next lease with its id`, () => {
+    const cluster = started({ limits: { leaseCheckpointMs: 5000 } });
+    const leader = leaderOf(cluster);
+    const { store } = leader.replica.watchable;
+    cluster.propose(leader, { type: "lease-grant", id: 1n, ttlSeconds: 60 });
+    cluster.until(() => store.lease(1n)?.remainingSeconds !== 0, { what: "a round of checkpoints" });
+    cluster.propose(leader, { type: "lease-grant", id: 5n, ttlSeconds });
+    cluster.run(4700);
+    for (const host of cluster.up) if (host !== leader) host.pause(500);
+    leader.turn((replica, now) => {
+      replica.propose({ type: "lease-revoke", id: 5n }, now);
+      replica.propose({ type: "lease-grant", id: 5n, ttlSeconds: 600 }, now);
+    });
+    cluster.run(1500);
+    assert.deepEqual(store.lease(5n), { id: 5n, ttlSeconds: 600, remainingSeconds: 0 });
+  });
+}

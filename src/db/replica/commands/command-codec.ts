@@ -87,9 +87,14 @@ export function proposalIdOf(bytes: Uint8Array): ProposalId | undefined {
   return reader.wrong === undefined ? id : undefined;
 }
 
-/** Whether an entry is a change of users, roles, permissions or the token key. It reads only the header. */
+/** The type of an entry's command, if it has one. It reads only the header. */
+export function typeOfEntry(entry: Entry): MemberCommand["type"] | undefined {
+  return entry.type === "command" ? TYPES[(entry.command[1] ?? 0) % TIMED] : undefined;
+}
+
+/** Whether an entry is a change of users, roles, permissions or the token key. */
 export function isAuthEntry(entry: Entry): boolean {
-  return entry.type === "command" && TYPES[entry.command[1] ?? 0] === "auth";
+  return typeOfEntry(entry) === "auth";
 }
 
 /** The cluster's time in an entry, if it has one. It reads only the header. */

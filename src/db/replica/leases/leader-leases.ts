@@ -26,6 +26,7 @@ import type { ReplicaObserver } from "../observer.ts";
 import type { LeaseAnswer, LeaseRequest } from "../peer-message.ts";
 import type { ClusterClock } from "./cluster-clock.ts";
 import { LeaseClock } from "./lease-clock.ts";
+import { reusedIds } from "./reused-ids.ts";
 
 /** The leases that one tick considers for a checkpoint. */
 const CHECKPOINTS_MAX = 500;
@@ -136,13 +137,18 @@ export class LeaderLeases {
     if (command.type === "alarm" && command.action === "deactivate")
       this.expired = this.expired.concat(this.refused.splice(0));
     else if (command.type === "lease-grant") this.clock.grant(command.id, now + 1000 * command.ttlSeconds);
-    else if (command.type === "lease-revoke") this.clock.revoked(command.id);
+    else if (command.type === "lease-revoke") this.revoked(command.id);
     else if (command.type === "lease-checkpoint") {
       for (const { id, remainingSeconds } of command.checkpoints) {
         this.clearing.delete(id);
         if (remainingSeconds > 0) this.inCheckpoint.delete(id);
       }
     }
+  }
+
+  private revoked(id: LeaseId): void {
+    this.clock?.revoked(id);
+    if (this.expired.includes(id)) this.expired = this.expired.filter((other) => other !== id);
   }
 
   /** Queues requests for `answerRequests`, if this replica leads. */
@@ -196,7 +202,7 @@ export class LeaderLeases {
       this.nextCheckpointAt = now + this.settings.checkpointMs;
       this.unvisited = this.actions.store().ordinaryLeases();
     }
-    this.checkpoint(this.clock, now);
+    this.checkpoint(this.clock, { now, appliedIndex });
   }
 
   /** After a full batch of revocations, the next one doesn't wait for a tick. Call it after `answerRequests`. */
@@ -303,7 +309,10 @@ export class LeaderLeases {
     this.revocations = this.revocations.filter((index) => index > appliedIndex);
     const room = this.settings.revokesMax - this.revocations.length;
     this.expired.push(...clock.takeExpired(now, Math.max(0, room - this.expired.length)));
+    if (this.expired.length === 0) return;
+    const reused = reusedIds(this.node, appliedIndex);
     for (const id of this.expired.slice(0, room)) {
+      if (reused.has(id)) return; // that revocation may still be refused
       if (!this.actions.append({ type: "lease-revoke", id, by: "cluster" }, now)) return;
       this.expired.shift();
       this.revocations.push(this.node.lastIndex);
@@ -312,7 +321,9 @@ export class LeaderLeases {
   }
 
   /** Continues the current round, if there is one. */
-  private checkpoint(clock: LeaseClock, now: number): void {
+  private checkpoint(clock: LeaseClock, { now, appliedIndex }: { now: number; appliedIndex: LogIndex }): void {
+    if (this.unvisited === undefined) return;
+    const reused = reusedIds(this.node, appliedIndex);
     const checkpoints: LeaseCheckpoint[] = [];
     for (let left = CHECKPOINTS_MAX; left > 0 && this.unvisited !== undefined; left--) {
       const next = this.unvisited.next();
@@ -323,6 +334,7 @@ export class LeaderLeases {
       const { id, ttlSeconds } = next.value;
       const expiresAt = clock.expiryOf(id);
       if (expiresAt === undefined || ttlSeconds * 1000 <= this.settings.checkpointMs) continue;
+      if (reused.has(id)) continue;
       checkpoints.push({ id, remainingSeconds: Math.max(1, Math.ceil((expiresAt - now) / 1000)) });
     }
     this.appendCheckpoints(checkpoints, now);
