@@ -21,6 +21,8 @@ export interface Launch {
   readonly isAlone: boolean;
   readonly heapMb: number | undefined;
   readonly restoreFrom: string | undefined;
+  /** The member must not begin an empty database: its directory may have been deleted since the program looked. */
+  readonly isRestart?: boolean;
   /** Undefined for a private member. */
   readonly shared: Fingerprint | undefined;
 }

@@ -9,6 +9,7 @@ import { systemClock } from "../db/adapters/index.ts";
 import { NODE_RUNTIME } from "../db/adapters/peers/index.ts";
 import { type ExitReason, idText, type MemberHost, type RunningMember, startMember } from "../db/member/index.ts";
 import { type Replica, StoreTooLargeError } from "../db/replica/index.ts";
+import { requireFinishedRestore } from "./backup/restore.ts";
 import { importEtcdData } from "./backup/restore-etcd.ts";
 import { askBy, type Bootstrapped, beginReading, dataLayout, lockData } from "./bootstrap/index.ts";
 import { type ClientSide, type ClientSideOptions, openClientSide, requireUsableJwt } from "./client-api.ts";
@@ -122,6 +123,7 @@ async function claimDirectory(config: ServerConfig, { security, api, log, resour
   const layout = dataLayout(config);
   if (existsSync(layout.identity)) api.delayHandshakes(); // reading the data may take long
   resources.adopt(await lockData(layout), (lock) => lock.release());
+  requireFinishedRestore(layout);
   const ask = askBy({ ...security.peers, isNewcomer: true });
   const onCopying = (): void => api.reportStep("opening the data of an etcd member", { isLong: true });
   await importEtcdData(config, { layout, ask, log, onWaiting: onCopying });

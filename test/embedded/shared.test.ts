@@ -94,6 +94,17 @@ test("a restart begins no empty database in the place of a deleted one", linux, 
   assert.equal(existsSync(options.dir), false);
 });
 
+test("`stop` during a restart waits for the member that it has started", linux, async (t) => {
+  logOf(t);
+  const options = newOptions();
+  await using db = await open(options);
+  const member = memberIn(options.dir);
+  process.kill(member, "SIGKILL");
+  await eventually("a successor starts", () => processesIn(options.dir).some((pid) => pid !== member));
+  await db.stop();
+  assert.deepEqual(readdirSync(path.join(options.dir, "run")), ["lock.db"]);
+});
+
 test("locks and elections end with their process, not with `stop`, and nothing else ends", linux, async (t) => {
   logOf(t);
   const options = newOptions();
@@ -126,7 +137,8 @@ test("a newer package replaces the member, and an older one never brings its own
   const runsNewer = () => readFileSync(`/proc/${memberIn(options.dir)}/cmdline`, "utf8").includes(newer.project);
   await using first = await older.open(options);
   const lock = await first.lock("held", { ttlSeconds });
-  assert.equal(runsNewer(), false);
+  await (await newer.open({ ...options, heapMb: 500 })).stop();
+  assert.equal(runsNewer(), false, "other options cause no upgrade");
   await using second = await newer.open(options);
   await using third = await older.open(options);
   await first.ready();
@@ -142,10 +154,10 @@ test("another secret is refused, and other flags cause a warning while the membe
   const options = { ...newOptions(), name: "a", cluster: await clusterOf("a", "b"), secret: SECRET };
   await using program = start(`await open(${JSON.stringify(options)}); console.log("open"); process.stdin.resume();`);
   await program.prints("open");
-  await assert.rejects(open({ ...options, secret: `${SECRET}!` }), /with another `cluster`, `name`, `secret` or `tls`/);
+  await assert.rejects(open({ ...options, secret: `${SECRET}!` }), /with another `cluster`, `name` or `secret`/);
   const misspelt = { ...options, flags: { "snapshot-cuont": "5" } };
   await (await open(misspelt)).stop();
-  assert.match(log(), /keeps the `flags`/);
+  assert.match(log(), /keeps the package, `flags`/);
   await program.stop("SIGKILL");
   await eventually("the flags count", () =>
     assert.rejects(

@@ -106,6 +106,7 @@ test("`restoreFrom` fills an empty directory, also after a killed attempt, and n
   writeFileSync(`${restoreFrom}.cut`, readFileSync(restoreFrom).subarray(1));
   await assert.rejects(open({ dir, restoreFrom: `${restoreFrom}.cut` }), /cannot restore .*: its checksum is wrong/);
   for (const left of ["restoring", "store/half"]) cpSync(restoreFrom, path.join(dir, "member", left));
+  await assert.rejects(open({ dir }), /a restore into .* was interrupted; repeat it/);
   for (const expected of ["saved", "newer"]) {
     await using db = await open({ dir, restoreFrom });
     assert.equal((await db.put("key", "newer", { prevKv: true })).prevKv?.text, expected);

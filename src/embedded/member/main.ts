@@ -1,5 +1,5 @@
 // The program of an embedded member's process. ../protocol.ts describes how it talks to its programs.
-import { mkdirSync, readFileSync, rmSync } from "node:fs";
+import { existsSync, mkdirSync, readFileSync, rmSync } from "node:fs";
 import path from "node:path";
 import { messageOf } from "../../base/index.ts";
 import { inUse, makeDirectory } from "../../db/adapters/files/index.ts";
@@ -29,6 +29,7 @@ const cleanups = new DisposableStack();
 process.on("exit", () => cleanups.dispose());
 void owner.gone.then(() => setTimeout(abort, STOP_MS_MAX));
 
+exitIfDataIsGone();
 const sockets = await claimDirectory().catch((error: unknown) => {
   const subject = launch.isTemporary ? "cannot use a temporary directory; check TMPDIR" : `--data-dir ${launch.dir}`;
   return owner.report({ type: "refused", reason: `${subject}: ${messageOf(error)}` });
@@ -36,7 +37,13 @@ const sockets = await claimDirectory().catch((error: unknown) => {
 if (!sockets) process.exit(2);
 // Only now, because loading the server is most of a start, and several processes may race for the directory.
 const { serve } = await import("./serve.ts");
+exitIfDataIsGone();
 process.exit(await serve(launch, { owner, sockets, version: program.version }));
+
+/** The programs notice the cause themselves. */
+function exitIfDataIsGone(): void {
+  if (launch.isRestart && !existsSync(path.join(launch.dir, "member"))) process.exit(2);
+}
 
 /** Undefined if another process has it. */
 async function claimDirectory(): Promise<MemberSockets | undefined> {

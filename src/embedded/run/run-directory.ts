@@ -3,7 +3,16 @@
 // They are in `run`, unless its path is too long for a socket, or its file system has none. Then they are in a temporary
 // directory, which the file `run/sockets` names.
 import { once } from "node:events";
-import { lstatSync, readFileSync, realpathSync, rmSync, statSync, writeFileSync } from "node:fs";
+import {
+  existsSync,
+  lstatSync,
+  readdirSync,
+  readFileSync,
+  realpathSync,
+  rmSync,
+  statSync,
+  writeFileSync,
+} from "node:fs";
 import { connect, type Socket } from "node:net";
 import { tmpdir } from "node:os";
 import path from "node:path";
@@ -18,10 +27,18 @@ const POINTER_FILE = "sockets";
 /** Leaves room for the rest of a socket's path. */
 const USABLE_TMPDIR = /^\/[\w./+@-]{0,59}$/;
 
-/** Throws a system error if `dir` doesn't exist. A program may have a file `run` of its own there. */
+/** `run`, unless the program has used that name itself. Throws a system error if `dir` doesn't exist. */
 export function runDirectoryOf(dir: string): string {
   const run = path.join(realpathSync(dir), "run");
-  return statSync(run, { throwIfNoEntry: false })?.isDirectory() === false ? `${run}.keelson` : run;
+  const other = `${run}.keelson`;
+  return existsSync(other) || isForeign(run) ? other : run;
+}
+
+function isForeign(run: string): boolean {
+  const found = statSync(run, { throwIfNoEntry: false });
+  if (found === undefined || !found.isDirectory()) return found !== undefined;
+  const names = (found.mode & 0o077) === 0 ? [] : readdirSync(run);
+  return names.length > 0 && !names.includes("lock.db");
 }
 
 /** An unused name in the temporary directory. */

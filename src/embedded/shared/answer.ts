@@ -9,7 +9,8 @@ export function answerTo(
   // A program that restarts after an edit would otherwise keep its old member, with the old options, for good.
   if (isIdle && !isSameFingerprint(fingerprint, own)) return "stop";
   if (fingerprint.cluster !== own.cluster) return "refuse";
-  return isNewer(own, program) ? "upgrade" : "attach";
+  // A script with a newer package must not replace the options of the service beside it.
+  return isNewer(own, program) && isSameFingerprint(fingerprint, own) ? "upgrade" : "attach";
 }
 
 export function isSameFingerprint(one: Fingerprint, other: Fingerprint): boolean {

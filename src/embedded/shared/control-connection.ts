@@ -13,6 +13,7 @@ export class ControlConnection {
   readonly closed: Promise<void>;
   /** Takes the reports that follow an "attach". */
   receive: (report: Report) => void = () => undefined;
+  isGreeted = false;
   readonly #socket: Socket;
 
   /** Throws a system error if `dir` doesn't exist. */
@@ -23,7 +24,11 @@ export class ControlConnection {
     // After a stall of this program, the socket is read first.
     const deadline = setTimeout(() => setImmediate(() => reject(new Error(silent))), GREETING_MS_MAX).unref();
     this.greeting = promise.finally(() => clearTimeout(deadline));
-    const receive = (report: Report): void => (report.type === "greeting" ? resolve(report) : this.receive(report));
+    const receive = (report: Report): void => {
+      this.isGreeted = true;
+      if (report.type === "greeting") resolve(report);
+      else this.receive(report);
+    };
     this.closed = readMessages(this.#socket, receive).then(() => resolve(undefined));
   }
 

@@ -30,8 +30,8 @@ const POLL_MS = 10;
 const FAILED_STARTS_MAX = 3;
 /** The cause of a failed start may pass, as when the package is being installed. */
 const RETRY_MS = 1000;
-/** If the newer package has started no member by then, the older programs start theirs again. */
-const UPGRADE_MS = 5000;
+/** How long a program leaves the next start to one with a newer package, or with the options of the last member. */
+const YIELD_MS = 3000;
 /** A candidate can lose to a process that hasn't opened its sockets yet, or to a private member that is exiting. */
 const IN_USE = { retryMs: 250, privateMs: 2000, silentMs: 10_000 };
 
@@ -53,6 +53,7 @@ export class SharedMember extends MemberProcess {
   /** The program of the last member that has started. */
   #lastProgram: MemberProgram | undefined;
   #version: string;
+  #isStopOverdue = false;
   #stopped: Promise<void> | undefined;
 
   /** Throws if the member's program is missing. */
@@ -71,9 +72,13 @@ export class SharedMember extends MemberProcess {
 
   async #detach(drained: Promise<unknown> | undefined): Promise<void> {
     this.stopped();
-    const deadline = setTimeout(() => this.#connection?.destroy(), STOP_MS_MAX);
+    const attached = this.#connection?.isGreeted ? this.#connection : undefined; // otherwise `#visit` leaves it
+    const deadline = setTimeout(() => {
+      this.#isStopOverdue = true;
+      this.#connection?.destroy();
+    }, STOP_MS_MAX);
     await Promise.race([drained, this.#supervised]);
-    await this.#connection?.send("stop");
+    await attached?.send("stop");
     await this.#supervised;
     clearTimeout(deadline);
   }
@@ -97,9 +102,9 @@ export class SharedMember extends MemberProcess {
     let startMs = firstStartMs;
     let candidate: Candidate | undefined;
     for (; ; await delay(POLL_MS, undefined, { ref: false })) {
-      const isLost = await this.#data?.isGone();
-      if (isLost) this.receive({ type: "failed", problem: lostDirectory(this.dir) });
-      if (this.ended.aborted) return {};
+      if (await this.#data?.isGone()) this.receive({ type: "failed", problem: lostDirectory(this.dir) });
+      // A member that this program has started would otherwise outlast its `stop`.
+      if (this.ended.aborted && (candidate?.hasExited !== false || this.#isStopOverdue)) return {};
       const outcome = await this.#visit();
       if (outcome !== undefined)
         return candidate?.refusal?.type === "refused" ? refusal(candidate.refusal.reason) : outcome;
@@ -118,16 +123,17 @@ export class SharedMember extends MemberProcess {
 
   /** Undefined if no member greets. */
   async #visit(): Promise<Outcome | undefined> {
-    if (this.ended.aborted || !existsSync(this.dir)) return undefined;
+    if (this.#isStopOverdue || !existsSync(this.dir)) return undefined;
     const connection = new ControlConnection(this.dir);
     this.#connection = connection;
     const greeting = await connection.greeting;
     if (greeting === undefined) return undefined;
+    if (this.ended.aborted) return Promise.all([connection.send("attach"), connection.send("stop")]).then(() => ({}));
     const answer = answerTo(greeting, { ...this.#fingerprint, version: this.#version });
     if (answer === "attach") return await this.#attach(connection, greeting);
     if (answer === "refuse")
       return refusal(
-        `process ${greeting.pid} runs in ${this.dir} with another \`cluster\`, \`name\`, \`secret\` or \`tls\`; use the same, or stop all its programs first`,
+        `process ${greeting.pid} runs in ${this.dir} with another \`cluster\`, \`name\` or \`secret\`; use the same, or stop all its programs first`,
       );
     this.#noteProgram(greeting);
     await connection.send(answer);
@@ -137,15 +143,15 @@ export class SharedMember extends MemberProcess {
 
   async #attach(connection: ControlConnection, greeting: Greeting): Promise<Outcome> {
     const hasOwnOptions = isSameFingerprint(greeting.fingerprint, this.#fingerprint);
-    if (!hasOwnOptions && this.#data === undefined)
+    if (!hasOwnOptions)
       this.print(
-        `the member in ${this.dir} keeps the \`flags\`, \`heapMb\` and \`restoreFrom\` of the program that started it; to change them, stop all its programs`,
+        `the member in ${this.dir} keeps the package, \`flags\`, \`heapMb\` and \`restoreFrom\` of the program that started it; to change them, stop all its programs`,
       );
     let hasStarted = false;
     let outcome: Outcome | undefined;
     connection.receive = (report: Report): void => {
       if (outcome !== undefined && report.type !== "log") return;
-      if (report.type === "upgrading") outcome = { pauseMs: UPGRADE_MS };
+      if (report.type === "upgrading") outcome = { pauseMs: YIELD_MS };
       if (report.type === "refused") {
         outcome = { ...refusal(report.reason), isFinal: hasOwnOptions };
         return void connection.send("stop");
@@ -158,7 +164,7 @@ export class SharedMember extends MemberProcess {
     const exit = this.exited(hasStarted ? "has exited" : "exited during its start");
     if (outcome === undefined && hasStarted && !this.ended.aborted)
       this.print(`restarting the embedded member, which ${exit}`);
-    return outcome ?? (hasStarted ? {} : { problem: exit });
+    return outcome ?? (hasStarted ? { pauseMs: hasOwnOptions ? 0 : YIELD_MS } : { problem: exit });
   }
 
   #started(greeting: Greeting): void {
@@ -180,7 +186,7 @@ export class SharedMember extends MemberProcess {
     const last = this.#lastProgram;
     const program = last !== undefined && isNewer(last, own) && existsSync(last.file) ? last : own;
     this.#version = own.version;
-    const launch = { ...this.#launch, dir: this.dir, ...(this.#data && { restoreFrom: undefined }) };
+    const launch = { ...this.#launch, dir: this.dir, ...(this.#data && { isRestart: true, restoreFrom: undefined }) };
     return new Candidate(launch, program, (line) => this.print(line));
   }
 }

@@ -131,6 +131,15 @@ async function restore(backup: HashedBackup, config: ServerConfig, options: Rest
   }
 }
 
+/** For a start that has locked the directory. Throws ServerConfigError if a restore was killed before its end. */
+export function requireFinishedRestore({ member, identity }: DataLayout): void {
+  const mark = path.join(member, UNFINISHED_FILE);
+  if (!existsSync(mark)) return;
+  if (!existsSync(identity))
+    throw new ServerConfigError(`a restore into ${member} was interrupted; repeat it, or delete that directory`);
+  rmSync(mark);
+}
+
 /** Throws ServerConfigError if a running member reports that the restored member has been in its cluster. */
 async function requireNoPast(identity: MemberIdentity, config: ServerConfig): Promise<void> {
   const security = await Security.open(config, pino({ enabled: false }));
