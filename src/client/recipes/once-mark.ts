@@ -46,7 +46,7 @@ export class OnceMark {
     try {
       own = await retryThroughOutages(client, signal, async () => {
         throwIfEnded(client, signal);
-        return this.#create(late.signal, signal && (await this.#grant(signal)));
+        return this.#create(late.signal, signal ? await this.#grant(signal) : undefined);
       });
       // No `await` may come before `cancelCleanup`: a job must not run after `close` withdrew its claim.
       throwIfEnded(client, signal);

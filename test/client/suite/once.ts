@@ -178,6 +178,15 @@ export function onceTests(transport: Transport): void {
     assert.deepEqual(await client.once("k", job), RAN);
   });
 
+  test("the key expires with a signal, and with null in its place", async () => {
+    await using testbed = await Testbed.start(transport);
+    const client = testbed.client();
+    for (const [key, signal] of Object.entries({ given: new AbortController().signal, none: null as never })) {
+      await client.once(key, job, { keepSeconds: 600, signal });
+      assert.equal((await client.leaseTime((await client.getKey(key))?.lease ?? 0n)).grantedTtlSeconds, 600);
+    }
+  });
+
   test("wrong arguments are refused before the key is claimed", async () => {
     await using testbed = await Testbed.start(transport);
     const client = testbed.client();
