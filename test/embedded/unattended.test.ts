@@ -1,6 +1,15 @@
 // An embedded member without an operator: vanished files, space, growth, backups, and the command line.
 import assert from "node:assert/strict";
-import { cpSync, existsSync, readdirSync, readFileSync, renameSync, rmSync, writeFileSync } from "node:fs";
+import {
+  cpSync,
+  existsSync,
+  readdirSync,
+  readFileSync,
+  realpathSync,
+  renameSync,
+  rmSync,
+  writeFileSync,
+} from "node:fs";
 import path from "node:path";
 import { test } from "node:test";
 import { setTimeout as delay } from "node:timers/promises";
@@ -107,6 +116,8 @@ test("`restoreFrom` fills an empty directory, also after a killed attempt, and n
   await assert.rejects(open({ dir, restoreFrom: `${restoreFrom}.cut` }), /cannot restore .*: its checksum is wrong/);
   for (const left of ["restoring", "store/half"]) cpSync(restoreFrom, path.join(dir, "member", left));
   await assert.rejects(open({ dir }), /a restore into .* was interrupted; repeat it/);
+  writeFileSync(path.join(dir, "member", "restoring"), path.join(realpathSync(dir), "member", "wal"));
+  await assert.rejects(open({ dir, restoreFrom, flags: { "wal-dir": folder } }), /contains files/);
   for (const expected of ["saved", "newer"]) {
     await using db = await open({ dir, restoreFrom });
     assert.equal((await db.put("key", "newer", { prevKv: true })).prevKv?.text, expected);

@@ -1,6 +1,16 @@
 // The restore of a backup into the data directory of an initial member of a new cluster.
 import { createHash, randomBytes } from "node:crypto";
-import { closeSync, existsSync, fstatSync, openSync, readdirSync, readSync, rmSync, writeFileSync } from "node:fs";
+import {
+  closeSync,
+  existsSync,
+  fstatSync,
+  openSync,
+  readdirSync,
+  readFileSync,
+  readSync,
+  rmSync,
+  writeFileSync,
+} from "node:fs";
 import path from "node:path";
 import { pino } from "pino";
 import { AssertionError, finish, messageOf } from "../../base/index.ts";
@@ -42,7 +52,7 @@ const HASH_BYTES = 32;
 /** Files of etcd's storage engine consist of whole pages, so 32 more bytes are a hash (etcd uses the same rule). */
 const PAGE_BYTES_MIN = 512;
 const CHUNK_BYTES = 1 << 20;
-/** Marks the files of a restore that was killed, which the next one may delete. */
+/** Marks the files of a restore that was killed, which the next one may delete. It holds the log's directory. */
 const UNFINISHED_FILE = "restoring";
 
 export interface Restored {
@@ -110,14 +120,14 @@ async function restore(backup: HashedBackup, config: ServerConfig, options: Rest
   try {
     if (existsSync(layout.identity))
       throw new ServerConfigError(`${config.dataDir} already has the data of a member; choose a new directory`);
-    if (existsSync(mark)) discard();
+    if (existsSync(mark) && readFileSync(mark, "utf8") === layout.wal) discard();
     requireUnused(config, layout);
     await requireSelf(config);
     const first = firstIdentity(config, originOf(backup, options));
     const identity = { ...first, restoreToken: config.initialClusterToken, logCreated: true };
     await requireNoPast(identity, config);
     try {
-      writeFileSync(mark, "");
+      writeFileSync(mark, layout.wal);
       const { revision, keys } = await fillDirectory(layout, { identity, backup, options });
       writeIdentity(layout.identity, identity); // last: without it the directory holds no member
       rmSync(mark);
