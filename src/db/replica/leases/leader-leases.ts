@@ -311,8 +311,10 @@ export class LeaderLeases {
     this.expired.push(...clock.takeExpired(now, Math.max(0, room - this.expired.length)));
     if (this.expired.length === 0) return;
     const reused = reusedIds(this.node, appliedIndex);
+    // These wait behind the others: the revocation that is already in the log may still be refused.
+    this.expired.sort((one, other) => Number(reused.has(one)) - Number(reused.has(other)));
     for (const id of this.expired.slice(0, room)) {
-      if (reused.has(id)) return; // that revocation may still be refused
+      if (reused.has(id)) return;
       if (!this.actions.append({ type: "lease-revoke", id, by: "cluster" }, now)) return;
       this.expired.shift();
       this.revocations.push(this.node.lastIndex);
