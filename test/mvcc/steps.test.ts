@@ -139,3 +139,16 @@ test("a commit that is written ahead in chunks is complete after a crash, or was
   engine.flush();
   assert.deepEqual([new Store(engine.crash()).liveKeys, store.pendingWrites], [0, 0]);
 });
+
+test("the leases of a transaction's puts with a TTL are listed when it is complete, and not before", () => {
+  const store = new Store(new MemoryEngine());
+  const success = [1n, 2n, 3n].map((id) => ({
+    type: "put" as const,
+    request: { key: Buffer.from(`k${id}`), value: Buffer.from("v"), lease: id, ttlSeconds: 5 },
+  }));
+  const txn = { type: "txn", request: { compare: [], success, failure: [] }, timeMs: 1 } as const;
+  const listed = Array.from(store.applying(txn, { budget: new StepBudget(1) }), () => [...store.leaseIds()]);
+  assert.ok(listed.length >= 3);
+  assert.deepEqual(listed.flat(), []);
+  assert.deepEqual([...store.leaseIds()], [1n, 2n, 3n]);
+});

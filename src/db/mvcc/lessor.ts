@@ -37,8 +37,8 @@ export class Lessor {
   readonly keyLeases = new KeyLeases();
   /** The key leases that the current command has made ordinary, as they were before. */
   converted: Lease[] = [];
-  /** The TTLs of the key leases that the current command has granted, in seconds. */
-  grantedTtls: number[] = [];
+  /** The key leases that the current command has granted. */
+  granted: KeyLease[] = [];
   private readonly buffer: WriteBuffer;
   /** The ordinary leases. */
   private readonly leasesById = new Map<LeaseId, HeldLease>();
@@ -93,9 +93,13 @@ export class Lessor {
     return [...this.ordinary(), ...Array.from(this.keyLeases.all(), asLease)];
   }
 
-  /** The ids of all leases, in the same order, to be read in steps. Later changes don't affect the result. */
+  /**
+   * The ids of all leases, in the same order, to be read in steps. Later changes don't affect the result. Those of the
+   * transaction that is being applied are left out.
+   */
   ids(): Iterable<LeaseId> {
-    return idsOf([...this.leasesById.keys()], this.keyLeases.all());
+    const hidden = new Set(this.seen.size === 0 ? [] : this.granted.map(({ id }) => id));
+    return idsOf([...this.leasesById.keys()], this.keyLeases.all(), hidden);
   }
 
   /** All attached keys with their leases, sorted. Takes constant time; later changes don't affect the result. */
@@ -128,7 +132,7 @@ export class Lessor {
 
   beginCommand(): void {
     if (this.converted.length > 0) this.converted = [];
-    if (this.grantedTtls.length > 0) this.grantedTtls = [];
+    if (this.granted.length > 0) this.granted = [];
   }
 
   /** The transaction is complete. */
@@ -152,7 +156,7 @@ export class Lessor {
     const before = this.keyLeases.get(this.leaseOf(key));
     const lease = { id: before?.id ?? id, ttlSeconds, deadlineMs, key: before?.key ?? key, orphan: 0 };
     this.keyLeases.set(lease, before);
-    if (before === undefined) this.grantedTtls.push(ttlSeconds);
+    if (before === undefined) this.granted.push(lease);
     const write = { table: "lease", key: leaseKey(lease.id), value: encodeLease(asLease(lease)) } as const;
     this.buffer.change(write, before && encodeLease(asLease(before)));
     return lease.id;
@@ -230,7 +234,11 @@ function asLease({ id, ttlSeconds, deadlineMs }: KeyLease): Lease {
   return { id, ttlSeconds, remainingSeconds: 0, deadlineMs };
 }
 
-function* idsOf(ordinary: readonly LeaseId[], keyLeases: Iterable<KeyLease>): Generator<LeaseId, void, undefined> {
-  yield* ordinary;
-  for (const { id } of keyLeases) yield id;
+function* idsOf(
+  ordinary: readonly LeaseId[],
+  keyLeases: Iterable<KeyLease>,
+  hidden: ReadonlySet<LeaseId>,
+): Generator<LeaseId, void, undefined> {
+  for (const id of ordinary) if (!hidden.has(id)) yield id;
+  for (const { id } of keyLeases) if (!hidden.has(id)) yield id;
 }

@@ -333,9 +333,9 @@ export class Store {
     return this.state.lessor.converted;
   }
 
-  /** The TTLs of the key leases that the last command has granted, in seconds. */
-  get grantedTtls(): readonly number[] {
-    return this.state.lessor.grantedTtls;
+  /** The key leases that the last command has granted. */
+  get grantedLeases(): readonly Pick<Lease, "id" | "ttlSeconds">[] {
+    return this.state.lessor.granted;
   }
 
   get leaseCount(): number {

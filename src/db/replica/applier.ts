@@ -162,7 +162,7 @@ export class Applier {
     const { observer, watchable } = this.context;
     observer.applied?.(command, result);
     if ("timeMs" in command && !("refused" in result))
-      for (const ttlSeconds of watchable.store.grantedTtls) observer.keyLeaseGranted?.(ttlSeconds);
+      for (const { ttlSeconds } of watchable.store.grantedLeases) observer.keyLeaseGranted?.(ttlSeconds);
     if (isMembershipCommand(command) && !("refused" in result)) {
       this.pendingChange = { index: index + 1, term, claim };
     } else if (claim !== undefined) {
