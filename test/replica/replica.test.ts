@@ -73,6 +73,18 @@ test("a follower that missed more than the log keeps gets the leader's store, an
   assert.equal(valueAt(behind, "after"), "wards");
 });
 
+test("a follower whose new store is ahead of its log reports all that it has applied as committed", () => {
+  const cluster = started({ limits: { snapshotCount: 50, keepEntries: 10 } });
+  const behind = followerOf(cluster);
+  cluster.cutOff(behind.id);
+  for (let number = 0; number < 120; number++) cluster.propose(leaderOf(cluster), put("k", "v"));
+  cluster.run(2000);
+  cluster.heal();
+  const { replica } = behind;
+  cluster.until(() => replica.appliedIndex > replica.lastIndex, { what: "a store that is ahead of the log" });
+  assert.equal(replica.commitIndex, replica.appliedIndex);
+});
+
 test("a late chunk of another store does not replace the one that Raft has just accepted", () => {
   const cluster = started({ limits: { snapshotCount: 50, keepEntries: 10 } });
   const behind = followerOf(cluster);

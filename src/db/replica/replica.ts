@@ -400,8 +400,9 @@ export class Replica {
   get leader(): NodeId | undefined {
     return this.node.leader;
   }
+  /** The last index known to be committed. A store received from the leader may be ahead of the log. */
   get commitIndex(): LogIndex {
-    return this.node.commitIndex;
+    return Math.max(this.node.commitIndex, this.appliedIndex);
   }
   /** The last index of the log, committed or not. */
   get lastIndex(): LogIndex {

@@ -53,7 +53,7 @@ export function requirePermissionsKept(
   { id, replica }: { readonly id: string; readonly replica: Replica },
   { log, appliedBefore }: { readonly log: ModelLog; readonly appliedBefore: LogIndex },
 ): void {
-  const recovered = Math.max(replica.commitIndex, replica.appliedIndex);
+  const recovered = replica.commitIndex;
   for (let index = appliedBefore; index > recovered; index--) {
     if (log.at(index).command?.type !== "auth") continue;
     const detail = `${id} had applied the change of users at index ${index}, and recovers only ${recovered}`;
