@@ -232,3 +232,17 @@ for (const [subject, ttlSeconds] of [
     assert.deepEqual(store.lease(5n), { id: 5n, ttlSeconds: 600, remainingSeconds: 0 });
   });
 }
+
+test("a lease whose id is being reused doesn't hold up the expiry of another", () => {
+  const cluster = started();
+  const leader = leaderOf(cluster);
+  for (const id of [5n, 6n]) cluster.propose(leader, { type: "lease-grant", id, ttlSeconds: 5 });
+  cluster.run(4700);
+  for (const host of cluster.up) if (host !== leader) host.pause(600);
+  leader.turn((replica, now) => {
+    replica.propose({ type: "lease-revoke", id: 5n }, now);
+    replica.propose({ type: "lease-grant", id: 5n, ttlSeconds: 600 }, now);
+  });
+  cluster.run(550);
+  assert.equal(leader.replica.lastIndex - leader.replica.commitIndex, 3, "the two commands, and the expiry of 6");
+});

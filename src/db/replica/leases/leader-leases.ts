@@ -89,6 +89,8 @@ export class LeaderLeases {
   private nextCheckpointAt = 0;
   /** The leases that the current round of checkpoints has yet to visit. */
   private unvisited: Iterator<Lease> | undefined;
+  /** Those that it has passed over, because the log reuses their ids. That revocation may still be refused. */
+  private postponed: LeaseId[] = [];
   /** Renewed leases whose checkpoint is being cleared. */
   private readonly clearing = new Set<LeaseId>();
   /** Leases with a checkpoint that is appended, but not applied yet. */
@@ -148,6 +150,7 @@ export class LeaderLeases {
 
   private revoked(id: LeaseId): void {
     this.clock?.revoked(id);
+    this.postponed = this.postponed.filter((other) => other !== id);
     if (this.expired.includes(id)) this.expired = this.expired.filter((other) => other !== id);
   }
 
@@ -225,6 +228,7 @@ export class LeaderLeases {
     this.expired = [];
     this.refused = [];
     this.unvisited = undefined;
+    this.postponed = [];
     this.clearing.clear();
     this.inCheckpoint.clear();
   }
@@ -324,20 +328,20 @@ export class LeaderLeases {
 
   /** Continues the current round, if there is one. */
   private checkpoint(clock: LeaseClock, { now, appliedIndex }: { now: number; appliedIndex: LogIndex }): void {
-    if (this.unvisited === undefined) return;
+    const due = new Set(this.postponed.splice(0).flatMap((id) => this.actions.store().lease(id) ?? []));
+    while (due.size < CHECKPOINTS_MAX && this.unvisited !== undefined) {
+      const next = this.unvisited.next();
+      if (next.done === true) this.unvisited = undefined;
+      else due.add(next.value);
+    }
+    if (due.size === 0) return;
     const reused = reusedIds(this.node, appliedIndex);
     const checkpoints: LeaseCheckpoint[] = [];
-    for (let left = CHECKPOINTS_MAX; left > 0 && this.unvisited !== undefined; left--) {
-      const next = this.unvisited.next();
-      if (next.done === true) {
-        this.unvisited = undefined;
-        break;
-      }
-      const { id, ttlSeconds } = next.value;
+    for (const { id, ttlSeconds } of due) {
       const expiresAt = clock.expiryOf(id);
       if (expiresAt === undefined || ttlSeconds * 1000 <= this.settings.checkpointMs) continue;
-      if (reused.has(id)) continue;
-      checkpoints.push({ id, remainingSeconds: Math.max(1, Math.ceil((expiresAt - now) / 1000)) });
+      if (reused.has(id)) this.postponed.push(id);
+      else checkpoints.push({ id, remainingSeconds: Math.max(1, Math.ceil((expiresAt - now) / 1000)) });
     }
     this.appendCheckpoints(checkpoints, now);
   }
