@@ -181,10 +181,11 @@ export class DatabaseSystem implements System, MemberListener {
 
   end(world: QuiescingWorld, history: ClientHistory): void {
     quiesce(world, this.members, this.#world.seed);
-    const revisions = runningMembers(this.members).map(({ running }) => running.replica.watchable.store.revision);
-    const newest = Math.max(...revisions);
-    if (!world.run(CAUGHT_UP_WITHIN_MS, () => this.watchers.every((watcher) => watcher.hasSeen(newest)))) {
-      violated("a watcher sees everything, once and in order", `not all have seen revision ${newest}`);
+    // A lease may still expire while the watchers catch up.
+    const newest = (): number =>
+      Math.max(...runningMembers(this.members).map(({ running }) => running.replica.watchable.store.revision));
+    if (!world.run(CAUGHT_UP_WITHIN_MS, () => this.watchers.every((watcher) => watcher.hasSeen(newest())))) {
+      violated("a watcher sees everything, once and in order", `not all have seen revision ${newest()}`);
     }
     this.sweep({ isWhole: true });
     hashesAreEqual(runningMembers(this.members));

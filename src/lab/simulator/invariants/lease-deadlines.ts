@@ -80,8 +80,8 @@ export class LeaseDeadlines {
   /** The applied index and the time at the last tick or turn. */
   #appliedIndex: LogIndex;
   #activeAt = Number.POSITIVE_INFINITY;
-  /** The indexes of this leader's revocations, and when Raft last refused one. */
-  readonly #revocations: LogIndex[] = [];
+  /** The revocations that this leader has appended, and when Raft last refused one. */
+  readonly #revocations: { readonly id: LeaseId; readonly index: LogIndex }[] = [];
   #refusedAt: number | undefined;
 
   constructor(leader: MemberIncarnation, log: ModelLog, settings: DeadlineSettings) {
@@ -126,10 +126,11 @@ export class LeaseDeadlines {
   /** Checks that no revocation and no checkpoint is overdue. Throws RuleBroken. */
   ticked(now: number): void {
     this.#advance(now);
-    const inFlight = this.#revocations.filter((index) => index > this.#appliedIndex);
+    const inFlight = this.#revocations.filter(({ index }) => index > this.#appliedIndex);
     if (inFlight.length >= this.#settings.leaseBatchSize || now === this.#refusedAt) return;
-    for (const [id, { deadline, checkpointDue, revocationIndex, isBlocked }] of this.#leases) {
-      if (revocationIndex > this.#appliedIndex || isBlocked === true) continue;
+    for (const [id, { deadline, checkpointDue, isBlocked }] of this.#leases) {
+      // A client's revocation may have been appended before the grant was applied.
+      if (inFlight.some((revocation) => revocation.id === id) || isBlocked === true) continue;
       if (now > deadline + ROUNDING_MS) {
         violated("no lease ends late", this.#overdue(`the revocation of lease ${id}`, now - deadline));
       }
@@ -234,7 +235,7 @@ export class LeaseDeadlines {
 
   #revocationProposed(id: LeaseId, { index, now }: Proposal): void {
     if (index === undefined) this.#refusedAt = now;
-    else this.#revocations.push(index);
+    else this.#revocations.push({ id, index });
     const lease = this.#leases.get(id);
     if (lease !== undefined && index !== undefined) lease.revocationIndex = index;
   }
