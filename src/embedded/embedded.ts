@@ -2,7 +2,16 @@
 import { connect, type Socket } from "node:net";
 import { messageOf } from "../base/index.ts";
 import { type Cancellable, Client, type Credentials, RpcError } from "../client/index.ts";
-import { checkOptions, checkValue, is, isOn, requireNode, SnapshotFile } from "../client/internal/index.ts";
+import {
+  checkOptions,
+  checkValue,
+  environment,
+  is,
+  isOn,
+  requireNode,
+  retryThroughOutages,
+  SnapshotFile,
+} from "../client/internal/index.ts";
 import type { MemberProcess } from "./member-process.ts";
 import { launchOf, type OpenOptions } from "./options.ts";
 import { PrivateMember } from "./private-member.ts";
@@ -25,6 +34,7 @@ const lockLeases = new LockLeases();
 export async function open(options: OpenOptions = {}): Promise<Embedded> {
   requireNode(process.versions.node);
   const launch = launchOf(options);
+  if (environment?.redirection() !== undefined) return simulated();
   const member = launch.shared ? new SharedMember(launch, launch.shared) : new PrivateMember(launch);
   try {
     await (launch.isAlone ? member.ready() : member.listening());
@@ -36,6 +46,17 @@ export async function open(options: OpenOptions = {}): Promise<Embedded> {
     await member.stop();
     throw error;
   }
+}
+
+/** In `keelson/testing`, the simulated cluster stands for the program's members. */
+function simulated(): Embedded {
+  const ready = async (signal?: AbortSignal): Promise<void> => {
+    await retryThroughOutages(db, signal, () => db.get("ready", { countOnly: true, signal }));
+  };
+  const done = async (): Promise<void> => undefined;
+  const member = { socket: "", failed: new AbortController().signal, ready, listening: done, stop: done };
+  const db: Embedded = new Embedded(member, undefined);
+  return db;
 }
 
 /**

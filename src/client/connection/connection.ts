@@ -17,6 +17,7 @@ import type { ResponseListener } from "../../protocol/http2/index.ts";
 import { checkLeniently, checkValue, is, isObject, isOn, type OptionRules, rule } from "../arguments.ts";
 import { CONCURRENCY_LIMITS, ConcurrencyLimiter } from "../concurrency-limiter.ts";
 import { type Endpoint, endpointOf } from "../endpoint.ts";
+import { environment } from "../environment.ts";
 import { type IndeterminateError, rpcErrorOf } from "../errors.ts";
 import { CallStream } from "../grpc/call-stream.ts";
 import type { Channel } from "../grpc/channel.ts";
@@ -120,7 +121,7 @@ export class Connection {
    * first call.
    */
   constructor(given: ClientOptions | ClientOptions["endpoints"]) {
-    const options = connectionOptionsOf(given);
+    const options = redirected(connectionOptionsOf(given));
     const endpoints = options.endpoints.map((text) => endpointOf(text, { hasTls: options.tls !== undefined }));
     this.#dialTimeoutMs = options.dialTimeoutMs ?? DIAL_TIMEOUT_MS;
     this.requestTimeoutMs = options.requestTimeoutMs ?? REQUEST_TIMEOUT_MS;
@@ -305,6 +306,7 @@ export class Connection {
     };
     return await openStream(bypass ? this.#bypass : this.#members, { ...request, isUrgent: owesAnswer }, (link) => {
       const headers = headersOf({ ...request, endpoint: link.endpoint });
+      environment?.sending(link.channel.socket, request.path);
       const open = (listener: ResponseListener) => link.channel.stream(headers, listener, { owesAnswer });
       return { stream: new CallStream(codec, open, this.#streamFailures), link };
     });
@@ -333,6 +335,12 @@ export class Connection {
       closed: this.#end.signal,
     };
   }
+}
+
+/** A simulated cluster has neither TLS nor users. */
+function redirected(options: ConnectionOptions): ConnectionOptions {
+  const redirection = environment?.redirection();
+  return redirection ? { ...options, tls: undefined, credentials: undefined, ...redirection } : options;
 }
 
 function networkFor(endpoints: readonly Endpoint[], { dialer, tls }: ConnectionOptions): Network {

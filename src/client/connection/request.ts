@@ -11,6 +11,7 @@
 // refusal only shows that the later attempt wasn't applied.
 import { RpcError } from "../../protocol/etcd/index.ts";
 import { onAbort } from "../abort.ts";
+import { environment } from "../environment.ts";
 import {
   closedError,
   IndeterminateError,
@@ -195,6 +196,7 @@ async function waitForLink(
 function attempt({ channel, endpoint, isOnlyOne }: MemberLink, request: Request): Promise<CallOutcome> {
   const { kind, signal, deadlineMs, message } = request;
   const headers = headersOf({ ...request, endpoint });
+  environment?.sending(channel.socket, request.path);
   return new Promise((resolve) => {
     const settle = (outcome: CallOutcome): void => {
       stopWaiting?.();

@@ -180,6 +180,11 @@ export class Channel {
     return this.#open(headers, listener, owesAnswer ? "movable call" : "stream");
   }
 
+  /** For a simulation, which aims faults at it. */
+  get socket(): ByteStream {
+    return this.#socket;
+  }
+
   /** Whether the connection is gone, and with it all calls. */
   get isOver(): boolean {
     return this.#socket.destroyed;

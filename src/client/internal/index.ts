@@ -1,10 +1,13 @@
 // The parts of the client that other layers need, and that the package doesn't export.
 export { LinkedAbort } from "../abort.ts";
 export { checkOptions, checkValue, is, isOn, type OptionRules, rule, warnOnce } from "../arguments.ts";
+export { type Environment, environment, useEnvironment } from "../environment.ts";
 export { rpcErrorOf } from "../errors.ts";
 export { StreamError } from "../grpc/call-stream.ts";
 export { KeyValue } from "../kv/key-value.ts";
+export { Txn } from "../kv/txn.ts";
 export { requireNode } from "../node-version.ts";
 export { useClock } from "../real-time.ts";
+export { retryThroughOutages } from "../recipes/retry.ts";
 export { SnapshotFile } from "../snapshot-file.ts";
 export { changeOf } from "../watch/watch.ts";

@@ -155,6 +155,11 @@ export class Txn {
     this.#otherwise = itemsOf<Operation>(parts.otherwise ?? []);
   }
 
+  /** @internal The operations that a transaction applies if its conditions hold. */
+  static operationsOf(txn: Txn): readonly Operation[] {
+    return txn.#do;
+  }
+
   when(...comparisons: readonly Comparison[]): this {
     this.#when.push(...comparisons);
     return this;
