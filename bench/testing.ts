@@ -2,14 +2,11 @@
 // live heap as the seeds go by. Each seed has 30 virtual seconds of faults.
 // Usage: node bench/testing.ts [seeds per example, default 1000]
 import os from "node:os";
-import path from "node:path";
-import { pathToFileURL } from "node:url";
 import Table from "cli-table3";
-import { build } from "esbuild";
 import type * as testing from "../src/testing/index.ts";
 import { heapBytes } from "../test/support/heap.ts";
-import { ROOT } from "../test/support/repository.ts";
 import { EXAMPLES, type Example } from "../test/testing/examples.ts";
+import { buildLibrary } from "./peer/client-rows.ts";
 
 const seeds = Number(process.argv[2] ?? 1000);
 if (!Number.isInteger(seeds) || seeds < 10) {
@@ -23,25 +20,12 @@ const table = new Table({
   head: ["", "virtual s per seed", "seeds/s", "by CPU time", ...samples.map((seed) => `heap at ${seed}, MiB`)],
   style: { head: [], border: [] },
 });
-for (const { name, file } of EXAMPLES) table.push([name, ...(await measure(await bundled(name, file)))]);
+await buildLibrary();
+const { simulate }: typeof testing = await import(import.meta.resolve("keelson/testing"));
+for (const { name, file } of EXAMPLES) table.push([name, ...(await measure(await import(file)))]);
 console.log(`${os.cpus()[0]?.model}, Node ${process.versions.node}, ${seeds} seeds per row\n${table}`);
 
-async function bundled(name: string, file: string): Promise<Example & typeof testing> {
-  const outfile = path.join(ROOT, "node_modules", ".cache", `testing-${name}.mjs`);
-  await build({
-    stdin: { contents: `export * from ${JSON.stringify(file)}; export * from "keelson/testing";`, resolveDir: ROOT },
-    alias: { keelson: "./src/index.ts", "keelson/testing": "./src/testing/index.ts" },
-    absWorkingDir: ROOT,
-    outfile,
-    bundle: true,
-    format: "esm",
-    platform: "node",
-    packages: "external",
-  });
-  return import(pathToFileURL(outfile).href);
-}
-
-async function measure({ simulate, scenario, corrected }: Example & typeof testing): Promise<string[]> {
+async function measure({ scenario, corrected }: Example): Promise<string[]> {
   const heapsMiB: number[] = [];
   let virtualMs = 0;
   const onSeed = (passed: testing.PassedSeed): void => {

@@ -84,7 +84,7 @@ const MAY_IMPORT: Readonly<Record<string, readonly string[]>> = {
   "lab/campaign": ["base", "lab/rules", "lab/shards", "lab/simulator"],
   "lab/systems": ["lab/campaign", "lab/simulator", "lab/full", "lab/join"],
 
-  testing: ["base", "client", "lab/trace", "lab/engine"],
+  testing: ["base", "client", "embedded", "lab/trace", "lab/engine"],
 
   course: [
     "base",

@@ -265,7 +265,7 @@ test("keelson/testing works under node:test, Vitest and Jest, and a seed has the
   const installed = path.join("node_modules", "keelson");
   cpSync(path.join(project, installed), path.join(runners, installed), { recursive: true });
   const commands = {
-    node: ["--test", "node.spec.js"],
+    node: ["--test", "node.spec.js", "shared-libraries.spec.js"],
     vitest: ["node_modules/vitest/vitest.mjs", "run", "--testTimeout=120000", "vitest.spec.js"],
     jest: ["--experimental-vm-modules", "node_modules/jest/bin/jest.js", "--testTimeout=120000", "jest.spec.js"],
   };

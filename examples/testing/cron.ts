@@ -54,5 +54,5 @@ export async function scenario(sim: Simulation, runOnce: typeof corrected): Prom
 
 if (import.meta.main) {
   const program = process.argv[2] === "corrected" ? corrected : mistaken;
-  await simulate({ seeds: 100, limitMs: 90_000 }, (sim) => scenario(sim, program));
+  await simulate({ limitMs: 90_000 }, (sim) => scenario(sim, program));
 }

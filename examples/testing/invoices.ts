@@ -54,8 +54,9 @@ export async function repeat(step: () => Promise<void>): Promise<never> {
 
 export async function scenario(sim: Simulation, issueInvoice: typeof corrected): Promise<void> {
   const fake = new Books();
-  const books = sim.service("books", fake);
-  for (const name of ["w1", "w2", "w3"]) sim.app(name, ({ client }) => repeat(() => issueInvoice(client, books)));
+  const books = sim.service("books", fake, { unreliable: true });
+  for (const name of ["w1", "w2", "w3"])
+    sim.app(name, ({ client }) => repeat(() => issueInvoice(client, books)), { restart: true });
   await sim.chaos(30_000);
 
   // The work resumes after the faults. Otherwise the seed fails at its time limit.
@@ -67,5 +68,5 @@ export async function scenario(sim: Simulation, issueInvoice: typeof corrected):
 
 if (import.meta.main) {
   const program = process.argv[2] === "corrected" ? corrected : mistaken;
-  await simulate({ seeds: 100, limitMs: 90_000 }, (sim) => scenario(sim, program));
+  await simulate({ limitMs: 90_000 }, (sim) => scenario(sim, program));
 }

@@ -47,11 +47,15 @@ function ignoreOutage(error: unknown): undefined {
 export async function scenario(sim: Simulation, keepCopy: typeof corrected): Promise<void> {
   const copies = new Map<string, Copy>();
   for (const name of ["web1", "web2"]) {
-    sim.app(name, async ({ client }) => {
-      let copy: Copy | undefined;
-      while (copy === undefined) copy = await keepCopy(client).catch(ignoreOutage);
-      copies.set(name, copy);
-    });
+    sim.app(
+      name,
+      async ({ client }) => {
+        let copy: Copy | undefined;
+        while (copy === undefined) copy = await keepCopy(client).catch(ignoreOutage);
+        copies.set(name, copy);
+      },
+      { restart: true },
+    );
   }
 
   // The test itself changes settings for as long as the faults last.
@@ -71,5 +75,5 @@ export async function scenario(sim: Simulation, keepCopy: typeof corrected): Pro
 
 if (import.meta.main) {
   const program = process.argv[2] === "corrected" ? corrected : mistaken;
-  await simulate({ seeds: 100 }, (sim) => scenario(sim, program));
+  await simulate({}, (sim) => scenario(sim, program));
 }

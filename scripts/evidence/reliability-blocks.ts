@@ -16,6 +16,11 @@ export const RELIABILITY_PAGE: Page<ReliabilityResults> = {
     { name: "runs", needs: ["exhaustive", "kills", "network", "soak", "differential"], write: otherRuns },
     { name: "year", needs: ["year"], write: year },
     { name: "pm2", needs: ["pm2"], write: ({ pm2 }) => [`\`${pm2.command}\`:`, pm2.stdout.trim()] },
+    {
+      name: "programs",
+      needs: ["programs"],
+      write: ({ programs }) => [`\`${programs.command}\`:`, programs.stdout.trim()],
+    },
     { name: "bugs", needs: HUNTS, write: bugs },
   ],
 };

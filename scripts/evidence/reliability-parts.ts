@@ -41,6 +41,7 @@ export interface ReliabilityResults {
   readonly soak: Printed;
   readonly year: Printed;
   readonly pm2: Printed;
+  readonly programs: Printed;
   readonly "bugs-core": readonly HuntedBug[];
   readonly "bugs-members": readonly HuntedBug[];
   readonly "bugs-full": readonly HuntedBug[];
@@ -97,6 +98,13 @@ export const RELIABILITY_PARTS: Parts<ReliabilityResults> = {
     command: "node test/embedded/pm2/main.ts",
     size: { real: "--seconds 600 --kills 100", tiny: "--seconds 1 --kills 1" },
     files: ["test/embedded/pm2/*.ts", "src/embedded/member/main.ts"],
+    run: (command) => runCommand(command),
+  }),
+  programs: programPart({
+    minutes: 10,
+    command: "node test/testing/find-bugs.ts",
+    size: { real: "--seeds 20 --corrected 200", tiny: "--seeds 1 --corrected 1 lost-job" },
+    files: ["test/testing/find-bugs.ts", "test/testing/programs/*.ts"],
     run: (command) => runCommand(command),
   }),
   "bugs-core": bugsPart("core", 10),

@@ -4,6 +4,7 @@ import { inspect } from "node:util";
 import { didYouMean, similarNames } from "../base/index.ts";
 import { FAULT_KINDS } from "../lab/engine/index.ts";
 import type { Simulation, SimulationOptions } from "../lab/engine/simulation/index.ts";
+import { CHAOS_KINDS } from "./chaos/chaos.ts";
 
 /** A step that the body has begun and must wait for. */
 interface Unfinished {
@@ -28,7 +29,7 @@ export function seedToReplay(text: string | undefined): number | undefined {
 }
 
 /**
- * Runs a body with a checked simulation. A body that lacks an `await` ends before its apps and faults have run, and
+ * Runs a body with a checked simulation. A body that lacks an `await` ends before its faults have begun, and
  * must not pass.
  */
 export async function runChecked(run: Simulation, body: (sim: Simulation) => Promise<void> | void): Promise<void> {
@@ -40,20 +41,23 @@ export async function runChecked(run: Simulation, body: (sim: Simulation) => Pro
 /** The public part of a run, with checked arguments. Its methods also work when they are destructured. */
 function checkedSimulation(run: Simulation, unfinished: Set<Unfinished>): Simulation {
   return {
-    app(name, main) {
+    app(name, main, options = {}) {
       checkName("an app", name);
-      check(typeof main === "function", `the main of the app ${name}`, "a function", main);
-      const start = { complaint: `the app ${name} started; await sim.chaos() or sim.sleep()` };
-      run.app(name, (context) => {
-        unfinished.delete(start);
-        return main(context);
-      });
-      unfinished.add(start);
+      const isMain = typeof main === "function" || typeof main === "string" || main instanceof URL;
+      check(isMain, `the main of the app ${name}`, "a function or an entry file", main);
+      checkFields(`the options of the app ${name}`, options, ["restart", "env"]);
+      checkFlag("restart", options.restart);
+      const { env = {} } = options;
+      const isEnv = Object(env) === env && Object.values(env).every((value) => typeof value === "string");
+      check(isEnv, "env", "an object of strings", env);
+      run.app(name, main, options);
     },
-    service(name, fake) {
+    service(name, fake, options = {}) {
       checkName("a service", name);
       check(typeof fake === "object" && fake !== null, `the service ${name}`, "an object with methods", fake);
-      return run.service(name, fake);
+      checkFields(`the options of the service ${name}`, options, ["unreliable"]);
+      checkFlag("unreliable", options.unreliable);
+      return run.service(name, fake, options);
     },
     client(...args: unknown[]) {
       if (args.length > 0) throw new TypeError("sim.client takes no options");
@@ -63,10 +67,10 @@ function checkedSimulation(run: Simulation, unfinished: Set<Unfinished>): Simula
       checkDuration("the time of sim.sleep", ms);
       return run.sleep(ms);
     },
-    chaos(ms, kinds = FAULT_KINDS) {
+    chaos(ms, kinds = CHAOS_KINDS) {
       checkDuration("the time of sim.chaos", ms);
       check(Array.isArray(kinds) && kinds.length > 0, "the kinds of sim.chaos", "an array that isn't empty", kinds);
-      for (const kind of kinds) checkKnown("kind of fault", kind, FAULT_KINDS);
+      for (const kind of kinds) checkKnown("kind of fault", kind, CHAOS_KINDS);
       const start = { complaint: "sim.chaos() began; await it" };
       unfinished.add(start);
       void run.sleep(0).then(() => unfinished.delete(start));
@@ -95,6 +99,10 @@ function check(holds: boolean, subject: string, expected: string, value: unknown
 function checkName(subject: string, name: unknown): void {
   const isValid = typeof name === "string" && /^[^\s>]+$/.test(name);
   check(isValid, `the name of ${subject}`, 'a string without spaces and ">"', name);
+}
+
+function checkFlag(subject: string, value: unknown): void {
+  check(value === undefined || typeof value === "boolean", subject, "true or false", value);
 }
 
 function checkDuration(subject: string, ms: number): void {

@@ -4,11 +4,15 @@
 
 export type {
   AppContext,
+  AppOptions,
+  ChaosKind,
   Fault,
   FaultKind,
   PassedSeed,
   Remote,
+  ServiceOptions,
   Simulation,
   SimulationOptions,
+  SimulationResult,
 } from "../lab/engine/simulation/index.ts";
 export { simulate } from "./simulate.ts";

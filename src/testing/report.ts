@@ -1,40 +1,98 @@
-// The errors with which `simulate` rejects.
+// The words of `simulate`: the errors with which it rejects, and its notes.
 import path from "node:path";
 import { shellWords } from "../base/index.ts";
-import { errorText, faultText, type SeedResult } from "../lab/engine/index.ts";
+import { errorText } from "../lab/engine/index.ts";
+import { type Step, stepText } from "./calls/step.ts";
+import type { Outcome } from "./program-run.ts";
+import { faultCountOf } from "./shrinking.ts";
+import { storyOf } from "./story.ts";
 
 interface Failed {
-  readonly shrunk: SeedResult;
+  /** The run with all faults of the seed. */
+  readonly first: Outcome;
+  readonly shrunk: Outcome;
   /** Undefined: no trace was written. */
   readonly traceFile: string | undefined;
 }
 
+/** Longer steps don't move the column of source lines. */
+const TEXT_WIDTH_MAX = 72;
+const LISTED_MAX = 10;
 const LOADING_FLAG = /^--(import|require|(experimental-)?loader|conditions|env-file(-if-exists)?)(?==|$)/;
 
-export function failureReport(seed: number, { shrunk, traceFile }: Failed): Error {
-  const { virtualMs, faults, faultsScheduled, failure, hash } = shrunk;
-  const place = failure?.thrower === undefined ? "" : ` in ${failure.thrower}`;
+export function failureReport(seed: number, { first, shrunk, traceFile }: Failed): Error {
+  const error = shrunk.failure?.error;
+  const [headline, ...details] = String(Object(error).message || errorText(error))
+    .trimEnd()
+    .split("\n");
+  const { steps, otherFaults } = storyOf(shrunk);
   const lines = [
-    `seed ${seed} fails${place} at ${timeText(virtualMs)}${faultCount(faults.length, faultsScheduled)}:`,
-    ...faults.map((fault) => `  ${faultText(fault)}`),
-    errorText(failure?.error),
-    `hash: ${hash}`,
+    `seed ${seed} fails: ${headline}`,
+    ...table(steps),
+    ...details,
+    ...faultCount(first, shrunk),
+    ...(otherFaults.length > 0 ? ["Further faults, which may only have shifted the timing:"] : []),
+    ...shortened(table(otherFaults)),
+    `hash: ${shrunk.hash}`,
     traceFile === undefined ? `replay, with a trace: ${commandForSeed(seed)}` : traceAdvice(traceFile),
   ];
-  return new Error(lines.join("\n"), { cause: failure?.error });
+  return new Error(lines.join("\n"), { cause: error });
 }
 
-export function nondeterminismReport(seed: number, first: SeedResult, second: SeedResult): Error {
-  const outcomeOf = ({ hash, virtualMs, failure }: SeedResult): string =>
+export function nondeterminismReport(seed: number, first: Outcome, second: Outcome): Error {
+  const outcomeOf = ({ hash, virtualMs, failure }: Outcome): string =>
     `hash ${hash} at ${timeText(virtualMs)}, ${failure === undefined ? "passes" : `fails with ${errorText(failure.error)}`}`;
+  const difference = firstDifference(first, second);
   const lines = [
     `seed ${seed} ran differently the second time, so the test has hidden nondeterminism:`,
     `  first run: ${outcomeOf(first)}`,
     `  second run: ${outcomeOf(second)}`,
+    ...(difference ? ["The first difference:", ...difference] : ["The calls of both runs look alike."]),
     "Look for state that outlasts a run, such as a variable outside the body or a library's cache, and for real I/O.",
+    "A module that an app imports itself starts afresh in each run.",
   ];
   const failure = first.failure ?? second.failure;
   return new Error(lines.join("\n"), failure && { cause: failure.error });
+}
+
+/** A line for the step of each run. A call that began earlier may end differently as a result, so beginnings go first. */
+export function firstDifference(first: Outcome, second: Outcome): readonly string[] | undefined {
+  const beginning = (step?: Step): string => `${step?.atMs} ${step?.process} ${step?.text}`;
+  let found: { atMs: number; steps: (Step | undefined)[] } | undefined;
+  for (let at = 0; at < Math.max(first.steps.length, second.steps.length); at++) {
+    const [one, other] = [first.steps[at], second.steps[at]];
+    const beginsAlike = beginning(one) === beginning(other);
+    if (beginsAlike && one?.result === other?.result) continue;
+    const atMs = Math.min(...[one, other].map((step) => (beginsAlike ? step?.endMs : step?.atMs) ?? Infinity));
+    if (found === undefined || atMs < found.atMs) found = { atMs, steps: [one, other] };
+    if (!beginsAlike) break;
+  }
+  return found?.steps.flatMap((step) => (step === undefined ? "  nothing more" : table([step])));
+}
+
+export function coverageNote(seeds: number, sites: readonly string[]): string {
+  const head = `${seeds === 1 ? "1 seed passes" : `${seeds} seeds pass`}, but these calls never met a fault:`;
+  return [head, ...shortened(sites.map((site) => `  ${site}`)), ""].join("\n");
+}
+
+function shortened(lines: readonly string[]): readonly string[] {
+  return lines.length <= LISTED_MAX
+    ? lines
+    : [...lines.slice(0, LISTED_MAX), `  and ${lines.length - LISTED_MAX} more`];
+}
+
+function table(steps: readonly Step[]): string[] {
+  const widthOf = (textOf: (step: Step) => string): number =>
+    Math.max(0, ...steps.map((step) => textOf(step).length).filter((length) => length <= TEXT_WIDTH_MAX));
+  const [time, name, text] = [
+    widthOf(({ atMs }) => timeText(atMs)),
+    widthOf(({ process }) => process),
+    widthOf(stepText),
+  ];
+  return steps.map((step) => {
+    const cells = [timeText(step.atMs).padStart(time), step.process.padEnd(name), stepText(step).padEnd(text)];
+    return `  ${cells.join("  ")}  ${path.basename(step.site ?? "")}`.trimEnd();
+  });
 }
 
 export function realWorkReport(seed: number, cause: Error): Error {
@@ -80,9 +138,10 @@ function timeText(ms: number): string {
   return `${(ms / 1000).toFixed(3)} s`;
 }
 
-function faultCount(needed: number, drawn: number): string {
-  if (drawn === 0) return "";
-  return `, with ${needed === 0 ? "none" : needed} of its ${drawn} ${drawn === 1 ? "fault" : "faults"}`;
+function faultCount(first: Outcome, shrunk: Outcome): string[] {
+  const [drawn, kept] = [first, shrunk].map(faultCountOf);
+  if (drawn === 0) return [];
+  return [kept === 0 ? "It fails without any fault of chaos." : `Shrinking has left ${kept} of ${drawn} faults.`];
 }
 
 function commandLine(words: readonly string[]): string {

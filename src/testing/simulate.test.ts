@@ -39,18 +39,18 @@ function replaying(t: TestContext, seed: string): void {
 
 test("a failure names its seed and the faults that it needs, and KEELSON_SEED replays it with a trace", async (t) => {
   const { message, cause } = await rejectionOf(simulate({ seeds: 50 }, startsOnce));
-  const [head = "", fault = "", error, hash, replay = ""] = message.split("\n");
-  const [, seed = ""] =
-    /^seed (\d+) fails at \d+\.\d{3} s, with 1 of its [2-9] faults:$/.exec(head) ?? assert.fail(message);
-  assert.match(fault, /^ {2}\d+\.\d{3} s {2}crash worker for \d+ ms$/);
-  assert.equal(error, "AssertionError: the app started 2 times");
+  const report = message.split("\n");
+  const replay = report.pop() ?? "";
+  const [, seed = ""] = /^seed (\d+) fails: the app started 2 times\n/.exec(message) ?? assert.fail(message);
+  assert.match(message, /^ +\d+\.\d{3} s {2}worker {2}crashes/m);
+  assert.match(message, /^Shrinking has left 1 of \d+ faults\.$/m);
   assert.match(replay, new RegExp(`^replay, with a trace: KEELSON_SEED=${seed} node .*simulate\\.test\\.ts$`));
   assert.ok(cause instanceof assert.AssertionError);
 
   replaying(t, seed);
   const replayed = await rejectionOf(simulate({ seeds: 1, firstSeed: 1000 }, startsOnce));
   const [file = ""] = readdirSync(".");
-  assert.deepEqual(replayed.message.split("\n").slice(0, 4), [head, fault, error, hash]);
+  assert.deepEqual(replayed.message.split("\n").slice(0, -1), report);
   assert.ok(replayed.message.endsWith(file));
   const lines = readFileSync(file, "utf8").trimEnd().split("\n");
   assert.deepEqual(
@@ -63,7 +63,7 @@ test("a failure names its seed and the faults that it needs, and KEELSON_SEED re
     events.filter(({ type }) => type === "kill").map(({ replica }) => replica),
     ["worker"],
   );
-  assert.equal(events.at(-1).detail, error);
+  assert.equal(events.at(-1).detail, "AssertionError: the app started 2 times");
 
   process.env["KEELSON_SEED"] = "ten";
   await assert.rejects(simulate({}, startsOnce), { message: "KEELSON_SEED must be an integer from 0, but is 'ten'" });
@@ -131,7 +131,7 @@ test("an unhandled rejection names its seed, and doesn't reach the test runner",
     await sim.sleep(100);
   };
   await assert.rejects(simulate({ firstSeed: 7 }, body), {
-    message: /^seed 7 fails in worker at [\d.]+ s:\nError: forgotten\n/,
+    message: /^seed 7 fails: forgotten\n +[\d.]+ s {2}worker {2}throws Error: forgotten/,
   });
 });
 
@@ -152,7 +152,7 @@ test("process.exit fails the seed, even if the app catches its error", async () 
     sim.app("w", () => assert.throws(() => process.exit(3)));
     return sim.sleep(100);
   };
-  await assert.rejects(simulate({}, body), /fails in w at .*\nError: process.exit\(3\) isn't simulated/);
+  await assert.rejects(simulate({}, body), / w {2}throws Error: process.exit\(3\) isn't simulated/);
 });
 
 test("a trace has the console output of its run", async (t) => {
@@ -208,6 +208,10 @@ test("invalid calls of a simulation are refused", () =>
       [() => sim.sleep(Number.NaN), /the time of sim.sleep must be a finite number/],
       [() => sim.app("m1", () => undefined), /cannot add the app m1: the member m1 has that name/],
       [() => sim.app("", () => undefined), /the name of an app must be/],
+      [() => sim.app("w", "missing.js"), /missing.js doesn't exist/],
+      [() => sim.app("w", () => undefined, { restarts: true } as never), /did you mean restart\?/],
+      [() => sim.app("w", () => undefined, { env: { PORT: 1 } } as never), /env must be an object of strings/],
+      [() => sim.service("s", { get() {} }, { unreliable: 1 } as never), /unreliable must be true or false/],
       [() => sim.service("empty", {}), /the service empty has no methods/],
       [() => Reflect.apply(sim.client, sim, [{ endpoints: [] }]), /sim.client takes no options/],
     ];

@@ -1,23 +1,33 @@
 // `simulate`: runs a body with many seeds, checks that they repeat, and shrinks the first failure.
-import { writeFile } from "node:fs/promises";
-import path from "node:path";
-import { isSameFailure, runSeed, type SeedOptions, type SeedResult, shrinkFaults } from "../lab/engine/index.ts";
-import type { Simulation, SimulationOptions } from "../lab/engine/simulation/index.ts";
-import { TraceWriter } from "../lab/trace/index.ts";
-import { checkSimulateArguments, runChecked, seedToReplay } from "./arguments.ts";
-import { traceConsole } from "./console-output.ts";
-import { guardAgainstRealWork, RealWorkError } from "./guard.ts";
-import { commandForSeed, failureReport, nondeterminismReport, realWorkReport, traceAdvice } from "./report.ts";
+import { warnOnce } from "../client/internal/index.ts";
+import { isSameFailure } from "../lab/engine/index.ts";
+import type { Simulation, SimulationOptions, SimulationResult } from "../lab/engine/simulation/index.ts";
+import { checkSimulateArguments, seedToReplay } from "./arguments.ts";
+import { RealWorkError } from "./guards/real-work.ts";
+import { sharedLibraries } from "./guards/shared-libraries.ts";
+import { ModuleFiles } from "./modules/module-files.ts";
+import { type Observers, type Outcome, type Plan, runProgram, type Test } from "./program-run.ts";
+import {
+  coverageNote,
+  failureReport,
+  firstDifference,
+  nondeterminismReport,
+  realWorkReport,
+  traceAdvice,
+} from "./report.ts";
+import { shrink } from "./shrinking.ts";
+import { writeTrace } from "./trace-file.ts";
 
-/** Runs one seed again, with further options. */
-type Run = (options?: Partial<SeedOptions>) => Promise<SeedResult>;
+/** With `void`, a test may return the promise to its runner. */
+// biome-ignore lint/suspicious/noConfusingVoidType: node:test accepts only Promise<void>
+type Passed = SimulationResult & void;
 
 const SEEDS = 20;
 
 /**
- * Runs `body` once per seed, beside a new cluster of three members. Rejects at the first seed that fails, with the
- * fewest faults that cause the same error. With KEELSON_SEED in the environment, it runs only that seed, and writes its
- * trace to the working directory.
+ * Runs `body` once per seed, beside a new cluster of three members. Rejects at the first seed that fails, with the calls
+ * and faults that lead to its error. With KEELSON_SEED in the environment, it runs only that seed, and writes its trace
+ * to the working directory.
  *
  * A seed fails if `body` or an app rejects, a timer throws, a rejection is unhandled, or `limitMs` passes. `body` runs
  * several times for some seeds, so it must create all of its state itself.
@@ -25,53 +35,93 @@ const SEEDS = 20;
 export async function simulate(
   options: SimulationOptions,
   body: (sim: Simulation) => Promise<void> | void,
-): Promise<void> {
+): Promise<Passed> {
   checkSimulateArguments(options, body);
   const replayed = seedToReplay(process.env["KEELSON_SEED"]);
   const { firstSeed = 1, seeds = SEEDS, limitMs, onSeed } = options;
   const [from, count] = replayed === undefined ? [firstSeed, seeds] : [replayed, 1];
+  const test = { body, limitMs, files: new ModuleFiles() };
+  const sites = new Map<string, boolean>();
+  let hasChaos = false;
   for (let seed = from; seed < from + count; seed++) {
-    const run: Run = (more) => runSeed({ seed, limitMs, ...more }, (started) => runChecked(started, body));
-    const result = await (seed === from ? runGuarded(seed, run) : run());
-    if (seed === from || result.failure !== undefined) await checkRepeats(seed, result, run);
-    const shrunk = result.failure && (await shrinkFaults(result, (skippedFaults) => run({ skippedFaults })));
-    const traceFile = replayed === undefined ? undefined : await writeTrace(seed, shrunk ?? result, run);
-    if (shrunk !== undefined) throw failureReport(seed, { shrunk, traceFile });
-    if (traceFile !== undefined) process.stderr.write(`seed ${seed} passes\n${traceAdvice(traceFile)}\n`);
-    onSeed?.({ seed, hash: result.hash, virtualMs: result.virtualMs });
+    const outcome = await passSeed(test, seed, { isFirst: seed === from, isTraced: replayed !== undefined });
+    for (const [site, isStruck] of outcome.sites) sites.set(site, isStruck || sites.get(site) === true);
+    hasChaos ||= outcome.hasChaos;
+    onSeed?.({ seed, hash: outcome.hash, virtualMs: outcome.virtualMs });
   }
+  const sitesWithoutFaults = [...sites].flatMap(([site, isStruck]) => (isStruck ? [] : site));
+  if (hasChaos && sitesWithoutFaults.length > 0) process.stderr.write(coverageNote(count, sitesWithoutFaults));
+  return { seeds: count, sitesWithoutFaults } as SimulationResult as Passed;
 }
 
-/**
- * The guard slows a run down, so only some have it. A run with real work is neither repeated nor shrunk: it would
- * differ each time.
- */
-async function runGuarded(seed: number, run: Run): Promise<SeedResult> {
-  const result = await run({ guard: guardAgainstRealWork });
-  const error = result.failure?.error;
-  if (error instanceof RealWorkError) throw realWorkReport(seed, error);
-  return result;
+/** Throws the report if the seed fails. */
+async function passSeed(
+  test: Test,
+  seed: number,
+  { isFirst, isTraced }: { isFirst: boolean; isTraced: boolean },
+): Promise<Outcome> {
+  let first = await runSparingBody(test, { seed }, { isGuarded: isFirst });
+  if (isFirst || first.failure !== undefined) first = await checkRepeats(test, first);
+  const shrunk = first.failure && (await shrink(first, (plan) => runProgram(test, plan)));
+  const traceFile = isTraced ? await writeTrace(test, shrunk ?? first) : undefined;
+  if (shrunk !== undefined) throw failureReport(seed, { first, shrunk, traceFile });
+  if (traceFile !== undefined) process.stderr.write(`seed ${seed} passes\n${traceAdvice(traceFile)}\n`);
+  return first;
 }
 
-async function checkRepeats(seed: number, first: SeedResult, run: Run): Promise<void> {
-  const second = await runGuarded(seed, run);
-  const isSame = second.hash === first.hash && second.virtualMs === first.virtualMs && isSameFailure(first, second);
-  if (!isSame) throw nondeterminismReport(seed, first, second);
+/** A run with real work is neither repeated nor shrunk: it would differ each time. */
+async function run(test: Test, plan: Plan, observers?: Observers): Promise<Outcome> {
+  const outcome = await runProgram(test, plan, observers);
+  const error = outcome.failure?.error;
+  if (error instanceof RealWorkError) throw realWorkReport(plan.seed, error);
+  return outcome;
 }
 
-/**
- * Repeats a run with a trace, and returns the file's path. The hash in its name keeps the tests of one command apart.
- */
-async function writeTrace(seed: number, { hash, skippedFaults }: SeedResult, run: Run): Promise<string> {
-  const lines: string[] = [];
-  const writer = new TraceWriter((line) => lines.push(`${line}\n`));
-  await run({
-    skippedFaults,
-    replay: commandForSeed(seed),
-    trace: (event) => writer.write(event),
-    guard: (started) => traceConsole((make) => started.emit(make)),
-  });
-  const file = path.resolve(`keelson-seed-${seed}-${hash.slice(0, 8)}.jsonl`);
-  await writeFile(file, lines.join(""));
-  return file;
+/** The body is no target of faults. If one has hit it all the same, the seed runs again without that kind. */
+export async function runSparingBody(test: Test, plan: Plan, observers: Observers): Promise<Outcome> {
+  const outcome = await run(test, plan, observers);
+  if (outcome.lacksHistory) {
+    warnOnce(
+      "keelson/testing: the body reads the history",
+      () => ", so seeds that compacted it ran again without that fault",
+    );
+    return await runSparingBody(test, { ...plan, withoutCompaction: true }, observers);
+  }
+  if (!(await failsByOverrun(test, outcome))) return outcome;
+  const punctual = await runSparingBody(test, { ...plan, overrun: "never" }, observers);
+  if (punctual.failure === undefined)
+    warnOnce(
+      "keelson/testing: the test fails if chaos takes longer than its ms",
+      () => ", so outages that outlast its longest TTL weren't judged; raise ms to twice that TTL",
+    );
+  return punctual;
+}
+
+/** Whether a test counts on the duration of `chaos`: its body doesn't wait for a longer one, or then fails without faults. */
+async function failsByOverrun(test: Test, outcome: Outcome): Promise<boolean> {
+  const { failure, overrunUntilMs, virtualMs, plan } = outcome;
+  if (failure === undefined || overrunUntilMs === undefined) return false;
+  if (failure.thrower === undefined && virtualMs < overrunUntilMs) return true;
+  const aimed = new Map([...outcome.aimed].filter(([, { mayOverrun }]) => mayOverrun));
+  return isSameFailure(outcome, await run(test, { ...plan, aimed, withoutTimedFaults: true, overrun: "idle" }));
+}
+
+/** Returns the run that counts. Throws if a second one differs, unless the random ids of a shared library explain that. */
+async function checkRepeats(test: Test, first: Outcome): Promise<Outcome> {
+  const { plan } = first;
+  const second = await run(test, plan, { isGuarded: true });
+  if (second.hash === first.hash && second.virtualMs === first.virtualMs && isSameFailure(first, second)) return first;
+  const { drawing, unseeded } = sharedLibraries;
+  if (drawing.size > unseeded.size) {
+    for (const library of drawing) unseeded.add(library);
+    return await checkRepeats(test, first.failure ? first : await run(test, plan));
+  }
+  const difference = firstDifference(first, second) ?? [];
+  const [one, other] = difference.map((line) => line.replaceAll(/[\w…-]{6,}/g, (id) => String(id.length)));
+  if (unseeded.size === 0 || one !== other) throw nondeterminismReport(plan.seed, first, second);
+  warnOnce(
+    `keelson/testing: a replay may differ, because all runs share the random ids of ${[...unseeded].join(", ")}`,
+    () => ["; import that inside the app, or give sim.app an entry file", ...difference].join("\n"),
+  );
+  return first.failure || !second.failure ? first : second;
 }

@@ -17,9 +17,9 @@ const LIMIT_MS = 90_000;
 for (const { name, file, symptom } of EXAMPLES) {
   const { mistaken, corrected, scenario }: Example = await import(file);
 
-  test(`${name}: the mistake is found within 100 seeds`, async () => {
-    const search = simulate({ seeds: 100, limitMs: LIMIT_MS }, (sim) => scenario(sim, mistaken));
-    await assert.rejects(search, { message: new RegExp(`^seed \\d+ fails .*${symptom}`, "s") });
+  test(`${name}: the mistake is found by the default seeds`, async () => {
+    const search = simulate({ limitMs: LIMIT_MS }, (sim) => scenario(sim, mistaken));
+    await assert.rejects(search, { message: new RegExp(`^seed \\d+ fails: .*${symptom}`, "s") });
   });
 
   test(`${name}: the correction passes ${SEEDS} seeds`, () =>
@@ -39,7 +39,7 @@ test("the README's simulation fails as shown", async () => {
   const file = path.join(temporaryDirectory(), "program.mts");
   writeFileSync(file, program.replace("./examples", path.join(ROOT, "examples")));
   const error = await import(file).then(() => "it passes", String);
-  assert.equal(error.split("\nhash: ")[0], outputIn("README.md"));
+  assert.equal(error.split(/\n.* throws /)[0], outputIn("README.md"));
 });
 
 test("the manual's example fails as shown", () => {

@@ -95,6 +95,23 @@ test("a later seed that fails because of real work names it", async () => {
   await assert.rejects(simulation, { message: /^seed 2 .*the test drew real random bytes at /s });
 });
 
+test("in any seed, nothing reaches a real server, also on a connection that is open", async (t) => {
+  const requests = t.mock.fn();
+  server.on("request", requests);
+  const open = connect(port, "127.0.0.1").resume();
+  await once(open, "connect");
+  t.after(() => open.destroy());
+  for (const send of [() => fetch(url), () => get(url), () => open.write("GET / HTTP/1.0\r\n\r\n")]) {
+    let isLater = false;
+    const simulation = simulate({ seeds: 2, onSeed: () => (isLater = true) }, async () => {
+      if (isLater) await Promise.resolve().then<unknown>(send).catch(ignore);
+    });
+    await assert.rejects(simulation, /seed 2 .*used a real socket/);
+  }
+  await fetch(url);
+  assert.equal(requests.mock.callCount(), 1);
+});
+
 test("an app that waited for real work doesn't go on in real time", async () => {
   const { promise: resumed, resolve } = Promise.withResolvers<number>();
   const failure = runApp(async () => {

@@ -23,14 +23,9 @@ export const FAULT_KINDS: readonly FaultKind[] = ["pause", "crash", "isolate", "
 
 /** `chaos` draws up to one fault per this time. */
 const MS_PER_FAULT = 4000;
-/** Durations are uniform on a logarithmic scale: they reach from below a heartbeat to beyond a usual TTL. */
+/** Durations reach from below a heartbeat to beyond a usual TTL. */
 const DURATION_MS = { from: 100, to: 30_000 };
 const APP_SHARE = 0.6;
-
-/** "1.905 s  pause w3 for 6225 ms" */
-export function faultText(fault: DrawnFault): string {
-  return `${(fault.atMs / 1000).toFixed(3)} s  ${effectText(fault)}`;
-}
 
 function effectText({ kind, target, ms }: RunFault): string {
   if (kind !== "clock") return `${kind} ${target} for ${ms} ms`;
@@ -53,22 +48,31 @@ export function drawFaults(
   { ms, kinds, apps, members }: ChaosOptions,
 ): { fault: RunFault; inMs: number }[] {
   const lastMs = Math.floor(ms) - 1;
-  if (lastMs < 1) return [];
+  if (lastMs < 1 || kinds.length === 0) return [];
   const chosen = random.shuffle(kinds).slice(0, random.integer({ from: 1, to: kinds.length }));
   return Array.from({ length: random.integer({ from: 1, to: Math.ceil(ms / MS_PER_FAULT) }) }, () => {
     const kind = random.pick(chosen);
     const hitsApp = apps.length > 0 && kind !== "partition" && (kind === "clock" || random.chance(APP_SHARE));
     const target = random.pick(hitsApp ? apps : members);
     const inMs = random.integer({ from: 0, to: lastMs - 1 });
-    const drawnMs = Math.round(DURATION_MS.from * (DURATION_MS.to / DURATION_MS.from) ** random.float());
+    const drawnMs = drawDuration(random, DURATION_MS);
     const sign = kind === "clock" && random.chance(0.5) ? -1 : 1;
     return { fault: { kind, target, ms: sign * Math.min(drawnMs, lastMs - inMs) }, inMs };
   });
 }
 
+/** Whole milliseconds, uniform on a logarithmic scale. */
+export function drawDuration(random: Prng, { from, to }: { readonly from: number; readonly to: number }): number {
+  return Math.round(from * (to / from) ** random.float());
+}
+
 export class ProcessFaults {
   /** The scheduled faults that have begun, in that order. */
   readonly begun: DrawnFault[] = [];
+  /** Scheduled faults that are due before this time are dropped. */
+  calmUntilMs = 0;
+  /** Called when a fault begins. */
+  observer: ((fault: RunFault) => void) | undefined;
   readonly #network: VirtualNetwork;
   readonly #processes: ReadonlyMap<string, VirtualProcess>;
   readonly #skipped: ReadonlySet<number>;
@@ -91,6 +95,7 @@ export class ProcessFaults {
     const number = this.#scheduled++;
     if (this.#skipped.has(number)) return;
     queue.after(inMs, () => {
+      if (queue.now < this.calmUntilMs) return;
       this.begun.push({ ...fault, number, atMs: queue.now });
       this.inflict(fault);
     });
@@ -101,6 +106,7 @@ export class ProcessFaults {
     const target = this.#targetOf(fault);
     const text = effectText(fault);
     timeline.note(text);
+    this.observer?.(fault);
     timeline.emit((at) => ({ type: "annotation", at, text, topic: "fault", replica: target.name }));
     timeline.queue.after(Math.abs(fault.ms), this.#begin(fault, target));
   }
@@ -113,9 +119,9 @@ export class ProcessFaults {
       case "crash":
         return this.#crash(target);
       case "isolate":
-        return this.#cut(around(target));
+        return this.cut(around(target));
       case "partition":
-        return this.#cut((one, other) => around(target)(one, other) && this.#isMember(one) && this.#isMember(other));
+        return this.cut((one, other) => around(target)(one, other) && this.#isMember(one) && this.#isMember(other));
       case "clock":
         this.#shiftClock(target, ms);
         return () => this.#shiftClock(target, -ms);
@@ -136,7 +142,8 @@ export class ProcessFaults {
     };
   }
 
-  #cut(separates: Separates): () => void {
+  /** Cuts links until the result is called, and shows that in the trace. */
+  cut(separates: Separates): () => void {
     const heal = this.#network.cut(separates);
     this.#traceCuts();
     return () => {

@@ -35,6 +35,11 @@ export function currentIncarnation(): Incarnation | undefined {
   return running.getStore();
 }
 
+/** Runs code with the real clock, timers and randomness. */
+export function outsideSimulation<Result>(act: () => Result): Result {
+  return running.exit(act);
+}
+
 export class Incarnation implements Clock {
   readonly name: string;
   readonly kind: ProcessKind;
@@ -42,6 +47,8 @@ export class Incarnation implements Clock {
   readonly random: Prng;
   /** Set before a kill if the machine ends with the process, so that no kernel closes its connections. */
   hasVanished = false;
+  /** Sees an error before it fails the run. If it kills the incarnation, the run goes on. */
+  supervise: ((error: unknown) => void) | undefined;
   readonly #machine: ProcessTraits;
   readonly #timeline: RunTimeline;
   readonly #cleanups = new Set<() => void>();
@@ -134,6 +141,7 @@ export class Incarnation implements Clock {
 
   /** Fails the run, unless the incarnation is dead. */
   fail(error: unknown): void {
+    if (!this.#isDead) this.supervise?.(error);
     if (!this.#isDead) this.#timeline.fail(error, this.kind === "test" ? undefined : this.name);
   }
 

@@ -1,14 +1,15 @@
 // The engine of `keelson/testing` and of the systems `full` and `join`: real clients and members in virtual time. Begin
 // with run-seed.ts.
 
+export { failOnAssertion } from "./assertions.ts";
 export type { DiskCondition, DiskPace, FileChange } from "./disk/mount.ts";
 export { flipBit } from "./disk/mount.ts";
 export { VirtualFiles } from "./disk/virtual-files.ts";
-export { type DrawnFault, FAULT_KINDS, faultText, type RunFault, type RunFaultKind } from "./faults.ts";
+export { drawDuration, FAULT_KINDS, type RunFault, type RunFaultKind } from "./faults.ts";
 export { Patches } from "./globals/patches.ts";
 export { withoutStacks } from "./globals/stacks.ts";
 export { catchUncaught } from "./globals/uncaught.ts";
-export { currentIncarnation, type Incarnation } from "./incarnation.ts";
+export { currentIncarnation, type Incarnation, outsideSimulation } from "./incarnation.ts";
 export type { VirtualCluster } from "./members/cluster.ts";
 export {
   DATA_LAYOUT,
@@ -26,9 +27,10 @@ export { httpHeadline } from "./peers/peer-labels.ts";
 export { aliasUrls, PeerNetwork, peerUrlOf, runtimeOn } from "./peers/peer-network.ts";
 export { TransportJudge } from "./peers/transport-judge.ts";
 export { VirtualProcess } from "./process.ts";
+export { ConnectionError, RemoteCalls, type Wire } from "./remote-calls.ts";
 export { drive, inTurn, runSeed, type SeedOptions, type SeedResult } from "./run-seed.ts";
 export type { SeedRun } from "./seed-run.ts";
 export { errorText, isSameFailure, shrinkFaults } from "./shrink.ts";
-export type { VirtualSocket } from "./socket.ts";
+export { VirtualSocket } from "./socket.ts";
 export { type Side, VirtualTcp } from "./tcp.ts";
 export { RunTimeline } from "./timeline.ts";

@@ -135,7 +135,7 @@ export function drive(
   const isOver = (): boolean => timeline.failure !== undefined || phase.isDone();
   const step = (): void => {
     try {
-      if (isOver() || timeline.queue.step(untilMs)) return;
+      if (isOver() || timeline.queue.step(untilMs + timeline.graceMs)) return;
       timeline.fail(new Error(`${phase.subject} hasn't ended after ${phase.limitMs} ms of virtual time`));
     } catch (error) {
       timeline.fail(error);

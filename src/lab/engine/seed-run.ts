@@ -11,24 +11,26 @@ import { CLIENT_PORT } from "./members/config.ts";
 import { VirtualNetwork } from "./network.ts";
 import { PeerNetwork } from "./peers/peer-network.ts";
 import { type ProcessDefinition, VirtualProcess } from "./process.ts";
+import type { RemoteOptions } from "./remote-calls.ts";
 import { serveObject } from "./service.ts";
-import type { AppContext, Remote, Simulation } from "./simulation/index.ts";
+import type { AppContext, Remote } from "./simulation/index.ts";
+import type { VirtualSocket } from "./socket.ts";
 import { VirtualTcp } from "./tcp.ts";
 import type { RunTimeline } from "./timeline.ts";
 
-export class SeedRun implements Simulation {
+export class SeedRun {
   readonly cluster: VirtualCluster;
   readonly faults: ProcessFaults;
   readonly #timeline: RunTimeline;
-  readonly #network: VirtualNetwork;
+  readonly network: VirtualNetwork;
   readonly #processes = new Map<string, VirtualProcess>();
   readonly #peers: PeerNetwork;
 
   constructor(timeline: RunTimeline, options: ClusterOptions, skippedFaults: ReadonlySet<number>) {
     this.#timeline = timeline;
-    this.#network = new VirtualNetwork(timeline);
-    this.faults = new ProcessFaults(this.#network, this.#processes, skippedFaults);
-    this.#peers = new PeerNetwork(new VirtualTcp(this.#network));
+    this.network = new VirtualNetwork(timeline);
+    this.faults = new ProcessFaults(this.network, this.#processes, skippedFaults);
+    this.#peers = new PeerNetwork(new VirtualTcp(this.network));
     this.cluster = new VirtualCluster(this.#peers, (definition) => this.spawn(definition), options);
   }
 
@@ -74,13 +76,17 @@ export class SeedRun implements Simulation {
     return created;
   }
 
-  app(name: string, main: (context: AppContext) => unknown): void {
+  app(name: string, main: (context: AppContext) => unknown): VirtualProcess {
     const start = async (): Promise<unknown> => main({ client: this.client(), name });
-    this.spawn({ name, kind: "app", boot: (incarnation) => void start().catch((error) => incarnation.fail(error)) });
+    return this.spawn({
+      name,
+      kind: "app",
+      boot: (incarnation) => void start().catch((error) => incarnation.fail(error)),
+    });
   }
 
-  service<Fake extends object>(name: string, fake: Fake): Remote<Fake> {
-    return serveObject(this.#network, this.spawn({ name, kind: "service" }).incarnation, fake);
+  service<Fake extends object>(name: string, fake: Fake, options?: RemoteOptions): Remote<Fake> {
+    return serveObject(this.network, this.spawn({ name, kind: "service" }).incarnation, fake, options);
   }
 
   /**
@@ -94,15 +100,21 @@ export class SeedRun implements Simulation {
       holderName: incarnation.name,
       ...options,
       dialer: ({ host }) => {
-        const calls = new CallLabels();
-        const socket = this.#peers.tcp.connect(incarnation, {
-          host,
-          port: CLIENT_PORT,
-          labels: (sender, bytes) => [calls.labelOf(sender, bytes)],
-        });
+        const socket = this.connect(incarnation, host);
         opened?.(socket);
         return socket;
       },
+    });
+  }
+
+  /** Opens a connection to the client port of a member. */
+  connect(incarnation: Incarnation, host: string, firewall?: "refuses"): VirtualSocket {
+    const calls = new CallLabels();
+    return this.#peers.tcp.connect(incarnation, {
+      host,
+      port: CLIENT_PORT,
+      firewall,
+      labels: (sender, bytes) => [calls.labelOf(sender, bytes)],
     });
   }
 

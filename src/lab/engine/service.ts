@@ -1,13 +1,12 @@
 // A service: an object of the test, such as a fake of another database, that apps call over the simulated network.
-import { inspect, types } from "node:util";
+import { types } from "node:util";
+import { failOnAssertion } from "./assertions.ts";
 import { currentIncarnation, type Incarnation } from "./incarnation.ts";
-import type { Pipe, VirtualNetwork } from "./network.ts";
+import type { VirtualNetwork } from "./network.ts";
+import { RemoteCalls, type RemoteOptions } from "./remote-calls.ts";
 import type { Remote } from "./simulation/index.ts";
 
 type Method = (...args: unknown[]) => unknown;
-
-const IN_FULL = { depth: null, maxArrayLength: null, maxStringLength: null, breakLength: Infinity, compact: true };
-const SUMMARY_LENGTH_MAX = 120;
 
 /**
  * Returns an object with the methods of `fake`. They run on `server`; arguments and results are copied, errors passed
@@ -17,40 +16,19 @@ export function serveObject<Fake extends object>(
   network: VirtualNetwork,
   server: Incarnation,
   fake: Fake,
+  options: RemoteOptions = {},
 ): Remote<Fake> {
-  const connections = new WeakMap<Incarnation, readonly [forth: Pipe, back: Pipe]>();
-
-  const call = async (name: string, args: unknown[]): Promise<unknown> => {
+  const calls = new RemoteCalls(network, server, options);
+  const call = async (name: string, given: unknown[]): Promise<unknown> => {
     const caller = currentIncarnation();
     if (caller === undefined) throw new Error(`${server.name}.${name} was called outside its simulation`);
-    const [forth, back] = connections.get(caller) ?? [
-      network.pipe(caller.name, server.name),
-      network.pipe(server.name, caller.name),
-    ];
-    connections.set(caller, [forth, back]);
-    const { promise, resolve, reject } = Promise.withResolvers();
-    const copies = copyFor(caller, args, `the arguments of ${server.name}.${name}`);
-    const execute = async (): Promise<unknown> =>
-      copyFor(
-        server,
-        await (fake as Record<string, Method>)[name]?.(...copies),
-        `the result of ${server.name}.${name}`,
-      );
-    const answer = (settle: () => void, text: string): void =>
-      back.sendFrom(server, () => caller.deliver(settle), describe(`${name} response`, text));
-    const serve = (): void =>
-      void execute().then(
-        (result) => answer(() => resolve(result), inspect(result, IN_FULL)),
-        (error) => answer(() => reject(error), String(error)),
-      );
-    forth.sendFrom(caller, () => server.deliver(serve), describe(name, inspect(copies, IN_FULL)));
-    return promise;
-  };
-
-  /** Adds a message to the hash, and returns its label. */
-  const describe = (message: string, content: string) => {
-    network.timeline.note(`${message} ${content}`);
-    return () => [{ message, summary: content.slice(0, SUMMARY_LENGTH_MAX) }];
+    const { args, signal } = options.isUnreliable ? withoutSignal(given) : { args: given, signal: undefined };
+    const request = copyFor(caller, args, `the arguments of ${server.name}.${name}`);
+    const execute = async (): Promise<unknown> => {
+      const result = await failOnAssertion(() => (fake as Record<string, Method>)[name]?.(...request));
+      return copyFor(server, result, `the result of ${server.name}.${name}`);
+    };
+    return await calls.call(caller, { name, request, execute, signal });
   };
 
   const remote = {};
@@ -63,6 +41,15 @@ export function serveObject<Fake extends object>(
   }
   if (Object.keys(remote).length === 0) throw new TypeError(`the service ${server.name} has no methods`);
   return remote as Remote<Fake>;
+}
+
+/** Separates a signal that is the last argument, or the field `signal` of it. */
+function withoutSignal(args: unknown[]): { args: unknown[]; signal: AbortSignal | undefined } {
+  const last = args.at(-1);
+  if (last instanceof AbortSignal) return { args: args.slice(0, -1), signal: last };
+  if (!(Object(last).signal instanceof AbortSignal)) return { args, signal: undefined };
+  const { signal, ...rest } = Object(last);
+  return { args: args.with(-1, rest), signal };
 }
 
 /** A value that can't be copied fails the run: the retry loop of an app would take a mere rejection for an outage. */

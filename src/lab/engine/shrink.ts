@@ -1,25 +1,28 @@
 // Shrinking: the search for the fewest faults with which a seed still fails in the same way.
 import { inspect } from "node:util";
-import type { DrawnFault } from "./faults.ts";
 
 /** The part of a SeedResult that shrinking reads. */
 interface Outcome {
   readonly failure: { readonly error: unknown } | undefined;
-  readonly faults: readonly DrawnFault[];
+  readonly faults: readonly { readonly number: number }[];
   readonly faultsScheduled: number;
 }
 
+/** A long test may have thousands of faults. */
+const RUNS_MAX = 60;
+
 /**
- * Returns a run with the same failure that needs each of its faults. It tries no fault and each single one first, so a
- * result with up to two faults is a minimum. Then it leaves out one at a time, until none can be left out.
+ * Returns a run with the same failure and fewer faults. As in delta debugging, it keeps or leaves out halves, then
+ * quarters, and at last single faults. Unless it stops after RUNS_MAX runs, the result needs each of its faults.
  */
 export async function shrinkFaults<Result extends Outcome>(
   failed: Result,
   rerun: (skippedFaults: ReadonlySet<number>) => Promise<Result>,
 ): Promise<Result> {
   const tried = new Set<string>();
-  const firstFailing = async (best: Result, candidates: readonly number[][]): Promise<Result | undefined> => {
+  const firstFailing = async (best: Result, candidates: Iterable<number[]>): Promise<Result | undefined> => {
     for (const kept of candidates) {
+      if (tried.size >= RUNS_MAX) break;
       if (kept.length >= best.faults.length || tried.has(kept.join())) continue;
       tried.add(kept.join());
       const all = Array.from({ length: Math.max(failed.faultsScheduled, best.faultsScheduled) }, (_, number) => number);
@@ -30,17 +33,24 @@ export async function shrinkFaults<Result extends Outcome>(
   };
   for (let best = failed; ; ) {
     const numbers = best.faults.map(({ number }) => number);
-    const alone = numbers.map((number) => [number]);
-    const allButOne = numbers.map((number) => numbers.filter((other) => other !== number));
-    const smaller = await firstFailing(best, [[], ...alone, ...allButOne]);
+    const smaller = await firstFailing(best, subsetsOf(numbers));
     if (smaller === undefined) return best;
     best = smaller;
   }
 }
 
+function* subsetsOf(numbers: readonly number[]): Generator<number[]> {
+  yield [];
+  for (let size = numbers.length; size > 1; ) {
+    size = Math.ceil(size / 2);
+    for (let from = 0; from < numbers.length; from += size) yield numbers.slice(from, from + size);
+    for (let from = 0; from < numbers.length; from += size) yield numbers.toSpliced(from, size);
+  }
+}
+
 /**
  * Whether both runs passed, or failed with the same error: equal in class, in the place that threw it, and in the first
- * line of its message. Numbers in the message may differ: with fewer faults, invoice 7 may be issued twice instead of
+ * line of its message. Words with digits may differ: with fewer faults, invoice 7 may be issued twice instead of
  * invoice 4.
  */
 export function isSameFailure(one: Pick<Outcome, "failure">, other: Pick<Outcome, "failure">): boolean {
@@ -49,7 +59,7 @@ export function isSameFailure(one: Pick<Outcome, "failure">, other: Pick<Outcome
     const [firstLine = ""] = errorText(failure.error).split("\n");
     const frames = String(Object(failure.error).stack).match(/^\s+at .*:\d+:\d+\)?$/gm) ?? [];
     const place = frames.find((frame) => !/node:|node_modules/.test(frame));
-    return `${firstLine.replaceAll(/\d+(\.\d+)?/g, "#")} ${place}`;
+    return `${firstLine.replaceAll(/[\w.-]+/g, (word) => (/\d/.test(word) ? "#" : word))} ${place}`;
   };
   return signatureOf(one) === signatureOf(other);
 }

@@ -14,6 +14,8 @@ export class RunTimeline {
   readonly seed: string;
   readonly queue = new EventQueue();
   readonly journal: Journal;
+  /** Virtual time that doesn't count against the run's limit. */
+  graceMs = 0;
   #failure: RunFailure | undefined;
 
   constructor(seed: string, trace: ((event: TraceEvent) => void) | undefined) {

@@ -101,6 +101,24 @@ export interface AnnotationEvent {
    * time.
    */
   readonly lateness?: { readonly totalMs: number; readonly longestMs: number };
+  readonly step?: ProgramStep;
+}
+
+/** A thing that a program under `keelson/testing` did or met. Its annotation has the time, the process and the words. */
+export interface ProgramStep {
+  /** "event": a watch or a live map has delivered it. "loss": the holder has noticed that a lock or lease is gone. */
+  readonly kind: "call" | "event" | "acquire" | "release" | "loss" | "fault" | "error";
+  /** The line of the program: "worker.ts:18". */
+  readonly site?: string;
+  /** The result of a call, or its error. Absent: it never returned. */
+  readonly result?: string;
+  readonly isFailed?: boolean;
+  /** When a call returned, or a fault ended. */
+  readonly endedAt?: number;
+  /** The name of the lock or election. */
+  readonly lock?: string;
+  /** The report of the failure shows it. */
+  readonly isReported?: boolean;
 }
 
 /** The topics of the annotations in a step of the course: each thing that it staged, and its advice after a failure. */

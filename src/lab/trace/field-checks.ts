@@ -158,6 +158,20 @@ const FIELD_TYPES: { readonly [Type in TraceEventType | OtherLineType]: FieldTyp
     lateness: optional(
       recordOf({ totalMs: WHOLE, longestMs: WHOLE }, "an object with whole numbers totalMs and longestMs"),
     ),
+    step: optional(
+      recordOf(
+        {
+          kind: STRING,
+          site: optional(STRING),
+          result: optional(STRING),
+          isFailed: optional(BOOLEAN),
+          endedAt: optional(NUMBER),
+          lock: optional(STRING),
+          isReported: optional(BOOLEAN),
+        },
+        "an object with a kind",
+      ),
+    ),
   },
   violation: {
     rule: STRING,

@@ -1,5 +1,5 @@
 // The trace format: one JSON line for everything that happens in a run. See docs/trace-format.md.
-export type { AnnotationEvent, RunEvent, TraceEvent, TraceEventType, ViolationEvent } from "./event.ts";
+export type { AnnotationEvent, ProgramStep, RunEvent, TraceEvent, TraceEventType, ViolationEvent } from "./event.ts";
 export { STEP_TOPICS, TRACE_FORMAT, TRACE_VERSION } from "./event.ts";
 export { Heartbeats } from "./heartbeat.ts";
 export type {

@@ -52,6 +52,19 @@ export function defineTests({ runner, test, useFakeTimers, useRealTimers }) {
     assert.match(readFileSync("suite.js", "utf8").split("\n")[line - 1] ?? error.message, /readFile\("package/);
   });
 
+  test("each life of an entry file has its own modules, and simulated libraries", () =>
+    simulate({ seeds: 2 }, async (sim) => {
+      for (const name of ["a", "b"]) sim.app(name, "app.js");
+      const ask = async (name) => (await (await fetch(`http://${name}:3000/`)).json()).count;
+      await sim.sleep(1500);
+      assert.deepEqual([await ask("a"), await ask("a"), await ask("b")], [1, 2, 1]);
+      sim.inflict({ kind: "crash", target: "a", ms: 100 });
+      await sim.sleep(1000);
+      assert.equal(await ask("a"), 1);
+      assert.equal((await sim.client().get("orders/", { prefix: true })).count, 4);
+      assert.match((await sim.client().getKey("tick")).text, /^2030-/);
+    }));
+
   test("nothing stays replaced", async () => {
     const globals = () => [setTimeout, setImmediate, Date, Date.now, Math.random, performance.now, crypto.randomUUID];
     const before = globals();

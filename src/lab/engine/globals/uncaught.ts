@@ -23,7 +23,7 @@ export function catchUncaught(patches: Patches): void {
       },
   );
   patches.inIncarnations(process, "exit", (incarnation, code = "") => {
-    const error = new Error(`process.exit(${code}) isn't simulated; return from main or throw instead`);
+    const error = new Error(`process.exit(${code}) isn't simulated, unless the app has the option { restart: true }`);
     incarnation.fail(error); // even if the caller catches it
     throw error;
   });

@@ -1,4 +1,4 @@
-// The story of a test of `keelson/testing` that fails: the faults of its run, and the error.
+// The story of a test of `keelson/testing` that fails: the steps of its report, and the error.
 import type { Recording } from "../recording/recording.ts";
 import { say, strong } from "../text/phrase.ts";
 import { type BrokenRule, brokenStep, type DraftStep, type StoryDraft } from "./story-draft.ts";
@@ -6,15 +6,19 @@ import { type BrokenRule, brokenStep, type DraftStep, type StoryDraft } from "./
 export function thrownStory(recording: Recording, broken: BrokenRule): StoryDraft {
   const { replica = "the test", detail } = broken.violation;
   const [error = ""] = detail.split("\n");
-  const faults = recording.events.flatMap((event, place): DraftStep[] =>
-    event.type === "annotation" && event.topic === "fault"
-      ? [{ event: place + 1, at: event.at, name: "Fault", text: say`${event.text}` }]
-      : [],
-  );
+  // Older traces have no steps.
+  const hasSteps = recording.events.some((event) => "step" in event);
+  const steps = recording.events.flatMap((event, place): DraftStep[] => {
+    if (event.type !== "annotation") return [];
+    const { at, step, topic } = event;
+    if (hasSteps ? !step?.isReported || step.kind === "error" : topic !== "fault") return [];
+    const text = step ? `${event.replica} ${event.text}${step.result ? ` → ${step.result}` : ""}` : event.text;
+    return [{ event: place + 1, at, name: step?.site ?? "Fault", text: say`${text}` }];
+  });
   return {
     badge: `Error in ${replica}`,
     title: say`The test fails`,
     detail: say`${error}`,
-    steps: [...faults, brokenStep(broken, say`${strong(error)}`)],
+    steps: [...steps, brokenStep(broken, say`${strong(error)}`)],
   };
 }

@@ -1,0 +1,205 @@
+// The observation of the client's methods. Their prototypes are wrapped, so it covers subclasses, and clients that the
+// program creates itself. No wrapper changes a result or makes up an error.
+import { Client, Connection, KeptLease, Leadership, type Live, Lock, type Watcher } from "../../client/index.ts";
+import { Txn } from "../../client/internal/index.ts";
+import { currentIncarnation, failOnAssertion, type Incarnation, type Patches } from "../../lab/engine/index.ts";
+import { fileOf, framesBelow, isOwnFile, siteIn } from "../frames.ts";
+import type { Connections } from "../process/connections.ts";
+import type { CallLog, NewCall } from "./call-log.ts";
+import {
+  changeText,
+  clientCallText,
+  kvText,
+  listText,
+  okText,
+  optionsIn,
+  RESULT_TEXTS,
+  txnResultText,
+  txnText,
+  valueText,
+} from "./call-text.ts";
+import type { Step } from "./step.ts";
+
+/** A call that the program makes, rather than the client itself. */
+interface Invocation<Receiver> {
+  readonly caller: Incarnation;
+  readonly site: string | undefined;
+  readonly receiver: Receiver;
+  readonly args: unknown[];
+  // biome-ignore lint/suspicious/noExplicitAny: the result is that of whichever method is wrapped
+  readonly invoke: () => any;
+}
+
+/** Enough to get past a helper library, such as one for retries. */
+const FRAMES_MAX = 6;
+
+export function observeClients(patches: Patches, log: CallLog, connections: Connections): void {
+  observeMethods(patches, log, connections);
+  observeStreams(patches, log);
+  observeHandles(patches, log);
+}
+
+function intercept<Owner extends object>(
+  patches: Patches,
+  [owner, name]: readonly [Owner, keyof Owner],
+  handle: (invocation: Invocation<Owner>) => unknown,
+): void {
+  patches.wrap(
+    owner,
+    name,
+    (original) =>
+      function intercepted(...args) {
+        const invoke = (): unknown => original.apply(this, args);
+        const caller = currentIncarnation();
+        if (caller === undefined) return invoke();
+        const frames = framesBelow(intercepted, FRAMES_MAX);
+        if (isOwnFile(fileOf(frames[0] ?? "") ?? "")) return invoke();
+        return handle({ caller, site: siteIn(frames), receiver: this as Owner, args, invoke });
+      },
+  );
+}
+
+function callOf(method: string, { site, args }: Invocation<unknown>): NewCall {
+  return { method, site, text: clientCallText(method, args), key: valueText(args[0]) };
+}
+
+function observeMethods(patches: Patches, log: CallLog, connections: Connections): void {
+  for (const [method, textOf] of Object.entries(RESULT_TEXTS)) {
+    intercept(patches, [Client.prototype, method as keyof typeof RESULT_TEXTS], (invocation) => {
+      const { caller, args } = invocation;
+      const { ttlSeconds, keepSeconds, serializable } = optionsIn(args);
+      for (const seconds of [ttlSeconds, keepSeconds, (method === "lease" || method === "grantLease") && args[0]])
+        if (Number(seconds) > 0) log.ttlsMs.add(1000 * Number(seconds));
+      if (serializable) log.hasSerializableReads = true;
+      const [, duty] = args;
+      // `elect` ignores the error of a duty that has lost its lock.
+      if (method === "elect" && typeof duty === "function")
+        args[1] = (turn: unknown) => failOnAssertion(() => duty(turn));
+      const invoke = async (): Promise<never> => {
+        const result = await (serializable ? connections.readStale(caller, invocation.invoke) : invocation.invoke());
+        if (method === "live") observeLive(log, caller, result);
+        if (method === "lease") observeLease(log, caller, result);
+        return result as never;
+      };
+      return log.call(caller, callOf(method, invocation), { invoke, textOf });
+    });
+  }
+  intercept(patches, [Txn.prototype, "commit"], ({ caller, site, receiver, invoke }) =>
+    log.call(
+      caller,
+      { method: "txn", site, text: txnText(Txn.operationsOf(receiver)) },
+      { invoke, textOf: txnResultText },
+    ),
+  );
+  intercept(patches, [Connection.prototype, "unary"], ({ caller, site, args, invoke }) => {
+    const method = String(Object(args[0]).name);
+    return log.call(caller, { method, site, text: method }, { invoke, textOf: okText });
+  });
+}
+
+function observeStreams(patches: Patches, log: CallLog): void {
+  const itemTexts = { list: kvText, observe: kvText, history: changeText, watch: changeText };
+  for (const [method, textOf] of Object.entries(itemTexts)) {
+    intercept(patches, [Client.prototype, method as keyof typeof itemTexts], (invocation) => {
+      const { caller } = invocation;
+      if (method === "history" && caller.kind !== "app") log.bodyNeedsHistory = true;
+      const call = Object.assign(log.begin(caller, callOf(method, invocation)), { result: "started" });
+      const stream: Watcher = log.within(call, invocation.invoke);
+      const iterate = stream[Symbol.asyncIterator].bind(stream) as () => AsyncIterator<never>;
+      const value = (): unknown => observeItems<never>(iterate(), { log, caller, call, textOf });
+      return method === "watch" ? Object.defineProperty(stream, Symbol.asyncIterator, { value }) : value();
+    });
+  }
+}
+
+function observeItems<Item>(
+  items: AsyncIterator<Item>,
+  { log, caller, call, textOf }: { log: CallLog; caller: Incarnation; call: Step; textOf(item: Item): string },
+): AsyncIterator<Item> {
+  const { site, method } = call;
+  const next = items.next.bind(items);
+  items.next = async () => {
+    try {
+      const item = await log.within(call, next);
+      if (item.done === true) return item;
+      await log.returning(caller, call);
+      log.add(caller, { kind: "event", site, text: `sees ${textOf(item.value)}` });
+      return item;
+    } catch (error) {
+      log.add(caller, {
+        kind: "event",
+        site,
+        text: `${method} ends with ${log.failureText(caller, error)}`,
+        isFailed: true,
+      });
+      throw error;
+    }
+  };
+  return items;
+}
+
+/** A live map turns the errors of its listeners into warnings. */
+function observeLive(log: CallLog, caller: Incarnation, map: Live<unknown>): void {
+  const entryText = (key: string): string => `${valueText(key)} = ${valueText(map.get(key))}`;
+  map.onChange((keys) => log.add(caller, { kind: "event", text: `sees ${listText(keys, entryText)}` }));
+  const register = map.onChange.bind(map);
+  const value: typeof register = (listener) =>
+    register(typeof listener === "function" ? (keys) => failOnAssertion(() => listener(keys)) : listener);
+  Object.defineProperty(map, "onChange", { value, writable: true, configurable: true });
+}
+
+function observeLease(log: CallLog, holder: Incarnation, { lost }: KeptLease): void {
+  lost.addEventListener("abort", () => log.add(holder, { kind: "loss", text: "learns that it has lost its lease" }));
+}
+
+/** Locks and leaderships are followed wherever they come from, also inside `elect` and `once`. */
+function observeHandles(patches: Patches, log: CallLog): void {
+  const acquiring = (original: (...args: unknown[]) => unknown) => async (connection: unknown, session: unknown) => {
+    log.hasLocks = true;
+    const handle = (await original(connection, session)) as Lock | Leadership | undefined;
+    const holder = currentIncarnation();
+    if (handle !== undefined && holder?.isDead === false) acquired(log, holder, { handle, ...Object(session) });
+    return handle;
+  };
+  patches.wrap(Lock, "acquire", acquiring);
+  patches.wrap(Lock, "tryAcquire", acquiring);
+  patches.wrap(Leadership, "campaign", acquiring);
+
+  const releasing = (original: (this: unknown, ...args: unknown[]) => unknown) =>
+    function (this: unknown, ...args: unknown[]) {
+      ended(log, Object(this), { kind: "release", verb: "releases" });
+      return original.apply(this, args);
+    };
+  patches.wrap(Lock.prototype, "release", releasing);
+  patches.wrap(Leadership.prototype, "resign", releasing);
+
+  const calling = (method: string) => (invocation: Invocation<unknown>) =>
+    log.call(invocation.caller, callOf(method, invocation), { invoke: invocation.invoke, textOf: okText });
+  for (const name of ["release", Symbol.asyncDispose] as const)
+    intercept(patches, [Lock.prototype, name], calling("release"));
+  for (const name of ["resign", Symbol.asyncDispose] as const)
+    intercept(patches, [Leadership.prototype, name], calling("resign"));
+  for (const name of ["revoke", Symbol.asyncDispose] as const)
+    intercept(patches, [KeptLease.prototype, name], calling("revoke"));
+  intercept(patches, [Leadership.prototype, "proclaim"], calling("proclaim"));
+}
+
+function acquired(
+  log: CallLog,
+  holder: Incarnation,
+  session: { handle: Lock | Leadership; name: unknown; lease: KeptLease },
+): void {
+  const { handle } = session;
+  const name = valueText(session.name);
+  const ttlMs = 1000 * session.lease.ttlSeconds;
+  log.ttlsMs.add(ttlMs);
+  log.held.set(handle, { holder, name, ttlMs, sinceMs: holder.now() });
+  log.add(holder, { kind: "acquire", lock: name, text: `holds ${name}` });
+  handle.lost.addEventListener("abort", () => ended(log, handle, { kind: "loss", verb: "learns that it has lost" }));
+}
+
+function ended(log: CallLog, handle: object, { kind, verb }: { kind: "release" | "loss"; verb: string }): void {
+  const held = log.held.get(handle);
+  log.held.delete(handle);
+  if (held !== undefined) log.add(held.holder, { kind, lock: held.name, text: `${verb} ${held.name}` });
+}

@@ -1,0 +1,188 @@
+// `sim.chaos`: the engine's faults at random times, and those at the points of apps.
+//
+// A fault at a point is identified by the app, the point's name, and how often the app has reached it. So shrinking can
+// repeat some of a run's faults without the others, although that changes all times.
+import { RpcError } from "../../client/index.ts";
+import { FAULT_KINDS, type Incarnation, type RunFault, type SeedRun } from "../../lab/engine/index.ts";
+import type { ChaosKind } from "../../lab/engine/simulation/index.ts";
+import { type CallLog, callSiteOf, type Point } from "../calls/call-log.ts";
+import { durationText, OPERATOR } from "../calls/step.ts";
+import type { Connections } from "../process/connections.ts";
+import { type Drawn, Draws } from "./draws.ts";
+
+export const CHAOS_KINDS: readonly ChaosKind[] = [...FAULT_KINDS, "loss", "delay", "outage", "lag", "compact"];
+
+/** Faults by their identity. */
+export type AimedFaults = ReadonlyMap<string, Drawn>;
+
+export interface ChaosPlan {
+  readonly seed: number;
+  /** Only these strike. Default: the seed draws them. */
+  readonly aimed?: AimedFaults;
+  /** Limits the faults that are drawn at points. */
+  readonly onlyKind?: ChaosKind;
+  readonly withoutTimedFaults?: boolean;
+  readonly withoutCompaction?: boolean;
+  /** An outage beyond the time of `chaos` is not drawn ("never"), or only makes `chaos` wait ("idle"). */
+  readonly overrun?: "never" | "idle";
+}
+
+/** One call of `chaos`. */
+interface Period {
+  readonly apps: ReadonlySet<string>;
+  readonly draws: Draws;
+  readonly mayCompact: boolean;
+  /** No fault begins later. */
+  readonly untilMs: number;
+  overrunMs: number;
+}
+
+const TICK_MS = 500;
+/** The time that a compaction usually needs, with room to spare. */
+const COMPACTION_MS = 100;
+
+export class Chaos {
+  readonly struck = new Map<string, Drawn>();
+  /** The number of calls of `chaos`. */
+  periods = 0;
+  hasCompacted = false;
+  /** The end of the last outage that `chaos` had to wait for. */
+  overrunUntilMs: number | undefined;
+  readonly #run: SeedRun;
+  readonly #log: CallLog;
+  readonly #connections: Connections;
+  readonly #plan: ChaosPlan;
+  readonly #open = new Set<Period>();
+  readonly #visits = new Map<string, number>();
+  /** Until then an app gets no further fault, which would cut its outage short. */
+  readonly #sparedUntilMs = new WeakMap<Incarnation, number>();
+  /** The point at which a fault is beginning. */
+  #point: Point | undefined;
+  #operator: Incarnation | undefined;
+
+  constructor(run: SeedRun, { log, connections, plan }: { log: CallLog; connections: Connections; plan: ChaosPlan }) {
+    this.#run = run;
+    this.#log = log;
+    this.#connections = connections;
+    this.#plan = plan;
+    run.faults.observer = (fault) =>
+      this.#record(fault.target, processFaultText(fault, this.#point), Math.abs(fault.ms));
+  }
+
+  async during(ms: number, kinds: readonly ChaosKind[]): Promise<void> {
+    const run = this.#run;
+    const { seed, overrun, onlyKind, withoutTimedFaults, withoutCompaction } = this.#plan;
+    const apps = run.processes.filter(({ kind }) => kind === "app");
+    const random = run.random(`aimed/${this.periods++}`);
+    const period = {
+      apps: new Set(apps.map(({ name }) => name)),
+      draws: new Draws(random, this.#log, {
+        seed,
+        kinds: kinds.filter((kind) => kind === (onlyKind ?? kind)),
+        ms,
+        mayOverrun: overrun !== "never",
+      }),
+      mayCompact: kinds.includes("compact") && !withoutCompaction,
+      untilMs: run.nowMs + ms - 1,
+      overrunMs: 0,
+    };
+    let ticks = 0;
+    const tick = (): void => {
+      const app = apps[ticks++ % apps.length]?.incarnation;
+      if (app === undefined || run.nowMs >= period.untilMs) return;
+      this.reached({ app, phase: "tick" });
+      this.#after(TICK_MS, tick);
+    };
+    this.#after(TICK_MS, tick);
+    this.#open.add(period);
+    await run.chaos(ms, withoutTimedFaults ? [] : FAULT_KINDS.filter((kind) => kinds.includes(kind)));
+    this.#open.delete(period);
+    if (period.overrunMs > 0) await run.sleep(period.overrunMs);
+  }
+
+  reached(point: Point): void {
+    const { app, call, rpc, phase } = point;
+    const nowMs = app.now();
+    const periods = [...this.#open].filter(({ apps, untilMs }) => apps.has(app.name) && nowMs < untilMs);
+    if (periods.length === 0 || app.isDead || app.isPaused || nowMs < (this.#sparedUntilMs.get(app) ?? 0)) return;
+    const name = `${call === undefined ? "" : callSiteOf(call)} ${rpc ?? phase}`;
+    const count = (this.#visits.get(`${app.name} ${name}`) ?? 0) + 1;
+    this.#visits.set(`${app.name} ${name}`, count);
+    const identity = `${app.name} ${name} ${count}`;
+    const { aimed } = this.#plan;
+    for (const period of periods) {
+      const drawn = aimed ? aimed.get(identity) : period.draws.at(point, { name, leftMs: period.untilMs - nowMs });
+      if (drawn === undefined || !drawn.effect.fits(point)) continue;
+      this.struck.set(identity, drawn);
+      return this.#strike(drawn, point, period);
+    }
+  }
+
+  #strike({ effect, mayOverrun, ms: drawnMs }: Drawn, point: Point, period: Period): void {
+    const run = this.#run;
+    const { app, call } = point;
+    const leftMs = Math.floor(period.untilMs - run.nowMs);
+    const ms = mayOverrun ? drawnMs : Math.min(drawnMs, leftMs);
+    if (ms > leftMs) {
+      period.overrunMs = Math.max(period.overrunMs, ms - leftMs);
+      run.network.timeline.graceMs += ms;
+      this.overrunUntilMs = run.nowMs + ms;
+      if (this.#plan.overrun === "idle") return;
+    }
+    if (effect.kind === "outage") this.#sparedUntilMs.set(app, run.nowMs + ms);
+    // A crash would end the outage early, and a new leader would renew the lease.
+    if (effect.outlastsTtl && this.#log.ttlsMs.size > 0) run.faults.calmUntilMs = run.nowMs + ms;
+    if (call !== undefined) this.#log.sites.set(callSiteOf(call), true);
+    const compactLate = (): void => {
+      if (period.mayCompact && ms > COMPACTION_MS) this.#after(ms - COMPACTION_MS, () => this.#compact());
+    };
+    this.#point = point;
+    if (effect.text !== undefined) this.#record(app.name, effect.text(requestText(point), durationText(ms)), ms);
+    effect.strike({ ...point, ms, run, connections: this.#connections, compactLate, after: this.#after });
+    this.#point = undefined;
+  }
+
+  #compact(): void {
+    this.hasCompacted = true;
+    this.#operator ??= this.#run.spawn({ name: OPERATOR, kind: "test" }).incarnation;
+    this.#operator.deliver(async () => {
+      const client = this.#run.client({ requestTimeoutMs: COMPACTION_MS });
+      try {
+        const { header } = await client.get("any", { countOnly: true });
+        await client.compact(header.revision);
+        this.#record(OPERATOR, "compacts the history", 0);
+      } catch (error) {
+        if (!(error instanceof RpcError)) throw error; // another fault was in the way, or nothing has changed
+      } finally {
+        client.close();
+      }
+    });
+  }
+
+  #record(process: string, text: string, ms: number): void {
+    const atMs = this.#run.nowMs;
+    const target = this.#point?.app.name === process ? this.#point.call : undefined;
+    this.#log.steps.push({ kind: "fault", atMs, endMs: atMs + ms, process, text, target, site: target?.site });
+  }
+
+  readonly #after = (ms: number, act: () => void): void => void this.#run.network.timeline.queue.after(ms, act);
+}
+
+/** "put", or "lock's LeaseGrant" if a call has several requests. */
+function requestText({ call, rpc }: Point): string {
+  const method = call?.method ?? "the client";
+  return rpc === undefined || /^(put|get|getKey|delete|txn|watch)$/.test(method) ? method : `${method}'s ${rpc}`;
+}
+
+function processFaultText({ kind, ms }: RunFault, point: Point | undefined): string {
+  const duration = durationText(Math.abs(ms));
+  const moment = point?.phase === "request" ? `it sends ${requestText(point)}` : "it gets the result";
+  const before = point === undefined ? "" : ` before ${moment}`;
+  return {
+    pause: `is paused for ${duration}${before}`,
+    crash: `crashes${before}, and restarts after ${duration}`,
+    isolate: `is isolated for ${duration}`,
+    partition: `is cut off from the other members for ${duration}`,
+    clock: `has its clock ${duration} ${ms < 0 ? "behind" : "ahead"}, for as long`,
+  }[kind];
+}

@@ -1,0 +1,150 @@
+// The choice of faults at the points of apps, for one call of `chaos`.
+//
+// Problem: a call lasts milliseconds, so faults at random times rarely meet one. A fixed chance per call would drown a
+// busy loop in faults, and still miss the call that is made once.
+//
+// Idea: every call site gets about the same number of faults, however often it runs, and among those that fit it gets
+// the one that it has met least. Faults also hide each other: a crash clears the cache that a late response has spoiled.
+// So a seed uses only some kinds (swarm testing), and consecutive seeds take turns through them. No seed depends on an
+// earlier one, so each can be replayed alone.
+import type { Prng } from "../../base/index.ts";
+import { drawDuration } from "../../lab/engine/index.ts";
+import type { ChaosKind } from "../../lab/engine/simulation/index.ts";
+import type { CallLog, Point } from "../calls/call-log.ts";
+import { EFFECTS, type Effect } from "./effects.ts";
+
+export interface Drawn {
+  readonly effect: Effect;
+  readonly ms: number;
+  /** It may last beyond the time of `chaos`, which then waits for it. */
+  readonly mayOverrun: boolean;
+}
+
+interface DrawOptions {
+  readonly seed: number;
+  readonly kinds: readonly ChaosKind[];
+  readonly ms: number;
+  readonly mayOverrun: boolean;
+}
+
+interface Visits {
+  count: number;
+  lastMs: number;
+  readonly struck: Map<Effect, number>;
+}
+
+/** Kinds with several effects get more seeds. */
+const ROTATION: readonly ChaosKind[] = [
+  "outage",
+  "loss",
+  "crash",
+  "outage",
+  "delay",
+  "pause",
+  "compact",
+  "delay",
+  "lag",
+  "loss",
+];
+const FURTHER_KIND_CHANCE = 0.25;
+/** The mean time between two faults. */
+const GAP_MS = { from: 1000, to: 4000 };
+const CHANCE_MAX = 0.3;
+/** The time for a successor to act after a TTL has passed. */
+const BEYOND_TTL_MS = { from: 2000, to: 6000 };
+const OVERRUN_TTL_MS_MAX = 120_000;
+/** As shares of the time of `chaos`. At its very start, no TTL is known yet. */
+const FIRST_OUTAGE = { from: 0.03, within: 0.25 };
+/** In a program with locks, an outage does most harm when a holder acts on what it has read. Other points get few. */
+const OUTAGE_CHANCE = { holder: 0.15, bystander: 0.02 };
+
+export class Draws {
+  readonly #random: Prng;
+  readonly #log: CallLog;
+  readonly #options: DrawOptions;
+  readonly #enabled: Set<ChaosKind>;
+  readonly #gapMs: number;
+  readonly #visits = new Map<string, Visits>();
+  /** Outages follow each other. The next one may begin when so much time is left. */
+  #nextOutageLeftMs: number;
+
+  constructor(random: Prng, log: CallLog, options: DrawOptions) {
+    this.#random = random;
+    this.#log = log;
+    this.#options = options;
+    const rotation = ROTATION.filter((kind) => options.kinds.includes(kind));
+    const first = rotation[options.seed % rotation.length];
+    this.#enabled = new Set(
+      [...new Set(rotation)].filter((kind) => random.chance(FURTHER_KIND_CHANCE) || kind === first),
+    );
+    if (first === "crash") this.#enabled.delete("outage");
+    this.#gapMs = drawDuration(random, GAP_MS);
+    this.#nextOutageLeftMs = options.ms * (1 - FIRST_OUTAGE.from - FIRST_OUTAGE.within * random.float());
+  }
+
+  /** `name` is equal for the same point of all apps. `leftMs`: the rest of the time of `chaos`. */
+  at(point: Point, { name, leftMs }: { readonly name: string; readonly leftMs: number }): Drawn | undefined {
+    const visits = this.#visits.get(name) ?? { count: 0, lastMs: point.app.now(), struck: new Map<Effect, number>() };
+    this.#visits.set(name, visits);
+    const share = (point.app.now() - visits.lastMs) / (this.#gapMs * this.#visits.size);
+    visits.lastMs = point.app.now();
+    const isDue = this.#random.chance(Math.min(CHANCE_MAX, share + CHANCE_MAX / ++visits.count));
+    if (!isDue && !(this.#isAtWork(point) && this.#random.chance(CHANCE_MAX))) return undefined;
+
+    const timesOf = (effect: Effect): number => visits.struck.get(effect) ?? 0;
+    const fitting = EFFECTS.filter(
+      (effect) => (isDue || effect.kind === "outage") && this.#isEnabled(effect.kind, visits) && effect.fits(point),
+    );
+    for (const effect of this.#random.shuffle(fitting).sort((one, other) => timesOf(one) - timesOf(other))) {
+      const drawn = effect.kind === "outage" ? this.#outage(effect, point, leftMs) : this.#plain(effect);
+      if (drawn === undefined) continue;
+      visits.struck.set(effect, timesOf(effect) + 1);
+      return drawn;
+    }
+    return undefined;
+  }
+
+  /** Beside the seed's own kinds, half of the seeds have those that the program invites. */
+  #isEnabled(kind: ChaosKind, { count }: Visits): boolean {
+    const { seed, kinds } = this.#options;
+    // The lock of a crashed app may stop the others for most of the run.
+    if (kind === "crash" && this.#log.hasLocks) return this.#enabled.has(kind) && !this.#enabled.has("outage");
+    if (this.#enabled.has(kind)) return true;
+    if (seed % 2 === 1 || !kinds.includes(kind)) return false;
+    if (kind === "lag") return this.#log.hasSerializableReads;
+    // A call may never be made again.
+    return count === 1 && (kind === "loss" || kind === "crash");
+  }
+
+  /** Whether the holder of a lock begins a call, after it has had time to read something. */
+  #isAtWork({ app, phase, call }: Point): boolean {
+    return phase === "request" && this.#log.locksOf(app).some(({ sinceMs }) => sinceMs < (call?.atMs ?? 0));
+  }
+
+  #plain(effect: Effect): Drawn {
+    return { effect, ms: drawDuration(this.#random, effect.durationMs), mayOverrun: false };
+  }
+
+  #outage(effect: Effect, point: Point, leftMs: number): Drawn | undefined {
+    if (leftMs > this.#nextOutageLeftMs) return undefined;
+    const own = this.#log.locksOf(point.app);
+    const isAtWork = this.#isAtWork(point);
+    const chance = own.length > 0 ? OUTAGE_CHANCE.holder : OUTAGE_CHANCE.bystander;
+    if (!this.#random.chance((effect.weight ?? 1) * (this.#log.hasLocks && !isAtWork ? chance : 1))) return undefined;
+    const known = own.length > 0 ? own.map(({ ttlMs }) => ttlMs) : [...this.#log.ttlsMs];
+    const ttlsMs = effect.outlastsTtl ? known : [];
+    const drawn = this.#beyondTtl(effect, ttlsMs, leftMs) ?? this.#plain(effect);
+    this.#nextOutageLeftMs = leftMs - drawn.ms - this.#gapMs;
+    return drawn;
+  }
+
+  /** Only a TTL that could hardly fit into the time of `chaos` may prolong it. */
+  #beyondTtl(effect: Effect, ttlsMs: readonly number[], leftMs: number): Drawn | undefined {
+    const { ms, mayOverrun } = this.#options;
+    const isLong = (ttlMs: number): boolean => mayOverrun && ttlMs > ms / 2 && ttlMs <= OVERRUN_TTL_MS_MAX;
+    const possible = ttlsMs.filter((ttlMs) => ttlMs < leftMs || isLong(ttlMs));
+    if (possible.length === 0) return undefined;
+    const ttlMs = this.#random.pick(possible);
+    return { effect, ms: ttlMs + drawDuration(this.#random, BEYOND_TTL_MS), mayOverrun: isLong(ttlMs) };
+  }
+}

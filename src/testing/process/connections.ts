@@ -1,0 +1,93 @@
+// The connections from the program's clients to the members, whatever endpoints the program names.
+import type { Prng } from "../../base/index.ts";
+import type { Environment } from "../../client/internal/index.ts";
+import { currentIncarnation, type Incarnation, type SeedRun, VirtualSocket } from "../../lab/engine/index.ts";
+import type { CallLog } from "../calls/call-log.ts";
+
+export class Connections implements Environment {
+  /** The member that is cut off from its peers by the fault "lag". */
+  lagging: string | undefined;
+  readonly #run: SeedRun;
+  readonly #log: CallLog;
+  readonly #random: Prng;
+  readonly #open = new Set<VirtualSocket>();
+  /** The apps that are reading at the lagging member. The others refuse their connections. */
+  readonly #readers = new Set<Incarnation>();
+
+  constructor(run: SeedRun, log: CallLog) {
+    this.#run = run;
+    this.#log = log;
+    this.#random = run.random("stale reads");
+  }
+
+  redirection(): ReturnType<Environment["redirection"]> {
+    const caller = currentIncarnation();
+    if (caller === undefined) return undefined;
+    const { members, cluster } = this.#run;
+    return {
+      endpoints: caller.random.shuffle(members).map((name) => cluster.member(name).endpoint),
+      holderName: caller.name,
+      dialer: ({ host }) => this.#connect(caller, host),
+    };
+  }
+
+  sending(socket: unknown, path: string): void {
+    if (!(socket instanceof VirtualSocket) || socket.peer === undefined) return;
+    const wire = { forth: socket.outbound, back: socket.peer.outbound, reset: () => reset(socket) };
+    this.#log.sending(wire, path.slice(path.lastIndexOf("/") + 1));
+  }
+
+  /** A member that may lag: the app's own, or another one that its serializable reads can go back in time at. */
+  followerFor(app: Incarnation): string | undefined {
+    const followers = this.#run.members.filter((name) => name !== this.#run.leader);
+    return followers.find((name) => this.#uses(app, name) !== this.#log.hasSerializableReads) ?? followers[0];
+  }
+
+  resetAll(app: Incarnation): void {
+    for (const socket of this.#socketsOf(app)) reset(socket);
+  }
+
+  /** While a member lags, makes an app fail over to it for half of its serializable reads, and away from it afterwards. */
+  async readStale<Result>(caller: Incarnation, read: () => Promise<Result>): Promise<Result> {
+    const { lagging } = this;
+    if (lagging === undefined || caller.kind !== "app" || this.#readers.has(caller)) return await read();
+    if (this.#uses(caller, lagging) || this.#random.chance(0.5)) return await read();
+    this.#readers.add(caller);
+    this.resetAll(caller);
+    try {
+      return await read();
+    } finally {
+      this.#readers.delete(caller);
+      if (this.lagging !== undefined) this.resetAll(caller);
+      await new Promise<void>((resolve) => caller.nextTurn(resolve)); // lets the client notice
+    }
+  }
+
+  #connect(caller: Incarnation, host: string): VirtualSocket {
+    const isSteered = this.lagging !== undefined && caller.kind === "app";
+    const isRefused = isSteered && this.#readers.has(caller) !== (host === this.lagging);
+    const socket = this.#run.connect(caller, host, isRefused ? "refuses" : undefined);
+    this.#open.add(socket);
+    socket.atRelease(() => this.#open.delete(socket));
+    return socket;
+  }
+
+  #uses(app: Incarnation, member: string): boolean {
+    return this.#socketsOf(app).some(({ remoteAddress }) => remoteAddress === member);
+  }
+
+  #socketsOf(app: Incarnation): VirtualSocket[] {
+    return [...this.#open].filter(({ incarnation }) => incarnation === app);
+  }
+}
+
+/** A proxy passes on what it has received, and closes its other side a moment later. */
+const PROXY_CLOSES_MS = 100;
+
+function reset(socket: VirtualSocket): void {
+  const closesMs = Math.max(0, socket.outbound.busyForMs) + PROXY_CLOSES_MS;
+  const { peer } = socket;
+  socket.outbound.sever();
+  socket.reset("read", "ECONNRESET");
+  peer?.incarnation.after(closesMs, () => peer.reset("read", "ECONNRESET"));
+}

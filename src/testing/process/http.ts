@@ -1,0 +1,192 @@
+// HTTP within a run. `fetch` reaches the service or the app that has the name of the URL's host. Requests and responses
+// travel whole, as the calls of services do.
+import { once } from "node:events";
+import http from "node:http";
+import net from "node:net";
+import { duplexPair } from "node:stream";
+import { buffer } from "node:stream/consumers";
+import {
+  ConnectionError,
+  currentIncarnation,
+  failOnAssertion,
+  type Incarnation,
+  type Patches,
+  RemoteCalls,
+  type SeedRun,
+} from "../../lab/engine/index.ts";
+import type { CallLog } from "../calls/call-log.ts";
+import { valueText } from "../calls/call-text.ts";
+import { framesBelow, siteIn } from "../frames.ts";
+import { refuse, usesRealNetwork } from "../guards/real-network.ts";
+
+/** The body is in Latin-1, which keeps all bytes. */
+interface Message {
+  readonly headers: [string, string][];
+  readonly body: string;
+}
+type HttpRequest = Message & { readonly method: string; readonly url: string };
+type HttpResponse = Message & { readonly status: number };
+
+interface Host {
+  readonly calls: RemoteCalls;
+  answer(request: HttpRequest): Promise<HttpResponse>;
+}
+
+const FIRST_FREE_PORT = 40_000;
+
+export class VirtualHttp {
+  readonly #run: SeedRun;
+  readonly #log: CallLog;
+  /** Services by their names, and the servers of apps by "name:port". */
+  readonly #hosts = new Map<string, Host>();
+  #nextPort = FIRST_FREE_PORT;
+
+  constructor(run: SeedRun, log: CallLog) {
+    this.#run = run;
+    this.#log = log;
+  }
+
+  serve(service: Incarnation, handle: (request: Request) => unknown, isUnreliable: boolean): void {
+    const answer = async ({ url, body, ...init }: HttpRequest): Promise<HttpResponse> => {
+      const response = await failOnAssertion(() => handle(new Request(url, { ...init, body: bytesOf(body) })));
+      if (response instanceof Response) return { status: response.status, ...(await messageOf(response)) };
+      const error = new TypeError(`${service.name}.fetch must return a Response, but returned ${valueText(response)}`);
+      service.fail(error);
+      throw error;
+    };
+    this.#hosts.set(service.name.toLowerCase(), { calls: this.#callsTo(service, isUnreliable), answer });
+  }
+
+  replaceGlobals(patches: Patches): void {
+    patches.wrap(globalThis, "fetch", (original) => {
+      const fetch = async (...args: unknown[]): Promise<unknown> => {
+        const caller = currentIncarnation();
+        if (caller === undefined || !usesRealNetwork(original, args[0])) return await original(...args);
+        return await this.#fetch(caller, Reflect.construct(Request, args), framesBelow(fetch));
+      };
+      return fetch;
+    });
+    const listen = this.#listen.bind(this);
+    patches.wrap(
+      net.Server.prototype,
+      "listen",
+      (original) =>
+        function (...args) {
+          const owner = currentIncarnation();
+          return owner !== undefined && this instanceof http.Server
+            ? listen(owner, this, args)
+            : original.apply(this, args);
+        },
+    );
+  }
+
+  async #fetch(caller: Incarnation, given: Request, frames: readonly string[]): Promise<Response> {
+    const { method, url } = given;
+    const { hostname, port } = new URL(url);
+    const own = /^(localhost|127\.0\.0\.1)$/.test(hostname) ? `${caller.name.toLowerCase()}:${port || 80}` : "";
+    const find = (): Host | undefined =>
+      this.#hosts.get(own) ?? this.#hosts.get(`${hostname}:${port || 80}`) ?? this.#hosts.get(hostname);
+    const isApp = this.#run.processes.some(({ name, kind }) => kind === "app" && name.toLowerCase() === hostname);
+    if (find() === undefined && !isApp)
+      refuse(caller, frames, `Answer it with sim.service("${hostname}", { fetch: (request) => new Response() }).`);
+
+    const request = { method, url, ...(await messageOf(given)) };
+    const invoke = async (): Promise<HttpResponse> => {
+      const host = find();
+      if (host)
+        return await host.calls.call(caller, {
+          name: "fetch",
+          request,
+          signal: given.signal,
+          execute: () => host.answer(request),
+        });
+      await this.#run.sleep(1);
+      throw new ConnectionError("connect", "ECONNREFUSED");
+    };
+    const call = { method: "fetch", site: siteIn(frames), text: `${method} ${url}${bodyText(request)}` };
+    try {
+      const { body, ...init } = await this.#log.call(caller, call, {
+        invoke,
+        textOf: (response) => response.status + bodyText(response),
+      });
+      return Object.defineProperty(new Response(bytesOf(body), init), "url", { value: url });
+    } catch (cause) {
+      throw given.signal.aborted ? given.signal.reason : new TypeError("fetch failed", { cause });
+    }
+  }
+
+  #listen(owner: Incarnation, server: http.Server, args: readonly unknown[]): http.Server {
+    const port = Number(Object(args[0]).port ?? args[0]) || this.#nextPort++;
+    const address = `${owner.name.toLowerCase()}:${port}`;
+    if (owner.isDead) return server;
+    if (this.#hosts.has(address)) {
+      const error = Object.assign(new Error(`listen EADDRINUSE ${address}`), { code: "EADDRINUSE" });
+      owner.nextTurn(() => server.emit("error", error));
+      return server;
+    }
+    this.#hosts.set(address, { calls: this.#callsTo(owner, true), answer: (request) => ask(server, owner, request) });
+    // Node's methods, such as `address` and `close`, work on this handle.
+    const _handle = {
+      getsockname: (out: object) => void Object.assign(out, { address: "127.0.0.1", family: "IPv4", port }),
+      close: () => this.#hosts.delete(address),
+      ref: () => undefined,
+      unref: () => undefined,
+    };
+    Object.assign(server, { _handle });
+    owner.atDeath(() => owner.contain(() => server.removeAllListeners("close").close()));
+    const listener = args.at(-1);
+    if (typeof listener === "function") server.once("listening", listener as () => void);
+    owner.nextTurn(() => server.listening && server.emit("listening"));
+    return server;
+  }
+
+  #callsTo(server: Incarnation, isUnreliable: boolean): RemoteCalls {
+    return new RemoteCalls(this.#run.network, server, { isUnreliable, sending: (wire) => this.#log.sending(wire) });
+  }
+}
+
+/** Passes a request to a server of the calling process, over a connection in memory. */
+async function ask(
+  server: http.Server,
+  owner: Incarnation,
+  { url, method, headers, body }: HttpRequest,
+): Promise<HttpResponse> {
+  const [near, far] = duplexPair();
+  const close = (): void => owner.contain(() => void [near.destroy(), far.destroy()]);
+  const forgetDeath = owner.atDeath(close);
+  far.on("close", () => near.push(null));
+  server.emit("connection", Object.assign(far, { remoteAddress: "127.0.0.1", setTimeout: () => far }));
+  const options = { method, headers: Object.fromEntries(headers), protocol: "http:", createConnection: () => near };
+  try {
+    const request = new http.ClientRequest({ ...urlParts(url), ...options }).on("error", () => undefined);
+    const [response] = (await once(request.end(bytesOf(body)), "response")) as [http.IncomingMessage];
+    const { date: _realTime, ...fields } = response.headersDistinct;
+    return {
+      status: response.statusCode ?? 0,
+      headers: Object.entries(fields).flatMap(([name, values = []]) =>
+        values.map((value): [string, string] => [name, value]),
+      ),
+      body: (await buffer(response)).toString("latin1"),
+    };
+  } finally {
+    forgetDeath();
+    close();
+  }
+}
+
+function urlParts(url: string): http.RequestOptions {
+  const { hostname, port, pathname, search } = new URL(url);
+  return { hostname, port, path: pathname + search };
+}
+
+async function messageOf(message: Request | Response): Promise<Message> {
+  return { headers: [...message.headers], body: Buffer.from(await message.arrayBuffer()).toString("latin1") };
+}
+
+function bytesOf(body: string): Buffer<ArrayBuffer> | null {
+  return body === "" ? null : Buffer.from(body, "latin1");
+}
+
+function bodyText({ body }: Message): string {
+  return body === "" ? "" : ` ${valueText(bytesOf(body))}`;
+}

@@ -1,0 +1,197 @@
+// One run of a test: the engine's cluster, with the parts that make a user's program a simulated one.
+import { syncBuiltinESMExports } from "node:module";
+import { assert } from "../base/index.ts";
+import type { Client } from "../client/index.ts";
+import { useEnvironment } from "../client/internal/index.ts";
+import {
+  currentIncarnation,
+  errorText,
+  Patches,
+  runSeed,
+  type SeedOptions,
+  type SeedResult,
+  type SeedRun,
+} from "../lab/engine/index.ts";
+import type { ChaosKind, Fault, Remote, ServiceOptions, Simulation } from "../lab/engine/simulation/index.ts";
+import { runChecked } from "./arguments.ts";
+import { CallLog } from "./calls/call-log.ts";
+import { valueText } from "./calls/call-text.ts";
+import { observeClients } from "./calls/client-calls.ts";
+import type { Step } from "./calls/step.ts";
+import { type AimedFaults, CHAOS_KINDS, Chaos, type ChaosPlan } from "./chaos/chaos.ts";
+import { framesBelow, siteIn } from "./frames.ts";
+import { refuseRealNetwork } from "./guards/real-network.ts";
+import { guardAgainstRealWork } from "./guards/real-work.ts";
+import { observeSharedLibraries } from "./guards/shared-libraries.ts";
+import type { ModuleFiles } from "./modules/module-files.ts";
+import { redirectImports } from "./modules/redirect-imports.ts";
+import { Apps } from "./process/apps.ts";
+import { Connections } from "./process/connections.ts";
+import { VirtualHttp } from "./process/http.ts";
+import { traceOutput, writeOutputAtOnce } from "./process/output.ts";
+
+export interface Test {
+  readonly body: (sim: Simulation) => Promise<void> | void;
+  readonly limitMs: number | undefined;
+  readonly files: ModuleFiles;
+}
+
+/** Everything that determines a run. */
+export interface Plan extends ChaosPlan, Pick<SeedOptions, "skippedFaults"> {
+  /** Selects other delays and random numbers than the seed's own, which are those of 0. */
+  readonly variation?: number;
+}
+
+export interface Observers extends Pick<SeedOptions, "trace" | "replay"> {
+  /** Also fail at real work that isn't network I/O. That slows a run down. */
+  readonly isGuarded?: boolean;
+}
+
+export interface Outcome extends SeedResult, Pick<CallLog, "sites">, Pick<Chaos, "overrunUntilMs"> {
+  readonly plan: Plan;
+  readonly steps: readonly Step[];
+  readonly aimed: AimedFaults;
+  readonly hasChaos: boolean;
+  /** A compaction has taken history that the body wanted to read. */
+  readonly lacksHistory: boolean;
+}
+
+export async function runProgram(
+  { body, limitMs, files }: Test,
+  plan: Plan,
+  observers: Observers = {},
+): Promise<Outcome> {
+  const { variation = 0, skippedFaults } = plan;
+  const seed = variation === 0 ? plan.seed : `${plan.seed}.${variation}`;
+  let program = undefined as ProgramRun | undefined;
+  const guard = (run: SeedRun): AsyncDisposable => {
+    program = new ProgramRun(run, plan, files);
+    return program.install(observers);
+  };
+  const result = await runSeed({ seed, limitMs, skippedFaults, guard, ...observers }, () => program?.runBody(body));
+  assert(program !== undefined, "the engine installs the guard");
+  return { ...result, plan, ...program.findings(result) };
+}
+
+class ProgramRun implements Simulation {
+  readonly #run: SeedRun;
+  readonly #log = new CallLog((point) => this.#chaos.reached(point));
+  readonly #connections: Connections;
+  readonly #chaos: Chaos;
+  readonly #apps: Apps;
+  readonly #http: VirtualHttp;
+
+  constructor(run: SeedRun, plan: Plan, files: ModuleFiles) {
+    this.#run = run;
+    this.#connections = new Connections(run, this.#log);
+    this.#chaos = new Chaos(run, { log: this.#log, connections: this.#connections, plan });
+    this.#apps = new Apps(run, this.#log, files);
+    this.#http = new VirtualHttp(run, this.#log);
+  }
+
+  /** Replaces the parts of Node and of the client that programs use, until the result is disposed. */
+  install({ isGuarded, trace }: Observers): AsyncDisposable {
+    const stack = new AsyncDisposableStack();
+    const patches = stack.use(new Patches());
+    stack.use(useEnvironment(this.#connections));
+    stack.use(redirectImports(patches, () => this.#apps.life?.modules));
+    observeClients(patches, this.#log, this.#connections);
+    observeSharedLibraries(patches, (file) => this.#apps.life?.modules.has(file) === true);
+    refuseRealNetwork(patches);
+    this.#http.replaceGlobals(patches);
+    this.#apps.replaceProcess(patches);
+    writeOutputAtOnce(patches);
+    if (trace !== undefined) traceOutput(patches, this.#run);
+    syncBuiltinESMExports();
+    if (isGuarded) stack.use(guardAgainstRealWork());
+    return stack;
+  }
+
+  async runBody(body: Test["body"]): Promise<void> {
+    await runChecked(this, body);
+    for (const name of this.#apps.unstarted)
+      throw new Error(`the body ended before the app ${name} started; await sim.chaos() or sim.sleep()`);
+  }
+
+  findings({ failure, virtualMs }: SeedResult): Omit<Outcome, keyof SeedResult | "plan"> {
+    const { steps, sites, bodyNeedsHistory } = this.#log;
+    const { struck: aimed, periods, overrunUntilMs, hasCompacted } = this.#chaos;
+    if (failure !== undefined) {
+      const { error, thrower = "test" } = failure;
+      const site = siteIn(String(Object(error).stack).match(/^\s+at .*/gm) ?? []);
+      steps.push({
+        kind: "error",
+        atMs: virtualMs,
+        process: thrower,
+        text: `throws ${errorText(error).split("\n")[0]}`,
+        site,
+      });
+    }
+    return {
+      steps,
+      sites,
+      aimed,
+      overrunUntilMs,
+      hasChaos: periods > 0,
+      lacksHistory: bodyNeedsHistory && hasCompacted,
+    };
+  }
+
+  get members(): readonly string[] {
+    return this.#run.members;
+  }
+
+  get leader(): string | undefined {
+    return this.#run.leader;
+  }
+
+  app(...args: Parameters<Simulation["app"]>): void {
+    this.#apps.start(...args);
+  }
+
+  service<Fake extends object>(name: string, fake: Fake, { unreliable = false }: ServiceOptions = {}): Remote<Fake> {
+    const remote = this.#run.service(name, fake, {
+      isUnreliable: unreliable,
+      sending: (wire) => this.#log.sending(wire),
+    });
+    for (const [method, send] of Object.entries<(...args: unknown[]) => unknown>(Object(remote)))
+      Reflect.set(remote, method, this.#recorded(`${name}.${method}`, send));
+    const server = this.#run.processes.find((each) => each.name === name)?.incarnation;
+    if (server !== undefined && Object.keys(remote).includes("fetch"))
+      this.#http.serve(server, (request) => Object(fake).fetch(request), unreliable);
+    return remote;
+  }
+
+  client(): Client {
+    return this.#run.client();
+  }
+
+  sleep(ms: number): Promise<void> {
+    return this.#run.sleep(ms);
+  }
+
+  chaos(ms: number, kinds: readonly ChaosKind[] = CHAOS_KINDS): Promise<void> {
+    return this.#chaos.during(ms, kinds);
+  }
+
+  inflict(fault: Fault): void {
+    this.#run.inflict(fault);
+  }
+
+  #recorded(method: string, send: (...args: unknown[]) => unknown): typeof send {
+    const textOf = (result: unknown): string => (result === undefined ? "ok" : valueText(result));
+    const call = (...args: unknown[]): unknown => {
+      const caller = currentIncarnation();
+      if (caller === undefined) return send(...args);
+      const texts = args.map(valueText);
+      const words = {
+        method,
+        text: `${method}(${texts.join(", ")})`,
+        key: texts[0],
+        site: siteIn(framesBelow(call, 6)),
+      };
+      return this.#log.call(caller, words, { invoke: () => send(...args), textOf });
+    };
+    return call;
+  }
+}

@@ -1,0 +1,67 @@
+// The search for the simplest run that fails as a seed does.
+import { isSameFailure, shrinkFaults } from "../lab/engine/index.ts";
+import type { Outcome, Plan } from "./program-run.ts";
+
+type Run = (plan: Plan) => Promise<Outcome>;
+
+/** The timings that are tried without faults, and with each single kind. */
+const VARIATIONS = { calm: 6, perKind: 2 };
+/** The search ends after so many events in all runs. A limit in real time would make a replay differ. */
+const EVENTS_MAX = 4_000_000;
+
+/**
+ * Any fault moves all later events, so a plain race seems to need the fault that happened to line it up. Runs with other
+ * timings and no fault therefore come first. If several faults remain, runs with a single kind may need fewer.
+ */
+export async function shrink(failed: Outcome, unlimited: Run): Promise<Outcome> {
+  if (faultCountOf(failed) === 0) return failed;
+  let eventsLeft = EVENTS_MAX;
+  const run: Run = async (plan) => {
+    if (eventsLeft <= 0) return { ...failed, failure: undefined };
+    const outcome = await unlimited(plan);
+    eventsLeft -= outcome.events;
+    return outcome;
+  };
+  const untimed = { ...failed.plan, withoutTimedFaults: true };
+  for (let variation = 0; variation < VARIATIONS.calm; variation++) {
+    const outcome = await run({ ...untimed, variation, aimed: new Map() });
+    if (isSameFailure(outcome, failed)) return outcome;
+  }
+  const best = await leaveOutFaults(failed, run);
+  if (faultCountOf(best) <= 1) return best;
+  const kinds = new Set([...Array.from(best.aimed.values(), ({ effect }) => effect.kind), "outage" as const]);
+  const plan = { ...untimed, ...(failed.overrunUntilMs === undefined && { overrun: "never" as const }) };
+  for (let variation = 0; variation < VARIATIONS.perKind; variation++) {
+    for (const onlyKind of kinds) {
+      const outcome = await run({ ...plan, variation, onlyKind });
+      if (!isSameFailure(outcome, failed) || outcome.lacksHistory) continue;
+      const other = await leaveOutFaults(outcome, run);
+      if (faultCountOf(other) < faultCountOf(best)) return other;
+    }
+  }
+  return best;
+}
+
+export function faultCountOf({ faults, aimed }: Outcome): number {
+  return faults.length + aimed.size;
+}
+
+async function leaveOutFaults(failed: Outcome, run: Run): Promise<Outcome> {
+  // The aimed faults get the first numbers, and the engine's follow.
+  const aimed = [...failed.aimed];
+  const numbered = (outcome: Outcome) => ({
+    outcome,
+    failure: outcome.failure,
+    faultsScheduled: aimed.length + outcome.faultsScheduled,
+    faults: [
+      ...aimed.flatMap(([identity], number) => (outcome.aimed.has(identity) ? { number } : [])),
+      ...outcome.faults.map(({ number }) => ({ number: aimed.length + number })),
+    ],
+  });
+  const planWithout = (skipped: ReadonlySet<number>): Plan => ({
+    ...failed.plan,
+    aimed: new Map(aimed.filter((_, number) => !skipped.has(number))),
+    skippedFaults: new Set(Array.from(skipped, (number) => number - aimed.length)),
+  });
+  return (await shrinkFaults(numbered(failed), async (skipped) => numbered(await run(planWithout(skipped))))).outcome;
+}

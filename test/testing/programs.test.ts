@@ -1,0 +1,31 @@
+// Twenty programs with one classic bug each: the default seeds find it, and the corrected form passes. find-bugs.ts runs
+// more seeds.
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { simulate } from "../../src/testing/index.ts";
+import { failingSeeds, PROGRAMS } from "./programs.ts";
+
+PROGRAMS.forEach((program, position) => {
+  test(`${program.name}: 20 seeds find the bug, and its correction passes`, async () => {
+    assert.notEqual((await failingSeeds(program, 20).next()).value, undefined);
+    await simulate({ firstSeed: position + 1, seeds: 2 }, (sim) => program.scenario(sim, true));
+  });
+});
+
+function reportOf(name: string): Promise<string> {
+  const { scenario } = PROGRAMS.find((program) => program.name === name) ?? assert.fail(name);
+  return simulate({}, (sim) => scenario(sim, false)).then(() => "it passes", String);
+}
+
+test("the report of a lost job shows its deletion with its line, and then the crash", async () => {
+  assert.match(
+    await reportOf("lost-job"),
+    /job (\S+) is neither.*delete "queued\/\1" → deleted 1 +lost-job\.ts:24\n.* crashes/s,
+  );
+});
+
+test("the report of a plain race shows both writes, and blames no fault", async () => {
+  const report = await reportOf("check-then-act");
+  assert.match(report, /BUG: (\S+) was assigned twice.*put "\1".*put "\1".*It fails without any fault/s);
+  assert.doesNotMatch(report, /crash|paused/);
+});
