@@ -1,6 +1,7 @@
 // The trace viewer as its users meet it, in Chromium, on real runs. Each test leaves a picture in test-output/web.
 import assert from "node:assert/strict";
-import { mkdirSync, readFileSync, writeFileSync } from "node:fs";
+import { spawnSync } from "node:child_process";
+import { mkdirSync, readdirSync, readFileSync, writeFileSync } from "node:fs";
 import path from "node:path";
 import { after, before, test } from "node:test";
 import { pathToFileURL } from "node:url";
@@ -15,6 +16,7 @@ import { recordingOf, storedEvents } from "../explain/recordings.ts";
 import { KEELSON } from "../support/repository.ts";
 import { RunningProgram, runKeelson } from "../support/run-program.ts";
 import { temporaryDirectory } from "../support/temporary-directory.ts";
+import { failingSeeds, PROGRAMS } from "../testing/programs.ts";
 import { assertAccessible, errorsOf, keepPicture, skip, useBrowser } from "./browser.ts";
 
 const directory = temporaryDirectory();
@@ -489,3 +491,33 @@ test("`keelson trace view` prints an address that shows the file", { skip }, asy
   await page.goto(/http:\S+/.exec(command.stderr)?.[0] ?? "");
   await title(page, WHOLE);
 });
+
+for (const [name, ...shown] of [
+  ["lost-job", /delete "queued\/.*deleted 1.*lost-job\.ts:24/s, /crashes/],
+  ["check-then-act", /put "(addresses[^"]+)".*put "\1"/s],
+  ["deposed-leader", /holds "controller".*holds "controller"/s, /has lost "controller"/],
+] as const) {
+  test(`the first screen shows the bug of the program ${name}`, { skip }, async () => {
+    const program = PROGRAMS.find((each) => each.name === name) ?? assert.fail(name);
+    const { value: seed } = await failingSeeds(program, 20).next();
+    const script = `const { simulate } = await import("${import.meta.resolve("../../src/testing/index.ts")}");
+      const { scenario } = await import("${import.meta.resolve(`../testing/programs/${name}.ts`)}");
+      await simulate({}, (sim) => scenario(sim, false));`;
+    const cwd = temporaryDirectory();
+    spawnSync(process.execPath, ["-e", script], { cwd, env: { KEELSON_SEED: String(seed) } });
+    const { page, errors } = await open(readdirSync(cwd).map((file) => path.join(cwd, file)));
+    const table = page.locator(".program-steps");
+    for (const pattern of shown) assert.match(String(await table.textContent()), pattern);
+    const { y = 0, height = Infinity } = (await table.boundingBox()) ?? {};
+    assert.ok(y + height <= 900, `the table ends at ${y + height} px`);
+    assert.equal((await page.locator("[data-holds]").count()) > 0, name === "deposed-leader");
+    await keepPicture(page, `program-${name}`);
+    await assertAccessible(page);
+
+    await page.getByRole("button", { name: "more" }).last().click();
+    await page.locator("tbody tr:not([data-reported], .gap)").first().waitFor();
+    await page.getByRole("button", { name: "Show members and messages" }).click();
+    await page.getByRole("button", { name: "Show the apps" }).waitFor();
+    assert.deepEqual(errors, []);
+  });
+}

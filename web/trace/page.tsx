@@ -8,6 +8,7 @@ import { TopBar } from "../shared/top-bar.tsx";
 import { usePalette } from "../shared/use-palette.ts";
 import { KEYS, usePageKeys } from "./keys.ts";
 import { nameOf } from "./outcome.ts";
+import { ProgramView } from "./program/program-view.tsx";
 import { addressSources, embeddedSource, fileSource, type Source } from "./read/source.ts";
 import { Comparison, type ComparisonProps } from "./run-list/comparison.tsx";
 import { OpenPanel } from "./run-list/open-panel.tsx";
@@ -192,7 +193,11 @@ function OpenRun({
         (reading.progress.state === "unavailable" ? (
           <OpenPanel problem={reading.progress.problem} onFiles={onFiles} />
         ) : (
-          <Viewer name={source.name} reading={reading} palette={palette} found={found} runs={runs} />
+          <ProgramView reading={reading} query={query} runs={runs}>
+            {(controls) => (
+              <Viewer name={source.name} reading={reading} palette={palette} found={found} runs={controls} />
+            )}
+          </ProgramView>
         ))}
       {areKeysShown && (
         <KeysDialog keys={KEYS} onClose={hideKeys}>

@@ -1,0 +1,143 @@
+// A run of `keelson/testing` in its program's terms: time runs down, and each app has a column. It opens on the steps of
+// the failure's report. The other steps are folded, and the members are behind a button.
+import type { JSX } from "preact";
+import { useMemo, useState } from "preact/hooks";
+import { seconds } from "../../../src/lab/explain/index.ts";
+import type { Reading } from "../use-reading.ts";
+import { VerdictBadge } from "../verdict-badge.tsx";
+import { type Gap, OTHERS, type Row, rowsOf, withGaps } from "./rows.ts";
+
+interface ProgramViewProps {
+  readonly reading: Reading;
+  readonly query: string;
+  readonly runs: JSX.Element | undefined;
+  /** The view of members and messages, with these controls in its headline. Other traces have only that. */
+  readonly children: (controls: JSX.Element | undefined) => JSX.Element;
+}
+
+/** The rows that a click unfolds at each end of a gap. */
+const UNFOLDED = 10;
+const SHOWN_MAX = 200;
+/** A call that takes longer is shown with its end. */
+const SLOW_MS = 100;
+
+export function ProgramView({
+  reading: { recording, progress },
+  query,
+  runs,
+  children,
+}: ProgramViewProps): JSX.Element {
+  const isWhole = progress.state !== "reading" && progress.state !== "stopped" && progress.damage === undefined;
+  const rows = useMemo(() => (isWhole ? rowsOf(recording) : []), [recording, isWhole]);
+  const [showsMembers, setShowsMembers] = useState(location.hash !== "");
+  if (rows.length === 0) return children(runs);
+  const controls = (
+    <>
+      <button type="button" class="button" onClick={() => setShowsMembers(!showsMembers)}>
+        {showsMembers ? "Show the apps" : "Show members and messages"}
+      </button>
+      {runs}
+    </>
+  );
+  if (showsMembers) return children(controls);
+  const error = rows.find(({ kind }) => kind === "error");
+  return (
+    <main class="viewer">
+      <div class="headline">
+        <div>
+          {error && (
+            <p class="failures">
+              <VerdictBadge verdict="failed" />
+            </p>
+          )}
+          <h1>{error?.text.replace(/^.*?throws /, "") ?? "The calls of the program"}</h1>
+          <p class="second">A bar shows that an app believes it holds a lock. Hatching shows that a fault lasts.</p>
+        </div>
+        <div class="verdict">{controls}</div>
+      </div>
+      <StepTable rows={rows} query={query.trim().toLowerCase()} />
+    </main>
+  );
+}
+
+function StepTable({ rows, query }: { readonly rows: readonly Row[]; readonly query: string }): JSX.Element {
+  const [unfolded, setUnfolded] = useState<ReadonlySet<Row>>(new Set());
+  const chosen = useMemo(() => new Set(chosenRows(rows, query).slice(0, SHOWN_MAX)), [rows, query]);
+  const parts = withGaps(rows, (row) => chosen.has(row) || unfolded.has(row));
+  const apps = new Set([...chosen, ...unfolded].flatMap(({ column }) => (column === OTHERS ? [] : column)));
+  const columns = [...[...apps].sort(), OTHERS];
+  const unfold = ({ first: { place }, count }: Gap): void => {
+    const hidden = rows.slice(place, place + count);
+    setUnfolded(new Set([...unfolded, ...hidden.slice(0, UNFOLDED), ...hidden.slice(-UNFOLDED)]));
+  };
+  return (
+    <table class="program-steps">
+      <thead>
+        <tr>
+          {["time", ...columns].map((name) => (
+            <th key={name} scope="col">
+              {name}
+            </th>
+          ))}
+        </tr>
+      </thead>
+      <tbody>
+        {parts.map((part) =>
+          "count" in part ? (
+            <tr key={part.first.place} class="gap">
+              <th scope="row">
+                <button type="button" class="link" onClick={() => unfold(part)}>
+                  {part.count.toLocaleString("en")} more
+                </button>
+              </th>
+              {columns.map((column) => (
+                <td key={column} {...marksOf(rows.slice(part.first.place, part.first.place + part.count), column)} />
+              ))}
+            </tr>
+          ) : (
+            <tr key={part.place} data-reported={part.isReported}>
+              <th scope="row">{seconds(part.at)}</th>
+              {columns.map((column) => (
+                <td key={column} {...marksOf([part], column)}>
+                  {column === part.column && <StepCard {...part} />}
+                </td>
+              ))}
+            </tr>
+          ),
+        )}
+      </tbody>
+    </table>
+  );
+}
+
+function chosenRows(rows: readonly Row[], query: string): readonly Row[] {
+  if (query !== "")
+    return rows.filter(({ column, text, result, site }) =>
+      [column, text, result, site].join(" ").toLowerCase().includes(query),
+    );
+  const reported = rows.filter(({ isReported }) => isReported);
+  return reported.length > 0 ? reported : rows;
+}
+
+/** The bar and the hatching of a cell, if they hold in all of its rows. */
+function marksOf(rows: readonly Row[], column: string): Record<string, string | true | undefined> {
+  const holds = rows.every(({ locks }) => locks.get(column)?.length);
+  return {
+    "data-holds": holds || undefined,
+    "data-faulty": rows.every(({ at, faultEnds }) => at < (faultEnds.get(column) ?? 0)) || undefined,
+    title: holds ? `${column} holds ${rows[0]?.locks.get(column)?.join(", ")}` : undefined,
+  };
+}
+
+function StepCard({ kind, text, result, isFailed, site, at, endedAt = at }: Row): JSX.Element {
+  return (
+    <p data-kind={kind} data-failed={isFailed}>
+      <span>
+        {text}
+        {kind === "call" && <b> → {result ?? "no result"}</b>}
+        {kind === "call" && endedAt - at >= SLOW_MS && `, at ${seconds(endedAt)}`}
+      </span>
+      {site !== undefined && <small title={site}>{site.replace(/^.*[\\/]/, "")}</small>}
+    </p>
+  );
+}
