@@ -1,6 +1,10 @@
 // The comparisons of `npm run bench`: for each peer, its rows and the servers that they need.
-import { Cluster } from "../../test/support/cluster/cluster.ts";
-import type { Product } from "../../test/support/cluster/member-process.ts";
+
+import { execFileSync } from "node:child_process";
+import { unlinkSync } from "node:fs";
+import path from "node:path";
+import { checkOut, skipWithout as skipWithoutRelease } from "../../test/releases/releases.ts";
+import { Cluster, type ClusterOptions } from "../../test/support/cluster/cluster.ts";
 import { etcdVersion, skipWithout } from "../../test/support/system-programs.ts";
 import { buildLibrary, measureClient, measureImport, type Target, targetOf } from "./client-rows.ts";
 import { DelayedLinks } from "./delayed-links.ts";
@@ -43,30 +47,51 @@ export interface Comparison {
   readonly run: (settings: Settings) => Promise<Figure[]>;
 }
 
+type Server = Pick<ClusterOptions, "product" | "checkout">;
+
+const OWN: Server = { product: "keelson" };
+const RELEASE = "59485f49";
+
 export const COMPARISONS: ReadonlyMap<string, Comparison> = new Map([
   [
     "etcd",
     {
       title: () => `etcd ${etcdVersion()}`,
       missing: () => skipWithout("etcd"),
-      run: (settings) => besideProduct("etcd", settings),
+      run: (settings) => besideProduct({ product: "etcd" }, settings),
     },
   ],
   ["nats", { title: () => `NATS ${natsVersion()}`, missing: skipWithoutNats, run: besideNats }],
   ["floor", { title: () => "the floor", missing: () => false, run: besideFloor }],
-  ["keelson", { title: () => "keelson", missing: () => false, run: (settings) => besideProduct("keelson", settings) }],
+  ["keelson", { title: () => "keelson", missing: () => false, run: (settings) => besideProduct(OWN, settings) }],
+  [
+    "release",
+    {
+      title: () => RELEASE,
+      missing: () => skipWithoutRelease(RELEASE),
+      run: (settings) => besideProduct(released(), settings),
+    },
+  ],
 ] satisfies [string, Comparison][]);
 
-async function besideProduct(peer: Product, settings: Settings): Promise<Figure[]> {
+/** With its own dependencies and bundle, so that it starts as fast as it did. */
+function released(): Server {
+  const checkout = checkOut(RELEASE);
+  unlinkSync(path.join(checkout, "node_modules"));
+  execFileSync(process.execPath, ["scripts/setup.mjs"], { cwd: checkout });
+  return { product: "keelson", checkout };
+}
+
+async function besideProduct(peer: Server, settings: Settings): Promise<Figure[]> {
   const { secure } = settings;
   const clusters = async (servers: AsyncDisposableStack, links?: DelayedLinks): Promise<Pair<Cluster>> => {
-    const start = async (product: Product): Promise<Cluster> => {
-      const options = { product, size: 3, secure };
+    const start = async (server: Server): Promise<Cluster> => {
+      const options = { ...server, size: 3, secure };
       const cluster = servers.use(await (links?.startCluster(options) ?? Cluster.start(options)));
       await fillKeys(cluster);
       return cluster;
     };
-    return { keelson: await start("keelson"), peer: await start(peer) };
+    return { keelson: await start(OWN), peer: await start(peer) };
   };
   const figures = await measureChosen(clusterRows(settings), clusters, settings);
   for (const roundTripMs of ROUND_TRIPS_MS) {
@@ -75,8 +100,10 @@ async function besideProduct(peer: Product, settings: Settings): Promise<Figure[
       ...(await measureChosen(delayedRows(links, settings), (servers) => clusters(servers, links), settings)),
     );
   }
-  if (!secure) figures.push(...(await measureChosen(useRows(settings.seconds), clusters, settings)));
-  const products = async (): Promise<Pair<Product>> => ({ keelson: "keelson", peer });
+  // These rows are newer than the release.
+  if (!secure && peer.checkout === undefined)
+    figures.push(...(await measureChosen(useRows(settings.seconds), clusters, settings)));
+  const products = async (): Promise<Pair<Server>> => ({ keelson: OWN, peer });
   return [...figures, ...(await measureChosen(newClusterRows(settings), products, settings))];
 }
 
@@ -181,12 +208,12 @@ function delayedRows(links: DelayedLinks, settings: Settings): Row<Cluster>[] {
 }
 
 /** Each round of these starts its own members. */
-function newClusterRows({ keys, secure, seconds }: Settings): Row<Product>[] {
-  const loadRow = (count: number): Row<Product> => ({
+function newClusterRows({ keys, secure, seconds }: Settings): Row<Server>[] {
+  const loadRow = (count: number): Row<Server> => ({
     name: `${count.toLocaleString("en-US")} keys loaded`,
     ...(count > REPEATED_KEYS_MAX && { roundsMax: 1 }),
-    async measure(product) {
-      const { perSecond, residentBytes, diskBytes, restartSeconds } = await measureLoad({ product, secure }, count);
+    async measure(server) {
+      const { perSecond, residentBytes, diskBytes, restartSeconds } = await measureLoad({ ...server, secure }, count);
       return [
         ["throughput", perSecond, "/s"],
         ["memory of a member", residentBytes / MEBIBYTE, "MiB"],
@@ -196,18 +223,18 @@ function newClusterRows({ keys, secure, seconds }: Settings): Row<Product>[] {
     },
   });
   return [
-    { name: "start: a new member", measure: async (product) => [["ready after", await measureStart(product), "s"]] },
+    { name: "start: a new member", measure: async (server) => [["ready after", await measureStart(server), "s"]] },
     {
       name: "cold: the first puts of 1 client",
-      async measure(product) {
-        await using cluster = await Cluster.start({ product, secure, size: 3 });
+      async measure(server) {
+        await using cluster = await Cluster.start({ ...server, secure, size: 3 });
         return rateAndLatency(await measureRow(cluster, loopRow("put, 1 client"), seconds));
       },
     },
     {
       name: "an idle member",
-      async measure(product) {
-        const { residentBytes, anonymousBytes } = await measureIdle({ product, secure }, seconds);
+      async measure(server) {
+        const { residentBytes, anonymousBytes } = await measureIdle({ ...server, secure }, seconds);
         return [
           ["memory of a member", residentBytes / MEBIBYTE, "MiB"],
           ["of that, not mapped from files", anonymousBytes / MEBIBYTE, "MiB"],

@@ -15,6 +15,7 @@ Compares a cluster of three with a peer's on this machine: the same client progr
   --peer etcd       all rows; for another version put its programs first on the PATH
   --peer nats       one Node program beside NATS KV; .ci/from-testing nats installs the server
   --peer floor      a lone put beside its bare messages and syncs in Node
+  --peer release    the members of the last release, with today's client on both sides
   --peer keelson    all rows on two equal sides, which shows the noise
   --quick           short rounds, 20,000 keys: a first impression in a few minutes
   --rounds N        rounds of every row (5; quick: 2); a load of more than 100,000 keys has one

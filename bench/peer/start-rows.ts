@@ -3,8 +3,7 @@ import { execFile } from "node:child_process";
 import { cpSync } from "node:fs";
 import path from "node:path";
 import { promisify } from "node:util";
-import { Cluster } from "../../test/support/cluster/cluster.ts";
-import type { Product } from "../../test/support/cluster/member-process.ts";
+import { Cluster, type ClusterOptions } from "../../test/support/cluster/cluster.ts";
 import { ROOT } from "../../test/support/repository.ts";
 import { temporaryDirectory } from "../../test/support/temporary-directory.ts";
 
@@ -47,8 +46,8 @@ async function packagedLauncher(): Promise<string> {
 }
 
 /** From the start of a single empty member to its first linearizable read, in seconds. */
-export async function measureStart(product: Product): Promise<number> {
-  await using cluster = await Cluster.create({ product });
+export async function measureStart(options: ClusterOptions): Promise<number> {
+  await using cluster = await Cluster.create(options);
   const member = cluster.member(0);
   const begin = performance.now();
   member.start();

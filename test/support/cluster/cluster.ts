@@ -30,6 +30,8 @@ export const PORTS = { client: 2379, peer: 2380 };
 
 export interface ClusterOptions {
   readonly product: Product;
+  /** The checkout of a release that the members run. Default: this repository. */
+  readonly checkout?: string;
   /** The number of members. Default: 1. */
   readonly size?: number;
   /** One for each member. Replaces `size` and `proxied`. */
@@ -90,6 +92,7 @@ export class Cluster implements AsyncDisposable {
     const hostNames = placements.map((placement) => placement.hostNames);
     const security = secure ? await secureFlags(directory, hostNames) : undefined;
     for (const [index, member] of members.entries()) {
+      member.checkout = options.checkout;
       member.addFlags(...initialClusterFlags(members, "new"), ...(security?.flags[index] ?? []), ...flags);
       if (security !== undefined) callWith(member.clientUrl, security.root);
     }
