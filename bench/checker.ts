@@ -27,7 +27,7 @@ const workloads: readonly Workload[] = [
     unknown: 0,
   },
   { name: "10 clients, 5 % unknown", clients: 10, operations: 2_000, ...mixed, unknown: 0.05 },
-  { name: "10 clients, 20 % unknown, a wrong read", clients: 10, operations: 300, ...mixed, unknown: 0.2, wrong: 0 },
+  { name: "10 clients, 20 % unknown, a wrong read", clients: 10, operations: 300, ...mixed, unknown: 0.2, wrong: 99 },
   {
     name: "60 clients, reads and writes of 50 values",
     clients: 60,

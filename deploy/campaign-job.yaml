@@ -1,4 +1,4 @@
-# A campaign of `keelson simulate` in four shards, as an Indexed Job. Needs Kubernetes 1.29. See docs/shards.md.
+# A campaign of `keelson simulate` in four shards, as an Indexed Job. Needs Kubernetes 1.29. See docs/lab/shards.md.
 # Set the image and the seeds. To change the number of shards, change `completions`, `parallelism` and the N of --shard.
 apiVersion: v1
 kind: PersistentVolumeClaim

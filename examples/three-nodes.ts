@@ -8,7 +8,7 @@ const stores = new Map(ids.map((id) => [id, [] as string[]]));
 const network: Message[] = [];
 let now = 0;
 
-/** Does what a node asks for. The order is the contract (docs/raft.md). */
+/** Does what a node asks for. The order is the contract (docs/reference/raft.md). */
 function run(id: string, node: RaftNode): void {
   while (node.hasReady()) {
     const ready = node.ready();

@@ -1,4 +1,4 @@
-// The package's main entry: the client (docs/client.md), and the parts that also have entries of their own.
+// The package's main entry: the client (docs/use/client.md), and the parts that also have entries of their own.
 
 export * from "./client/index.ts";
 export * as checker from "./lab/checker/index.ts";

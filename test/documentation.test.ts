@@ -3,6 +3,7 @@ import assert from "node:assert/strict";
 import { existsSync, globSync, readFileSync } from "node:fs";
 import path from "node:path";
 import { test } from "node:test";
+import { REFERENCE_PAGES } from "../scripts/reference-pages.ts";
 
 const root = path.dirname(import.meta.dirname);
 const read = (file: string): string => readFileSync(path.join(root, file), "utf8");
@@ -20,10 +21,10 @@ function tableAfter(page: string, heading: string): string[][] {
   );
 }
 
-test("the messages that docs/operating.md explains are those of the program", () => {
+test("the messages that docs/operate/operating.md explains are those of the program", () => {
   const files = globSync("src/**/*.ts", { cwd: root, exclude: (file) => file.endsWith(".test.ts") });
   const source = files.map(read).join("\n");
-  const [, , ...rows] = tableAfter(read("docs/operating.md"), "## When a member does not start");
+  const [, , ...rows] = tableAfter(read("docs/operate/operating.md"), "## When a member does not start");
   assert.ok(rows.length > 8);
   for (const [message = ""] of rows) {
     // Without what the program fills in: "...", N, and the member X of cluster Y. Some rows add words of their own.
@@ -34,9 +35,9 @@ test("the messages that docs/operating.md explains are those of the program", ()
   }
 });
 
-test("the reasons that docs/joining.md explains are those of the program", () => {
+test("the reasons that docs/operate/joining.md explains are those of the program", () => {
   const source = ["src/server/bootstrap/auto-start.ts", "src/db/join/admission.ts"].map(read).join("\n");
-  const [, , ...rows] = tableAfter(read("docs/joining.md"), "## When a member waits");
+  const [, , ...rows] = tableAfter(read("docs/operate/joining.md"), "## When a member waits");
   assert.ok(rows.length > 6);
   for (const part of rows.flatMap(([reason = ""]) => reason.split(/: | X |\.\.\./)))
     assert.ok(source.includes(part.trim()), `no message has "${part.trim()}"`);
@@ -50,7 +51,8 @@ function anchorOf(heading: string): string {
     .replaceAll(" ", "-");
 }
 
-test("every link between the pages leads to a file, and to a heading of it", () => {
+test("every link between the pages leads to a file of the package, and to a heading of it", () => {
+  const shipped = ["README.md", "LICENSE", ...JSON.parse(read("package.json")).files];
   for (const page of pages) {
     const text = read(page).replaceAll(/```.*?```/gs, "");
     for (const [, target = ""] of text.matchAll(/\]\(([^)\s]+)\)/g)) {
@@ -58,11 +60,24 @@ test("every link between the pages leads to a file, and to a heading of it", () 
       const [file = "", anchor] = target.split("#");
       const linked = file === "" ? page : path.join(path.dirname(page), file);
       assert.ok(existsSync(path.join(root, linked)), `${page} links to ${target}`);
+      assert.ok(shipped.includes(linked.split("/")[0]), `${page} links to ${target}, which the package lacks`);
       if (anchor === undefined) continue;
       const headings = [...read(linked).matchAll(/^#+ (.*)$/gm)].map(([, heading = ""]) => anchorOf(heading));
       assert.ok(headings.includes(anchor), `${page} links to ${target}, which has no such heading`);
     }
   }
+});
+
+test("the manual's first page lists every other", () => {
+  const others = globSync("**/*.md", { cwd: path.join(root, "docs"), exclude: ["README.md"] });
+  assert.deepEqual(
+    others.filter((page) => !read("docs/README.md").includes(`](${page})`)),
+    [],
+  );
+});
+
+test("the generated pages are those of the code", () => {
+  for (const [file, text] of REFERENCE_PAGES) assert.ok(read(file) === text, `${file} is outdated; run npm run fix`);
 });
 
 test("every source file that a page names exists", () => {
@@ -90,8 +105,8 @@ test("the functions that ARCHITECTURE.md names are in their files", () => {
   }
 });
 
-test("docs/dependencies.md gives a reason for exactly the packages of each package.json", () => {
-  const page = read("docs/dependencies.md");
+test("docs/internals/dependencies.md gives a reason for exactly the packages of each package.json", () => {
+  const page = read("docs/internals/dependencies.md");
   for (const [heading, file, field] of [
     ["## At run time", "package.json", "dependencies"],
     ["## For development", "package.json", "devDependencies"],

@@ -46,10 +46,10 @@ test("a block keeps its text until all its parts are measured, and the page says
   const written = (results: object): string => {
     const origin = { commit: "0123456789", machine: "a machine" };
     const origins = Object.fromEntries(Object.keys(results).map((part) => [part, origin]));
-    put(root, "docs/page/results.json", JSON.stringify({ origins, results }));
-    return outdatedFiles(root, PAGE).get("docs/page.md") ?? "";
+    put(root, "docs/evidence/page/results.json", JSON.stringify({ origins, results }));
+    return outdatedFiles(root, PAGE).get("docs/evidence/page.md") ?? "";
   };
-  put(root, "docs/page.md", `${block("commit", "old")}${block("one", "old")}prose\n${block("sum", "old")}`);
+  put(root, "docs/evidence/page.md", `${block("commit", "old")}${block("one", "old")}prose\n${block("sum", "old")}`);
   assert.equal(outdatedFiles(root, PAGE).size, 0);
   assert.equal(written({}), "");
   assert.match(written({ one: 1 }), /commit 0123456, on a machine.*Not measured yet: two\./s);
@@ -57,12 +57,12 @@ test("a block keeps its text until all its parts are measured, and the page says
 
   const whole = written({ one: 1, two: 2 });
   assert.doesNotMatch(whole, /old|yet/);
-  put(root, "docs/page.md", whole);
+  put(root, "docs/evidence/page.md", whole);
   assert.equal(outdatedFiles(root, PAGE).size, 0);
-  put(root, "docs/page.md", whole.replace("sum 3", "sum 4"));
-  assert.equal(outdatedFiles(root, PAGE).get("docs/page.md"), whole);
-  put(root, "docs/page.md", whole.replace("is 1\n\n<!-- end -->", "is 1"));
-  assert.throws(() => outdatedFiles(root, PAGE), /docs\/page\.md lacks the markers of the block one/);
+  put(root, "docs/evidence/page.md", whole.replace("sum 3", "sum 4"));
+  assert.equal(outdatedFiles(root, PAGE).get("docs/evidence/page.md"), whole);
+  put(root, "docs/evidence/page.md", whole.replace("is 1\n\n<!-- end -->", "is 1"));
+  assert.throws(() => outdatedFiles(root, PAGE), /docs\/evidence\/page\.md lacks the markers of the block one/);
 });
 
 test("the files that the parts list exist", () => {
@@ -102,7 +102,7 @@ test("a sitting measures only changed parts, resumes only the same code, and nam
   t.mock.method(console, "error", () => {});
   const root = temporaryDirectory();
   put(root, "package-lock.json", '{ "packages": {} }');
-  put(root, "docs/page.md", ["commit", "one", "sum"].map((name) => block(name, "old")).join(""));
+  put(root, "docs/evidence/page.md", ["commit", "one", "sum"].map((name) => block(name, "old")).join(""));
   put(root, "one.ts", "run(1);");
   put(root, "two.ts", "run(1);");
   const calls: string[] = [];
@@ -149,7 +149,7 @@ test("a sitting measures only changed parts, resumes only the same code, and nam
   put(root, "one.ts", "run(2);");
   assert.deepEqual(await sit("h"), ["one"]);
 
-  const page = readFileSync(path.join(root, "docs/page.md"), "utf8").replaceAll(process.versions.node, "N");
+  const page = readFileSync(path.join(root, "docs/evidence/page.md"), "utf8").replaceAll(process.versions.node, "N");
   assert.ok(page.includes(block("one", "$1 is 1\n\nMeasured at commit a, on Node N.")));
   assert.ok(page.includes("sum 8\n\nMeasured at commit a, on Node N (`one`); at commit d, on Node N (`two`)."));
 });

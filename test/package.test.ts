@@ -205,7 +205,7 @@ test("the example service runs where it is installed", async () => {
 });
 
 test("the code on the page of the core type-checks", () => {
-  const page = readFileSync(path.join(project, "node_modules", "keelson", "docs", "raft.md"), "utf8");
+  const page = readFileSync(path.join(project, "node_modules", "keelson", "docs", "reference/raft.md"), "utf8");
   const blocks = [...page.matchAll(/^```ts\n(.*?)^```/gms)].map(([, code]) => code ?? "");
   assert.ok(blocks.length >= 4);
   for (const code of blocks) typeCheck(`/// <reference types="node" />\n${code}`, NODENEXT);
@@ -220,7 +220,7 @@ test("the examples of keelson/testing, as shipped, type-check", () => {
 test("the package holds its docs and examples, but no sources, tests or tools", () => {
   const files = readdirSync(path.join(project, "node_modules", "keelson"), { recursive: true, encoding: "utf8" });
   assert.ok(files.includes(path.join("dist", "LICENSES.txt")));
-  assert.ok(files.includes(path.join("docs", "raft.md")));
+  assert.ok(files.includes(path.join("docs", "reference/raft.md")));
   assert.ok(files.includes(path.join("deploy", "keelson.service")));
   assert.ok(files.includes(path.join("deploy", "prometheus", "alerts.yaml")));
   assert.deepEqual(

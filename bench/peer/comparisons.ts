@@ -126,6 +126,8 @@ function besideFloor(settings: Settings): Promise<Figure[]> {
     const cluster = servers.use(await Cluster.start({ product: "keelson", size: 3 }));
     const floor = servers.use(await Floor.start());
     await fillKeys(cluster);
+    // Beside etcd, the members have also run the other rows, which warms their code.
+    for (const row of LOOP_ROWS) await measureRow(cluster, row, settings.seconds);
     return { keelson: (seconds) => measureRow(cluster, put, seconds), peer: (seconds) => floor.measure(seconds) };
   };
   const row = warmedRow(put.name, settings, async (side: Side, seconds) => rateAndLatency(await side(seconds)));

@@ -1,4 +1,4 @@
-# The chart's values. docs/kubernetes.md has the procedures. A name that isn't listed here is refused.
+# The chart's values. docs/operate/kubernetes.md has the procedures. A name that isn't listed here is refused.
 
 # For a parent chart, with `condition: keelson.enabled` in its dependency.
 # enabled: true

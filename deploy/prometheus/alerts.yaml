@@ -1,4 +1,4 @@
-# Prometheus alert rules for Keelson. docs/monitoring.md says what to do about each.
+# Prometheus alert rules for Keelson. docs/operate/monitoring.md says what to do about each.
 #
 # They apply to scrape jobs whose name contains "keelson". The targets of one job, in one Kubernetes namespace if they have that label, count as
 # one cluster.

@@ -18,7 +18,7 @@ export interface Origin {
   readonly seeds?: number | undefined;
 }
 
-/** The content of docs/PAGE/results.json. `Results` has one field for each part. */
+/** The content of docs/evidence/PAGE/results.json. `Results` has one field for each part. */
 export interface Measurement<Results> {
   readonly origins: Partial<Record<string, Origin>>;
   readonly results: Partial<Results>;
@@ -34,7 +34,7 @@ export interface Block<Results> {
 }
 
 export interface Page<Results> {
-  /** The page is docs/NAME.md, and `npm run NAME` writes it. */
+  /** The page is docs/evidence/NAME.md, and `npm run NAME` writes it. */
   readonly name: string;
   /** Whether its results depend on the speed of the machine. */
   readonly isTimed: boolean;
@@ -42,7 +42,7 @@ export interface Page<Results> {
 }
 
 export function resultsPath(root: string, { name }: { readonly name: string }): string {
-  return path.join(root, "docs", name, "results.json");
+  return path.join(root, "docs", "evidence", name, "results.json");
 }
 
 /** Empty before the first measurement. */
@@ -58,7 +58,7 @@ export function outdatedFiles<Results>(root: string, page: Page<Results>): Reado
   const hasOneOrigin = groupByOrigin(origins, Object.keys(origins)).size === 1;
   const blocks = [commitBlock(page, measurement), ...page.blocks];
   const outdated = new Map<string, string>();
-  for (const [file, own] of Map.groupBy(blocks, (block) => block.file ?? `docs/${page.name}.md`)) {
+  for (const [file, own] of Map.groupBy(blocks, (block) => block.file ?? `docs/evidence/${page.name}.md`)) {
     const before = readFileSync(path.join(root, file), "utf8");
     let text = before;
     for (const { name, needs, write } of own) {
@@ -66,7 +66,7 @@ export function outdatedFiles<Results>(root: string, page: Page<Results>): Reado
       if (!marked.test(text)) throw new Error(`${file} lacks the markers of the block ${name}`);
       if (Object.keys(results).length === 0 || needs.some((part) => results[part] === undefined)) continue;
       const paragraphs = [...write(results as Results)];
-      const isOriginStated = hasOneOrigin && file === `docs/${page.name}.md`;
+      const isOriginStated = hasOneOrigin && file === `docs/evidence/${page.name}.md`;
       if (needs.length > 0 && !isOriginStated) paragraphs.push(describeOrigins(origins, needs));
       const body = paragraphs.join("\n\n");
       text = text.replace(marked, (_, begin, end) => `${begin}\n${body}\n\n${end}`);
@@ -84,7 +84,7 @@ export function writePages<Results>(root: string, page: Page<Results>): void {
 /** A Markdown table. Columns of figures are aligned to the right. */
 export function markdownTable(head: readonly string[], rows: readonly (readonly string[])[]): string {
   const isFigure = (column: number): boolean =>
-    column > 0 && rows.every((row) => /^(\**\d[\d.,/ *tof]*)?$/.test(row[column] ?? ""));
+    column > 0 && rows.every((row) => /^(\**\d[\d.,/ *tof]*|\**even\**)?$/.test(row[column] ?? ""));
   const lineOf = (cells: readonly string[]): string => `| ${cells.join(" | ")} |`;
   const rule = `|${head.map((_, column) => (isFigure(column) ? "---:" : "---")).join("|")}|`;
   return [lineOf(head), rule, ...rows.map(lineOf)].join("\n");
@@ -105,7 +105,7 @@ function commitBlock<Results>(
       groupByOrigin(origins, measured).size === 1
         ? describeOrigins(origins, measured)
         : "Each table names the commits at which it was measured.";
-    const command = `[\`npm run ${name}\`](../CONTRIBUTING.md#measurements)`;
+    const command = `[\`npm run ${name}\`](../../CONTRIBUTING.md#measurements)`;
     const source = `${origin} ${command} wrote the figures from [its results](${name}/results.json).`;
     const missing = new Set(blocks.flatMap(({ needs }) => needs).filter((part) => results[part] === undefined));
     if (missing.size === 0) return [source];

@@ -95,7 +95,7 @@ function parseCount(flag: string, text: string | undefined): number | undefined 
 
 function printHelp<Results>(page: Page<Results>, parts: Parts<Results>): void {
   console.log(`Usage: npm run ${page.name} -- [PART...] [options]\n`);
-  console.log(`Measures the parts of docs/${page.name}.md whose code has changed, and rewrites its tables.\n`);
+  console.log(`Measures the parts of docs/evidence/${page.name}.md whose code has changed, and rewrites its tables.\n`);
   console.log(`${OPTIONS}\n\nParts, with an estimate of their minutes on two cores:`);
   for (const name of partNames(parts)) {
     const { minutes, canPause } = parts[name];
@@ -177,7 +177,7 @@ function abortOnSignals(): AbortSignal {
 
 /** A trial that continues keeps its copy. */
 function copyPages<Results>(root: string, page: Page<Results>): void {
-  for (const { file = `docs/${page.name}.md` } of page.blocks)
+  for (const { file = `docs/evidence/${page.name}.md` } of page.blocks)
     if (!existsSync(path.join(root, file))) cpSync(path.join(ROOT, file), path.join(root, file));
 }
 

@@ -103,7 +103,7 @@ function invalidate<Results>(plan: SittingPlan<Results>): void {
 }
 
 function progressDirectory<Results>({ pagesRoot, page }: SittingPlan<Results>, name: string): string {
-  return path.join(pagesRoot, "docs", page.name, "unfinished", name);
+  return path.join(pagesRoot, "docs", "evidence", page.name, "unfinished", name);
 }
 
 /** Returns the directory for a part's own files. Earlier progress is kept only if it is of the same measurement. */

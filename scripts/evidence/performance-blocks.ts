@@ -1,18 +1,29 @@
-// The tables of docs/performance.md, and the README's figures.
+// The tables of docs/evidence/performance.md, and the README's figures.
 import assert from "node:assert/strict";
 import { type Compared, short } from "../../bench/peer/report.ts";
 import { median } from "../../src/base/index.ts";
 import type { ConfigSummary } from "../../src/course/report/index.ts";
 import { type Block, grouped, markdownTable, type Page } from "./blocks.ts";
 import type { Compare, PerformanceResults, Tabulated } from "./performance-parts.ts";
+import { isEven, ratioChart, ratioText } from "./ratios.ts";
 
-const README_ROWS = [
-  "put, 1 client",
-  "put, 100 clients",
-  "linearizable get, 100 clients",
-  "txn of 10 puts, 100 clients",
-  "watch, 100 watchers of a key",
+/** The label of each, with its row and figure if they aren't the label and the throughput. */
+type Choice = readonly [label: string, row?: string, figure?: string];
+
+const COSTS: readonly Choice[] = [
+  ["time of a command that reads a key", "start: a command that reads a key", "time"],
+  ["memory of an idle member", "an idle member", "memory of a member"],
 ];
+const README_ROWS: readonly Choice[] = [
+  ["put, 1 client"],
+  ["put, 100 clients"],
+  ["linearizable get, 100 clients"],
+  ["watch, 100 watchers of a key"],
+  ...COSTS,
+];
+const CHART = "docs/evidence/performance/ratios.svg";
+/** The rows whose throughput the chart shows. */
+const CHARTED = /^(use|cold|20 ms apart):|^(put|linearizable get|txn|watch).* (1|100) (client|watchers)/;
 const OUTAGE = "kill -9 of the leader";
 /** Figures of the measurement itself, and not of a product. */
 const INCIDENTAL = ["load generator's CPU", "round trip", "failures"];
@@ -21,6 +32,7 @@ export const PERFORMANCE_PAGE: Page<PerformanceResults> = {
   name: "performance",
   isTimed: true,
   blocks: [
+    { name: "chart", file: CHART, needs: ["etcd", "use"], write: chart },
     { name: "etcd", needs: ["etcd", "etcd-tls"], write: loads },
     { name: "floor", needs: ["floor"], write: ({ floor }) => [introduce(floor), sideBySide(floor, /./)] },
     { name: "delays", needs: ["etcd"], write: delays },
@@ -48,15 +60,39 @@ export const PERFORMANCE_PAGE: Page<PerformanceResults> = {
     printed("testing"),
     printed("checker", ["verdict", "operations", "steps", "median ms"]),
     { name: "course", needs: ["course"], write: course },
-    { name: "etcd", file: "README.md", needs: ["etcd", "etcd-tls"], write: readme },
+    { name: "etcd", file: "README.md", needs: ["etcd", "etcd-tls", "redlock"], write: readme },
   ],
 };
+
+function chart({ etcd, use }: PerformanceResults): string[] {
+  const rates = [...etcd.figures, ...use.figures].filter(
+    ({ row, figure }) => figure === "throughput" && CHARTED.test(row),
+  );
+  const byLabel = new Map([
+    ...rates.map((one) => [one.row.replace("use: ", ""), one] as const),
+    ...chosen(etcd, [...COSTS, ["time of a restart with 10,000 keys", "10,000 keys loaded", "restart"]]),
+  ]);
+  return [ratioChart([...byLabel].sort(([, one], [, other]) => other.ratio - one.ratio))];
+}
+
+function chosen(run: Compare, choices: readonly Choice[]): (readonly [string, Compared])[] {
+  return choices.map(([label, row = label, figure = "throughput"]) => [label, findFigure(run, row, figure)]);
+}
+
+function redlockLead({ redlock }: PerformanceResults): string {
+  const numberOf = (cell = ""): number => Number(cell.replaceAll(",", ""));
+  const rates = redlock.rows.filter(([name]) => name?.startsWith("locks per second"));
+  return span(
+    rates.map((row) => numberOf(row.at(-1)) / numberOf(row[1])),
+    (ratio) => ratio.toFixed(0),
+  );
+}
 
 function loads({ etcd, "etcd-tls": tls }: PerformanceResults): string[] {
   const rows = rowsWith(etcd, "members' CPU").map((row) => {
     const rate = findFigure(etcd, row, "throughput");
     const costs = ["p50", "p99", "members' CPU"].map((figure) => both(findFigure(etcd, row, figure)));
-    return [row, ...medians(rate), ...costs, findFigure(tls, row, "throughput").ratio.toFixed(2)];
+    return [row, ...medians(rate), ...costs, ratioText(findFigure(tls, row, "throughput"))];
   });
   const head = ["row", "keelson /s", "etcd /s", "ratio", "p50 ms", "p99 ms", "members' CPU, us each", "ratio with TLS"];
   return [
@@ -113,7 +149,7 @@ function memory({ etcd }: PerformanceResults): string[] {
 
 function behind({ etcd }: PerformanceResults): string[] {
   const worse = etcd.figures.filter(
-    ({ figure, ratio }) => !INCIDENTAL.includes(figure) && ratio !== null && ratio < 0.995,
+    (one) => !INCIDENTAL.includes(one.figure) && one.ratio !== null && one.ratio < 0.995 && !isEven(one),
   );
   const rows = [...Map.groupBy(worse, ({ row }) => row)].map(([row, own]) => [
     row,
@@ -122,7 +158,7 @@ function behind({ etcd }: PerformanceResults): string[] {
   return [
     rows.length === 0
       ? "Without TLS, no ratio is below 1."
-      : markdownTable(["row", "ratios below 1, without TLS"], rows),
+      : markdownTable(["row", "ratios below 1 in every round, without TLS"], rows),
   ];
 }
 
@@ -165,12 +201,13 @@ function readme(results: PerformanceResults): string[] {
   const { etcd } = results;
   const { keelson, etcd: peer } = outageSeconds(results);
   return [
-    `Three members each of Keelson and of ${etcd.peer}, on the same machine, syncs on. Above 1 Keelson is faster. Ratios vary between runs ([method and all rows](docs/performance.md#beside-etcd)).`,
+    `Three members of Keelson and three of ${etcd.peer} ran on the same machine, and synced every write. Above 1, Keelson is better. "Even" means that the rounds fell on both sides of 1 ([method and all rows](docs/evidence/performance.md#beside-etcd)).`,
     markdownTable(
-      ["workload", "throughput, keelson : etcd"],
-      README_ROWS.map((row) => [row, findFigure(etcd, row, "throughput").ratio.toFixed(2)]),
+      ["workload", "times as good as etcd"],
+      chosen(etcd, README_ROWS).map(([label, figure]) => [label, ratioText(figure)]),
     ),
-    `After \`kill -9\` of the leader, writes continue after ${short(requireMedian(keelson))} s, with etcd after [${short(requireMedian(peer))} s](docs/performance.md#outage-after-a-crash) (medians of ${keelson.length} kills). A lost machine costs both an election timeout. See also [where etcd is ahead](docs/performance.md#where-etcd-is-ahead).`,
+    `After \`kill -9\` of the leader, writes continue after ${short(requireMedian(keelson))} s, with etcd after [${short(requireMedian(peer))} s](docs/evidence/performance.md#outage-after-a-crash) (medians of ${keelson.length} kills). A lost machine costs both an election timeout. See also [where etcd is ahead](docs/evidence/performance.md#where-etcd-is-ahead).`,
+    `Redis is faster at locks. With a sync per write, redlock takes [${redlockLead(results)} times as many](docs/evidence/performance.md#beside-redlock) per second.`,
   ];
 }
 
@@ -217,8 +254,8 @@ function findFigure({ command, figures }: Compare, row: string, figure: string):
   );
 }
 
-function medians({ keelsonMedian, peerMedian, ratio }: Compared): string[] {
-  return [short(keelsonMedian), short(peerMedian), `**${ratio.toFixed(2)}**`];
+function medians(figure: Compared): string[] {
+  return [short(figure.keelsonMedian), short(figure.peerMedian), `**${ratioText(figure)}**`];
 }
 
 function both({ keelsonMedian, peerMedian }: Compared): string {

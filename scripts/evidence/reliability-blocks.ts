@@ -1,4 +1,4 @@
-// The tables of docs/reliability.md.
+// The tables of docs/evidence/reliability.md.
 import assert from "node:assert/strict";
 import { median } from "../../src/base/index.ts";
 import { grouped, markdownTable, type Page } from "./blocks.ts";
@@ -107,7 +107,10 @@ function bugs(results: ReliabilityResults): string[] {
     return [group, `${seeds.length} of ${own.length}`, ...needed, survivors.join(", ") || "-"];
   });
   return [
-    markdownTable(["system", "found", "seeds needed, median", "maximum", "survived their ceiling"], rows),
+    markdownTable(
+      ["system", "found", "seeds needed, median", "maximum", "not found within their limit of seeds"],
+      rows,
+    ),
     "Some faults and rules have since been modelled on the bugs that were written blind, so their rows are no longer a blind test.",
   ];
 }

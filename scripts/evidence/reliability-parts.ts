@@ -1,4 +1,4 @@
-// The runs of docs/reliability.md.
+// The runs of docs/evidence/reliability.md.
 import { existsSync, readFileSync } from "node:fs";
 import os from "node:os";
 import path from "node:path";

@@ -94,7 +94,7 @@ for (const { name } of COMMAND_GROUPS.flatMap(({ entries }) => entries)) {
   });
 }
 
-for (const page of ["command-line", "scenarios", "shards", "simulator"]) {
+for (const page of ["start", "reference/command-line", "reference/scenarios", "lab/shards", "lab/simulator"]) {
   test(`the examples of ${page}.md are valid`, async () => {
     const examples = examplesIn(readFileSync(path.join(PACKAGE_ROOT, "docs", `${page}.md`), "utf8"));
     assert.ok(examples.length > 0);

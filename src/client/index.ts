@@ -1,4 +1,4 @@
-// The client of a cluster (docs/client.md).
+// The client of a cluster (docs/use/client.md).
 //
 // Exports whose declarations are marked `@internal`, such as `addressOf` and `watchMessages`, serve the command line.
 // The manual doesn't name them. Releases have exported them, so they stay, with their types.

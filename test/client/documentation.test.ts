@@ -1,4 +1,4 @@
-// The examples of docs/client.md and docs/client-api.md run as they stand there, with the results that their comments show.
+// The examples of docs/use/client.md and docs/reference/client-api.md run as they stand there, with the results that their comments show.
 //
 // Each block is a module of this process, with a new member. The reference's first block precedes its others.
 import assert from "node:assert/strict";
@@ -25,8 +25,8 @@ const PRINTED = /console\.log\(.*; \/\/ (.*)/g;
 const RESULT = /^(.*); \/\/ => (.*)$/gm;
 
 const read = (page: string): string => readFileSync(path.join(ROOT, "docs", page), "utf8");
-const reference = read("client-api.md");
-const programs = examplesOf(read("client.md"));
+const reference = read("reference/client-api.md");
+const programs = ["start.md", "use/client.md"].map(read).flatMap(examplesOf);
 const [prelude, ...fragments] = examplesOf(reference);
 const examples = [...programs, ...fragments.map(({ heading, text }) => ({ heading, text: prelude?.text + text }))];
 

@@ -1,11 +1,11 @@
-// docs/course-runner.md says what the code does: options, verdicts and the example.
+// docs/course/course-runner.md says what the code does: options, verdicts and the example.
 import assert from "node:assert/strict";
 import { readFileSync } from "node:fs";
 import { test } from "node:test";
 import { courseCommand } from "../../src/cli/course/course.ts";
 import { parseConfig } from "../../src/course/runner/index.ts";
 
-const page = readFileSync(new URL("../../docs/course-runner.md", import.meta.url), "utf8");
+const page = readFileSync(new URL("../../docs/course/course-runner.md", import.meta.url), "utf8");
 
 test("every option is documented", () => {
   const { options } = courseCommand();

@@ -61,7 +61,7 @@ test("every alert has a case in which it fires, one in which it is quiet, and a 
     const covered = cases.filter(({ exp_alerts: alerts }) => alerts.length > 0 === fires);
     assert.deepEqual(new Set(covered.map(({ alertname }) => alertname)), names);
   }
-  const manual = readFileSync(path.join(ROOT, "docs", "monitoring.md"), "utf8");
+  const manual = readFileSync(path.join(ROOT, "docs", "operate/monitoring.md"), "utf8");
   assert.deepEqual(new Set(manual.match(/\bKeelson[A-Z]\w+/g)), names);
 });
 

@@ -74,7 +74,7 @@ describe("the image", { skip: skipWithoutImage() }, () => {
     assert.equal(await beside(second, ["get", "greeting"]), "greeting\nhello\n");
   });
 
-  test("runs the member of docs/install.md", async () => {
+  test("runs the member of docs/operate/install.md", async () => {
     const { text } = new Section("install", "Run the image").next();
     const args = /keelson (serve .*)/.exec(text.replaceAll(/\\\n */g, ""))?.[1]?.split(" ") ?? assert.fail(text);
     await using member = await serve({ args, mounts: [{ source: image.newVolume(), target: DATA }] });

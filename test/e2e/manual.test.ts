@@ -79,6 +79,9 @@ describe("the manual", { skip: skipWithoutNamespaces(), concurrency: 2 }, () => 
     const hosts = await Promise.all([site.host("a"), site.host("b"), site.host("c")]);
     const settings = section.next();
     for (const host of hosts) await host.paste(settings);
+    const joining = section.next();
+    for (const host of hosts)
+      await host.paste({ ...joining, text: `SECRET=${"0123456789abcdef".repeat(4)}\n${joining.text}` });
     await startAll(hosts, section.next().text);
     await hosts[1].paste(section.next());
     await putData(hosts[0]);

@@ -1,10 +1,10 @@
-// The code on the page docs/embedded.md.
+// The code on the page docs/use/embedded.md.
 import assert from "node:assert/strict";
 import { readFileSync } from "node:fs";
 import path from "node:path";
 import { ROOT } from "../support/repository.ts";
 
-const page = readFileSync(path.join(ROOT, "docs", "embedded.md"), "utf8");
+const page = readFileSync(path.join(ROOT, "docs", "use/embedded.md"), "utf8");
 const blocks = [...page.matchAll(/^```[jt]s\n(.*?)^```/gms)].map(([, code = ""]) => code);
 assert.equal(blocks.length, 5, "every block has a test");
 

@@ -1,21 +1,16 @@
-// docs/simulator.md explains every rule that a violation can name, and names no other.
+// The manual explains every rule that a violation can name, and names no other.
 import assert from "node:assert/strict";
 import { readFileSync } from "node:fs";
 import { test } from "node:test";
 import { noJoinCounts } from "../../src/lab/join/situations.ts";
 import { RULE_FAMILIES } from "../../src/lab/rules/table.ts";
 
-const page = readFileSync(new URL("../../docs/simulator.md", import.meta.url), "utf8");
+const page = readFileSync(new URL("../../docs/lab/simulator.md", import.meta.url), "utf8");
+const reference = readFileSync(new URL("../../docs/reference/rules.md", import.meta.url), "utf8");
 const declared = RULE_FAMILIES.flatMap((family) => Object.keys(family));
 
-/** The names in all columns with the heading "rule" or "rules". Semicolons separate them, and a remark may follow. */
 function documentedRules(): string[] {
-  const tables = page.split("\n\n").filter((block) => block.startsWith("|"));
-  return tables.flatMap((table) => {
-    const [headings = [], , ...rows] = table.split("\n").map((line) => line.split("|").map((cell) => cell.trim()));
-    const column = headings.findIndex((heading) => heading === "rule" || heading === "rules");
-    return rows.flatMap((row) => row[column]?.split("; ") ?? []).map((name) => name.replace(/ \(.*\)$/, ""));
-  });
+  return Array.from(reference.matchAll(/^\| (?!rule \|)(.+?) \|/gm), ([, name = ""]) => name);
 }
 
 test("no two families declare the same name", () => {

@@ -50,12 +50,12 @@ test("the manual's example fails as shown", () => {
   });
   const report = /^Error: seed .*?(?=\n +at )/ms.exec(stderr)?.[0] ?? stderr;
   // The page omits the hash, which changes with any byte that a client sends.
-  assert.equal(report.replace(/^hash: [\da-f]{16}$/m, "hash: ..."), outputIn("docs/testing-your-program.md"));
+  assert.equal(report.replace(/^hash: [\da-f]{16}$/m, "hash: ..."), outputIn("docs/use/testing-your-program.md"));
 });
 
 test("the manual's code is that of the example", () => {
   const example = read("examples/testing/invoices.ts").replaceAll(/^ +/gm, "");
-  const excerpts = blocksOf("docs/testing-your-program.md").flatMap((text) => text.split("// ...\n"));
+  const excerpts = blocksOf("docs/use/testing-your-program.md").flatMap((text) => text.split("// ...\n"));
   assert.notEqual(excerpts.length, 0);
   for (const excerpt of excerpts) assert.ok(example.includes(excerpt.replaceAll(/^ +/gm, "")), excerpt);
 });

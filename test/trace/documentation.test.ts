@@ -1,4 +1,4 @@
-// docs/trace-format.md: its examples are traces, it names what there is, and its expression is the one that is used.
+// docs/reference/trace-format.md: its examples are traces, it names what there is, and its expression is the one that is used.
 import assert from "node:assert/strict";
 import { readFileSync } from "node:fs";
 import { test } from "node:test";
@@ -6,7 +6,7 @@ import { SHIVIZ_EXPRESSION } from "../../src/lab/analysis/index.ts";
 import { FIELD_RULES } from "../../src/lab/trace/field-checks.ts";
 import { parseReplicaLine, RunState, TRACE_VERSION, TraceReader, TraceWriter } from "../../src/lab/trace/index.ts";
 
-const page = readFileSync(new URL("../../docs/trace-format.md", import.meta.url), "utf8");
+const page = readFileSync(new URL("../../docs/reference/trace-format.md", import.meta.url), "utf8");
 
 function blocks(language: string): readonly string[] {
   return [...page.matchAll(new RegExp(`^\`\`\`${language}\n(.*?)^\`\`\``, "gms"))].map(([, text = ""]) => text);
@@ -74,5 +74,7 @@ test("the page says how often keyframes come", () => {
 });
 
 test("ShiViz's expression in the manual is the one that is written", () => {
-  assert.ok(readFileSync(new URL("../../docs/trace-commands.md", import.meta.url), "utf8").includes(SHIVIZ_EXPRESSION));
+  assert.ok(
+    readFileSync(new URL("../../docs/lab/trace-commands.md", import.meta.url), "utf8").includes(SHIVIZ_EXPRESSION),
+  );
 });

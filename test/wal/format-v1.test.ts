@@ -34,8 +34,8 @@ test("the data directory of format version 1 is recovered unchanged", () => {
   assert.equal(recovered.tornBytes, 0);
 });
 
-test("the record that docs/storage-format.md explains is one of this directory", () => {
-  const page = readFileSync(path.join(import.meta.dirname, "../../docs/storage-format.md"), "utf8");
+test("the record that docs/internals/storage-format.md explains is one of this directory", () => {
+  const page = readFileSync(path.join(import.meta.dirname, "../../docs/internals/storage-format.md"), "utf8");
   const example = /```\n(54000000 .*?)```/s.exec(page)?.[1] ?? "";
   const bytes = example.replaceAll(/ {2,}.*$/gm, "").replaceAll(/\s/g, "");
   const segment = readFileSync(path.join(DIRECTORY, "0000000000000004.wal"));

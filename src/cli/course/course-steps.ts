@@ -50,7 +50,7 @@ A step passes only if its situation was confirmed. Otherwise it is retried, and
 then reported as "not staged", which is neither a pass nor a failure.
 
 Exit status: 0 no step failed, 1 one failed or none passed, 2 invalid flags
-What each step stages, and how to add one: ${manualPage("course-steps")}`;
+What each step stages, and how to add one: ${manualPage("course/course-steps")}`;
 
 async function run(names: readonly string[], flags: StepsFlags): Promise<void> {
   const { report: reports = [] } = flags;

@@ -78,7 +78,7 @@ it in columns. A seed determines requests, crashes, partitions and lost messages
 A report ends with what failed the run and why; guesses are marked as such.
 
 Exit status: 0 all runs passed, 1 at least one failed, 2 invalid flags or configs
-Configs, extra faults and verdicts: ${manualPage("course-runner")}`;
+Configs, extra faults and verdicts: ${manualPage("course/course-runner")}`;
 
 async function runCourse(names: readonly string[], options: CourseOptions): Promise<void> {
   const { report: reports = [] } = options;

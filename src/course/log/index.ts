@@ -1,4 +1,4 @@
-// The logs of a course run: written by the runner, shown by `keelson course log`. See docs/course-runner.md.
+// The logs of a course run: written by the runner, shown by `keelson course log`. See docs/course/course-runner.md.
 
 export {
   escapeControls,

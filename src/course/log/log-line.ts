@@ -1,5 +1,5 @@
 // The line format of a run's merged log. Fixed columns suit tail and grep, and can be parsed back. See
-// docs/course-runner.md.
+// docs/course/course-runner.md.
 
 /** A replica's role as the runner sees it: the leader is the one that the last message named. */
 export type LogRole = "leader" | "follower" | "paused" | "dead";

@@ -1,4 +1,4 @@
-// A store as a stream of bytes, for members that need compacted entries. Format: docs/storage-format.md.
+// A store as a stream of bytes, for members that need compacted entries. Format: docs/internals/storage-format.md.
 
 import { concatBytes, crc32c, viewOf } from "../../base/index.ts";
 import { bytesOf, compareBytes } from "./bytes.ts";

@@ -1,4 +1,4 @@
-// The durable log of a member: hard state, entries and snapshots on a disk, as effects. Format: docs/storage-format.md.
+// The durable log of a member: hard state, entries and snapshots on a disk, as effects. Format: docs/internals/storage-format.md.
 export type { DiskOperation, DiskReader } from "./disk.ts";
 export { CorruptionError, IncompatibleError, StorageError } from "./errors.ts";
 export type { Identity } from "./file-header.ts";

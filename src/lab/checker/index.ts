@@ -1,4 +1,4 @@
-// The linearizability checker: checks a history of client operations against a sequential model. See docs/checker.md.
+// The linearizability checker: checks a history of client operations against a sequential model. See docs/lab/checker.md.
 export {
   type CheckRequest,
   type CheckResult,

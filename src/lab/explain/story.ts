@@ -56,6 +56,6 @@ const SIMULATOR = "keelson simulator";
 const CHECKED_MAX = 5000;
 
 const TO_SEE_MORE: NonNullable<Story["toSeeMore"]> = {
-  text: say`This trace has only messages. Print a line when the state changes to see logs and commit indexes, too: ${code("docs/trace-format.md")}.`,
+  text: say`This trace has only messages. Print a line when the state changes to see logs and commit indexes, too: ${code("docs/reference/trace-format.md")}.`,
   program: 'print(json.dumps({"keelson": "state", "role": role, "term": term}), flush=True)',
 };

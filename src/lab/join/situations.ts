@@ -45,7 +45,7 @@ export const INCIDENT_KINDS = [
 
 export type IncidentKind = (typeof INCIDENT_KINDS)[number];
 
-/** The rows of the table in docs/joining.md, and the starts without `auto`. */
+/** The rows of the table in docs/operate/joining.md, and the starts without `auto`. */
 const STARTS = [
   "starts: restart",
   "starts: new cluster",
@@ -117,7 +117,7 @@ const FAULTS = [
   "runs that end with every host a voter",
 ] as const;
 
-/** Cases in which a rule doesn't hold; docs/simulator.md defines them. Each counts runs. */
+/** Cases in which a rule doesn't hold; docs/lab/simulator.md defines them. Each counts runs. */
 const EXCLUSIONS = [
   "excluded: a majority of the voters wiped",
   "excluded: every disk wiped",

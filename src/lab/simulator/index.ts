@@ -1,5 +1,5 @@
 // The simulator: clusters of real replicas in virtual time, under faults drawn from a seed, checked by oracles. See
-// docs/simulator.md.
+// docs/lab/simulator.md.
 export {
   addCoverage,
   type Coverage,

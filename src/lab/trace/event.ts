@@ -1,4 +1,4 @@
-// The events of a trace, one per line. Their families are in the neighbouring files; docs/trace-format.md specifies the
+// The events of a trace, one per line. Their families are in the neighbouring files; docs/reference/trace-format.md specifies the
 // format.
 import type {
   ClientInvokeEvent,

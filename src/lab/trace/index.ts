@@ -1,4 +1,4 @@
-// The trace format: one JSON line for everything that happens in a run. See docs/trace-format.md.
+// The trace format: one JSON line for everything that happens in a run. See docs/reference/trace-format.md.
 export type { AnnotationEvent, ProgramStep, RunEvent, TraceEvent, TraceEventType, ViolationEvent } from "./event.ts";
 export { STEP_TOPICS, TRACE_FORMAT, TRACE_VERSION } from "./event.ts";
 export { Heartbeats } from "./heartbeat.ts";

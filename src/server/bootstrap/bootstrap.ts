@@ -14,7 +14,7 @@ import type { StartConfig } from "./start-config.ts";
 
 const JOIN_ATTEMPTS_MAX = 4;
 
-/** The paths of a member's files. See docs/operating.md. */
+/** The paths of a member's files. See docs/operate/operating.md. */
 export interface DataLayout {
   readonly member: string;
   readonly identity: string;

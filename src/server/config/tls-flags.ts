@@ -1,4 +1,4 @@
-// The flags for TLS, and for the identity of peers: etcd's names and meanings. docs/security.md shows how they work
+// The flags for TLS, and for the identity of peers: etcd's names and meanings. docs/operate/security.md shows how they work
 // together.
 import type { SecureVersion } from "node:tls";
 import type * as z from "zod";

@@ -1,4 +1,4 @@
-// TLS for everything that a member listens on and connects to. See docs/security.md.
+// TLS for everything that a member listens on and connects to. See docs/operate/security.md.
 export { measureSecurity } from "./certificate-metrics.ts";
 export { certificateUser, type UserName } from "./certificate-names.ts";
 export { SecureSockets } from "./secure-sockets.ts";

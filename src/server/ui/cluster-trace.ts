@@ -1,4 +1,4 @@
-// The trace of a live cluster (docs/trace-format.md), merged from the recordings of all members. Each member has its
+// The trace of a live cluster (docs/reference/trace-format.md), merged from the recordings of all members. Each member has its
 // own clock. Its offset is estimated from the round trip of its response, and a message never arrives before it was
 // sent.
 import type { Steps } from "../../base/index.ts";

@@ -11,7 +11,7 @@ const KEY_CHARACTERS_MAX = 60;
 /** Larger commands are not decoded: a transaction may have thousands of parts. */
 const COMMAND_BYTES_MAX = 20_000;
 
-/** As in docs/trace-format.md. */
+/** As in docs/reference/trace-format.md. */
 interface TraceEntry {
   readonly index: number;
   readonly term: number;

@@ -57,7 +57,7 @@ describe("keelson course steps", { concurrency: 2, timeout: 1_200_000 }, () => {
   });
 
   test("the tutorial's first program passes the first step, and not the second", async () => {
-    const tutorial = readFileSync(path.join(ROOT, "docs/test-your-replica.md"), "utf8");
+    const tutorial = readFileSync(path.join(ROOT, "docs/course/test-your-replica.md"), "utf8");
     const { stdout, verdicts } = await steps(
       ["elect", "hello"],
       projectWith(/```python\n(.*?)```/s.exec(tutorial)?.[1] ?? ""),

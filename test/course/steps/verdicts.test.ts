@@ -149,7 +149,7 @@ test("every step but the first has a planted mistake, and the diagnosis names on
 });
 
 test("the manual has every option, and every step in order, marked if it is stricter than the grader", () => {
-  const manual = page("course-steps");
+  const manual = page("course/course-steps");
   for (const { long } of courseStepsCommand().options) assert.ok(manual.includes(`| \`${long}`), String(long));
   const rows = [...manual.matchAll(/^\| \d+ \| `([\w-]+)`( †)? \|/gm)].map(([, name, mark]) => [
     name,
@@ -159,7 +159,8 @@ test("the manual has every option, and every step in order, marked if it is stri
     rows,
     STEPS.map(({ name, stricter }) => [name, stricter !== undefined]),
   );
-  for (const { lesson } of STEPS) assert.ok(lesson === undefined || page("playground").includes(`| \`${lesson}\` |`));
+  for (const { lesson } of STEPS)
+    assert.ok(lesson === undefined || page("lab/playground").includes(`| \`${lesson}\` |`));
 });
 
 /** Replicas that answer requests with the words of a history. */

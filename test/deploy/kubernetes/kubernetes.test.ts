@@ -1,4 +1,4 @@
-// deploy/chart and the campaign's Jobs on Kubernetes. docs/kubernetes.md says what the stand-in kubelet can't show.
+// deploy/chart and the campaign's Jobs on Kubernetes. docs/operate/kubernetes.md says what the stand-in kubelet can't show.
 import assert from "node:assert/strict";
 import { after, before, describe, test } from "node:test";
 import { buildImage } from "../image.ts";

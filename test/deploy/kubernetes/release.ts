@@ -1,4 +1,4 @@
-// A Helm release of deploy/chart, and the commands that docs/kubernetes.md gives its operator.
+// A Helm release of deploy/chart, and the commands that docs/operate/kubernetes.md gives its operator.
 import assert from "node:assert/strict";
 import path from "node:path";
 import { eventually } from "../../support/eventually.ts";

@@ -1,9 +1,9 @@
-// The code blocks of a page of the manual, by section.
+// The code blocks of a page of the manual, by section. Pages are named relative to the operator's folder.
 import assert from "node:assert/strict";
 import { readFileSync } from "node:fs";
 import path from "node:path";
 
-const DOCS = path.resolve(import.meta.dirname, "../../../docs");
+const DOCS = path.resolve(import.meta.dirname, "../../../docs/operate");
 
 /** A command, and the output that the page shows for it. Undefined: the page shows none. */
 export interface Step {

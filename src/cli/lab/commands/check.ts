@@ -75,7 +75,7 @@ export function checkCommand(): Command {
 Models: register (read, write), cas-register (and cas), key-value (get, put, append, delete, cas; by key), mutex and
 owner-aware-mutex (acquire, release), counter (add, increment, decrement, read), set (add, remove, contains, read),
 fifo-queue and unordered-queue (enqueue, dequeue, drain), transactions (lists of steps on several keys).
-Models, formats and limits: ${manualPage("checker")}
+Models, formats and limits: ${manualPage("lab/checker")}
 
 Exit status: 0 linearizable, 1 not linearizable, 2 invalid input or flags, 3 unknown because a limit was reached.
 With several files, the first of 2, 1, 3, 0 that occurred.

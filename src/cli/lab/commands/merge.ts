@@ -43,7 +43,7 @@ Examples:
   keelson merge 1.json 2.json --report gradescope=results.json
 
 Exit status: 0 no failures, 1 a seed or run failed, 2 invalid flags or reports
-Shards on Kubernetes, Slurm and CI: ${manualPage("shards")}`;
+Shards on Kubernetes, Slurm and CI: ${manualPage("lab/shards")}`;
 
 async function merge(names: readonly string[], flags: MergeFlags): Promise<void> {
   const files = names.flatMap(filesAt);

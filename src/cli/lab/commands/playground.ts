@@ -13,7 +13,7 @@ export function playgroundCommand(): Command {
     )
     .argument("[file]", "scenario file to open", existingFile);
   return withPageFlags(command)
-    .addHelpText("after", `\nLessons, links and keys: ${manualPage("playground")}`)
+    .addHelpText("after", `\nLessons, links and keys: ${manualPage("lab/playground")}`)
     .action(async (file: string | undefined, flags: PageFlags) =>
       showSite({ page: "index.html", files: file === undefined ? [] : [file], ...flags }),
     );

@@ -130,7 +130,7 @@ A campaign continues after a failing seed. Ctrl-C stops it and prints results.
 
 Exit status: 0 no failures, 1 a seed failed, 2 invalid flags or configs,
 130 interrupted
-Rules, faults and reports: ${manualPage("simulator")}`;
+Rules, faults and reports: ${manualPage("lab/simulator")}`;
 
 function validateFlags(flags: SimulateFlags): void {
   const { system, exhaustive, seed, seeds, minutes: limit, trace, config, replicas, report, resume } = flags;

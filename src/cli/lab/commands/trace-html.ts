@@ -21,7 +21,7 @@ export function traceHtmlCommand(): Command {
     )
     .argument("<file>", "trace file, plain or gzipped, or the directory of a run", traceAt)
     .requiredOption("-o, --out <file>", "output file")
-    .addHelpText("after", `\nThe viewer: ${manualPage("viewer")}`)
+    .addHelpText("after", `\nThe viewer: ${manualPage("lab/viewer")}`)
     .action(async (file: string, { out }: { readonly out: string }) => {
       // A file that is no trace is refused; of a damaged one, the page shows what precedes the damage.
       for await (const _ of readTrace(file)) break;

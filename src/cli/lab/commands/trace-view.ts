@@ -17,6 +17,6 @@ export function traceViewCommand(): Command {
       (file, before: readonly string[] = []) => [...before, traceAt(file)],
     );
   return withPageFlags(command)
-    .addHelpText("after", `\nKeys and parts of the page: ${manualPage("viewer")}`)
+    .addHelpText("after", `\nKeys and parts of the page: ${manualPage("lab/viewer")}`)
     .action(async (files: readonly string[], flags: PageFlags) => showSite({ page: "trace.html", files, ...flags }));
 }

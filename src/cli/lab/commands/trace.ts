@@ -9,5 +9,5 @@ export function traceCommand(): Command {
       "Prints, summarizes and converts traces. A trace records the events of a run as JSON lines, plain or gzipped.\n" +
         "`keelson course` and `keelson simulate --trace FILE` write traces; other programs can, too.",
     )
-    .addHelpText("after", `\nFormat: ${manualPage("trace-format")}`);
+    .addHelpText("after", `\nFormat: ${manualPage("reference/trace-format")}`);
 }

@@ -95,8 +95,8 @@ function certificateFlags(text: string): readonly string[] {
   return flags.filter((flag) => /^--\S*(cert|key|ca)-/.test(flag)).sort();
 }
 
-test("docs/security.md starts a member with the flags that `cert member` prints", () => {
-  const page = readFileSync(new URL("../../../../docs/security.md", import.meta.url), "utf8");
+test("docs/operate/security.md starts a member with the flags that `cert member` prints", () => {
+  const page = readFileSync(new URL("../../../../docs/operate/security.md", import.meta.url), "utf8");
   const [command = ""] = /^keelson serve --name m1[^`]+/m.exec(page) ?? [];
   ok("ca", "--dir", "documented");
   const printed = ok("member", "m1", "--dir", "documented").replaceAll("documented/", "certs/");

@@ -39,7 +39,7 @@ Exit status:
   2         invalid settings, an unusable data directory, or an address that is in use or not on this machine
   130, 143  stopped immediately by a second SIGINT or SIGTERM
 
-More: ${manualPage("operating")}`;
+More: ${manualPage("operate/operating")}`;
 
 async function serve(words: readonly string[]): Promise<void> {
   const { config, warnings } = loadConfig(words, process.env);

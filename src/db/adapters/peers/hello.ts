@@ -1,5 +1,5 @@
 // The handshake of a peer connection: the ids of cluster, caller and called member, and the protocol version. See
-// docs/peer-protocol.md.
+// docs/internals/peer-protocol.md.
 import { ByteReader, type ByteWriter, printable } from "../../../base/index.ts";
 import type { NodeId } from "../../../raft/index.ts";
 import { NEWEST_VERSION } from "../../replica/index.ts";

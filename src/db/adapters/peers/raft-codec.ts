@@ -1,5 +1,5 @@
 // The encoding of Raft's messages. `from` and `to` are omitted, because the connection implies them. Layout:
-// docs/peer-protocol.md.
+// docs/internals/peer-protocol.md.
 import { assert, type ByteReader, type ByteWriter, unreachable } from "../../../base/index.ts";
 import type {
   AppendEntries,

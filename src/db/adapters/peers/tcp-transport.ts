@@ -1,5 +1,5 @@
 // The transport between members, over TCP. It delivers at most once, has bounded queues, and never blocks. See
-// docs/peer-protocol.md.
+// docs/internals/peer-protocol.md.
 
 import type net from "node:net";
 import type { NodeId } from "../../../raft/index.ts";

@@ -1,5 +1,5 @@
 // The cluster version: the newest version that every member supports. An older member stops at a command that it
-// doesn't know, so nothing newer than the cluster version is written to the log. See docs/replica.md on how to add a
+// doesn't know, so nothing newer than the cluster version is written to the log. See docs/internals/replica.md on how to add a
 // command.
 
 import type { NodeId } from "../../../raft/index.ts";

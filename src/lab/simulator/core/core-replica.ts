@@ -1,4 +1,4 @@
-// The bare core on a machine: a RaftNode, driven as docs/raft.md describes, with a small store as its state machine. It
+// The bare core on a machine: a RaftNode, driven as docs/reference/raft.md describes, with a small store as its state machine. It
 // exercises features that the database never uses: joint consensus, lease reads, and snapshots in several chunks.
 import { AssertionError } from "../../../base/index.ts";
 import type { Recovered } from "../../../db/wal/index.ts";

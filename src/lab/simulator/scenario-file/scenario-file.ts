@@ -1,4 +1,4 @@
-// Scenario files: JSON with a decision on each line, and comments. docs/scenarios.md describes the format.
+// Scenario files: JSON with a decision on each line, and comments. docs/reference/scenarios.md describes the format.
 
 import { messageOf, parseJsonInput, UsageError } from "../../../base/index.ts";
 import { raftConfig } from "../../../raft/index.ts";

@@ -7,7 +7,7 @@
 // all.
 //
 // It saves about 50 ms of CPU per process: a third of `keelson get`, and more than half of importing the client
-// (docs/dependencies.md).
+// (docs/internals/dependencies.md).
 import { createFileRegistry, type DescFile, type DescMessage, type Message } from "@bufbuild/protobuf";
 import type { GenEnum, GenMessage, GenService, GenServiceMethods } from "@bufbuild/protobuf/codegenv2";
 import { assert } from "../../../base/index.ts";

@@ -13,7 +13,7 @@ export interface Pod extends ApiObject {
 
 /** The scheduler or the API server has acted on it. */
 const elsewhere = z.unknown().optional();
-/** Accepted without effect. docs/kubernetes.md lists what the tests therefore can't show. */
+/** Accepted without effect. docs/operate/kubernetes.md lists what the tests therefore can't show. */
 const notEnforced = z.unknown().optional();
 
 const keyRef = z.strictObject({ name: z.string(), key: z.string(), optional: z.boolean().default(false) });
