@@ -47,7 +47,7 @@ export interface Observers extends Pick<SeedOptions, "trace" | "replay"> {
   readonly isGuarded?: boolean;
 }
 
-export interface Outcome extends SeedResult, Pick<CallLog, "sites">, Pick<Chaos, "overrunUntilMs"> {
+export interface Outcome extends SeedResult, Pick<CallLog, "sites">, Pick<Chaos, "hasOverrun"> {
   readonly plan: Plan;
   readonly steps: readonly Step[];
   readonly aimed: AimedFaults;
@@ -115,7 +115,7 @@ class ProgramRun implements Simulation {
 
   findings({ failure, virtualMs }: SeedResult): Omit<Outcome, keyof SeedResult | "plan"> {
     const { steps, sites, bodyNeedsHistory } = this.#log;
-    const { struck: aimed, periods, overrunUntilMs, hasCompacted } = this.#chaos;
+    const { struck: aimed, periods, hasOverrun, hasCompacted } = this.#chaos;
     if (failure !== undefined) {
       const { error, thrower = "test" } = failure;
       const site = siteIn(String(Object(error).stack).match(/^\s+at .*/gm) ?? []);
@@ -131,7 +131,7 @@ class ProgramRun implements Simulation {
       steps,
       sites,
       aimed,
-      overrunUntilMs,
+      hasOverrun,
       hasChaos: periods > 0,
       lacksHistory: bodyNeedsHistory && hasCompacted,
     };

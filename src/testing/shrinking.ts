@@ -30,7 +30,7 @@ export async function shrink(failed: Outcome, unlimited: Run): Promise<Outcome> 
   const best = await leaveOutFaults(failed, run);
   if (faultCountOf(best) <= 1) return best;
   const kinds = new Set([...Array.from(best.aimed.values(), ({ effect }) => effect.kind), "outage" as const]);
-  const plan = { ...untimed, ...(failed.overrunUntilMs === undefined && { overrun: "never" as const }) };
+  const plan = { ...untimed, ...(!failed.hasOverrun && { overrun: "never" as const }) };
   for (let variation = 0; variation < VARIATIONS.perKind; variation++) {
     for (const onlyKind of kinds) {
       const outcome = await run({ ...plan, variation, onlyKind });

@@ -97,11 +97,10 @@ export async function runSparingBody(test: Test, plan: Plan, observers: Observer
   return punctual;
 }
 
-/** Whether a test counts on the duration of `chaos`: its body doesn't wait for a longer one, or then fails without faults. */
+/** Whether a test counts on the duration of `chaos`: it fails after a longer one even without faults. */
 async function failsByOverrun(test: Test, outcome: Outcome): Promise<boolean> {
-  const { failure, overrunUntilMs, virtualMs, plan } = outcome;
-  if (failure === undefined || overrunUntilMs === undefined) return false;
-  if (failure.thrower === undefined && virtualMs < overrunUntilMs) return true;
+  const { failure, hasOverrun, plan } = outcome;
+  if (failure === undefined || !hasOverrun) return false;
   const aimed = new Map([...outcome.aimed].filter(([, { mayOverrun }]) => mayOverrun));
   return isSameFailure(outcome, await run(test, { ...plan, aimed, withoutTimedFaults: true, overrun: "idle" }));
 }
@@ -117,11 +116,18 @@ async function checkRepeats(test: Test, first: Outcome): Promise<Outcome> {
     return await checkRepeats(test, first.failure ? first : await run(test, plan));
   }
   const difference = firstDifference(first, second) ?? [];
-  const [one, other] = difference.map((line) => line.replaceAll(/[\w…-]{6,}/g, (id) => String(id.length)));
-  if (unseeded.size === 0 || one !== other) throw nondeterminismReport(plan.seed, first, second);
+  const isAlike = first.virtualMs === second.virtualMs && isSameFailure(first, second);
+  const isExplained = unseeded.size > 0 && (difference.length === 0 ? isAlike : differsInIds(difference));
+  if (!isExplained) throw nondeterminismReport(plan.seed, first, second);
   warnOnce(
-    `keelson/testing: a replay may differ, because all runs share the random ids of ${[...unseeded].join(", ")}`,
+    `keelson/testing: a replay may differ, probably because all runs share the random ids of ${[...unseeded].join(", ")}`,
     () => ["; import that inside the app, or give sim.app an entry file", ...difference].join("\n"),
   );
   return first.failure || !second.failure ? first : second;
+}
+
+/** Random ids have equal lengths, and differ in more characters than two values of a counter. */
+function differsInIds([one = "", other = ""]: readonly string[]): boolean {
+  const masked = (line: string): string => line.replaceAll(/[\w…-]{6,}/g, (id) => "#".repeat(id.length));
+  return masked(one) === masked(other) && one.split("").filter((character, at) => character !== other[at]).length >= 5;
 }

@@ -100,7 +100,9 @@ function consequences(steps: readonly Step[], fault: Step): Step[] {
     if (isOfApp) return process === fault.process && (isFailed === true || kind === "loss");
     return isFailed === true || kind === "loss" || text.includes("serializable");
   };
-  return steps.filter((step) => isDuring(step, fault, AFTERMATH_MS) && isAffected(step)).slice(0, 2);
+  return steps
+    .filter((step) => isDuring(step, fault, fault.process === OPERATOR ? Infinity : AFTERMATH_MS) && isAffected(step))
+    .slice(0, 2);
 }
 
 /** If the target held a lock: when it took it, and who took it next while the fault lasted. */

@@ -1,14 +1,16 @@
 // Apps as processes: their own clients, exits and HTTP, and assertions that they would swallow.
 import assert from "node:assert/strict";
 import { existsSync } from "node:fs";
+import { createServer } from "node:http";
 import path from "node:path";
+import { text } from "node:stream/consumers";
 import { test } from "node:test";
 import { open } from "../../src/embedded/index.ts";
 import { Client } from "../../src/index.ts";
 import { type Simulation, simulate } from "../../src/testing/index.ts";
 import { ROOT } from "../support/repository.ts";
 import { temporaryDirectory } from "../support/temporary-directory.ts";
-import { repeated, retry } from "./programs/common.ts";
+import { repeated, retry, sleep } from "./programs/common.ts";
 
 function runFor2Seconds(begin: (sim: Simulation) => unknown): Promise<void> {
   return simulate({ seeds: 1 }, async (sim) => {
@@ -69,6 +71,22 @@ test("a service answers fetch for its host", () =>
     });
     const response = await fetch("https://pay.example/charge", { method: "POST", headers: { key: "k" }, body: "5 €" });
     assert.deepEqual([response.status, await response.json()], [201, ["k", "5 €"]]);
+  }));
+
+test("an app's server gets the body of a DELETE, and closes after its last response", () =>
+  runFor2Seconds(async (sim) => {
+    const order: string[] = [];
+    sim.app("web", () => {
+      const server = createServer(async (request, response) => {
+        server.close(() => order.push("closed"));
+        await sleep(100);
+        order.push(await text(request));
+        response.end();
+      }).listen(80);
+    });
+    await sim.sleep(100);
+    await fetch("http://web/", { method: "DELETE", body: "read" });
+    assert.deepEqual(order, ["read", "closed"]);
   }));
 
 test("a run that doesn't repeat names its first difference", async () => {

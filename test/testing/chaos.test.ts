@@ -125,3 +125,9 @@ test("a pass lists the calls that never met a fault", async () => {
   });
   assert.match(sitesWithoutFaults.join(), /^delete at \S*chaos\.test\.ts:\d+$/);
 });
+
+test("a key outlives a chaos that is shorter than its TTL", () =>
+  simulate({ seeds: 3, onSeed: ({ virtualMs }) => assert.ok(virtualMs < 15_000) }, async (sim) => {
+    repeatInApp(sim, (client) => client.put("alive", "yes", { ttlSeconds: 60 }));
+    await sim.chaos(10_000, ["outage"]);
+  }));

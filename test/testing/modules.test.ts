@@ -55,6 +55,13 @@ const CASES: Record<string, Record<string, string>> = {
     "c.json": '\uFEFF{ "c": 1 }',
     "d.mjs": "export const d = 2;",
   },
+  "a package of modules": {
+    "a.js":
+      'import Anonymous from "./b.js"; import "./c.js"; export const result = [Anonymous.name, (await import("data:text/javascript,export default 1")).default];',
+    "b.js": "export default class {}",
+    "c.js": "await (async () => {})();",
+    "package.json": '{ "type": "module" }',
+  },
   errors: {
     "a.mjs":
       'const of = (name) => import(name).catch((error) => error.code ?? error.name); export const result = [await of("./none.mjs"), await of("./bad.mjs"), await of("./throws.mjs"), await of("./throws.mjs")];',
@@ -103,4 +110,21 @@ test("the copies of earlier seeds are collected", async () => {
   const before = heapBytes();
   await inApp(async () => (await import(file)).large.length, 25);
   assert.ok(heapBytes() - before < 60e6, "25 copies would take 200 MB");
+});
+
+test("the main of an entry file runs, however the file declares it", async () => {
+  const entries = {
+    "compiled.cjs": "exports.__esModule = true; exports.default = main;",
+    "main.cjs": "if (require.main === module) main();",
+    "argv.mjs": "if (process.argv[1] === import.meta.filename) main();",
+    "meta.mjs": "if (import.meta.main) main();",
+  };
+  for (const [name, text] of Object.entries(entries)) {
+    const file = write({ [name]: `${text} function main(_, __) { throw new Error("it ran") }` });
+    const simulation = simulate({ seeds: 1 }, (sim) => {
+      sim.app("w", file);
+      return sim.sleep(100);
+    });
+    await assert.rejects(simulation, /fails: it ran/, name);
+  }
 });

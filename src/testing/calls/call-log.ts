@@ -39,6 +39,8 @@ export class CallLog {
   readonly sites = new Map<string, boolean>();
   /** The TTLs that the program has asked for. */
   readonly ttlsMs = new Set<number>();
+  /** Those of locks and renewed leases, whose loss the client reports and a program must handle. */
+  readonly renewedTtlsMs = new Set<number>();
   /** The locks and leaderships that are held, as far as their holders know. */
   readonly held = new Map<object, HeldLock>();
   hasLocks = false;

@@ -148,7 +148,8 @@ function observeLive(log: CallLog, caller: Incarnation, map: Live<unknown>): voi
   Object.defineProperty(map, "onChange", { value, writable: true, configurable: true });
 }
 
-function observeLease(log: CallLog, holder: Incarnation, { lost }: KeptLease): void {
+function observeLease(log: CallLog, holder: Incarnation, { lost, ttlSeconds }: KeptLease): void {
+  log.renewedTtlsMs.add(1000 * ttlSeconds);
   lost.addEventListener("abort", () => log.add(holder, { kind: "loss", text: "learns that it has lost its lease" }));
 }
 
@@ -193,6 +194,7 @@ function acquired(
   const name = valueText(session.name);
   const ttlMs = 1000 * session.lease.ttlSeconds;
   log.ttlsMs.add(ttlMs);
+  log.renewedTtlsMs.add(ttlMs);
   log.held.set(handle, { holder, name, ttlMs, sinceMs: holder.now() });
   log.add(holder, { kind: "acquire", lock: name, text: `holds ${name}` });
   handle.lost.addEventListener("abort", () => ended(log, handle, { kind: "loss", verb: "learns that it has lost" }));

@@ -46,8 +46,8 @@ export class Chaos {
   /** The number of calls of `chaos`. */
   periods = 0;
   hasCompacted = false;
-  /** The end of the last outage that `chaos` had to wait for. */
-  overrunUntilMs: number | undefined;
+  /** `chaos` had to wait for an outage. */
+  hasOverrun = false;
   readonly #run: SeedRun;
   readonly #log: CallLog;
   readonly #connections: Connections;
@@ -126,7 +126,7 @@ export class Chaos {
     if (ms > leftMs) {
       period.overrunMs = Math.max(period.overrunMs, ms - leftMs);
       run.network.timeline.graceMs += ms;
-      this.overrunUntilMs = run.nowMs + ms;
+      this.hasOverrun = true;
       if (this.#plan.overrun === "idle") return;
     }
     if (effect.kind === "outage") this.#sparedUntilMs.set(app, run.nowMs + ms);

@@ -138,10 +138,14 @@ export class Draws {
     return drawn;
   }
 
-  /** Only a TTL that could hardly fit into the time of `chaos` may prolong it. */
+  /** Only a TTL that could hardly fit into the time of `chaos` may prolong it. A test may expect a key to outlive a shorter `chaos`. */
   #beyondTtl(effect: Effect, ttlsMs: readonly number[], leftMs: number): Drawn | undefined {
     const { ms, mayOverrun } = this.#options;
-    const isLong = (ttlMs: number): boolean => mayOverrun && ttlMs > ms / 2 && ttlMs <= OVERRUN_TTL_MS_MAX;
+    const isLong = (ttlMs: number): boolean =>
+      mayOverrun &&
+      ttlMs > ms / 2 &&
+      ttlMs <= OVERRUN_TTL_MS_MAX &&
+      (ttlMs <= ms || this.#log.renewedTtlsMs.has(ttlMs));
     const possible = ttlsMs.filter((ttlMs) => ttlMs < leftMs || isLong(ttlMs));
     if (possible.length === 0) return undefined;
     const ttlMs = this.#random.pick(possible);

@@ -55,12 +55,18 @@ export function compile(file: string): CompiledScript | CompiledModule {
     .replace(/^#!/, "//");
   if (file.endsWith(".json")) return compileScript(`module.exports = JSON.parse(${JSON.stringify(text)});`, file);
   const source = /\.[cm]?ts$/.test(file) ? withoutTypes(text) : text;
-  if (/\.m[jt]s$/.test(file)) return compileModule(source, file);
+  if (isDeclaredModule(file)) return compileModule(source, file);
   try {
     return compileScript(source, file);
   } catch {
     return compileModule(source, file);
   }
+}
+
+function isDeclaredModule(file: string): boolean {
+  if (/\.[cm][jt]s$/.test(file)) return /\.m.s$/.test(file);
+  const manifest = NodeModule.findPackageJSON(pathToFileURL(file).href);
+  return manifest?.endsWith("package.json") === true && NodeModule.createRequire(file)(manifest).type === "module";
 }
 
 /** Node strips types silently when it loads a file, but warns when it is asked to. */
@@ -121,8 +127,8 @@ function editsOf(statement: AnyNode): Edit[] {
   const keywords = { start, end: statement.declaration.start };
   if (exportsOf(statement)[0]?.[1] !== DEFAULT) return [{ ...keywords, text: ";" }];
   return [
-    { ...keywords, text: `;const ${DEFAULT} = ` },
-    { start: end, end, text: ";" },
+    { ...keywords, text: `;const ${DEFAULT} = { default: ` },
+    { start: statement.declaration.end, end, text: " }.default;" },
   ];
 }
 

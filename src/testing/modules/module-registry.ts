@@ -110,7 +110,9 @@ export class ModuleRegistry {
   }
 
   #hostOf(file: string): ModuleHost {
-    return { import: async (specifier) => await this.import(this.#resolve(String(specifier), file)) };
+    const load = async (specifier: string): Promise<unknown> =>
+      await (specifier.startsWith("data:") ? import(specifier) : this.import(this.#resolve(specifier, file)));
+    return { import: (specifier) => load(String(specifier)) };
   }
 
   #metaOf(file: string): object {

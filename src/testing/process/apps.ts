@@ -3,6 +3,7 @@ import { realpathSync } from "node:fs";
 import { fileURLToPath } from "node:url";
 import { assert } from "../../base/index.ts";
 import { RpcError } from "../../client/index.ts";
+import { warnOnce } from "../../client/internal/index.ts";
 import {
   ConnectionError,
   currentIncarnation,
@@ -20,7 +21,9 @@ import { warnOfSharedImports } from "../modules/redirect-imports.ts";
 
 interface Life {
   readonly modules: ModuleRegistry;
+  /** Undefined: those of the test. */
   readonly env: NodeJS.ProcessEnv | undefined;
+  readonly argv: string[] | undefined;
   /** Ends the life, and starts the next one later. Undefined: the app has no supervisor. */
   readonly exit: ((text: string, site?: string) => void) | undefined;
 }
@@ -53,7 +56,8 @@ export class Apps {
     const app = this.#run.app(name, (context) => {
       const { incarnation } = app;
       const exit = (text: string, site?: string): void => {
-        if (incarnation.isDead) return;
+        if (!this.#log.steps.some(({ kind }) => kind === "fault"))
+          warnOnce(`keelson/testing: the app ${name} ${text} before any fault`, () => "; check that it works at all");
         this.#log.add(incarnation, { kind: "event", text, site, isFailed: true });
         this.#run.network.timeline.queue.after(RESTART_MS, app.holdDown(text));
       };
@@ -63,7 +67,8 @@ export class Apps {
       const modules = new ModuleRegistry(this.#files, entry);
       this.#lives.set(incarnation, {
         modules,
-        env: env && { ...process.env, ...env },
+        env: env || entry ? { ...process.env, ...env } : undefined,
+        argv: entry ? [process.execPath, entry] : undefined,
         exit: restart ? exit : undefined,
       });
       this.unstarted.delete(name);
@@ -74,21 +79,24 @@ export class Apps {
 
   /** Gives each app its own view of `process`. */
   replaceProcess(patches: Patches): void {
-    let { env } = process;
-    patches.define(process, "env", { get: () => this.life?.env ?? env, set: (next) => (env = next) });
+    for (const name of ["env", "argv"] as const) {
+      let real = process[name];
+      patches.define(process, name, { get: () => this.life?.[name] ?? real, set: (next) => (real = next) });
+    }
     patches.wrap(process, "exit", (original) => {
       const exit = (code: unknown): unknown => {
+        if (currentIncarnation()?.isDead) return undefined; // a loop that catches the error would never end
         this.life?.exit?.(`exits with status ${code ?? 0}`, siteIn(framesBelow(exit)));
         return original(code); // throws, so that the caller doesn't go on
       };
       return exit;
     });
-    // A real listener would outlast its app, and one for SIGINT would keep Ctrl-C from ending the test.
+    // Listeners end with their app. An entry file's listener for SIGINT would keep Ctrl-C from ending the test.
     for (const method of ["on", "addListener", "prependListener"] as const)
       patches.wrap(process, method, (original) => (event, listener) => {
         const app = currentIncarnation();
         if (app?.kind !== "app") return original.call(process, event, listener);
-        if (app.isDead || /^(SIG[A-Z\d]+|exit|beforeExit)$/.test(String(event))) return process;
+        if (app.isDead || (this.life?.argv !== undefined && String(event).startsWith("SIG"))) return process;
         app.atDeath(() => process.off(event as string, listener as () => void));
         return original.call(process, event, listener);
       });
@@ -99,9 +107,10 @@ export class Apps {
     assert(life !== undefined, "an entry file runs in its app");
     if (this.#files.load(file).format === "shared")
       throw new Error(`cannot run ${file} as an app; use JavaScript, or TypeScript that Node runs without a loader`);
-    const { default: main } = await life.modules.import(file);
-    // An Express application is a function, too, but takes a request and a response.
-    if (typeof main === "function" && main.length <= 1) await main(context);
+    const { default: exported } = await life.modules.import(file);
+    const main = Object(exported).__esModule ? Object(exported).default : exported;
+    // Classes and Express applications are functions, too.
+    if (typeof main === "function" && !("listen" in main) && !/^class\b/.test(String(main))) await main(context);
   }
 }
 
@@ -120,6 +129,11 @@ function entryFile(app: string, given: string | URL): string {
 function isOfCall(error: unknown): boolean {
   const { name, message, cause, error: ofDisposal, suppressed } = Object(error);
   if (name === "SuppressedError") return isOfCall(ofDisposal) && isOfCall(suppressed);
-  const reason = name === "AbortError" || message === "fetch failed" ? cause : error;
-  return reason instanceof RpcError || reason instanceof ConnectionError;
+  if (name === "AbortError") return isOfCall(cause);
+  return (
+    error instanceof RpcError ||
+    error instanceof ConnectionError ||
+    name === "TimeoutError" ||
+    message === "fetch failed"
+  );
 }

@@ -3,7 +3,7 @@
 import { once } from "node:events";
 import http from "node:http";
 import net from "node:net";
-import { duplexPair } from "node:stream";
+import { type Duplex, duplexPair } from "node:stream";
 import { buffer } from "node:stream/consumers";
 import {
   ConnectionError,
@@ -154,11 +154,23 @@ async function ask(
   const [near, far] = duplexPair();
   const close = (): void => owner.contain(() => void [near.destroy(), far.destroy()]);
   const forgetDeath = owner.atDeath(close);
-  far.on("close", () => near.push(null));
-  server.emit("connection", Object.assign(far, { remoteAddress: "127.0.0.1", setTimeout: () => far }));
+  // `server.close` waits for the connections that it counts.
+  const counted = Object(server);
+  counted._connections++;
+  far.on("close", () => {
+    near.push(null);
+    counted._connections--;
+    if (!owner.isDead) counted._emitCloseIfDrained();
+  });
+  const same = (): Duplex => far;
+  server.emit(
+    "connection",
+    Object.assign(far, { remoteAddress: "127.0.0.1", setTimeout: same, setNoDelay: same, setKeepAlive: same }),
+  );
   const options = { method, headers: Object.fromEntries(headers), protocol: "http:", createConnection: () => near };
   try {
     const request = new http.ClientRequest({ ...urlParts(url), ...options }).on("error", () => undefined);
+    if (body !== "") request.setHeader("content-length", body.length);
     const [response] = (await once(request.end(bytesOf(body)), "response")) as [http.IncomingMessage];
     const { date: _realTime, ...fields } = response.headersDistinct;
     return {

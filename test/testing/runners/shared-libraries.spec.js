@@ -30,7 +30,7 @@ test("ids that don't repeat pass, with a warning that names their library and li
 test("other state still fails the test", async () => {
   let runs = 0;
   await assert.rejects(
-    runApp(({ client }) => client.put("runs", `${runs++}`)),
+    runApp(({ client }) => client.put("runs", `order-${runs++}`)),
     /hidden nondeterminism/,
   );
 });
