@@ -9,11 +9,11 @@ const OWNERS_VARIABLE = /^((NODE|BUN)_OPTIONS|BUN_INSPECT.*|NOTIFY_SOCKET|WATCH_
 /** Under Yarn's Plug'n'Play, no package is found without these. */
 const YARN_OPTION = /--(require|experimental-loader|loader)[ =]("[^"]*\/\.pnp\.[\w.]+"|\S*\/\.pnp\.[\w.]+)/g;
 
-/** Paths from this file in a clone's sources, and from its bundle in the package. */
+/** Paths from this file in a clone's sources, and from the package's chunk in dist/library, which `keelson/testing` shares. */
 const FILES = {
-  member: { source: "member/main.ts", bundle: "../../programs/keelson-member.mjs" },
-  detach: { source: "member/detach.ts", bundle: "../../programs/keelson-detach.mjs" },
-  manifest: { source: "../../package.json", bundle: "../../../package.json" },
+  member: { source: "member/main.ts", bundle: "../programs/keelson-member.mjs" },
+  detach: { source: "member/detach.ts", bundle: "../programs/keelson-detach.mjs" },
+  manifest: { source: "../../package.json", bundle: "../../package.json" },
 };
 
 /** The program that is on disk now, which an installation may have replaced since this one was loaded. */
