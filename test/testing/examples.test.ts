@@ -59,3 +59,11 @@ test("the manual's code is that of the example", () => {
   assert.notEqual(excerpts.length, 0);
   for (const excerpt of excerpts) assert.ok(example.includes(excerpt.replaceAll(/^ +/gm, "")), excerpt);
 });
+
+test("the manual's own test fails, and passes with increment", () => {
+  const [, program = ""] = /```js\n(.*?)```/s.exec(read("docs/use/testing-your-program.md")) ?? [];
+  const env = { NODE_OPTIONS: `--import=${import.meta.resolve("./package-sources.ts")}` };
+  const run = (text: string) => spawnSync(process.execPath, ["-e", text], { env, encoding: "utf8" });
+  assert.match(run(program).stdout, /fails: visits has lost an update/);
+  assert.equal(run(program.replace(/client\.put.*/, 'client.increment("visits");')).status, 0);
+});
