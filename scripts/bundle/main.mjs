@@ -36,7 +36,7 @@ const OPTIONS = {
 
 /**
  * protobuf's `fromJson` imports the schemas of Any and Struct, which our API doesn't use. This makes them lazy, as proto/buf.gen.yaml does for
- * ours. It saves about 25 ms of CPU, 6 % of a member's start (docs/internals/dependencies.md).
+ * ours. It saves about 25 ms of CPU, 6 % of a member's start.
  */
 const lazyWellKnownTypes = {
   name: "lazy-well-known-types",
@@ -119,7 +119,7 @@ async function bundlePrograms(directory) {
 
 /**
  * The command line once more, as one file with only the commands that scripts call in loops. Resolving and linking their chunks would take
- * about 10 ms (docs/internals/dependencies.md). bin/keelson runs this file for these commands, and for no others.
+ * about 10 ms. bin/keelson runs this file for these commands, and for no others.
  */
 function buildKeyCommands(directory) {
   const withoutOtherCommands = {

@@ -21,7 +21,7 @@ export function tlsOptions(variable: (name: string) => string | undefined): read
     return new Option(`${flag} <file>`, description).default(variable(`ETCDCTL_${name.toUpperCase()}`));
   };
   return [
-    file("--cacert", "certificate of the authority that members' certificates come from"),
+    file("--cacert", "CA certificate for verifying members"),
     file("--cert", "certificate of this client"),
     file("--key", "private key of --cert"),
     new Option("--insecure-skip-tls-verify [boolean]", "accept any certificate of a member")

@@ -115,7 +115,7 @@ export const FLAGS = {
   "force-new-cluster-despite-leader": booleanFlag(
     "cluster",
     "false",
-    "obey --force-new-cluster even if the old cluster still answers with a leader",
+    "apply --force-new-cluster even if the old cluster still answers with a leader",
   ),
   "cluster-size": flag(
     "cluster",
@@ -157,7 +157,7 @@ export const FLAGS = {
       "limits",
       onOffOrIfNew(),
       "false",
-      "compact the oldest history before it fills the quota or the memory; if-new: only in a cluster that began so",
+      "compact the oldest history before it fills the quota or the memory; if-new: only in a cluster created with this flag",
     ),
     kind: "switch",
   },
@@ -184,7 +184,9 @@ export const FLAGS = {
     help: "interval between progress notifications",
     fromMs: 100,
   }),
-  "warning-apply-duration": durationFlag("log", "100ms", { help: "log turns that take longer than this" }),
+  "warning-apply-duration": durationFlag("log", "100ms", {
+    help: "warn of event-loop turns that take longer than this",
+  }),
   "enable-grpc-gateway": booleanFlag("http", "true", "serve the API as JSON under /v3/"),
   ui: flag(
     "http",

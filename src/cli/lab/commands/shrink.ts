@@ -39,7 +39,7 @@ export function shrinkCommand(): Command {
     .requiredOption("--seed <number>", "failing seed", integer({ from: 0, to: SEED_MAX }))
     .requiredOption("-o, --out <file>", "scenario file to write")
     .option("--output <file>", "same as --out")
-    .addOption(systemOption("system under test: the Raft core, or complete members; full has no scenarios"))
+    .addOption(systemOption("system under test: the Raft core, or complete members; full and join have no scenarios"))
     .option("--replicas <count>", "cluster size, as given to keelson simulate", integer({ from: 1, to: 9 }))
     .option("--oracle", "accept a violation of any rule of the same oracle (default: the same rule only)")
     .option("--seconds <number>", "start no replay after this time", integer({ from: 1, to: 86_400 }), 60)

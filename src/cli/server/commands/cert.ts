@@ -81,7 +81,7 @@ function memberCommand(): Command {
       addHosts,
       [],
     )
-    .option("--dir <directory>", "directory of the authority, and for the new files", "certs")
+    .option("--dir <directory>", "directory of the CA and the new files", "certs")
     .action(async (name: string, { dir, days, host }: CertFlags & { readonly host: readonly string[] }) => {
       const hosts = hostsOfMember(name, host);
       const member = await issueCertificate(readAuthority(dir), { name, hosts, days });
@@ -104,7 +104,7 @@ function clientCommand(): Command {
     .summary("create the certificate of a client")
     .description("Creates the certificate of a client. In a cluster with users, the client acts as the user <name>.")
     .argument("<name>", "name of the user")
-    .option("--dir <directory>", "directory of the authority, and for the new files", "certs")
+    .option("--dir <directory>", "directory of the CA and the new files", "certs")
     .action(async (name: string, { dir, days }: CertFlags) => {
       const client = await issueCertificate(readAuthority(dir), { name, days });
       const { certFile, keyFile } = credentialFilesIn(dir, name);
@@ -126,7 +126,7 @@ function renewCommand(): Command {
         "key beside it. A renewed authority accepts what it signed before.",
     )
     .argument("<files...>", "certificates, such as certs/m1.crt")
-    .option("--dir <directory>", "directory of the authority (default: that of the certificate)")
+    .option("--dir <directory>", "directory of the CA (default: that of the certificate)")
     .action(async (certFiles: readonly string[], { dir, days }: Partial<CertFlags>) => {
       for (const certFile of certFiles) await renew(certFile, { dir, days });
     });
@@ -160,7 +160,7 @@ function revokeCommand(): Command {
     )
     .argument("[files...]", "certificates, such as certs/alice.crt")
     .option("--serial <list>", "certificates without a file, by their serial numbers, separated by commas", addSerials)
-    .option("--dir <directory>", "directory of the authority (default: that of the first certificate, or certs)")
+    .option("--dir <directory>", "directory of the CA (default: that of the first certificate, or certs)")
     .action((files: readonly string[], { dir, serial }: RevokeFlags) => revoke(files, { dir, serial }));
 }
 

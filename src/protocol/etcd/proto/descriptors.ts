@@ -6,8 +6,7 @@
 // Here a schema is decoded on first use, from a table. A program that only gets and puts keys needs no descriptor at
 // all.
 //
-// It saves about 50 ms of CPU per process: a third of `keelson get`, and more than half of importing the client
-// (docs/internals/dependencies.md).
+// It saves about 50 ms of CPU per process: a third of `keelson get`, and more than half of importing the client.
 import { createFileRegistry, type DescFile, type DescMessage, type Message } from "@bufbuild/protobuf";
 import type { GenEnum, GenMessage, GenService, GenServiceMethods } from "@bufbuild/protobuf/codegenv2";
 import { assert } from "../../../base/index.ts";
