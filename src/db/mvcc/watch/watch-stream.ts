@@ -69,7 +69,8 @@ export class WatchStream {
     let pending = 0;
     for (const response of this.queue) {
       if (response.type !== "events") continue;
-      pending += (response.rest ?? []).reduce((sum, { count }) => sum + count, response.events.length);
+      pending += response.events.length;
+      if (response.rest !== undefined) for (const { count } of response.rest) pending += count;
     }
     return pending;
   }
