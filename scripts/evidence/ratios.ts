@@ -7,7 +7,7 @@ const PLOT = { left: 370, right: 730, top: 44, bottom: 590 };
 const TICKS = [0.125, 0.25, 0.5, 1, 2, 4, 8, 16];
 
 /** The lowest and highest ratio of two rounds that ran next to each other. */
-export function spreadOf({ keelson, peer, higherIsBetter }: Compared): readonly [number, number] {
+function spreadOf({ keelson, peer, higherIsBetter }: Compared): readonly [number, number] {
   const ratios = keelson.map((own, round) => (own / (peer[round] ?? Number.NaN)) ** (higherIsBetter ? 1 : -1));
   return [Math.min(...ratios), Math.max(...ratios)];
 }

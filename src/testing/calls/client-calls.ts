@@ -52,8 +52,12 @@ function intercept<Owner extends object>(
         const invoke = (): unknown => original.apply(this, args);
         const caller = currentIncarnation();
         if (caller === undefined) return invoke();
-        const frames = framesBelow(intercepted, FRAMES_MAX);
-        if (isOwnFile(fileOf(frames[0] ?? "") ?? "")) return invoke();
+        // Each frame costs time, and the first one usually decides.
+        const [first = ""] = framesBelow(intercepted, 1);
+        const file = fileOf(first);
+        if (file !== undefined && isOwnFile(file)) return invoke();
+        const frames =
+          file === undefined || file.includes("node_modules") ? framesBelow(intercepted, FRAMES_MAX) : [first];
         return handle({ caller, site: siteIn(frames), receiver: this as Owner, args, invoke });
       },
   );
