@@ -3,7 +3,7 @@
 import { inspect } from "node:util";
 import { didYouMean, similarNames } from "../base/index.ts";
 import { FAULT_KINDS } from "../lab/engine/index.ts";
-import type { Simulation, SimulationOptions } from "../lab/engine/simulation/index.ts";
+import type { ExtendedSimulation, SimulationOptions } from "../lab/engine/simulation/index.ts";
 import { CHAOS_KINDS } from "./chaos/chaos.ts";
 
 /** A step that the body has begun and must wait for. */
@@ -32,14 +32,17 @@ export function seedToReplay(text: string | undefined): number | undefined {
  * Runs a body with a checked simulation. A body that lacks an `await` ends before its faults have begun, and
  * must not pass.
  */
-export async function runChecked(run: Simulation, body: (sim: Simulation) => Promise<void> | void): Promise<void> {
+export async function runChecked(
+  run: ExtendedSimulation,
+  body: (sim: ExtendedSimulation) => Promise<void> | void,
+): Promise<void> {
   const unfinished = new Set<Unfinished>();
   await body(checkedSimulation(run, unfinished));
   for (const { complaint } of unfinished) throw new Error(`the body ended before ${complaint}`);
 }
 
 /** The public part of a run, with checked arguments. Its methods also work when they are destructured. */
-function checkedSimulation(run: Simulation, unfinished: Set<Unfinished>): Simulation {
+function checkedSimulation(run: ExtendedSimulation, unfinished: Set<Unfinished>): ExtendedSimulation {
   return {
     app(name, main, options = {}) {
       checkName("an app", name);

@@ -6,6 +6,7 @@ export type {
   AppContext,
   AppOptions,
   ChaosKind,
+  ExtendedSimulation,
   Fault,
   FaultKind,
   PassedSeed,

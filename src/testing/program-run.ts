@@ -12,7 +12,7 @@ import {
   type SeedResult,
   type SeedRun,
 } from "../lab/engine/index.ts";
-import type { ChaosKind, Fault, Remote, ServiceOptions, Simulation } from "../lab/engine/simulation/index.ts";
+import type { ChaosKind, ExtendedSimulation, Fault, Remote, ServiceOptions } from "../lab/engine/simulation/index.ts";
 import { runChecked } from "./arguments.ts";
 import { CallLog } from "./calls/call-log.ts";
 import { valueText } from "./calls/call-text.ts";
@@ -31,7 +31,7 @@ import { VirtualHttp } from "./process/http.ts";
 import { traceOutput, writeOutputAtOnce } from "./process/output.ts";
 
 export interface Test {
-  readonly body: (sim: Simulation) => Promise<void> | void;
+  readonly body: (sim: ExtendedSimulation) => Promise<void> | void;
   readonly limitMs: number | undefined;
   readonly files: ModuleFiles;
 }
@@ -73,7 +73,7 @@ export async function runProgram(
   return { ...result, plan, ...program.findings(result) };
 }
 
-class ProgramRun implements Simulation {
+class ProgramRun implements ExtendedSimulation {
   readonly #run: SeedRun;
   readonly #log = new CallLog((point) => this.#chaos.reached(point));
   readonly #connections: Connections;
@@ -145,7 +145,7 @@ class ProgramRun implements Simulation {
     return this.#run.leader;
   }
 
-  app(...args: Parameters<Simulation["app"]>): void {
+  app(...args: Parameters<ExtendedSimulation["app"]>): void {
     this.#apps.start(...args);
   }
 

@@ -2,10 +2,14 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { type Client, IndeterminateError } from "../../src/index.ts";
-import { type Simulation, simulate } from "../../src/testing/index.ts";
+import { type ExtendedSimulation, simulate } from "../../src/testing/index.ts";
 import { ignoreOutage, retry, sleep } from "./programs/common.ts";
 
-function repeatInApp(sim: Simulation, step: (client: Client, round: number) => Promise<unknown>, name = "w"): void {
+function repeatInApp(
+  sim: ExtendedSimulation,
+  step: (client: Client, round: number) => Promise<unknown>,
+  name = "w",
+): void {
   sim.app(name, async ({ client }) => {
     for (let round = 0; ; round++) {
       await step(client, round).catch(ignoreOutage);
@@ -45,7 +49,7 @@ test("a list of kinds draws no other", () =>
   }));
 
 /** Returns the most apps that were inside a lock with the default TTL at once. */
-async function holdersOfLock(sim: Simulation): Promise<number> {
+async function holdersOfLock(sim: ExtendedSimulation): Promise<number> {
   let [inside, most] = [0, 0];
   const work = async (client: Client) => {
     most = Math.max(most, ++inside);

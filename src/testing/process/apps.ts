@@ -12,7 +12,7 @@ import {
   type Patches,
   type SeedRun,
 } from "../../lab/engine/index.ts";
-import type { AppContext, AppOptions, Simulation } from "../../lab/engine/simulation/index.ts";
+import type { AppContext, AppOptions, ExtendedSimulation } from "../../lab/engine/simulation/index.ts";
 import type { CallLog } from "../calls/call-log.ts";
 import { framesBelow, siteIn } from "../frames.ts";
 import type { ModuleFiles } from "../modules/module-files.ts";
@@ -50,7 +50,7 @@ export class Apps {
     return incarnation && this.#lives.get(incarnation);
   }
 
-  start(name: string, main: Parameters<Simulation["app"]>[1], { restart, env }: AppOptions = {}): void {
+  start(name: string, main: Parameters<ExtendedSimulation["app"]>[1], { restart, env }: AppOptions = {}): void {
     if (typeof main === "function") warnOfSharedImports(main);
     const entry = typeof main === "function" ? "" : entryFile(name, main);
     const app = this.#run.app(name, (context) => {

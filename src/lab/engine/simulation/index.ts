@@ -32,11 +32,8 @@ export interface Simulation {
   /**
    * Starts a process with its own client, timers and clock. After a crash, `main` runs again. If it throws or rejects,
    * the seed fails. Apps must share state only through the cluster and through services.
-   *
-   * `main` may be the path or URL of an entry file. If its default export is a function, that is called like `main`. Each
-   * life gets its own copy of the file, and of the modules that it or `main` imports.
    */
-  app(name: string, main: ((context: AppContext) => unknown) | string | URL, options?: AppOptions): void;
+  app(name: string, main: (context: AppContext) => unknown, options?: AppOptions): void;
   /**
    * Makes an object reachable over the network, such as a fake of another database. Arguments and results are copied by
    * `structuredClone`, so instances lose their class, except Buffers and thrown errors. An assertion that fails in the fake
@@ -50,13 +47,26 @@ export interface Simulation {
    * Lets `ms` pass, with faults of the members and of the apps added so far. All have ended when it resolves, which the
    * body must await. It takes longer if an "outage" has to outlast a TTL that doesn't fit into `ms`.
    */
-  chaos(ms: number, kinds?: readonly ChaosKind[]): Promise<void>;
+  chaos(ms: number, kinds?: readonly FaultKind[]): Promise<void>;
   /** Starts a fault now. Shrinking never leaves it out. */
   inflict(fault: Fault): void;
   /** The names of the members. */
   readonly members: readonly string[];
   /** The running member that leads the newest term, which may be paused or isolated. Undefined: none does. */
   readonly leader: string | undefined;
+}
+
+/** The simulation that a body receives. `Simulation` stays narrower, because programs implement it in their wrappers. */
+export interface ExtendedSimulation extends Simulation {
+  /**
+   * See `Simulation.app`.
+   *
+   * `main` may be the path or URL of an entry file. If its default export is a function, that is called like `main`. Each
+   * life gets its own copy of the file, and of the modules that it or `main` imports.
+   */
+  app(name: string, main: ((context: AppContext) => unknown) | string | URL, options?: AppOptions): void;
+  /** See `Simulation.chaos`. */
+  chaos(ms: number, kinds?: readonly ChaosKind[]): Promise<void>;
 }
 
 export interface AppOptions {
