@@ -37,7 +37,7 @@ const REAL_WORK: readonly RealWork[] = [
   { types: /^WORKER$/, deed: "started a real process or thread", remedy: USE_A_FAKE },
   {
     types: /^(Timeout|Immediate)$/,
-    except: /node:(net|_http_\w+):/, // the timeouts of an HTTP server
+    except: /node:(net|_http_\w+|internal\/http\/\w+):/, // the timeouts of an HTTP server
     deed: "started a real timer",
     remedy: "Call the global timers. Copies from before the run stay real, and under Jest so do imports.",
   },
