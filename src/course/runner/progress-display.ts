@@ -1,4 +1,5 @@
 // The progress display of `keelson course`.
+import { count } from "../../lab/explain/index.ts";
 import { type DisplayStream, progressBar, StatusLines } from "../../platform/terminal/index.ts";
 import { NO_LEADER } from "../protocol.ts";
 import type { CourseDisplay, PlannedRun } from "./campaign.ts";
@@ -34,7 +35,7 @@ export class ProgressDisplay implements CourseDisplay {
     const { totalMessages, duplicates, endToEndLatency } = result.statistics;
     const median = endToEndLatency.median?.toFixed(2) ?? "-";
     const outcome = result.passed ? "passed" : "FAILED";
-    const metrics = `${totalMessages} messages, ${duplicates} duplicates, end to end median ${median} ms`;
+    const metrics = `${count(totalMessages, "message")}, ${count(duplicates, "duplicate")}, end to end median ${median} ms`;
     this.#status.print(`${run.config.name} seed ${run.seed}: ${outcome}, ${metrics}`);
   }
 
