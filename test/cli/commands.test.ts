@@ -32,6 +32,16 @@ describe("commands on a database", () => {
 
   after(() => cluster.stop());
 
+  test("endpoint health warns once of each type of alarm, and still succeeds", async () => {
+    for (const memberID of ["7", "8"])
+      await postToGateway(cluster.member(0), "maintenance/alarm", { action: "ACTIVATE", memberID, alarm: "NOSPACE" });
+    const { status, stdout, stderr } = await run(["endpoint", "health", "--cluster"]);
+    await ok("alarm", "disarm");
+    assert.equal(status, 0);
+    assert.match(stdout, /is healthy/);
+    assert.match(stderr, /^keelson: warning: the NOSPACE alarm is active, so puts are refused;.*\n$/);
+  });
+
   test("alarm disarm disarms every alarm, and prints them", async () => {
     await postToGateway(cluster.member(0), "maintenance/alarm", {
       action: "ACTIVATE",

@@ -32,7 +32,8 @@ function subcommand(name: string, summary: string, act: (session: Session) => Pr
     .sessionAction(async (session) => session.print(alarmsRendering(await act(session))));
 }
 
-function listAlarms({ connection, read }: Session): Promise<AlarmResponse> {
+/** The active alarms of the whole cluster. */
+export function listAlarms({ connection, read }: Pick<Session, "connection" | "read">): Promise<AlarmResponse> {
   return connection.unary(Maintenance.method.alarm, { action: AlarmRequest_AlarmAction.GET }, read);
 }
 

@@ -1,5 +1,6 @@
 // `keelson endpoint`: the status, health and hash of each member.
 import { Command } from "commander";
+import { printable } from "../../../base/index.ts";
 import { writeStderr } from "../../../platform/terminal/index.ts";
 import { KV, Maintenance } from "../../../protocol/etcd/proto/index.ts";
 import { integer } from "../../flags.ts";
@@ -12,7 +13,9 @@ import {
   healthRendering,
   statusRendering,
 } from "../output/endpoint-renderings.ts";
+import { alarmName } from "../output/member-renderings.ts";
 import { CommandFailure, DatabaseCommand, type DatabaseFlags, type Session } from "../session.ts";
+import { listAlarms } from "./alarm.ts";
 
 interface ClusterFlag {
   readonly cluster: boolean;
@@ -38,7 +41,7 @@ function statusCommand(): Command {
     .summary("show version, size, leader and Raft state")
     .description(
       "Prints for each endpoint: endpoint, ID, version, size of the store, whether it is the leader, whether it is a\n" +
-        "learner, Raft term, commit index, applied index, and errors.",
+        "learner, Raft term, commit index, applied index, and errors. The version is that of the compatible etcd.",
     )
     .option("--cluster", "query all members of the cluster", false)
     .addHelpText("after", HELP)
@@ -58,7 +61,10 @@ function statusCommand(): Command {
 function healthCommand(): Command {
   return new DatabaseCommand("health")
     .summary("check that members can serve requests")
-    .description("Sends a linearizable read to each endpoint. It succeeds only while the cluster has a quorum.")
+    .description(
+      "Sends a linearizable read to each endpoint. It succeeds only while the cluster has a quorum.\n" +
+        "An alarm, which stops writes, causes a warning but does not change the exit status.",
+    )
     .option("--cluster", "query all members of the cluster", false)
     .addHelpText("after", HELP)
     .sessionAction(async (session, flags: DatabaseFlags & ClusterFlag) => {
@@ -67,7 +73,9 @@ function healthCommand(): Command {
       session.print(healthRendering(healths));
       const sick = healths.filter(({ error }) => error !== undefined);
       if (flags.writeOut === "simple") writeStderr(sick.map(healthLine).join(""));
-      if (sick.length === healths.length) writeStderr(hintLine(sick[0]?.error ?? "", process.stderr));
+      const healthy = healths.find(({ error }) => error === undefined);
+      if (healthy === undefined) writeStderr(hintLine(sick[0]?.error ?? "", process.stderr));
+      else await warnOfAlarms(healthy.endpoint, session);
       if (sick.length > 0) throw new CommandFailure("unhealthy cluster");
     });
 }
@@ -108,4 +116,16 @@ async function checkHealth(endpoint: string, { flags, read }: Session): Promise<
   // As in etcdctl, "permission denied" counts as healthy: the member has answered a linearizable read.
   const error = failure?.code === "permission-denied" ? undefined : failure?.message;
   return { endpoint, tookMs: performance.now() - startMs, error };
+}
+
+/** A cluster with an alarm answers reads, so "healthy" alone would hide that it refuses puts. */
+async function warnOfAlarms(endpoint: string, { flags, read }: Session): Promise<void> {
+  const [listed] = await askEach([endpoint], flags, (connection) => listAlarms({ connection, read }));
+  if (listed === undefined) return;
+  if ("error" in listed) {
+    writeStderr(`keelson: warning: cannot check the alarms: ${printable(listed.error.message)}\n`);
+    return;
+  }
+  for (const type of new Set(listed.answer.alarms.map(({ alarm }) => alarmName(alarm))))
+    writeStderr(`keelson: warning: the ${type} alarm is active, so puts are refused; see keelson alarm --help\n`);
 }

@@ -145,7 +145,8 @@ function alarmText({ memberID, alarm }: AlarmMember): string {
   return `${member}${alarm === AlarmType.NONE ? "" : `alarm:${alarmName(alarm)} `}`;
 }
 
-function alarmName(alarm: AlarmType): string {
+/** etcd's name of the type, or its number if it is unknown. */
+export function alarmName(alarm: AlarmType): string {
   switch (alarm) {
     case AlarmType.NONE:
       return "NONE";
