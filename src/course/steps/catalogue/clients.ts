@@ -92,7 +92,7 @@ export const readOldLeader: Step = {
   symptoms: ["wrong"],
   advice:
     "Redirect gets on followers. On the leader, hold a get until a majority has confirmed a heartbeat that was sent " +
-    "after it, or put gets into the log. A lease also works, if it ends before another leader can be elected.",
+    "after it, or append each get to the log. A lease also works, if it ends before another leader can be elected.",
   stricter: "The grader's clients seldom write on one side of a partition, and then read on the other.",
   lesson: "stale-read",
   *run(cluster) {
