@@ -49,11 +49,11 @@ function rules(): string[] {
 function flags(): string[] {
   const sections = Object.entries(FLAG_GROUPS).flatMap(([group, heading]) => {
     const own = Object.entries(FLAGS).filter(([, flag]) => flag.group === group);
-    const rows = own.map(([name, flag]) => [
-      `\`--${name}\``,
-      flag.default && `\`${flag.default}\``,
-      flag.help.replaceAll(/[|*<]/g, "\\$&"),
-    ]);
+    const rows = own.map(([name, flag]) => {
+      // Where the default value stands for something else, such as 0 for "never", the help says so.
+      const [meaning = "", described] = flag.help.replaceAll(/[|*<]/g, "\\$&").split("; default: ");
+      return [`\`--${name}\``, described ?? (flag.default && `\`${flag.default}\``), meaning];
+    });
     return [`## ${heading}`, markdownTable(["flag", "default", "meaning"], rows)];
   });
   const introduction =
