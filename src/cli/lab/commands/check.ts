@@ -64,7 +64,12 @@ export function checkCommand(): Command {
       ).choices(FAILED_CAS),
     )
     .option("--time-limit <seconds>", "time limit per file", seconds, 300)
-    .option("--memory-limit <MiB>", "memory limit per file", integer({ from: 1, to: 16_384 }), DEFAULT_BYTES_MAX / MIB)
+    .option(
+      "--memory-limit <MiB>",
+      "memory limit for each part of a history",
+      integer({ from: 1, to: 16_384 }),
+      DEFAULT_BYTES_MAX / MIB,
+    )
     .option("--step-limit <steps>", "limit on model steps per file (default: none)", steps)
     .option("--order", "print a legal order of each linearizable history")
     .option("--html <file>", "write the first violation and its viewer as one HTML file")

@@ -87,7 +87,9 @@ function verdict(result: { file: string; expect: ExpectedOutcome; report: SeedRe
   const { file, expect, report, asExpected } = result;
   const expected = expect === "passes" ? "no violation" : `${expect.oracle}: ${expect.rule}`;
   const word = asExpected ? "as expected" : `NOT AS EXPECTED (${expected})`;
-  return `${file}: ${word}: ${outcomeText(report)}`;
+  const isGone = !asExpected && report.violation === undefined;
+  const advice = isGone ? '. If you have fixed the bug, set "expect" to "passes"' : "";
+  return `${file}: ${word}: ${outcomeText(report)}${advice}`;
 }
 
 function read(file: string): ScenarioFile {
