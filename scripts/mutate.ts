@@ -17,8 +17,8 @@ npm run mutate -- [NAME|NUMBER...] [options]
   NAME|NUMBER     bugs to hunt (default: the two thirds that are open to tuning)
   --held-back     the third that is held back instead
   --all           both
-  --system SYSTEM only those that the swarm of this system hunts: ${SYSTEM_NAMES.join(", ")}
-  --controls      run the controls instead: changes that are no bugs, and must raise nothing
+  --system SYSTEM only the bugs of this system: ${SYSTEM_NAMES.join(", ")}
+  --controls      run the controls instead: changes that are no bugs, and must fail no seed
   --seeds N       seeds of each control (default 300)
   --blocks N      disjoint blocks of seeds for each bug (default 1)
   --from SEED     first seed (default 1)

@@ -33,7 +33,7 @@ export interface PlantedBug extends Mutation {
   /** What the bug does, in one sentence. */
   readonly does: string;
   readonly kind: Kind;
-  /** Random seeds must find the bug within this many runs. */
+  /** Random seeds must find the bug within this many runs. A new bug takes the ceiling of a similar one. */
   readonly ceiling: number;
 }
 
