@@ -43,6 +43,13 @@ test("a killed member comes back with its data; SIGINT stops all cleanly", async
   assert.match(elsewhere.output, /uses the ports \d+, \d+, \d+; start it without --base-port and --ports/);
 });
 
+test("a signal ends the command before the time of --for", async () => {
+  await using dev = await DevProcess.start({ flags: ["--for=1000000"] });
+  await dev.prints(/Ctrl-C stops/, { on: "output" });
+  dev.kill("SIGTERM");
+  assert.equal(await dev.ended(), 0);
+});
+
 test("a second start names the running cluster; members do not outlive a command that is killed", async () => {
   await using dev = await DevProcess.start();
   await dev.prints(/ready, m[123] is the leader/, { on: "output" });

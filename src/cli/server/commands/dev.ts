@@ -1,5 +1,6 @@
 // The command `keelson dev`: a cluster of three real members on this machine, to try things out.
 import path from "node:path";
+import { setTimeout as delay } from "node:timers/promises";
 import { Command } from "commander";
 import { messageOf } from "../../../base/index.ts";
 import { buildSiteIfStale } from "../../../platform/package/site/index.ts";
@@ -84,7 +85,8 @@ function askedPorts({ basePort, ports }: DevFlags): readonly number[] | undefine
 
 function stopAfter(flags: DevFlags): Promise<unknown>[] {
   const seconds = flags.once === true ? 0 : flags.for;
-  return seconds === undefined ? [] : [new Promise((resolve) => setTimeout(resolve, seconds * 1000))];
+  // The timer must not keep the process alive after an earlier stop.
+  return seconds === undefined ? [] : [delay(seconds * 1000, undefined, { ref: false })];
 }
 
 /** The first signal stops the cluster cleanly. The second one exits at once; the members follow when they notice. */
