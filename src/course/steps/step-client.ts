@@ -91,7 +91,8 @@ export class StepClient<Packet> {
     request.state = STATE_AFTER[answer.type];
     this.#traceReturn(request, { replica: from, answer });
     if (answer.type !== "ok") return;
-    if (request.type === "put") this.#prove(request, `${from} acknowledged a put of ${quoted(request.value)}`);
+    if (request.type === "put")
+      this.#prove(request, `${from} acknowledged a put of the value ${quoted(request.value)}`);
     else if (request.checksValue) this.#checkValue(request, { from, value: answer.value ?? "" });
   }
 
@@ -123,7 +124,7 @@ export class StepClient<Packet> {
     if (missed?.proof !== undefined) {
       const returned = seen === undefined ? quoted(value) : `the older value ${quoted(value)}`;
       wrong(
-        `${missed.proof.text}. At ${seconds(this.#now())}, ${from} answered a later get of that key with ${returned}.`,
+        `${missed.proof.text}. At ${seconds(this.#now())}, ${from} answered a later get of its key with ${returned}.`,
       );
     }
     if (seen !== undefined) this.#prove(seen, `${from} answered a get with ${quoted(value)}`);

@@ -42,7 +42,7 @@ async function explain(file: string, { at, event, member }: TraceWhyOptions): Pr
   for await (const items of readTrace(file)) {
     for (const item of items) if (item.kind === "event") recording.add(item.event);
   }
-  requireNodes(member === undefined ? undefined : [member], recording.replicas);
+  requireNodes(member === undefined ? undefined : [member], recording.replicas, "--member");
   if (event !== undefined && event > recording.eventCount) {
     throw new ConfigError(`--event ${event}: the trace has ${recording.eventCount} events`);
   }

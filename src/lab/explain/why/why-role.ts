@@ -135,7 +135,8 @@ function voteStep(
   const others = namesOf(votes).filter((id) => voters.includes(id) && id !== replica);
   const inTerm = after.term === undefined ? "" : ` in term ${after.term}`;
   if (voters.length === 1) return { event, at, text: say`it is the only voter`, rule: "Raft §5.2" };
-  if (others.length === 0) return { event, at, text: say`it says so; the trace shows no votes for it${inTerm}` };
+  if (others.length === 0)
+    return { event, at, text: say`it says so; no message was recognized as a vote for it${inTerm}` };
   // A leader that removes itself from the cluster has no vote of its own.
   const [own, words] = voters.includes(replica) ? [1, " with its own"] : [0, ""];
   const text: Phrase = say`${strong(`${listText(others)} voted for it`)}: ${others.length + own} of ${voters.length} votes${words}`;
