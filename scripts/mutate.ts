@@ -18,7 +18,7 @@ npm run mutate -- [NAME|NUMBER...] [options]
   --held-back     the third that is held back instead
   --all           both
   --system SYSTEM only the bugs of this system: ${SYSTEM_NAMES.join(", ")}
-  --controls      run the controls instead: changes that are no bugs, and must fail no seed
+  --controls      run the controls instead: harmless changes, with which no seed may fail
   --seeds N       seeds of each control (default 300)
   --blocks N      disjoint blocks of seeds for each bug (default 1)
   --from SEED     first seed (default 1)
