@@ -92,6 +92,7 @@ class Run {
 
   async step(operation: Operation, at: number): Promise<Difference | undefined> {
     if (operation.kind === "watch") return this.#watch(operation, at);
+    if (this.#pair.left.compactsAtRecreation(operation)) return undefined;
     // What a compaction takes from a watcher depends on how far it is: let all of them reach the present first.
     const compacts = operation.kind === "call" && operation.rpc === "Compact";
     const early = compacts ? await this.#settle(at) : undefined;

@@ -4,6 +4,7 @@
 // The sequences also leave out:
 //   - an empty `range_end` that is written out: etcd reads it as "to the end" in some requests, and no client sends it
 //   - deletions at exactly the compacted revision: 3.4.23 drops their tombstones, newer versions and ours keep them
+//   - a compaction at a revision that deleted a key and put it again: 3.5.30 exits at the next read of that key
 // What differs between members of etcd is not compared: ids, the term, and the order of leases and of a lease's keys, which etcd takes from a hash
 // table. A remaining TTL may differ by two seconds.
 //

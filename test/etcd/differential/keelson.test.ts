@@ -59,3 +59,16 @@ test("each exception is as it is written down", { skip }, async () => {
     else assert.equal(answers.etcd, etcd, name);
   }
 });
+
+test("a key that one revision deleted and put again survives a compaction at that revision", { skip }, async () => {
+  const { kvs } = await withPair({ left: "etcd", right: "keelson" }, async ({ right }) => {
+    await right.recover();
+    await right.mustCall("Put", { key: "a", value: "old" });
+    await right.mustCall("Txn", {
+      success: [{ request_delete_range: { key: "a", range_end: "\0" } }, { request_put: { key: "a", value: "new" } }],
+    });
+    await right.mustCall("Compact", { revision: 3, physical: true });
+    return right.mustCall("Range", { key: "a" });
+  });
+  assert.deepEqual(kvs, [{ key: "a", value: "new", create_revision: 3, mod_revision: 3, version: 1 }]);
+});

@@ -260,6 +260,16 @@ function survivable(txn: Message<"TxnRequest">): Message<"TxnRequest"> {
     : txn;
 }
 
+/** Whether the transaction has a deletion, and later a put of one of its keys, in any of its branches. */
+export function mayRecreateKey(txn: Message<"TxnRequest">): boolean {
+  return operations(txn).some(({ request_delete_range: deletion }, at, all) => {
+    if (deletion === undefined) return false;
+    const { key: from = "", range_end: end = `${from}\0` } = deletion;
+    const keysPut = all.slice(at).flatMap(({ request_put }) => request_put?.key ?? []);
+    return keysPut.some((key) => key >= from && (end === "\0" || key < end));
+  });
+}
+
 function operations({ success = [], failure = [] }: Message<"TxnRequest">): readonly Message<"RequestOp">[] {
   return [...success, ...failure].flatMap((op) => [
     op,

@@ -5,7 +5,7 @@ import type { AnyMessage, AnyValue, Integer, Message } from "../../support/wire/
 import { decode, encode } from "../../support/wire/protobuf.ts";
 import { callRpc, type RequestOf, type RPCS, type Rpc, WATCH_PATH } from "../../support/wire/rpcs.ts";
 import { callGateway } from "./gateway.ts";
-import { AUTO_LEASE, type Call, type Caller, type Operation } from "./operations.ts";
+import { AUTO_LEASE, type Call, type Caller, mayRecreateKey, type Operation } from "./operations.ts";
 import { asText } from "./shrink.ts";
 
 /** What a server said, comparable: zero fields left out, ids of its own replaced. */
@@ -34,6 +34,8 @@ export class Side {
   readonly #isGateway: boolean;
   #channel: Channel | undefined;
   #watch: WatchTranscript | undefined;
+  /** The revisions in which a key may have been deleted and put again. */
+  readonly #recreations = new Set<number>();
   #base = 0;
   #autoLeases: bigint[] = [];
   /** By user, in the order in which they were given out. */
@@ -82,6 +84,7 @@ export class Side {
     this.#watch?.close();
     this.#watch = undefined;
     this.#autoLeases = [];
+    this.#recreations.clear();
     const { leases = [] } = await this.mustCall("LeaseLeases", {});
     for (const { ID = 0 } of leases) await this.mustCall("LeaseRevoke", { ID });
     const { header } = await this.mustCall("DeleteRange", { key: "\0", range_end: "\0" });
@@ -149,6 +152,12 @@ export class Side {
     this.watch.ignoreDeletionsAt(Number(this.#resolved(request as AnyMessage)["revision"]));
   }
 
+  /** Whether this is the compaction that etcd 3.5 doesn't survive (see exceptions.ts). */
+  compactsAtRecreation(operation: Operation): boolean {
+    if (operation.kind !== "call" || operation.rpc !== "Compact") return false;
+    return this.#recreations.has(this.revisionOf(Number(operation.request.revision)));
+  }
+
   /** What a revision of the sequence is on this server. */
   revisionOf(relative: number): number {
     return relative <= 0 ? relative : this.#base - REVISIONS_BEFORE + relative;
@@ -180,6 +189,9 @@ export class Side {
     const message = this.#tamper(rpc, answer.message);
     if (rpc === "LeaseGrant" && (request as Message<"LeaseGrantRequest">).ID === undefined) {
       this.#autoLeases.push(BigInt(message["ID"] as Integer));
+    }
+    if (rpc === "Txn" && mayRecreateKey(request)) {
+      this.#recreations.add(Number((answer.message as ResponseMessage<"Txn">).header?.revision));
     }
     if (rpc === "Authenticate") {
       const { name = "" } = request as Message<"AuthenticateRequest">;

@@ -87,6 +87,7 @@ class UserRun {
   async step(operation: Operation, at: number): Promise<Difference | undefined> {
     if (operation.kind === "raw") throw new Error("sequences about users have no raw bytes");
     if (operation.kind === "watch") return this.#watch(operation, at);
+    if (this.#pair.left.compactsAtRecreation(operation)) return undefined;
     const changesUsers = /^(User|Role|Auth[ED])/.test(operation.rpc);
     // Both may take something from a watcher that hasn't been notified yet.
     const early = changesUsers || operation.rpc === "Compact" ? await this.#compareWatchers(at) : undefined;
