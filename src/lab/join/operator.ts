@@ -91,7 +91,9 @@ function tend(stage: JoinStage, machine: JoinMachine): void {
   const { judge, timeline } = stage;
   const { identity, isForeign } = machine.directory;
   const isLeftOver = identity?.doubt !== undefined && identity.clusterId !== judge.clusters.at(-1)?.id;
-  if (isForeign || isLeftOver) {
+  const leading = stage.leaderOf()?.directory.identity;
+  const predatesEpoch = identity?.doubt === "rolled back" && leading !== undefined && identity.epoch !== leading.epoch;
+  if (isForeign || isLeftOver || predatesEpoch) {
     judge.exclude("excluded: a directory of another cluster or epoch");
     machine.crash("emptied by hand", timeline.random("operator"))();
     machine.directory = new WatchedDirectory();

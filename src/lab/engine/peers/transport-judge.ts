@@ -174,8 +174,8 @@ export class TransportJudge {
     }
     const sender = this.#running.get(message.from);
     if (sender === undefined || sent.message.type !== "AppendEntries" || sent.message.mayOvertake === true) return;
-    // A new address closes the connections, and the next check notes that.
-    if (this.#listedUrls(sender, receiver) !== sender.known.get(receiver)?.urls) return;
+    // Entries may travel on the connection of either member.
+    if (this.#hasNewUrls(sender, receiver) || this.#hasNewUrls(receiver, sender)) return;
     const overtaken = messages
       .missingBetween({ fromMs: sent.atMs - DELIVERY_MS_MAX, toMs: sent.atMs })
       .find((earlier) => hasEntries(earlier.message) && earlier.atMs > this.#bulkWorkingSinceMs(sender, receiver));
@@ -218,7 +218,7 @@ export class TransportJudge {
     const [from, to] = [witness.incarnation.name, dead.incarnation.name];
     const couldNotice =
       this.#isRunning(witness) &&
-      this.#listedUrls(witness, dead) === witness.known.get(dead)?.urls &&
+      !this.#hasNewUrls(witness, dead) &&
       witness.incarnation.runningSinceMs < endedMs &&
       this.#peers.tcp.network.calmSinceMs(from, to) < endedMs &&
       !this.#peers.wasStopped({ from, to }, endedMs - ATTEMPT_MS_MAX) &&
@@ -296,6 +296,11 @@ export class TransportJudge {
   #listedUrls({ replica }: Endpoint, { memberId, incarnation: { name } }: Endpoint): string | undefined {
     const urls = replica.members().find(({ id }) => id === memberId)?.peerUrls ?? [];
     return urls.includes(this.#peers.urlOf(name)) || urls.includes(aliasUrls(name).working) ? urls.join() : undefined;
+  }
+
+  /** Whether a member has learned other URLs of a peer since the last check. It then closes its connections to it. */
+  #hasNewUrls(member: Endpoint, peer: Endpoint): boolean {
+    return this.#listedUrls(member, peer) !== member.known.get(peer)?.urls;
   }
 
   #isRunning(endpoint: Endpoint): boolean {
