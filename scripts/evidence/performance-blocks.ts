@@ -19,6 +19,7 @@ const README_ROWS: readonly Choice[] = [
   ["put, 100 clients"],
   ["linearizable get, 100 clients"],
   ["watch, 100 watchers of a key"],
+  ["put, 1 client, in the first seconds of a cluster", "cold: the first puts of 1 client"],
   ...COSTS,
 ];
 const CHART = "docs/evidence/performance/ratios.svg";
@@ -32,12 +33,12 @@ export const PERFORMANCE_PAGE: Page<PerformanceResults> = {
   name: "performance",
   isTimed: true,
   blocks: [
-    { name: "chart", file: CHART, needs: ["etcd", "use"], write: chart },
+    { name: "chart", file: CHART, needs: ["etcd"], write: chart },
     { name: "etcd", needs: ["etcd", "etcd-tls"], write: loads },
     { name: "floor", needs: ["floor"], write: ({ floor }) => [introduce(floor), sideBySide(floor, /./)] },
     { name: "delays", needs: ["etcd"], write: delays },
     { name: "program", needs: ["etcd"], write: ({ etcd }) => [sideBySide(etcd, /^one Node program: /, "etcd3")] },
-    { name: "use", needs: ["use"], write: ({ use }) => [introduce(use), sideBySide(use, /^use: /)] },
+    { name: "use", needs: ["etcd"], write: ({ etcd }) => [sideBySide(etcd, /^use: /)] },
     { name: "start", needs: ["etcd"], write: ({ etcd }) => [sideBySide(etcd, /^(start|cold): /)] },
     { name: "outage", needs: ["etcd", "etcd-tls"], write: outage },
     { name: "memory", needs: ["etcd"], write: memory },
@@ -64,15 +65,13 @@ export const PERFORMANCE_PAGE: Page<PerformanceResults> = {
   ],
 };
 
-function chart({ etcd, use }: PerformanceResults): string[] {
-  const rates = [...etcd.figures, ...use.figures].filter(
-    ({ row, figure }) => figure === "throughput" && CHARTED.test(row),
-  );
-  const byLabel = new Map([
+function chart({ etcd }: PerformanceResults): string[] {
+  const rates = etcd.figures.filter(({ row, figure }) => figure === "throughput" && CHARTED.test(row));
+  const labelled = [
     ...rates.map((one) => [one.row.replace("use: ", ""), one] as const),
     ...chosen(etcd, [...COSTS, ["time of a restart with 10,000 keys", "10,000 keys loaded", "restart"]]),
-  ]);
-  return [ratioChart([...byLabel].sort(([, one], [, other]) => other.ratio - one.ratio))];
+  ];
+  return [ratioChart(labelled.toSorted(([, one], [, other]) => other.ratio - one.ratio))];
 }
 
 function chosen(run: Compare, choices: readonly Choice[]): (readonly [string, Compared])[] {

@@ -25,7 +25,6 @@ export interface Tabulated {
 export interface PerformanceResults {
   readonly etcd: Compare;
   readonly "etcd-tls": Compare;
-  readonly use: Compare;
   readonly floor: Compare;
   readonly nats: Compare;
   readonly redlock: Tabulated & { readonly redis: string };
@@ -43,9 +42,8 @@ export interface PerformanceResults {
 const SERVER = commandFiles("server/commands/serve");
 
 export const PERFORMANCE_PARTS: Parts<PerformanceResults> = {
-  etcd: comparison(20, "--peer etcd", { trialFlags: "--keys 1000" }),
+  etcd: comparison(25, "--peer etcd", { trialFlags: "--keys 1000" }),
   "etcd-tls": comparison(15, "--peer etcd --tls --keys 0"),
-  use: comparison(6, "--peer etcd --only use:"),
   floor: comparison(1, "--peer floor"),
   nats: comparison(2, "--peer nats"),
   redlock: programPart({
