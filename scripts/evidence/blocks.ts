@@ -84,7 +84,7 @@ export function writePages<Results>(root: string, page: Page<Results>): void {
 /** A Markdown table. Columns of figures are aligned to the right. */
 export function markdownTable(head: readonly string[], rows: readonly (readonly string[])[]): string {
   const isFigure = (column: number): boolean =>
-    column > 0 && rows.every((row) => /^(\**\d[\d.,/ *tof]*|\**even\**|- \/ -)?$/.test(row[column] ?? ""));
+    column > 0 && rows.every((row) => /^((\**\d|- \/)[-\d.,/ *tof]*|\**even\**)?$/.test(row[column] ?? ""));
   const lineOf = (cells: readonly string[]): string => `| ${cells.join(" | ")} |`;
   const rule = `|${head.map((_, column) => (isFigure(column) ? "---:" : "---")).join("|")}|`;
   return [lineOf(head), rule, ...rows.map(lineOf)].join("\n");
