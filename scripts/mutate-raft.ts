@@ -40,7 +40,7 @@ const { values, positionals } = parseArgs({
 });
 
 const root = path.dirname(import.meta.dirname);
-const testFiles = globSync(["src/raft/**/*.test.ts", "test/paper/*.test.ts", "test/scenarios/*.test.ts"], {
+const testFiles = globSync(["src/raft/**/*.test.ts", "test/raft/paper/*.test.ts", "test/raft/scenarios/*.test.ts"], {
   cwd: root,
 });
 

@@ -8,7 +8,7 @@ import { mkdirSync, writeFileSync } from "node:fs";
 import path from "node:path";
 import { parseArgs } from "node:util";
 import { runTier } from "./test-runner/run-tier.ts";
-import { jobsOf, SYSTEM_PROGRAMS, TIERS, type Tier, testFilesByTier } from "./test-tiers.ts";
+import { jobsOf, SYSTEM_PROGRAMS, TIERS, type Tier, testFiles, tierOf } from "./test-tiers.ts";
 
 const root = path.dirname(import.meta.dirname);
 const cache = path.join(root, "node_modules", ".cache");
@@ -18,10 +18,10 @@ const { values, positionals: words } = parseArgs({
 });
 
 const tiers = values.tier?.map(parseTier) ?? (words.length === 0 ? (["quick"] as const) : TIERS);
-const filesByTier = testFilesByTier(root);
 const isSelected = (file: string): boolean => words.length === 0 || words.some((word) => file.includes(word));
+const selected = testFiles(root).filter(isSelected);
 const selection = tiers
-  .map((tier) => ({ tier, files: filesByTier[tier].filter(isSelected) }))
+  .map((tier) => ({ tier, files: selected.filter((file) => tierOf(file) === tier) }))
   .filter(({ files }) => files.length > 0);
 const unmatched = words.find((word) => !selection.some(({ files }) => files.some((file) => file.includes(word))));
 if (unmatched !== undefined) fail(`no test file of ${tiers.join(", ")} has ${unmatched} in its path`);
@@ -40,7 +40,7 @@ function maskSystemPrograms(): string {
   const directory = path.join(cache, "masked-programs");
   mkdirSync(directory, { recursive: true });
   for (const program of SYSTEM_PROGRAMS) {
-    const message = `the quick tier runs without ${program}: move this test to the e2e tier (scripts/test-tiers.ts)`;
+    const message = `the quick tier runs without ${program}: name this file *.e2e.test.ts`;
     writeFileSync(path.join(directory, program), `#!/bin/sh\necho '${message}' >&2\nexit 127\n`, { mode: 0o755 });
   }
   return directory;

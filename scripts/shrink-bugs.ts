@@ -12,11 +12,11 @@ import { packageVersion } from "../src/cli/package.ts";
 import type { SystemName } from "../src/lab/simulator/index.ts";
 import { formatScenarioFile } from "../src/lab/simulator/scenario-file/index.ts";
 import { hasScenarios } from "../src/lab/systems/index.ts";
+import type { ShrinkNews, ShrinkTask } from "../test/lab/simulator/replay/shrink-worker.ts";
 import { plantedBugs } from "../test/mutations/catalogue/index.ts";
 import { inParallel } from "../test/mutations/hunt.ts";
 import knownSeeds from "../test/mutations/known-seeds.json" with { type: "json" };
 import type { PlantedBug } from "../test/mutations/planted-bug.ts";
-import type { ShrinkNews, ShrinkTask } from "../test/replay/shrink-worker.ts";
 
 const { values, positionals } = parseArgs({
   allowPositionals: true,
@@ -124,7 +124,7 @@ function keep(directory: string, bug: PlantedBug, { scenario, violation }: NonNu
 
 /** A run that hangs is abandoned, and its worker is terminated. */
 function inWorker(workerData: ShrinkTask): Promise<ShrinkNews> {
-  const worker = new Worker(new URL("../test/replay/shrink-worker.ts", import.meta.url), { workerData });
+  const worker = new Worker(new URL("../test/lab/simulator/replay/shrink-worker.ts", import.meta.url), { workerData });
   return new Promise((resolve, reject) => {
     const deadline = setTimeout(() => end(() => reject(new Error("hangs"))), workerData.limitMs * 20);
     const end = (settle: () => void) => {

@@ -4,11 +4,11 @@ import type { Finding } from "./run-job.ts";
 /** The reason for which each file may skip tests. A program that can be installed is never one. */
 const LISTED: Readonly<Record<string, string>> = {
   // The first pass has run these tests; .ci/newest-node leaves them out.
-  "test/package.test.ts": "its builds are slow, so it runs under one Node only",
+  "test/package.e2e.test.ts": "its builds are slow, so it runs under one Node only",
   // Debian 13 and later have no etcd 3.4.
-  "test/etcd/differential/tester.test.ts": "only etcd 3.4 carries these requests out",
+  "test/etcd/differential/tester.e2e.test.ts": "only etcd 3.4 carries these requests out",
   // A container usually gets its cgroup read-only.
-  "test/deploy/image.test.ts": "needs the right to create a memory cgroup below its own",
+  "test/deploy/image.deploy.test.ts": "needs the right to create a memory cgroup below its own",
 };
 
 /** The skips that fail a run. There are none unless the variable CI is set. */

@@ -1,4 +1,4 @@
-// One copy of a service for hosts.test.ts. It writes keys until SIGTERM, prints the acknowledged ones, and lists all keys on request.
+// One copy of a service for hosts.e2e.test.ts. It writes keys until SIGTERM, prints the acknowledged ones, and lists all keys on request.
 import { setTimeout as delay } from "node:timers/promises";
 import { open } from "keelson/embedded";
 

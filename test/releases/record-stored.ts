@@ -158,7 +158,8 @@ function questions(newest: number, hasAuth: boolean): readonly Request[] {
 
 function recordSimulations(place: Place): Answers["traces"] {
   // The release's own shrinker wrote its regression scenarios. Their traces are much shorter than that of a seed.
-  const source = path.join(place.checkout, "test", "replay");
+  const [folder = "test/replay"] = globSync("test/**/replay", { cwd: place.checkout });
+  const source = path.join(place.checkout, folder);
   const isSmall = (scenario: string): boolean => statSync(path.join(source, scenario)).size < 2000;
   const scenarios = globSync("*.scenario", { cwd: source }).filter(isSmall);
   const traces = scenarios.map((scenario) => {

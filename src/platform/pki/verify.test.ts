@@ -1,5 +1,5 @@
 // OpenSSL's verdict is an input here, so these tests show what the rules refuse by themselves.
-// test/etcd/certificates/generated.test.ts compares with etcd.
+// test/etcd/certificates/generated.e2e.test.ts compares with etcd.
 import assert from "node:assert/strict";
 import { X509Certificate } from "node:crypto";
 import { test } from "node:test";

@@ -1,4 +1,4 @@
-// A user's tests of keelson/testing, the same under each runner. test/package.test.ts runs them with the installed package.
+// A user's tests of keelson/testing, the same under each runner. test/package.e2e.test.ts runs them with the installed package.
 import assert from "node:assert/strict";
 import { readFileSync, writeFileSync } from "node:fs";
 import { readFile } from "node:fs/promises";

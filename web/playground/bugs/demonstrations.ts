@@ -17,7 +17,7 @@ export interface Demonstration {
   readonly withoutBug: readonly Step[];
 }
 
-/** A time in virtual ms, and its caption. test/web/playground-harm.test.ts checks each against the trace. */
+/** A time in virtual ms, and its caption. test/web/playground-harm.e2e.test.ts checks each against the trace. */
 export type Step = readonly [at: number, text: string];
 
 const NODES = ["n1", "n2", "n3", "n4", "n5"];

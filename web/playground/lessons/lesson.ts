@@ -1,4 +1,4 @@
-// The form of a lesson: a run with captions, and questions about its next moments. test/web/lessons.test.ts checks the
+// The form of a lesson: a run with captions, and questions about its next moments. test/web/lessons.e2e.test.ts checks the
 // texts against the run.
 import { defaultSettings, type Scenario } from "../../../src/lab/simulator/index.ts";
 import { type Plan, scenarioFor } from "../plan.ts";

@@ -3,7 +3,7 @@ import { readdirSync, readFileSync, statSync, truncateSync, writeFileSync } from
 import path from "node:path";
 import { after, test } from "node:test";
 import { setTimeout as delay } from "node:timers/promises";
-import { describeEngine } from "../../../../test/mvcc/engine-conformance.ts";
+import { describeEngine } from "../../../../test/db/mvcc/engine-conformance.ts";
 import { temporaryDirectory } from "../../../../test/support/temporary-directory.ts";
 import { Prng } from "../../../base/index.ts";
 import { type Engine, MemoryEngine, SnapshotLoader, Store, type Write } from "../../mvcc/index.ts";

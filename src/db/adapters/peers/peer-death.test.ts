@@ -3,7 +3,7 @@ import assert from "node:assert/strict";
 import type net from "node:net";
 import test from "node:test";
 import { setTimeout as sleep } from "node:timers/promises";
-import { bothLanes, connected, heartbeat, narrowLinkTo, start } from "../../../../test/adapters/transports.ts";
+import { bothLanes, connected, heartbeat, narrowLinkTo, start } from "../../../../test/db/adapters/transports.ts";
 import { eventually } from "../../../../test/support/eventually.ts";
 import { type PeerSockets, TCP_SOCKETS } from "./sockets.ts";
 

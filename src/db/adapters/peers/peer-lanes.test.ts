@@ -11,7 +11,7 @@ import {
   proxyTo,
   start,
   VOTE,
-} from "../../../../test/adapters/transports.ts";
+} from "../../../../test/db/adapters/transports.ts";
 import { eventually } from "../../../../test/support/eventually.ts";
 import { LANES } from "./hello.ts";
 

@@ -2,7 +2,7 @@
 import assert from "node:assert/strict";
 import test from "node:test";
 import { setTimeout as sleep } from "node:timers/promises";
-import { connected, type Member, start } from "../../../../test/adapters/transports.ts";
+import { connected, type Member, start } from "../../../../test/db/adapters/transports.ts";
 import { eventually } from "../../../../test/support/eventually.ts";
 import { NEWEST_VERSION } from "../../replica/index.ts";
 

@@ -5,7 +5,15 @@ import net from "node:net";
 import path from "node:path";
 import test from "node:test";
 import { setTimeout as sleep } from "node:timers/promises";
-import { chunk, connected, heartbeat, LOCALHOST, NOWHERE, start, VOTE } from "../../../../test/adapters/transports.ts";
+import {
+  chunk,
+  connected,
+  heartbeat,
+  LOCALHOST,
+  NOWHERE,
+  start,
+  VOTE,
+} from "../../../../test/db/adapters/transports.ts";
 import { eventually } from "../../../../test/support/eventually.ts";
 import { temporaryDirectory } from "../../../../test/support/temporary-directory.ts";
 import { frameOf } from "./frames.ts";

@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import fc from "fast-check";
 import "../../../../test/support/seeded-properties.ts";
-import { command as storeCommand } from "../../../../test/mvcc/arbitraries.ts";
+import { command as storeCommand } from "../../../../test/db/mvcc/arbitraries.ts";
 import { type Command, MemoryEngine, type RangeRequest, type RequestOp, Store } from "../../mvcc/index.ts";
 import { decodeProposal, encodeProposal, proposalIdOf } from "./command-codec.ts";
 import type { ClusterCommand, MemberCommand } from "./member-command.ts";

@@ -12,7 +12,7 @@
 // 4. Values that no operation saw are one state. A crashed transaction or enqueue whose values were never seen is left
 //    out (models/).
 //
-// test/checker/ compares every model with a checker that tries all orders, on small random histories.
+// test/lab/checker/ compares every model with a checker that tries all orders, on small random histories.
 
 import { type Operation, timelineOf } from "../history.ts";
 import { ILLEGAL, type Machine } from "../model.ts";

@@ -6,7 +6,7 @@ import { create, type DescMessage, type MessageInitShape, toBinary } from "@bufb
 import fc from "fast-check";
 import { encodeIds } from "../headers.ts";
 import "../../../../../test/support/seeded-properties.ts";
-import { header, keyValue, number } from "../../../../../test/api/arbitraries.ts";
+import { header, keyValue, number } from "../../../../../test/db/api/arbitraries.ts";
 import { finish } from "../../../../base/index.ts";
 import {
   DeleteRangeResponseSchema,

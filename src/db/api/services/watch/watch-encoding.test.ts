@@ -3,7 +3,7 @@ import test from "node:test";
 import { create, toBinary } from "@bufbuild/protobuf";
 import fc from "fast-check";
 import "../../../../../test/support/seeded-properties.ts";
-import { header, id, keyValue } from "../../../../../test/api/arbitraries.ts";
+import { header, id, keyValue } from "../../../../../test/db/api/arbitraries.ts";
 import { WatchResponseSchema } from "../../../../protocol/etcd/proto/index.ts";
 import { prefixOf } from "../../../../protocol/http2/index.ts";
 import type { WatcherEvent } from "../../../mvcc/index.ts";

@@ -1,0 +1,114 @@
+// The real course replica under the real runner, in virtual time: the 17 configs, and worlds that are harsher than they.
+//
+//   KEELSON_SEED=17       runs one seed of each
+//   KEELSON_SEEDS=1..500  runs a range instead of the default ones
+import assert from "node:assert/strict";
+import { readdirSync, readFileSync } from "node:fs";
+import { test } from "node:test";
+import { fileURLToPath } from "node:url";
+import { runOwnReplica } from "../../src/course/distribution/index.ts";
+import { type CourseConfig, parseConfig, type RunResult } from "../../src/course/runner/index.ts";
+import { chosenSeeds } from "../support/seed-range.ts";
+import { harshWorld, type Kills } from "./virtual/harsh-worlds.ts";
+
+const folder = fileURLToPath(new URL("../../configs/", import.meta.url));
+const names = readdirSync(folder).filter((file) =>
+  /^(simple|unreliable|crash|partition|advanced)-\d\.json$/.test(file),
+);
+
+test("the course's 17 configs are all here", () => assert.equal(names.length, 17));
+
+for (const name of names.sort()) {
+  test(`${name}: every check passes, within the message bonus, without duplicates where nothing gets lost`, () => {
+    const config = configOf(readFileSync(`${folder}${name}`, "utf8"), name);
+    for (const seed of chosenSeeds(5)) {
+      explain({ name, seed }, () => judgeConfig(config, runOwnReplica(config, { seed })));
+    }
+  });
+}
+
+test("shared keys: no client reads what another client's put has replaced, through a partition and the loss of two leaders", () => {
+  const settings = JSON.parse(readFileSync(`${folder}crash-4.json`, "utf8"));
+  const { events } = JSON.parse(readFileSync(`${folder}partition-4.json`, "utf8"));
+  const text = JSON.stringify({ ...settings, mix: 0.5, shared_keys: 5, events: [...settings.events, ...events] });
+  for (const seed of chosenSeeds(3)) {
+    explain({ name: "shared keys", seed }, () => {
+      assert.deepEqual(failedChecks(runOwnReplica(configOf(text, "shared"), { seed })), []);
+    });
+  }
+});
+
+test("a config with too few requests for its gets is named as the reason of the failure", () => {
+  const settings = { lifetime: 5, replicas: 3, requests: 20, mix: 0.95, tests: { benchmarks: {} } };
+  const detailOf = (changes: object) => {
+    const { checks } = runOwnReplica(configOf(JSON.stringify({ ...settings, ...changes }), "short"), { seed: "1" });
+    return checks.find(({ name }) => name === "gets generated")?.detail ?? "";
+  };
+  assert.match(detailOf({}), /allowed 10 %\. No replica can pass with this config and seed: [3-8] of the gets /);
+  assert.match(detailOf({ requests: 200, mix: 0.5 }), /allowed 10 %$/);
+  assert.match(detailOf({ shared_keys: 3 }), /allowed 10 %$/);
+});
+
+for (const [what, kills] of [
+  ["nobody is killed: every request is answered", "nobody"],
+  ["anybody is killed and finds its state again", "anybody"],
+] as const) {
+  test(`loss, delay, disorder, duplicates, partitions, pauses; ${what}`, () => {
+    for (const seed of chosenSeeds(40)) {
+      explain({ name: what, seed }, () => {
+        judgeHarshWorld(runOwnReplica(harshWorld(seed, { kills }), { seed }), { kills });
+      });
+    }
+  });
+}
+
+/** A config of the course, judged as on its page. A perfect system fails "gets generated" now and then, as the page explains. */
+function judgeConfig({ name, drops, tests }: CourseConfig, result: RunResult): void {
+  assert.deepEqual(
+    failedChecks(result).filter((check) => !check.startsWith("gets generated")),
+    [],
+  );
+  const { totalMessages, duplicates, killed } = result.statistics;
+  const [bonus = 0] = tests.benchmarks.total_msgs ?? [];
+  if (!name.startsWith("advanced"))
+    assert.ok(totalMessages < bonus, `${totalMessages} messages; the bonus is below ${bonus}`);
+  if (drops > 0) return;
+  assert.equal(duplicates, 0);
+  // A request that is sent in the moment of a kill is lost.
+  assert.ok(unanswered(result) <= killed);
+}
+
+/** The floor of messages and the supply of gets are the course's notions; what holds here is correctness. */
+function judgeHarshWorld(result: RunResult, { kills }: { kills: Kills }): void {
+  assert.deepEqual(
+    failedChecks(result).filter((check) => !/^(message floor|gets generated)/.test(check)),
+    [],
+  );
+  if (kills === "nobody") assert.equal(unanswered(result), 0);
+}
+
+function failedChecks(result: RunResult): string[] {
+  return result.checks.filter(({ passed }) => !passed).map(({ name, detail }) => `${name}: ${detail}`);
+}
+
+function unanswered({ statistics }: RunResult): number {
+  return statistics.unansweredGets + statistics.unansweredPuts;
+}
+
+function configOf(text: string, file: string): CourseConfig {
+  const result = parseConfig(text, { file });
+  assert.ok(result.ok, JSON.stringify(result));
+  return result.config;
+}
+
+/** Names the seed in whatever goes wrong. */
+function explain({ name, seed }: { name: string; seed: string }, judge: () => void): void {
+  try {
+    judge();
+  } catch (error) {
+    const replay = `KEELSON_SEED=${seed} node --test test/course/replica-in-virtual-time.sim.test.ts`;
+    throw new Error(`${name}, seed ${seed}: ${error instanceof Error ? error.message : error}\nreplay: ${replay}`, {
+      cause: error,
+    });
+  }
+}

@@ -1,0 +1,149 @@
+// Members in one process, each a GrpcServer on its own host, reached through streams in memory.
+import assert from "node:assert/strict";
+import { once } from "node:events";
+import http2 from "node:http2";
+import { buffer } from "node:stream/consumers";
+import { type TestContext, test } from "node:test";
+import {
+  create,
+  type DescMessage,
+  type DescMethodUnary,
+  fromBinary,
+  type MessageInitShape,
+  toBinary,
+} from "@bufbuild/protobuf";
+import type { Clock, Steps, Timer } from "../../../src/base/index.ts";
+import { type ApiHost, createApiHost, GrpcServer } from "../../../src/db/api/index.ts";
+import { Auth, KV, Lease } from "../../../src/protocol/etcd/proto/index.ts";
+import { PREFIX_BYTES, prefixOf } from "../../../src/protocol/http2/index.ts";
+import { streamPair } from "../../support/memory/stream-pair.ts";
+import { serveLeader, serveRestarted } from "./member-states.ts";
+
+const KEY = { key: Buffer.from("key") };
+
+/** A clock whose time passes only in `pass`, and whose turns can be paused. */
+class ManualClock implements Clock {
+  readonly timers = new Set<{ readonly atMs: number; readonly act: () => void }>();
+  private nowMs = 0;
+  private deferred: (() => void)[] | undefined;
+
+  now = (): number => this.nowMs;
+  wallMs = (): number => 1_000_000 + this.nowMs;
+  every = (): Timer => assert.fail("only watchers start an interval");
+
+  after(ms: number, act: () => void): Timer {
+    const timer = { atMs: this.nowMs + ms, act };
+    this.timers.add(timer);
+    return { cancel: () => void this.timers.delete(timer) };
+  }
+
+  nextTurn(act: () => void): void {
+    setImmediate(() => (this.deferred === undefined ? act() : this.deferred.push(act)));
+  }
+
+  pass(ms: number): void {
+    this.nowMs += ms;
+    for (const timer of this.timers) if (timer.atMs <= this.nowMs && this.timers.delete(timer)) timer.act();
+  }
+
+  /** Returns the function that resumes. */
+  pause(): () => void {
+    const deferred: (() => void)[] = [];
+    this.deferred = deferred;
+    return () => {
+      this.deferred = undefined;
+      for (const act of deferred) act();
+    };
+  }
+}
+
+async function start(t: TestContext, given: Partial<ApiHost> = {}, starting = serveLeader()) {
+  const served = await starting;
+  t.after(() => served[Symbol.asyncDispose]());
+  const { member } = served;
+  const clock = new ManualClock();
+  const host = createApiHost(clock, given);
+  const server = new GrpcServer({ host, member });
+  const dial = () => {
+    const [near, far] = streamPair();
+    server.accept(far);
+    return near;
+  };
+  const session = http2.connect("http://member.invalid", { createConnection: dial });
+  t.after(() => session.destroy());
+  const call = async <I extends DescMessage, O extends DescMessage>(
+    method: DescMethodUnary<I, O>,
+    request: MessageInitShape<I>,
+  ) => {
+    const path = `/${method.parent.typeName}/${method.name}`;
+    const stream = session.request({ ":method": "POST", ":path": path, "content-type": "application/grpc" });
+    const bytes = toBinary(method.input, create(method.input, request));
+    stream.end(Buffer.concat([prefixOf(bytes), bytes]));
+    const response = await buffer(stream);
+    assert.ok(response.length > 0, `${path} was refused`);
+    return fromBinary(method.output, response.subarray(PREFIX_BYTES));
+  };
+  return { clock, host, server, session, dial, call };
+}
+
+function* twoSteps(): Steps<string> {
+  yield;
+  return "done";
+}
+
+test("a member that is paused, with work pending and its time slice used up, doesn't delay another", async (t) => {
+  const [paused, other] = [await start(t), await start(t)];
+  await paused.call(KV.method.put, { ...KEY, value: Buffer.from("paused") });
+  const resume = paused.clock.pause();
+  const work = paused.host.scheduler.timeSliced(twoSteps());
+  paused.clock.pass(1000);
+  const read = paused.call(KV.method.range, KEY);
+
+  await other.call(KV.method.put, { ...KEY, value: Buffer.from("other") });
+  assert.equal(String(Buffer.from((await other.call(KV.method.range, KEY)).kvs[0]?.value ?? [])), "other");
+  assert.equal(await other.host.scheduler.timeSliced(twoSteps()), "done");
+  assert.equal(await Promise.race([work, read, "pending"]), "pending");
+
+  resume();
+  assert.equal(await work, "done");
+  assert.equal(String(Buffer.from((await read).kvs[0]?.value ?? [])), "paused");
+});
+
+test("lease ids and tokens depend on the host alone", async (t) => {
+  const hasher = {
+    concurrency: 1,
+    hash: async (text: string) => text,
+    verify: async (a: string, b: string) => a === b,
+  };
+  const run = async (seed: number) => {
+    const { call } = await start(t, { hasher, randomBytes: (length) => new Uint8Array(length).fill(seed) });
+    const { ID } = await call(Lease.method.leaseGrant, { TTL: 60n });
+    await call(Auth.method.userAdd, { name: "root", password: "secret" });
+    await call(Auth.method.userGrantRole, { user: "root", role: "root" });
+    await call(Auth.method.authEnable, {});
+    const { token } = await call(Auth.method.authenticate, { name: "root", password: "secret" });
+    return { ID, token };
+  };
+  const first = await run(1);
+  assert.equal(first.ID, 0x0101010101010101n);
+  assert.deepEqual(await run(1), first);
+  assert.notEqual((await run(2)).token, first.token);
+});
+
+test("a silent connection is closed by the host's time", async (t) => {
+  const { clock, dial, call } = await start(t);
+  await call(KV.method.range, KEY);
+  const closed = once(dial().resume(), "close");
+  clock.pass(10_000);
+  await closed;
+  assert.equal((await call(KV.method.range, KEY)).count, 0n, "an idle connection stays open");
+});
+
+test("a closed server leaves no timer, even without a leader", async (t) => {
+  const { clock, server, session, call } = await start(t, {}, serveRestarted());
+  await call(KV.method.range, { ...KEY, serializable: true });
+  assert.equal(clock.timers.size, 2, "the handshake's timeout, and the wait for a leader");
+  session.destroy();
+  await server.close();
+  assert.equal(clock.timers.size, 0);
+});

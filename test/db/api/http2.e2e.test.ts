@@ -1,0 +1,269 @@
+// JSON and the HTTP endpoints over HTTP/2: the same answers as over HTTP/1.1, on the same port.
+
+import assert from "node:assert/strict";
+import { once } from "node:events";
+import http2 from "node:http2";
+import type { AddressInfo } from "node:net";
+import { text } from "node:stream/consumers";
+import { test } from "node:test";
+import tls from "node:tls";
+import { systemClock } from "../../../src/db/adapters/index.ts";
+import { ApiServer, createApiHost, type HttpRequest, type HttpResponse } from "../../../src/db/api/index.ts";
+import { selfSigned } from "../../../src/server/certificates/index.ts";
+import { framesIn } from "../../support/http2-frames.ts";
+import { memberInMemory, type ServedMember, serveMember } from "../../support/memory-host.ts";
+
+interface Asked {
+  readonly method?: string;
+  readonly path: string;
+  readonly headers?: Readonly<Record<string, string>>;
+  readonly body?: string;
+}
+
+interface Answer {
+  readonly status: number;
+  readonly type: string | null;
+  readonly kept: string | null;
+  readonly body: string;
+}
+
+class Http2Client implements Disposable {
+  readonly #session: http2.ClientHttp2Session;
+
+  constructor({ address }: ServedMember, settings: http2.Settings = {}) {
+    this.#session = http2.connect(`http://${address}`, { settings });
+    this.#session.on("error", () => undefined);
+  }
+
+  [Symbol.dispose](): void {
+    this.#session.destroy();
+  }
+
+  open({ method = "GET", path, headers }: Asked): http2.ClientHttp2Stream {
+    return this.#session.request({ ":method": method, ":path": path, ...headers }, { endStream: false });
+  }
+
+  async ask(asked: Asked): Promise<Answer> {
+    const stream = this.open(asked);
+    stream.end(asked.body);
+    const [headers] = (await once(stream, "response")) as [Readonly<Record<string, string>>];
+    const { ":status": status, "content-type": type = null, "x-kept": kept = null } = headers;
+    return { status: Number(status), type, kept, body: await text(stream) };
+  }
+}
+
+async function askOverHttp1({ address }: ServedMember, { path, ...init }: Asked): Promise<Answer> {
+  const response = await fetch(`http://${address}${path}`, { ...init, ...(init.body === undefined && { body: null }) });
+  const { status, headers } = response;
+  return { status, type: headers.get("content-type"), kept: headers.get("x-kept"), body: await response.text() };
+}
+
+/** An endpoint that returns what it was asked. */
+async function repeat(request: HttpRequest, response: HttpResponse): Promise<void> {
+  const { method, url, headers } = request;
+  const told = {
+    method,
+    url,
+    host: headers.host,
+    cookie: headers.cookie,
+    own: headers["x-own"],
+    body: await text(request),
+  };
+  response.setHeader("X-Kept", ["a", "b"]);
+  response.writeHead(203, { "Content-Type": "text/plain", connection: "close" }).end(JSON.stringify(told));
+}
+
+const KEY = { key: "YQ==", value: "MQ==" };
+
+test("the same answers over HTTP/2 as over HTTP/1.1", async () => {
+  await using served = await serveMember({
+    serveHttp: repeat,
+    admitHttp: ({ headers }, response) => {
+      if (headers["x-foreign"] === undefined) return true;
+      response.writeHead(421).end("no\n");
+      return false;
+    },
+  });
+  using client = new Http2Client(served);
+  const requests: readonly Asked[] = [
+    { method: "POST", path: "/v3/kv/range", body: JSON.stringify(KEY) },
+    { method: "POST", path: "/v3/kv/range", body: "{}" },
+    { method: "POST", path: "/v3/kv/put", body: JSON.stringify({ ...KEY, value: "A".repeat(3_000_000) }) },
+    { method: "POST", path: "/v3/kv/nothing" },
+    { path: "/v3/kv/range" },
+    { path: "/health?a=b", headers: { cookie: "a=1; b=2", "x-own": "é" } },
+    { method: "POST", path: "/other", body: "x".repeat(300_000) },
+    { method: "HEAD", path: "/health" },
+    { path: "/health", headers: { "x-foreign": "1" } },
+  ];
+  for (const request of requests)
+    assert.deepEqual(
+      await client.ask(request),
+      await askOverHttp1(served, request),
+      JSON.stringify(request).slice(0, 80),
+    );
+});
+
+test("a client can finish a request that is answered early, unless it never ends", async () => {
+  await using served = await serveMember();
+  using client = new Http2Client(served);
+  const body = Buffer.alloc(3_000_000, "x");
+  const upload = client.open({ method: "POST", path: "/nothing", headers: { "content-length": String(body.length) } });
+  upload.end(body);
+  assert.equal(await text(upload), "404 page not found\n");
+  assert.ok(upload.writableFinished);
+  const stopped = client.open({ method: "POST", path: "/nothing", headers: { "content-length": "9" } });
+  await once(stopped, "response");
+  stopped.end("x");
+  assert.equal(await text(stopped), "404 page not found\n");
+  const endless = client.open({ method: "POST", path: "/nothing" });
+  endless.write("x");
+  assert.equal(await text(endless), "404 page not found\n");
+});
+
+test("a client that waits for status 100 gets it, and sends its body", async () => {
+  await using served = await serveMember();
+  using client = new Http2Client(served);
+  const stream = client.open({ method: "POST", path: "/v3/kv/put", headers: { expect: "100-continue" } });
+  await once(stream, "continue");
+  stream.end(JSON.stringify(KEY));
+  assert.match(await text(stream), /"revision":"2"/);
+});
+
+test("a bug in a handler ends the connection, and is reported", async () => {
+  const failed = Promise.withResolvers<unknown>();
+  await using served = await serveMember({
+    serveHttp: (_request, response) => {
+      response.end("all");
+      response.write("more");
+    },
+    observer: { failed: (error) => failed.resolve(error) },
+  });
+  using client = new Http2Client(served);
+  const stream = client.open({ path: "/" });
+  stream.on("error", () => undefined);
+  assert.match(String(await failed.promise), /write after end/);
+});
+
+test("a watch streams its events, and takes more requests while it does", async () => {
+  await using served = await serveMember();
+  using client = new Http2Client(served);
+  const watch = client.open({ method: "POST", path: "/v3/watch" });
+  const lines = linesOf(watch);
+  watch.write('{"create_request":{"key":"YQ=="}}');
+  assert.equal((await lines.next()).value?.["created"], true);
+  await client.ask({ method: "POST", path: "/v3/kv/put", body: JSON.stringify(KEY) });
+  assert.match(JSON.stringify((await lines.next()).value), /"events":\[\{"kv":\{"key":"YQ=="/);
+  watch.write('{"create_request":{"key":"Yg==","watch_id":"5"}}');
+  assert.equal((await lines.next()).value?.["watch_id"], "5");
+  watch.end('{"cancel_request":{"watch_id":"5"}}');
+  assert.equal((await lines.next()).value?.["canceled"], true);
+});
+
+async function* linesOf(stream: http2.ClientHttp2Stream): AsyncGenerator<Record<string, unknown>, void, undefined> {
+  let rest = "";
+  for await (const piece of stream) {
+    rest += String(piece);
+    for (let end = rest.indexOf("\n"); end >= 0; end = rest.indexOf("\n")) {
+      yield (JSON.parse(rest.slice(0, end)) as { result: Record<string, unknown> }).result;
+      rest = rest.slice(end + 1);
+    }
+  }
+}
+
+test("a client that resets its stream, or leaves, cancels the request; a response that is cut off resets the stream", async () => {
+  let [begun, bodyFailed, closed] = [
+    Promise.withResolvers<void>(),
+    Promise.withResolvers<void>(),
+    Promise.withResolvers<void>(),
+  ];
+  await using served = await serveMember({
+    serveHttp: async (request, response) => {
+      if (request.url === "/cut-off") {
+        response.write("part");
+        response.destroy();
+        return;
+      }
+      response.on("close", () => closed.resolve());
+      begun.resolve();
+      await text(request).catch(() => bodyFailed.resolve());
+    },
+  });
+  using client = new Http2Client(served);
+  const cutOff = client.open({ path: "/cut-off" });
+  await assert.rejects(text(cutOff));
+  assert.equal(cutOff.rstCode, http2.constants.NGHTTP2_INTERNAL_ERROR);
+  const leave: readonly ((stream: http2.ClientHttp2Stream) => void)[] = [
+    (stream) => stream.close(http2.constants.NGHTTP2_CANCEL),
+    () => client[Symbol.dispose](),
+  ];
+  for (const leaves of leave) {
+    [begun, bodyFailed, closed] = [Promise.withResolvers(), Promise.withResolvers(), Promise.withResolvers()];
+    const stream = client.open({ method: "POST", path: "/" });
+    stream.on("error", () => undefined);
+    await begun.promise;
+    leaves(stream);
+    await Promise.all([closed.promise, bodyFailed.promise]);
+  }
+});
+
+test("a response waits for a client that reads slowly, and a request for a handler that does", async () => {
+  const chunk = Buffer.alloc(50_000, "x");
+  let writes = 0;
+  const reads = Promise.withResolvers<void>();
+  await using served = await serveMember({
+    serveHttp: async (request, response) => {
+      if (request.method === "POST") {
+        await reads.promise;
+        response.end(String((await text(request)).length));
+        return;
+      }
+      for (; writes < 100; writes++) if (!response.write(chunk)) await once(response, "drain");
+      response.end();
+    },
+  });
+  using client = new Http2Client(served, { initialWindowSize: 1000 });
+  const slow = client.open({ path: "/" });
+  await once(slow, "response");
+  const other = await client.ask({ path: "/v3/kv/range" });
+  assert.deepEqual([other.status, writes < 10], [405, true], "other requests are served meanwhile");
+  assert.equal((await text(slow)).length, 5_000_000);
+
+  const upload = client.open({ method: "POST", path: "/" });
+  upload.end(Buffer.alloc(5_000_000, "y"));
+  assert.equal((await client.ask({ path: "/v3/kv/range" })).status, 405);
+  assert.ok(upload.writableLength > 0, "the server hasn't taken all of it");
+  reads.resolve();
+  assert.equal(await text(upload), "5000000");
+});
+
+test("bodies that are never finished do not fill the memory, though they are JSON", async () => {
+  const closedUnfinished = Promise.withResolvers<number>();
+  await using served = await serveMember({
+    observer: { closedUnfinished: (_client, bytes) => closedUnfinished.resolve(bytes) },
+  });
+  using client = new Http2Client(served);
+  const beginning = Buffer.from(`{"key":"${"A".repeat(4_000_000)}`);
+  for (let count = 0; count < 80; count++) {
+    const stream = client.open({ method: "POST", path: "/v3/kv/put" });
+    stream.on("error", () => undefined);
+    stream.write(beginning);
+  }
+  assert.ok((await closedUnfinished.promise) > 200_000_000);
+});
+
+test("over TLS the client chooses the protocol, and must keep to it", async () => {
+  const credentials = await selfSigned({ name: "member", hosts: ["127.0.0.1"], days: 1 });
+  await using hosted = await memberInMemory();
+  const server = new ApiServer({ host: createApiHost(systemClock), member: hosted.member });
+  const listener = tls.createServer({ ...credentials, ALPNProtocols: ["h2"] }, (socket) => server.accept(socket));
+  listener.listen(0, "127.0.0.1");
+  await once(listener, "listening");
+  const { port } = listener.address() as AddressInfo;
+  const client = tls.connect({ host: "127.0.0.1", port, ca: credentials.cert, ALPNProtocols: ["h2"] });
+  client.write("GET / HTTP/1.1\r\n\r\n");
+  const frames = framesIn(Buffer.concat(await client.toArray()));
+  assert.equal(frames.at(-1), "GOAWAY PROTOCOL_ERROR");
+  listener.close();
+  await server.close({ graceMs: 100 });
+});

@@ -1,0 +1,126 @@
+// Keys with a TTL, on shipped members in virtual time: their cost in entries and leases, and when they expire.
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import type { Client } from "../../../src/client/index.ts";
+import { renewLease } from "../../../src/client/lease.ts";
+import { runSeed, type SeedRun } from "../../../src/lab/engine/index.ts";
+
+const HOUR_MS = 3_600_000;
+
+function scenario(name: string, body: (run: SeedRun, client: Client) => Promise<void>): void {
+  test(name, async () => {
+    const { failure } = await runSeed({ seed: 1 }, (run) => body(run, run.client({ dialTimeoutMs: 10_000 })));
+    assert.ifError(failure?.error);
+  });
+}
+
+const leaderOf = (run: SeedRun): string => run.leader ?? assert.fail("no member leads");
+const lastIndexOf = (run: SeedRun): number => run.cluster.member(leaderOf(run)).running?.replica.lastIndex ?? 0;
+const leaseOf = async (client: Client, key: string) => (await client.getKey(key))?.lease ?? assert.fail(`no ${key}`);
+
+/** Puts a key, and returns a check that it exists until its deadline, and is gone half a second later. */
+async function putTimed(run: SeedRun, client: Client, ttlSeconds: number): Promise<() => Promise<void>> {
+  const deadlineMs = run.nowMs + 1000 * ttlSeconds;
+  await client.put("timed", "", { ttlSeconds });
+  return async () => {
+    await run.sleep(deadlineMs - 50 - run.nowMs);
+    assert.ok(await client.getKey("timed"), "the key has ended early");
+    await run.sleep(550);
+    assert.equal(await client.getKey("timed"), undefined);
+  };
+}
+
+scenario("put, update, transaction and once are one entry each, and a key keeps its lease", async (run, client) => {
+  const before = lastIndexOf(run);
+  await client.put("timed", "", { ttlSeconds: 2 });
+  const lease = await leaseOf(client, "timed");
+  assert.equal((await client.update("timed", () => "1", { ttlSeconds: 600 }))?.lease, lease);
+  await client.transaction((tx) => tx.put("timed", "2", { ttlSeconds: 2 }));
+  await client.once("job", () => undefined);
+  const expires = await putTimed(run, client, 4);
+  await client.update("timed", () => "keeps its deadline");
+  assert.deepEqual([lastIndexOf(run) - before, (await client.leases()).length], [6, 2]);
+  await expires();
+});
+
+scenario("a TTL runs through a rolling restart of members whose clocks are hours apart", async (run, client) => {
+  const expires = await putTimed(run, client, 15);
+  run.inflict({ kind: "clock", target: "m1", ms: HOUR_MS });
+  run.inflict({ kind: "clock", target: "m2", ms: -HOUR_MS });
+  await run.sleep(500);
+  for (let round = 0; round < 4; round++) {
+    const member = run.cluster.member(leaderOf(run));
+    await member.stop();
+    await run.sleep(1500);
+    member.start();
+    await run.sleep(1500);
+  }
+  await expires();
+});
+
+scenario("after a crash of all members, overdue keys are gone before any request is served", async (run, client) => {
+  const expires = await putTimed(run, client, 20);
+  for (const target of run.members) run.inflict({ kind: "clock", target, ms: HOUR_MS });
+  await run.sleep(500);
+  await Promise.all(Array.from({ length: 600 }, (_, at) => client.put(`token/${at}`, "", { ttlSeconds: 5 })));
+  for (const target of run.members) run.inflict({ kind: "crash", target, ms: 10_000 });
+  await run.sleep(10_000);
+  const firstAnswers = run.members.map(async (name) => {
+    const direct = run.client({ endpoints: [run.cluster.member(name).endpoint], dialTimeoutMs: 10_000 });
+    const all = { prefix: true };
+    const [{ count }, { deleted }] = await Promise.all([direct.get("token/", all), direct.delete("token/", all)]);
+    return count + deleted;
+  });
+  assert.deepEqual(await Promise.all(firstAnswers), [0, 0, 0]);
+  await expires();
+});
+
+scenario("a restarted follower serves although nothing is written", async (run, client) => {
+  await client.put("timed", "", { ttlSeconds: 3600 });
+  const follower = run.cluster.member(run.members.find((name) => name !== leaderOf(run)) ?? "");
+  await run.sleep(1000);
+  await follower.stop();
+  follower.start();
+  await run.sleep(1000);
+  assert.ok(await run.client({ endpoints: [follower.endpoint] }).getKey("timed"));
+});
+
+scenario("a store keeps the cluster's time after its last key has expired", async (run, client) => {
+  await (await putTimed(run, client, 5))();
+  const member = run.cluster.member("m1");
+  await member.stop();
+  member.start();
+  await run.sleep(1000);
+  assert.ok((member.running?.replica.watchable.store.keyLeases.latestTimeMs ?? 0) > 5000);
+});
+
+scenario("the lease of a deleted key ends a minute later, unless another key takes it", async (run, client) => {
+  for (const key of ["a", "b"]) await client.put(key, "", { ttlSeconds: 65 });
+  const moved = await leaseOf(client, "b");
+  await client.delete("a", { rangeEnd: "c" });
+  await run.sleep(59_000);
+  assert.equal((await client.leases()).length, 2);
+  await client.put("c", "", { lease: moved });
+  await run.sleep(2000);
+  assert.deepEqual(await client.leases(), [moved]);
+  await run.sleep(4500);
+  assert.deepEqual([await client.leases(), await client.getKey("c")], [[], undefined]);
+});
+
+scenario("a renewed lease is an ordinary one, which no downtime ends", async (run, client) => {
+  await client.put("kept", "", { ttlSeconds: 5 });
+  const lease = await leaseOf(client, "kept");
+  assert.equal((await renewLease(client.connection, lease, { timeoutMs: 1000 })).TTL, 5n);
+  for (const target of run.members) run.inflict({ kind: "crash", target, ms: 10_000 });
+  await run.sleep(13_000);
+  assert.equal(await leaseOf(client, "kept"), lease);
+  await client.put("kept", "", { ttlSeconds: 5 });
+  assert.notEqual(await leaseOf(client, "kept"), lease);
+});
+
+scenario("a busy client's lock is two entries", async (run, client) => {
+  for (let count = 0; count < 4; count++) await client.lock("job", () => undefined);
+  const before = lastIndexOf(run);
+  for (let count = 0; count < 10; count++) await client.lock("job", () => undefined);
+  assert.equal(lastIndexOf(run) - before, 20);
+});

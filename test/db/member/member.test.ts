@@ -1,0 +1,148 @@
+// The assembled member, on the host in memory: its start, its duties, its stop, and what it leaves behind.
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { Client } from "../../../src/client/index.ts";
+import { eventually } from "../../support/eventually.ts";
+import { MemoryCluster } from "../../support/memory-host.ts";
+
+const LARGE_PUT = { type: "put", request: { key: Uint8Array.of(1), value: new Uint8Array(20_000) } } as const;
+
+function clientOf({ endpoints, dial }: Pick<MemoryCluster, "endpoints" | "dial">): Client {
+  return new Client({ endpoints, dialer: dial });
+}
+
+test("each member publishes its name and client URLs before it is ready", async () => {
+  await using cluster = await MemoryCluster.start({ size: 3 });
+  const { member } = cluster.at(2);
+  await member.linearize();
+  const published = member.cluster.members().map(({ name, clientUrls }) => `${name} ${clientUrls}`);
+  assert.deepEqual(published.sort(), ["m1 http://m1:2379", "m2 http://m2:2379", "m3 http://m3:2379"]);
+});
+
+for (const change of ["members", "users"]) {
+  test(`a new cluster accepts a change of ${change} as soon as it answers a read`, async () => {
+    await using cluster = MemoryCluster.create({ size: 1 });
+    void cluster.at(0).start();
+    const { member } = cluster.at(0);
+    await member.linearize();
+    assert.equal(member.replica.isBootstrapped, false, "the test must come before the first members are in the log");
+    if (change === "members") await member.cluster.add({ peerUrls: ["http://m2:2380"], isLearner: true }, "cluster");
+    else await member.changeUsers({ type: "auth", change: { type: "role-add", role: "r" }, by: "cluster" });
+    assert.equal(member.cluster.members().length + member.auth.roles.length, 2);
+  });
+}
+
+test("writes above the quota are refused once the alarm is raised, and share one alarm", async () => {
+  await using cluster = await MemoryCluster.start({ size: 3, config: { quotaBytes: 10_000 } });
+  const { member } = cluster.at(1);
+  await member.linearize();
+  const before = member.replica.appliedIndex;
+  const put = async () => {
+    await assert.rejects(member.execute(LARGE_PUT), /database space exceeded/);
+    assert.deepEqual(member.alarms.list(), [{ memberId: member.memberId, type: "nospace" }]);
+  };
+  await Promise.all(Array.from({ length: 20 }, put));
+  await put();
+  assert.ok(member.replica.appliedIndex <= before + 2);
+
+  await member.alarms.deactivate({ memberId: member.memberId, type: "nospace" }, "cluster");
+  await put();
+});
+
+test("a write above the quota is certainly refused, also if the alarm can't be raised", async () => {
+  await using cluster = await MemoryCluster.start({ size: 1, config: { quotaBytes: 10_000 } });
+  const refused = assert.rejects(cluster.at(0).member.execute(LARGE_PUT), /database space exceeded/);
+  cluster.at(0).member.stop();
+  await refused;
+});
+
+test("acknowledged writes survive the crash of the leader, and then of all members", async () => {
+  await using cluster = await MemoryCluster.start({ size: 3, config: { electionTimeoutMs: 200 } });
+  await using client = clientOf(cluster);
+  await client.put("a", "1");
+  cluster.at(0).crash();
+  await cluster.leader();
+  assert.equal((await client.getKey("a"))?.text, "1");
+  await client.put("b", "2");
+  for (const member of cluster.members) member.crash();
+  await Promise.all(cluster.members.map((member) => member.start()));
+  assert.deepEqual([(await client.getKey("a"))?.text, (await client.getKey("b"))?.text], ["1", "2"]);
+});
+
+test("a leader that stops transfers its leadership first, and leaves no timer", async () => {
+  const autoCompaction = { mode: "revision", revisions: 10 } as const;
+  await using cluster = await MemoryCluster.start({ size: 3, config: { autoCompaction, corruptCheckMs: 3_600_000 } });
+  const first = cluster.at(0);
+  await first.stop();
+  assert.ok(first.logged.includes("transferred leadership"), first.logged.join("\n"));
+  assert.notEqual(await cluster.leader(), first);
+  assert.equal(first.clock.pendingTimers, 0);
+});
+
+test("a member that joins serves nothing until it has caught up, and remembers that it has", async () => {
+  await using cluster = await MemoryCluster.start({ size: 1 });
+  await using client = clientOf(cluster);
+  await client.put("a", "1");
+  const joining = await cluster.add({ isLearner: true });
+  await joining.isolate();
+  const ready = joining.start();
+  assert.equal(joining.member.isCatchingUp, true);
+  await joining.rejoin();
+  await ready;
+  await joining.isolate();
+  joining.crash();
+  void joining.start();
+  await joining.member.awaitCatchUp();
+  assert.deepEqual([joining.member.isCatchingUp, joining.member.watchable.store.revision], [false, 2]);
+});
+
+test("a member that stops before it has caught up leaves no timer", async () => {
+  await using cluster = await MemoryCluster.start({ size: 1 });
+  const joining = await cluster.add({ isLearner: true });
+  await joining.isolate();
+  void joining.start();
+  await joining.stop();
+  assert.equal(joining.clock.pendingTimers, 0);
+});
+
+test("a removed member stops, and records it", async () => {
+  await using cluster = await MemoryCluster.start({ size: 3, config: { strictReconfigCheck: false } });
+  const [leader, removed] = [cluster.at(0), cluster.at(2)];
+  await leader.member.cluster.remove(removed.id, "cluster");
+  await eventually("the removed member stops", () => !removed.isRunning);
+  assert.throws(() => removed.start(), /was removed/);
+});
+
+test("requests time out by the host's clock", async () => {
+  await using cluster = await MemoryCluster.start({ size: 3, config: { electionTimeoutMs: 50_000 } });
+  const follower = cluster.at(1);
+  await follower.isolate();
+  const { member, clock } = follower;
+  const read = assert.rejects(member.linearize(), { message: "etcdserver: request timed out" });
+  const write = assert.rejects(member.execute({ type: "lease-grant", id: 1n, ttlSeconds: 9 }), /no leader/);
+  clock.skip(member.requestTimeoutMs);
+  await Promise.all([read, write]);
+});
+
+test("a member whose data differs from the majority's gets the alarm CORRUPT", async () => {
+  await using cluster = await MemoryCluster.start({ size: 3, config: { corruptCheckMs: 20 } });
+  const [{ member: leader }, corrupt] = [cluster.at(0), cluster.at(2)];
+  const put = { type: "put", request: { key: Buffer.from("a"), value: Buffer.from("1") } } as const;
+  corrupt.member.watchable.apply(put);
+  await leader.execute(put);
+  // A check at a moment when only two members have the same index finds no majority, and raises the alarm for member 0.
+  const named = () => leader.alarms.list().filter(({ memberId }) => memberId !== 0n);
+  await eventually("an alarm names a member", () => named().length > 0);
+  assert.deepEqual(named(), [{ memberId: corrupt.id, type: "corrupt" }]);
+});
+
+test("the leader logs that a follower has lost its log", async () => {
+  await using cluster = await MemoryCluster.start({ size: 3 });
+  const [leader, follower] = [cluster.at(0), cluster.at(2)];
+  await follower.member.execute(LARGE_PUT);
+  await follower.member.linearize();
+  follower.crash();
+  void cluster.adopt(follower.id).start();
+  const line = `member ${follower.id.toString(16)} has lost its log`;
+  await eventually("the leader has warned", () => leader.logged.some((logged) => logged.includes(line)));
+});

@@ -1,0 +1,109 @@
+// The cost of a request follows its answer. These tests count visited keys and read records, never time.
+import assert from "node:assert/strict";
+import { type TestContext, test } from "node:test";
+import { decodeText, encodeText } from "../../../src/base/index.ts";
+import { isRefused, MemoryEngine, Store } from "../../../src/db/mvcc/index.ts";
+import { KeyHistory } from "../../../src/db/mvcc/key-history.ts";
+
+const KEYS = 20_000;
+const ALL = { key: encodeText("k"), rangeEnd: encodeText("l") };
+const keyOf = (number: number, suffix = "") => encodeText(`k${String(number).padStart(6, "0")}${suffix}`);
+const put = (store: Store, key: Uint8Array, lease = 0n) =>
+  store.apply({ type: "put", request: { key, value: key, lease } });
+
+function filled(engine = new MemoryEngine()): Store {
+  const store = new Store(engine);
+  for (let at = 0; at < KEYS; at++) put(store, keyOf(at));
+  return store;
+}
+
+function countVisits(t: TestContext): { visits: number } {
+  const counter = { visits: 0 };
+  for (const name of ["at", "existsAt", "outlives"] as const) {
+    const original: (at: number) => unknown = KeyHistory.prototype[name];
+    function counting(this: KeyHistory, at: number) {
+      counter.visits++;
+      return original.call(this, at);
+    }
+    Object.assign(KeyHistory.prototype, { [name]: counting });
+    t.after(() => Object.assign(KeyHistory.prototype, { [name]: original }));
+  }
+  return counter;
+}
+
+test("ranges, counts, comparisons and deletions skip deleted keys, also after a restart", (t) => {
+  const engine = new MemoryEngine();
+  const written = filled(engine);
+  written.apply({ type: "delete-range", request: ALL });
+  put(written, keyOf(KEYS / 2));
+  written.commit(1);
+  const counter = countVisits(t);
+  for (const store of [written, new Store(engine)]) {
+    counter.visits = 0;
+    for (const options of [{}, { countOnly: true }, { sortTarget: "create", sortOrder: "descend" }] as const)
+      assert.partialDeepStrictEqual(store.range({ ...ALL, ...options }), { count: 1 });
+    const request = {
+      compare: [{ ...ALL, target: "version", result: "equal", operand: 1 }],
+      success: [{ type: "delete-range", request: ALL }],
+      failure: [],
+    } as const;
+    assert.deepEqual(store.apply({ type: "txn", request, visitsMax: 2 * KEYS - 1 }).result, {
+      refused: "txn-too-large",
+    });
+    assert.equal(store.apply({ type: "txn", request, visitsMax: 2 * KEYS }).events.length, 1);
+    assert.ok(counter.visits < 1000, `${counter.visits} visits`);
+  }
+});
+
+for (const isPinned of [true, false]) {
+  test(`a paged list is linear under writes, ${isPinned ? "at one revision" : "at the newest revision"}`, (t) => {
+    const store = filled();
+    const revision = isPinned ? store.revision : 0;
+    for (let at = 0; at < KEYS; at += 10) put(store, keyOf(at, "+"));
+    const counter = countVisits(t);
+    let [key, left] = [ALL.key, isPinned ? KEYS : store.liveKeys];
+    while (left > 0) {
+      const page = store.range({ ...ALL, key, revision, limit: 250 });
+      assert.ok(!isRefused(page));
+      assert.equal(page.count, left);
+      left -= page.kvs.length;
+      const last = page.kvs.at(-1)?.key ?? assert.fail("an empty page");
+      store.apply({ type: "delete-range", request: { key: last } });
+      key = encodeText(`${decodeText(last)}\0`);
+    }
+    assert.ok(counter.visits < 6 * KEYS, `${counter.visits} visits`);
+  });
+}
+
+test("a list of keys reads only the records of versions that were overwritten since", (t) => {
+  const engine = new MemoryEngine();
+  const store = new Store(engine);
+  store.apply({ type: "lease-grant", id: 7n, ttlSeconds: 60 });
+  for (let at = 0; at < 3; at++) put(store, keyOf(at), at === 0 ? 0n : 7n);
+  const { revision } = store;
+  put(store, keyOf(2));
+  store.commit(1);
+  const reads = t.mock.method(engine, "get");
+  const list = store.range({ ...ALL, revision, keysOnly: true });
+  assert.deepEqual(isRefused(list) || list.kvs.map(({ lease }) => lease), [0n, 7n, 7n]);
+  assert.equal(reads.mock.callCount(), 1);
+});
+
+test("a compaction reads no large value, also after a restart, and keeps the totals right", (t) => {
+  const engine = new MemoryEngine();
+  const putLarge = (store: Store, index: number) => {
+    for (let at = 0; at < 5; at++)
+      store.apply({ type: "put", request: { key: keyOf(0), value: new Uint8Array(100_000).fill(at) } });
+    store.commit(index);
+  };
+  putLarge(new Store(engine), 1);
+  const store = new Store(engine);
+  putLarge(store, 2);
+  const get = t.mock.method(engine, "get");
+  store.apply({ type: "compact", revision: store.revision });
+  while (!store.continueCompaction(100));
+  store.commit(3);
+  assert.equal(get.mock.calls.filter((call) => call.arguments[0] === "key").length, 0);
+  assert.ok(store.sizeBytes < 101_000);
+  assert.equal(new Store(engine).sizeBytes, store.sizeBytes); // opening it verifies the checksum
+});

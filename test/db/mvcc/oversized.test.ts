@@ -1,0 +1,85 @@
+// Stores whose keys don't fit into the memory that they may use, and stores that have freed their keys for another one.
+
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import fc from "fast-check";
+import { systemClock } from "../../../src/db/adapters/index.ts";
+import { Scheduler } from "../../../src/db/api/index.ts";
+import "../../support/seeded-properties.ts";
+import { finish } from "../../../src/base/index.ts";
+import { readStore } from "../../../src/db/api/services/read-store.ts";
+import { MemoryEngine, Store } from "../../../src/db/mvcc/index.ts";
+import { memberInMemory } from "../../support/memory-host.ts";
+import { command } from "./arbitraries.ts";
+
+const everything = { key: Buffer.of(0), rangeEnd: Buffer.of(0) };
+
+function filled(keys: number, engine = new MemoryEngine()): Store {
+  const store = new Store(engine);
+  store.apply({ type: "lease-grant", id: 7n, ttlSeconds: 10 });
+  for (let at = 0; at < keys; at++)
+    store.apply({ type: "put", request: { key: Buffer.from(`k${at}`), value: Buffer.from("v"), lease: 7n } });
+  store.commit(1);
+  return store;
+}
+
+test("a store that doesn't fit names a limit under which it opens", () => {
+  const property = fc.property(fc.array(command, { maxLength: 40, size: "max" }), fc.nat(5), (commands, chunk) => {
+    const engine = new MemoryEngine();
+    const store = filled(1, engine);
+    for (const one of commands) {
+      store.apply(one);
+      store.continueCompaction(chunk);
+    }
+    store.commit(2);
+    const oversized = finish(Store.opening(engine, 0));
+    if (oversized instanceof Store) return assert.deepEqual([store.liveKeys, store.leases()], [0, []]);
+    const opened = finish(Store.opening(engine, oversized.memoryBytes));
+    assert.ok(opened instanceof Store);
+    assert.deepEqual(opened.range(everything), store.range(everything));
+  });
+  fc.assert(property, { numRuns: 300 });
+});
+
+test("the limit that it names is exact if every key has one revision", () => {
+  const engine = new MemoryEngine();
+  const { memoryBytes } = filled(100, engine);
+  assert.deepEqual(finish(Store.opening(engine, memoryBytes - 1)), { memoryBytes });
+});
+
+test("the rows of a store that doesn't fit are checked all the same", () => {
+  const engine = new MemoryEngine();
+  filled(100, engine);
+  const [key] = [...engine.range("key", {})].at(-1) ?? assert.fail();
+  engine.commit([{ table: "key", key, value: undefined }]);
+  assert.throws(() => finish(Store.opening(engine, 0)), /checksum/);
+});
+
+test("reads that are in progress when the keys are freed are refused, not answered with fewer keys", () => {
+  const store = filled(20_000);
+  const compare = [{ ...everything, target: "version", result: "equal", operand: 1 }] as const;
+  const reads = [
+    store.ranging({ ...everything, countOnly: true, revision: 2 }),
+    store.readTxn({ compare, success: [], failure: [] }),
+    store.hashKv(0),
+  ];
+  for (const read of reads) assert.equal(read.next().done, false);
+  store.replaced();
+  for (const read of [...reads, store.hashing()]) assert.deepEqual(finish<object>(read), { refused: "store-replaced" });
+  assert.equal(store.leaseKeyFrom(7n, "secret"), "secret", "no permission follows from the lack of keys");
+});
+
+test("a client's read waits for the next store", async () => {
+  const hosted = await memberInMemory();
+  hosted.crash(); // its replica must not use the store that this test replaces
+  const { member } = hosted;
+  member.watchable.store.replaced();
+  const answer = readStore(
+    member,
+    new Scheduler(systemClock),
+    (store) => store.ranging({ ...everything, countOnly: true }),
+    { onCancel() {} },
+  );
+  member.watchable.replaceStore(filled(3));
+  assert.partialDeepStrictEqual(await answer, { count: 3 });
+});

@@ -1,0 +1,123 @@
+// A compaction right after a revision that is too large to announce at once.
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import fc from "fast-check";
+import {
+  type Command,
+  EVENTS_MAX,
+  MemoryEngine,
+  Store,
+  WatchableStore,
+  type WatchStream,
+} from "../../../src/db/mvcc/index.ts";
+import { command, KEYS } from "./arbitraries.ts";
+
+const seed = Number(process.env["KEELSON_SEED"] ?? 20261228);
+const replay = `KEELSON_SEED=${seed} node --test test/db/mvcc/watch-compaction.test.ts`;
+
+const LOGS = { key: Buffer.from("logs/"), rangeEnd: Buffer.from("logs0") };
+const CONFIG = { key: Buffer.from("config") };
+const DELETION = { type: "delete-range", request: LOGS } as const;
+const put = (key: string, lease = 0n): Command => ({
+  type: "put",
+  request: { key: Buffer.from(key), value: Buffer.from("v"), lease },
+});
+
+/** A store with `keys` logs under one lease, and a stream that is full after one response. */
+function watched(keys: number) {
+  const watchable = new WatchableStore(new Store(new MemoryEngine()), {
+    streamBytesMax: 1,
+    announcedEventsMax: keys - 1,
+  });
+  watchable.apply({ type: "lease-grant", id: 1n, ttlSeconds: 60 });
+  for (let at = 0; at < keys; at++) watchable.apply(put(`logs/${at}`, 1n));
+  const stream = watchable.openStream();
+  for (const request of [LOGS, CONFIG]) stream.watch(request);
+  return { watchable, stream };
+}
+
+/** Returns whether the records could be deleted. */
+function compact(watchable: WatchableStore): boolean {
+  watchable.apply({ type: "compact", revision: watchable.store.revision });
+  return watchable.store.continueCompaction(Number.POSITIVE_INFINITY);
+}
+
+function sync(watchable: WatchableStore): void {
+  while (!watchable.syncWatchers(500));
+}
+
+/** Reads a stream to its end: the number of events of each response, or its type. */
+function drain(watchable: WatchableStore, stream: WatchStream): (number | string)[] {
+  const responses = [];
+  for (sync(watchable); stream.hasResponses; sync(watchable)) responses.push(...stream.take());
+  return responses.map((response) => (response.type === "events" ? response.events.length : response.type));
+}
+
+for (const large of [DELETION, { type: "lease-revoke", id: 1n }] as const) {
+  test(`a large ${large.type} and a compaction end no watcher that kept up, and admit no new one`, () => {
+    const { watchable, stream } = watched(EVENTS_MAX + 1);
+    for (const each of [large, put("config")]) watchable.apply(each);
+    assert.equal(compact(watchable), false);
+    const late = watchable.openStream();
+    late.watch({ ...CONFIG, startRevision: watchable.store.revision - 1 });
+    assert.deepEqual(drain(watchable, stream), [EVENTS_MAX + 1, 1]);
+    assert.deepEqual(drain(watchable, late), ["compacted"]);
+    assert.equal(compact(watchable), true);
+  });
+}
+
+/** The large revision has filled the stream, and a compaction waits for its client. */
+function stalled() {
+  const { watchable, stream } = watched(3);
+  watchable.apply(DELETION);
+  sync(watchable);
+  for (const key of ["config", "other"]) watchable.apply(put(key));
+  assert.equal(compact(watchable), false);
+  return { watchable, stream };
+}
+
+test("a client has three seconds to read a large revision; then compaction ends its watchers", () => {
+  for (const [ms, expected] of [
+    [2999, [3, 1]],
+    [3000, [3, "compacted", "compacted"]],
+  ] as const) {
+    const { watchable, stream } = stalled();
+    watchable.tick(ms);
+    assert.equal(compact(watchable), ms === 3000);
+    assert.deepEqual(drain(watchable, stream), expected);
+  }
+});
+
+test("watchers that are closed, or that never catch up, release the compaction", () => {
+  const [closed, behind] = [stalled(), stalled()];
+  closed.stream.close();
+  behind.stream.take();
+  behind.watchable.tick(60_000);
+  assert.deepEqual([compact(closed.watchable), compact(behind.watchable)], [true, true]);
+});
+
+test(`watchers get the same events and previous versions, whichever revisions count as large (${replay})`, () => {
+  const step = fc.oneof(command, fc.constantFrom("compact", "sync", "tick"));
+  const property = fc.property(fc.array(step, { maxLength: 40, size: "max" }), fc.nat(1), (steps, limit) => {
+    const [deferred, announced] = [limit, EVENTS_MAX].map((announcedEventsMax) => {
+      const watchable = new WatchableStore(new Store(new MemoryEngine()), { announcedEventsMax });
+      const streams = KEYS.slice(3, 6).map((key, at) => {
+        const stream = watchable.openStream();
+        stream.watch({ key, rangeEnd: new Uint8Array(at % 2), startRevision: 3 * at, prevKv: true });
+        return stream;
+      });
+      for (const each of steps) {
+        if (each === "compact") compact(watchable);
+        else if (each === "sync") watchable.syncWatchers(2);
+        else if (each === "tick") watchable.tick(100);
+        else watchable.apply(each);
+      }
+      sync(watchable);
+      assert.equal(watchable.store.isCompactionHeld, false);
+      const responses = streams.map((stream) => stream.take().map((response) => ({ ...response, storeRevision: 0 })));
+      return structuredClone(responses); // Buffers become plain arrays of bytes
+    });
+    assert.deepEqual(deferred, announced);
+  });
+  fc.assert(property, { seed, numRuns: 60 });
+});

@@ -1,0 +1,275 @@
+// A small cluster in the simulated world, for scenarios: what a test says happens, and nothing else.
+import assert from "node:assert/strict";
+import { Store } from "../../../src/db/mvcc/index.ts";
+import {
+  beginRestoredLog,
+  FIRST_ENGINE,
+  type MemberAttributes,
+  type MemberCommand,
+  type MemberId,
+  memberIdOf,
+  NEWEST_VERSION,
+  type ProposalOutcome,
+  type Replica,
+  type ReplicaLimits,
+} from "../../../src/db/replica/index.ts";
+import { Wal } from "../../../src/db/wal/index.ts";
+import {
+  createWorld,
+  type DatabaseSystem,
+  type Decision,
+  defaultSettings,
+  type SimulatedMember,
+  type Waiting,
+} from "../../../src/lab/simulator/index.ts";
+
+const NODES = ["1", "2", "3", "4", "5", "6", "7", "8", "9"];
+const NEVER = 1e15;
+const SOON_MS = 60_000;
+const WATCHING = ["recovered", "started", "handled", "handedOut", "persisted", "sent", "compacted", "storeReached"];
+
+interface ClusterOptions {
+  readonly seed: number;
+  readonly voters: number;
+  readonly limits?: Partial<ReplicaLimits>;
+  readonly ownLimits?: Readonly<Record<string, Partial<ReplicaLimits>>>;
+  /** Incidents that befall the members: see the simulator's decisions. */
+  readonly schedule?: readonly Decision[];
+  /** false: the rules of Raft are not checked, which know nothing of clusters that begin with a backup. */
+  readonly isWatched?: boolean;
+}
+
+/** A member, and the machine that it runs on. */
+export class Host {
+  readonly member: SimulatedMember;
+  readonly id: MemberId;
+  readonly #firstMembers: readonly MemberAttributes[];
+
+  constructor(member: SimulatedMember, firstMembers: readonly MemberAttributes[]) {
+    this.member = member;
+    this.#firstMembers = firstMembers;
+    this.id = member.memberId;
+  }
+
+  get isUp(): boolean {
+    return this.member.running !== undefined;
+  }
+
+  get isRemoved(): boolean {
+    return this.member.retired;
+  }
+
+  get replica(): Replica {
+    return this.#process.replica;
+  }
+
+  get waiting(): Waiting {
+    return this.#process.waiting;
+  }
+
+  /** By the member's own clock. */
+  get now(): number {
+    return this.member.clock;
+  }
+
+  get #process() {
+    const { running } = this.member;
+    assert(running !== undefined, `member ${this.id} is up`);
+    return running;
+  }
+
+  start(): void {
+    this.member.isInvited = true;
+    this.member.start();
+  }
+
+  /** The power goes, and with it what no sync has confirmed; with `damage`, some of that, as it seeds. */
+  crash(damage?: number): void {
+    this.member.crash("any time", { downMs: NEVER, damage });
+  }
+
+  /** The process ends without warning, and the machine goes on. */
+  kill(): void {
+    this.member.crash("any time", { downMs: NEVER, damage: undefined, processOnly: true });
+  }
+
+  /** The process stands still. */
+  pause(ms: number): void {
+    this.member.pause(ms);
+  }
+
+  turn(event: (replica: Replica, now: number) => void): void {
+    this.member.turn(({ replica }) => event(replica, this.now));
+  }
+
+  /** Runs this version of the program from its next start on. */
+  set version(version: number) {
+    this.member.version = version;
+  }
+
+  /** Deletes the stores, but not the log. */
+  loseStores(): void {
+    this.member.changeByHand((_disk, engines) => {
+      for (const name of engines.list()) engines.remove(name);
+    });
+  }
+
+  /** An operator restores a backup into empty directories; `hasLog`: false as version 0.1.0 did it. */
+  restore(
+    fill: (store: Store) => void,
+    { hasLog, addUsers = () => undefined }: { readonly hasLog: boolean; readonly addUsers?: (store: Store) => void },
+  ): void {
+    this.member.changeByHand((disk, engines) => {
+      const store = new Store(engines.open(FIRST_ENGINE));
+      fill(store);
+      store.commit(0);
+      store.forgetCluster();
+      addUsers(store);
+      engines.flushing()();
+      if (!hasLog) return;
+      const { wal, repairs } = Wal.open(disk.files, { identity: { clusterId: 7n, memberId: this.id }, nonce: 1 });
+      disk.run(repairs);
+      const log = beginRestoredLog(store, wal, this.#firstMembers);
+      if (log !== undefined) disk.run(log);
+    });
+  }
+}
+
+export class Cluster {
+  readonly hosts: readonly Host[];
+  readonly #world: ReturnType<typeof createWorld>;
+  readonly #system: DatabaseSystem;
+  readonly #cutOff = new Set<MemberId>();
+
+  constructor({ seed, voters, limits = {}, ownLimits = {}, schedule = [], isWatched = true }: ClusterOptions) {
+    const { process, network, raft } = defaultSettings;
+    const settings = {
+      ...defaultSettings,
+      nodes: NODES,
+      voters: NODES.slice(0, voters),
+      raft: { tickMs: 100, electionTimeoutTicks: raft.electionTimeoutTicks ?? 10, transport: "stream" as const },
+      clocks: Object.fromEntries(NODES.map((id, at) => [id, { offsetMs: 100_000 * at, speed: 1 }])),
+      network: { ...network, delayMs: 1 },
+      process: { ...process, syncMs: 2 },
+      clients: { ...defaultSettings.clients, count: 0 },
+      database: {
+        limits,
+        ownLimits,
+        ...{
+          segmentBytes: 16_384,
+          backgroundMs: 20,
+          flushMs: 200,
+          misreading: 0,
+          watchers: 0,
+          installMs: NEVER,
+          version: NEWEST_VERSION,
+        },
+      },
+    };
+    this.#world = createWorld({ seed: `${seed}`, settings, schedule });
+    this.#system = this.#world.system as DatabaseSystem;
+    this.hosts = this.#system.members.map((member) => new Host(member, this.#system.firstMembers));
+    if (!isWatched) for (const name of WATCHING) Object.assign(this.#world.invariants, { [name]: () => undefined });
+    this.#system.begin();
+  }
+
+  get now(): number {
+    return this.#world.queue.now;
+  }
+
+  /** How often a member has taken over the leader's store. */
+  get storesTakenOver(): number {
+    return this.#world.coverage.counts()["store taken over from the leader"] ?? 0;
+  }
+
+  /** How often a member has died of the schedule. */
+  get crashes(): number {
+    const counts = Object.entries(this.#world.coverage.counts());
+    return counts.reduce((sum, [situation, times]) => sum + (situation.startsWith("crashes ") ? times : 0), 0);
+  }
+
+  /** Those that the cluster begins with start. */
+  start(): void {
+    for (const { member } of this.hosts) member.start();
+  }
+
+  host(id: MemberId): Host {
+    const host = this.hosts.find((each) => each.id === id);
+    assert(host !== undefined, `there is a machine for member ${id}`);
+    return host;
+  }
+
+  get up(): readonly Host[] {
+    return this.hosts.filter(({ isUp }) => isUp);
+  }
+
+  /** The leader of the latest term, if it is up. */
+  get leader(): Host | undefined {
+    const { leader } = this.#world;
+    return leader && this.host(memberIdOf(leader.id));
+  }
+
+  run(ms: number): void {
+    this.#world.run(ms);
+  }
+
+  until(isSo: () => boolean, { what }: { readonly what: string }): void {
+    assert(this.#world.run(SOON_MS, isSo), `waited ${SOON_MS} virtual ms for ${what}`);
+  }
+
+  after(ms: number, act: () => void): void {
+    this.#world.queue.after(ms, act);
+  }
+
+  /** Partitions this member from all others, in both directions. */
+  cutOff(id: MemberId): void {
+    this.#cutOff.add(id);
+    const isCut = (node: string) => this.#cutOff.has(memberIdOf(node));
+    const links = NODES.flatMap((from) => NODES.map((to) => ({ from, to })));
+    this.#world.network.partition(
+      links.filter(({ from, to }) => isCut(from) || isCut(to)).map(({ from, to }) => `${from}>${to}`),
+    );
+  }
+
+  isCutOff({ id }: Host): boolean {
+    return this.#cutOff.has(id);
+  }
+
+  heal(): void {
+    this.#cutOff.clear();
+    this.#world.network.partition([]);
+  }
+
+  awaitLeader(): Host {
+    const hasLeader = () => (this.leader?.replica.members().length ?? 0) > 0;
+    this.until(hasLeader, { what: "the election of a leader" });
+    const { leader } = this;
+    assert(leader !== undefined);
+    return leader;
+  }
+
+  /** Proposes at a host and waits for the outcome. */
+  propose(host: Host, command: MemberCommand): ProposalOutcome {
+    let outcome: ProposalOutcome | undefined;
+    if (command.type === "compact") this.#system.ledger.take(host.replica.watchable.store);
+    host.turn((replica, now) => {
+      const proposed = replica.propose(command, now);
+      assert(proposed.accepted, `refused: ${"reason" in proposed ? proposed.reason : ""}`);
+      host.waiting.proposals.set(proposed.id, (found) => {
+        outcome = found;
+      });
+    });
+    this.until(() => outcome !== undefined, { what: `the outcome of ${command.type}` });
+    assert(outcome !== undefined);
+    return outcome;
+  }
+
+  /** Waits until every host that is up has applied the same. */
+  converge(): void {
+    const isEqual = () => {
+      const reached = this.leader?.replica.commitIndex;
+      return this.up.every(({ replica }) => replica.appliedIndex === reached && replica.commitIndex === reached);
+    };
+    this.until(isEqual, { what: "that all members have applied the same" });
+  }
+}

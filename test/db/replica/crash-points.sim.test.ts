@@ -1,0 +1,133 @@
+// The power goes between any two effects of a scripted run, at each of them once: nothing acknowledged is lost, and
+// everybody agrees.
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import type { Decision } from "../../../src/lab/simulator/index.ts";
+import { Cluster } from "./cluster.ts";
+
+const bytes = (text: string): Uint8Array => Buffer.from(text, "latin1");
+const KEYS = 6;
+
+const VICTIM = 2n;
+const DOWN_MS = 1500;
+const BOUNDARIES = ["before sending", "before persisting", "after persisting", "in the background"] as const;
+
+/** The same run each time, but for the crash; a client that got no answer within 4 s goes on with the next put. */
+class ScriptedRun {
+  readonly cluster: Cluster;
+  readonly acknowledged = new Map<string, string>();
+  readonly attempted = new Map<string, Set<string>>();
+  readonly #voters: number;
+
+  constructor({ voters, schedule }: { readonly voters: number; readonly schedule: readonly Decision[] }) {
+    const limits = { snapshotCount: 6, keepEntries: 2, commitRows: 4, commitIntervalMs: 100, chunksInFlightMax: 1 };
+    this.#voters = voters;
+    this.cluster = new Cluster({ seed: 4, voters, limits, schedule });
+  }
+
+  run(): void {
+    const { cluster } = this;
+    cluster.start();
+    cluster.awaitLeader();
+    for (let number = 0; number < 12; number++) this.#put(number);
+    if (this.#voters > 1) {
+      cluster.cutOff(VICTIM);
+      for (let number = 12; number < 30; number++) this.#put(number);
+      cluster.run(3000);
+      cluster.heal();
+      cluster.run(2500);
+    }
+    for (let number = 30; number < 36; number++) this.#put(number);
+    cluster.run(5000);
+    cluster.until(() => cluster.up.length === this.#voters, { what: "that everybody is back" });
+    cluster.converge();
+    this.#judge();
+  }
+
+  #put(number: number): void {
+    const { cluster } = this;
+    const [key, value] = [`k${number % KEYS}`, `v${number}`];
+    const tried = this.attempted.get(key) ?? new Set();
+    this.attempted.set(key, tried.add(value));
+    const hosts = cluster.up.filter((host) => !cluster.isCutOff(host));
+    const host = hosts[number % Math.max(1, hosts.length)];
+    let isOver = false;
+    host?.turn((replica, now) => {
+      const proposed = replica.propose({ type: "put", request: { key: bytes(key), value: bytes(value) } }, now);
+      assert.ok(proposed.accepted);
+      host.waiting.proposals.set(proposed.id, ({ type }) => {
+        isOver = true;
+        if (type !== "applied") return;
+        this.acknowledged.set(key, value);
+        tried.clear();
+        tried.add(value);
+      });
+      cluster.after(4000, () => {
+        isOver = true;
+      });
+    });
+    if (host === undefined) cluster.run(500);
+    else cluster.until(() => isOver, { what: `the end of put ${number}` });
+  }
+
+  /** Each key holds what was acknowledged last, or something later whose outcome was unknown. */
+  #judge(): void {
+    const { cluster } = this;
+    const hashes = new Set(cluster.up.map(({ replica }) => replica.watchable.store.hash()));
+    assert.equal(hashes.size, 1, "all members hold the same");
+    const [first] = cluster.up;
+    for (const [key, value] of this.acknowledged) {
+      const found = first?.replica.watchable.store.range({ key: bytes(key) });
+      assert.ok(found !== undefined && "kvs" in found);
+      const [kv] = found.kvs;
+      const seen = kv && Buffer.from(kv.value).toString();
+      assert.ok(
+        seen !== undefined && this.attempted.get(key)?.has(seen),
+        `${key} is ${seen}, but ${value} was acknowledged`,
+      );
+    }
+  }
+}
+
+/**
+ * Runs the script again and again, with one crash in each: the first time that the victim passes a place, the second
+ * time, and so on.
+ */
+function crashEverywhere(voters: number, damages: readonly (number | undefined)[]): number {
+  const whole = new ScriptedRun({ voters, schedule: [] });
+  whole.run();
+  if (voters > 1) assert.ok(whole.cluster.storesTakenOver > 0, "the script has a snapshot in it");
+  const node = `${voters === 1 ? 1n : VICTIM}`;
+  let places = 0;
+  for (const boundary of BOUNDARIES) {
+    for (const damage of damages) {
+      for (let n = 1, crashes = 1; crashes > 0; n++) {
+        const died = {
+          type: "die",
+          node,
+          boundary,
+          n,
+          downMs: DOWN_MS,
+          ...(damage !== undefined && { damage }),
+        } as const;
+        const run = new ScriptedRun({ voters, schedule: [died] });
+        try {
+          run.run();
+        } catch (error) {
+          throw new Error(`${voters} member(s), ${JSON.stringify(died)}`, { cause: error });
+        }
+        crashes = run.cluster.crashes;
+        places += crashes;
+      }
+    }
+  }
+  return places;
+}
+
+test("a single member loses nothing, wherever its power goes", (context) => {
+  context.diagnostic(`${crashEverywhere(1, [undefined, 1, 2, 3])} crashes`);
+});
+
+test("a member of three loses nothing, wherever its power goes, also while it takes over the leader's store", (context) => {
+  context.diagnostic(`${crashEverywhere(3, [undefined])} crashes`);
+});

@@ -1,0 +1,233 @@
+// Members near their memory limit: each can catch up with, and apply, whatever the cluster has accepted.
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import type { MemberCommand } from "../../../src/db/replica/index.ts";
+import { heapBytes } from "../../support/heap.ts";
+import type { Cluster, Host } from "./cluster.ts";
+import { bytes, followerOf, leaderOf, put, requireSameStores, resultOf, started } from "./scenario.ts";
+
+const KEYS = 1200;
+/** The keys must weigh several times as much as the code that V8 compiles during a test. */
+const KEY_BYTES = 4000;
+/** KEYS fill 96 % of what a store may use. */
+const memoryBytesMax = Math.ceil((KEYS * (KEY_BYTES + 158)) / 0.6 / 0.96);
+/** A follower that was away receives the leader's store. */
+const SHORT_LOG = { memoryBytesMax, snapshotCount: 5, keepEntries: 2 };
+const PUTS_AT_ONCE = 100;
+
+function fill(cluster: Cluster, { prefix, keyBytes = KEY_BYTES, lease = 0n }: Filling): void {
+  for (let from = 0; from < KEYS; from += PUTS_AT_ONCE) {
+    const success = Array.from({ length: PUTS_AT_ONCE }, (_, at) =>
+      put(`${prefix}${from + at}`.padEnd(keyBytes), "", lease),
+    );
+    apply(cluster, { type: "txn", request: { compare: [], success, failure: [] } });
+  }
+}
+
+interface Filling {
+  readonly prefix: string;
+  readonly keyBytes?: number;
+  readonly lease?: bigint;
+}
+
+function apply(cluster: Cluster, command: MemberCommand): void {
+  assert.ok(!("refused" in resultOf(cluster.propose(leaderOf(cluster), command))));
+}
+
+/** Stops a follower of a full cluster, which then replaces all its keys by others. */
+function missEverything(cluster: Cluster): Host {
+  fill(cluster, { prefix: "a" });
+  cluster.run(3000);
+  const follower = followerOf(cluster);
+  follower.kill();
+  for (let digit = 0; digit < 10; digit++) {
+    apply(cluster, { type: "delete-range", request: { key: bytes(`a${digit}`), rangeEnd: bytes(`a${digit}~`) } });
+  }
+  apply(cluster, put("x", "")); // a compaction keeps the deletions of its own revision
+  apply(cluster, { type: "compact", revision: leaderOf(cluster).replica.watchable.store.revision });
+  cluster.run(3000);
+  fill(cluster, { prefix: "b" });
+  cluster.run(3000);
+  return follower;
+}
+
+/** Calls `look` after each step of the member's background work, or after each of its turns. */
+function lookAtSteps({ replica }: Host, look: () => void, steps: "maintain" | "takeEffects"): void {
+  const step = replica[steps].bind(replica);
+  Object.assign(replica, {
+    [steps]: (now: number) => {
+      const result = step(now);
+      look();
+      return result;
+    },
+  });
+}
+
+test("a full follower never holds the keys of two stores, even if they have none in common", () => {
+  const cluster = started({ limits: SHORT_LOG });
+  const follower = missEverything(cluster);
+  follower.start();
+  const before = heapBytes();
+  let peak = before;
+  const look = (): void => {
+    if (cluster.storesTakenOver === 0) peak = Math.max(peak, heapBytes());
+  };
+  lookAtSteps(follower, look, "maintain");
+  requireSameStores(cluster);
+  assert.equal(cluster.storesTakenOver, 1);
+  assert.ok(peak - before < (KEYS * KEY_BYTES) / 2, `the heap grew by ${peak - before} bytes`);
+  assert.deepEqual(follower.replica.alarms(), []);
+});
+
+test("a follower with room for both stores serves reads throughout", () => {
+  const cluster = started({ limits: { ...SHORT_LOG, memoryBytesMax: 3 * memoryBytesMax } });
+  const follower = missEverything(cluster);
+  follower.start();
+  const { watchable } = follower.replica;
+  lookAtSteps(follower, () => assert.ok("kvs" in watchable.store.range({ key: bytes("x") })), "takeEffects");
+  requireSameStores(cluster);
+  assert.equal(cluster.storesTakenOver, 1);
+});
+
+test("between two stores a follower refuses reads, and a power loss leaves it with the new store", () => {
+  const cluster = started({ limits: SHORT_LOG });
+  const follower = missEverything(cluster);
+  follower.start();
+  const { store } = follower.replica.watchable;
+  cluster.until(() => store.isReplaced, { what: "the end of the old store" });
+  assert.equal(follower.replica.watchable.store, store, "the new store isn't open yet");
+  assert.deepEqual(store.range({ key: bytes("a"), rangeEnd: bytes("b"), countOnly: true }), {
+    refused: "store-replaced",
+  });
+  follower.crash();
+  follower.start();
+  assert.equal(follower.replica.watchable.store.liveKeys, KEYS + 1);
+  requireSameStores(cluster);
+});
+
+for (const outage of ["kill", "crash"] as const) {
+  test(`a full follower catches up after a ${outage} at any step of a snapshot`, () => {
+    const cluster = started({ limits: SHORT_LOG });
+    const follower = missEverything(cluster);
+    const states = new Set<string>();
+    // Each start lasts longer than the one before, until one of them has installed the snapshot.
+    for (let turns = 1; !states.has("new"); turns += 7) {
+      follower.start();
+      const { watchable, appliedIndex } = follower.replica;
+      assert.ok([KEYS, KEYS + 1].includes(watchable.store.liveKeys), "one of the two stores, as a whole");
+      states.add(watchable.store.liveKeys === KEYS ? "old" : "new");
+      let left = turns;
+      lookAtSteps(follower, () => left--, "takeEffects");
+      cluster.until(() => left <= 0 || watchable.store.isReplaced, { what: `turn ${turns} after ${appliedIndex}` });
+      follower[outage]();
+    }
+    assert.equal(states.size, 2);
+    follower.start();
+    requireSameStores(cluster);
+  });
+}
+
+test("a full follower keeps serving its store if the transfer fails, and catches up from the next leader", () => {
+  const cluster = started({ voters: 5, limits: SHORT_LOG });
+  const follower = missEverything(cluster);
+  follower.start();
+  const { replica } = follower;
+  const receive = replica.receive.bind(replica);
+  let chunks = 0;
+  replica.receive = (message, now) => {
+    if (message.type === "StoreChunk") chunks++;
+    return receive(message, now);
+  };
+  cluster.until(() => chunks > 20, { what: "a part of the store" });
+  cluster.cutOff(follower.id);
+  leaderOf(cluster).kill();
+  cluster.run(10_000);
+  assert.equal(replica.watchable.store.countKeys({ key: bytes("a"), rangeEnd: bytes("b") }), KEYS);
+  cluster.heal();
+  requireSameStores(cluster);
+  assert.equal(cluster.storesTakenOver, 1);
+});
+
+test("watchers get nothing from a new store before the shell has been notified of its users", () => {
+  const cluster = started({ limits: SHORT_LOG });
+  fill(cluster, { prefix: "a" });
+  cluster.run(3000);
+  const follower = followerOf(cluster);
+  follower.kill();
+  for (let count = 0; count < 20; count++) apply(cluster, put("secret", ""));
+  cluster.run(3000);
+  follower.start();
+  const { replica } = follower;
+  const { store } = replica.watchable;
+  const stream = replica.watchable.openStream();
+  stream.watch({ key: bytes("secret") });
+  cluster.until(() => store.isReplaced, { what: "the end of the old store" });
+  follower.turn((_, now) => {
+    for (let steps = 0; steps < 100; steps++) replica.maintain(now);
+    assert.notEqual(replica.watchable.store, store);
+    assert.equal(stream.pendingEvents, 0);
+  });
+  cluster.until(() => stream.pendingEvents === 20, { what: "the events" });
+});
+
+test("a follower that catches up from the log compacts the old keys before it adds the new ones", () => {
+  const cluster = started({ limits: { memoryBytesMax, compactedRecords: 2 } });
+  const follower = missEverything(cluster);
+  follower.start();
+  const { store } = follower.replica.watchable;
+  let peak = 0;
+  const look = (): void => {
+    peak = Math.max(peak, store.memoryBytes);
+  };
+  lookAtSteps(follower, look, "takeEffects");
+  requireSameStores(cluster);
+  assert.equal(cluster.storesTakenOver, 0);
+  assert.ok(peak < 0.7 * memoryBytesMax, `${peak} of ${memoryBytesMax} bytes`);
+});
+
+for (const outage of ["no outage", "a power loss"]) {
+  test(`a lease with more keys than one request may delete is revoked in little memory, with ${outage}`, () => {
+    const limits = { memoryBytesMax: 600_000, commitRows: 50, stepUnits: 400 };
+    const cluster = started({ voters: 1, limits });
+    const host = leaderOf(cluster);
+    apply(cluster, { type: "lease-grant", id: 7n, ttlSeconds: 3600 });
+    fill(cluster, { prefix: "k", keyBytes: 5, lease: 7n });
+    cluster.run(3000);
+    host.turn((replica, now) => assert.ok(replica.propose({ type: "lease-revoke", id: 7n }, now).accepted));
+    if (outage === "a power loss") {
+      const { store } = host.replica.watchable;
+      cluster.until(() => store.isApplying && store.isCommitting, { what: "rows that are written ahead" });
+      cluster.run(300);
+      assert.ok(store.isApplying);
+      host.crash();
+      host.start();
+      assert.equal(host.replica.watchable.store.liveKeys, KEYS);
+    }
+    const { store } = host.replica.watchable;
+    let peak = 0;
+    const isRevoked = (): boolean => {
+      peak = Math.max(peak, store.pendingWrites);
+      return store.lease(7n) === undefined;
+    };
+    cluster.until(isRevoked, { what: "the end of the lease" });
+    assert.ok(peak < KEYS / 10, `${peak} rows waited for a commit`);
+    cluster.run(3000);
+    host.crash();
+    host.start();
+    assert.equal(host.replica.watchable.store.liveKeys, 0);
+  });
+}
+
+test("large values wait for the engine, instead of piling up in memory", () => {
+  const [unflushedBytesMax, value] = [100_000, "x".repeat(10_000)];
+  const cluster = started({ voters: 1, limits: { unflushedBytesMax } });
+  const host = leaderOf(cluster);
+  const { store } = host.replica.watchable;
+  let peak = 0;
+  for (let count = 0; count < 100; count++) {
+    apply(cluster, put("large", value));
+    peak = Math.max(peak, store.unflushedBytes);
+  }
+  assert.ok(peak > unflushedBytesMax, "the engine is slower than the log");
+  assert.ok(peak < unflushedBytesMax + 2 * value.length, `${peak} bytes weren't durable`);
+});

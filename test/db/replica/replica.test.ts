@@ -1,0 +1,384 @@
+// The replica in a small cluster, one scenario after the other.
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import {
+  encodeProposal,
+  nodeIdOf,
+  type PeerMessage,
+  type ProposalOutcome,
+  type ProposalsForwarded,
+  proposalIdOf,
+} from "../../../src/db/replica/index.ts";
+import { Cluster, type Host } from "./cluster.ts";
+import { bytes, followerOf, leaderOf, put, requireSameStores, resultOf, started, valueAt } from "./scenario.ts";
+
+test("a put at the leader and at a follower is applied everywhere", () => {
+  const cluster = started();
+  cluster.propose(leaderOf(cluster), put("a", "1"));
+  cluster.propose(followerOf(cluster), put("b", "2"));
+  requireSameStores(cluster);
+  for (const host of cluster.up) {
+    assert.equal(valueAt(host, "a"), "1");
+    assert.equal(valueAt(host, "b"), "2");
+  }
+});
+
+test("a single member serves alone, and finds everything again after a power loss", () => {
+  const cluster = started({ voters: 1 });
+  const [host] = cluster.up;
+  assert.ok(host !== undefined);
+  for (let number = 0; number < 50; number++) cluster.propose(host, put(`k${number % 7}`, String(number)));
+  host.crash();
+  host.start();
+  cluster.awaitLeader();
+  cluster.propose(host, put("after", "wards"));
+  assert.equal(valueAt(host, "k0"), "49");
+  assert.equal(host.replica.watchable.store.revision, 52);
+});
+
+test("the members are known from the first moment, and publish themselves through the log", () => {
+  const cluster = started();
+  cluster.run(2000);
+  for (const { replica } of cluster.up) {
+    assert.deepEqual(
+      replica.members().map(({ id, name, peerUrls }) => [id, name, peerUrls[0]]),
+      [1n, 2n, 3n].map((id) => [id, `${id}`, `http://peer-${id}`]),
+    );
+  }
+  requireSameStores(cluster);
+});
+
+test("a follower that missed more than the log keeps gets the leader's store, and its watchers miss nothing", () => {
+  const cluster = started({ limits: { snapshotCount: 50, keepEntries: 10, chunksInFlightMax: 2 } });
+  const behind = followerOf(cluster);
+  const stream = behind.replica.watchable.openStream();
+  stream.watch({ key: bytes("k"), startRevision: 1 });
+  cluster.cutOff(behind.id);
+  cluster.run(2000);
+  const leader = leaderOf(cluster);
+  for (let number = 0; number < 300; number++) cluster.propose(leader, put("k", `${number} ${"x".repeat(2000)}`));
+  cluster.heal();
+  requireSameStores(cluster);
+  assert.equal(cluster.storesTakenOver, 1);
+  cluster.run(2000);
+  const revisions = stream.take().flatMap((response) => (response.type === "events" ? [response.revision] : []));
+  assert.deepEqual(
+    revisions,
+    Array.from({ length: 300 }, (_, at) => at + 2),
+  );
+  behind.crash();
+  behind.start();
+  cluster.propose(leaderOf(cluster), put("after", "wards"));
+  requireSameStores(cluster);
+  assert.equal(valueAt(behind, "after"), "wards");
+});
+
+test("a follower whose new store is ahead of its log reports all that it has applied as committed", () => {
+  const cluster = started({ limits: { snapshotCount: 50, keepEntries: 10 } });
+  const behind = followerOf(cluster);
+  cluster.cutOff(behind.id);
+  for (let number = 0; number < 120; number++) cluster.propose(leaderOf(cluster), put("k", "v"));
+  cluster.run(2000);
+  cluster.heal();
+  const { replica } = behind;
+  cluster.until(() => replica.appliedIndex > replica.lastIndex, { what: "a store that is ahead of the log" });
+  assert.equal(replica.commitIndex, replica.appliedIndex);
+});
+
+test("a late chunk of another store does not replace the one that Raft has just accepted", () => {
+  const cluster = started({ limits: { snapshotCount: 50, keepEntries: 10 } });
+  const behind = followerOf(cluster);
+  cluster.cutOff(behind.id);
+  for (let number = 0; number < 100; number++) cluster.propose(leaderOf(cluster), put(`k${number}`, "v"));
+  cluster.run(2000);
+  const { member } = behind;
+  const receive = member.receive.bind(member);
+  let first: PeerMessage | undefined;
+  let together = 0;
+  member.receive = (message, from) => {
+    if (message.type === "StoreChunk" && message.sequence === 0) first ??= message;
+    if (message.type !== "InstallSnapshot" || message.chunk.length === 0) return receive(message, from);
+    behind.turn((replica, now) => {
+      replica.receive(message, now);
+      if (first?.type === "StoreChunk") replica.receive({ ...first, stream: 0 }, now);
+      together++;
+    });
+  };
+  cluster.heal();
+  requireSameStores(cluster);
+  assert.deepEqual([together > 0, cluster.storesTakenOver > 0], [true, true]);
+});
+
+test("without a leader proposals and reads wait; a proposal that no leader received can be withdrawn", () => {
+  const cluster = started();
+  const [one, two, three] = cluster.up;
+  assert.ok(one !== undefined && two !== undefined && three !== undefined);
+  two.crash();
+  three.crash();
+  cluster.run(5000);
+  const outcomes: ProposalOutcome[] = [];
+  let served = false as boolean;
+  let withdrawn: number | undefined;
+  one.turn((replica, now) => {
+    const proposed = replica.propose(put("a", "1"), now);
+    const other = replica.propose(put("b", "1"), now);
+    const read = replica.readIndex(now);
+    assert.ok(proposed.accepted && other.accepted && read !== undefined);
+    withdrawn = other.id;
+    one.waiting.proposals.set(proposed.id, (outcome) => outcomes.push(outcome));
+    one.waiting.reads.set(read, [() => (served = true)]);
+  });
+  cluster.run(5000);
+  assert.equal(outcomes.length, 0);
+  one.turn((replica) => assert.equal(replica.abandon(withdrawn ?? 0), "withdrawn"));
+  two.start();
+  cluster.run(5000);
+  assert.equal(outcomes[0]?.type, "applied");
+  assert.ok(served);
+  assert.equal(valueAt(one, "b"), undefined);
+});
+
+test("what a lost leader did not pass on is proposed again, exactly once", () => {
+  const cluster = started();
+  const leader = leaderOf(cluster);
+  const follower = followerOf(cluster);
+  cluster.cutOff(leader.id);
+  const outcomes: ProposalOutcome[] = [];
+  follower.turn((replica, now) => {
+    const proposed = replica.propose(put("a", "1"), now);
+    assert.ok(proposed.accepted);
+    follower.waiting.proposals.set(proposed.id, (outcome) => outcomes.push(outcome));
+  });
+  cluster.run(6000);
+  cluster.heal();
+  requireSameStores(cluster);
+  assert.equal(outcomes[0]?.type, "applied");
+  assert.equal(follower.replica.watchable.store.revision, 2, "one put makes one revision");
+});
+
+test("above its quota a member raises the alarm: puts are refused until it is disarmed, deletions are not", () => {
+  const cluster = started({ limits: { quotaBytes: 20_000 } });
+  const leader = leaderOf(cluster);
+  for (let number = 0; number < 20; number++) {
+    const outcome = tryPut(cluster, leader, `k${number}`);
+    if (outcome === "no-space") break;
+  }
+  assert.equal(tryPut(cluster, leader, "more"), "no-space");
+  const { quota } = leader.replica.space.used;
+  assert.ok(quota > 0.8 && quota < 1, `${quota} of the quota is used`);
+  cluster.run(500);
+  const follower = followerOf(cluster);
+  assert.deepEqual(follower.replica.alarms(), [{ memberId: leader.id, type: "nospace" }]);
+  resultOf(cluster.propose(leader, { type: "delete-range", request: { key: bytes("k"), rangeEnd: bytes("l") } }));
+  const { revision } = leader.replica.watchable.store;
+  resultOf(cluster.propose(leader, { type: "compact", revision }));
+  cluster.run(2000);
+  assert.equal(tryPut(cluster, leader, "more"), "no-space", "the alarm is still on");
+  const alarm = { memberId: leader.id, type: "nospace" } as const;
+  resultOf(cluster.propose(follower, { type: "alarm", action: "deactivate", alarm }));
+  assert.equal(tryPut(cluster, leader, "more"), "applied");
+  requireSameStores(cluster);
+});
+
+test("a put that would go beyond the quota is refused before it does", () => {
+  const cluster = started({ limits: { quotaBytes: 5000 } });
+  const leader = leaderOf(cluster);
+  assert.equal(tryPut(cluster, leader, "first"), "applied");
+  assert.equal(tryPut(cluster, leader, "second"), "no-space");
+});
+
+test("a member that runs out of memory stops the cluster's puts, also if it only follows", () => {
+  const cluster = new Cluster({ seed: 1, voters: 3, ownLimits: { 3: { memoryBytesMax: 33_000 } } });
+  const small = cluster.host(3n);
+  cluster.start();
+  cluster.awaitLeader();
+  cluster.run(1000);
+  small.turn((replica, now) => replica.transferLeadership(1n, now));
+  cluster.run(1000);
+  const leader = leaderOf(cluster);
+  assert.notEqual(leader, small);
+  let written = 0;
+  while (tryPut(cluster, leader, `k${written}`) === "applied") written++;
+  assert.ok(written > 80 && written < 150, `${written} keys of about 160 bytes were written`);
+  assert.deepEqual(leader.replica.alarms(), [{ memberId: 3n, type: "nospace" }]);
+  assert.ok(small.replica.watchable.store.memoryBytes < 30_000);
+  assert.deepEqual([small.replica.space.used.memory >= 1, leader.replica.space.used.memory < 0.1], [true, true]);
+  const alarm = { memberId: 3n, type: "nospace" } as const;
+  resultOf(cluster.propose(leader, { type: "alarm", action: "deactivate", alarm }));
+  cluster.run(3000);
+  assert.equal(tryPut(cluster, leader, "more"), "no-space", "it has no more memory than before");
+  const deleteAll = { type: "delete-range", request: { key: bytes("k"), rangeEnd: bytes("l") } } as const;
+  small.turn((replica, now) =>
+    assert.deepEqual(replica.propose(deleteAll, now), { accepted: false, reason: "too-many-deletions" }),
+  );
+  resultOf(cluster.propose(small, { type: "delete-range", request: { key: bytes("k2"), rangeEnd: bytes("k21") } }));
+  resultOf(cluster.propose(leader, deleteAll));
+  resultOf(cluster.propose(leader, { type: "compact", revision: leader.replica.watchable.store.revision }));
+  cluster.run(2000);
+  resultOf(cluster.propose(leader, { type: "alarm", action: "deactivate", alarm }));
+  assert.equal(tryPut(cluster, leader, "more"), "applied");
+  requireSameStores(cluster);
+});
+
+function tryPut(cluster: Cluster, host: Host, key: string): string {
+  let refused = undefined as string | undefined;
+  host.turn((replica, now) => {
+    const proposed = replica.propose(put(key, "x".repeat(3000)), now);
+    if (!proposed.accepted) refused = proposed.reason;
+    else replica.abandon(proposed.id);
+  });
+  if (refused !== undefined) return refused;
+  const result = resultOf(cluster.propose(host, put(key, "x".repeat(3000))));
+  return "refused" in result ? result.refused : "applied";
+}
+
+test("leadership is handed over on request", () => {
+  const cluster = started();
+  const leader = leaderOf(cluster);
+  const target = followerOf(cluster);
+  leader.turn((replica, now) => assert.equal(replica.transferLeadership(77n, now), "bad-target"));
+  target.turn((replica, now) => assert.equal(replica.transferLeadership(leader.id, now), "not-leader"));
+  leader.turn((replica, now) => assert.equal(replica.transferLeadership(target.id, now), "started"));
+  cluster.propose(followerOf(cluster), put("meanwhile", "1"));
+  cluster.until(() => cluster.leader === target, { what: "the new leader" });
+});
+
+test("too much, and too large, is refused before it enters the log", () => {
+  const cluster = started({ limits: { pendingProposalsMax: 3 } });
+  const host = followerOf(cluster);
+  host.turn((replica, now) => {
+    const large = replica.propose(put("k", "x".repeat(1_600_000)), now);
+    assert.ok(!large.accepted && large.reason === "too-large");
+    for (let number = 0; number < 3; number++) assert.ok(replica.propose(put("k", "v"), now).accepted);
+    const more = replica.propose(put("k", "v"), now);
+    assert.ok(!more.accepted && more.reason === "too-many-requests");
+  });
+});
+
+test("a forwarded proposal enters the log once, and only in the term that its sender thinks of", () => {
+  const cluster = started();
+  const leader = leaderOf(cluster);
+  const { replica } = leader;
+  const from = nodeIdOf(followerOf(cluster).id);
+  const id = { member: followerOf(cluster).id, incarnation: 77 };
+  const forwarded = (term: number, batch: number) =>
+    ({
+      type: "ProposalsForwarded",
+      from,
+      to: nodeIdOf(leader.id),
+      term,
+      incarnation: id.incarnation,
+      batch,
+      proposals: [encodeProposal({ ...id, number: batch }, put("forwarded", `${batch}`))],
+    }) as const;
+  const { term } = replica;
+  const answersTo = (batch: number, inTerm = term): readonly PeerMessage[] => {
+    replica.receive(forwarded(inTerm, batch), leader.now);
+    return replica.takeEffects(leader.now).messages;
+  };
+  const refusals = (messages: readonly PeerMessage[]) => messages.filter(({ type }) => type === "ProposalsRefused");
+  const appends = (messages: readonly PeerMessage[]) =>
+    messages.flatMap((message) => (message.type === "AppendEntries" ? message.entries : []));
+  assert.equal(appends(answersTo(5)).length, 2, "one entry to each of two followers");
+  assert.equal(appends(answersTo(5)).length, 0, "the same a second time");
+  assert.equal(appends(answersTo(4)).length, 0, "one that comes late");
+  const [refused] = refusals(answersTo(9, term - 1));
+  assert.ok(refused?.type === "ProposalsRefused");
+  assert.deepEqual([refused.batch, refused.term, refused.refusals], [9, term - 1, [{ id: 9, reason: "not-leader" }]]);
+});
+
+test("a leader that has restarted does not refuse what it may have appended before", () => {
+  const cluster = started();
+  const [leader, follower] = [leaderOf(cluster), followerOf(cluster)];
+  const id = { member: follower.id, incarnation: 77 };
+  const copy = {
+    type: "ProposalsForwarded",
+    from: nodeIdOf(follower.id),
+    to: nodeIdOf(leader.id),
+    term: leader.replica.term,
+    incarnation: id.incarnation,
+    batch: 1,
+    proposals: [encodeProposal({ ...id, number: 1 }, put("forwarded", "once"))],
+  } as const;
+  leader.turn((replica, now) => void replica.receive(copy, now));
+  cluster.run(100);
+  leader.kill();
+  leader.start();
+  leader.replica.receive(copy, leader.now);
+  const types = leader.replica.takeEffects(leader.now).messages.map(({ type }) => type);
+  assert.ok(!types.includes("ProposalsRefused"), "the origin would propose it again");
+});
+
+test("what no member sends changes neither the term nor the log", () => {
+  const cluster = started();
+  const { replica, id, now } = followerOf(cluster);
+  const ends = { from: nodeIdOf(leaderOf(cluster).id), to: nodeIdOf(id) };
+  const { term, commitIndex } = replica;
+  const vote = { ...ends, lastLogIndex: 0, lastLogTerm: 0, leadershipTransfer: true };
+  assert.match(replica.receive({ type: "RequestVote", ...vote, term: 2 ** 53 - 2 }, now) ?? "", /term .* cannot be/);
+  const entry = { type: "command", index: commitIndex + 1, term: term + 1, command: bytes("garbage") } as const;
+  const place = { prevLogIndex: commitIndex, prevLogTerm: term, leaderCommit: commitIndex + 1 };
+  const append = { ...ends, ...place, term: term + 1, sentAt: 0, round: 1, replyWanted: true, entries: [entry] };
+  assert.match(replica.receive({ type: "AppendEntries", ...append }, now) ?? "", /entry \d+ is no command/);
+  assert.deepEqual([replica.term, replica.commitIndex], [term, commitIndex]);
+  cluster.propose(leaderOf(cluster), put("still", "there"));
+  requireSameStores(cluster);
+});
+
+test("a refusal of an earlier attempt does not make a proposal go out a second time", () => {
+  const cluster = started();
+  const [leader, follower] = [leaderOf(cluster), followerOf(cluster)];
+  const { replica } = follower;
+  assert.ok(replica.propose(put("a", "1"), follower.now).accepted);
+  const sent = () =>
+    replica
+      .takeEffects(follower.now)
+      .messages.filter(({ type }) => type === "ProposalsForwarded") as ProposalsForwarded[];
+  const [first] = sent();
+  assert.ok(first !== undefined);
+  const { term, incarnation, batch } = first;
+  const id = proposalIdOf(first.proposals[0] ?? new Uint8Array(0))?.number ?? 0;
+  const refusal = {
+    type: "ProposalsRefused",
+    from: nodeIdOf(leader.id),
+    to: nodeIdOf(follower.id),
+    term,
+    incarnation,
+    batch,
+    refusals: [{ id, reason: "not-leader" }],
+  } as const;
+  replica.receive(refusal, follower.now);
+  assert.equal(sent().length, 0, "not before the next tick");
+  replica.tick(follower.now);
+  assert.equal(sent().length, 1);
+  replica.receive(refusal, follower.now);
+  replica.tick(follower.now);
+  assert.equal(sent().length, 0, "the refusal speaks of the first attempt");
+});
+
+test("a store that is missing, or that lost what was durable, is refused", () => {
+  const cluster = started({ voters: 1, limits: { snapshotCount: 10, keepEntries: 2 } });
+  const host = leaderOf(cluster);
+  for (let number = 0; number < 40; number++) {
+    cluster.propose(host, put("k", String(number)));
+    cluster.run(100);
+  }
+  cluster.run(3000);
+  host.kill();
+  host.loseStores();
+  assert.throws(() => host.start(), { name: "CorruptionError", message: /^store-1: the store is missing/ });
+});
+
+test("a watcher that lags reads on as soon as its client has taken what it had, not with the next tick", () => {
+  const cluster = started({ voters: 1, limits: { watchStreamBytesMax: 1 } });
+  const leader = leaderOf(cluster);
+  for (let number = 0; number < 50; number++) cluster.propose(leader, put("k", String(number)));
+  const stream = leader.replica.watchable.openStream();
+  stream.watch({ key: bytes("k"), startRevision: 1 });
+  let events = 0;
+  for (let round = 0; round < 60; round++) {
+    cluster.run(2);
+    for (const response of stream.take()) if (response.type === "events") events += response.events.length;
+  }
+  assert.equal(events, 50);
+});

@@ -1,0 +1,59 @@
+// The two lanes of the log's work, appends and background work, share the segments: none may take what the other
+// relies on.
+import assert from "node:assert/strict";
+import test from "node:test";
+import { Prng } from "../../../src/base/index.ts";
+import type { Batch, DiskOperation } from "../../../src/db/wal/index.ts";
+import { CrashDisk } from "../../../src/lab/simulator/index.ts";
+import { openOn, perform } from "./workload.ts";
+
+const VOTE = { currentTerm: 1, votedFor: "a", commitIndex: 0 };
+
+function entryAt(index: number, bytes = 3000): Batch {
+  const command = new Uint8Array(bytes).fill(index);
+  return { snapshot: undefined, entries: [{ index, term: 1, type: "command", command }], hardState: undefined };
+}
+
+test("the next segment is prepared only when the one before has its name: every place between two operations keeps every entry", () => {
+  for (let place = 0; place < 5; place++) {
+    const disk = new CrashDisk();
+    const run = (operation: DiskOperation): void => disk.run(operation);
+    const { wal } = openOn(disk, run);
+    for (let index = 1; index <= 12; index++) {
+      const append = wal.append([entryAt(index)]);
+      assert(append !== undefined);
+      for (const [at, operation] of [...append.operations].entries()) {
+        if (at === place) perform(wal.background({ isMarkDue: false }), run);
+        run(operation);
+      }
+      append.done();
+      perform(wal.background({ isMarkDue: false }), run);
+    }
+    const { recovered } = openOn(disk, run);
+    assert.deepEqual(
+      recovered.entries.map(({ index }) => index),
+      Array.from({ length: 12 }, (_, at) => at + 1),
+      `background work before operation ${place} of an append`,
+    );
+  }
+});
+
+test("a segment is deleted only once the next one's name is durable: no power loss takes the whole log", () => {
+  const prng = new Prng("a segment goes");
+  const disk = new CrashDisk();
+  const run = (operation: DiskOperation): void => disk.run(operation);
+  const { wal } = openOn(disk, run);
+  perform(wal.append([{ snapshot: undefined, entries: [], hardState: VOTE }]), run);
+  // The first segment holds no entry yet, and the first entry has no room in it.
+  const append = wal.append([entryAt(1, 9000)]);
+  assert(append !== undefined);
+  for (const operation of append.operations) {
+    perform(wal.background({ isMarkDue: false }), run);
+    const { recovered } = openOn(disk.crashed("nothing", prng), () => undefined);
+    assert.deepEqual(recovered.hardState, VOTE);
+    run(operation);
+  }
+  append.done();
+  perform(wal.background({ isMarkDue: false }), run);
+  assert(!disk.list().includes("0000000000000001.wal"), `obsolete segments are gone: ${disk.list()}`);
+});

@@ -1,0 +1,121 @@
+// What README and docs say of other files holds: figures, links, packages.
+import assert from "node:assert/strict";
+import { existsSync, globSync, readFileSync } from "node:fs";
+import path from "node:path";
+import { test } from "node:test";
+import { REFERENCE_PAGES } from "../../scripts/reference-pages.ts";
+
+const root = path.resolve(import.meta.dirname, "../..");
+const read = (file: string): string => readFileSync(path.join(root, file), "utf8");
+const pages = globSync(["*.md", "docs/**/*.md"], { cwd: root });
+
+/** The rows of the table that follows `heading`, as cells. */
+function tableAfter(page: string, heading: string): string[][] {
+  const section = page.slice(page.indexOf(`\n${heading}\n`)).split(/\n## /)[1] ?? "";
+  const rows = section.split("\n").filter((line) => line.startsWith("|"));
+  return rows.map((row) =>
+    row
+      .split("|")
+      .slice(1, -1)
+      .map((cell) => cell.replaceAll("*", "").trim()),
+  );
+}
+
+test("the messages that docs/operate/operating.md explains are those of the program", () => {
+  const files = globSync("src/**/*.ts", { cwd: root, exclude: (file) => file.endsWith(".test.ts") });
+  const source = files.map(read).join("\n");
+  const [, , ...rows] = tableAfter(read("docs/operate/operating.md"), "## When a member does not start");
+  assert.ok(rows.length > 8);
+  for (const [message = ""] of rows) {
+    // Without what the program fills in: "...", N, and the member X of cluster Y. Some rows add words of their own.
+    const constant = message
+      .replace(/ \(a warning\).*/, "")
+      .split(/\.\.\.|process N|N|member X of cluster Y|, or a | with a file.*/);
+    for (const part of constant) assert.ok(source.includes(part.trim()), `no message has "${part.trim()}"`);
+  }
+});
+
+test("the reasons that docs/operate/joining.md explains are those of the program", () => {
+  const source = ["src/server/bootstrap/auto-start.ts", "src/db/join/admission.ts"].map(read).join("\n");
+  const [, , ...rows] = tableAfter(read("docs/operate/joining.md"), "## When a member waits");
+  assert.ok(rows.length > 6);
+  for (const part of rows.flatMap(([reason = ""]) => reason.split(/: | X |\.\.\./)))
+    assert.ok(source.includes(part.trim()), `no message has "${part.trim()}"`);
+});
+
+/** The anchor that GitHub makes of a heading. */
+function anchorOf(heading: string): string {
+  return heading
+    .toLowerCase()
+    .replaceAll(/[^\p{L}\p{N} _-]/gu, "")
+    .replaceAll(" ", "-");
+}
+
+test("every link between the pages leads to a file of the package, and to a heading of it", () => {
+  const shipped = ["README.md", "LICENSE", ...JSON.parse(read("package.json")).files];
+  for (const page of pages) {
+    const text = read(page).replaceAll(/```.*?```/gs, "");
+    for (const [, target = ""] of text.matchAll(/\]\(([^)\s]+)\)/g)) {
+      if (/^https?:/.test(target)) continue;
+      const [file = "", anchor] = target.split("#");
+      const linked = file === "" ? page : path.join(path.dirname(page), file);
+      assert.ok(existsSync(path.join(root, linked)), `${page} links to ${target}`);
+      assert.ok(shipped.includes(linked.split("/")[0]), `${page} links to ${target}, which the package lacks`);
+      if (anchor === undefined) continue;
+      const headings = [...read(linked).matchAll(/^#+ (.*)$/gm)].map(([, heading = ""]) => anchorOf(heading));
+      assert.ok(headings.includes(anchor), `${page} links to ${target}, which has no such heading`);
+    }
+  }
+});
+
+test("the manual's first page lists every other", () => {
+  const others = globSync("**/*.md", { cwd: path.join(root, "docs"), exclude: ["README.md"] });
+  assert.deepEqual(
+    others.filter((page) => !read("docs/README.md").includes(`](${page})`)),
+    [],
+  );
+});
+
+test("the generated pages are those of the code", () => {
+  for (const [file, text] of REFERENCE_PAGES) assert.ok(read(file) === text, `${file} is outdated; run npm run fix`);
+});
+
+test("every source file that a page names exists", () => {
+  const files = globSync(["src/**/*.ts", "test/**/*.ts", "scripts/**", "examples/**"], { cwd: root });
+  for (const page of pages.filter((name) => name !== "CHANGELOG.md")) {
+    const named = read(page)
+      .replaceAll(/```.*?```/gs, "")
+      .matchAll(/`([\w./-]+\.m?ts)`/g);
+    for (const [, name = ""] of named)
+      assert.ok(
+        files.some((file) => `/${file}`.endsWith(`/${name}`)),
+        `${page} names ${name}`,
+      );
+  }
+});
+
+test("the functions that ARCHITECTURE.md names are in their files", () => {
+  const named = [...read("ARCHITECTURE.md").matchAll(/`([\w./-]+\.ts)`((?: `\w+`)+)/g)];
+  assert.ok(named.length > 20);
+  for (const [, file = "", names = ""] of named) {
+    const source = read(`src/${file}`);
+    for (const name of names.match(/\w+/g) ?? []) {
+      assert.match(source, new RegExp(`^ *(export |async |function\\*? |\\*)*${name}[(<]`, "m"), `${name} in ${file}`);
+    }
+  }
+});
+
+test("docs/internals/dependencies.md gives a reason for exactly the packages of each package.json", () => {
+  const page = read("docs/internals/dependencies.md");
+  for (const [heading, file, field] of [
+    ["## At run time", "package.json", "dependencies"],
+    ["## For development", "package.json", "devDependencies"],
+    ["## For the test of `keelson/testing`", "test/testing/runners/package.json", "devDependencies"],
+    ["## For the test of `keelson/embedded`", "test/embedded/consumers/package.json", "devDependencies"],
+  ] as const) {
+    const packages = JSON.parse(read(file)) as Readonly<Record<string, Readonly<Record<string, string>>>>;
+    const [, , ...rows] = tableAfter(page, heading);
+    assert.deepEqual(rows.map(([name]) => name).sort(), Object.keys(packages[field] ?? {}).sort());
+    for (const [name, reason] of rows) assert.notEqual(reason, "", name);
+  }
+});

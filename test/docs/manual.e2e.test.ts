@@ -1,0 +1,400 @@
+// Runs the code blocks of the operator's pages as they are written, on machines with the pages' own addresses.
+// A test takes the blocks of one section in order, and does what the text between them says. Every block must be run or excused.
+import assert from "node:assert/strict";
+import { describe, test } from "node:test";
+import { checkOut, skipWithout as skipWithoutRelease } from "../releases/releases.ts";
+import { skipWithoutNamespaces } from "../support/cluster/machines.ts";
+import { ROOT } from "../support/repository.ts";
+import { skipWithout } from "../support/system-programs.ts";
+import { assertCluster, type Host, putData, Site, startAll } from "./manual/operator.ts";
+import { type Block, Section, sectionsOf } from "./manual/page.ts";
+
+const PAGES = ["install", "operating", "maintenance", "migration"] as const;
+
+const ID = { a: "4294cd242dee662a", c: "49cc23ede3f683b9" };
+const WITH_ETCD = { skip: skipWithout("etcd", "etcdctl") };
+const START_ETCD = "etcd --config-file /etc/etcd/member.yaml";
+const ADD_D = "keelson member add d --peer-urls http://10.0.0.4:2380";
+
+const tested = new Set<string>();
+
+/** Declares the test of a section. */
+function procedure(
+  [page, heading]: readonly [(typeof PAGES)[number], string],
+  follow: (section: Section, site: Site) => Promise<void>,
+  options: { readonly skip?: string | false } = {},
+): void {
+  tested.add(`${page}: ${heading}`);
+  test(`${page}.md, "${heading}" works as written`, options, async () => {
+    await using site = new Site();
+    const section = new Section(page, heading);
+    await follow(section, site);
+    section.assertFinished();
+  });
+}
+
+// Two at a time: a new cluster refuses changes of its members for five seconds.
+describe("the manual", { skip: skipWithoutNamespaces(), concurrency: 2 }, () => {
+  procedure(["install", "Run the image"], async (section) => {
+    section.excuse(
+      "docker build",
+      "it needs an engine; test/deploy/image.deploy.test.ts builds the image and runs this member",
+    );
+  });
+
+  procedure(["install", "Run three members with Compose"], async (section) => {
+    section.excuse("docker compose", "it needs an engine; test/deploy/compose.deploy.test.ts runs the services");
+  });
+
+  procedure(["install", "Install the package"], async (section) => {
+    section.excuse("npm run setup && npm pack", "test/package.e2e.test.ts packs the clone");
+    section.excuse("npm install --prefix", "it needs npm's registry; test/package.e2e.test.ts installs the package");
+  });
+
+  procedure(
+    ["install", "Run it as a service"],
+    async (section, site) => {
+      const a = await site.host("a");
+      // The clone may be below /opt, so that is covered only while the block runs.
+      await a.machine.run(`
+        cp -r '${ROOT}/deploy' .
+        mount -t tmpfs tmpfs /opt
+        mkdir -p /opt/keelson/node_modules
+        ln -s "$PWD" /opt/keelson/node_modules/keelson`);
+      await a.paste(section.next());
+      section.excuse("useradd", "the machines have one user, and don't run systemd");
+      const complaints = await a.machine.run(`
+        umount /opt
+        program=$(command -v keelson)
+        mount -t tmpfs tmpfs /usr/local/bin
+        mount -t tmpfs tmpfs /run
+        ln -s "$program" /usr/local/bin/keelson
+        systemd-analyze verify /etc/systemd/system/keelson.service`);
+      assert.equal(complaints, "");
+    },
+    { skip: skipWithout("systemd-analyze") },
+  );
+
+  procedure(["operating", "Start a cluster of three"], async (section, site) => {
+    const hosts = await Promise.all([site.host("a"), site.host("b"), site.host("c")]);
+    const settings = section.next();
+    for (const host of hosts) await host.paste(settings);
+    const joining = section.next();
+    for (const host of hosts)
+      await host.paste({ ...joining, text: `SECRET=${"0123456789abcdef".repeat(4)}\n${joining.text}` });
+    await startAll(hosts, section.next().text);
+    await hosts[1].paste(section.next());
+    await putData(hosts[0]);
+    await assertCluster(hosts);
+    for (const { member } of hosts) assert.doesNotMatch(member.output, /listens only on|this member alone/);
+  });
+
+  procedure(["maintenance", "Add a member"], async (section, site) => {
+    const [a, b, c] = await site.cluster();
+    const d = await site.host("d");
+    await a.paste(section.next());
+    await d.paste(section.next());
+    await startAll([d]);
+    await d.paste(section.next());
+    await assertCluster([d, a, b, c]);
+  });
+
+  test("a join without its flags is reported twice, and the command that `member add` prints then joins", async () => {
+    await using site = new Site();
+    const [a, b, c] = await site.cluster();
+    const d = await site.host("d");
+    const join = printedCommand(await a.paste({ language: "sh", text: ADD_D }));
+    await startAll([d], "keelson serve --data-dir d.etcd --listen-peer-urls http://10.0.0.4:2380");
+    assert.match(d.member.output, /starting a new cluster with this member alone/);
+    await d.stop();
+    await startAll([d], join);
+    assert.match(d.member.output, /--initial-cluster is ignored/);
+    await d.stop();
+    await d.machine.run("rm -r d.etcd");
+    await startAll([d], join);
+    await assertCluster([d, a, b, c]);
+  });
+
+  procedure(["maintenance", "Remove a member"], async (section, site) => {
+    const [a, b, c] = await site.cluster();
+    await a.paste(section.next());
+    await c.logs(section.next());
+    assert.equal(await c.member.ended(), 0);
+    await assertCluster([a, b]);
+  });
+
+  procedure(["maintenance", "Replace a member"], async (section, site) => {
+    const [a, b, c] = await site.cluster();
+    await replaceC(section, { a, c });
+    await assertCluster([c, a, b]);
+  });
+
+  procedure(["maintenance", "Move a member to another address"], async (section, site) => {
+    const [a, b, c] = await site.cluster();
+    await b.stop();
+    await a.paste(section.next());
+    await restartAtNewAddress(b, section.next());
+    await assertCluster([b, a, c]);
+  });
+
+  test("a member of a cluster of two moves if its address is updated before it stops", async () => {
+    await using site = new Site();
+    const [a, b] = await site.cluster();
+    await a.paste(new Section("maintenance", "Remove a member").next());
+    const section = new Section("maintenance", "Move a member to another address");
+    await a.paste(section.next());
+    await b.stop();
+    await restartAtNewAddress(b, section.next());
+    await assertCluster([b, a]);
+  });
+
+  procedure(["maintenance", "Transfer leadership"], async (section, site) => {
+    const [a, , c] = await site.cluster();
+    await a.machine.run(`keelson move-leader ${ID.a} --endpoints 10.0.0.1:2379,10.0.0.2:2379,10.0.0.3:2379`);
+    await c.paste(section.next());
+  });
+
+  procedure(["maintenance", "Back up"], async (section, site) => {
+    const [a] = await site.cluster();
+    await a.paste(section.next());
+    await a.paste(section.next());
+    const files = await a.machine.run(`
+      mkdir /var/backups/keelson
+      cd /var/backups/keelson
+      touch -d '8 days ago' expired.db
+      touch -d '6 days ago' recent.db
+      run-parts --exit-on-error /etc/cron.hourly
+      stat -c '%n %a' *`);
+    assert.match(files, /^\d{4}-\d\d-\d\dT\d{4}\.db 600\nrecent\.db \d+\n$/);
+    assert.match(
+      await a.machine.run("keelson snapshot restore /var/backups/keelson/*T*.db"),
+      /: 2 keys, revision 3\n$/,
+    );
+  });
+
+  procedure(["maintenance", "Restore"], async (section, site) => {
+    const hosts = await site.cluster();
+    const [a, b, c] = hosts;
+    await c.machine.run("echo 'initial-cluster-state: existing' >>/etc/keelson/member.yaml"); // as after a replacement
+    const oldId = await assertCluster(hosts);
+    await a.paste(new Section("maintenance", "Back up").next());
+    await a.machine.run("keelson del --prefix data/");
+    for (const host of hosts) await host.stop();
+    a.copyTo([b, c], "backup.db");
+    const restore = section.next();
+    for (const host of hosts) await host.paste(restore);
+    await startAll(hosts);
+    assert.notEqual(await assertCluster(hosts), oldId);
+  });
+
+  test("a member that was not restored receives the data, given the restore's --initial-cluster flags", async () => {
+    await using site = new Site();
+    const [a, b, c] = await site.cluster();
+    await a.machine.run("keelson snapshot save backup.db");
+    a.copyTo([b], "backup.db");
+    for (const host of [a, b, c]) await host.stop();
+    const restore = new Section("maintenance", "Restore").next();
+    for (const host of [a, b]) await host.paste(restore);
+    await startAll([a, b]);
+    await c.machine.run("rm -r /var/lib/keelson/member");
+    const flags = restore.text.match(/--initial-cluster\S* \S+/g)?.join(" ");
+    await startAll([c], `keelson serve --config-file /etc/keelson/member.yaml ${flags}`);
+    await assertCluster([c, a, b]);
+  });
+
+  test("members restored without a settings file form a cluster with the commands that restore prints", async () => {
+    await using site = new Site();
+    const hosts = await site.cluster();
+    const [a, b, c] = hosts;
+    await a.machine.run("keelson snapshot save backup.db");
+    a.copyTo([b, c], "backup.db");
+    for (const host of hosts) await host.stop();
+    const [, restore = "", serve = ""] =
+      /^ {2}(keelson snapshot restore [\s\S]*?)^ {2}(keelson serve [\s\S]*?)\n\n/m.exec(
+        await a.machine.run("keelson snapshot restore --help"),
+      ) ?? [];
+    const restoreOn = ({ name, address, machine }: Host): Promise<string> =>
+      machine.run(
+        restore.replace("--name a", `--name ${name}`).replace("urls http://10.0.0.1", `urls http://${address}`),
+      );
+    const [, ...outputs] = await Promise.all(hosts.map(restoreOn));
+    await a
+      .start("keelson serve --data-dir /var/lib/keelson-new")
+      .prints("advertises http://10.0.0.1:2380, but listens only");
+    await a.stop();
+    const commands = [serve, ...outputs.map(printedCommand)];
+    await Promise.all(hosts.map((host, at) => startAll([host], commands[at])));
+    await assertCluster(hosts);
+  });
+
+  procedure(["maintenance", "Recover without a majority"], async (section, site) => {
+    const [a, b, c] = await site.cluster();
+    await Promise.all([b, c].map(({ member }) => member.stop("SIGKILL")));
+    await a.stop();
+    await a.paste(section.next());
+    await a.paste(section.next());
+    await startAll([a]);
+    await a.logs(section.next());
+    await a.paste(section.next());
+    await assertCluster([a]);
+    const replace = new Section("maintenance", "Replace a member");
+    replace.excuse("$ keelson member remove", "the old members are gone");
+    const prepare = replace.next();
+    for (const host of [b, c]) {
+      await a.paste({
+        language: "sh",
+        text: `keelson member add ${host.name} --peer-urls http://${host.address}:2380`,
+      });
+      await host.paste(prepare);
+      await startAll([host]);
+    }
+    await assertCluster([a, b, c]);
+  });
+
+  procedure(["maintenance", "Members with different data"], async (section, site) => {
+    const [a, b, c] = await site.cluster();
+    // test/server/storage/corrupt.e2e.test.ts shows that different data raises this alarm.
+    const body = JSON.stringify({ action: "ACTIVATE", alarm: "CORRUPT", memberID: String(BigInt(`0x${ID.c}`)) });
+    const request = `fetch("http://127.0.0.1:2379/v3/maintenance/alarm", { method: "POST", body: process.argv[1] })`;
+    await a.machine.run(`'${process.execPath}' -e '${request}' '${body}'`);
+    await a.paste(section.next());
+    await replaceC(new Section("maintenance", "Replace a member"), { a, c });
+    await a.paste(section.next());
+    await assertCluster([c, a, b]);
+  });
+
+  procedure(
+    ["maintenance", "Upgrade"],
+    async (section, site) => {
+      const release = checkOut("d036a0c");
+      try {
+        const hosts = await site.configured();
+        await startAll(hosts, `'${release}/bin/keelson' serve --config-file /etc/keelson/member.yaml`);
+        await putData(hosts[0]);
+        for (const host of hosts) {
+          await host.stop();
+          await startAll([host]);
+          await host.machine.run("keelson endpoint health --cluster");
+        }
+        await hosts[0].paste(section.next());
+        const upgraded = section.next();
+        for (const host of hosts) await host.logs(upgraded);
+        await assertCluster(hosts);
+      } finally {
+      }
+    },
+    { skip: skipWithoutRelease("d036a0c") },
+  );
+
+  procedure(["maintenance", "Free space"], async (section, site) => {
+    const hosts = await site.configured();
+    const [a] = hosts;
+    await startAll(hosts, "keelson serve --config-file /etc/keelson/member.yaml --quota-backend-bytes 3000000");
+    await putData(a);
+    await a.machine.run("while head -c 1000000 /dev/zero | keelson put logs/$((n += 1)); do :; done");
+    await a.member.prints("NOSPACE alarm: ");
+    await a.paste(section.next());
+    await a.paste(section.next());
+    await assertCluster(hosts);
+  });
+
+  procedure(["maintenance", "A full disk"], async (section, site) => {
+    const [a, b, c] = await site.cluster();
+    await c.stop();
+    await c.machine.run("mount -o remount,size=64m /var; cat /dev/zero >/var/filler || true");
+    c.start();
+    await c.logs(section.next());
+    assert.equal(await c.machine.run("keelson get data/1 --consistency s"), "data/1\none\n");
+    await c.machine.run("rm /var/filler; mount -o remount,size=512m /var");
+    await c.member.prints("the disk has room again");
+    await c.machine.run("until keelson endpoint health; do sleep 0.2; done");
+    await assertCluster([c, a, b]);
+  });
+
+  procedure(
+    ["migration", "A single member"],
+    async (section, site) => {
+      const [a] = await site.configured();
+      await a.machine.run("sed -i 's/,b=.*//' /etc/keelson/member.yaml");
+      await useEtcdPaths([a]);
+      await startAll([a], START_ETCD);
+      await putData(a);
+      const members = await a.machine.run("keelson member list");
+      await a.member.stop("SIGTERM");
+      await startAll([a], section.next().text);
+      await a.logs(section.next());
+      await assertCluster([a]);
+      assert.equal(await a.machine.run("keelson member list"), members);
+    },
+    WITH_ETCD,
+  );
+
+  procedure(
+    ["migration", "Several members"],
+    async (section, site) => {
+      const hosts = await site.configured();
+      const [a, b, c] = hosts;
+      await useEtcdPaths(hosts);
+      await startAll(hosts, START_ETCD);
+      await putData(a);
+      await a.paste(section.next());
+      a.copyTo([b, c], "backup.db");
+      await Promise.all(hosts.map(({ member }) => member.stop("SIGKILL")));
+      const restore = section.next();
+      for (const host of hosts) await host.paste(restore);
+      await startAll(hosts, section.next().text);
+      await assertCluster(hosts);
+    },
+    WITH_ETCD,
+  );
+
+  procedure(
+    ["migration", "Back to etcd"],
+    async (section, site) => {
+      const hosts = await site.configured();
+      const [a, b, c] = hosts;
+      await useEtcdPaths(hosts);
+      await startAll(hosts, "keelson serve --config-file /etc/etcd/member.yaml");
+      await putData(a);
+      await a.paste(section.next());
+      a.copyTo([b, c], "backup.db");
+      for (const host of hosts) await host.stop();
+      const restore = section.next();
+      for (const host of hosts) await host.paste(restore);
+      await startAll(hosts, START_ETCD);
+      await assertCluster(hosts);
+    },
+    WITH_ETCD,
+  );
+
+  test("every section with a code block has a test", () => {
+    const sections = PAGES.flatMap((page) => [...sectionsOf(page).keys()].map((heading) => `${page}: ${heading}`));
+    assert.deepEqual(sections.sort(), [...tested].sort());
+  });
+});
+
+/** Follows "Replace a member". */
+async function replaceC(section: Section, { a, c }: { readonly a: Host; readonly c: Host }): Promise<void> {
+  await c.member.stop("SIGKILL");
+  await a.paste(section.next());
+  await c.paste(section.next());
+  await startAll([c]);
+}
+
+async function restartAtNewAddress(host: Host, changeSettings: Block): Promise<void> {
+  host.address = "10.0.0.9";
+  await host.machine.run(`ip address flush dev eth0; ip address add ${host.address}/24 dev eth0`);
+  await host.paste(changeSettings);
+  await startAll([host]);
+}
+
+/** The `keelson serve` command at the end of an output. */
+function printedCommand(output: string): string {
+  return /^ {2}(keelson serve [\s\S]*)/m.exec(output)?.[1] ?? assert.fail(`no command in:\n${output}`);
+}
+
+/** Moves the settings and the data directory to where migration.md expects them. */
+async function useEtcdPaths(hosts: readonly Host[]): Promise<void> {
+  const script = "mv /etc/keelson /etc/etcd; sed -i 's,/var/lib/keelson,/var/lib/etcd,' /etc/etcd/member.yaml";
+  for (const { machine } of hosts) await machine.run(script);
+}

@@ -1,0 +1,10 @@
+// Some of the tests against etcd once more, with etcd 3.5. They start the etcd and the etcdctl that come first on the PATH: here those of 3.5.
+import path from "node:path";
+import { describe } from "node:test";
+import { ETCD_35, skipWithoutEtcd35 } from "../support/system-programs.ts";
+
+const FILES = ["differential/keelson", "etcd-directory", "clients/snapshot", "history", "clients/grpc-proxy"];
+
+process.env["PATH"] = [ETCD_35, process.env["PATH"]].join(path.delimiter);
+for (const file of FILES)
+  void describe(`${file} with etcd 3.5`, { skip: skipWithoutEtcd35() }, () => import(`./${file}.e2e.test.ts`));

@@ -1,0 +1,10 @@
+import { checkRecorded, type RecordedCheckOptions, readHistory } from "../../../src/lab/checker/index.ts";
+
+/** The verdict on a history's text in short, or what is malformed with its line. */
+export function verdict(text: string, options: RecordedCheckOptions = {}): string {
+  const read = readHistory(text);
+  if (read.kind === "malformed") return `${read.line}: ${read.reason}`;
+  const result = checkRecorded(read.history, options);
+  if (result.verdict === "malformed") return `${result.line}: ${result.reason}`;
+  return `${result.verdict} ${result.model} ${result.operations}`;
+}

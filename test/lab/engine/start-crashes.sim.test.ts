@@ -1,0 +1,55 @@
+// The shipped start of a lone member, crashed at every pair of points between its changes of files.
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import {
+  drive,
+  PeerNetwork,
+  RunTimeline,
+  VirtualFiles,
+  VirtualNetwork,
+  VirtualProcess,
+  VirtualServer,
+  VirtualTcp,
+  virtualConfig,
+} from "../../../src/lab/engine/index.ts";
+
+const CHANGES_MAX = 14;
+/** Each decides differently what a crash takes. */
+const SEEDS = 6;
+
+/** Starts a process, and crashes it after that many changes, or else once its member runs. */
+async function start(disk: VirtualFiles, { seed, changes }: { seed: string; changes: number }): Promise<void> {
+  const timeline = new RunTimeline(seed, undefined);
+  const { incarnation } = new VirtualProcess(timeline, { name: "m1", kind: "member" });
+  let left = changes;
+  const server = new VirtualServer(incarnation, {
+    config: virtualConfig("m1", { names: ["m1"], state: "new" }),
+    api: undefined,
+    secret: undefined,
+    disk,
+    pace: { drawSyncMs: () => 1, flushMs: 100, openingMsMax: 1 },
+    peers: new PeerNetwork(new VirtualTcp(new VirtualNetwork(timeline))),
+    transportJudge: undefined,
+    probe: {
+      changedFile() {
+        if (--left === 0) incarnation.kill();
+      },
+    },
+  });
+  incarnation.deliver(() => server.run((why) => incarnation.fail(why)));
+  const isDone = () => incarnation.isDead || server.member !== undefined;
+  await drive(timeline, { isDone, limitMs: 1000, subject: "the start" });
+  assert.equal(timeline.failure, undefined, `${seed}: ${timeline.failure?.error}`);
+  incarnation.kill();
+  disk.crash(timeline.random("crash"));
+}
+
+test("no two crashes during a first start prevent the next one", async () => {
+  for (let first = 1; first <= CHANGES_MAX; first++)
+    for (let second = 1; second <= CHANGES_MAX; second++)
+      for (let seed = 1; seed <= SEEDS; seed++) {
+        const disk = new VirtualFiles();
+        for (const [life, changes] of [first, second, Number.POSITIVE_INFINITY].entries())
+          await start(disk, { seed: `crashes at ${first} and ${second}, seed ${seed}, life ${life}`, changes });
+      }
+});

@@ -1,0 +1,61 @@
+// The simulator finds leaders that can't cope with a full link.
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import {
+  defaultDatabase,
+  defaultSettings,
+  drawSettings,
+  type RunSettings,
+  runScenario,
+  scenarioOf,
+  simulateSeed,
+} from "../../../src/lab/simulator/index.ts";
+import { formatScenarioFile, parseScenarioFile } from "../../../src/lab/simulator/scenario-file/index.ts";
+import type { TransportKind } from "../../../src/raft/index.ts";
+import { runSeeds } from "../../mutations/seed-block.ts";
+
+const NODES = ["a1", "a2", "a3"];
+const NARROW_SEEDS = Array.from({ length: 40 }, (_, at) => `${at + 1}`).filter(
+  (seed) => drawSettings(seed, { system: "members" }).network.bytesPerMs !== undefined,
+);
+
+/** The rule that three members break on links of 100 kB/s, without any fault. */
+function ruleBrokenBy(transport: TransportKind): string | undefined {
+  const settings: RunSettings = {
+    ...defaultSettings,
+    nodes: NODES,
+    voters: NODES,
+    raft: { ...defaultSettings.raft, transport },
+    network: { ...defaultSettings.network, bytesPerMs: 100 },
+    database: defaultDatabase,
+    safetyMs: 2000,
+  };
+  return runScenario({ seed: "1", settings, liveness: true, decisions: [] }).violation?.rule;
+}
+
+test("a full link deposes a leader that treats its streams as datagrams, and no other", () => {
+  assert.equal(ruleBrokenBy("datagram"), "R21 a full link deposes no leader");
+  assert.equal(ruleBrokenBy("stream"), undefined);
+});
+
+test("most seeds of members run the server's transport", () => {
+  const seeds = Array.from({ length: 500 }, (_, at) => drawSettings(`${at + 1}`, { system: "members" }));
+  const share = seeds.filter(({ raft }) => raft.transport === "stream").length / seeds.length;
+  assert.ok(share > 0.85 && share < 0.95, `${share} of the seeds have streams`);
+});
+
+test("a seed with limited bandwidth replays from its scenario file", () => {
+  const [seed = ""] = NARROW_SEEDS;
+  const report = simulateSeed(seed, { system: "members", record: true });
+  assert.equal(report.violation, undefined, `replay: keelson simulate --system members --seed ${seed}`);
+  const text = formatScenarioFile({ scenario: scenarioOf(report), expect: "passes" }, { keelson: "test" });
+  assert.equal(runScenario(parseScenarioFile(text, "file").scenario).traceHash, report.traceHash);
+});
+
+test("a leader that sends entries again while a stream holds them is found", async () => {
+  const find = "  progress.ticksSinceOvertaking = 0;\n";
+  const replace = `${find}  progress.nextIndex = progress.matchIndex + 1;\n`;
+  const patches = [{ file: "src/raft/stream-transport.ts", find, replace }];
+  const { found } = await runSeeds({ system: "members", patches }, NARROW_SEEDS);
+  assert.equal(found?.rule, "R21 entries are sent once");
+});

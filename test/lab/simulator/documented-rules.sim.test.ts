@@ -1,0 +1,31 @@
+// The manual explains every rule that a violation can name, and names no other.
+import assert from "node:assert/strict";
+import { readFileSync } from "node:fs";
+import { test } from "node:test";
+import { noJoinCounts } from "../../../src/lab/join/situations.ts";
+import { RULE_FAMILIES } from "../../../src/lab/rules/table.ts";
+
+const page = readFileSync(new URL("../../../docs/lab/simulator.md", import.meta.url), "utf8");
+const reference = readFileSync(new URL("../../../docs/reference/rules.md", import.meta.url), "utf8");
+const declared = RULE_FAMILIES.flatMap((family) => Object.keys(family));
+
+function documentedRules(): string[] {
+  return Array.from(reference.matchAll(/^\| (?!rule \|)(.+?) \|/gm), ([, name = ""]) => name);
+}
+
+test("no two families declare the same name", () => {
+  assert.deepEqual(declared, [...new Set(declared)]);
+});
+
+test("the manual's tables list exactly the declared rules", () => {
+  assert.deepEqual(documentedRules().toSorted(), declared.toSorted());
+});
+
+test("the manual defines every exclusion of joining", () => {
+  const names = Object.keys(noJoinCounts()).flatMap((name) => name.match(/^excluded: (.+)/)?.[1] ?? []);
+  assert.ok(names.length > 0);
+  assert.deepEqual(
+    names.filter((name) => !page.includes(`| ${name} |`)),
+    [],
+  );
+});

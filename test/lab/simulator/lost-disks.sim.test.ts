@@ -1,0 +1,45 @@
+// The simulator erases a disk only if the cluster can do without it. Otherwise the liveness phase would blame Raft for a lost quorum.
+import assert from "node:assert/strict";
+import test from "node:test";
+import { type Decision, defaultSettings, runScenario } from "../../../src/lab/simulator/index.ts";
+
+/** The leader n2 dies while it writes its own removal, which makes n1 indispensable. Then n1 is to lose its disk. */
+function disksLost({ damage, wipeAt }: { damage: number; wipeAt: number }, more: readonly Decision[] = []) {
+  const { violation, coverage } = runScenario({
+    seed: "1",
+    liveness: true,
+    settings: {
+      ...defaultSettings,
+      network: { ...defaultSettings.network, delayMs: 50 },
+      process: { ...defaultSettings.process, syncMs: 20 },
+      safetyMs: 6000,
+    },
+    decisions: [
+      { at: 10, type: "campaign", node: "n2" },
+      ...more,
+      { at: 1000, type: "membership", node: "n2", changes: [{ type: "remove", id: "n2" }] },
+      { at: 1010, type: "crash", node: "n2", downMs: 100, damage },
+      { at: wipeAt, type: "wipe", node: "n1" },
+    ],
+  });
+  assert.equal(violation, undefined, `damage ${damage}`);
+  return coverage["disks lost"] ?? 0;
+}
+
+const DAMAGES = [1, 2, 3, 4, 5, 6, 7, 8];
+const ISOLATED: Decision[] = [
+  { at: 990, type: "partition", cut: ["n2>n1", "n2>n3"] },
+  { at: 1100, type: "partition", cut: [] },
+];
+
+test("a disk stays while a configuration that needs it is in flight", () => {
+  for (const damage of DAMAGES) assert.equal(disksLost({ damage, wipeAt: 1020 }), 0);
+});
+
+test("a disk stays while a configuration that needs it may have survived a crash", () => {
+  for (const damage of DAMAGES) assert.equal(disksLost({ damage, wipeAt: 1020 }, ISOLATED), 0);
+});
+
+test("a disk is lost once a later leader has overruled that configuration", () => {
+  for (const damage of DAMAGES) assert.equal(disksLost({ damage, wipeAt: 5000 }, ISOLATED.slice(0, 1)), 1);
+});

@@ -1,0 +1,117 @@
+// The model oracle in runs that no seed draws, but that a scenario file or the playground can describe. Planted bugs show that it can fail.
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import type { ReplicaLimits } from "../../../src/db/replica/index.ts";
+import {
+  defaultDatabase,
+  defaultSettings,
+  type MemberRequest,
+  runScenario,
+  runScenarioWithoutModel,
+  type Scenario,
+  scenarioOf,
+  simulateSeed,
+} from "../../../src/lab/simulator/index.ts";
+import { formatScenarioFile, parseScenarioFile } from "../../../src/lab/simulator/scenario-file/index.ts";
+
+const NODES = ["a1", "a2", "a3"];
+
+/** A cluster without faults, which gets a request every 300 ms, at each member in turn. */
+function scenarioWith(requests: readonly MemberRequest[], limits: Partial<ReplicaLimits> = {}): Scenario {
+  const database = { ...defaultDatabase, limits, watchers: 3 };
+  return {
+    seed: "1",
+    liveness: true,
+    settings: { ...defaultSettings, nodes: NODES, voters: NODES, database, safetyMs: 8000 },
+    decisions: requests.map((request, at) => ({
+      type: "request",
+      at: 2000 + 300 * at,
+      node: `a${1 + (at % 3)}`,
+      request,
+    })),
+  };
+}
+
+const LOCKS = scenarioWith([
+  { kind: "lease-grant", lease: 1, ttlSeconds: 1 },
+  { kind: "lock", lock: "door", lease: 1 },
+  { kind: "put-locked", lock: "door", lease: 1, key: "room", value: "in time" },
+  { kind: "lease-revoke", lease: 1 },
+  { kind: "put-locked", lock: "door", lease: 1, key: "room", value: "too late" },
+  { kind: "lease-grant", lease: 1, ttlSeconds: 30 },
+  { kind: "lease-grant", lease: 1, ttlSeconds: 1 },
+  { kind: "lease-keep-alive", lease: 2 },
+]);
+
+test("the model agrees on locks, and on a lease that is granted again with a longer TTL", () => {
+  const { violation, coverage } = runScenario(LOCKS);
+  assert.equal(violation, undefined);
+  assert.equal(coverage["lease granted"], 2);
+});
+
+test("the model refuses writes under the alarm NOSPACE, as the members do", () => {
+  const scenario = scenarioWith(
+    [
+      { kind: "lease-grant", lease: 1, ttlSeconds: 2 },
+      { kind: "put-held", keys: ["small"], value: "fits", lease: 1 },
+      { kind: "put-held", keys: ["large"], value: "x".repeat(5000) },
+      { kind: "put-held", keys: ["small"], value: "would fit" },
+      { kind: "lease-grant", lease: 2, ttlSeconds: 2 },
+    ],
+    { quotaBytes: 4000 },
+  );
+  // The liveness phase needs space for its writes, so healing must disarm the alarm.
+  const { violation, coverage } = runScenario(scenario);
+  assert.equal(violation, undefined);
+  assert.equal(coverage["lease granted"], 1);
+});
+
+test("calls survive a scenario file, and replay to the same run", () => {
+  for (const seed of ["1", "2", "3", "4", "5", "6"]) {
+    const drawn = simulateSeed(seed, { system: "members", record: true });
+    const scenario = scenarioOf(drawn);
+    assert.ok(scenario.decisions.some((each) => each.type === "request" && each.request.kind === "call"));
+    const text = formatScenarioFile({ scenario, expect: "passes" }, { keelson: "0" });
+    const replayed = runScenario(parseScenarioFile(text, "file").scenario);
+    assert.deepEqual(
+      [replayed.traceHash, replayed.coverage["query range"]],
+      [drawn.traceHash, drawn.coverage["query range"]],
+      `seed ${seed}`,
+    );
+  }
+});
+
+test("a run without the model refuses calls", () => {
+  const { violation } = runScenarioWithoutModel(scenarioWith([{ kind: "call", call: { type: "lease-list" } }]));
+  assert.match(violation?.rule ?? "", /calls need the model/);
+});
+
+test("the model doesn't change a run", () => {
+  assert.deepEqual(runScenarioWithoutModel(LOCKS), runScenario(LOCKS));
+});
+
+// The leader may not say "not found" before a quorum has confirmed it. Meanwhile the lease is granted, and the waiting request renews it.
+test("a renewal that waits for a slow quorum extends a lease that is granted meanwhile", () => {
+  const calm = scenarioWith([]);
+  const settings = {
+    ...calm.settings,
+    network: { ...defaultSettings.network, delayMs: 150 },
+    process: { ...defaultSettings.process, syncMs: 60, applyMs: 60, gatherMs: 20 },
+  };
+  // The race needs the right phase of the leader's heartbeats, so the requests begin at several times.
+  for (const node of NODES)
+    for (const at of [2940, 2960, 2980, 3000]) {
+      const decisions: Scenario["decisions"] = [
+        { type: "request", at, node, request: { kind: "lease-keep-alive", lease: 1 } },
+        { type: "request", at: at + 40, node, request: { kind: "lease-grant", lease: 1, ttlSeconds: 2 } },
+      ];
+      const { violation } = runScenario({ ...calm, liveness: false, settings, decisions });
+      assert.equal(violation, undefined, `${node} at ${at} ms`);
+    }
+});
+
+// Drawn runs with that race. In the last two, the renewal counts only in the turn after the grant.
+for (const seed of ["4293", "4323", "12901", "32502"])
+  test(`a renewal that arrives before its lease's grant may extend the lease (seed ${seed})`, () => {
+    assert.equal(simulateSeed(seed, { system: "members" }).violation, undefined);
+  });

@@ -1,0 +1,56 @@
+// Clusters under random faults, of the bare core and of whole members. Size, limits, load and faults differ from seed to seed. Every rule is checked
+// at every event, and in the end everything heals and the cluster must recover.
+//
+//   KEELSON_SEED=17       runs one seed
+//   KEELSON_SEEDS=1..500  runs a range instead of the default one
+import assert from "node:assert/strict";
+import test from "node:test";
+import {
+  addCoverage,
+  type Coverage,
+  memberSituations,
+  simulateSeed,
+  situations,
+  unwanted,
+} from "../../../src/lab/simulator/index.ts";
+import { chosenSeeds } from "../../support/seed-range.ts";
+
+const { KEELSON_SEED: seed, KEELSON_SEEDS: range } = process.env;
+const isWholeDefault = seed === undefined && range === undefined;
+
+for (const { system, expected, count } of [
+  { system: "core", expected: situations, count: 200 },
+  { system: "members", expected: memberSituations, count: 100 },
+] as const) {
+  const replayOf = (each: string) => `replay: keelson simulate --system ${system} --seed ${each}`;
+
+  test(`${system}: a cluster keeps every rule under random faults, and recovers when they end`, () => {
+    let coverage: Coverage = {};
+    const seeds = chosenSeeds(count);
+    for (const each of seeds) {
+      const { violation, ...report } = simulateSeed(each, { system });
+      coverage = addCoverage(coverage, report.coverage);
+      if (violation !== undefined)
+        assert.fail(`seed ${each}, ${violation.oracle}: ${violation.rule}: ${violation.detail}\n${replayOf(each)}`);
+      const { safetyMs, operationsMin } = report.settings;
+      const isEnough = report.answered >= operationsMin || report.safetyMs >= 1.5 * safetyMs;
+      assert.ok(report.safetyMs >= safetyMs && isEnough, `seed ${each} lasts long enough`);
+    }
+    const lines = expected.map((situation) => `${String(coverage[situation] ?? 0).padStart(9)}  ${situation}`);
+    console.log(`${seeds.length} seeds; what happened in them:\n${lines.join("\n")}`);
+    const missing = expected.filter((situation) => coverage[situation] === undefined && !unwanted.includes(situation));
+    if (!isWholeDefault) return;
+    assert.deepEqual(missing, [], "the seeds must reach every situation, or they do not test it");
+    const { "operations answered": answered = 0, "operations begun": begun = 0 } = coverage;
+    assert.ok(answered >= 0.8 * begun, `only ${answered} of ${begun} operations got an answer`);
+  });
+
+  test(`${system}: one seed is one execution`, () => {
+    for (const each of seed === undefined ? ["1", "2", "3"] : [seed]) {
+      const first = simulateSeed(each, { system });
+      assert.ok(first.events > 1000, "a run has many events");
+      const again = simulateSeed(each, { system, record: true, trace: () => undefined });
+      assert.equal(again.traceHash, first.traceHash, `seed ${each} gives the same events, recorded and traced or not`);
+    }
+  });
+}

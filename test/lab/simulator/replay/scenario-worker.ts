@@ -1,0 +1,22 @@
+// Runs in a worker: patches what it loads, then runs a scenario.
+import { parentPort, workerData } from "node:worker_threads";
+import type { RuleViolation, Scenario } from "../../../../src/lab/simulator/index.ts";
+import { patchModules } from "../../../mutations/patched-modules.ts";
+import type { Patch } from "../../../mutations/planted-bug.ts";
+
+/** What a worker is to do. */
+export interface ScenarioTask {
+  readonly patches: readonly Patch[];
+  readonly scenario: Scenario;
+}
+
+/** What came of it. */
+export interface ScenarioResult {
+  readonly violation: RuleViolation | undefined;
+}
+
+const { patches, scenario } = workerData as ScenarioTask;
+patchModules(patches);
+const { runScenario } = await import("../../../../src/lab/simulator/index.ts");
+const result: ScenarioResult = { violation: runScenario(scenario).violation };
+parentPort?.postMessage(result);

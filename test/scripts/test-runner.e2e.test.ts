@@ -1,0 +1,76 @@
+// The runner of the tiers passes only what ran. It is tried on small files, in a process of its own.
+import assert from "node:assert/strict";
+import { spawnSync } from "node:child_process";
+import { writeFileSync } from "node:fs";
+import path from "node:path";
+import { describe, test } from "node:test";
+import { jobsOf, testFiles } from "../../scripts/test-tiers.ts";
+import { ROOT } from "../support/repository.ts";
+import { temporaryDirectory } from "../support/temporary-directory.ts";
+
+const SOUND = 'test("sound", () => console.log("noise"));';
+
+/** Runs the texts as the files 0.mjs, 1.mjs and so on of one job. */
+function runFiles(texts: readonly string[], env = {}) {
+  const cwd = temporaryDirectory();
+  const files = texts.map((text, at) => {
+    writeFileSync(path.join(cwd, `${at}.mjs`), `import { after, describe, test } from "node:test";\n${text}`);
+    return `${at}.mjs`;
+  });
+  const main = `import { runTier } from "${import.meta.resolve("../../scripts/test-runner/run-tier.ts")}";
+    const jobs = ${JSON.stringify([{ name: files.join(), files }])};
+    if (!(await runTier(jobs, { tier: "tiny", cwd: process.cwd(), slowest: 0 }))) process.exitCode = 1;`;
+  writeFileSync(path.join(cwd, "main.mjs"), main);
+  return spawnSync(process.execPath, ["main.mjs"], { cwd, env, encoding: "utf8" });
+}
+
+for (const [kind, others] of Object.entries({ "a process of its own": [], "a shared process": [SOUND] })) {
+  describe(`a file in ${kind}`, () => {
+    test("passes without its tests' names and output", () => {
+      const { status, stdout } = runFiles([SOUND, ...others]);
+      assert.equal(status, 0);
+      assert.match(
+        stdout,
+        new RegExp(`^tiny tier passed in .*: ${1 + others.length} passed, 0 failed, 0 skipped`, "m"),
+      );
+      assert.doesNotMatch(stdout, /sound|noise/);
+    });
+
+    for (const [fault, text, report] of [
+      [
+        "a test throws",
+        'describe("a", () => test("b", () => { console.log("seed 7"); throw new Error("wrong"); }));',
+        /FAILED 0\.mjs: a > b\n {2}Error: wrong.*seed 7.*repeat: \S+ --test 0\.mjs\n/s,
+      ],
+      ["it can't be loaded", 'throw new Error("unloadable");', /unloadable/],
+      ["a hook throws", `${SOUND} after(() => { throw new Error("untidy"); });`, /untidy/],
+      ["a timer throws later", 'test("a", () => void setTimeout(() => { throw new Error("stray"); }, 50));', /stray/],
+      ["it exits early with status 0", `${SOUND} test("a", () => process.exit(0));`, /exited without a result/],
+      ["it is killed", 'test("a", () => process.kill(process.pid, "SIGKILL"));', /SIGKILL/],
+      ["it has no test", 'describe("empty", () => {});', /it has no test/],
+    ] as const) {
+      test(`fails if ${fault}`, () => {
+        const { status, stdout } = runFiles([text, ...others]);
+        assert.match(stdout, report);
+        assert.match(stdout, /^tiny tier FAILED/m);
+        assert.equal(status, 1);
+      });
+    }
+
+    test("has its skips named, and fails for them in CI", () => {
+      const text = `test("a", { skip: "install etcd" }); describe("b", { skip: "install etcd" });
+        test("c", (t) => t.skip()); test.todo("d");`;
+      const { status, stdout } = runFiles([text, ...others]);
+      assert.equal(status, 0);
+      assert.match(stdout, /^skipped: install etcd\n {2}0\.mjs: a\n {2}0\.mjs: b\n.* 4 skipped/ms);
+      assert.match(stdout, others.length === 0 ? /tier ran no test/ : /tier passed/);
+      assert.equal(runFiles([text, ...others], { CI: "true" }).status, 1);
+    });
+  });
+}
+
+test("every test file is in exactly one job", () => {
+  const files = testFiles(ROOT);
+  const inJobs = jobsOf(files, { mayShare: true }).flatMap((job) => job.files);
+  assert.deepEqual(inJobs.toSorted(), files);
+});

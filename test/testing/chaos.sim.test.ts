@@ -1,0 +1,137 @@
+// The faults that `chaos` aims at calls: each outcome really happens, and the body and reliable services are spared.
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { type Client, IndeterminateError } from "../../src/index.ts";
+import { type ExtendedSimulation, simulate } from "../../src/testing/index.ts";
+import { ignoreOutage, retry, sleep } from "./programs/common.ts";
+
+function repeatInApp(
+  sim: ExtendedSimulation,
+  step: (client: Client, round: number) => Promise<unknown>,
+  name = "w",
+): void {
+  sim.app(name, async ({ client }) => {
+    for (let round = 0; ; round++) {
+      await step(client, round).catch(ignoreOutage);
+      await sleep(300);
+    }
+  });
+}
+
+test("an indeterminate put is applied at once, later, or never", async () => {
+  const fates = new Set<string>();
+  await simulate({ seeds: 3 }, async (sim) => {
+    const absent: string[] = [];
+    repeatInApp(sim, (client, round) =>
+      client.put(`k${round}`, "v").catch(async (error) => {
+        assert.ok(error instanceof IndeterminateError);
+        if (await retry(() => client.getKey(`k${round}`))) fates.add("at once");
+        else absent.push(`k${round}`);
+      }),
+    );
+    await sim.chaos(20_000, ["loss"]);
+    await sim.sleep(1000);
+    for (const key of absent) fates.add((await sim.client().getKey(key)) ? "later" : "never");
+  });
+  assert.deepEqual([...fates].sort(), ["at once", "later", "never"]);
+});
+
+test("a list of kinds draws no other", () =>
+  simulate({ seeds: 5 }, async (sim) => {
+    let longestMs = 0;
+    repeatInApp(sim, async (client) => {
+      const beganMs = performance.now();
+      await client.put("k", "v").catch(assert.fail);
+      longestMs = Math.max(longestMs, performance.now() - beganMs);
+    });
+    await sim.chaos(10_000, ["clock"]);
+    assert.ok(longestMs > 0 && longestMs < 250, `${longestMs} ms`);
+  }));
+
+/** Returns the most apps that were inside a lock with the default TTL at once. */
+async function holdersOfLock(sim: ExtendedSimulation): Promise<number> {
+  let [inside, most] = [0, 0];
+  const work = async (client: Client) => {
+    most = Math.max(most, ++inside);
+    await retry(() => client.put("k", "v"));
+    await sleep(500);
+    inside--;
+  };
+  for (const name of ["a", "b"]) repeatInApp(sim, (client) => client.lock("l", () => work(client)), name);
+  await sim.chaos(20_000, ["outage"]);
+  return most;
+}
+
+test("an outage outlasts a TTL that is longer than the time of chaos, and than the limit", async () => {
+  let most = 0;
+  await simulate({ seeds: 8, limitMs: 25_000 }, async (sim) => {
+    most = Math.max(most, await holdersOfLock(sim));
+  });
+  assert.equal(most, 2);
+});
+
+test("a test that counts on the duration of chaos passes, with a warning", async (t) => {
+  const warn = t.mock.method(process, "emitWarning", () => undefined);
+  await simulate({ seeds: 3 }, async (sim) => {
+    const beganMs = performance.now();
+    await holdersOfLock(sim);
+    assert.equal(Math.round(performance.now() - beganMs), 20_000);
+  });
+  assert.match(String(warn.mock.calls[0]?.arguments[0]), /fails if chaos takes longer/);
+});
+
+test("a body that reads the history finds it, with a warning", async (t) => {
+  const warn = t.mock.method(process, "emitWarning", () => undefined);
+  await simulate({ seeds: 2 }, async (sim) => {
+    const { header } = await sim.client().put("k", "first");
+    repeatInApp(sim, (client) => client.put("k", "v"));
+    await sim.chaos(20_000, ["compact"]);
+    assert.equal((await sim.client().getKey("k", { revision: header.revision }))?.text, "first");
+  });
+  assert.match(String(warn.mock.calls[0]?.arguments[0]), /the body reads the history/);
+});
+
+for (const unreliable of [false, true]) {
+  test(`the calls of a service ${unreliable ? "that is unreliable" : "never"} fail and overtake`, async () => {
+    const seen = new Set<string>();
+    await simulate({ seeds: 3 }, async (sim) => {
+      const received: number[] = [];
+      const log = sim.service("log", { add: (n: number) => void received.push(n) }, { unreliable });
+      const add = (n: number) => log.add(n).catch(() => seen.add(received.includes(n) ? "after" : "before"));
+      repeatInApp(sim, (_, round) => Promise.all([add(2 * round), add(2 * round + 1)]));
+      await sim.chaos(20_000, ["loss", "delay"]);
+      if (received.some((n, at) => n < (received[at - 1] ?? 0))) seen.add("overtaken");
+    });
+    assert.deepEqual([...seen].sort(), unreliable ? ["after", "before", "overtaken"] : []);
+  });
+}
+
+test("a call of an unreliable service ends with its signal or its timeout, and still has its effect", () =>
+  simulate({ seeds: 1 }, async (sim) => {
+    let calls = 0;
+    const errors: string[] = [];
+    const slow = sim.service("slow", { call: (_: object) => calls++ }, { unreliable: true });
+    sim.inflict({ kind: "pause", target: "slow", ms: 15_000 });
+    sim.app("w", async () => {
+      await slow.call({ signal: AbortSignal.timeout(100) }).catch(({ name }) => errors.push(name));
+      await slow.call({}).catch(({ code }) => errors.push(code));
+    });
+    await sim.sleep(16_000);
+    assert.deepEqual([errors, calls], [["TimeoutError", "ETIMEDOUT"], 2]);
+  }));
+
+test("a pass lists the calls that never met a fault", async () => {
+  const { sitesWithoutFaults } = await simulate({ seeds: 3 }, async (sim) => {
+    repeatInApp(sim, (client) => client.put("k", "v"));
+    await sim.chaos(10_000, ["loss"]);
+    sim.app("late", ({ client }) => client.delete("k"));
+    await sim.sleep(500);
+  });
+  assert.match(sitesWithoutFaults.join(), /^delete at \S*chaos\.sim\.test\.ts:\d+$/);
+});
+
+test("a key outlives a chaos that is shorter than its TTL", () =>
+  simulate({ seeds: 3, onSeed: ({ virtualMs }) => assert.ok(virtualMs < 15_000) }, async (sim) => {
+    repeatInApp(sim, (client) => client.put("alive", "yes", { ttlSeconds: 60 }));
+    await sim.chaos(10_000, ["outage"]);
+  }));

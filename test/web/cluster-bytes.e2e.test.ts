@@ -1,0 +1,99 @@
+// The cluster page shows and edits generated values without changing a byte.
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { Prng } from "../../src/base/index.ts";
+import { type Bytes, bytesOf } from "../../web/cluster/bytes.ts";
+import { changesBetween } from "../../web/cluster/keys/difference.ts";
+import { bytesOfDraft, draftOf } from "../../web/cluster/keys/draft.ts";
+import { nameOf, unescaped } from "../../web/cluster/keys/escapes.ts";
+import { fieldsOf, indentedJson } from "../../web/cluster/keys/json.ts";
+import { generatedValue } from "./generated-values.ts";
+
+function forSeeds(check: (random: Prng) => void): void {
+  for (let seed = 1; seed <= 2000; seed++) {
+    try {
+      check(new Prng(seed));
+    } catch (cause) {
+      throw new Error(`seed ${seed}; replay: node --test test/web/cluster-bytes.e2e.test.ts`, { cause });
+    }
+  }
+}
+
+/** HTML's newline normalization. */
+const inTextarea = (text: string): string => text.replace(/\r\n?/g, "\n");
+
+test("an edit changes only the bytes that were typed", () => {
+  const notations = new Set<string>();
+  forSeeds((random) => {
+    const value = generatedValue(random);
+    const { text, notation } = draftOf(value);
+    notations.add(notation);
+    assert.equal(bytesOfDraft({ text: inTextarea(text), notation }), value);
+    const edited = bytesOfDraft({ text: inTextarea(`§${text.replaceAll("=", ":=")}§`), notation });
+    assert.equal(edited, bytesOf("§") + value.replaceAll("=", ":=") + bytesOf("§"));
+  });
+  assert.equal(notations.size, 3);
+});
+
+test("a new line in a CRLF value ends with CRLF", () => {
+  const draft = draftOf("a=1\r\nb=2\r\n");
+  assert.equal(bytesOfDraft({ ...draft, text: `${draft.text}c=3\n` }), "a=1\r\nb=2\r\nc=3\r\n");
+});
+
+test("the name of a key has nothing invisible, and can be typed to find it", () => {
+  assert.equal(nameOf("bin/tenant/\x00\x01"), "bin/tenant/\\x00\\x01");
+  assert.equal(nameOf(`${bytesOf("é\u202e")}\\ `), "é\\xe2\\x80\\xae\\\\\\x20");
+  forSeeds((random) => {
+    const key = generatedValue(random);
+    assert.equal(unescaped(nameOf(key)), key);
+    assert.doesNotMatch(nameOf(key), /[\p{Cc}\p{Cf}]|^ | $/u);
+  });
+});
+
+const LEAVES = [
+  "1.10",
+  "1e400",
+  "-0",
+  "12345678901234567890",
+  "null",
+  '"1"',
+  '"\\u0061 ,:{"',
+  '"\\\\"',
+  '"\\""',
+  bytesOf('"à"'),
+];
+const NAMES = ['"a"', '"a"', '"2"', '"1"', '"a.b"', '"b"', '"__proto__"', '""'];
+
+function generatedTokens(random: Prng, depth = 0): readonly Bytes[] {
+  if (depth > 0 && random.chance(depth / 3)) return [random.pick(LEAVES)];
+  const isObject = random.chance(0.7);
+  const members = Array.from({ length: random.integer({ from: 0, to: 4 }) }, (_, place) => [
+    ...(place > 0 ? [","] : []),
+    ...(isObject ? [random.pick(NAMES), ":"] : []),
+    ...generatedTokens(random, depth + 1),
+  ]);
+  return [isObject ? "{" : "[", ...members.flat(), isObject ? "}" : "]"];
+}
+
+test("indented JSON has the same numbers, names and order", () => {
+  const written = '{\n  "price": 1.10,\n  "a": [\n    1e400,\n    {}\n  ],\n  "a": 2\n}';
+  assert.equal(indentedJson('{"price":1.10,"a":[1e400,{}],"a":2}'), written);
+  assert.deepEqual([indentedJson('{"a":}'), indentedJson("[".repeat(9999) + "]".repeat(9999))], [undefined, undefined]);
+  forSeeds((random) => {
+    const tokens = generatedTokens(random);
+    const value = tokens.map((token) => token + random.pick(["", " ", "\r\n", "\t"])).join("");
+    assert.equal(indentedJson(value)?.replace(/\n */g, "").replaceAll(": ", ":"), tokens.join(""));
+    for (const leaf of fieldsOf(value)?.values() ?? []) assert.ok(tokens.join("").includes(`:${leaf}`));
+  });
+});
+
+test("different values never look equal in a summary of changes", () => {
+  assert.deepEqual(changesBetween('{"a":1.10}', '{"a":1.1}'), [{ field: "a", before: "1.10", after: "1.1" }]);
+  forSeeds((random) => {
+    const generate = () => (random.chance(0.5) ? generatedValue(random) : generatedTokens(random).join(""));
+    const before = generate();
+    const after = random.chance(0.5) ? generate() : before.replace(random.pick([/\r/, /1.10/, /"1"/, /$/]), "1");
+    const [first] = changesBetween(before, after);
+    assert.equal(first?.before === first?.after, before === after);
+  });
+});
