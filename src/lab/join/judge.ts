@@ -57,6 +57,7 @@ export class JoinJudge {
 
   exclude(exclusion: Exclusion): void {
     this.#parts.counts[exclusion] = 1;
+    this.#parts.counts["runs with an exclusion"] = 1;
   }
 
   /** Another process than its member asks `leader` to replace this id. */

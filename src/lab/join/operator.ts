@@ -48,14 +48,17 @@ function* awaitUnready(stage: JoinStage): Generator<void, void> {
 }
 
 /** A moved member calls only its seeds. If it has no other, a member must restart with the new flags, and call it. */
-function finishMove({ machines, timeline }: JoinStage): void {
+function finishMove({ machines, judge, timeline }: JoinStage): void {
   const moved = machines.find(
     ({ name, initialPeers, directory }) => directory.identity?.doubt === "moved" && initialPeers.join() === name,
   );
   if (moved === undefined) return;
   const isOutdated = ({ server }: JoinMachine): boolean =>
     server?.config.initialCluster.some((seed) => sharesUrl(seed, moved)) === false;
-  for (const machine of machines.filter(isOutdated)) machine.crash("new flags", timeline.random("operator"))();
+  for (const machine of machines.filter(isOutdated)) {
+    judge.exclude("excluded: a moved member that is its own only seed");
+    machine.crash("new flags", timeline.random("operator"))();
+  }
 }
 
 /** A clone may have taken the place of a machine whose successor has another name. */

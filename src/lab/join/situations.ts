@@ -127,6 +127,7 @@ const EXCLUSIONS = [
   "excluded: a CORRUPT alarm without a sound majority",
   "excluded: a name listed at another address",
   "excluded: an older volume that no leader notices",
+  "excluded: a moved member that is its own only seed",
 ] as const;
 
 export type Exclusion = (typeof EXCLUSIONS)[number];
@@ -137,7 +138,8 @@ const SITUATIONS = [
   ...INCIDENT_KINDS.map((kind) => `incidents: ${kind}` as const),
   ...STEPS.map((step) => `faults after ${step}` as const),
   ...EXCLUSIONS,
-];
+  "runs with an exclusion",
+] as const;
 
 export type JoinSituation = (typeof SITUATIONS)[number];
 
