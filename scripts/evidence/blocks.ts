@@ -3,24 +3,27 @@
 // A block lies between `<!-- begin: NAME -->` and `<!-- end -->`. It is rewritten once all parts that it needs have a result. Until then
 // it keeps its text, and the block `commit` says so. Before the first result, no block changes.
 //
-// If all parts are of one commit and machine, the block `commit` names them. Otherwise each block names its own.
+// The block `commit` names the release that was measured. If all parts are of one commit and machine, it names those
+// too. Otherwise each block names its own.
 import { existsSync, readFileSync, writeFileSync } from "node:fs";
 import path from "node:path";
 
 /** The code and the machine that a part's result comes from. */
 export interface Origin {
+  /** The version of the release for which it was measured. */
+  readonly release: string;
   readonly commit: string;
   /** The Node version and, for a timed page, the processor. */
   readonly machine: string;
-  /** The digest of the part's code (measured-code.ts). Without one, the next sitting measures the part again. */
-  readonly digest?: string;
   /** The value of --seeds, if it was given. */
   readonly seeds?: number | undefined;
 }
 
+type Origins = Partial<Record<string, Origin>>;
+
 /** The content of docs/evidence/PAGE/results.json. `Results` has one field for each part. */
 export interface Measurement<Results> {
-  readonly origins: Partial<Record<string, Origin>>;
+  readonly origins: Origins;
   readonly results: Partial<Results>;
 }
 
@@ -55,7 +58,6 @@ export function readMeasurement<Results>(root: string, page: Page<Results>): Mea
 export function outdatedFiles<Results>(root: string, page: Page<Results>): ReadonlyMap<string, string> {
   const measurement = readMeasurement(root, page);
   const { origins, results } = measurement;
-  const hasOneOrigin = groupByOrigin(origins, Object.keys(origins)).size === 1;
   const blocks = [commitBlock(page, measurement), ...page.blocks];
   const outdated = new Map<string, string>();
   for (const [file, own] of Map.groupBy(blocks, (block) => block.file ?? `docs/evidence/${page.name}.md`)) {
@@ -66,7 +68,7 @@ export function outdatedFiles<Results>(root: string, page: Page<Results>): Reado
       if (!marked.test(text)) throw new Error(`${file} lacks the markers of the block ${name}`);
       if (Object.keys(results).length === 0 || needs.some((part) => results[part] === undefined)) continue;
       const paragraphs = [...write(results as Results)];
-      const isOriginStated = hasOneOrigin && file === `docs/evidence/${page.name}.md`;
+      const isOriginStated = hasOneOrigin(origins) && file === `docs/evidence/${page.name}.md`;
       if (needs.length > 0 && !isOriginStated) paragraphs.push(describeOrigins(origins, needs));
       const body = paragraphs.join("\n\n");
       text = text.replace(marked, (_, begin, end) => `${begin}\n${body}\n\n${end}`);
@@ -74,6 +76,12 @@ export function outdatedFiles<Results>(root: string, page: Page<Results>): Reado
     if (text !== before) outdated.set(file, text);
   }
   return outdated;
+}
+
+/** Such as "release 0.3.0". While a release is being measured, some results are still of the previous one. */
+export function describeReleases(origins: Origins): string {
+  const releases = new Set(Object.keys(origins).map((part) => originOf(origins, part).release));
+  return [...releases].map((release) => `release ${release}`).join(" and ");
 }
 
 /** Rewrites the files that differ from the results. */
@@ -101,11 +109,10 @@ function commitBlock<Results>(
 ): Block<Results> {
   const write = (): readonly string[] => {
     const measured = Object.keys(origins);
-    const origin =
-      groupByOrigin(origins, measured).size === 1
-        ? describeOrigins(origins, measured)
-        : "Each table names the commits at which it was measured.";
-    const command = `[\`npm run ${name}\`](../../CONTRIBUTING.md#measurements)`;
+    const origin = hasOneOrigin(origins)
+      ? describeOrigins(origins, measured)
+      : `These figures are of ${describeReleases(origins)}. They were measured at several commits before the release, which each table names.`;
+    const command = `[\`npm run ${name}\`](../internals/releasing.md#measure)`;
     const source = `${origin} ${command} wrote the figures from [its results](${name}/results.json).`;
     const missing = new Set(blocks.flatMap(({ needs }) => needs).filter((part) => results[part] === undefined));
     if (missing.size === 0) return [source];
@@ -117,20 +124,27 @@ function commitBlock<Results>(
   return { name: "commit", needs: [], write };
 }
 
-/** A sentence on where the results of these parts come from. It names the parts only if their origins differ. */
-function describeOrigins(origins: Measurement<unknown>["origins"], parts: readonly string[]): string {
-  const groups = [...groupByOrigin(origins, parts)];
-  const clauses = groups.map(([origin, own]) => {
-    if (groups.length === 1) return origin;
-    return `${origin} (${own.map((part) => `\`${part}\``).join(", ")})`;
+/** Where the results of these parts come from, in a sentence for each release. It names parts whose origins differ. */
+function describeOrigins(origins: Origins, parts: readonly string[]): string {
+  const placeOf = (part: string): string => {
+    const { commit, machine } = originOf(origins, part);
+    return `at commit ${commit.slice(0, 7)}, on ${machine}`;
+  };
+  const sentences = [...Map.groupBy(parts, (part) => originOf(origins, part).release)].map(([release, ofRelease]) => {
+    const clauses = [...Map.groupBy(ofRelease, placeOf)].map(([place, own]) =>
+      own.length === parts.length ? place : `${place} (${own.map((part) => `\`${part}\``).join(", ")})`,
+    );
+    return `Measured for release ${release} ${clauses.join("; ")}.`;
   });
-  return `Measured ${clauses.join("; ")}.`;
+  return sentences.join(" ");
 }
 
-function groupByOrigin(origins: Measurement<unknown>["origins"], parts: readonly string[]): Map<string, string[]> {
-  return Map.groupBy(parts, (part) => {
-    const origin = origins[part];
-    if (origin === undefined) throw new Error(`the result of ${part} has no origin`);
-    return `at commit ${origin.commit.slice(0, 7)}, on ${origin.machine}`;
-  });
+function hasOneOrigin(origins: Origins): boolean {
+  return new Set(Object.keys(origins).map((part) => describeOrigins(origins, [part]))).size === 1;
+}
+
+function originOf(origins: Origins, part: string): Origin {
+  const origin = origins[part];
+  if (origin === undefined) throw new Error(`the result of ${part} has no origin`);
+  return origin;
 }

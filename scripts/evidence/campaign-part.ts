@@ -1,10 +1,7 @@
 // A campaign of `keelson simulate` as a part: shards that pause and resume, and their merge.
 import path from "node:path";
-import { type CampaignReport, parseReport } from "../../src/lab/campaign/report.ts";
-import { hasContent, provenanceOf, writeReportFile } from "../../src/lab/shards/index.ts";
+import type { CampaignReport } from "../../src/lab/campaign/report.ts";
 import { unwanted } from "../../src/lab/simulator/index.ts";
-import { ROOT } from "../../test/support/repository.ts";
-import { commandFiles, systemFiles } from "./measured-code.ts";
 import { type Part, runCommand } from "./part.ts";
 
 /** The report of a shard has about 10 kB, whatever the number of its seeds. */
@@ -23,17 +20,8 @@ export function campaignPart(
   job: string,
   { seeds, minutes }: { readonly seeds: number; readonly minutes: number },
 ): Part<Campaign> {
-  const system = /--system (\w+)/.exec(job)?.[1] ?? "core";
   return {
     minutes,
-    code: {
-      files: [
-        ...commandFiles("lab/commands/simulate", "lab/commands/merge"),
-        "src/cli/lab/simulate/worker.ts",
-        ...systemFiles(system),
-      ],
-      settings: `${job} --seeds 1..${seeds}`,
-    },
     takesSeeds: true,
     canPause: true,
     hasFailed: ({ totals }) => totals.failing > 0,
@@ -43,7 +31,6 @@ export function campaignPart(
       const count = scale(Math.ceil(lastSeed / SEEDS_PER_SHARD), 2);
       for (let index = 1; index <= count; index++) {
         const file = path.join(unfinished, `${index}.json`);
-        if (hasContent(file)) adoptShard(file);
         const command = `bin/keelson simulate ${flags} --shard ${index}/${count} --resume${workers}`;
         await runCommand(command, {
           extraWords: ["--report", file],
@@ -57,16 +44,6 @@ export function campaignPart(
       return { flags, gaps: findGaps(totals), totals, figures, wallMs };
     },
   };
-}
-
-/**
- * Gives the report of an earlier sitting the current commit and build. `--resume` and `merge` would refuse it after
- * any edit of the sources, but the sitting has checked that the code of this part is the same.
- */
-function adoptShard(file: string): void {
-  const report = parseReport(file);
-  const { commit, build } = provenanceOf({ root: ROOT, version: report.provenance.version });
-  writeReportFile(file, { ...report, provenance: { ...report.provenance, commit, build } });
 }
 
 function findGaps({ coverage }: CampaignReport["totals"]): string[] {

@@ -1,6 +1,6 @@
 // The command line of `npm run performance` and `npm run reliability`.
 import { execFileSync } from "node:child_process";
-import { cpSync, existsSync } from "node:fs";
+import { cpSync, existsSync, readFileSync } from "node:fs";
 import path from "node:path";
 import { pathToFileURL } from "node:url";
 import { parseArgs } from "node:util";
@@ -9,19 +9,17 @@ import { ROOT } from "../../test/support/repository.ts";
 import { ETCD_35 } from "../../test/support/system-programs.ts";
 import { outdatedFiles, type Page, writePages } from "./blocks.ts";
 import { checkOut, hasUncommittedCode, resolveCommit } from "./checkout.ts";
-import { describeOutdated, measureOutdated, outdatedParts, type SittingPlan } from "./measure.ts";
+import { abortOnSignals, parseCount, parseMinutes } from "./command-line.ts";
+import { describeStatus, measureParts, type Selection, unfinishedCommit } from "./measure.ts";
 import { isRefusal, type PartName, type Parts, Refusal } from "./part.ts";
-
-/** A week. Node's timers last less than 25 days. */
-const MINUTES_MAX = 10_080;
 
 const OPTIONS = `  PART          measure only these parts, in this order; the others keep their figures
   --minutes N   stop after about N minutes; the same command continues
   --seeds N     seeds of each campaign (default: the part's own number)
   --jobs N      workers of campaigns and of hunts for planted bugs (default: all cores)
-  --commit REV  the commit to measure (default: HEAD)
-  --restart     measure from the beginning, even if the code is unchanged
-  --status      measure nothing; list the parts that would be measured
+  --commit REV  the commit to measure (default: that of the unfinished parts, or HEAD)
+  --restart     measure from the beginning, even what the release has measured already
+  --status      measure nothing; show the measured release, or the unfinished parts
   --write       measure nothing; rewrite the page from the results
   --check       measure nothing; fail if the page differs from the results
   --trial DIR   measure the working tree at a tiny scale, into a copy of the pages in DIR`;
@@ -33,10 +31,12 @@ export async function runEvidenceCommand<Results>(page: Page<Results>, parts: Pa
   try {
     const flags = parseFlags();
     const pagesRoot = flags.trial === undefined ? ROOT : path.resolve(flags.trial);
+    const selection = { page, parts, names: chooseParts(parts, flags), pagesRoot };
     if (flags.help) printHelp(page, parts);
     else if (flags.check) check(pagesRoot, page);
     else if (flags.write) writePages(pagesRoot, page);
-    else await measure(pagesRoot, page, flags);
+    else if (flags.status) console.log(describeStatus(selection));
+    else await measure(selection, flags);
   } catch (error) {
     if (!isRefusal(error)) throw error;
     console.error(`${page.name}: ${error.message}`);
@@ -81,21 +81,10 @@ function parseFlags() {
   }
 }
 
-function parseMinutes(text: string | undefined): number {
-  const minutes = Number(text ?? MINUTES_MAX);
-  if (minutes > 0 && minutes <= MINUTES_MAX) return minutes;
-  throw new Error(`--minutes ${text}: allowed is a number above 0, up to ${MINUTES_MAX}`);
-}
-
-function parseCount(flag: string, text: string | undefined): number | undefined {
-  if (text === undefined) return undefined;
-  if (/^[1-9]\d*$/.test(text)) return Number(text);
-  throw new Error(`${flag} ${text}: allowed is an integer above 0`);
-}
-
 function printHelp<Results>(page: Page<Results>, parts: Parts<Results>): void {
   console.log(`Usage: npm run ${page.name} -- [PART...] [options]\n`);
-  console.log(`Measures the parts of docs/evidence/${page.name}.md whose code has changed, and rewrites its tables.\n`);
+  console.log(`Measures docs/evidence/${page.name}.md for the release in package.json, and rewrites its tables.`);
+  console.log("A part that has a result for that release is skipped. See docs/internals/releasing.md.\n");
   console.log(`${OPTIONS}\n\nParts, with an estimate of their minutes on two cores:`);
   for (const name of partNames(parts)) {
     const { minutes, canPause } = parts[name];
@@ -110,36 +99,33 @@ function check<Results>(root: string, page: Page<Results>): void {
   }
 }
 
-async function measure<Results>(pagesRoot: string, page: Page<Results>, flags: Flags): Promise<void> {
+async function measure<Results>(selection: Selection<Results>, flags: Flags): Promise<void> {
+  const { page, pagesRoot } = selection;
+  const { restart = false, minutes, seeds, jobs } = flags;
   const isTrial = flags.trial !== undefined;
-  const commit = resolveCommit(ROOT, flags.commit ?? "HEAD");
+  const commit = resolveCommit(ROOT, flags.commit ?? (restart ? undefined : unfinishedCommit(selection)) ?? "HEAD");
   if (isTrial) copyPages(pagesRoot, page);
   else if (hasUncommittedCode(ROOT)) console.error(`${page.name}: warning: uncommitted changes are not measured`);
   const interrupted = abortOnSignals();
   using checkout = isTrial ? undefined : checkOut(ROOT, commit);
   const codeRoot = checkout?.root ?? ROOT;
   const parts = await loadParts(codeRoot, page);
-  const plan: SittingPlan<Results> = {
-    page,
+  const release: string = JSON.parse(readFileSync(path.join(codeRoot, "package.json"), "utf8")).version;
+  const code = isTrial ? "the working tree" : `commit ${commit.slice(0, 7)}`;
+  console.error(`measuring ${code} for release ${release}, in ${codeRoot}`);
+  const hasPassed = await measureParts({
+    ...selection,
     parts,
     names: chooseParts(parts, flags),
-    codeRoot,
     commit,
-    pagesRoot,
+    release,
     isTrial,
-    restart: flags.restart ?? false,
-    minutes: flags.minutes,
-    seeds: flags.seeds,
-    jobs: flags.jobs,
+    restart,
+    minutes,
+    seeds,
+    jobs,
     interrupted,
-  };
-  if (flags.status) {
-    const outdated = await outdatedParts(plan);
-    console.log(describeOutdated(plan, [...outdated.keys()]));
-    return;
-  }
-  console.error(`measuring ${isTrial ? "the working tree" : `commit ${commit.slice(0, 7)}`} in ${codeRoot}`);
-  const hasPassed = await measureOutdated(plan);
+  });
   if (interrupted.aborted) process.exitCode = 130;
   else if (!hasPassed) process.exitCode = 1;
 }
@@ -148,7 +134,7 @@ async function measure<Results>(pagesRoot: string, page: Page<Results>, flags: F
 async function loadParts<Results>(root: string, page: Page<Results>): Promise<Parts<Results>> {
   const directory = path.join(root, "scripts", "evidence");
   if (!existsSync(path.join(directory, "measure.ts")))
-    throw new Refusal("the parts of that commit have no digests: check it out, and run its own command");
+    throw new Refusal("that commit is too old for this command: check it out, and run its own command");
   process.env["PATH"] = [path.dirname(process.execPath), ETCD_35, process.env["PATH"]].join(path.delimiter);
   execFileSync(process.execPath, ["scripts/setup.mjs"], { cwd: root, stdio: "inherit" });
   const module = await import(pathToFileURL(path.join(directory, `${page.name}-parts.ts`)).href);
@@ -166,13 +152,6 @@ function chooseParts<Results>(parts: Parts<Results>, { named, seeds }: Flags): P
   if (seeds !== undefined && !chosen.some((name) => parts[name].takesSeeds))
     throw new Refusal("--seeds is for campaigns, and none of these parts is one");
   return chosen;
-}
-
-/** A signal ends the sitting, which then removes its worktree. Ctrl-C arrives twice, since npm passes it on. */
-function abortOnSignals(): AbortSignal {
-  const controller = new AbortController();
-  for (const signal of ["SIGINT", "SIGTERM"]) process.on(signal, () => controller.abort());
-  return controller.signal;
 }
 
 /** A trial that continues keeps its copy. */

@@ -1,27 +1,33 @@
-// A sitting: measures the parts whose code has changed, and stores each result with its origin.
+// A sitting: measures parts for a release, and stores each result with its origin.
+//
+// A sitting first gives every part that it is to measure a directory in unfinished/, which names the commit. The result
+// replaces that directory. So a later sitting finds what is left, and measures it at the same commit.
 import { existsSync, mkdirSync, readdirSync, readFileSync, rmdirSync, rmSync } from "node:fs";
 import os from "node:os";
 import path from "node:path";
 import { stackOf } from "../../src/base/index.ts";
 import { writeReportFile } from "../../src/lab/shards/index.ts";
-import { type Origin, type Page, readMeasurement, resultsPath, writePages } from "./blocks.ts";
-import { digestCode } from "./measured-code.ts";
-import { isRefusal, type Part, type PartName, type Parts, type Sitting } from "./part.ts";
+import { describeReleases, type Origin, type Page, readMeasurement, resultsPath, writePages } from "./blocks.ts";
+import { isRefusal, type Part, type PartName, type Parts, Refusal, type Sitting } from "./part.ts";
 
 const MINUTE_MS = 60_000;
 
-export interface SittingPlan<Results> {
+/** Some parts of a page. */
+export interface Selection<Results> {
   readonly page: Page<Results>;
   readonly parts: Parts<Results>;
   /** The parts to consider, in order. All others keep their results. */
   readonly names: readonly PartName<Results>[];
-  /** The checkout in which the parts run. */
-  readonly codeRoot: string;
-  readonly commit: string;
-  /** The directory whose docs/ receives the results. */
+  /** The directory whose docs/ has the results. */
   readonly pagesRoot: string;
+}
+
+export interface SittingPlan<Results> extends Selection<Results> {
+  readonly commit: string;
+  /** The version in the commit's package.json. */
+  readonly release: string;
   readonly isTrial: boolean;
-  /** Measure from the beginning, even if the code is unchanged. */
+  /** Measure from the beginning, even if the release has a result. */
   readonly restart: boolean;
   readonly minutes: number;
   readonly seeds: number | undefined;
@@ -30,56 +36,77 @@ export interface SittingPlan<Results> {
   readonly interrupted: AbortSignal;
 }
 
-/** The parts without a result for this code, each with the origin that its new result would have. */
-export async function outdatedParts<Results>(plan: SittingPlan<Results>): Promise<Map<PartName<Results>, Origin>> {
-  const { origins } = readMeasurement(plan.pagesRoot, plan.page);
-  const outdated = new Map<PartName<Results>, Origin>();
-  for (const name of plan.names) {
-    const part = plan.parts[name];
-    const digest = await digestCode(plan.codeRoot, part.code);
-    const seeds = part.takesSeeds ? plan.seeds : undefined;
-    const hasSeeds = seeds === undefined || seeds === origins[name]?.seeds;
-    if (digest === origins[name]?.digest && hasSeeds) continue;
-    outdated.set(name, { commit: plan.commit, machine: describeMachine(plan.page), digest, seeds });
-  }
-  return outdated;
+/** The commit at which these parts are unfinished, if any is. Throws Refusal if they disagree. */
+export function unfinishedCommit<Results>(selection: Selection<Results>): string | undefined {
+  const [commit, other] = new Set(selection.names.flatMap((name) => unfinishedOrigin(selection, name)?.commit ?? []));
+  if (other === undefined) return commit;
+  throw new Refusal("these parts are unfinished at different commits (see --status): name some, or give --commit");
 }
 
-/** Resolves with false if a part broke off, or a result shows a mistake of the product. */
-export async function measureOutdated<Results>(plan: SittingPlan<Results>): Promise<boolean> {
-  if (plan.restart) invalidate(plan);
-  const outdated = await outdatedParts(plan);
+/** The parts that are left of a measurement, or else the release of the results. */
+export function describeStatus<Results>(selection: Selection<Results>): string {
+  const { pagesRoot, page, parts, names } = selection;
+  const { origins } = readMeasurement(pagesRoot, page);
+  const left = names.filter((name) => origins[name] === undefined || unfinishedOrigin(selection, name) !== undefined);
+  if (left.length === 0) {
+    const releases = describeReleases(Object.fromEntries(names.map((name) => [name, origins[name]])));
+    return `measured for ${releases}: ${names.join(", ")}`;
+  }
+  const byCommit = Map.groupBy(left, (name) => unfinishedOrigin(selection, name)?.commit);
+  const lines = [...byCommit].map(([commit, own]) => {
+    const where = commit === undefined ? "" : ` at commit ${commit.slice(0, 7)}`;
+    return `still to measure${where}: ${own.map((name) => `${name} (${parts[name].minutes} min)`).join(", ")}`;
+  });
+  return lines.join("\n");
+}
+
+/**
+ * Measures the parts that are unfinished or have no result for the release. Resolves with false if a part broke off, or
+ * a result shows a mistake of the product.
+ */
+export async function measureParts<Results>(plan: SittingPlan<Results>): Promise<boolean> {
+  const due = dueParts(plan);
+  for (const [name, origin] of due) markUnfinished(plan, name, origin);
   const timeUp = AbortSignal.any([AbortSignal.timeout(Math.ceil(plan.minutes * MINUTE_MS)), plan.interrupted]);
   const endMs = performance.now() + plan.minutes * MINUTE_MS;
   const scale: Sitting["scale"] = (real, tiny) => (plan.isTrial ? tiny : real);
   let hasBrokenOff = false;
-  for (const [name, origin] of outdated) {
+  for (const [name, origin] of due) {
     const part = plan.parts[name];
     const neededMs = part.canPause || plan.isTrial ? 0 : part.minutes * MINUTE_MS;
     if (timeUp.aborted || performance.now() + neededMs > endMs) continue;
     console.error(`${name}:`);
     try {
-      const unfinished = openProgress(progressDirectory(plan, name), origin);
+      const unfinished = path.join(unfinishedDirectory(plan, name), "progress");
       const result = await measurePart(part, { scale, timeUp, unfinished, seeds: plan.seeds, jobs: plan.jobs });
       // Ctrl-C also reaches the part's program, which may then print a verdict on half a run.
       if (result === undefined || plan.interrupted.aborted) continue;
       saveResult(plan, name, result, origin);
-      outdated.delete(name);
+      due.delete(name);
     } catch (error) {
       // The sitting continues, because it may run unattended for hours.
       console.error(`  NO RESULT: ${isRefusal(error) ? error.message : stackOf(error)}`);
       hasBrokenOff = true;
     }
   }
-  console.log(describeOutdated(plan, [...outdated.keys()]));
-  const failed = failedParts(plan).filter((name) => !outdated.has(name));
+  console.log(describeStatus(plan));
+  const failed = failedParts(plan).filter((name) => !due.has(name));
   if (failed.length > 0) console.log(`FAILED: ${failed.join(", ")}; the results have the details`);
   return failed.length === 0 && !hasBrokenOff;
 }
 
-export function describeOutdated<Results>(plan: SittingPlan<Results>, outdated: readonly PartName<Results>[]): string {
-  if (outdated.length === 0) return `up to date: ${plan.names.join(", ")}`;
-  return `still to measure: ${outdated.map((name) => `${name} (${plan.parts[name].minutes} min)`).join(", ")}`;
+/** The parts to measure, each with the origin that its result will have. */
+function dueParts<Results>(plan: SittingPlan<Results>): Map<PartName<Results>, Origin> {
+  const { release, commit, page } = plan;
+  const { origins } = readMeasurement(plan.pagesRoot, page);
+  const due = new Map<PartName<Results>, Origin>();
+  for (const name of plan.names) {
+    const seeds = plan.parts[name].takesSeeds ? plan.seeds : undefined;
+    const hasResult = origins[name]?.release === release && (seeds === undefined || seeds === origins[name].seeds);
+    if (hasResult && !plan.restart && unfinishedOrigin(plan, name) === undefined) continue;
+    due.set(name, { release, commit, machine: describeMachine(page), seeds });
+  }
+  return due;
 }
 
 async function measurePart<Result>(part: Part<Result>, sitting: Sitting): Promise<Result | undefined> {
@@ -90,35 +117,24 @@ async function measurePart<Result>(part: Part<Result>, sitting: Sitting): Promis
   return result;
 }
 
-/** Drops the parts' digests and progress. Their figures stay on the page until new ones replace them. */
-function invalidate<Results>(plan: SittingPlan<Results>): void {
-  const file = resultsPath(plan.pagesRoot, plan.page);
-  const measurement = readMeasurement(plan.pagesRoot, plan.page);
-  for (const name of plan.names) {
-    const origin = measurement.origins[name];
-    if (origin !== undefined) measurement.origins[name] = { commit: origin.commit, machine: origin.machine };
-    rmSync(progressDirectory(plan, name), { recursive: true, force: true });
-  }
-  if (existsSync(file)) writeReportFile(file, measurement);
-}
-
-function progressDirectory<Results>({ pagesRoot, page }: SittingPlan<Results>, name: string): string {
+function unfinishedDirectory<Results>({ pagesRoot, page }: Selection<Results>, name: string): string {
   return path.join(pagesRoot, "docs", "evidence", page.name, "unfinished", name);
 }
 
-/** Returns the directory for a part's own files. Earlier progress is kept only if it is of the same measurement. */
-function openProgress(directory: string, origin: Origin): string {
-  const file = path.join(directory, "origin.json");
-  const earlier: Origin = existsSync(file) ? JSON.parse(readFileSync(file, "utf8")) : origin;
-  const difference = (["digest", "machine", "seeds"] as const).find((field) => earlier[field] !== origin[field]);
-  if (difference !== undefined) {
-    console.error(`  discarding the progress of commit ${earlier.commit.slice(0, 7)}: different ${difference}`);
-    rmSync(directory, { recursive: true });
-  }
-  const progress = path.join(directory, "progress");
-  mkdirSync(progress, { recursive: true });
-  writeReportFile(file, origin);
-  return progress;
+function unfinishedOrigin<Results>(selection: Selection<Results>, name: string): Origin | undefined {
+  const file = path.join(unfinishedDirectory(selection, name), "origin.json");
+  return existsSync(file) ? JSON.parse(readFileSync(file, "utf8")) : undefined;
+}
+
+/** Earlier progress is kept only if it is of the same measurement. The page keeps the part's figures meanwhile. */
+function markUnfinished<Results>(plan: SittingPlan<Results>, name: string, origin: Origin): void {
+  const directory = unfinishedDirectory(plan, name);
+  const earlier = unfinishedOrigin(plan, name) ?? origin;
+  const difference = (["commit", "machine", "seeds"] as const).find((field) => earlier[field] !== origin[field]);
+  if (difference !== undefined) console.error(`${name}: discarding its progress: different ${difference}`);
+  if (difference !== undefined || plan.restart) rmSync(directory, { recursive: true, force: true });
+  mkdirSync(path.join(directory, "progress"), { recursive: true });
+  writeReportFile(path.join(directory, "origin.json"), origin);
 }
 
 function saveResult<Results, Name extends PartName<Results>>(
@@ -133,7 +149,7 @@ function saveResult<Results, Name extends PartName<Results>>(
   measurement.results[name] = result;
   writeReportFile(resultsPath(pagesRoot, page), measurement);
   writePages(pagesRoot, page);
-  const directory = progressDirectory(plan, name);
+  const directory = unfinishedDirectory(plan, name);
   rmSync(directory, { recursive: true });
   if (readdirSync(path.dirname(directory)).length === 0) rmdirSync(path.dirname(directory));
 }

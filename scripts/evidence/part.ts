@@ -1,7 +1,6 @@
 // A part of a page's measurement, and the programs that parts run.
 import { ROOT } from "../../test/support/repository.ts";
 import { RunningProgram } from "../../test/support/run-program.ts";
-import type { MeasuredCode } from "./measured-code.ts";
 
 const OUTPUT_SHOWN_CHARS = 2000;
 
@@ -21,7 +20,6 @@ export interface Sitting {
 export interface Part<Result> {
   /** An estimate, for two cores. */
   readonly minutes: number;
-  readonly code: MeasuredCode;
   /** Whether --seeds applies to it. */
   readonly takesSeeds?: true;
   /** Whether it stops when the time is up, and continues in the next sitting. Any other part starts only if it fits. */
@@ -92,14 +90,12 @@ export interface Program<Result> extends Pick<Part<Result>, "minutes" | "hasFail
   readonly command: string;
   /** The arguments of a measurement, and those of a trial. */
   readonly size: { readonly real: string; readonly tiny: string };
-  readonly files: MeasuredCode["files"];
   readonly run: (commandLine: string) => Promise<Result>;
 }
 
-export function programPart<Result>({ command, size, files, run, ...rest }: Program<Result>): Part<Result> {
+export function programPart<Result>({ command, size, run, ...rest }: Program<Result>): Part<Result> {
   return {
     ...rest,
-    code: { files, settings: `${command} ${size.real}` },
     measure: ({ scale }) => run(`${command} ${scale(size.real, size.tiny)}`.trim()),
   };
 }

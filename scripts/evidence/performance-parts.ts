@@ -5,7 +5,6 @@ import { redisVersion } from "../../bench/locks/servers.ts";
 import type { Compared } from "../../bench/peer/report.ts";
 import type { JsonReport } from "../../src/course/report/index.ts";
 import { temporaryDirectory } from "../../test/support/temporary-directory.ts";
-import { commandFiles } from "./measured-code.ts";
 import { type CommandOptions, type Part, type Parts, programPart, Refusal, runCommand } from "./part.ts";
 
 /** A run of `npm run bench`. */
@@ -39,8 +38,6 @@ export interface PerformanceResults {
   readonly course: { readonly command: string; readonly summary: JsonReport["summary"] };
 }
 
-const SERVER = commandFiles("server/commands/serve");
-
 export const PERFORMANCE_PARTS: Parts<PerformanceResults> = {
   etcd: comparison(25, "--peer etcd", { trialFlags: "--keys 1000" }),
   "etcd-tls": comparison(15, "--peer etcd --tls --keys 0"),
@@ -50,7 +47,6 @@ export const PERFORMANCE_PARTS: Parts<PerformanceResults> = {
     minutes: 4,
     command: "npm run bench:locks",
     size: { real: "", tiny: "-- --rounds 1 --only pause" },
-    files: ["bench/locks/*.ts", ...SERVER],
     run: async (command) => ({ ...(await tableFrom(command)), redis: redisVersion() }),
   }),
   embedded: embedded(1, "bench/embedded.ts", { real: "11", tiny: "1" }),
@@ -61,35 +57,30 @@ export const PERFORMANCE_PARTS: Parts<PerformanceResults> = {
     minutes: 2,
     command: "node bench/bystanders.ts",
     size: { real: "0.5 1", tiny: "0.01 0.01" },
-    files: ["bench/bystanders.ts", ...SERVER],
     run: tableFrom,
   }),
   simulator: programPart({
     minutes: 2,
     command: "node bench/simulator.ts",
     size: { real: "60 10", tiny: "1 1" },
-    files: ["bench/simulator.ts", "bench/simulator-rows.ts"],
     run: tableFrom,
   }),
   testing: programPart({
     minutes: 5,
     command: "node bench/testing.ts",
     size: { real: "1000", tiny: "10" },
-    files: ["bench/testing.ts", "examples/testing/**/*.ts", "src/index.ts", "src/testing/index.ts"],
     run: tableFrom,
   }),
   checker: programPart({
     minutes: 1,
     command: "node bench/checker.ts",
     size: { real: "7", tiny: "1" },
-    files: ["bench/checker.ts"],
     run: tableFrom,
   }),
   course: programPart({
     minutes: 35,
     command: "bin/keelson course",
     size: { real: "all --repeat 3 --seed 1", tiny: "simple-1 --seed 1" },
-    files: [...commandFiles("course/course"), "3700kvstore", "src/course/replica/main.ts", "configs/*.json"],
     run: runCourse,
     hasFailed: ({ summary }) => summary.some(({ passes, runs }) => passes < runs),
   }),
@@ -100,7 +91,6 @@ function comparison(minutes: number, flags: string, { trialFlags = "" } = {}): P
     minutes,
     command: `npm run bench -- ${flags}`,
     size: { real: "--rounds 5 --seconds 2", tiny: `--rounds 1 --seconds 0.05 ${trialFlags}` },
-    files: ["bench/peer/*.ts", ...commandFiles("server/commands/serve", "db/commands/get")],
     async run(command) {
       const file = path.join(temporaryDirectory(), "figures.json");
       await runCommand(command, { extraWords: ["--json", file] });
@@ -115,7 +105,6 @@ function embedded(minutes: number, file: string, size: Record<"real" | "tiny", s
     minutes,
     command: `node ${file}`,
     size,
-    files: [file, "scripts/bundle/main.mjs", "src/embedded/index.ts", "src/embedded/member/main.ts"],
     async run(command) {
       await runCommand("node scripts/bundle/main.mjs");
       return tableFrom(command);
@@ -128,7 +117,6 @@ function largeDeletion(program: string): Part<Tabulated> {
     minutes: 5,
     command: program,
     size: { real: "--keys 1000000", tiny: "--keys 500" },
-    files: ["bench/large-deletion.ts", "bench/turn-probe.ts", ...SERVER],
     run: (command) => tableFrom(command, { verdict: /^done$/m }),
   });
 }

@@ -1,18 +1,25 @@
 // The tables of docs/evidence/reliability.md.
 import assert from "node:assert/strict";
 import { median } from "../../src/base/index.ts";
+import type { JoinSituation } from "../../src/lab/join/situations.ts";
 import { grouped, markdownTable, type Page } from "./blocks.ts";
+import type { Campaign } from "./campaign-part.ts";
 import type { Printed } from "./part.ts";
 import type { ReliabilityResults } from "./reliability-parts.ts";
 
 const CAMPAIGNS = ["members", "full", "join", "core", "twice"] as const;
 const HUNTS = ["bugs-core", "bugs-members", "bugs-full", "bugs-join"] as const;
+/** A counter of `join`. The results of release 0.3.0 lack it. */
+const ANY_EXCLUSION = "runs with an exclusion" satisfies JoinSituation;
+
+type Coverage = Campaign["totals"]["coverage"];
 
 export const RELIABILITY_PAGE: Page<ReliabilityResults> = {
   name: "reliability",
   isTimed: false,
   blocks: [
     { name: "campaigns", needs: CAMPAIGNS, write: campaigns },
+    { name: "exclusions", needs: ["join"], write: exclusions },
     { name: "runs", needs: ["exhaustive", "kills", "network", "soak", "differential"], write: otherRuns },
     { name: "year", needs: ["year"], write: year },
     { name: "pm2", needs: ["pm2"], write: ({ pm2 }) => [`\`${pm2.command}\`:`, pm2.stdout.trim()] },
@@ -27,9 +34,10 @@ export const RELIABILITY_PAGE: Page<ReliabilityResults> = {
 
 function campaigns(results: ReliabilityResults): string[] {
   const all = CAMPAIGNS.map((name) => results[name]);
-  const rows = all.map(({ flags, totals: { failing, answered, operations }, figures, gaps }) => [
+  const rows = all.map(({ flags, totals: { failing, answered, operations, coverage }, figures, gaps }) => [
     `\`${flags}\``,
     grouped(failing),
+    excludedRuns(coverage),
     grouped(figures.virtualHours),
     answered === undefined ? grouped(operations) : `${grouped(answered)} of ${grouped(operations)}`,
     gaps.join("; ") || "-",
@@ -40,9 +48,47 @@ function campaigns(results: ReliabilityResults): string[] {
     ),
   );
   return [
-    markdownTable(["`keelson simulate`", "violations", "virtual hours", "operations answered", "not checked"], rows),
+    markdownTable(
+      [
+        "`keelson simulate`",
+        "violations",
+        "runs with an exclusion",
+        "virtual hours",
+        "operations answered",
+        "not checked",
+      ],
+      rows,
+    ),
     ...(failures.length === 0 ? [] : [failures.join("\n")]),
   ];
+}
+
+function excludedRuns(coverage: Coverage): string {
+  const counts = exclusionCounts(coverage).map(([, runs]) => runs);
+  if (counts.length === 0) return "0";
+  const any = coverage[ANY_EXCLUSION];
+  return any === undefined ? `at least ${grouped(Math.max(...counts))}` : grouped(any);
+}
+
+function exclusions({ join: { totals } }: ReliabilityResults): string[] {
+  const counts = exclusionCounts(totals.coverage).toSorted(([, one], [, other]) => other - one);
+  const table = markdownTable(
+    ["exclusion", `runs of ${grouped(totals.runs)}`],
+    counts.map(([name, runs]) => [name, grouped(runs)]),
+  );
+  const sum = `The rows add up to ${grouped(counts.reduce((total, [, runs]) => total + runs, 0))}, but a run can meet several exclusions.`;
+  if (totals.coverage[ANY_EXCLUSION] !== undefined) return [table, sum];
+  return [
+    table,
+    `${sum} This release didn't count how many runs met any. Nor did it count the exclusion "a moved member that is its own only seed".`,
+  ];
+}
+
+function exclusionCounts(coverage: Coverage): (readonly [name: string, runs: number])[] {
+  return Object.entries(coverage).flatMap(([counter, runs]) => {
+    const name = /^excluded: (.+)/.exec(counter)?.[1];
+    return name === undefined ? [] : [[name, runs] as const];
+  });
 }
 
 function otherRuns({ exhaustive, kills, network, soak, differential }: ReliabilityResults): string[] {

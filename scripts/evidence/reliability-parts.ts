@@ -10,7 +10,6 @@ import { runBlock } from "../../test/mutations/seed-block.ts";
 import { etcdVersion } from "../../test/support/system-programs.ts";
 import { whyNoHosts } from "../../test/torture/network/impairments.ts";
 import { type Campaign, campaignPart } from "./campaign-part.ts";
-import { commandFiles, systemFiles } from "./measured-code.ts";
 import {
   type Part,
   type Parts,
@@ -54,33 +53,30 @@ export interface ReliabilityResults {
 }
 
 const VIOLATIONS = /^violations: \d+$/m;
-const SERVER = commandFiles("server/commands/serve");
 
 const hasFailed = (printed: Printed): boolean => printed.hasFailed;
 
 /** The parts that can pause come last, so they use what is left of a sitting. */
 export const RELIABILITY_PARTS: Parts<ReliabilityResults> = {
   exhaustive: programPart({
-    minutes: 6,
+    minutes: 18,
     command: "bin/keelson simulate --exhaustive",
     size: { real: "", tiny: "timeouts=1,proposals=1,crashes=0" },
-    files: commandFiles("lab/commands/simulate"),
     run: (command) => runCommand(command, { verdict: / states, / }),
     hasFailed,
   }),
   differential: programPart<ReliabilityResults["differential"]>({
-    minutes: 5,
+    minutes: 14,
     command: "node test/etcd/differential.ts",
     size: { real: "--seeds 1..2000", tiny: "--seeds 1..2" },
-    files: ["test/etcd/differential.ts", ...SERVER],
     async run(command) {
       const printed = await runCommand(command, { verdict: / \d+ differences$/m });
       return { ...printed, etcd: etcdVersion() };
     },
     hasFailed,
   }),
-  kills: torturePart(15, { real: "--kills 200 --seed 7", tiny: "--kills 1 --clients 3 --seed 7" }),
-  network: torturePart(20, {
+  kills: torturePart(17, { real: "--kills 200 --seed 7", tiny: "--kills 1 --clients 3 --seed 7" }),
+  network: torturePart(13, {
     real: "--network-faults 108 --secure --clients 8 --seed 7",
     tiny: "--network-faults 1 --clients 3 --seed 7",
   }),
@@ -88,34 +84,31 @@ export const RELIABILITY_PARTS: Parts<ReliabilityResults> = {
     minutes: 32,
     command: "node test/torture/soak/soak.ts",
     size: { real: "--minutes 30 --programs 200 --seed 7", tiny: "--minutes 0.5 --programs 4 --seed 7" },
-    files: ["test/torture/soak/*.ts", ...SERVER],
     run: (command) => runCommand(command, { verdict: VIOLATIONS }),
     hasFailed,
   }),
   year: torturePart(32, { real: "--year --minutes 30 --seed 7", tiny: "--year --minutes 1 --only wiped --seed 7" }),
   pm2: programPart({
-    minutes: 12,
+    minutes: 15,
     command: "node test/embedded/pm2/main.ts",
     size: { real: "--seconds 600 --kills 100", tiny: "--seconds 1 --kills 1" },
-    files: ["test/embedded/pm2/*.ts", "src/embedded/member/main.ts"],
     run: (command) => runCommand(command),
   }),
   programs: programPart({
     minutes: 10,
     command: "node test/testing/find-bugs.ts",
     size: { real: "--seeds 20 --corrected 200", tiny: "--seeds 1 --corrected 1 lost-job" },
-    files: ["test/testing/find-bugs.ts", "test/testing/programs/*.ts"],
     run: (command) => runCommand(command),
   }),
-  "bugs-core": bugsPart("core", 10),
-  "bugs-members": bugsPart("members", 30),
+  "bugs-core": bugsPart("core", 2),
+  "bugs-members": bugsPart("members", 20),
   "bugs-full": bugsPart("full", 10),
-  "bugs-join": bugsPart("join", 20),
+  "bugs-join": bugsPart("join", 17),
   twice: campaignPart("--system core --twice", { seeds: 1000, minutes: 1 }),
-  core: campaignPart("--system core", { seeds: 100_000, minutes: 25 }),
-  join: campaignPart("--system join", { seeds: 10_000, minutes: 20 }),
-  full: campaignPart("--system full", { seeds: 10_000, minutes: 25 }),
-  members: campaignPart("--system members", { seeds: 50_000, minutes: 55 }),
+  core: campaignPart("--system core", { seeds: 100_000, minutes: 68 }),
+  join: campaignPart("--system join", { seeds: 10_000, minutes: 26 }),
+  full: campaignPart("--system full", { seeds: 10_000, minutes: 55 }),
+  members: campaignPart("--system members", { seeds: 50_000, minutes: 107 }),
 };
 
 /** Without hosts of their own, torture would fall back to loopback. */
@@ -124,7 +117,6 @@ function torturePart(minutes: number, size: Program<Printed>["size"]): Part<Prin
     minutes,
     command: "npm run torture --",
     size,
-    files: ["test/torture/torture.ts", ...SERVER],
     async run(command) {
       const reason = whyNoHosts();
       if (reason !== undefined) throw new Refusal(`torture on hosts of their own ${reason}`);
@@ -134,15 +126,10 @@ function torturePart(minutes: number, size: Program<Printed>["size"]): Part<Prin
   });
 }
 
-/** The bugs count as settings and not as files, so a new bug of one system keeps the results of the others. */
 function bugsPart(system: System, minutes: number): Part<readonly HuntedBug[]> {
   const bugs = plantedBugs.filter((bug) => (bug.system ?? "core") === system);
   return {
     minutes,
-    code: {
-      files: ["test/mutations/seed-block.ts", "test/mutations/seed-worker.ts", ...systemFiles(system)],
-      settings: JSON.stringify(bugs.map((bug) => [bug.name, bug.ceiling, bug.patches, bugsWrittenBlind.includes(bug)])),
-    },
     canPause: true,
     measure: (sitting) => huntBugs(sitting.scale(bugs, bugs.slice(0, 1)), sitting),
   };

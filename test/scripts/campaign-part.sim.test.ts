@@ -1,13 +1,13 @@
-// A campaign of `npm run reliability` continues from the shards of an earlier sitting, also after they were committed.
+// A campaign of `npm run reliability` continues from the shards of an earlier sitting.
 import assert from "node:assert/strict";
-import { readFileSync, rmSync, writeFileSync } from "node:fs";
+import { readFileSync, rmSync } from "node:fs";
 import path from "node:path";
 import { test } from "node:test";
 import { campaignPart } from "../../scripts/evidence/campaign-part.ts";
 import type { Sitting } from "../../scripts/evidence/part.ts";
 import { temporaryDirectory } from "../support/temporary-directory.ts";
 
-test("a campaign pauses, and merges a shard that ran under another commit of the same code", async () => {
+test("a campaign pauses, and merges a shard of an earlier sitting", async () => {
   const { measure } = campaignPart("--system core --jobs 1", { seeds: 1000, minutes: 1 });
   const unfinished = temporaryDirectory();
   const sitting: Sitting = { scale: (_, tiny) => tiny, timeUp: new AbortController().signal, unfinished };
@@ -17,10 +17,6 @@ test("a campaign pauses, and merges a shard that ran under another commit of the
 
   const first = path.join(unfinished, "1.json");
   const report = JSON.parse(readFileSync(first, "utf8"));
-  writeFileSync(
-    first,
-    JSON.stringify({ ...report, provenance: { ...report.provenance, commit: "0123456789ab", build: "ba9876543210" } }),
-  );
   rmSync(path.join(unfinished, "2.json"));
   assert.equal((await measure(sitting))?.totals.traceDigest, whole.totals.traceDigest);
   assert.equal(JSON.parse(readFileSync(first, "utf8")).startedAt, report.startedAt);

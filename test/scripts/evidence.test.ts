@@ -1,18 +1,16 @@
-// The pages performance and reliability show their results, and each result belongs to the code of its part.
+// The pages performance and reliability show their results, and each result belongs to a release.
 import assert from "node:assert/strict";
 import { execFileSync } from "node:child_process";
 import { existsSync, mkdirSync, readdirSync, readFileSync, writeFileSync } from "node:fs";
 import path from "node:path";
-import { test } from "node:test";
-import { outdatedFiles, type Page } from "../../scripts/evidence/blocks.ts";
+import { type TestContext, test } from "node:test";
+import { outdatedFiles, type Page, readMeasurement } from "../../scripts/evidence/blocks.ts";
 import { checkOut, hasUncommittedCode, resolveCommit } from "../../scripts/evidence/checkout.ts";
-import { measureOutdated, type SittingPlan } from "../../scripts/evidence/measure.ts";
-import { digestCode, matchFiles } from "../../scripts/evidence/measured-code.ts";
+import { describeStatus, measureParts, type SittingPlan, unfinishedCommit } from "../../scripts/evidence/measure.ts";
 import type { Part } from "../../scripts/evidence/part.ts";
 import { PERFORMANCE_PAGE } from "../../scripts/evidence/performance-blocks.ts";
-import { PERFORMANCE_PARTS } from "../../scripts/evidence/performance-parts.ts";
 import { RELIABILITY_PAGE } from "../../scripts/evidence/reliability-blocks.ts";
-import { RELIABILITY_PARTS, type ReliabilityResults } from "../../scripts/evidence/reliability-parts.ts";
+import type { ReliabilityResults } from "../../scripts/evidence/reliability-parts.ts";
 import { ROOT } from "../support/repository.ts";
 import { temporaryDirectory } from "../support/temporary-directory.ts";
 
@@ -44,7 +42,7 @@ test("the pages and the README show their results", () => {
 test("a block keeps its text until all its parts are measured, and the page says which are missing", () => {
   const root = temporaryDirectory();
   const written = (results: object): string => {
-    const origin = { commit: "0123456789", machine: "a machine" };
+    const origin = { release: "1.0.0", commit: "0123456789", machine: "a machine" };
     const origins = Object.fromEntries(Object.keys(results).map((part) => [part, origin]));
     put(root, "docs/evidence/page/results.json", JSON.stringify({ origins, results }));
     return outdatedFiles(root, PAGE).get("docs/evidence/page.md") ?? "";
@@ -52,7 +50,7 @@ test("a block keeps its text until all its parts are measured, and the page says
   put(root, "docs/evidence/page.md", `${block("commit", "old")}${block("one", "old")}prose\n${block("sum", "old")}`);
   assert.equal(outdatedFiles(root, PAGE).size, 0);
   assert.equal(written({}), "");
-  assert.match(written({ one: 1 }), /commit 0123456, on a machine.*Not measured yet: two\./s);
+  assert.match(written({ one: 1 }), /release 1\.0\.0 at commit 0123456, on a machine.*Not measured yet: two\./s);
   assert.ok(written({ one: 1 }).endsWith(`${block("one", "$1 is 1")}prose\n${block("sum", "old")}`));
 
   const whole = written({ one: 1, two: 2 });
@@ -65,66 +63,35 @@ test("a block keeps its text until all its parts are measured, and the page says
   assert.throws(() => outdatedFiles(root, PAGE), /docs\/evidence\/page\.md lacks the markers of the block one/);
 });
 
-test("the files that the parts list exist", () => {
-  const parts = [...Object.values(PERFORMANCE_PARTS), ...Object.values(RELIABILITY_PARTS)];
-  matchFiles(ROOT, [...new Set(parts.flatMap(({ code }) => code.files))]);
-  assert.throws(() => matchFiles(ROOT, ["src/moved.ts"]), /no file matches src\/moved\.ts/);
-});
-
-test("a digest changes with the code that a part loads, and with nothing else", async () => {
-  const root = temporaryDirectory();
-  const lock = (own: string, zod: string) =>
-    JSON.stringify({ packages: { "": { version: own }, "node_modules/zod": { version: zod } } });
-  put(root, "package-lock.json", lock("1", "1"));
-  put(root, "launcher", "# Starts it.\nnode main.ts\n");
-  put(root, "main.ts", 'import "./a.ts"; import("./lazy.ts"); import("./src/lab/full/index.ts");');
-  for (const file of ["a.ts", "lazy.ts", "src/lab/full/index.ts"]) put(root, file, "export const a = { b: 'c' };");
-  const code = { files: ["main.ts", "launcher"], settings: "" };
-  const changesDigest = async (file: string, text: string): Promise<boolean> => {
-    const before = await digestCode(root, code);
-    put(root, file, text);
-    return (await digestCode(root, code)) !== before;
-  };
-  assert.equal(await changesDigest("a.ts", '/** A. */\nexport const a: object = {\n  // B.\n  b: "c",\n};'), false);
-  assert.equal(await changesDigest("launcher", "# Starts\n# it.\nnode main.ts\n"), false);
-  assert.equal(await changesDigest("unrelated.ts", "run();"), false);
-  assert.equal(await changesDigest("src/lab/full/index.ts", "run();"), false);
-  assert.equal(await changesDigest("package-lock.json", lock("2", "1")), false);
-  assert.equal(await changesDigest("package-lock.json", lock("2", "2")), true);
-  assert.equal(await changesDigest("a.ts", "export const a = { b: 'd' };"), true);
-  assert.equal(await changesDigest("lazy.ts", "run();"), true);
-  assert.equal(await changesDigest("launcher", "node --jitless main.ts\n"), true);
-  assert.notEqual(await digestCode(root, { ...code, settings: "--twice" }), await digestCode(root, code));
-});
-
-test("a sitting measures only changed parts, resumes only the same code, and names each commit", async (t) => {
+/** A page in a new directory, with parts that note their calls. */
+function measuredPage(t: TestContext) {
   t.mock.method(console, "log", () => {});
   t.mock.method(console, "error", () => {});
-  const root = temporaryDirectory();
-  put(root, "package-lock.json", '{ "packages": {} }');
-  put(root, "docs/evidence/page.md", ["commit", "one", "sum"].map((name) => block(name, "old")).join(""));
-  put(root, "one.ts", "run(1);");
-  put(root, "two.ts", "run(1);");
+  const pagesRoot = temporaryDirectory();
+  put(pagesRoot, "docs/evidence/page.md", ["commit", "one", "sum"].map((name) => block(name, "old")).join(""));
   const calls: string[] = [];
-  let pauses = false;
+  const pausing = new Set<string>();
   const part = (name: string): Part<number> => ({
-    minutes: 0,
-    code: { files: [`${name}.ts`], settings: "" },
+    minutes: 3,
     takesSeeds: true,
     async measure({ unfinished, seeds = 1 }) {
       calls.push(readdirSync(unfinished).length === 0 ? name : `${name} resumed`);
       put(unfinished, "1.json", "");
-      return pauses ? undefined : seeds;
+      return pausing.has(name) ? undefined : seeds;
     },
   });
+  const selection = {
+    page: PAGE,
+    parts: { one: part("one"), two: part("two") },
+    names: ["one", "two"] as const,
+    pagesRoot,
+  };
+  /** Resolves with the calls of the sitting. */
   const sit = async (commit: string, changes: Partial<SittingPlan<Results>> = {}): Promise<string[]> => {
-    const hasPassed = await measureOutdated<Results>({
-      page: PAGE,
-      parts: { one: part("one"), two: part("two") },
-      names: ["one", "two"],
-      codeRoot: root,
+    const hasPassed = await measureParts<Results>({
+      ...selection,
       commit,
-      pagesRoot: root,
+      release: "1.0.0",
       isTrial: false,
       restart: false,
       minutes: 10,
@@ -136,22 +103,55 @@ test("a sitting measures only changed parts, resumes only the same code, and nam
     assert.ok(hasPassed);
     return calls.splice(0);
   };
+  const text = () =>
+    readFileSync(path.join(pagesRoot, "docs/evidence/page.md"), "utf8").replaceAll(process.versions.node, "N");
+  return { selection, pausing, sit, text };
+}
+
+test("a release measures each part once, and a single part again on request", async (t) => {
+  const { selection, sit, text } = measuredPage(t);
+  assert.equal(describeStatus(selection), "still to measure: one (3 min), two (3 min)");
   assert.deepEqual(await sit("a"), ["one", "two"]);
+  assert.match(text(), /^Measured for release 1\.0\.0 at commit a, on Node N\. /m);
   assert.deepEqual(await sit("b"), []);
-  put(root, "two.ts", "run(2);");
-  assert.deepEqual(await sit("c"), ["two"]);
+  assert.deepEqual(await sit("c", { names: ["two"], restart: true }), ["two"]);
   assert.deepEqual(await sit("d", { names: ["two"], seeds: 7 }), ["two"]);
   assert.deepEqual(await sit("e", { names: ["two"], seeds: 7 }), []);
+  assert.equal(describeStatus(selection), "measured for release 1.0.0: one, two");
+  assert.match(text(), /^These figures are of release 1\.0\.0\. They were measured at several commits/m);
+  assert.ok(text().includes(block("one", "$1 is 1\n\nMeasured for release 1.0.0 at commit a, on Node N.")));
+  const origins = "Measured for release 1.0.0 at commit a, on Node N (`one`); at commit d, on Node N (`two`).";
+  assert.ok(text().includes(block("sum", `sum 8\n\n${origins}`)));
+});
 
-  pauses = true;
-  assert.deepEqual(await sit("f", { names: ["one"], restart: true }), ["one"]);
-  assert.deepEqual(await sit("g"), ["one resumed"]);
-  put(root, "one.ts", "run(2);");
-  assert.deepEqual(await sit("h"), ["one"]);
+test("the next release measures every part, and meanwhile the page names the release of each", async (t) => {
+  const { pausing, sit, text } = measuredPage(t);
+  await sit("a");
+  pausing.add("two");
+  assert.deepEqual(await sit("b", { release: "2.0.0" }), ["one", "two"]);
+  assert.match(text(), /of release 2\.0\.0 and release 1\.0\.0\./);
+  assert.match(text(), /release 2\.0\.0 at commit b, on Node N \(`one`\)\. Measured for release 1\.0\.0 at commit a/);
+  pausing.clear();
+  assert.deepEqual(await sit("b", { release: "2.0.0" }), ["two resumed"]);
+  assert.doesNotMatch(text(), /1\.0\.0/);
+});
 
-  const page = readFileSync(path.join(root, "docs/evidence/page.md"), "utf8").replaceAll(process.versions.node, "N");
-  assert.ok(page.includes(block("one", "$1 is 1\n\nMeasured at commit a, on Node N.")));
-  assert.ok(page.includes("sum 8\n\nMeasured at commit a, on Node N (`one`); at commit d, on Node N (`two`)."));
+test("an interrupted measurement continues at its commit, and keeps its progress only there", async (t) => {
+  const { selection, pausing, sit } = measuredPage(t);
+  await sit("a");
+  assert.equal(unfinishedCommit(selection), undefined);
+  assert.deepEqual(await sit("b", { restart: true, interrupted: AbortSignal.abort() }), []);
+  assert.equal(unfinishedCommit(selection), "b");
+  assert.equal(describeStatus(selection), "still to measure at commit b: one (3 min), two (3 min)");
+  pausing.add("one").add("two");
+  assert.deepEqual(await sit("b"), ["one", "two"]);
+  assert.deepEqual(await sit("b"), ["one resumed", "two resumed"]);
+  assert.deepEqual(await sit("b", { names: ["one"], restart: true }), ["one"]);
+  assert.deepEqual(await sit("c", { names: ["one"] }), ["one"]);
+  assert.throws(() => unfinishedCommit(selection), /unfinished at different commits/);
+  pausing.clear();
+  assert.deepEqual(await sit("c"), ["one resumed", "two"]);
+  assert.equal(existsSync(path.join(selection.pagesRoot, "docs/evidence/page/unfinished")), false);
 });
 
 test("a checkout has the commit and the packages, but neither the edits nor the bundle of the clone", () => {
@@ -192,4 +192,21 @@ test("a run's figures come from its summary, not from its lines of progress", ()
   const summary = "etcd and keelson: 200 sequences, 50 operations, 77 answers compared in 9 s: 0 differences\n";
   assert.match(tableOf(`100 sequences, 33 answers compared\n${summary}`), /\| 77 responses \| 0 \|/);
   assert.throws(() => tableOf(summary + summary), /more than once/);
+});
+
+test("the tables count the runs with an exclusion, or give a lower bound if the results don't", () => {
+  const results = readMeasurement(ROOT, RELIABILITY_PAGE).results as ReliabilityResults;
+  const tablesOf = (coverage: Record<string, number>): string => {
+    const join = { ...results.join, flags: "join", totals: { ...results.join.totals, failing: 0, coverage } };
+    const blocks = RELIABILITY_PAGE.blocks.filter(({ name }) => name === "campaigns" || name === "exclusions");
+    return blocks.flatMap(({ write }) => write({ ...results, join })).join("\n");
+  };
+  const each = { crashes: 99, "excluded: fire": 3, "excluded: flood": 5 };
+  assert.match(
+    tablesOf(each),
+    /`join` \| 0 \| at least 5 \|.*\| flood \| 5 \|\n\| fire \| 3 \|.*up to 8,.*didn't count/s,
+  );
+  const counted = tablesOf({ ...each, "runs with an exclusion": 6 });
+  assert.match(counted, /`join` \| 0 \| 6 \|/);
+  assert.doesNotMatch(counted, /didn't count/);
 });
