@@ -1,0 +1,58 @@
+// The proof that a test catches a mistake accepts nothing but a pass without the patch and a failure with it.
+import assert from "node:assert/strict";
+import { realpathSync, writeFileSync } from "node:fs";
+import path from "node:path";
+import { test } from "node:test";
+import { temporaryDirectory } from "../support/temporary-directory.ts";
+import { assertCatches } from "./tests-against-patches.ts";
+
+const root = path.resolve(import.meta.dirname, "../..");
+const directory = realpathSync(temporaryDirectory());
+const source = write("sum.mts", "export const sum = (a: number, b: number) => a + b;");
+const file = write(
+  "sum.test.mjs",
+  `import assert from "node:assert/strict";
+  import { describe, test } from "node:test";
+  import { sum } from "./sum.mts";
+  describe("sum", () => test("of 1 and 2 (> 0)", () => assert.equal(sum(1, 2), 3)));
+  test("adds zero", () => assert.equal(sum(1, 0), 1));
+  test("is wrong", () => assert.equal(sum(1, 2), 4));
+  test("is skipped", { skip: true }, () => {});
+  if (process.env.KEELSON_PATCHES === "[]") test("waits", () => {});
+  else test("waits", { timeout: 1 }, () => new Promise(() => setInterval(() => {}, 1000)));
+  test("has a twin", () => assert.equal(sum(1, 2), 3));
+  test("has a twin", () => {});`,
+);
+const CATCHING = "sum > of 1 and 2 (> 0)";
+
+function write(name: string, text: string): string {
+  writeFileSync(path.join(directory, name), text);
+  return path.relative(root, path.join(directory, name));
+}
+
+function prove(name: string, replace = "a - b"): Promise<void> {
+  return assertCatches({ patches: [{ file: source, find: "a + b", replace }], test: { file, name } });
+}
+
+test("a test that passes without the patch and fails with it catches the mistake", () => prove(CATCHING));
+
+test("the failure of another test of the file doesn't count", async () => {
+  await assert.rejects(prove("adds zero"), /"adds zero" must fail with the patch, but passed$/);
+});
+
+test("a test that fails anyway, is skipped, is missing or is ambiguous catches nothing", async () => {
+  await assert.rejects(prove("is wrong"), /must pass without the patch, but failed: AssertionError/);
+  await assert.rejects(prove("is skipped"), /must pass without the patch, but was skipped/);
+  await assert.rejects(prove("was renamed"), /but did not run: the file has no such test/);
+  await assert.rejects(prove("has a twin"), /but is ambiguous: 2 tests have this name/);
+});
+
+test("a patch that doesn't load, or uses an unknown name, isn't caught", async () => {
+  await assert.rejects(prove(CATCHING, "a +"), /must fail with the patch, but did not run: .*SyntaxError/s);
+  await assert.rejects(prove(CATCHING, "a + c"), /must fail with the patch, but broke: ReferenceError/);
+});
+
+test("a test that times out, or whose process is killed, hasn't caught the mistake", async () => {
+  await assert.rejects(prove("waits", "a - b"), /must fail with the patch, but broke: test timed out/);
+  await assert.rejects(prove(CATCHING, "process.kill(process.pid, 9)"), /but did not end: its process got SIGKILL/);
+});
