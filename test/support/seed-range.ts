@@ -1,4 +1,4 @@
-// The seeds of a test of whole clusters, which the environment can override.
+// The seeds of a test of whole clusters: a range that the environment can override, or a search for a situation.
 
 /** The range in KEELSON_SEEDS, such as 1..500. Without that variable, the seeds 1 to `count`. */
 export function seedRange(count: number): { readonly firstSeed: number; readonly seeds: number } {
@@ -14,4 +14,18 @@ export function chosenSeeds(count: number): string[] {
   if (seed !== undefined) return [seed];
   const { firstSeed, seeds } = seedRange(count);
   return Array.from({ length: seeds }, (_, at) => `${firstSeed + at}`);
+}
+
+/**
+ * Tries seed 1, 2 and so on, until `isReached` says that the runs have reached their situation. Rejects if `seedsMax`
+ * seeds don't suffice, so a change of the random draws can't leave a test empty. Choose `seedsMax` far above the usual
+ * number: it costs nothing while the test passes. Resolves with the last seed.
+ */
+export async function searchSeeds(
+  situation: string,
+  seedsMax: number,
+  isReached: (seed: number) => boolean | Promise<boolean>,
+): Promise<number> {
+  for (let seed = 1; seed <= seedsMax; seed++) if (await isReached(seed)) return seed;
+  throw new Error(`seeds 1 to ${seedsMax} don't reach this situation: ${situation}`);
 }

@@ -11,7 +11,7 @@ import { BadDisks } from "./bad-disks.ts";
 import { playEpisodes } from "./episodes.ts";
 import { JoinFaults } from "./faults.ts";
 import { recoveryWithOperator } from "./operator.ts";
-import { drawJoinPlan } from "./plan.ts";
+import { drawJoinPlan, type JoinPlan } from "./plan.ts";
 import { scheduleScarceSpace } from "./scarce-space.ts";
 import { JoinStage } from "./stage.ts";
 import { STRANGER } from "./stranger.ts";
@@ -20,8 +20,13 @@ const LOOK_EVERY_MS = 110;
 /** Above the sum of all bounds. */
 const LIMIT_MS = 400_000;
 
+export interface JoinOptions extends SystemOptions {
+  /** Replaces the plan that the seed draws, to stage a situation. The seed still draws victims and delays. */
+  readonly plan?: JoinPlan;
+}
+
 /** Runs one seed. A violation is in the report, never thrown. */
-export async function simulateJoinSeed(seed: string, options: SystemOptions = {}): Promise<SystemReport> {
+export async function simulateJoinSeed(seed: string, options: JoinOptions = {}): Promise<SystemReport> {
   const withStacks = () => runAndJudge(seed, options);
   if (options.trace !== undefined) return inTurn(withStacks);
   const report = await inTurn(() => runAndJudge(seed, options, withoutStacks));
@@ -30,7 +35,7 @@ export async function simulateJoinSeed(seed: string, options: SystemOptions = {}
 
 async function runAndJudge(
   seed: string,
-  { size, trace }: SystemOptions,
+  { size, trace, plan: staged }: JoinOptions,
   guard?: () => Disposable,
 ): Promise<SystemReport> {
   using _guard = guard?.();
@@ -38,7 +43,7 @@ async function runAndJudge(
   catchUncaught(patches);
   const timeline = new RunTimeline(seed, trace);
   const { queue, journal } = timeline;
-  const plan = drawJoinPlan(timeline.random("plan"), size);
+  const plan = staged ?? drawJoinPlan(timeline.random("plan"), size);
   const stage = new JoinStage(timeline, plan);
   trace?.({
     type: "run",

@@ -1,16 +1,53 @@
-// Seeds of the system `join` that reach a rare situation. When the simulator's draws change, they may reach it no more.
+// Situations of the system `join` that few seeds reach. Each has a written plan, in which a seed only chooses the victim
+// and the delays.
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { simulateJoinSeed } from "../../../src/lab/join/index.ts";
+import type { JoinPlan } from "../../../src/lab/join/plan.ts";
+import type { JoinSituation } from "../../../src/lab/join/situations.ts";
+import { searchSeeds } from "../../support/seed-range.ts";
 
-const SITUATIONS = {
-  2900: "the leader gets a new address while its entries travel on a follower's connection",
-  5317: "a volume is rolled back to before all members moved",
+const THREE_CALM_HOSTS: JoinPlan = {
+  isAuto: true,
+  sizes: [{ atMs: 0, hosts: 3, initialPeers: 3 }],
+  startSpreadMs: 20,
+  faultsMs: 12_000,
+  faults: [],
+  incidents: [],
+  clusterSize: undefined,
+  aimedSteps: [],
+  requestFaultChances: { join: 0, other: 0 },
+  fileCrashChance: 0,
+  hasConnectionFaults: false,
+  lookupMsMax: 20,
+  mayLoseQuorum: false,
+  hasShortLogs: false,
+  hasStallingDisks: false,
 };
 
-for (const [seed, situation] of Object.entries(SITUATIONS)) {
-  test(`no rule breaks when ${situation}`, async () => {
-    const { violation } = await simulateJoinSeed(seed, {});
-    assert.equal(violation, undefined, `replay: keelson simulate --system join --seed ${seed}`);
+/** Runs the plan until a seed needs this exclusion. No seed on the way may break a rule. */
+async function reachExclusion(exclusion: JoinSituation, changes: Partial<JoinPlan>): Promise<void> {
+  await searchSeeds(exclusion, 60, async (seed) => {
+    const { violation, coverage } = await simulateJoinSeed(`${seed}`, { plan: { ...THREE_CALM_HOSTS, ...changes } });
+    assert.equal(violation, undefined, `seed ${seed}: ${violation?.rule}: ${violation?.detail}`);
+    if (coverage[exclusion] === 0) return false;
+    assert.deepEqual([coverage["runs with an exclusion"], coverage["runs that end with every host a voter"]], [1, 1]);
+    return true;
   });
 }
+
+// The snapshot of the volume is taken at once, and restored when the moved cluster has a leader.
+test("the operator empties a volume that is rolled back to before all members moved", () =>
+  reachExclusion("excluded: a directory of another cluster or epoch", {
+    incidents: [
+      { atMs: 6000, kind: "an older volume" },
+      { atMs: 6000, kind: "all addresses changed" },
+    ],
+  }));
+
+test("the operator restarts the others for a moved member that is its own only seed", () =>
+  reachExclusion("excluded: a moved member that is its own only seed", {
+    sizes: [{ atMs: 0, hosts: 3, initialPeers: 1 }],
+    faultsMs: 8000,
+    incidents: [{ atMs: 7000, kind: "a new address" }],
+  }));

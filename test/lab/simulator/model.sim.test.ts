@@ -90,28 +90,26 @@ test("the model doesn't change a run", () => {
   assert.deepEqual(runScenarioWithoutModel(LOCKS), runScenario(LOCKS));
 });
 
-// The leader may not say "not found" before a quorum has confirmed it. Meanwhile the lease is granted, and the waiting request renews it.
-test("a renewal that waits for a slow quorum extends a lease that is granted meanwhile", () => {
+// The leader may not say "not found" before a quorum has confirmed it. Meanwhile it applies the grant. The put arrives in
+// that same turn and occupies the disk, so the waiting request renews the lease only in a later turn.
+test("a renewal that arrives before its lease's grant extends the lease in a later turn", () => {
   const calm = scenarioWith([]);
-  const settings = {
-    ...calm.settings,
-    network: { ...defaultSettings.network, delayMs: 150 },
-    process: { ...defaultSettings.process, syncMs: 60, applyMs: 60, gatherMs: 20 },
-  };
-  // The race needs the right phase of the leader's heartbeats, so the requests begin at several times.
-  for (const node of NODES)
-    for (const at of [2940, 2960, 2980, 3000]) {
-      const decisions: Scenario["decisions"] = [
-        { type: "request", at, node, request: { kind: "lease-keep-alive", lease: 1 } },
-        { type: "request", at: at + 40, node, request: { kind: "lease-grant", lease: 1, ttlSeconds: 2 } },
-      ];
-      const { violation } = runScenario({ ...calm, liveness: false, settings, decisions });
-      assert.equal(violation, undefined, `${node} at ${at} ms`);
-    }
-});
-
-// Drawn runs with that race. In the last two, the renewal counts only in the turn after the grant.
-for (const seed of ["4293", "4323", "12901", "32502"])
-  test(`a renewal that arrives before its lease's grant may extend the lease (seed ${seed})`, () => {
-    assert.equal(simulateSeed(seed, { system: "members" }).violation, undefined);
+  const { violation, coverage } = runScenario({
+    ...calm,
+    liveness: false,
+    settings: {
+      ...calm.settings,
+      network: { ...defaultSettings.network, delayMs: 40 },
+      process: { ...defaultSettings.process, gatherMs: 10, syncMs: 20 },
+      safetyMs: 2600,
+    },
+    decisions: [
+      { type: "campaign", at: 10, node: "a1" },
+      { type: "request", at: 1010, node: "a1", request: { kind: "lease-grant", lease: 1, ttlSeconds: 1 } },
+      { type: "request", at: 1020, node: "a2", request: { kind: "lease-keep-alive", lease: 1 } },
+      { type: "request", at: 1130, node: "a1", request: { kind: "put-held", keys: ["key"], value: "value" } },
+    ],
   });
+  assert.equal(violation, undefined);
+  assert.deepEqual([coverage["lease kept alive"], coverage["lease ended in time"]], [1, 1]);
+});
