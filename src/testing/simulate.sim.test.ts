@@ -44,7 +44,7 @@ test("a failure names its seed and the faults that it needs, and KEELSON_SEED re
   const [, seed = ""] = /^seed (\d+) fails: the app started 2 times\n/.exec(message) ?? assert.fail(message);
   assert.match(message, /^ +\d+\.\d{3} s {2}worker {2}crashes/m);
   assert.match(message, /^Shrinking has left 1 of \d+ faults\.$/m);
-  assert.match(replay, new RegExp(`^replay, with a trace: KEELSON_SEED=${seed} node .*simulate\\.test\\.ts$`));
+  assert.match(replay, new RegExp(`^replay, with a trace: KEELSON_SEED=${seed} node .*simulate\\.sim\\.test\\.ts$`));
   assert.ok(cause instanceof assert.AssertionError);
 
   replaying(t, seed);

@@ -2,7 +2,8 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { type Client, IndeterminateError } from "../../src/index.ts";
-import { type ExtendedSimulation, simulate } from "../../src/testing/index.ts";
+import { type ExtendedSimulation, type SimulationOptions, simulate } from "../../src/testing/index.ts";
+import { searchSeeds } from "../support/seed-range.ts";
 import { ignoreOutage, retry, sleep } from "./programs/common.ts";
 
 function repeatInApp(
@@ -18,9 +19,22 @@ function repeatInApp(
   });
 }
 
+/** Runs one seed after another until `isReached` holds. Each must pass. */
+async function simulateUntil(
+  isReached: () => boolean,
+  body: (sim: ExtendedSimulation) => Promise<void>,
+  options: SimulationOptions = {},
+): Promise<void> {
+  await searchSeeds(`${isReached}`, 60, async (firstSeed) => {
+    await simulate({ ...options, firstSeed, seeds: 1 }, body);
+    return isReached();
+  });
+}
+
 test("an indeterminate put is applied at once, later, or never", async () => {
   const fates = new Set<string>();
-  await simulate({ seeds: 3 }, async (sim) => {
+  const hasEachFate = () => fates.size === 3;
+  await simulateUntil(hasEachFate, async (sim) => {
     const absent: string[] = [];
     repeatInApp(sim, (client, round) =>
       client.put(`k${round}`, "v").catch(async (error) => {
@@ -64,15 +78,17 @@ async function holdersOfLock(sim: ExtendedSimulation): Promise<number> {
 
 test("an outage outlasts a TTL that is longer than the time of chaos, and than the limit", async () => {
   let most = 0;
-  await simulate({ seeds: 8, limitMs: 25_000 }, async (sim) => {
+  const body = async (sim: ExtendedSimulation): Promise<void> => {
     most = Math.max(most, await holdersOfLock(sim));
-  });
+  };
+  await simulateUntil(() => most > 1, body, { limitMs: 25_000 });
   assert.equal(most, 2);
 });
 
 test("a test that counts on the duration of chaos passes, with a warning", async (t) => {
   const warn = t.mock.method(process, "emitWarning", () => undefined);
-  await simulate({ seeds: 3 }, async (sim) => {
+  const hasWarned = () => warn.mock.callCount() > 0;
+  await simulateUntil(hasWarned, async (sim) => {
     const beganMs = performance.now();
     await holdersOfLock(sim);
     assert.equal(Math.round(performance.now() - beganMs), 20_000);
@@ -82,7 +98,8 @@ test("a test that counts on the duration of chaos passes, with a warning", async
 
 test("a body that reads the history finds it, with a warning", async (t) => {
   const warn = t.mock.method(process, "emitWarning", () => undefined);
-  await simulate({ seeds: 2 }, async (sim) => {
+  const hasWarned = () => warn.mock.callCount() > 0;
+  await simulateUntil(hasWarned, async (sim) => {
     const { header } = await sim.client().put("k", "first");
     repeatInApp(sim, (client) => client.put("k", "v"));
     await sim.chaos(20_000, ["compact"]);
@@ -94,14 +111,15 @@ test("a body that reads the history finds it, with a warning", async (t) => {
 for (const unreliable of [false, true]) {
   test(`the calls of a service ${unreliable ? "that is unreliable" : "never"} fail and overtake`, async () => {
     const seen = new Set<string>();
-    await simulate({ seeds: 3 }, async (sim) => {
+    const body = async (sim: ExtendedSimulation): Promise<void> => {
       const received: number[] = [];
       const log = sim.service("log", { add: (n: number) => void received.push(n) }, { unreliable });
       const add = (n: number) => log.add(n).catch(() => seen.add(received.includes(n) ? "after" : "before"));
       repeatInApp(sim, (_, round) => Promise.all([add(2 * round), add(2 * round + 1)]));
       await sim.chaos(20_000, ["loss", "delay"]);
       if (received.some((n, at) => n < (received[at - 1] ?? 0))) seen.add("overtaken");
-    });
+    };
+    await (unreliable ? simulateUntil(() => seen.size === 3, body) : simulate({ seeds: 3 }, body));
     assert.deepEqual([...seen].sort(), unreliable ? ["after", "before", "overtaken"] : []);
   });
 }
@@ -121,11 +139,16 @@ test("a call of an unreliable service ends with its signal or its timeout, and s
   }));
 
 test("a pass lists the calls that never met a fault", async () => {
-  const { sitesWithoutFaults } = await simulate({ seeds: 3 }, async (sim) => {
+  const body = async (sim: ExtendedSimulation): Promise<void> => {
     repeatInApp(sim, (client) => client.put("k", "v"));
     await sim.chaos(10_000, ["loss"]);
     sim.app("late", ({ client }) => client.delete("k"));
     await sim.sleep(500);
+  };
+  let sitesWithoutFaults: readonly string[] = [];
+  await searchSeeds("a fault meets the put", 60, async (firstSeed) => {
+    ({ sitesWithoutFaults } = await simulate({ firstSeed, seeds: 1 }, body));
+    return !sitesWithoutFaults.some((site) => site.startsWith("put"));
   });
   assert.match(sitesWithoutFaults.join(), /^delete at \S*chaos\.sim\.test\.ts:\d+$/);
 });

@@ -12,13 +12,14 @@ import { temporaryDirectory } from "../support/temporary-directory.ts";
 import { EXAMPLES, type Example } from "./examples.ts";
 
 const SEEDS = Number(process.env["KEELSON_RUNS"] ?? 5);
+const SEEDS_MAX = 200;
 const LIMIT_MS = 90_000;
 
 for (const { name, file, symptom } of EXAMPLES) {
   const { mistaken, corrected, scenario }: Example = await import(file);
 
-  test(`${name}: the mistake is found by the default seeds`, async () => {
-    const search = simulate({ limitMs: LIMIT_MS }, (sim) => scenario(sim, mistaken));
+  test(`${name}: the mistake is found`, async () => {
+    const search = simulate({ seeds: SEEDS_MAX, limitMs: LIMIT_MS }, (sim) => scenario(sim, mistaken));
     await assert.rejects(search, { message: new RegExp(`^seed \\d+ fails: .*${symptom}`, "s") });
   });
 
@@ -34,12 +35,26 @@ function outputIn(page: string): string {
   return /^Error: seed .*?(?=\n(\.\.\.|```))/ms.exec(read(page))?.[0] ?? assert.fail(`${page} shows no failure`);
 }
 
+/**
+ * The lines of a report that every failure of the invoices has, each once, and without their numbers and results. The
+ * seed, the times and the fault change with the random draws.
+ */
+function outlineOf(report: string): string[] {
+  const outline = report.split("\n").flatMap((line) => {
+    const step = /^ +\d+\.\d{3} s {2}\w+ +(holds "\w+"|books\.\w+(?=\(.*→)|throws \w+).* (\S+:\d+)$/.exec(line);
+    if (step !== null) return `${step[1]} at ${step[2]}`;
+    return line.startsWith(" ") ? [] : line.replace(/^hash: .*/, "hash").replaceAll(/\d+/g, "N");
+  });
+  return [...new Set(outline)].sort();
+}
+
 test("the README's simulation fails as shown", async () => {
   const program = blocksOf("README.md").find((text) => text.includes('"keelson/testing"')) ?? "";
   const file = path.join(temporaryDirectory(), "program.mts");
   writeFileSync(file, program.replace("./examples", path.join(ROOT, "examples")));
   const error = await import(file).then(() => "it passes", String);
-  assert.equal(error.split(/\n.* throws /)[0], outputIn("README.md"));
+  const [steps = ""] = error.split(/\n.* throws /);
+  assert.deepEqual(outlineOf(steps), outlineOf(outputIn("README.md")), steps);
 });
 
 test("the manual's example fails as shown", () => {
@@ -49,8 +64,9 @@ test("the manual's example fails as shown", () => {
     encoding: "utf8",
   });
   const report = /^Error: seed .*?(?=\n +at )/ms.exec(stderr)?.[0] ?? stderr;
-  // The page omits the hash, which changes with any byte that a client sends.
-  assert.equal(report.replace(/^hash: [\da-f]{16}$/m, "hash: ..."), outputIn("docs/use/testing-your-program.md"));
+  const shown = outlineOf(outputIn("docs/use/testing-your-program.md"));
+  assert.ok(shown.includes("books.issue at invoices.ts:14"), shown.join("\n"));
+  assert.deepEqual(outlineOf(report), shown, report);
 });
 
 test("the manual's code is that of the example", () => {

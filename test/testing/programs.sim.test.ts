@@ -1,20 +1,20 @@
-// Twenty programs with one classic bug each: the default seeds find it, and the corrected form passes. find-bugs.ts runs
-// more seeds.
+// Twenty programs with one classic bug each: a seed finds it, and the corrected form passes. find-bugs.ts counts the
+// seeds that find it.
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { simulate } from "../../src/testing/index.ts";
-import { failingSeeds, PROGRAMS } from "./programs.ts";
+import { failingSeeds, PROGRAMS, SEEDS_MAX } from "./programs.ts";
 
 PROGRAMS.forEach((program, position) => {
-  test(`${program.name}: 20 seeds find the bug, and its correction passes`, async () => {
-    assert.notEqual((await failingSeeds(program, 20).next()).value, undefined);
+  test(`${program.name}: a seed finds the bug, and its correction passes`, async () => {
+    assert.notEqual((await failingSeeds(program, SEEDS_MAX).next()).value, undefined);
     await simulate({ firstSeed: position + 1, seeds: 2 }, (sim) => program.scenario(sim, true));
   });
 });
 
 function reportOf(name: string): Promise<string> {
   const { scenario } = PROGRAMS.find((program) => program.name === name) ?? assert.fail(name);
-  return simulate({}, (sim) => scenario(sim, false)).then(() => "it passes", String);
+  return simulate({ seeds: SEEDS_MAX }, (sim) => scenario(sim, false)).then(() => "it passes", String);
 }
 
 test("the report of a lost job shows its deletion with its line, and then the crash", async () => {

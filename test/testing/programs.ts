@@ -10,6 +10,9 @@ interface Program {
   scenario(sim: Simulation, isFixed: boolean): Promise<void>;
 }
 
+/** Some bugs show in only one seed of ten. A search ends at the first, so this limit costs nothing while tests pass. */
+export const SEEDS_MAX = 200;
+
 const FOLDER = path.join(import.meta.dirname, "programs");
 
 export const PROGRAMS: readonly Program[] = await Promise.all(

@@ -11,7 +11,7 @@ import { REPLICAS, Run } from "../course/explain/events.ts";
 import { recordingOf } from "../lab/explain/recordings.ts";
 
 const recording = new Recording();
-simulateSeed("5", { trace: (event) => recording.add(event) });
+simulateSeed("1", { voters: 3, trace: (event) => recording.add(event) });
 
 test("the number of messages and operations in a range, with and without a search", () => {
   const messages = new MessageIndex(recording);

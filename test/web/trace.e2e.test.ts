@@ -16,7 +16,7 @@ import { recordingOf, storedEvents } from "../lab/explain/recordings.ts";
 import { KEELSON } from "../support/repository.ts";
 import { RunningProgram, runKeelson } from "../support/run-program.ts";
 import { temporaryDirectory } from "../support/temporary-directory.ts";
-import { failingSeeds, PROGRAMS } from "../testing/programs.ts";
+import { failingSeeds, PROGRAMS, SEEDS_MAX } from "../testing/programs.ts";
 import { assertAccessible, errorsOf, keepPicture, skip, useBrowser } from "./browser.ts";
 
 const directory = temporaryDirectory();
@@ -499,7 +499,7 @@ for (const [name, ...shown] of [
 ] as const) {
   test(`the first screen shows the bug of the program ${name}`, { skip }, async () => {
     const program = PROGRAMS.find((each) => each.name === name) ?? assert.fail(name);
-    const { value: seed } = await failingSeeds(program, 20).next();
+    const { value: seed } = await failingSeeds(program, SEEDS_MAX).next();
     const script = `const { simulate } = await import("${import.meta.resolve("../../src/testing/index.ts")}");
       const { scenario } = await import("${import.meta.resolve(`../testing/programs/${name}.ts`)}");
       await simulate({}, (sim) => scenario(sim, false));`;

@@ -7,6 +7,7 @@ import timers from "node:timers";
 import timerPromises, { setTimeout as delay } from "node:timers/promises";
 import { promisify } from "node:util";
 import { heapBytes } from "../../../test/support/heap.ts";
+import { searchSeeds } from "../../../test/support/seed-range.ts";
 import { parseTraceLine, RunState, type TraceEvent, TraceWriter } from "../trace/index.ts";
 import { errorText, runSeed, type SeedOptions, type SeedRun } from "./index.ts";
 
@@ -201,7 +202,7 @@ describe("members", () => {
 
   test("a killed leader is noticed at once, a power loss only by timeout, and no acknowledged write is lost", async () => {
     const seen = new Set<string>();
-    for (let seed = 1; seed <= 8; seed++) {
+    await searchSeeds("a kill and a power loss", 50, async (seed) => {
       const kills: string[] = [];
       let isReplaced = false;
       const body: Body = async (run) => {
@@ -217,7 +218,8 @@ describe("members", () => {
       };
       await passes(body, { seed, trace: (event) => event.type === "kill" && kills.push(`${event.detail}`) });
       seen.add(`${kills[0]}: ${isReplaced}`);
-    }
+      return seed >= 8 && new Set([...seen].map((text) => text.split(":")[0])).size === 2;
+    });
     assert.deepEqual([...seen].sort(), ["kill -9: true", "power loss: false"]);
   });
 

@@ -9,6 +9,7 @@ import { defaultSettings, runScenario } from "../../../src/lab/simulator/index.t
 import type { RunEvent, TraceEvent } from "../../../src/lab/trace/index.ts";
 import { REPLICAS, Run } from "../../course/explain/events.ts";
 import { plantedBugs } from "../../mutations/catalogue/index.ts";
+import { searchSeeds } from "../../support/seed-range.ts";
 import { temporaryDirectory } from "../../support/temporary-directory.ts";
 import { lineOf, recordingOf, stepsOf } from "./recordings.ts";
 
@@ -100,7 +101,7 @@ test("messages of any program show who acts as the leader and why, and answers t
   assert.equal(plainText(told?.order?.reason ?? []), "fits nowhere: 1 was written before");
 });
 
-test("a failed `keelson simulate --seed` ends with the story of its trace", () => {
+test("a failed `keelson simulate --seed` ends with the story of its trace", async () => {
   const bug = plantedBugs.find(({ name }) => name === "sent-taken-for-stored");
   assert.ok(bug);
   const env = { ...process.env, KEELSON_PATCHES: JSON.stringify(bug.patches) };
@@ -111,16 +112,14 @@ test("a failed `keelson simulate --seed` ends with the story of its trace", () =
     path.join(root, "src/cli/main.ts"),
   ];
   const keelson = (...args: string[]) => spawnSync(process.execPath, [...program, ...args], { env, encoding: "utf8" });
-  // Any failing seed will do, so that the test doesn't depend on the simulator's draws.
-  for (let seed = 1; seed <= 20; seed++) {
+  await searchSeeds("the planted bug breaks a rule", 50, (seed) => {
     const { status, stdout } = keelson("simulate", "--seed", String(seed), "--trace", file);
-    if (status === 0) continue;
+    if (status === 0) return false;
     const [, ...expected] = keelson("trace", "why", file).stdout.split("\n");
     assert.match(expected[0] ?? "", /^Rule broken: /, `seed ${seed}`);
     assert.deepEqual(stdout.split("\n").slice(-expected.length), expected, `seed ${seed}`);
-    return;
-  }
-  assert.fail("no seed exposed the planted bug");
+    return true;
+  });
 });
 
 test("a member that knew of the leader's death didn't wait for its election timer", () => {

@@ -7,7 +7,7 @@ import { drawPlan } from "../../../src/lab/full/plan.ts";
 import { RPCS } from "../../../src/lab/full/rpcs.ts";
 import type { TraceEvent } from "../../../src/lab/trace/index.ts";
 
-const SEEDS_MAX = 20;
+const SEEDS_MAX = 100;
 
 test("the table has every method that members serve", () => {
   const paths = RPCS.map(({ method }) => `/${method.parent.typeName}/${method.name}`);

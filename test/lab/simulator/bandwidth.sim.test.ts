@@ -15,7 +15,7 @@ import type { TransportKind } from "../../../src/raft/index.ts";
 import { runSeeds } from "../../mutations/seed-block.ts";
 
 const NODES = ["a1", "a2", "a3"];
-const NARROW_SEEDS = Array.from({ length: 40 }, (_, at) => `${at + 1}`).filter(
+const NARROW_SEEDS = Array.from({ length: 400 }, (_, at) => `${at + 1}`).filter(
   (seed) => drawSettings(seed, { system: "members" }).network.bytesPerMs !== undefined,
 );
 

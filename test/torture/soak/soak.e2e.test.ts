@@ -80,5 +80,6 @@ test("programs keep their data, locks and watches while members die, hang and ar
   const text = summary(result, options);
   for (const line of text.split("\n")) t.diagnostic(line);
   assert.deepEqual(result.violations, [], text);
+  if (process.env["KEELSON_SEED"] === undefined) assert.ok(result.faults.stops > 0 && result.faults.kills > 0, text);
   assert.ok(result.writes.acknowledged > 0 && result.programs.locks > 0 && result.events > 0, text);
 });

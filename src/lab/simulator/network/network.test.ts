@@ -1,18 +1,17 @@
 import assert from "node:assert/strict";
 import test from "node:test";
 import { CoverageCounter } from "../coverage.ts";
-import { drawSettings } from "../draw-settings.ts";
 import { EventQueue } from "../event-queue.ts";
 import { type Choices, DrawnChoices, ReplayedChoices } from "../faults/choices.ts";
 import type { Decision } from "../faults/decisions.ts";
+import { defaultSettings } from "../scenario.ts";
 import type { RunSettings } from "../settings.ts";
 import { RELEASED_AFTER_MS, type Sent, SimulatedNetwork } from "./network.ts";
 
 const NAMES = ["n1", "n2", "c1"];
 const DELAY_MS = 10;
 
-const drawn = drawSettings("1");
-const SETTINGS: RunSettings = { ...drawn, network: { ...drawn.network, delayMs: DELAY_MS } };
+const SETTINGS: RunSettings = { ...defaultSettings, network: { ...defaultSettings.network, delayMs: DELAY_MS } };
 
 interface Arrival {
   readonly text: string;
