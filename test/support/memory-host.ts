@@ -15,6 +15,7 @@ import {
   deriveMemberId,
   type MemberConfig,
   type MemberHost,
+  type PeerListener,
   type ReplicatedMember,
   type RunningMember,
   startMember,
@@ -183,6 +184,11 @@ export class HostedMember implements AsyncDisposable {
   /** Of the last run. */
   get clock(): RunClock {
     return this.#run.clock;
+  }
+
+  /** For events of the peer port that the network in memory never causes. */
+  get listener(): PeerListener {
+    return this.#network.listenerOf(this.id);
   }
 
   get isRunning(): boolean {

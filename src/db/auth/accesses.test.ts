@@ -9,3 +9,12 @@ test("a transaction needs the keys of a lease once, however many keys it attache
   const accesses = [...accessesOf({ type: "txn", request })];
   assert.deepEqual(accesses.slice(3), [{ mode: "write", lease: 7n }]);
 });
+
+test("a put or a deletion that returns the previous value also reads its keys", () => {
+  const request = { key: Uint8Array.of(1), value: Uint8Array.of(2) };
+  for (const type of ["put", "delete-range"] as const) {
+    const modesOf = (prevKv: boolean) =>
+      [...accessesOf({ type, request: { ...request, prevKv } })].map(({ mode }) => mode);
+    assert.deepEqual([modesOf(false), modesOf(true)], [["write"], ["write", "read"]], type);
+  }
+});

@@ -2,6 +2,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { ByteReader, ByteWriter } from "../../base/index.ts";
 import { BoltFile, MemoryEngine, Store } from "../mvcc/index.ts";
+import { readOf } from "./accesses.ts";
 import { type AuthChange, NO_SUCH_USER, type Principal } from "./auth-change.ts";
 import { readPrincipal, writePrincipal } from "./auth-codec.ts";
 import { AuthState } from "./auth-state.ts";
@@ -120,4 +121,36 @@ test("in the log no user can be taken for the cluster", () => {
   ];
   for (const principal of principals) assert.deepEqual(readPrincipal(written(principal)), principal);
   assert.throws(() => written({ name: "root", since: 0 }));
+});
+
+/** Why the user "certificate", who has the role "app", may not read a key of that role. */
+function refusalOfRead(auth: AuthState): string | undefined {
+  const user = { name: "certificate", since: auth.user("certificate")?.since ?? 0 };
+  return auth.refusalOf(user, readOf({ key: bytes("app/a") }));
+}
+
+function change(auth: AuthState, ...changes: readonly AuthChange[]): void {
+  for (const change of changes) assert.deepEqual(auth.apply({ type: "auth", change, by: "cluster" }), { type: "auth" });
+}
+
+test("a permission that was in use ends as soon as its role loses it", () => {
+  const { auth } = withUsers();
+  assert.equal(refusalOfRead(auth), undefined);
+  change(auth, { type: "role-revoke", role: "app", permission: APP });
+  assert.equal(refusalOfRead(auth), "permission-denied");
+});
+
+test("the users of a deleted role don't get a new role of the same name", () => {
+  const { auth } = withUsers();
+  change(auth, { type: "role-delete", role: "app" });
+  change(auth, { type: "role-add", role: "app" }, { type: "role-grant", role: "app", permission: APP });
+  assert.equal(refusalOfRead(auth), "permission-denied");
+});
+
+test("a new password signs its user out", () => {
+  const { auth } = withUsers();
+  const root = { name: "root", since: auth.user("root")?.since ?? 0 };
+  assert.equal(auth.refusalUnlessRoot(root), undefined);
+  change(auth, { type: "user-password", user: "root", passwordHash: "$2a$04$other" });
+  assert.equal(auth.refusalUnlessRoot(root), "principal-stale");
 });

@@ -8,10 +8,10 @@ const former: ClusterMember = { id: 3n, name: "c", peerUrls, clientUrls: [], isL
 
 function stepFor(
   members: readonly ClusterMember[],
-  { replaces = 3n, voters = [3n], isConnected = false, clusterVersion = 4, clusterId = 7n } = {},
+  { replaces = 3n, voters = [3n], isConnected = false, clusterVersion = 4, clusterId = 7n, hasData = false } = {},
 ) {
   const replica = { role: "leader", members: () => members, voters: () => voters, clusterVersion } as const;
-  const request = { clusterId, name: "c", peerUrls, replaces, isLearner: false };
+  const request = { clusterId, name: "c", peerUrls, replaces, isLearner: false, ...(hasData && { formerId: 3n }) };
   const step = nextJoinStep(request, { clusterId: 7n, replica, isConnected: () => isConnected, newId: 9n });
   return step.type === "refused" ? step.reason : `${step.command.type}, admits ${step.admits}`;
 }
@@ -28,6 +28,13 @@ test("the leader removes no member that runs, or that the request doesn't name",
   assert.equal(stepFor([former], { replaces: 2n }), "member 3 has these peer URLs");
   assert.match(stepFor([{ ...former, peerUrls: ["http://d:2380"] }]), /^member 3 has the name "c" and other peer URLs/);
   assert.match(stepFor([former, { ...former, id: 4n }]), /^members 3 and 4 each have one/);
+});
+
+test("a copy of a running member's directory doesn't replace that member", () => {
+  assert.match(
+    stepFor([former], { hasData: true, isConnected: true }),
+    /^member 3 is running, so this directory is a copy/,
+  );
 });
 
 test("a request that was meant for another cluster is refused", () => {

@@ -11,3 +11,13 @@ test("a newcomer doesn't follow a cluster that has left the address of its seed,
   newcomer.announced({ ...moved, to: "b", leftUrls: ["http://elsewhere:2380"] });
   assert.deepEqual(newcomer.peers, [seed, moved]);
 });
+
+test("a newcomer ignores an announcement for another name, or from a cluster with another token", () => {
+  const newcomer = new Newcomer({ id: 2n, name: "b", peerUrls: ["http://b:2380"], seeds: [], token: "ours" }, 0);
+  const peer = { name: "d", peerUrls: ["http://d:2380"] };
+  newcomer.announced({ ...peer, to: "c", tokens: ["ours"] });
+  newcomer.announced({ ...peer, to: "b", tokens: ["theirs"] });
+  assert.deepEqual(newcomer.peers, []);
+  newcomer.announced({ ...peer, to: "b", tokens: ["ours"] });
+  assert.deepEqual(newcomer.peers, [peer]);
+});

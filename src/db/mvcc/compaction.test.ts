@@ -1,7 +1,9 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
+import { finish } from "../../base/index.ts";
 import { bytesOf } from "./bytes.ts";
 import type { TxnRequest } from "./requests.ts";
+import { StepBudget } from "./step-budget.ts";
 import { MemoryEngine } from "./storage/memory-engine.ts";
 import { Store } from "./store.ts";
 
@@ -45,4 +47,52 @@ test("whether a transaction visits too many keys does not depend on how far comp
     });
     assert.equal(answers[0], answers[1], `of at most ${visitsMax} keys`);
   }
+});
+
+test("a store that is opened in the middle of a compaction finishes it", () => {
+  const engine = new MemoryEngine();
+  const store = new Store(engine);
+  for (const key of ["a", "a", "a", "b", "b"]) put(store, key);
+  store.apply({ type: "compact", revision: store.revision });
+  assert.equal(store.continueCompaction(1), false);
+  store.commit(1);
+  const opened = new Store(engine);
+  assert.equal(opened.isCompacting, true);
+  opened.continueCompaction(Number.POSITIVE_INFINITY);
+  opened.commit(2);
+  assert.equal(new Store(engine).isCompacting, false);
+});
+
+test("a deletion that is all that a compaction left of its key is removed by the next one, also after a restart", () => {
+  const sizes = [false, true].map((restarts) => {
+    const engine = new MemoryEngine();
+    let store = new Store(engine);
+    const compact = (): void => {
+      store.apply({ type: "compact", revision: store.revision });
+      store.continueCompaction(Number.POSITIVE_INFINITY);
+      store.commit(store.revision);
+    };
+    put(store, "a");
+    deleteKey(store, "a");
+    compact();
+    if (restarts) store = new Store(engine);
+    put(store, "b");
+    compact();
+    return store.sizeBytes;
+  });
+  assert.equal(sizes[1], sizes[0]);
+});
+
+test("a range that is being read keeps its revision through a compaction", () => {
+  const store = new Store(new MemoryEngine());
+  for (const key of ["a", "b"]) put(store, key);
+  const cursor = store.openRange({ key: bytesOf("a"), rangeEnd: bytesOf("z") });
+  assert.ok("next" in cursor);
+  finish(cursor.prepare(new StepBudget()));
+  const nextKey = () => cursor.next({ keysMax: 1, bytesMax: 1000 });
+  assert.partialDeepStrictEqual(nextKey(), [{ modRevision: 2 }]);
+  put(store, "b");
+  store.apply({ type: "compact", revision: store.revision });
+  store.continueCompaction(Number.POSITIVE_INFINITY);
+  assert.partialDeepStrictEqual(nextKey(), [{ modRevision: 3 }]);
 });

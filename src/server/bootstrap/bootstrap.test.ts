@@ -2,6 +2,7 @@ import assert from "node:assert/strict";
 import { mkdirSync, writeFileSync } from "node:fs";
 import path from "node:path";
 import { test } from "node:test";
+import { setImmediate } from "node:timers/promises";
 import { pino } from "pino";
 import { temporaryDirectory } from "../../../test/support/temporary-directory.ts";
 import { deriveClusterId, deriveMemberId } from "../../db/member/index.ts";
@@ -9,6 +10,7 @@ import { loadConfig, type ServerConfig } from "../config/server-config.ts";
 import { awaitFirstStart } from "./await-first-start.ts";
 import { bootstrap, dataLayout, firstIdentity } from "./bootstrap.ts";
 import { requireNeverStarted } from "./data-loss.ts";
+import type { FirstMember } from "./first-start.ts";
 import { markRemoved, noteStart, readIdentity, writeIdentity } from "./identity-file.ts";
 import type { RemoteMember } from "./remote-cluster.ts";
 
@@ -109,6 +111,19 @@ test("a blank majority waits for a member of another cluster, even if that falls
   );
   assert.equal(answersOfC.length, 0);
   assert.match(steps.at(-1) ?? "", /waits for c \(of another cluster\) of --initial-cluster$/);
+});
+
+test("a blank majority doesn't begin before a slow member has answered that it knows this one", async () => {
+  const three = config("unused", `--initial-cluster=a=${A},b=${B},c=http://127.0.0.1:1003`);
+  const { clusterId, memberId } = firstIdentity(three);
+  const published = { id: memberId, name: "a", peerUrls: [A], clientUrls: ["http://127.0.0.1:1"], isLearner: false };
+  const ask = async ({ id, name }: FirstMember): Promise<RemoteMember> => {
+    if (name === "b") return { clusterId, memberId: id, isBlank: true, members: [] };
+    await setImmediate();
+    return { clusterId, memberId: id, isBlank: false, members: [published] };
+  };
+  const started = awaitFirstStart(three, { log: pino({ enabled: false }), onWaiting: () => undefined }, { ask });
+  await assert.rejects(started, /has already been bootstrapped/);
 });
 
 test("a member that joins retries if its first requests get no answer", async () => {

@@ -121,3 +121,11 @@ test("beside a member of another cluster no new cluster begins, but an existing 
   assert.equal(beside({ members: [member(1n), member(2n, "http://b")] }), "begin");
   assert.equal(beside({ members: [member(1n, "http://a"), member(2n, "http://b")] }), "published");
 });
+
+test("half of the first members don't begin a cluster, but a majority does", () => {
+  const self: Process = { id: 1n, isOld: false, state: "waiting" };
+  const others = (...states: readonly Process["state"][]): Process[] =>
+    states.map((state, at) => ({ id: BigInt(at + 2), isOld: false, state }));
+  assert.notEqual(verdict(self, [self, ...others("waiting", "off", "off")]), "begin");
+  assert.equal(verdict(self, [self, ...others("waiting", "waiting", "off")]), "begin");
+});

@@ -3,6 +3,7 @@ import assert from "node:assert/strict";
 import { type TestContext, test } from "node:test";
 import { UnreachableError } from "../../../src/client/errors.ts";
 import { type Client, op, RpcError } from "../../../src/client/index.ts";
+import type { Member } from "../../../src/db/api/index.ts";
 import { eventually } from "../../support/eventually.ts";
 import { type Route, Testbed, type Transport } from "./testbed.ts";
 
@@ -165,6 +166,22 @@ export function lockTests(transport: Transport): void {
     const lease = await client.lease(30);
     assert.equal(commands(), 2);
     assert.deepEqual(await client.leases(), [lease.id]);
+  });
+
+  test("a lock whose request is retried has the revision at which its key was created", async (t) => {
+    await using testbed = await Testbed.start(transport);
+    const client = testbed.client();
+    const member: Member = testbed.cluster.at(0).member;
+    const execute = member.execute.bind(member);
+    const loseAnswer: typeof execute = async (...args) => {
+      const result = await execute(...args);
+      await execute({ type: "put", request: { key: Buffer.from("other"), value: Buffer.from("") } });
+      testbed.route.cut();
+      return result;
+    };
+    t.mock.method(member, "execute").mock.mockImplementationOnce(loseAnswer, 1); // after the lease's grant
+    const lock = await client.lock("name");
+    assert.deepEqual([lock.revision, lock.header.revision], [2, 3]);
   });
 }
 

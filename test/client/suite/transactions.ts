@@ -95,4 +95,24 @@ export function transactionTests(transport: Transport): void {
     assert.deepEqual(seen, ["10+0", "9+1"]);
     assert.deepEqual([(await client.getKey("from"))?.text, (await client.getKey("to"))?.text], ["4", "6"]);
   });
+
+  test("a transaction keeps the revision of its first read, and also checks the keys that it doesn't write", async () => {
+    await using testbed = await Testbed.start(transport);
+    const client = testbed.client();
+    const keys = ["a", "b", "c"];
+    const putAll = (value: string) =>
+      client
+        .txn()
+        .do(...keys.map((key) => op.put(key, value)))
+        .commit();
+    await putAll("1");
+    const seen: string[] = [];
+    await client.transaction(async (tx) => {
+      const first = await tx.getText("a");
+      if (seen.length === 0) await putAll("2");
+      seen.push(`${first}${await tx.getText("b")}${await tx.getText("c")}`);
+      tx.put("result", "");
+    });
+    assert.deepEqual(seen, ["111", "222"]);
+  });
 }

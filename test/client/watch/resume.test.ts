@@ -152,7 +152,7 @@ test("fragments are delivered together; an incomplete message is requested again
   );
   await using _member = member;
   await using client = new Client({ endpoints: [member.endpoint] });
-  assert.deepEqual(await revisions(client.watch("k"), 4), [[11, 11, 11, 11]]);
+  assert.deepEqual(await revisions(client.watch("k"), 1), [[11, 11, 11, 11]]);
   assert.deepEqual(starts, [0n, 11n]);
 });
 

@@ -192,6 +192,18 @@ test("without a leader, a serializable read is refused only if it demands one", 
   await client.call(KV, "range", { key: bytes("k"), serializable: true });
 });
 
+test("a transaction that only compares is linearizable", async (t) => {
+  await using served = await serveMember();
+  using client = new TestClient(served.address);
+  const { member } = served;
+  // The member applies an earlier write only while it catches up with the leader.
+  t.mock.method(member, "linearize", () =>
+    member.execute({ type: "put", request: { key: bytes("k"), value: bytes("") } }),
+  );
+  const compare = [{ key: bytes("k"), targetUnion: { case: "version", value: 1n } } as const];
+  assert.equal((await client.call(KV, "txn", { compare })).succeeded, true);
+});
+
 test("a transaction whose answer is too large says that it was carried out", async () => {
   await using served = await serveMember();
   using client = new TestClient(served.address);

@@ -74,6 +74,29 @@ test("a waiter whose lease ends does not get the lock; a cancelled one leaves no
   assert.deepEqual(await waiting, { code: 2, details: "mutex: session is expired" });
 });
 
+test("a lock isn't granted by a member that hasn't applied the end of the waiter's lease yet", async (t) => {
+  await using served = await serveMember();
+  using client = new TestClient(served.address);
+  const { member } = served;
+  const name = bytes("a");
+  await grant(client, 7n);
+  const { key } = await client.call(Lock, "lock", { name });
+  const waiting = assert.rejects(client.call(Lock, "lock", { name, lease: 7n }), /mutex: session is expired/);
+  while ((await client.call(KV, "range", { key: bytes("a/7") })).count === 0n);
+  // The member applies the revocation only while it catches up with the leader.
+  t.mock.method(member, "linearize", () => member.execute({ type: "lease-revoke", id: 7n }));
+  await client.call(Lock, "unlock", { key });
+  await waiting;
+});
+
+test("unlocking deletes the holder's key", async () => {
+  await using served = await serveMember();
+  using client = new TestClient(served.address);
+  const { key } = await client.call(Lock, "lock", { name: bytes("a") });
+  await client.call(Lock, "unlock", { key });
+  assert.equal((await client.call(KV, "range", { key })).count, 0n);
+});
+
 test("a candidate whose lease ends is refused at once, and does not lead beside the next leader", async () => {
   await using served = await serveMember();
   using client = new TestClient(served.address);

@@ -44,6 +44,18 @@ test("leases: shortest and longest time, chosen ids, keys, the end", async () =>
   });
 });
 
+test("the keys of a lease are read linearizably", async (t) => {
+  await using served = await serveMember();
+  using client = new TestClient(served.address);
+  const { member } = served;
+  await client.call(Lease, "leaseGrant", { ID: 7n, TTL: 600n });
+  // The member applies an earlier write only while it catches up with the leader.
+  const request = { key: bytes("k"), value: bytes(""), lease: 7n };
+  t.mock.method(member, "linearize", () => member.execute({ type: "put", request }));
+  const { keys } = await client.call(Lease, "leaseTimeToLive", { ID: 7n, keys: true });
+  assert.deepEqual(keys.map(text), ["k"]);
+});
+
 test("leases are listed in the order in which they were granted", async () => {
   await using served = await serveMember();
   using client = new TestClient(served.address);

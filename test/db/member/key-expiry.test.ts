@@ -1,18 +1,11 @@
 // Keys with a TTL, on shipped members in virtual time: their cost in entries and leases, and when they expire.
 import assert from "node:assert/strict";
-import { test } from "node:test";
 import type { Client } from "../../../src/client/index.ts";
 import { renewLease } from "../../../src/client/lease.ts";
-import { runSeed, type SeedRun } from "../../../src/lab/engine/index.ts";
+import type { SeedRun } from "../../../src/lab/engine/index.ts";
+import { scenario } from "./scenario.ts";
 
 const HOUR_MS = 3_600_000;
-
-function scenario(name: string, body: (run: SeedRun, client: Client) => Promise<void>): void {
-  test(name, async () => {
-    const { failure } = await runSeed({ seed: 1 }, (run) => body(run, run.client({ dialTimeoutMs: 10_000 })));
-    assert.ifError(failure?.error);
-  });
-}
 
 const leaderOf = (run: SeedRun): string => run.leader ?? assert.fail("no member leads");
 const lastIndexOf = (run: SeedRun): number => run.cluster.member(leaderOf(run)).running?.replica.lastIndex ?? 0;

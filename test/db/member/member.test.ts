@@ -1,6 +1,7 @@
 // The assembled member, on the host in memory: its start, its duties, its stop, and what it leaves behind.
 import assert from "node:assert/strict";
 import { test } from "node:test";
+import { setImmediate } from "node:timers/promises";
 import { Client } from "../../../src/client/index.ts";
 import { eventually } from "../../support/eventually.ts";
 import { MemoryCluster } from "../../support/memory-host.ts";
@@ -111,6 +112,49 @@ test("a removed member stops, and records it", async () => {
   await leader.member.cluster.remove(removed.id, "cluster");
   await eventually("the removed member stops", () => !removed.isRunning);
   assert.throws(() => removed.start(), /was removed/);
+});
+
+test("a learner believes a peer's report of its removal only when its leader's connection is gone", async (t) => {
+  await using cluster = await MemoryCluster.start({ size: 1 });
+  const learner = await cluster.add({ isLearner: true });
+  await learner.start();
+  const runsAfterReport = async (): Promise<boolean> => {
+    learner.listener.removed();
+    await setImmediate();
+    return learner.isRunning;
+  };
+  assert.equal(await runsAfterReport(), true);
+  t.mock.method(learner.member.replica, "peerDied", () => undefined); // a leader that refuses a member isn't dead
+  cluster.at(0).crash();
+  assert.equal(await runsAfterReport(), false);
+});
+
+test("a leader that is cut off proposes nothing for a newcomer", async (t) => {
+  await using cluster = await MemoryCluster.start({ size: 3, config: { electionTimeoutMs: 50_000 } });
+  const leader = cluster.at(0);
+  await leader.isolate();
+  const { mock } = t.mock.method(leader.member, "execute");
+  const outcome = leader.listener.admit({
+    name: "m4",
+    peerUrls: ["http://m4:2380"],
+    replaces: undefined,
+    isLearner: false,
+  });
+  leader.clock.skip(leader.member.requestTimeoutMs);
+  assert.deepEqual([(await outcome).type, mock.callCount()], ["refused", 0]);
+});
+
+test("a read isn't confirmed by the round of heartbeats that left before it began", async () => {
+  await using cluster = await MemoryCluster.start({ size: 3, config: { electionTimeoutMs: 50_000 } });
+  const leader = cluster.at(0);
+  const { member, clock } = leader;
+  const earlier = member.linearize();
+  await new Promise<void>((resolve) => clock.nextTurn(resolve));
+  const later = assert.rejects(member.linearize(), /request timed out/);
+  await earlier;
+  await leader.isolate();
+  clock.skip(member.requestTimeoutMs);
+  await later;
 });
 
 test("requests time out by the host's clock", async () => {

@@ -72,6 +72,29 @@ test("a watcher from the compacted revision still sees the deletion at it; one f
   ]);
 });
 
+test("a comparison of a range holds only if it does for every key", () => {
+  for (const odd of ["a", "b", "c", "none"]) {
+    const store = newStore();
+    for (const key of ["a", "b", "c"]) put(store, key, key === odd ? "odd" : "even");
+    const range = { key: bytes("a"), rangeEnd: bytes("z") };
+    const compare = [{ ...range, target: "value", result: "equal", operand: bytes("even") }] as const;
+    const { result } = store.apply({ type: "txn", request: { compare, success: [], failure: [] } });
+    assert.partialDeepStrictEqual(result, { succeeded: odd === "none" }, `the odd key is ${odd}`);
+  }
+});
+
+test("cancelling a watcher drops its queued events, but not those of the stream's other watchers", () => {
+  const watchable = new WatchableStore(newStore());
+  const stream = watchable.openStream();
+  for (let count = 0; count < 2; count++) stream.watch({ key: bytes("a") });
+  watchable.apply({ type: "put", request: { key: bytes("a"), value: bytes("") } });
+  stream.cancel(0);
+  assert.deepEqual(
+    stream.take().map(({ watchId, type }) => [watchId, type]),
+    [[1, "events"]],
+  );
+});
+
 test("revoking a lease deletes its keys in one revision, sorted", () => {
   const store = newStore();
   store.apply({ type: "lease-grant", id: 7n, ttlSeconds: 10 });

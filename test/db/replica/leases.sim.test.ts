@@ -246,3 +246,55 @@ test("a lease whose id is being reused doesn't hold up the expiry of another", (
   cluster.run(550);
   assert.equal(leader.replica.lastIndex - leader.replica.commitIndex, 3, "the two commands, and the expiry of 6");
 });
+
+test("a leader that is cut off doesn't deny a lease, which its successor may have granted", () => {
+  const cluster = started();
+  const leader = leaderOf(cluster);
+  cluster.cutOff(leader.id);
+  cluster.run(10);
+  assert.ok(leader.replica.leaseKeepAlive(5n, leader.now) !== undefined);
+  assert.deepEqual([leader.replica.takeEffects(leader.now).leases, leader.replica.role], [[], "leader"]);
+});
+
+test("a lease that expires at a leader that is cut off isn't revoked through its successor", () => {
+  const cluster = started();
+  const former = leaderOf(cluster);
+  cluster.propose(former, { type: "lease-grant", id: 5n, ttlSeconds: 10 });
+  cluster.propose(former, put("held", "1", 5n));
+  cluster.run(9700);
+  const { lastIndex } = former.replica;
+  cluster.cutOff(former.id);
+  cluster.until(() => former.replica.lastIndex > lastIndex, { what: "the revocation" });
+  cluster.until(() => cluster.leader !== undefined && cluster.leader !== former, { what: "another leader" });
+  cluster.heal();
+  cluster.run(3000);
+  assert.equal(valueAt(former, "held"), "1", "the successor has given the lease its whole time");
+});
+
+test("a lease that expires during a leadership transfer ends when that has failed", () => {
+  const cluster = started();
+  const [leader, target] = [leaderOf(cluster), followerOf(cluster)];
+  cluster.propose(leader, { type: "lease-grant", id: 5n, ttlSeconds: 2 });
+  cluster.propose(leader, put("held", "1", 5n));
+  cluster.run(1600);
+  target.kill();
+  leader.turn((replica, now) => assert.equal(replica.transferLeadership(target.id, now), "started"));
+  cluster.run(700);
+  assert.equal(valueAt(leader, "held"), "1", "the log takes no revocation");
+  cluster.run(1000);
+  assert.deepEqual([valueAt(leader, "held"), cluster.leader === leader], [undefined, true]);
+});
+
+test("a follower asks again if its request about a lease is lost", () => {
+  const cluster = started();
+  const follower = followerOf(cluster);
+  cluster.propose(follower, { type: "lease-grant", id: 5n, ttlSeconds: 60 });
+  cluster.run(500);
+  const asked = follower.replica.leaseKeepAlive(5n, follower.now) ?? assert.fail("the request is refused");
+  const lost = follower.replica.takeEffects(follower.now).messages;
+  assert.ok(lost.some(({ type }) => type === "LeasesAsked"));
+  const answers: (number | undefined)[] = [];
+  follower.waiting.leases.set(asked, ({ time }) => answers.push(time?.remainingSeconds));
+  cluster.run(3000);
+  assert.deepEqual(answers, [60]);
+});

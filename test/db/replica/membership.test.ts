@@ -1,6 +1,7 @@
 // Members that come and go, one scenario after the other.
 import assert from "node:assert/strict";
 import { test } from "node:test";
+import { RaftNode } from "../../../src/raft/index.ts";
 import { Cluster } from "./cluster.ts";
 import { followerOf, leaderOf, put, requireSameStores, resultOf, started } from "./scenario.ts";
 
@@ -246,4 +247,16 @@ test("while some members run an old version a new voter votes at once", () => {
   cluster.run(1000);
   resultOf(cluster.propose(leader, addVoter(4n)));
   assert.deepEqual(leader.replica.voters(), [1n, 2n, 3n, 4n]);
+});
+
+test("a leader whose log is too full for the entry that names the first members tries again", (t) => {
+  const full = { accepted: false, reason: "too-many-uncommitted", leader: undefined } as const;
+  const { mock } = t.mock.method(RaftNode.prototype, "propose", () => full);
+  const cluster = new Cluster({ seed: 1, voters: 3 });
+  cluster.start();
+  cluster.until(() => mock.callCount() > 0, { what: "the leader's first entry" });
+  cluster.run(500);
+  mock.restore();
+  cluster.run(1000);
+  resultOf(cluster.propose(leaderOf(cluster), { type: "member-remove", id: followerOf(cluster).id }));
 });

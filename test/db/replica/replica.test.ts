@@ -156,6 +156,40 @@ test("what a lost leader did not pass on is proposed again, exactly once", () =>
   assert.equal(follower.replica.watchable.store.revision, 2, "one put makes one revision");
 });
 
+test("a former leader applies the entries that have replaced its own", () => {
+  const cluster = started();
+  const former = leaderOf(cluster);
+  cluster.cutOff(former.id);
+  const origin = { member: followerOf(cluster).id, incarnation: 77 };
+  const proposals = [1, 2, 3].map((number) => encodeProposal({ ...origin, number }, put("lost", "")));
+  const { term, lastIndex } = former.replica;
+  const envelope = { from: nodeIdOf(origin.member), to: nodeIdOf(former.id), term, incarnation: origin.incarnation };
+  former.turn((replica, now) => replica.receive({ type: "ProposalsForwarded", ...envelope, batch: 1, proposals }, now));
+  assert.equal(former.replica.lastIndex, lastIndex + 3);
+  cluster.until(() => cluster.leader !== undefined && cluster.leader !== former, { what: "another leader" });
+  for (const key of ["x", "y", "z"]) cluster.propose(leaderOf(cluster), put(key, "later"));
+  cluster.heal();
+  requireSameStores(cluster);
+  assert.deepEqual([valueAt(former, "x"), valueAt(former, "lost")], ["later", undefined]);
+});
+
+test("a follower applies a committed entry only when its own log has it on disk", () => {
+  const cluster = new Cluster({ seed: 1, voters: 3, isWatched: false }); // the test speaks for the leader
+  cluster.start();
+  cluster.awaitLeader();
+  cluster.run(1000);
+  const follower = followerOf(cluster);
+  const { term, lastIndex } = follower.replica;
+  const index = lastIndex + 1;
+  const envelope = { from: nodeIdOf(leaderOf(cluster).id), to: nodeIdOf(follower.id), term };
+  const log = { prevLogIndex: lastIndex, prevLogTerm: term, entries: [{ index, term, type: "no-op" } as const] };
+  const round = { sentAt: 0, round: 0, replyWanted: true };
+  follower.replica.receive({ type: "AppendEntries", ...envelope, ...log, leaderCommit: index, ...round }, follower.now);
+  follower.replica.takeEffects(follower.now); // the write never ends
+  follower.replica.takeEffects(follower.now);
+  assert.deepEqual([follower.replica.commitIndex, follower.replica.appliedIndex], [index, lastIndex]);
+});
+
 test("above its quota a member raises the alarm: puts are refused until it is disarmed, deletions are not", () => {
   const cluster = started({ limits: { quotaBytes: 20_000 } });
   const leader = leaderOf(cluster);

@@ -98,3 +98,15 @@ test("a mark that a killed process left unsynced survives a power loss during th
     assert.equal(Wal.open(survivor, OPTIONS).recovered.entries.length, WRITTEN + 2, REPLAY);
   }
 });
+
+test("the mark doesn't cover a record that is still being written", () => {
+  const { disk } = busyLog();
+  const run = disk.run.bind(disk);
+  const { wal } = openOn(disk, run);
+  const appendAt = (index: number) =>
+    wal.append([{ snapshot: undefined, entries: [{ index, term: 1, type: "no-op" }], hardState: undefined }]);
+  perform(appendAt(WRITTEN + 1), run);
+  appendAt(WRITTEN + 2); // the power fails before the disk gets to it
+  perform(wal.background({ isMarkDue: true }) ?? assert.fail("the mark isn't raised"), run);
+  assert.equal(Wal.open(disk, OPTIONS).recovered.entries.length, WRITTEN + 1);
+});

@@ -229,6 +229,21 @@ test("dissertation §6.4 a follower's request confirms the leader, if the two ar
   ]);
 });
 
+test("dissertation §6.4 a learner's request confirms no leader", () => {
+  const replica = leader({ learners: ["L"] });
+  const sent = replica.step({ type: "ReadIndexRequest", from: "L", to: "A", term: 1, context: "r" });
+  assert.deepEqual(only(sent, "ReadIndexResponse"), []);
+  assert.equal(one(settle(replica, sent), "ReadIndexResponse", "L").readIndex, 1);
+});
+
+test("§8 a follower's request is not answered before the leader has committed an entry of its own term", () => {
+  const replica = new TestReplica({ past: pastOf([1, 1], { commitIndex: 1 }) });
+  const first = elect(replica);
+  const sent = replica.step({ type: "ReadIndexRequest", from: "C", to: "A", term: 2, context: "r" });
+  assert.deepEqual(only(sent, "ReadIndexResponse"), []);
+  assert.equal(one(settle(replica, [...first, ...sent]), "ReadIndexResponse", "C").readIndex, 3);
+});
+
 test("dissertation §6.4 any other read that comes during a round waits for the next one", () => {
   const replica = leader();
   const round = replica.read("own");

@@ -50,6 +50,11 @@ export class MemoryNetwork {
     };
   }
 
+  /** The receiver of a running member's events. */
+  listenerOf(id: MemberId): PeerListener {
+    return this.#nodes.get(id)?.listener ?? assert.fail(`member ${id} doesn't run`);
+  }
+
   /** Resets a member's connections, and refuses new ones. Each side takes the other for dead, so followers lose their leader at once. */
   isolate(id: MemberId): void {
     this.#isolated.add(id);

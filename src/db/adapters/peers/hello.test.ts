@@ -23,3 +23,12 @@ test("a refused member learns the reason; one of version 1 hears the text only, 
   assert.deepEqual(readHelloAnswer(bytes), refusal);
   assert.deepEqual(readHelloAnswer(bytes.subarray(0, -1)), { ...refusal, reason: "other" });
 });
+
+test("a removed member learns of its removal from the successor of the member that it calls", () => {
+  const removed = { refusal: "member 1 was removed from the cluster", reason: "removed" } as const;
+  const refuses = (from: string) => (from === "1" ? removed : undefined);
+  const own = { clusterId: 7n, memberId: "5", isStarting: () => false, refuses };
+  const hello: Hello = { clusterId: 7n, from: "1", to: "2", lane: "urgent", versionMin: 1, versionMax: 1 };
+  assert.deepEqual(answerHello(hello, own), removed);
+  assert.deepEqual(answerHello({ ...hello, from: "3" }, own), { refusal: "this is member 5, not 2", reason: "other" });
+});

@@ -37,6 +37,29 @@ test("unknown ids are refused, new leaders are not, and removed members get the 
   assert.equal(questions, 1, "callers cannot make it ask all the time");
 });
 
+test("a caller that one lookup didn't find is looked up again, and accepted once a peer lists it", async () => {
+  let nowMs = 0;
+  const listed = [member(1n), member(2n)];
+  const known = new KnownMembers({
+    clock: { now: () => nowMs },
+    clusterId: () => 7n,
+    memberId: () => 1n,
+    members: () => [member(1n), member(2n)],
+    wasRemoved: () => false,
+    ask: () => Promise.resolve([{ clusterId: 7n, memberId: 2n, members: [...listed] }]),
+    onChange: () => undefined,
+  });
+  const callTwice = async () => {
+    known.refusalOf("4");
+    await setImmediate();
+    return known.refusalOf("4");
+  };
+  assert.equal((await callTwice())?.refusal, "the cluster has no member 4");
+  listed.push(member(4n)); // member 2 has caught up
+  nowMs += 1000;
+  assert.equal(await callTwice(), undefined);
+});
+
 test("a member that was away while all others were replaced accepts any caller of its cluster", async () => {
   const answers = async (members: readonly ReturnType<typeof member>[], caller: string): Promise<boolean> => {
     const own = { clusterId: 7n, memberId: 3n, members };

@@ -3,7 +3,7 @@ import assert from "node:assert/strict";
 import http from "node:http";
 import net from "node:net";
 import path from "node:path";
-import test from "node:test";
+import test, { type TestContext } from "node:test";
 import { setTimeout as sleep } from "node:timers/promises";
 import {
   chunk,
@@ -88,10 +88,11 @@ test("what cannot be sent is dropped and counted; a peer that comes back is foun
   await eventually("a message arrives", () => again.received.length > 0);
 });
 
-test("a peer whose kernel refuses connections is called at least every 100 ms", async (t) => {
+/** Calls a peer with sockets that all fail, and requires a new attempt of each lane after every interval. */
+async function requireAttempts(t: TestContext, intervalMs: number, open: PeerSockets["connect"]): Promise<void> {
   const attempts: Promise<unknown>[] = [];
   const connect: PeerSockets["connect"] = (address, ready) => {
-    const socket = TCP_SOCKETS.connect(address, ready);
+    const socket = open(address, ready);
     attempts.push(new Promise((resolve) => socket.on("close", resolve)));
     return socket;
   };
@@ -100,9 +101,15 @@ test("a peer whose kernel refuses connections is called at least every 100 ms", 
   a.transport.setPeers(new Map([["b", [NOWHERE]]]));
   for (let round = 0; round < 6; round++) {
     assert.equal((await Promise.all(attempts.splice(0))).length, 2, "one for each lane");
-    t.mock.timers.tick(100);
+    t.mock.timers.tick(intervalMs);
   }
-});
+}
+
+test("a peer whose kernel refuses connections is called at least every 100 ms", (t) =>
+  requireAttempts(t, 100, TCP_SOCKETS.connect));
+
+test("a peer that can't be reached is called at least every 300 ms", (t) =>
+  requireAttempts(t, 300, () => new net.Socket().destroy(new Error("connect EHOSTUNREACH"))));
 
 test("a peer can move to another address, and leave", async (t) => {
   const [a, old, moved] = [await start(t, "a"), await start(t, "b"), await start(t, "b")];

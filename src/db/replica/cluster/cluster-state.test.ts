@@ -30,3 +30,14 @@ test("the name of an admitted member, committed late, keeps the client URLs that
   cluster.apply({ type: "member-publish", id: 1n, name: "m1", clientUrls: [] });
   assert.deepEqual(cluster.attributesOf(1n)?.clientUrls, ["http://m1:2379"]);
 });
+
+test("a change of one alarm leaves the other alarms of its member and of its type", () => {
+  const cluster = new ClusterState(new Store(new MemoryEngine()), membershipOf(["1", "2", "3"]), firstMembers);
+  const alarm = { memberId: 1n, type: "corrupt" } as const;
+  const others = [
+    { memberId: 1n, type: "nospace" },
+    { memberId: 2n, type: "corrupt" },
+  ] as const;
+  for (const raised of [...others, alarm]) cluster.apply({ type: "alarm", action: "activate", alarm: raised });
+  assert.deepEqual(cluster.apply({ type: "alarm", action: "deactivate", alarm }), { type: "alarms", alarms: others });
+});

@@ -22,9 +22,11 @@ function chunksOfStore(value = VALUE): readonly Uint8Array[] {
 /** A receiver over an engine that flushes when it is told to. */
 function received() {
   const engine = new MemoryEngine();
+  /** The engines of further stores. */
+  const others: MemoryEngine[] = [];
   const outbox = new ReplicaOutbox();
   const node = { term: 1, leader: "b" };
-  const engines = { list: () => [], open: () => engine, remove: () => undefined };
+  const engines = { list: () => [], open: () => others.shift() ?? engine, remove: () => undefined };
   const commits: number[] = [];
   const own = { engine: "store-1", appliedIndex: 0, durableIndex: 0, spareBytes: Number.POSITIVE_INFINITY };
   const receiver = new SnapshotReceiver("a", {
@@ -36,7 +38,21 @@ function received() {
   });
   const answers = (): readonly StoreChunkResponse[] =>
     outbox.take().messages.filter((message) => message.type === "StoreChunkResponse");
-  return { engine, receiver, answers, own, commits };
+  return { engine, others, receiver, answers, own, commits };
+}
+
+/** Passes all chunks of a small store. */
+function receiveStore(receiver: SnapshotReceiver, stream = 1): void {
+  const head = { type: "StoreChunk", from: "b", to: "a", term: 1, stream, appliedIndex: KEYS } as const;
+  const chunks = chunksOfStore(Uint8Array.of(1));
+  for (const [sequence, chunk] of chunks.entries()) {
+    receiver.receive({ ...head, sequence, chunk, isLast: sequence === chunks.length - 1 });
+  }
+}
+
+function load(receiver: SnapshotReceiver): void {
+  receiver.tick();
+  while (receiver.isLoading) receiver.load();
 }
 
 test("while the disk is behind chunks are not acknowledged; then the leader hears of all, and at last that the store is ready", () => {
@@ -112,17 +128,36 @@ test("a store that is ahead of its log is kept when the leader's is older", () =
 
 test("a store is used for the snapshots that it covers, not for a newer one", () => {
   const { engine, receiver } = received();
-  const head = { type: "StoreChunk", from: "b", to: "a", term: 1, stream: 1, appliedIndex: KEYS } as const;
-  const chunks = chunksOfStore(Uint8Array.of(1));
-  for (const [sequence, chunk] of chunks.entries()) {
-    receiver.receive({ ...head, sequence, chunk, isLast: sequence === chunks.length - 1 });
-  }
+  receiveStore(receiver);
   engine.flush();
-  receiver.tick();
-  while (receiver.isLoading) receiver.load();
+  load(receiver);
   const snapshot = { lastIncludedIndex: KEYS, lastIncludedTerm: 1, membership: membershipOf(["a", "b"]) };
   const place = { offset: 0, chunk: Uint8Array.of(1), totalBytes: 1, sentAt: 0, round: 0 };
   const message = { type: "InstallSnapshot", from: "b", to: "a", term: 1, ...snapshot, ...place } as const;
   assert.equal(receiver.adapt({ ...message, lastIncludedIndex: KEYS + 1 }).chunk.length, 0);
   assert(receiver.adapt(message).chunk.length > 0);
+});
+
+test("a complete store is reported as durable only when its engine has flushed it", () => {
+  const { engine, receiver, answers } = received();
+  receiveStore(receiver);
+  load(receiver);
+  assert.equal(answers().at(-1)?.state, "receiving");
+  engine.flush();
+  load(receiver);
+  assert.equal(answers().at(-1)?.state, "durable");
+});
+
+test("a store that Raft has accepted is kept while the leader sends another", () => {
+  const { others, receiver } = received();
+  const names = ["store-2", "store-3"];
+  for (const [stream, name] of names.entries()) {
+    const engine = new MemoryEngine();
+    others.push(engine);
+    receiveStore(receiver, stream);
+    engine.flush();
+    load(receiver);
+    receiver.reserve(name);
+  }
+  for (const name of names) assert.equal(finish(receiver.take(name, () => assert.fail("it fits"))).liveKeys, KEYS);
 });

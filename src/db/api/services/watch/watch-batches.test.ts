@@ -60,3 +60,19 @@ test("joined responses hold the same events in the same order, and nothing overt
   );
   assert.ok(joinedOnes > 100);
 });
+
+test("watchers that share the events of a revision each get them once", () => {
+  const revisions = [2, 3].map((revision) => {
+    const kv = { key: Uint8Array.of(1), value: Uint8Array.of(), createRevision: 2, version: 1, lease: 0n };
+    const events: WatcherEvent[] = [{ type: "put", kv: { ...kv, modRevision: revision } }];
+    return { type: "events", events, revision, storeRevision: revision, fragment: false } as const;
+  });
+  const joined = [...batched(revisions.flatMap((shared) => [0, 1].map((watchId) => ({ ...shared, watchId }))))];
+  assert.deepEqual(
+    joined.map((response) => response.type === "events" && response.events.map(({ kv }) => kv.modRevision)),
+    [
+      [2, 3],
+      [2, 3],
+    ],
+  );
+});

@@ -1,0 +1,28 @@
+import assert from "node:assert/strict";
+import { mkdirSync, readdirSync, writeFileSync } from "node:fs";
+import path from "node:path";
+import { test } from "node:test";
+import { temporaryDirectory } from "../../../test/support/temporary-directory.ts";
+import { type FileSystem, NODE_FILES } from "../../db/adapters/files/index.ts";
+import { dataLayout } from "./bootstrap.ts";
+import { moveAside } from "./move-aside.ts";
+
+test("the identity moves last, after a sync, so that a crash leaves no data without it", async () => {
+  const layout = dataLayout({ dataDir: temporaryDirectory(), walDir: undefined });
+  for (const directory of [layout.wal, layout.store]) mkdirSync(directory, { recursive: true });
+  for (const file of [layout.identity, path.join(layout.wal, "1.wal")]) writeFileSync(file, "");
+  const steps: string[] = [];
+  const files: FileSystem = {
+    ...NODE_FILES,
+    move(source, target) {
+      steps.push(`move ${path.basename(source)}`);
+      return NODE_FILES.move(source, target);
+    },
+    sync(directory) {
+      if (directory === layout.member) steps.push("sync");
+    },
+  };
+  const aside = await moveAside(layout, "removed", files);
+  assert.deepEqual(steps, ["move 1.wal", "move store", "sync", "move identity.json", "sync"]);
+  assert.deepEqual(readdirSync(aside).sort(), ["identity.json", "store", "wal"]);
+});
