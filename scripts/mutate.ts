@@ -1,6 +1,5 @@
 // Hunts the planted bugs with the general swarm: `npm run mutate -- --help`. test/mutations/README.md explains.
-import { appendFileSync, readFileSync, writeFileSync } from "node:fs";
-import path from "node:path";
+import { appendFileSync, readFileSync } from "node:fs";
 import { parseArgs } from "node:util";
 import Table from "cli-table3";
 import { SYSTEM_NAMES } from "../src/lab/systems/index.ts";
@@ -24,7 +23,6 @@ npm run mutate -- [NAME|NUMBER...] [options]
   --from SEED     first seed (default 1)
   --jobs N        workers (default 2)
   --json FILE     append each result to FILE, one line each
-  --known         write the first seed that found each bug into test/mutations/known-seeds.json
   --table FILE    run nothing, print the table of such a file
   --markdown      print the table as Markdown`;
 
@@ -56,6 +54,7 @@ if (values.system !== undefined && !SYSTEM_NAMES.includes(values.system)) {
 const isChosen = ({ system = "core" }: { readonly system?: System }) => system === (values.system ?? system);
 
 if (values.help) console.log(HELP);
+else if (values.known) console.log("--known is no longer needed: the tests record no seeds; leave it out to hunt");
 else if (values.table !== undefined) printTable(readHunts(values.table));
 else if (values.controls) await runControls();
 else await hunt();
@@ -71,7 +70,6 @@ async function hunt(): Promise<void> {
     console.log(`${done.bug} block ${done.block}: ${seeds} seeds, ${(wallMs / 1000).toFixed(1)} s, ${outcome}`);
   });
   printTable(hunts);
-  if (values.known) writeKnownSeeds(hunts);
   if (verdictsOf(hunts).some(({ blocks, blocksFound }) => blocksFound < blocks)) process.exitCode = 1;
 }
 
@@ -84,16 +82,6 @@ async function runControls(): Promise<void> {
       found === undefined ? "nothing" : `FALSE ALARM at seed ${found.seed}: ${found.oracle}: ${found.detail}`;
     console.log(`${control.name} (${control.does}): ${seeds} seeds, ${outcome}`);
   });
-}
-
-/** Keeps the seeds of the bugs that were not hunted, and of those that survived. */
-function writeKnownSeeds(hunts: readonly Hunt[]): void {
-  const file = path.join(import.meta.dirname, "../test/mutations/known-seeds.json");
-  const known: Record<string, string> = JSON.parse(readFileSync(file, "utf8"));
-  const seedOf = ({ name }: PlantedBug) =>
-    hunts.find(({ bug, result }) => bug === name && result.found !== undefined)?.result.found?.seed ?? known[name];
-  const entries = plantedBugs.map((bug) => [bug.name, seedOf(bug)]).filter(([, seed]) => seed !== undefined);
-  writeFileSync(file, `${JSON.stringify(Object.fromEntries(entries), undefined, 2)}\n`);
 }
 
 function chosenBugs(): readonly PlantedBug[] {

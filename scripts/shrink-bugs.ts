@@ -15,8 +15,8 @@ import { hasScenarios } from "../src/lab/systems/index.ts";
 import type { ShrinkNews, ShrinkTask } from "../test/lab/simulator/replay/shrink-worker.ts";
 import { plantedBugs } from "../test/mutations/catalogue/index.ts";
 import { inParallel } from "../test/mutations/hunt.ts";
-import knownSeeds from "../test/mutations/known-seeds.json" with { type: "json" };
 import type { PlantedBug } from "../test/mutations/planted-bug.ts";
+import { seedsOf } from "../test/mutations/seed-block.ts";
 
 const { values, positionals } = parseArgs({
   allowPositionals: true,
@@ -43,7 +43,7 @@ interface Row {
   readonly problem?: string;
 }
 
-/** The seeds to try if none is known to find the bug, or if its scenario is long. */
+/** The seeds to try, unless the bug's ceiling is higher. */
 const SEEDS_TRIED = 200;
 /** A scenario with more decisions is hard to read, so further seeds are shrunk, up to a limit. */
 const MANY = 30;
@@ -52,7 +52,6 @@ const FINDS_MAX = 4;
 /** The system `full` has no scenarios. */
 type ShrinkableBug = PlantedBug & { readonly system?: SystemName };
 
-const seedOf: Readonly<Record<string, string>> = knownSeeds;
 const rows: Row[] = [];
 const shrinkable = plantedBugs.filter((bug): bug is ShrinkableBug => hasScenarios(bug.system ?? "core"));
 const bugs = shrinkable.filter(({ name }) => positionals.length === 0 || positionals.includes(name));
@@ -72,9 +71,7 @@ if (values.report !== undefined) writeFileSync(values.report, `${JSON.stringify(
 
 /** The smallest scenario of several seeds. Further seeds are tried only if the first scenario is long. */
 async function measure(bug: ShrinkableBug): Promise<Row> {
-  const known = seedOf[bug.name];
-  const others = Array.from({ length: SEEDS_TRIED }, (_, at) => `${at + 1}`).filter((seed) => seed !== known);
-  let seeds = known === undefined ? others : [known, ...others];
+  let seeds = seedsOf({ from: 1, count: Math.max(SEEDS_TRIED, bug.ceiling) });
   let best: Row | undefined;
   try {
     for (let found = 0; found < FINDS_MAX && (best?.decisions ?? MANY + 1) > MANY; found++) {

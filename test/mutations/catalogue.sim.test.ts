@@ -4,6 +4,7 @@ import test from "node:test";
 import ts from "typescript";
 import { controls, openBugs, plantedBugs } from "./catalogue/index.ts";
 import { patchedSources, patchText } from "./patched-modules.ts";
+import type { Mutation } from "./planted-bug.ts";
 
 test("every patch finds its text exactly once, and the patched source parses", () => {
   for (const { name, patches } of [...plantedBugs, ...controls]) {
@@ -32,4 +33,9 @@ test("names are unique, and a third of the list is held back", () => {
   for (const { name, patches } of plantedBugs) assert.ok(patches.length > 0, name);
   const share = 1 - openBugs.length / plantedBugs.length;
   assert.ok(share > 0.3 && share < 0.4, `${share} of the list is held back`);
+});
+
+test("every system has a control without a patch, so that `npm run mutate -- --controls` runs its seeds as they are", () => {
+  const systemsOf = (changes: readonly Mutation[]) => new Set(changes.map(({ system = "core" }) => system));
+  assert.deepEqual(systemsOf(controls.filter(({ patches }) => patches.length === 0)), systemsOf(plantedBugs));
 });

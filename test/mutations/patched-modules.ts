@@ -20,15 +20,16 @@ export function patchText(file: string, text: string, patches: readonly Patch[])
   return patched;
 }
 
+/** The text of a file, whose path is relative to the project's root. */
+export function readSource(file: string): string {
+  return readFileSync(path.join(root, file), "utf8");
+}
+
 /** The patched sources by URL. Throws like patchText. */
 export function patchedSources(patches: readonly Patch[]): Map<string, string> {
   const files = [...new Set(patches.map((patch) => patch.file))];
   return new Map(
-    files.map((file) => {
-      const absolute = path.join(root, file);
-      const text = patchText(file, readFileSync(absolute, "utf8"), patches);
-      return [pathToFileURL(absolute).href, text];
-    }),
+    files.map((file) => [pathToFileURL(path.join(root, file)).href, patchText(file, readSource(file), patches)]),
   );
 }
 

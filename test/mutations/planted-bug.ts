@@ -9,6 +9,9 @@ export interface Patch {
   readonly replace: string;
 }
 
+/** The global variable that selects one of several bugs that are planted together (switched-patches.ts). */
+export const SWITCH = "keelsonPlantedBug";
+
 /** S: breaks safety; L: breaks liveness; D: breaks durability. */
 export type Kind = "S" | "L" | "D";
 

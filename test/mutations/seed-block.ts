@@ -1,4 +1,4 @@
-// Runs a block of seeds against patched sources, in a worker of its own.
+// Runs seeds against patched sources, in a worker thread.
 import { Worker } from "node:worker_threads";
 import type { Mutation, Patch } from "./planted-bug.ts";
 import type { SeedNews, SeedTask } from "./seed-worker.ts";
@@ -18,46 +18,84 @@ export interface BlockResult {
   readonly wallMs: number;
 }
 
+interface RunOptions {
+  /** The position of the switch, if the patches have one (switched-patches.ts). Without it, all of them are off. */
+  readonly position?: number;
+  readonly onSeed?: (news: SeedNews) => void;
+}
+
 /** A seed that uses this much CPU time counts as hung. Unlike wall time, CPU time doesn't grow on a busy machine. */
 const HANGS_AFTER_CPU_MS = 15_000;
 const LOOK_EVERY_MS = 1000;
 
-/** Runs a block of seeds, see runSeeds. */
-export function runBlock(mutation: Mutation, { from, count }: SeedBlock): Promise<BlockResult> {
-  const seeds = Array.from({ length: count }, (_, at) => `${from + at}`);
-  return runSeeds(mutation, seeds);
+/** The seeds of a block. */
+export function seedsOf({ from, count }: SeedBlock): string[] {
+  return Array.from({ length: count }, (_, at) => `${from + at}`);
 }
 
-/** Runs seeds in order until one fails. Rejects if a patch doesn't apply. */
-export function runSeeds({ patches, system }: Mutation, seeds: readonly string[]): Promise<BlockResult> {
-  const began = performance.now();
-  if (seeds.length === 0) return Promise.resolve({ seeds: 0, wallMs: 0 });
-  const workerData: SeedTask = { patches, seeds, ...(system && { system }) };
-  const worker = new Worker(new URL("seed-worker.ts", import.meta.url), { workerData });
-  return new Promise((resolve, reject) => {
-    let ran = 0;
-    const end = (found?: BlockResult["found"]) => {
-      watchdog.stop();
-      const wallMs = performance.now() - began;
-      resolve({ seeds: ran, wallMs, ...(found && { found }) });
-      void worker.terminate();
-    };
-    const watchdog = new Watchdog(worker, () => {
-      const rule = "a seed ends";
-      const detail = `seed ${seeds[ran]} took more than ${HANGS_AFTER_CPU_MS} ms of a processor`;
-      end({ seed: seeds[ran++] ?? "", oracle: "hang", rule, detail });
+/** Runs a block of seeds, see runSeeds. */
+export function runBlock(mutation: Mutation, block: SeedBlock): Promise<BlockResult> {
+  return runSeeds(mutation, seedsOf(block));
+}
+
+/** Runs seeds in order until one fails, in a new worker. Rejects if a patch doesn't apply. */
+export async function runSeeds(mutation: Mutation, seeds: readonly string[]): Promise<BlockResult> {
+  using system = new PatchedSystem(mutation);
+  return await system.run(seeds);
+}
+
+/** A patched system in a worker, which stays loaded from one run to the next. */
+export class PatchedSystem {
+  readonly #mutation: Mutation;
+  #worker: Worker | undefined;
+
+  constructor({ patches, system }: Mutation) {
+    this.#mutation = { patches, ...(system && { system }) };
+  }
+
+  /** Runs seeds in order until one fails. Rejects if a patch doesn't apply. Only one run may be in progress. */
+  run(seeds: readonly string[], { position, onSeed }: RunOptions = {}): Promise<BlockResult> {
+    const began = performance.now();
+    if (seeds.length === 0) return Promise.resolve({ seeds: 0, wallMs: 0 });
+    this.#worker ??= new Worker(new URL("seed-worker.ts", import.meta.url), { workerData: this.#mutation });
+    const worker = this.#worker;
+    return new Promise((resolve, reject) => {
+      let ran = 0;
+      const detach = () => {
+        watchdog.stop();
+        worker.off("message", onMessage).off("error", onError);
+      };
+      const end = (found?: BlockResult["found"]) => {
+        detach();
+        resolve({ seeds: ran, wallMs: performance.now() - began, ...(found && { found }) });
+      };
+      const onMessage = (news: SeedNews) => {
+        ran++;
+        watchdog.progressed = true;
+        onSeed?.(news);
+        if (news.violation !== undefined) end({ seed: news.seed, ...news.violation });
+        else if (ran === seeds.length) end();
+      };
+      const onError = (error: Error) => {
+        detach();
+        this[Symbol.dispose]();
+        reject(error);
+      };
+      const watchdog = new Watchdog(worker, () => {
+        this[Symbol.dispose]();
+        const detail = `seed ${seeds[ran]} took more than ${HANGS_AFTER_CPU_MS} ms of a processor`;
+        end({ seed: seeds[ran++] ?? "", oracle: "hang", rule: "a seed ends", detail });
+      });
+      worker.on("message", onMessage).on("error", onError);
+      worker.postMessage({ seeds, position } satisfies SeedTask);
     });
-    worker.on("message", ({ seed, violation }: SeedNews) => {
-      ran++;
-      watchdog.progressed = true;
-      if (violation !== undefined) end({ seed, ...violation });
-      else if (ran === seeds.length) end();
-    });
-    worker.on("error", (error) => {
-      watchdog.stop();
-      reject(error);
-    });
-  });
+  }
+
+  /** Stops the worker. A later run starts another. */
+  [Symbol.dispose](): void {
+    void this.#worker?.terminate();
+    this.#worker = undefined;
+  }
 }
 
 /** The first seed whose trace hash differs from `expected`, if any. Rejects if a patch doesn't apply. */
@@ -70,21 +108,19 @@ export async function firstDifference(
 }
 
 /** The trace hash of each seed, up to the first failure. */
-export function traceHashes(patches: readonly Patch[], seeds: readonly string[]): Promise<Map<string, string>> {
-  const workerData: SeedTask = { patches, seeds };
-  const worker = new Worker(new URL("seed-worker.ts", import.meta.url), { workerData });
+export async function traceHashes(patches: readonly Patch[], seeds: readonly string[]): Promise<Map<string, string>> {
   const hashes = new Map<string, string>();
-  worker.on("message", ({ seed, traceHash }: SeedNews) => hashes.set(seed, traceHash ?? ""));
-  return new Promise((resolve, reject) => {
-    worker.on("exit", () => resolve(hashes));
-    worker.on("error", reject);
-  });
+  using system = new PatchedSystem({ patches });
+  await system.run(seeds, { onSeed: ({ seed, traceHash = "" }) => hashes.set(seed, traceHash) });
+  return hashes;
 }
 
 /** Polls the CPU time that the worker has used since it last made progress. */
 class Watchdog {
-  progressed = false;
+  /** True at first, because the worker's earlier runs don't count. */
+  progressed = true;
   #usedBefore = 0;
+  #isStopped = false;
   readonly #timer: NodeJS.Timeout;
 
   constructor(worker: Worker, hangs: () => void) {
@@ -97,12 +133,14 @@ class Watchdog {
   }
 
   #look(usedMs: number, hangs: () => void): void {
+    if (this.#isStopped) return;
     if (this.progressed) this.#usedBefore = usedMs;
     this.progressed = false;
     if (usedMs - this.#usedBefore > HANGS_AFTER_CPU_MS) hangs();
   }
 
   stop(): void {
+    this.#isStopped = true;
     clearInterval(this.#timer);
   }
 }

@@ -1,15 +1,18 @@
-// The worker thread of a hunt. It loads a patched system, and runs seeds until one fails.
+// The worker thread of a hunt. It loads a patched system, and runs the seeds of each task until one fails.
+import { on } from "node:events";
 import { enableCompileCache } from "node:module";
 import path from "node:path";
 import { parentPort, workerData } from "node:worker_threads";
 import type { SystemViolation } from "../../src/lab/simulator/index.ts";
 import { SYSTEMS } from "../../src/lab/systems/index.ts";
 import { patchModules } from "./patched-modules.ts";
-import type { Mutation } from "./planted-bug.ts";
+import { type Mutation, SWITCH } from "./planted-bug.ts";
 
-/** The worker's input. */
-export interface SeedTask extends Mutation {
+/** A message to the worker, whose `workerData` is a Mutation. */
+export interface SeedTask {
   readonly seeds: readonly string[];
+  /** The position of the switch, if the patches have one (switched-patches.ts). */
+  readonly position: number | undefined;
 }
 
 /** The worker's message after each seed. */
@@ -20,18 +23,23 @@ export interface SeedNews {
   readonly violation?: SystemViolation;
 }
 
-const { patches, seeds, system = "core" } = workerData as SeedTask;
+if (parentPort === null) throw new Error("seed-worker.ts runs only as a worker thread");
+const { patches, system = "core" } = workerData as Mutation;
 // Loading the simulator takes longer than most seeds, so the compiled code of unpatched modules is cached.
 enableCompileCache(path.join(import.meta.dirname, "../../node_modules/.cache/compiled"));
 patchModules(patches);
 const simulate = await SYSTEMS[system].load();
 
-for (const seed of seeds) {
-  const result = await run(seed);
-  const { detail = "" } = result.violation ?? {};
-  if (detail.includes("ReferenceError")) throw new Error(`a patch uses a name that doesn't exist: ${detail}`);
-  parentPort?.postMessage(result);
-  if (result.violation !== undefined) break;
+for await (const [task] of on(parentPort, "message")) {
+  const { seeds, position } = task as SeedTask;
+  Reflect.set(globalThis, SWITCH, position);
+  for (const seed of seeds) {
+    const result = await run(seed);
+    const { detail = "" } = result.violation ?? {};
+    if (detail.includes("ReferenceError")) throw new Error(`a patch uses a name that doesn't exist: ${detail}`);
+    parentPort.postMessage(result);
+    if (result.violation !== undefined) break;
+  }
 }
 
 /** An exception counts as a detection: like a failed assertion, it would stop a replica. */

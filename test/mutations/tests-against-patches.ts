@@ -53,10 +53,15 @@ export async function assertCatches({ patches, test }: Catch): Promise<void> {
   assert.ok(result === "failed", `${subject} must fail with the patch, but ${result}${detail}`);
 }
 
+/** A pattern that matches exactly this text. */
+export function escapeRegExp(text: string): string {
+  return text.replaceAll(/[$()*+./?[\\\]^{|}]/g, "\\$&");
+}
+
 /** `detail` is empty, or continues a sentence that ends with `result`. */
 async function runAlone(patches: readonly Patch[], test: TestName): Promise<{ result: string; detail: string }> {
   // Node joins the names of suites and tests with a space.
-  const pattern = test.name.replaceAll(/[$()*+./?[\\\]^{|}]/g, "\\$&").replaceAll(" > ", "(?: >)? ");
+  const pattern = escapeRegExp(test.name).replaceAll(" > ", "(?: >)? ");
   const reporter = import.meta.resolve("./outcome-reporter.ts");
   const flags = [`--test-name-pattern=^${pattern}$`, `--test-reporter=${reporter}`, "--test-force-exit", test.file];
   const child = spawnNode(patches, flags, { stdio: ["ignore", "pipe", "pipe"], timeoutMs: RUN_MS_MAX });
@@ -76,8 +81,8 @@ function spawnNode(
   flags: readonly string[],
   { stdio, cpuSeconds, timeoutMs }: { stdio: StdioOptions; cpuSeconds?: number; timeoutMs?: number },
 ): ChildProcess {
-  // With the first variable, Node would report to the runner of this process. The second replaces a test's own seed.
-  const { NODE_TEST_CONTEXT: _context, KEELSON_SEED: _seed, ...inherited } = process.env;
+  // With the first variable, Node would report to the runner of this process. The others replace a test's own seeds.
+  const { NODE_TEST_CONTEXT: _context, KEELSON_SEED: _seed, KEELSON_SEEDS: _seeds, ...inherited } = process.env;
   const env = { ...inherited, KEELSON_PATCHES: JSON.stringify(patches) };
   const node = [process.execPath, "--import", import.meta.resolve("./preload-patches.ts"), ...flags];
   const script = `${cpuSeconds === undefined ? "" : `ulimit -t ${cpuSeconds}; `}exec "$@"`;

@@ -172,7 +172,7 @@ const bugs: readonly Omit<PlantedBug, "system">[] = [
     does: "a leader that had committed nothing at its last tick gives a vote to a newcomer that has never answered",
     patches: [{ file: "src/db/replica/cluster/leader-membership.ts", find: "match > 0 && ", replace: "" }],
     kind: "L",
-    // It survives this: the request must arrive before the first commit. Its known seed is far higher.
+    // It survives this: the request must arrive before the first commit.
     ceiling: 300,
   },
 ];
