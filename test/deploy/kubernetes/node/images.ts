@@ -1,6 +1,7 @@
 // The images that the nodes have. Only today's is built; the others are that one, with other programs mounted into it.
 import assert from "node:assert/strict";
 import path from "node:path";
+import packageJson from "../../../../package.json" with { type: "json" };
 import { checkOut } from "../../../releases/releases.ts";
 import { runProgram } from "../../../support/run-program.ts";
 import { condaProgram } from "../../../support/system-programs.ts";
@@ -18,7 +19,7 @@ export function releasedCheckout(): Promise<string> {
 export async function withImage(name: string, options: ContainerOptions): Promise<ContainerOptions> {
   const mounted = (source: string, target: string) => [...(options.mounts ?? []), { source, target, readOnly: true }];
   switch (name) {
-    case "keelson:0.3.0":
+    case `keelson:${packageJson.version}`:
       return options;
     case "keelson:0.2.0": {
       const programs = path.join(await releasedCheckout(), "dist", "programs");
