@@ -52,7 +52,7 @@ export class TxnReader {
     return this.#part;
   }
 
-  /** Adds a line, and returns whether the transaction is complete. Only empty lines may follow then. */
+  /** Adds a line, and returns whether the transaction is complete. Only empty lines and comments may follow then. */
   take(line: string): boolean {
     this.#lines += 1;
     this.#characters += line.length;
@@ -72,7 +72,7 @@ export class TxnReader {
     if (line === "") this.#part = Math.min(this.#part + 1, PROMPTS.length);
     else if (this.#part === 0) this.#parts[0].push(parseComparison(line));
     else if (this.#part < PROMPTS.length) this.#parts[this.#part === 1 ? 1 : 2].push(parseOperation(line));
-    else
+    else if (!line.startsWith("#"))
       throw new ConfigError(
         `${shown(line)}: the third empty line has ended the transaction; put only one between its parts`,
       );

@@ -24,8 +24,9 @@ value fails, even with !=. To test that it is missing, write version("key") = "0
 
 Put words with spaces in quotes. Double quotes allow escapes (\\n, \\x00, \\", \\\\);
 single quotes keep every character. After a request, # begins a comment.
-If a line is invalid, nothing is executed. The same holds if a line follows the
-third empty line, unless it comes from a terminal or more than 2 s later.`;
+If a line is invalid, nothing is executed. The same holds if anything but a
+comment follows the third empty line, unless it comes from a terminal or more
+than 2 s later.`;
 
 /** A program may keep its pipe open while it waits for the result, as etcdctl allows. */
 const END_OF_INPUT_TIMEOUT_MS = 2000;
