@@ -15,7 +15,7 @@ export class IndeterminateError extends RpcError {
  * A watcher cannot continue: its next revision was compacted. Start again at `compactRevision`, or read the keys again.
  */
 export class CompactedError extends RpcError {
-  override readonly name: string = "CompactedError";
+  override readonly name: "CompactedError" | "RestoredError" = "CompactedError";
   /** The oldest revision that can still be watched. */
   readonly compactRevision: number;
 

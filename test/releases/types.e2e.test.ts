@@ -25,11 +25,11 @@ const DIFFERENCES: Readonly<Record<Release, readonly string[]>> = {
       ...["catchUpBytesMax", "committedEntriesPerReadyMax"].map((field) => `raft RaftConfig.${field}`),
       ...["leader", "mustSync", "number", "role"].map((field) => `raft Ready.${field}`),
     ].map((field) => `keelson/${field} is newly required`),
-    // The subclass RestoredError has another name.
+    // It also admits "RestoredError", the name of a later subclass. It still narrows a union of errors.
     "keelson CompactedError.name has another type",
     // The raw streams were those of grpc-js. They are Node streams with the same events, and `endpoint` is only for `moveOn`.
     ...["answers", "duplex", "moveOn"].map((method) => `keelson Connection.${method} has another type`),
-    ...["client", "close", "reach", "text"].map((field) => `keelson Connection.duplex()<1>.endpoint.${field} is gone`),
+    ...["client", "close", "reach"].map((field) => `keelson Connection.duplex()<1>.endpoint.${field} is gone`),
   ],
   "915ba75": [],
   "59485f49": [],

@@ -67,7 +67,7 @@ interface StreamOptions extends Omit<CallOptions, "kind"> {
 }
 
 /** The part of a link that a program passes back. Programs' types must not depend on the rest of a channel. */
-interface StreamLink extends Omit<MemberLink, "channel"> {
+interface StreamLink extends Omit<MemberLink, "channel" | "text"> {
   readonly channel: { readonly canOpen: boolean; call(...args: Parameters<Channel["call"]>): void };
 }
 

@@ -13,6 +13,8 @@ import type { Network } from "./network.ts";
 export interface MemberLink {
   readonly channel: Channel;
   readonly endpoint: Endpoint;
+  /** The endpoint as the program gave it. `Connection.duplex` has had this field since the first release. */
+  readonly text: string;
   /** The connected one of the endpoint's addresses. */
   readonly address: string;
   /** Whether there is no other address to connect to. */
@@ -43,7 +45,7 @@ export function dial(endpoints: readonly Endpoint[], options: DialOptions): Prom
     const links = addresses.map((address) => async (over: AbortSignal) => {
       const channel = await handshake(endpoint, address, { ...options, signal: over });
       const isOnlyOne = endpoints.length === 1 && addresses.length === 1;
-      return { channel, endpoint, address, isOnlyOne, destroy: () => channel.destroy() };
+      return { channel, endpoint, text: endpoint.text, address, isOnlyOne, destroy: () => channel.destroy() };
     });
     return firstOf(links, { delayMs: staggerMs, signal }).catch((error: unknown) => {
       throw error instanceof AggregateError ? error.errors[0] : error; // the first address's error stands for all
