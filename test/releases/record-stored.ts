@@ -7,7 +7,7 @@ import type { StateFile } from "../../src/course/replica/state-file.ts";
 import type { MemberProcess } from "../support/cluster/member-process.ts";
 import { eventually } from "../support/eventually.ts";
 import { temporaryDirectory } from "../support/temporary-directory.ts";
-import { fixtureOf, type Release } from "./releases.ts";
+import { CLUSTER_VERSIONS, fixtureOf, type Release } from "./releases.ts";
 import {
   type Answers,
   base64,
@@ -36,6 +36,11 @@ type Request = Omit<Exchange, "response">;
 
 const LEASES = ["7001", "7002"];
 const COMPACTED_REVISION = 20;
+/** A key's TTL runs on while the fixture is stored, so it has to outlast the project. */
+const CENTURY_SECONDS = 100 * 365 * 86_400;
+const KEY_LEASES = { inSnapshot: "7004", inLog: "7005" };
+/** A member keeps this many entries for its followers, whatever --snapshot-count says. */
+const KEPT_ENTRIES = 5000;
 const ALL_KEYS = { key: base64("\0"), range_end: base64("\0") };
 
 /** Writes stored.tar.gz of a release whose code is in `checkout`. */
@@ -43,23 +48,25 @@ export async function recordStoredFiles(release: Release, checkout: string): Pro
   const temporary = temporaryDirectory();
   const place = { checkout, directory: temporary };
   const has = (folder: string): boolean => existsSync(path.join(checkout, folder));
-  const hasAuth = has("src/auth") || has("src/db/auth");
+  const version = CLUSTER_VERSIONS[release];
   const answers: Answers = {
-    ...(await recordMembers(place, hasAuth)),
+    ...(await recordMembers(place, version)),
     traces: recordSimulations(place),
     courseState: await recordCourse(place),
     ...(has("src/embedded") && { embedded: await recordEmbedded(place) }),
     ...(has("src/lab/shards") && { shards: recordShards(place) }),
   };
-  if (hasAuth) recordCertificates(place);
+  if (has("src/course/steps")) recordSteps(place);
+  if (answers.tokens !== undefined) recordCertificates(place);
   writeFileSync(path.join(place.directory, "answers.json"), JSON.stringify(answers));
   for (const log of globSync("*.log", { cwd: place.directory })) rmSync(path.join(place.directory, log));
   const anonymous = ["--owner=0", "--group=0", "--numeric-owner"];
   execFileSync("tar", ["-czSf", fixtureOf(release, "stored.tar.gz"), ...anonymous, "-C", place.directory, "."]);
 }
 
-async function recordMembers(place: Place, hasAuth: boolean): Promise<Pick<Answers, "store" | "tokens">> {
+async function recordMembers(place: Place, version: number): Promise<Pick<Answers, "store" | "tokens">> {
   const { checkout, directory } = place;
+  const [hasAuth, hasDeadlines] = [version >= 3, version >= 5];
   await using cleanup = new AsyncDisposableStack();
   const start = async (name: keyof typeof PEER_URLS, more: readonly string[]): Promise<MemberProcess> => {
     const flags = [...identityFlags(name), `--listen-peer-urls=${PEER_URLS[name]}`, "--snapshot-count=20", ...more];
@@ -73,11 +80,17 @@ async function recordMembers(place: Place, hasAuth: boolean): Promise<Pick<Answe
 
   const alone = await start("first", []);
   await alone.ready();
-  for (const request of [...writes(), ...(hasAuth ? accounts() : [])]) await post(alone, request);
+  if (version > 1) await alone.logs(`cluster version ${version}`);
+  if (hasDeadlines) await post(alone, expiringPut(KEY_LEASES.inSnapshot));
+  for (const request of writes()) await post(alone, request);
+  await forceSnapshot(alone);
+  for (const request of hasAuth ? accounts() : []) await post(alone, request);
   const root = await rootOf(alone);
+  if (hasDeadlines) await post(alone, expiringPut(KEY_LEASES.inLog), root);
+  const leases = [...LEASES, ...(hasDeadlines ? Object.values(KEY_LEASES) : [])];
   const { revision } = await post(alone, { path: "kv/range", request: ALL_KEYS }, root);
   const store: Exchange[] = [];
-  for (const request of questions(Number(revision), hasAuth)) {
+  for (const request of questions(Number(revision), leases, hasAuth)) {
     store.push({ ...request, response: await post(alone, request, root) });
   }
   const signed = hasAuth ? await signIn(alone, "reader") : undefined;
@@ -105,7 +118,18 @@ async function recordMembers(place: Place, hasAuth: boolean): Promise<Pick<Answe
   return { store, ...(signed !== undefined && jwt !== undefined && { tokens: { signed, jwt } }) };
 }
 
-/** Enough for a snapshot of the log, with every kind of change. */
+/** Appends entries that change nothing, until a snapshot has replaced the start of the log. */
+async function forceSnapshot(member: MemberProcess): Promise<void> {
+  const nothing = { path: "kv/deleterange", request: { key: base64("missing") } };
+  for (let sent = 0; sent <= KEPT_ENTRIES; sent += 100)
+    await Promise.all(Array.from({ length: 100 }, () => post(member, nothing)));
+  await eventually(
+    "the member has a snapshot",
+    () => globSync("member/wal/*.snap", { cwd: member.dataDir }).length > 0,
+  );
+}
+
+/** Every kind of change. */
 function writes(): readonly Request[] {
   const put = (key: string, value: string, lease?: string) => ({ key: base64(key), value: base64(value), lease });
   const puts = [
@@ -123,6 +147,11 @@ function writes(): readonly Request[] {
   ];
 }
 
+/** A put that grants its own lease, with a deadline in the cluster's time. */
+function expiringPut(lease: string): Request {
+  return { path: "kv/put", request: { key: base64(`expiring/${lease}`), lease, ttl_seconds: CENTURY_SECONDS } };
+}
+
 function accounts(): readonly Request[] {
   const perm = { permType: "READ", key: base64("app/"), range_end: base64("app0") };
   return [
@@ -138,7 +167,7 @@ function accounts(): readonly Request[] {
 }
 
 /** Requests whose responses together show the whole store. */
-function questions(newest: number, hasAuth: boolean): readonly Request[] {
+function questions(newest: number, leases: readonly string[], hasAuth: boolean): readonly Request[] {
   const revisions = Array.from({ length: newest - COMPACTED_REVISION + 1 }, (_, at) => COMPACTED_REVISION + at);
   const aboutAccounts = [
     ...["auth/user/list", "auth/role/list"].map((route) => ({ path: route, request: {} })),
@@ -151,7 +180,7 @@ function questions(newest: number, hasAuth: boolean): readonly Request[] {
     ...revisions.map((revision) => ({ path: "kv/range", request: { ...ALL_KEYS, revision, serializable: true } })),
     { path: "maintenance/hashkv", request: {} },
     { path: "lease/leases", request: {} },
-    ...LEASES.map((ID) => ({ path: "lease/timetolive", request: { ID, keys: true } })),
+    ...leases.map((ID) => ({ path: "lease/timetolive", request: { ID, keys: true } })),
     ...(hasAuth ? aboutAccounts : []),
   ];
 }
@@ -197,23 +226,32 @@ async function recordEmbedded({ checkout, directory }: Place): Promise<NonNullab
   const { open } = await importFrom<typeof import("../../src/embedded/index.ts")>(checkout, "embedded/index.ts");
   await using db = await open({ dir: path.join(directory, "embedded") });
   await db.put("plain", "1");
-  await db.put("expiring", "2", { ttlSeconds: 86_400 });
-  await db.once("job", () => undefined);
+  await db.put("expiring", "2", { ttlSeconds: CENTURY_SECONDS });
+  await db.once("job", () => undefined, { keepSeconds: CENTURY_SECONDS });
   return await listKeys(db);
 }
 
 /** Needs the config that `recordCourse` writes. */
 function recordShards(place: Place): NonNullable<Answers["shards"]> {
-  // The reports record the replica's command, so it has no path of this machine.
-  const replica = path.join(place.directory, "3700kvstore");
-  symlinkSync(path.join(place.checkout, "3700kvstore"), replica);
+  using _replica = linkReplica(place);
   for (const shard of [1, 2]) {
     keelson(["simulate", "--seeds=1..4", `--shard=${shard}/2`, `--report=shards/simulate/${shard}.json`], place);
     const course = ["course", "short.json", "--seed=2", "--replica=./3700kvstore"];
     keelson([...course, `--shard=${shard}/2`, `--report=json=shards/course/${shard}.json`], place);
   }
-  rmSync(replica);
   return mergeShards(place);
+}
+
+function recordSteps(place: Place): void {
+  using _replica = linkReplica(place);
+  keelson(["course", "steps", "elect", "--seed=1", "--replica=./3700kvstore", "--report=json=steps.json"], place);
+}
+
+/** Provides ./3700kvstore. Reports record the replica's command, which must have no path of this machine. */
+function linkReplica({ checkout, directory }: Place): Disposable {
+  const replica = path.join(directory, "3700kvstore");
+  symlinkSync(path.join(checkout, "3700kvstore"), replica);
+  return { [Symbol.dispose]: () => rmSync(replica) };
 }
 
 function recordCertificates(place: Place): void {

@@ -5,14 +5,24 @@ import path from "node:path";
 import { ROOT } from "../support/repository.ts";
 import { temporaryDirectory } from "../support/temporary-directory.ts";
 
-/** The commits of the releases, oldest first. To add one, list it here and run `node test/releases/record.ts COMMIT`. */
-export const RELEASES = ["d036a0c", "915ba75", "59485f49"] as const;
+/** The commits of the releases, oldest first. README.md explains how to add one. */
+export const RELEASES = ["d036a0c", "915ba75", "59485f49", "756280a2"] as const;
 
 export type Release = (typeof RELEASES)[number];
 
+/** The newest cluster version of each release. Version 3 brought users, and version 5 the deadlines of keys. */
+export const CLUSTER_VERSIONS: Readonly<Record<Release, number>> = {
+  d036a0c: 1,
+  "915ba75": 3,
+  "59485f49": 4,
+  "756280a2": 5,
+};
+
+export const FIXTURES = path.join(ROOT, "test", "fixtures", "releases");
+
 /** The path of one of a release's fixtures. */
 export function fixtureOf(release: Release, name: string): string {
-  return path.join(ROOT, "test", "fixtures", "releases", release, name);
+  return path.join(FIXTURES, release, name);
 }
 
 /** Why the release can't be checked out here; false if it can. */

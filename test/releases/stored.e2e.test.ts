@@ -1,7 +1,7 @@
 // Everything that a release stored opens whole. The fixtures were written by the release's own code (record-stored.ts).
 import assert from "node:assert/strict";
 import { execFileSync } from "node:child_process";
-import { cpSync, globSync, readFileSync } from "node:fs";
+import { cpSync, existsSync, globSync, readFileSync } from "node:fs";
 import path from "node:path";
 import { describe, type TestContext, test } from "node:test";
 import { StateFile } from "../../src/course/replica/state-file.ts";
@@ -9,6 +9,7 @@ import { open } from "../../src/embedded/index.ts";
 import type { MemberProcess } from "../support/cluster/member-process.ts";
 import { freePorts } from "../support/cluster/ports.ts";
 import { ROOT } from "../support/repository.ts";
+import { runKeelson } from "../support/run-program.ts";
 import { temporaryDirectory } from "../support/temporary-directory.ts";
 import { fixtureOf, RELEASES } from "./releases.ts";
 import {
@@ -42,6 +43,13 @@ async function assertReader(member: MemberProcess, token: string): Promise<void>
   const secret = { ...READ, request: { ...READ.request, key: base64("private/") } };
   await assert.rejects(post(member, secret, token), /permission denied/);
   await assert.rejects(post(member, READ), /user name is empty/);
+}
+
+/** The path and type of each field of a JSON value. Lists of texts may be empty, so their items don't count. */
+function fieldsOf(value: unknown, at = ""): readonly string[] {
+  if (typeof value !== "object" || value === null) return [`${at}: ${typeof value}`];
+  const fields = Object.entries(value).filter(([, item]) => !Array.isArray(value) || typeof item === "object");
+  return [at, ...fields.flatMap(([name, item]) => fieldsOf(item, `${at}.${name}`))];
 }
 
 for (const release of RELEASES) {
@@ -149,6 +157,26 @@ for (const release of RELEASES) {
     if (answers.shards !== undefined) {
       test("the reports of shards merge to the same results", () => {
         assert.deepEqual(mergeShards({ checkout: ROOT, directory }), answers.shards);
+      });
+    }
+
+    if (existsSync(path.join(directory, "steps.json"))) {
+      test("the run of a step opens, and today's report has every field of its report", async () => {
+        const reportIn = (file: string) => JSON.parse(readFileSync(path.join(directory, file), "utf8"));
+        const stored = reportIn("steps.json");
+        const stepRun: string = stored.steps[0].attempt.directory;
+        assert.match(run("course", "log", stepRun), /0004/);
+        assert.match(run("trace", "stats", path.join(stepRun, "trace.jsonl")), /events/);
+        // The verdict doesn't matter here, so a busy machine can't fail the test.
+        const flags = [`--replica=${path.join(ROOT, "3700kvstore")}`, "--report=json=today.json"];
+        await runKeelson(["course", "steps", stored.steps[0].name, ...flags], { cwd: directory });
+        const today = reportIn("today.json");
+        assert.deepEqual([today.format, today.version], [stored.format, stored.version]);
+        const fields = fieldsOf(today);
+        assert.deepEqual(
+          fieldsOf(stored).filter((field) => !fields.includes(field)),
+          [],
+        );
       });
     }
 

@@ -6,6 +6,7 @@
 //   jwt.key, certs/                only if the release has authentication
 //   *.jsonl.gz, scenarios/, runs/  traces, scenario files, and a run of the course
 //   embedded/, shards/             a directory of keelson/embedded, and reports of shards, if the release has them
+//   steps.json                     the report of a step of the course, whose run is in runs/, if the release has steps
 import { execFileSync } from "node:child_process";
 import { readFileSync } from "node:fs";
 import path from "node:path";

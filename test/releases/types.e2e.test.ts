@@ -33,6 +33,7 @@ const DIFFERENCES: Readonly<Record<Release, readonly string[]>> = {
   ],
   "915ba75": [],
   "59485f49": [],
+  "756280a2": [],
 };
 
 const today = declarationsOf(ROOT);

@@ -2,11 +2,13 @@
 import assert from "node:assert/strict";
 import { describe, test } from "node:test";
 import { parseAllDocuments } from "yaml";
-import { checkOut, skipWithout as skipWithoutRelease } from "../../releases/releases.ts";
+import { checkOut, RELEASES, skipWithout as skipWithoutRelease } from "../../releases/releases.ts";
 import { type Outcome, runKeelson, runProgram } from "../../support/run-program.ts";
 import { condaProgram, skipWithout } from "../../support/system-programs.ts";
 import { parentChart } from "./parent-chart.ts";
 import { CHART } from "./release.ts";
+
+const FIRST_WITH_CHART = "59485f49";
 
 function render(values: string, chart = CHART, ...flags: readonly string[]): Promise<Outcome> {
   const words = ["template", "db", chart, `--set=${values}`, ...flags];
@@ -66,15 +68,16 @@ describe("the chart's values", { skip: skipWithout("helm") }, () => {
     assert.deepEqual([spec.replicas, spec.template.spec.containers[0].image], [3, `keelson:${version}`]);
   });
 
-  test("an upgrade changes no immutable field of the StatefulSet", {
-    skip: skipWithoutRelease("59485f49"),
-  }, async () => {
-    const immutableFields = async (chart: string) => {
-      const { metadata, spec } = await objectOf("StatefulSet", "ipv6=false", chart);
-      return [metadata.name, spec.selector, spec.serviceName, spec.podManagementPolicy, spec.volumeClaimTemplates];
-    };
-    assert.deepEqual(await immutableFields(CHART), await immutableFields(`${checkOut("59485f49")}/deploy/chart`));
-  });
+  for (const release of RELEASES.slice(RELEASES.indexOf(FIRST_WITH_CHART)))
+    test(`an upgrade from ${release} changes no immutable field of the StatefulSet`, {
+      skip: skipWithoutRelease(release),
+    }, async () => {
+      const immutableFields = async (chart: string) => {
+        const { metadata, spec } = await objectOf("StatefulSet", "ipv6=false", chart);
+        return [metadata.name, spec.selector, spec.serviceName, spec.podManagementPolicy, spec.volumeClaimTemplates];
+      };
+      assert.deepEqual(await immutableFields(CHART), await immutableFields(`${checkOut(release)}/deploy/chart`));
+    });
 
   test("two aliases share no name, and no selector takes the other's pods; a condition removes one", async () => {
     const parent = parentChart(CHART, "locks", "config");

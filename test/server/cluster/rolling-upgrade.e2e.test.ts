@@ -5,15 +5,12 @@ import { type TestContext, test } from "node:test";
 import { setTimeout as delay } from "node:timers/promises";
 import { Client, type Lock } from "../../../src/client/index.ts";
 import { NEWEST_VERSION } from "../../../src/db/replica/index.ts";
-import { checkOut, RELEASES, type Release, skipWithout } from "../../releases/releases.ts";
+import { CLUSTER_VERSIONS, checkOut, RELEASES, type Release, skipWithout } from "../../releases/releases.ts";
 import { Cluster } from "../../support/cluster/cluster.ts";
 import type { MemberProcess } from "../../support/cluster/member-process.ts";
 import { eventually } from "../../support/eventually.ts";
 import { Channel } from "../../support/wire/channel.ts";
 import { callRpc, type RequestOf, type ResponseOf, type Rpc } from "../../support/wire/rpcs.ts";
-
-/** The newest cluster version of each release. Version 3 brought users. */
-const VERSIONS: Readonly<Record<Release, number>> = { d036a0c: 1, "915ba75": 3, "59485f49": 4 };
 
 const ROOT_USER = { name: "root", password: "password of root" };
 
@@ -137,8 +134,8 @@ async function upgrade(t: TestContext, release: Release): Promise<void> {
     member.start();
   }
   await Promise.all(cluster.members.map((member) => member.ready()));
-  const hasAuth = VERSIONS[release] >= 3;
-  if (hasAuth) await enableAuth(cluster.member(0), VERSIONS[release]);
+  const hasAuth = CLUSTER_VERSIONS[release] >= 3;
+  if (hasAuth) await enableAuth(cluster.member(0), CLUSTER_VERSIONS[release]);
   const tokens = hasAuth ? [await signIn(cluster.member(0))] : [];
   const writers = cluster.members.map((member) => new Writer(member, tokens[0]));
   t.after(() => Promise.all(writers.map((writer) => writer.stop())));
@@ -202,11 +199,11 @@ async function upgrade(t: TestContext, release: Release): Promise<void> {
   await late.stop();
   late.checkout = old;
   late.start();
-  const refusal = `the cluster has version ${NEWEST_VERSION}, the refused member supports version ${VERSIONS[release]} only: start that member with a newer program`;
+  const refusal = `the cluster has version ${NEWEST_VERSION}, the refused member supports version ${CLUSTER_VERSIONS[release]} only: start that member with a newer program`;
   // The first release knows no cluster version, so its peers refuse it. Later ones refuse their own data directory.
-  if (VERSIONS[release] === 1) {
+  if (CLUSTER_VERSIONS[release] === 1) {
     await eventually("all members log the refusal", () => logs().every((log) => log.includes(refusal)));
-  } else if (VERSIONS[release] < NEWEST_VERSION) {
+  } else if (CLUSTER_VERSIONS[release] < NEWEST_VERSION) {
     assert.equal(await late.ended(), 2);
   } else {
     await late.ready(); // the cluster version is still its own
