@@ -1,0 +1,122 @@
+// The only steps in which a released program may print something else today than under a release.
+import type { Change } from "./transcript.ts";
+
+/** `was` is the step's result under one or more releases, and `is` is today's. */
+export interface Difference extends Change {
+  /** The release whose manual it follows, and its file. */
+  readonly program: string;
+  /**
+   * "correction": `was` is a wrong result. "contradiction": two releases print different results that programs may rely
+   * on, so today's code can follow only one of them.
+   */
+  readonly kind: "correction" | "contradiction";
+  readonly reason: string;
+}
+
+const REFUSED = "throws RpcError invalid-argument etcdserver:";
+const TXN_RAN = "SUCCESS\n\nOK\nstatus 0";
+
+export const DIFFERENCES: readonly Difference[] = [
+  {
+    program: "59485f49/client.mjs",
+    step: "the value after the lease of the previous value is revoked",
+    was: "'second'",
+    is: "undefined",
+    kind: "contradiction",
+    reason:
+      "In 0.2.0 each put with a TTL has its own lease. In 0.3.0 the key keeps its lease, so revoking it deletes the new value.",
+  },
+  {
+    program: "59485f49/client.mjs",
+    step: "keys on the lease of a lock end with the lock",
+    was: "true",
+    is: "false",
+    kind: "contradiction",
+    reason:
+      "0.2.0 revokes a lock's lease at its release. A busy client of 0.3.0 keeps the lease, with its other keys, for the next lock.",
+  },
+  {
+    program: "d036a0c/client.mjs",
+    step: "too many operations",
+    was: `${REFUSED} too many operations in txn request`,
+    is: `${REFUSED} too many operations in txn request; its longest list of conditions or operations has 200; split it, or raise the members' --max-txn-ops (default: 128)`,
+    kind: "contradiction",
+    reason: "Up to 0.2.0 the message is etcd's text. 0.3.0 appends advice, so a comparison for equality fails.",
+  },
+  {
+    program: "d036a0c/client.mjs",
+    step: "a value that is too large",
+    was: `${REFUSED} request is too large`,
+    is: `${REFUSED} request is too large; it has 1600011 bytes; write less at once, or raise the members' --max-request-bytes (default: 1572864)`,
+    kind: "contradiction",
+    reason: "Up to 0.2.0 the message is etcd's text. 0.3.0 appends advice, so a comparison for equality fails.",
+  },
+  {
+    program: "59485f49/embedded.mjs",
+    step: "a copy of the directory after that crash",
+    was: "'yes'",
+    is: "throws SystemError ERR_FS_CP_SOCKET",
+    kind: "contradiction",
+    reason:
+      "0.2.0 keeps its socket in a temporary directory. 0.3.0 keeps it in dir/run, where a crash leaves it, and fs.cp refuses a socket.",
+  },
+  {
+    program: "59485f49/testing.mjs",
+    step: "two apps send a mail through a module that the test has imported too",
+    was: "'fails: the mail was sent twice'",
+    is: "'passes'",
+    kind: "contradiction",
+    reason:
+      "In 0.2.0 apps share the test's modules. In 0.3.0 each app imports its own copy, so this test misses its bug.",
+  },
+  {
+    program: "59485f49/testing.mjs",
+    step: "a fake refuses a call with assert, and the app handles that",
+    was: "'passes'",
+    is: "'fails: stale token'",
+    kind: "contradiction",
+    reason:
+      "In 0.2.0 a fake's failed assertion only rejects the call. In 0.3.0 it fails the seed, even if the app catches it.",
+  },
+  {
+    program: "d036a0c/command-line.sh",
+    step: "txn <comment-after-end.txt",
+    was: "status 2",
+    is: TXN_RAN,
+    kind: "correction",
+    reason: "0.3.0 refused a comment after the end of a transaction, although its manual refuses only a request there.",
+  },
+  {
+    program: "d036a0c/command-line.sh",
+    step: "txn <request-after-end.txt",
+    was: TXN_RAN,
+    is: "status 2",
+    kind: "correction",
+    reason: "Up to 0.2.0 the command dropped a request after the end of a transaction, and reported success.",
+  },
+  {
+    program: "915ba75/client.mjs",
+    step: "tryLock of a name under which another lock is held",
+    was: "'refused'",
+    is: "'acquired'",
+    kind: "correction",
+    reason: 'Up to 0.2.0 the holder of the lock "tree/b" was taken for a holder of the lock "tree".',
+  },
+  {
+    program: "59485f49/client.mjs",
+    step: "a rerun job that returns after its caller's signal",
+    was: "[ 'AbortError', { ran: true, value: 'again' } ]",
+    is: "[ 'AbortError', { ran: false } ]",
+    kind: "correction",
+    reason:
+      "0.2.0 repeated a job that had finished during a graceful stop, although a job that returns counts as finished.",
+  },
+  {
+    program: "59485f49/command-line.sh",
+    step: "keelson user list",
+    was: "7\nroot\nstatus 0",
+    is: "007\nroot\nstatus 0",
+    kind: "correction",
+    reason: "In 0.2.0, auth apply read the name 007 as a number, and created the user 7.",
+  },
+];
