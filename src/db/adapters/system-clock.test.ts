@@ -1,13 +1,13 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { UptimeClock } from "./system-clock.ts";
+import { memberClock } from "./system-clock.ts";
 
-test("the clock counts the time of suspensions, whatever the wall clock is set to", () => {
+test("on Linux, the clock counts the time of suspensions, whatever the wall clock is set to", () => {
   const times = { monotonic: 50, wall: 1_000_000, uptime: 7000 };
   const pass = (ms: number, clocks: readonly (keyof typeof times)[]): void => {
     for (const name of clocks) times[name] += ms;
   };
-  const clock = new UptimeClock({
+  const clock = memberClock("linux", {
     monotonic: () => times.monotonic,
     wall: () => times.wall,
     uptime: () => Math.floor(times.uptime / 10) * 10,
@@ -21,4 +21,16 @@ test("the clock counts the time of suspensions, whatever the wall clock is set t
   assert.equal(clock.now(), 3_601_050);
   pass(20, ["monotonic", "wall", "uptime"]);
   assert.equal(clock.now(), 3_601_070);
+});
+
+test("on macOS, whose uptime has whole seconds, setting the wall clock doesn't move the clock", () => {
+  let [sinceBootMs, wallStepMs] = [950, 0];
+  const clock = memberClock("darwin", {
+    monotonic: () => sinceBootMs,
+    wall: () => 1_000_000 + sinceBootMs + wallStepMs,
+    uptime: () => Math.floor(sinceBootMs / 1000) * 1000,
+  });
+  const before = clock.now();
+  [sinceBootMs, wallStepMs] = [1010, 200];
+  assert.equal(clock.now() - before, 60);
 });

@@ -1,14 +1,17 @@
 // The clock of a member on Node. Its time is monotonic, and includes the time that the machine is suspended.
 //
-// Problem: performance.now() stops during a suspension. A leader that wakes up would believe that a quorum has just
-// answered it, and that its leases haven't aged, although another leader may have been elected hours ago.
+// Problem: on Linux, performance.now() stops during a suspension. A leader that wakes up would believe that a quorum has
+// just answered it, and that its leases haven't aged, although another leader may have been elected hours ago.
 //
 // Idea: the machine's uptime includes suspensions, but it is coarse and slow to read. So it is read only when the wall
 // clock has jumped, and then tells whether the machine was suspended or the wall clock was set.
+//
+// On macOS, performance.now() includes suspensions already. The uptime has only whole seconds there, so the correction
+// would move the clock by up to a second whenever the wall clock is set.
 import { uptime } from "node:os";
 import type { Clock } from "../../base/index.ts";
 
-/** Shorter suspensions don't matter; the uptime is exact to 10 ms. */
+/** Shorter suspensions don't matter; Linux's uptime is exact to 10 ms. */
 const JUMP_MS = 100;
 
 /** All in ms; only differences count. */
@@ -18,7 +21,12 @@ export interface TimeSources {
   uptime(): number;
 }
 
-export class UptimeClock {
+/** The clock for a value of `process.platform`. */
+export function memberClock(platform: string, sources: TimeSources): Pick<Clock, "now"> {
+  return platform === "linux" ? new UptimeClock(sources) : { now: () => sources.monotonic() };
+}
+
+class UptimeClock {
   private readonly sources: TimeSources;
   private readonly startOfUptime: number;
   private startOfWall: number;
@@ -42,7 +50,7 @@ export class UptimeClock {
   }
 }
 
-const clock = new UptimeClock({
+const clock = memberClock(process.platform, {
   monotonic: () => performance.now(),
   wall: () => Date.now(),
   uptime: () => uptime() * 1000,
