@@ -11,8 +11,12 @@ const LISTED: Readonly<Record<string, string>> = {
   "test/deploy/image.deploy.test.ts": "needs the right to create a memory cgroup below its own",
 };
 
+/** Any file may skip a test for this reason on another system, because CI also runs on Linux. */
+const NEEDS_LINUX = "needs Linux";
+
 /** The skips that fail a run. There are none unless the variable CI is set. */
 export function forbiddenSkips(skips: readonly Finding[], { CI = "" }: NodeJS.ProcessEnv): readonly Finding[] {
   if (["", "0", "false"].includes(CI)) return [];
-  return skips.filter(({ file, reason }) => LISTED[file] !== reason);
+  const isElsewhere = process.platform !== "linux";
+  return skips.filter(({ file, reason }) => LISTED[file] !== reason && !(isElsewhere && reason === NEEDS_LINUX));
 }

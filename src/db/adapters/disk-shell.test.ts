@@ -129,13 +129,18 @@ test("what is appended with blocking calls is on the disk, too; what needs more 
     else blocked++;
     append.done();
   }
-  assert.ok(blocked > 250 && blocked < 300, `${blocked} of 300`);
+  // Elsewhere a write alone isn't durable, so every append needs a sync.
+  assert.ok(process.platform === "linux" ? blocked > 250 && blocked < 300 : blocked === 0, `${blocked} of 300`);
   await disk.close();
   assert.equal(Wal.open(new NodeDisk(directory), OPTIONS).recovered.entries.length, 300);
 });
 
 test("a blocking append that fails is thrown, and nothing is written after it", async () => {
   class FullDisk extends NodeDisk {
+    override durableWriteOf(operations: Iterable<DiskOperation>) {
+      return [...operations].find((operation) => operation.type === "write");
+    }
+
     override writeNow(): void {
       throw new StorageError("cannot write: ENOSPC");
     }
@@ -143,10 +148,7 @@ test("a blocking append that fails is thrown, and nothing is written after it", 
   const disk = new FullDisk(temporaryDirectory());
   const { wal, repairs } = Wal.open(disk, OPTIONS);
   await disk.perform(repairs);
-  const first = wal.append([batch(1)]);
-  assert.ok(first !== undefined);
-  await disk.perform(first); // opens the file
-  const append = wal.append([batch(2)]);
+  const append = wal.append([batch(1)]);
   assert.ok(append !== undefined);
   const shell = new DiskShell(disk, EVENTS, ALWAYS);
   assert.throws(() => shell.appendNow(append), StorageError);

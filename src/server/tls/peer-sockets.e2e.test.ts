@@ -115,7 +115,9 @@ test("callers that don't finish their handshake keep no member out", async (t) =
   await first;
 });
 
-test("connections come from the local address, with and without TLS", async (t) => {
+test("connections come from the local address, with and without TLS", {
+  skip: process.platform !== "linux" && "needs Linux", // for a second address on loopback
+}, async (t) => {
   const { config } = loadConfig([`--data-dir=${temporaryDirectory()}`], {});
   const security = await Security.open({ ...config, peerLocalAddress: "127.0.0.2" }, pino({ enabled: false }));
   t.after(() => security.close());

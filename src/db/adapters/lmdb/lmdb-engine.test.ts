@@ -202,7 +202,8 @@ test("a file that was cut off, or is none of lmdb's, is refused with a clear err
   const file = path.join(directory, "1.mdb");
   const { size } = statSync(file);
   const open = (): unknown => new LmdbEngine(directory, { onFailure: (error) => assert.fail(error) });
-  for (const length of [size - 4096, Math.floor(size / 2), 3 * 4096, 2 * 4096]) {
+  const page = readFileSync(file).readUInt32LE(48); // the system's page size, from the first meta page
+  for (const length of [size - page, Math.floor(size / 2), 3 * page, 2 * page]) {
     truncateSync(file, length);
     assert.throws(open, {
       name: "CorruptionError",
@@ -211,7 +212,7 @@ test("a file that was cut off, or is none of lmdb's, is refused with a clear err
   }
   const head = readFileSync(file);
   for (const damaged of [
-    head.subarray(0, 4096),
+    head.subarray(0, page),
     head.subarray(0, 100),
     Buffer.alloc(100_000, 7),
     Buffer.alloc(100_000),

@@ -29,9 +29,10 @@ test("a lookup that hangs is reported as such, not as a silent peer", (t) => {
 });
 
 test("the error for a name with several addresses gives the reason of each", async () => {
-  const addresses = ["127.0.0.1", "127.0.0.2"].map((address) => ({ address, family: 4 }));
+  // Both reach this machine. A Mac has no other address in 127.0.0.0/8.
+  const addresses = ["127.0.0.1", "0.0.0.0"].map((address) => ({ address, family: 4 }));
   const lookup: net.LookupFunction = (_host, _options, done) => done(null, addresses);
   const [error] = await once(net.connect({ host: "m.test", port: 1, lookup }), "error");
-  assert.equal(problemOf(error), "connect ECONNREFUSED 127.0.0.1:1; connect ECONNREFUSED 127.0.0.2:1");
+  assert.equal(problemOf(error), "connect ECONNREFUSED 127.0.0.1:1; connect ECONNREFUSED 0.0.0.0:1");
   assert.equal(isConnectionRefused(error), true);
 });
