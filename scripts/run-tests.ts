@@ -3,7 +3,7 @@
 //   node scripts/run-tests.ts [--tier quick|e2e|sim|deploy]... [--slowest COUNT] [WORD...]
 //
 // Words select the files whose path contains one of them. Without --tier, words select from every tier, and no words
-// mean the quick tier.
+// mean the quick tier. That one runs first. The others run together, so that some compute while others wait.
 import { mkdirSync, writeFileSync } from "node:fs";
 import path from "node:path";
 import { parseArgs } from "node:util";
@@ -17,21 +17,21 @@ const { values, positionals: words } = parseArgs({
   allowPositionals: true,
 });
 
-const tiers = values.tier?.map(parseTier) ?? (words.length === 0 ? (["quick"] as const) : TIERS);
+const tiers: readonly Tier[] = values.tier?.map(parseTier) ?? (words.length === 0 ? ["quick"] : TIERS);
 const isSelected = (file: string): boolean => words.length === 0 || words.some((word) => file.includes(word));
-const selected = testFiles(root).filter(isSelected);
-const selection = tiers
-  .map((tier) => ({ tier, files: selected.filter((file) => tierOf(file) === tier) }))
-  .filter(({ files }) => files.length > 0);
-const unmatched = words.find((word) => !selection.some(({ files }) => files.some((file) => file.includes(word))));
+const selected = testFiles(root).filter((file) => tiers.includes(tierOf(file)) && isSelected(file));
+const unmatched = words.find((word) => !selected.some((file) => file.includes(word)));
 if (unmatched !== undefined) fail(`no test file of ${tiers.join(", ")} has ${unmatched} in its path`);
 
 // The processes of the tests share compiled code, as under bin/keelson.
 process.env["NODE_COMPILE_CACHE"] ??= path.join(cache, "compile");
 const searchPath = process.env["PATH"] ?? "";
-for (const { tier, files } of selection) {
-  process.env["PATH"] = tier === "quick" ? `${maskSystemPrograms()}${path.delimiter}${searchPath}` : searchPath;
-  const jobs = jobsOf(files, { mayShare: tier === "quick" });
+for (const isQuick of [true, false]) {
+  const files = selected.filter((file) => (tierOf(file) === "quick") === isQuick);
+  if (files.length === 0) continue;
+  process.env["PATH"] = isQuick ? `${maskSystemPrograms()}${path.delimiter}${searchPath}` : searchPath;
+  const tier = TIERS.filter((one) => files.some((file) => tierOf(file) === one)).join("+");
+  const jobs = jobsOf(files, { mayShare: isQuick });
   if (!(await runTier(jobs, { tier, cwd: root, slowest: Number(values.slowest) }))) process.exitCode = 1;
 }
 

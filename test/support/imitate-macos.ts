@@ -39,7 +39,8 @@ const withoutLinuxFiles: ProxyHandler<Method>["apply"] = (method, self, [file, .
 };
 for (const name of ["existsSync", "openSync", "readdirSync", "readFileSync", "readlinkSync", "statSync"] as const)
   wrap(fs, name, withoutLinuxFiles);
-for (const name of ["open", "readdir", "readFile", "readlink", "stat"] as const) wrap(fs.promises, name, withoutLinuxFiles);
+for (const name of ["open", "readdir", "readFile", "readlink", "stat"] as const)
+  wrap(fs.promises, name, withoutLinuxFiles);
 
 wrap(Module.prototype, "require", (require, self, args) => {
   const exports = Reflect.apply(require, self, args);

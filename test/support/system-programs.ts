@@ -6,11 +6,14 @@ import path from "node:path";
 const INSTALL_KUBERNETES = "micromamba create -p /opt/k8s -c conda-forge kubernetes-server=1.34.3";
 const INSTALL_DEPLOY_TOOLS = "micromamba create -p /opt/deploy-tools -c conda-forge kubernetes-helm docker-compose";
 const INSTALL_S3_TOOLS = "micromamba create -p /opt/s3-tools -c conda-forge rclone seaweedfs";
+const INSTALL_LINTERS = "micromamba create -p /opt/linters -c conda-forge actionlint shellcheck";
 
-/** Where .ci/run puts the programs that Debian lacks. */
-const CONDA_FOLDERS = ["/opt/k8s/bin", "/opt/deploy-tools/bin", "/opt/s3-tools/bin"];
+/** Where .ci/install puts the programs that Debian lacks. */
+const CONDA_FOLDERS = ["/opt/k8s/bin", "/opt/deploy-tools/bin", "/opt/s3-tools/bin", "/opt/linters/bin"];
 
 const INSTALL_COMMANDS: Readonly<Record<string, string>> = {
+  actionlint: INSTALL_LINTERS,
+  shellcheck: INSTALL_LINTERS,
   buildah: "apt-get install buildah netavark",
   "docker-compose": INSTALL_DEPLOY_TOOLS,
   helm: INSTALL_DEPLOY_TOOLS,
