@@ -119,3 +119,15 @@ test("docs/internals/dependencies.md gives a reason for exactly the packages of 
     for (const [name, reason] of rows) assert.notEqual(reason, "", name);
   }
 });
+
+test("each folder of test/ mirrors one of the product, or docs/internals/testing.md explains it", () => {
+  const page = read("docs/internals/testing.md");
+  const isExplained = (folder: string): boolean =>
+    [folder, `src/${folder}`].some((one) => existsSync(path.join(root, one))) || page.includes(`\`test/${folder}/\``);
+  const folders = globSync("*/", { cwd: path.join(root, "test") });
+  assert.ok(folders.includes("raft"));
+  assert.deepEqual(
+    folders.filter((folder) => !isExplained(folder)),
+    [],
+  );
+});
