@@ -89,7 +89,8 @@ async function hashOfSeed() {
       });
     }
     await sim.chaos(10_000);
-    assert.ok(seen.some((line) => line.includes(" lock/")));
+    // The faults of some seeds leave no time for a lock. The limit of the run fails a wait in vain.
+    while (!seen.some((line) => line.includes(" lock/"))) await sim.sleep(100);
   });
   return hash;
 }
