@@ -166,6 +166,9 @@ const TESTS: Readonly<Record<string, Readonly<Record<string, string>>>> = {
     "own-answer-counts-in-lookup":
       "a member that was away while all others were replaced accepts any caller of its cluster",
   },
+  "src/db/adapters/peers/peer-death.test.ts": {
+    "reached-address-kept-from-first-time": "a peer that has ended is noticed at the address to which it had moved",
+  },
   "src/db/adapters/peers/peer-lanes.test.ts": {
     "heartbeats-behind-entries":
       "on a full link to a peer, heartbeats and votes overtake, and no connection is given up",
@@ -233,6 +236,9 @@ const TESTS: Readonly<Record<string, Readonly<Record<string, string>>>> = {
   "src/db/api/services/watch/watch-batches.test.ts": {
     "watch-batch-mutates-shared-events": "watchers that share the events of a revision each get them once",
   },
+  "test/db/api/auth.test.ts": {
+    "defragment-for-every-user": "what a user may not read or write is refused, however it is wrapped",
+  },
   "test/db/api/kv.test.ts": {
     "compare-only-txn-is-serializable": "a transaction that only compares is linearizable",
   },
@@ -269,6 +275,7 @@ const TESTS: Readonly<Record<string, Readonly<Record<string, string>>>> = {
       "a member accepts a peer of its own epoch, and refuses one that was left behind in the former",
   },
   "src/protocol/http2/client-connection.test.ts": {
+    "stream-window-not-returned": "a receiver returns the window of a stream, so a message of several windows arrives",
     "stream-limit-ignored": "no more streams are opened than the server allows",
   },
   "src/client/connection/request.test.ts": {
@@ -289,6 +296,8 @@ const TESTS: Readonly<Record<string, Readonly<Record<string, string>>>> = {
     "overlapping-reads-lose-update": "overlapping reads of a transaction see one revision, and no increment is lost",
   },
   "test/client/suite/suite.test.ts": {
+    "unknown-write-retried":
+      "the client > over streams in memory > errors > a write whose answer is lost is indeterminate, and is applied once",
     "transaction-checks-written-keys":
       "the client > over streams in memory > update and transaction > a transaction keeps the revision of its first read, and also checks the keys that it doesn't write",
     "transaction-revision-drifts":

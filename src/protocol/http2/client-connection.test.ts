@@ -220,8 +220,8 @@ test("a client may give up any number of calls at once, also while nothing can b
   assert.ok(!client.isClosed);
 });
 
-test("our client and our server understand each other, however their bytes are chunked", () => {
-  const bodies: string[] = [];
+/** Our client, and our server as an echo. `carry` passes on the output of each, in pieces. */
+function connectedPair(): { readonly client: ClientConnection; readonly carry: (pieceBytes: number) => void } {
   const server: ServerConnection = new ServerConnection({
     outputReady: () => undefined,
     opened: (stream) => {
@@ -248,6 +248,12 @@ test("our client and our server understand each other, however their bytes are c
   };
   carry(1);
   carry(3);
+  return { client, carry };
+}
+
+test("our client and our server understand each other, however their bytes are chunked", () => {
+  const bodies: string[] = [];
+  const { client, carry } = connectedPair();
   for (const pieceBytes of [1, 7, 100_000]) {
     const parts: Uint8Array[] = [];
     const stream = client.open(request("/"), {
@@ -264,4 +270,19 @@ test("our client and our server understand each other, however their bytes are c
     bodies,
     Array.from({ length: 3 }, () => "complete: hello"),
   );
+});
+
+test("a receiver returns the window of a stream, so a message of several windows arrives", () => {
+  const { client, carry } = connectedPair();
+  const message = new Uint8Array(3 * 1_048_576);
+  let receivedBytes = 0;
+  const stream = client.open(request("/"), {
+    headers: () => undefined,
+    data: (bytes) => (receivedBytes += bytes.length),
+    ended: () => undefined,
+    drained: () => undefined,
+  });
+  stream.sendData(message);
+  for (let round = 0; round < 100; round++) carry(65_536);
+  assert.equal(receivedBytes, message.length);
 });

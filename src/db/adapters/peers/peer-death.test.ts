@@ -3,7 +3,7 @@ import assert from "node:assert/strict";
 import type net from "node:net";
 import test from "node:test";
 import { setTimeout as sleep } from "node:timers/promises";
-import { bothLanes, connected, heartbeat, narrowLinkTo, start } from "../../../../test/db/adapters/transports.ts";
+import { bothLanes, connected, heartbeat, narrowLinkTo, start, VOTE } from "../../../../test/db/adapters/transports.ts";
 import { eventually } from "../../../../test/support/eventually.ts";
 import { type PeerSockets, TCP_SOCKETS } from "./sockets.ts";
 
@@ -23,6 +23,24 @@ test("a peer that has ended is noticed", async (t) => {
   b.transport.close();
   await eventually("the end of b is noticed", () => died.length > 0);
   assert.equal(a.transport.silentForMs("b"), undefined);
+  assert.deepEqual(died, ["b"]);
+});
+
+test("a peer that has ended is noticed at the address to which it had moved", async (t) => {
+  const died: string[] = [];
+  const a = await start(t, "a", { onDied: (peer) => died.push(peer) });
+  const [before, moved] = [await start(t, "b"), await start(t, "b")];
+  for (const b of [before, moved]) {
+    a.transport.setPeers(new Map([["b", [b.url]]]));
+    await eventually("a vote arrives", () => {
+      a.transport.send([VOTE]);
+      return b.received.length > 0;
+    });
+  }
+  const failures = (): number => a.transport.statistics().get("b")?.sendFailures ?? 0;
+  const failuresBefore = failures();
+  moved.transport.close();
+  await eventually("several connections are refused", () => died.length > 0 || failures() > failuresBefore + 10);
   assert.deepEqual(died, ["b"]);
 });
 
