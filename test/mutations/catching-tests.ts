@@ -10,6 +10,10 @@ const TESTS: Readonly<Record<string, Readonly<Record<string, string>>>> = {
     "lease-kept-after-timeout-now":
       "dissertation §6.4.1 once TimeoutNow has left, this term has no lease any more: it may arrive at any time",
     "lease-kept-during-transfer": "dissertation §6.4.1 during a leadership transfer there is no lease",
+    "lease-from-arrival-of-answer":
+      "dissertation §6.4.1 a lease counts from when the message was sent, not from when the answer came",
+    "lease-by-ticks":
+      "dissertation §6.4.1 a lease is judged by the clock: a paused leader that has counted no tick does not trust it",
     "lease-ignores-drift": "dissertation §6.4.1 a wider bound on drift makes the lease shorter",
     "loyalty-forgotten-in-crash":
       "dissertation §6.4.1 a restarted voter may have made a promise just before, so it protects a leader again",
@@ -47,6 +51,7 @@ const TESTS: Readonly<Record<string, Readonly<Record<string, string>>>> = {
       "dissertation §3.10 after an election timeout the transfer is given up, and the leader serves again",
   },
   "test/raft/paper/membership.test.ts": {
+    "new-voter-not-replicated-to": "§6 a joint configuration commits only with a majority of both halves",
     "joint-election-by-union": "§6 in a joint configuration an election needs both majorities",
   },
   "src/db/auth/accesses.test.ts": {
@@ -60,6 +65,8 @@ const TESTS: Readonly<Record<string, Readonly<Record<string, string>>>> = {
     "old-password-still-signed-in": "a new password signs its user out",
   },
   "src/db/mvcc/compaction.test.ts": {
+    "compacted-as-far-as-removed":
+      "whether a transaction visits too many keys does not depend on how far compaction has come",
     "compaction-not-resumed": "a store that is opened in the middle of a compaction finishes it",
     "tombstone-not-restored":
       "a deletion that is all that a compaction left of its key is removed by the next one, also after a restart",
@@ -173,6 +180,9 @@ const TESTS: Readonly<Record<string, Readonly<Record<string, string>>>> = {
     "heartbeats-behind-entries":
       "on a full link to a peer, heartbeats and votes overtake, and no connection is given up",
   },
+  "src/db/adapters/peers/proofs.test.ts": {
+    "any-challenge-proves-responder": "a caller gives its proof only to a responder that has proved the same secret",
+  },
   "src/db/adapters/peers/tcp-transport.test.ts": {
     "backoff-without-ceiling": "a peer that can't be reached is called at least every 300 ms",
   },
@@ -222,6 +232,7 @@ const TESTS: Readonly<Record<string, Readonly<Record<string, string>>>> = {
     "late-watch-starts-now": "a holder notices a deletion of its key from before its watch began",
     "spare-lease-never-ages": "a busy client reuses a lease for no more than a tenth of its TTL",
     "revoked-spare-fails-lock": "a lock takes a new lease if another client has revoked the spare one",
+    "lease-reused-after-doubt": "a lease isn't reused while a late copy of a request could create its key again",
     "renewal-counted-from-answer": "the time of a lease counts from the request to renew it, not from a late answer",
     "cancelled-job-not-recorded":
       "a job that finishes after its call was cancelled is recorded, even through a short outage",
@@ -241,6 +252,10 @@ const TESTS: Readonly<Record<string, Readonly<Record<string, string>>>> = {
   },
   "test/db/api/kv.test.ts": {
     "compare-only-txn-is-serializable": "a transaction that only compares is linearizable",
+  },
+  "test/db/api/old-state.test.ts": {
+    "joining-member-is-open":
+      "a member that has never caught up refuses every call but the probe, and the status of its page",
   },
   "test/db/api/recipes.test.ts": {
     "lock-granted-from-stale-store":
@@ -273,6 +288,10 @@ const TESTS: Readonly<Record<string, Readonly<Record<string, string>>>> = {
     "announcements-ignored-while-starting": "a member that is still looking for its cluster hears announcements",
     "epoch-not-compared":
       "a member accepts a peer of its own epoch, and refuses one that was left behind in the former",
+  },
+  "src/server/start/last-settings.test.ts": {
+    "move-id-not-stored":
+      "a moved member reports the same random id after a restart, so it finds the epoch that has counted it",
   },
   "src/protocol/http2/client-connection.test.ts": {
     "stream-window-not-returned": "a receiver returns the window of a stream, so a message of several windows arrives",

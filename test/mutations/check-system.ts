@@ -15,7 +15,7 @@ import { assertCatches } from "./tests-against-patches.ts";
  * A hunt gives up after this many seeds. It ends at the first find, so a high limit costs nothing. A bug that one of 50
  * seeds finds survives 1,000 of them once in 600 million times.
  */
-const SEEDS_MAX: Readonly<Record<System, number>> = { core: 3000, members: 1000, join: 1000, full: 500 };
+const SEEDS_MAX: Readonly<Record<System, number>> = { core: 5000, members: 2000, join: 2000, full: 1000 };
 /** The seeds that run with each harmless change. */
 const CONTROL_SEEDS: Readonly<Record<System, number>> = { core: 20, members: 4, join: 4, full: 4 };
 /** An unlucky hunt on a slow machine must not time out. It ends nonetheless, because each seed's CPU time is limited. */

@@ -1,5 +1,6 @@
 // A client's locks, leases and jobs on shipped members, in situations that need the exact timing of virtual time.
 import assert from "node:assert/strict";
+import type { Duplex } from "node:stream";
 import type { Client } from "../../../src/client/index.ts";
 import type { SeedRun } from "../../../src/lab/engine/index.ts";
 import { scenario } from "./scenario.ts";
@@ -7,6 +8,14 @@ import { scenario } from "./scenario.ts";
 /** Takes and releases a lock. Its key names its lease. */
 const keyOfNextLock = (client: Client, ttlSeconds = 60): Promise<string> =>
   client.lock("job", { ttlSeconds }, ({ key }) => key);
+
+/** Takes locks in quick succession, until the client keeps their lease for the next one. */
+async function keyOfSpareLease(client: Client): Promise<string> {
+  const keys: string[] = [];
+  for (let count = 0; count < 6; count++) keys.push(await keyOfNextLock(client));
+  assert.equal(keys[5], keys[4], "the lease is reused");
+  return keys[5] ?? "";
+}
 
 /** Begins to wait for the lock, and resolves when the waiter is in the queue. */
 async function enqueue(run: SeedRun): Promise<{ state: string; readonly giveUp: () => void }> {
@@ -64,9 +73,19 @@ scenario("a busy client reuses a lease for no more than a tenth of its TTL", asy
 scenario("a lock takes a new lease if another client has revoked the spare one", async (run, client) => {
   const operator = run.client();
   await operator.leases();
-  let [last, key] = ["", await keyOfNextLock(client)];
-  while (key !== last) [last, key] = [key, await keyOfNextLock(client)];
+  const key = await keyOfSpareLease(client);
   await operator.revokeLease(BigInt(`0x${key.slice("job/".length)}`));
+  assert.notEqual(await keyOfNextLock(client), key);
+});
+
+scenario("a lease isn't reused while a late copy of a request could create its key again", async (run) => {
+  const sockets: Duplex[] = [];
+  const client = run.client({}, (socket) => sockets.push(socket));
+  const key = await keyOfSpareLease(client);
+  const retried = keyOfNextLock(client);
+  await run.sleep(0.1); // the request has left, and has no answer yet
+  for (const socket of sockets) socket.destroy();
+  assert.equal(await retried, key);
   assert.notEqual(await keyOfNextLock(client), key);
 });
 
