@@ -18,8 +18,8 @@ import { assertCatches } from "./tests-against-patches.ts";
 const SEEDS_MAX: Readonly<Record<System, number>> = { core: 5000, members: 2000, join: 2000, full: 1000 };
 /** The seeds that run with each harmless change. */
 const CONTROL_SEEDS: Readonly<Record<System, number>> = { core: 20, members: 4, join: 4, full: 4 };
-/** An unlucky hunt on a slow machine must not time out. It ends nonetheless, because each seed's CPU time is limited. */
-const UNLIMITED = { timeout: Number.POSITIVE_INFINITY };
+/** An unlucky hunt on a slow machine must not time out. With Infinity, Node would apply the runner's shorter default. */
+const HUNT_MS_MAX = 1_800_000;
 
 /** Declares a test for each planted bug and each harmless change of this system. */
 export function checkSystem(system: System): void {
@@ -39,7 +39,7 @@ export function checkSystem(system: System): void {
   const { firstSeed: from, seeds: count } = seedRange(SEEDS_MAX[system]);
 
   for (const bug of hunted) {
-    test(`${bug.name} is found by a seed that passes without it`, UNLIMITED, async (t) => {
+    test(`${bug.name} is found by a seed that passes without it`, { timeout: HUNT_MS_MAX }, async (t) => {
       const { found, seeds } = await run(bug, seedsOf({ from, count }));
       assert.ok(
         found,
