@@ -41,6 +41,16 @@ const OWN_PROCESSES = [
   "src/protocol/http2/message-reader.test.ts",
 ];
 
+/** The files that take minutes. They start first, so that no core idles at the end. */
+const SLOWEST = [
+  "test/deploy/kubernetes/kubernetes.deploy.test.ts",
+  "test/package.e2e.test.ts",
+  "test/server/auth/access-matrix.e2e.test.ts",
+  "test/docs/manual.e2e.test.ts",
+  "test/mutations/*.sim.test.ts",
+  "test/torture/**/*.e2e.test.ts",
+];
+
 /** Programs from the system's packages. The quick tier runs without them. */
 export const SYSTEM_PROGRAMS = [
   "buildah",
@@ -78,5 +88,6 @@ export function jobsOf(files: readonly string[], { mayShare }: { readonly maySha
     files: sharable.filter((file) => path.matchesGlob(file, pattern)),
   })).filter((job) => job.files.length > 1);
   const alone = files.filter((file) => !shared.some((job) => job.files.includes(file)));
-  return [...shared, ...alone.map((file) => ({ name: file, files: [file] }))];
+  const slowest = SLOWEST.flatMap((pattern) => alone.filter((file) => path.matchesGlob(file, pattern)));
+  return [...shared, ...[...new Set([...slowest, ...alone])].map((file) => ({ name: file, files: [file] }))];
 }
