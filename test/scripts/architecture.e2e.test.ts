@@ -54,7 +54,7 @@ const BREACHES: readonly { readonly rule: string; readonly file: string; readonl
   {
     rule: "pages-import-what-runs-in-a-browser",
     file: "web/page.tsx",
-    text: 'import "../../src/cli/main.ts";\n',
+    text: 'import "../src/cli/main.ts";\n',
   },
   { rule: "no-rule", file: "src/lab/novel/index.ts", text: "export const three = 3;\n" },
   { rule: "no-rule", file: "src/novel/index.ts", text: "export const three = 3;\n" },
