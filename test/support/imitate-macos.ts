@@ -15,8 +15,8 @@ const PAGE_BYTES = 16_384;
 const DATAGRAM_BYTES_MAX = 9216;
 const LINUX_FILES = /^\/(proc|sys|dev\/full|dev\/shm)(\/|$)/;
 
-/** Node and the packages keep seeing Linux, because they choose native code by it. The bundles in node_modules are ours. */
-const FOREIGN_CODE = /^node:|\/node_modules\/(?!\.keelson-)/;
+/** Node, the packages and their installer keep seeing Linux, because they choose native code by it. The bundles in node_modules are ours. */
+const FOREIGN_CODE = /^node:|\/node_modules\/(?!\.keelson-)|\/scripts\/setup\.mjs$/;
 
 type Method = (this: never, ...args: never[]) => unknown;
 
