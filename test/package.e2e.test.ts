@@ -15,6 +15,7 @@ import {
   program,
   project,
   run,
+  skipWhenRepeated,
   workshop,
 } from "./support/installed-package.ts";
 import { ROOT } from "./support/repository.ts";
@@ -35,6 +36,8 @@ const runnersInstall = new RunningProgram(
 );
 
 const tarball = installPackage();
+/** For tests in which only a compiler or a linter reads the package. */
+const STATIC = { skip: skipWhenRepeated };
 
 test("every export can be imported and exports something", () => {
   assert.ok(entries.length > 0);
@@ -107,8 +110,11 @@ test("the main entry loads nothing of keelson/testing or keelson/embedded", () =
   assert.doesNotMatch(sources, /src\/(testing|embedded|db|server|lab\/simulator)\//);
 });
 
-/** Type-checks `text` as a file of a strict project in which only the package is installed; throws what tsc says against it. */
-function typeCheck(text: string, resolution: { readonly module: string; readonly moduleResolution: string }): void {
+/** Type-checks `texts` as the files of a strict project in which only the package is installed; throws what tsc says against it. */
+function typeCheck(
+  texts: readonly string[],
+  resolution: { readonly module: string; readonly moduleResolution: string },
+): void {
   const compilerOptions = {
     ...resolution,
     target: "es2023",
@@ -119,8 +125,11 @@ function typeCheck(text: string, resolution: { readonly module: string; readonly
     skipLibCheck: false,
     noEmit: true,
   };
-  writeFileSync(path.join(project, "consumer.ts"), text);
-  writeFileSync(path.join(project, "tsconfig.json"), JSON.stringify({ compilerOptions, files: ["consumer.ts"] }));
+  const files = texts.map((text, at) => {
+    writeFileSync(path.join(project, `consumer-${at}.ts`), text);
+    return `consumer-${at}.ts`;
+  });
+  writeFileSync(path.join(project, "tsconfig.json"), JSON.stringify({ compilerOptions, files }));
   run(path.join(ROOT, "node_modules/typescript/bin/tsc"), ["-p", "tsconfig.json"], project);
 }
 
@@ -128,23 +137,27 @@ const NODENEXT = { module: "nodenext", moduleResolution: "nodenext" };
 const BUNDLER = { module: "preserve", moduleResolution: "bundler" };
 
 for (const resolution of [NODENEXT, BUNDLER]) {
-  test(`every export type-checks in a strict project, libraries included (${resolution.moduleResolution})`, () => {
-    const lines = entries.flatMap((entry, position) => {
-      const names = exportedNames(entry);
-      const imported = names.map((name) => `${name} as ${name}${position}`).join(", ");
-      const used = names.map((name) => `${name}${position}`).join(", ");
-      return [
-        `import { ${imported} } from "${entry}";`,
-        `export const used${position}: readonly unknown[] = [${used}];`,
-      ];
-    });
-    typeCheck(`${lines.join("\n")}\n`, resolution);
-  });
+  test(
+    `every export type-checks in a strict project, libraries included (${resolution.moduleResolution})`,
+    STATIC,
+    () => {
+      const lines = entries.flatMap((entry, position) => {
+        const names = exportedNames(entry);
+        const imported = names.map((name) => `${name} as ${name}${position}`).join(", ");
+        const used = names.map((name) => `${name}${position}`).join(", ");
+        return [
+          `import { ${imported} } from "${entry}";`,
+          `export const used${position}: readonly unknown[] = [${used}];`,
+        ];
+      });
+      typeCheck([`${lines.join("\n")}\n`], resolution);
+    },
+  );
 }
 
-test("an export that does not exist is a type error", () => {
+test("an export that does not exist is a type error", STATIC, () => {
   const text = 'import { noSuchExport } from "keelson/raft";\nexport const used: unknown = noSuchExport;\n';
-  assert.throws(() => typeCheck(text, NODENEXT), /noSuchExport/);
+  assert.throws(() => typeCheck([text], NODENEXT), /noSuchExport/);
 });
 
 test("the installed program tells its version and lists its commands", () => {
@@ -204,17 +217,18 @@ test("the example service runs where it is installed", async () => {
   }
 });
 
-test("the code on the page of the core type-checks", () => {
+test("the code on the page of the core type-checks", STATIC, () => {
   const page = readFileSync(path.join(project, "node_modules", "keelson", "docs", "reference/raft.md"), "utf8");
   const blocks = [...page.matchAll(/^```ts\n(.*?)^```/gms)].map(([, code]) => code ?? "");
   assert.ok(blocks.length >= 4);
-  for (const code of blocks) typeCheck(`/// <reference types="node" />\n${code}`, NODENEXT);
+  const programs = blocks.map((code) => `/// <reference types="node" />\n${code}`);
+  typeCheck(programs, NODENEXT);
 });
 
-test("the examples of keelson/testing, as shipped, type-check", () => {
+test("the examples of keelson/testing, as shipped, type-check", STATIC, () => {
   cpSync(path.join(project, "node_modules", "keelson", "examples", "testing"), project, { recursive: true });
   const imports = EXAMPLES.map(({ name }) => `import "./${name}.js";\n`);
-  typeCheck(imports.join(""), NODENEXT);
+  typeCheck([imports.join("")], NODENEXT);
 });
 
 test("the package holds its docs and examples, but no sources, tests or tools", () => {
@@ -250,11 +264,11 @@ test("each package with code in the bundles is installed for `npm audit`, and is
   }
 });
 
-test("publint finds nothing", () => {
+test("publint finds nothing", STATIC, () => {
   assert.match(run("publint", ["run", "--strict", tarball], ROOT), /All good/);
 });
 
-test("are-the-types-wrong finds nothing", () => {
+test("are-the-types-wrong finds nothing", STATIC, () => {
   // The package has ES modules only: what it would be for older ways of resolution is left out. A problem makes it fail.
   const report = run("attw", [tarball, "--profile", "esm-only", "--exclude-entrypoints", "./package.json"], ROOT);
   for (const entry of entries) assert.ok(report.includes(`"${entry}"`), `${entry} is not in the report:\n${report}`);

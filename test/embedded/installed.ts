@@ -7,7 +7,7 @@ import { describe, test } from "node:test";
 import { buildSync } from "esbuild";
 import { freePorts } from "../support/cluster/ports.ts";
 import { eventually } from "../support/eventually.ts";
-import { env, project, run, workshop } from "../support/installed-package.ts";
+import { env, project, run, skipWhenRepeated, workshop } from "../support/installed-package.ts";
 import { RunningProgram, runProgram } from "../support/run-program.ts";
 import { consumers, installConsumers, toolIn } from "./consumers.ts";
 import { EXAMPLES } from "./page.ts";
@@ -86,8 +86,7 @@ export function testInstalledEmbedded(tarball: string): void {
     runPrograms(directory);
   });
 
-  const skip =
-    process.env["KEELSON_REPEATED_TIER"] !== undefined && "its builds are slow, so it runs under one Node only";
+  const skip = skipWhenRepeated;
   describe("keelson/embedded under other tools", { skip }, () => testToolchains(tarball, installed));
 
   test("keelson/embedded in Next.js", { skip }, async (t) => {

@@ -13,6 +13,8 @@ import { Channel } from "../../support/wire/channel.ts";
 import { callRpc, type RequestOf, type ResponseOf, type Rpc } from "../../support/wire/rpcs.ts";
 
 const ROOT_USER = { name: "root", password: "password of root" };
+/** Between the calls of each caller. Without it, the load takes the processor from the members that start. */
+const PAUSE_MS = 10;
 
 /** Writes one key after the other through one member, without retrying, and remembers which were acknowledged. */
 class Writer {
@@ -50,7 +52,7 @@ class Writer {
       if (answer?.ok === true) this.acknowledged.push(key);
       else if (wasRestarting || this.isRestarting) this.failedAtRestarts++;
       else this.failures.push(`${key}: ${answer?.message ?? "cannot connect"}`);
-      if (answer?.ok !== true) await delay(20);
+      await delay(PAUSE_MS);
     }
     channel?.close();
   }
@@ -95,7 +97,10 @@ function useLocksAndTtls(client: Client): { finish(): Promise<void> } {
     fences.push(revision);
   };
   const callers = [1, 2].map(async () => {
-    while (!isOver && !client.connection.ended.aborted) await client.lock("lock", hold).catch(() => delay(20));
+    while (!isOver && !client.connection.ended.aborted) {
+      await client.lock("lock", hold).catch(() => undefined);
+      await delay(PAUSE_MS);
+    }
   });
   return {
     async finish() {
