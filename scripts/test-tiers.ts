@@ -41,14 +41,20 @@ const OWN_PROCESSES = [
   "src/protocol/http2/message-reader.test.ts",
 ];
 
-/** The files that take minutes. They start first, so that no core idles at the end. */
+/**
+ * The files that take a minute or more. They start first, so that no core idles at the end. Those with many processes
+ * alternate with those that compute in one.
+ */
 const SLOWEST = [
   "test/deploy/kubernetes/kubernetes.deploy.test.ts",
   "test/package.e2e.test.ts",
+  "test/mutations/{full,members,join,core}.sim.test.ts",
   "test/server/auth/access-matrix.e2e.test.ts",
+  "test/testing/*.sim.test.ts",
   "test/docs/manual.e2e.test.ts",
-  "test/mutations/*.sim.test.ts",
+  "test/web/{cluster-page,playground,trace}.e2e.test.ts",
   "test/torture/**/*.e2e.test.ts",
+  "test/{server/cluster,releases,etcd}/**/*.e2e.test.ts",
 ];
 
 /** Programs from the system's packages. The quick tier runs without them. */
