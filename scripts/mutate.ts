@@ -53,8 +53,8 @@ if (values.system !== undefined && !SYSTEM_NAMES.includes(values.system)) {
 }
 const isChosen = ({ system = "core" }: { readonly system?: System }) => system === (values.system ?? system);
 
+if (values.known) console.error("--known has no effect: the tests record no seeds");
 if (values.help) console.log(HELP);
-else if (values.known) console.log("--known is no longer needed: the tests record no seeds; leave it out to hunt");
 else if (values.table !== undefined) printTable(readHunts(values.table));
 else if (values.controls) await runControls();
 else await hunt();
