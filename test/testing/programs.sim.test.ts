@@ -5,11 +5,31 @@ import { test } from "node:test";
 import { simulate } from "../../src/testing/index.ts";
 import { failingSeeds, PROGRAMS, SEEDS_MAX } from "./programs.ts";
 
+const DEFAULT_SEEDS = 20;
+/** Two bugs show in only one seed of ten, so the default seeds may miss them after a change of the draws. */
+const MISSED_MAX = 3;
+
+const searches = new Map<string, Promise<IteratorResult<number, undefined>>>();
+
+/** Undefined if no seed finds the program's bug. Each program is searched once. */
+async function firstFailingSeed(program: (typeof PROGRAMS)[number]): Promise<number | undefined> {
+  const search = searches.get(program.name) ?? failingSeeds(program, SEEDS_MAX).next();
+  searches.set(program.name, search);
+  return (await search).value;
+}
+
 PROGRAMS.forEach((program, position) => {
   test(`${program.name}: a seed finds the bug, and its correction passes`, async () => {
-    assert.notEqual((await failingSeeds(program, SEEDS_MAX).next()).value, undefined);
+    assert.notEqual(await firstFailingSeed(program), undefined);
     await simulate({ firstSeed: position + 1, seeds: 2 }, (sim) => program.scenario(sim, true));
   });
+});
+
+test(`the default ${DEFAULT_SEEDS} seeds find all bugs but at most ${MISSED_MAX}`, async () => {
+  const missed: string[] = [];
+  for (const program of PROGRAMS)
+    if (((await firstFailingSeed(program)) ?? SEEDS_MAX) > DEFAULT_SEEDS) missed.push(program.name);
+  assert.ok(missed.length <= MISSED_MAX, `they miss ${missed.join(", ")}`);
 });
 
 function reportOf(name: string): Promise<string> {

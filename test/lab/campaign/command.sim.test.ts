@@ -163,7 +163,7 @@ test("whole members: a campaign, and one seed of it again", () => {
   assert.match(readFileSync(path.join(directory, "members.jsonl"), "utf8"), /"text":"member-publish/);
   const checked = spawnSync(PROGRAM, ["check", "members.jsonl"], { cwd: directory, encoding: "utf8" });
   assert.match(checked.stdout, /linearizable/, checked.stderr);
-  assert.ok(totals.operations > 0);
+  assert.ok(totals.operations > 20);
 });
 
 /** Extends a campaign by `step` seeds until it has reached these situations. Resolves with its last seed. */
@@ -191,7 +191,10 @@ test("the full system: a campaign, and one seed of it again, traced, and from th
   assert.equal(one.status, 0, one.stdout);
   // In a clone that is set up, the command runs the bundle. It must behave as its sources do.
   assert.match(one.stdout, new RegExp(`^trace hash ${(await simulateFullSeed("2")).traceHash}$`, "m"));
-  assert.match(readFileSync(path.join(directory, "full.jsonl"), "utf8"), /"type":"client-invoke".*"name":"\w+"/);
+  assert.match(
+    readFileSync(path.join(directory, "full.jsonl"), "utf8"),
+    /"type":"client-invoke".*"name":"(get|put|update)"/,
+  );
   const stats = spawnSync(PROGRAM, ["trace", "stats", "full.jsonl"], { cwd: directory, encoding: "utf8" });
   assert.deepEqual([stats.status, stats.stderr], [0, ""]);
 });

@@ -65,7 +65,8 @@ for (const system of ["core", "members"] as const) {
 
 test("a planted bug is shrunk to a few decisions, and the file fails the same way", async () => {
   const { patches } = plantedBug("vote-not-reloaded");
-  // A failure that needs an exact order of messages keeps dozens of decisions.
+  // A failure that needs an exact order of messages keeps dozens of decisions, but most failures don't.
+  let failures = 0;
   await searchSeeds("a failure that is shrunk to at most 10 decisions", 40, async (seed) => {
     const task: ShrinkTask = { patches, seeds: [`${seed}`], limitMs: 60_000 };
     const { shrunk } = await inWorker<ShrinkNews>("shrink-worker.ts", task);
@@ -73,6 +74,8 @@ test("a planted bug is shrunk to a few decisions, and the file fails the same wa
     const { scenario } = parseScenarioFile(fileOf(shrunk.scenario), "shrunk.scenario");
     assert.deepEqual(await withPatches(patches, scenario), shrunk.violation, `seed ${seed}`);
     assert.equal(runScenario(scenario).violation, undefined, `without the bug, seed ${seed} passes`);
+    assert.ok(scenario.decisions.length < shrunk.recorded, `seed ${seed} has lost no decision`);
+    assert.ok(++failures <= 6, "six failures in a row were not shrunk to 10 decisions");
     return shrunk.complete && scenario.decisions.length <= 10;
   });
 });
