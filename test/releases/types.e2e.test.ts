@@ -26,6 +26,7 @@ const DIFFERENCES: Readonly<Record<Release, readonly string[]>> = {
       ...["leader", "mustSync", "number", "role"].map((field) => `raft Ready.${field}`),
     ].map((field) => `keelson/${field} is newly required`),
     // It also admits "RestoredError", the name of a later subclass. It still narrows a union of errors.
+    // The later releases declare `string`, which lets a program's subclass rename it. No type allows both.
     "keelson CompactedError.name has another type",
     // The raw streams were those of grpc-js. They are Node streams with the same events, and `endpoint` is only for `moveOn`.
     ...["answers", "duplex", "moveOn"].map((method) => `keelson Connection.${method} has another type`),
