@@ -2,8 +2,8 @@
 //
 // The kernel's table has a row for every socket of the machine, and is slow to read when other tests have opened thousands. So it is read in the
 // background, once for all lookups that are pending.
+import { execFile } from "node:child_process";
 import { readdirSync, readlinkSync } from "node:fs";
-import { readFile } from "node:fs/promises";
 import type { Socket } from "node:net";
 
 export class SocketOwners {
@@ -31,17 +31,23 @@ export class SocketOwners {
   /** The keys are the local and the remote port, in hexadecimal as in the table. Connections to different ports may have the same local one. */
   async #readOwnersByPort(): Promise<ReadonlyMap<string, number>> {
     const ownerOfSocket = new Map(this.#pids().flatMap((pid, at) => filesOf(pid).map((name) => [name, at] as const)));
-    const tables = await Promise.all(
-      ["tcp", "tcp6"].map((name) => readFile(`/proc/net/${name}`, "utf8").catch(() => "")),
-    );
     const owners = new Map<string, number>();
-    for (const line of tables.join("").split("\n")) {
+    for (const line of (await readSocketTables()).split("\n")) {
       const row = line.trim().split(/\s+/);
       const owner = ownerOfSocket.get(`socket:[${row[9]}]`);
       if (owner !== undefined) owners.set(`${row[1]?.slice(-4)} ${row[2]?.slice(-4)}`, owner);
     }
     return owners;
   }
+}
+
+/**
+ * The kernel returns one page per read. In this process, each would wait for a turn of the event loop, and under load the
+ * caller would give up before its connection is forwarded.
+ */
+function readSocketTables(): Promise<string> {
+  const tables = ["/proc/net/tcp", "/proc/net/tcp6"]; // without IPv6, cat fails after it has printed the first
+  return new Promise((resolve) => execFile("cat", tables, { maxBuffer: 2 ** 28 }, (_error, stdout) => resolve(stdout)));
 }
 
 function filesOf(pid: number | undefined): readonly string[] {
