@@ -56,7 +56,7 @@ async function runJobs(jobs: readonly Job[], { tier, cwd }: Omit<TierOptions, "s
       if (result.failures.length > 0) printFailures(result);
     }
   };
-  const workers = availableParallelism() + 2; // many tests wait for timers or processes
+  const workers = availableParallelism() + 1; // many tests wait for timers or processes
   process.setMaxListeners(process.getMaxListeners() + workers); // Node adds listeners for each running job
   await Promise.all(Array.from({ length: workers }, work));
   clearTimeout(timer);
