@@ -2,10 +2,10 @@
 export { ETCD_VERSION } from "../db/api/index.ts";
 export { type OfflineBackup, withOfflineBackup } from "./backup/offline-backup.ts";
 export { type Restored, readOrigin, restoreSnapshot } from "./backup/restore.ts";
-export { dataLayout } from "./bootstrap/index.ts";
 export { ServerConfigError } from "./config/config-error.ts";
 export { flagsHelp } from "./config/help.ts";
 export { type LoadedConfig, loadConfig, type ServerConfig } from "./config/server-config.ts";
+export { dataLayout } from "./identity/index.ts";
 export type { ForwardLog } from "./log/log.ts";
 export type { ServerEvents } from "./member-server.ts";
 export { isLoopback, unreachableUrls } from "./ports/reachability.ts";

@@ -11,14 +11,16 @@ import { type ExitReason, idText, type MemberHost, type RunningMember, startMemb
 import { type Replica, StoreTooLargeError } from "../db/replica/index.ts";
 import { requireFinishedRestore } from "./backup/restore.ts";
 import { importEtcdData } from "./backup/restore-etcd.ts";
-import { askBy, type Bootstrapped, beginReading, dataLayout, lockData } from "./bootstrap/index.ts";
 import { type ClientSide, type ClientSideOptions, openClientSide, requireUsableJwt } from "./client-api.ts";
 import { ServerConfigError } from "./config/config-error.ts";
 import type { ServerConfig } from "./config/server-config.ts";
+import { beginReading, dataLayout, lockData } from "./identity/index.ts";
 import type { Logger } from "./log/log.ts";
+import { askBy } from "./peers/index.ts";
 import type { Peers } from "./peers/peers.ts";
 import { explainTooLarge, memoryBudget } from "./process/memory-limit.ts";
 import { notifyServiceManager } from "./process/service-manager.ts";
+import type { Bootstrapped } from "./start/bootstrap.ts";
 import { openMember, type StartEvents } from "./start/index.ts";
 import { firstStartWarnings, type RecordedCluster, recordedCluster, restartWarnings } from "./start-warnings.ts";
 import type { DataFiles } from "./storage/data-files.ts";

@@ -2,10 +2,10 @@
 // in its cluster until there is room.
 import { systemClock } from "../db/adapters/index.ts";
 import { idText, type MemberHost, startReadOnlyMember } from "../db/member/index.ts";
-import { dataLayout, lockData, readIdentity } from "./bootstrap/index.ts";
 import { openClientSide } from "./client-api.ts";
 import { ServerConfigError } from "./config/config-error.ts";
 import type { ServerConfig } from "./config/server-config.ts";
+import { dataLayout, lockData, readIdentity } from "./identity/index.ts";
 import type { MemberServer, StartOptions } from "./member-server.ts";
 import { memoryBudget } from "./process/memory-limit.ts";
 import { notifyServiceManager } from "./process/service-manager.ts";

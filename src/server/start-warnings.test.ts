@@ -1,8 +1,8 @@
 // The warnings about addresses and joining, for the settings that people write.
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { firstIdentity } from "./bootstrap/index.ts";
 import { loadConfig, type ServerConfig } from "./config/server-config.ts";
+import { firstIdentity } from "./start/bootstrap.ts";
 import { firstStartWarnings, restartWarnings } from "./start-warnings.ts";
 
 const configOf = (flags: string): ServerConfig => loadConfig(flags.split(" ").filter(Boolean), {}).config;

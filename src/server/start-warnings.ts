@@ -1,9 +1,9 @@
 // Warnings about settings that are valid, but usually a mistake: the member starts, yet not as part of the intended
 // cluster.
 import type { ClusterMember } from "../db/replica/index.ts";
-import type { MemberIdentity } from "./bootstrap/index.ts";
 import type { ServerConfig } from "./config/server-config.ts";
 import type { ParsedUrl } from "./config/values.ts";
+import type { MemberIdentity } from "./identity/index.ts";
 import { isLocalhost, unreachableUrls } from "./ports/reachability.ts";
 
 /**

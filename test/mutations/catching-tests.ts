@@ -266,22 +266,22 @@ const TESTS: Readonly<Record<string, Readonly<Record<string, string>>>> = {
     "lease-keys-read-without-linearizing": "the keys of a lease are read linearizably",
     "promotion-ignored": "cluster: members come, are promoted and go; addresses are checked",
   },
-  "src/server/bootstrap/bootstrap.test.ts": {
+  "src/server/start/bootstrap.test.ts": {
     "join-trusts-first-answer": "a member that joins takes its ids from the cluster",
     "verdict-before-all-were-asked":
       "a blank majority doesn't begin before a slow member has answered that it knows this one",
   },
-  "src/server/bootstrap/first-start.test.ts": {
+  "src/server/start/first-start.test.ts": {
     "lagging-peer-vouches-for-newness":
       "only a member that has caught up can say that an id was never published, or was removed",
     "half-blank-is-enough": "half of the first members don't begin a cluster, but a majority does",
   },
-  "src/server/bootstrap/identity-file.test.ts": {
+  "src/server/identity/identity-file.test.ts": {
     "catching-up-not-read-back": "a member that restarts before its first catch-up still has to catch up",
     "force-applied-at-every-start":
       "--force-new-cluster applies once while it stays set, and again after a start without it",
   },
-  "src/server/bootstrap/move-aside.test.ts": {
+  "src/server/identity/move-aside.test.ts": {
     "identity-moved-with-the-rest": "the identity moves last, after a sync, so that a crash leaves no data without it",
   },
   "src/server/peers/peers.test.ts": {

@@ -10,19 +10,13 @@ import * as z from "zod";
 import { AssertionError, MessageReader } from "../../base/index.ts";
 import { deriveClusterId, idText } from "../../db/member/index.ts";
 import { BoltError, BoltFile } from "../../db/mvcc/index.ts";
-import {
-  type AskPeers,
-  askOthers,
-  type DataLayout,
-  isData,
-  type MemberIdentity,
-  requireNeverStarted,
-  unstarted,
-  writeIdentity,
-} from "../bootstrap/index.ts";
 import { ServerConfigError } from "../config/config-error.ts";
 import type { ServerConfig } from "../config/server-config.ts";
+import { type DataLayout, isData, type MemberIdentity, unstarted, writeIdentity } from "../identity/index.ts";
 import type { Logger } from "../log/log.ts";
+import type { AskPeers } from "../peers/index.ts";
+import { askOthers } from "../start/bootstrap.ts";
+import { requireNeverStarted } from "../start/data-loss.ts";
 import { type BackupFile, fillDirectory } from "./restore.ts";
 import {
   type EtcdEntry,

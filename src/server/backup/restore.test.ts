@@ -8,8 +8,8 @@ import { temporaryDirectory } from "../../../test/support/temporary-directory.ts
 import { EngineDirectory } from "../../db/adapters/index.ts";
 import { MemoryEngine, Store } from "../../db/mvcc/index.ts";
 import { FIRST_ENGINE } from "../../db/replica/index.ts";
-import { dataLayout } from "../bootstrap/index.ts";
 import { loadConfig, type ServerConfig } from "../config/server-config.ts";
+import { dataLayout } from "../identity/index.ts";
 import { type Restored, type RestoreOptions, restoreSnapshot } from "./restore.ts";
 
 /** The pages of a backup with these keys, without the checksum. */

@@ -27,23 +27,21 @@ import {
 } from "../../db/mvcc/index.ts";
 import { beginRestoredLog, FIRST_ENGINE, openingStore, StoreTooLargeError } from "../../db/replica/index.ts";
 import { Wal } from "../../db/wal/index.ts";
+import { ServerConfigError } from "../config/config-error.ts";
+import type { ServerConfig } from "../config/server-config.ts";
 import {
-  askBy,
-  askOthers,
   type DataLayout,
   dataLayout,
-  firstIdentity,
   isData,
   lockData,
   type MemberIdentity,
-  requireNeverStarted,
-  requireSelf,
   requireUnused,
   writeIdentity,
-} from "../bootstrap/index.ts";
-import { ServerConfigError } from "../config/config-error.ts";
-import type { ServerConfig } from "../config/server-config.ts";
+} from "../identity/index.ts";
+import { askBy } from "../peers/index.ts";
 import { explainTooLarge, memoryBudget } from "../process/memory-limit.ts";
+import { askOthers, firstIdentity, requireSelf } from "../start/bootstrap.ts";
+import { requireNeverStarted } from "../start/data-loss.ts";
 import { startError } from "../storage/errors.ts";
 import { Security } from "../tls/index.ts";
 

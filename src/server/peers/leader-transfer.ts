@@ -6,7 +6,7 @@ import * as z from "zod";
 import { peerAddressOf } from "../../db/adapters/peers/index.ts";
 import type { TransferOutcome } from "../../db/member/index.ts";
 import type { MemberId } from "../../db/replica/index.ts";
-import { ask, type PeerAccess } from "../bootstrap/index.ts";
+import { ask, type PeerAccess } from "./peer-request.ts";
 
 const PATH = "/leader";
 const OUTCOMES = ["started", "not-leader", "bad-target"] as const satisfies readonly TransferOutcome[];

@@ -3,9 +3,9 @@ import { once } from "node:events";
 import net from "node:net";
 import { type TestContext, test } from "node:test";
 import { ClusterSecret, TCP_SOCKETS } from "../../db/adapters/index.ts";
-import { askBy, type RemoteMember } from "../bootstrap/index.ts";
 import { answerToPost, requestTransfer } from "./leader-transfer.ts";
 import { servePeerHttp } from "./peer-http.ts";
+import { askBy, type RemoteMember } from "./remote-cluster.ts";
 
 const self: RemoteMember = { clusterId: 1n, memberId: 2n, isBlank: false, members: [] };
 

@@ -10,21 +10,15 @@ import type { Announcement, JoinOutcome, JoinRequest } from "../../db/join/index
 import {
   ANNOUNCE_PATH,
   announcerIn,
-  coveredParts,
-  credentials,
-  credentialsIn,
   JOIN_PATH,
   joinRequestIn,
-  MEMBERS_PATH,
-  type PeerAccess,
-  PROCESS_PATH,
-  type RemoteMember,
-  type RemoteProcess,
   UNFIT_PATH,
   type UnfitNotice,
   unfitNoticeIn,
-  withDecimalIds,
-} from "../bootstrap/index.ts";
+} from "./join-requests.ts";
+import { coveredParts, credentials, credentialsIn, type PeerAccess } from "./peer-request.ts";
+import { PROCESS_PATH, type RemoteProcess } from "./process-request.ts";
+import { MEMBERS_PATH, type RemoteMember, withDecimalIds } from "./remote-cluster.ts";
 
 /** A connection is closed if the headers of its next request don't arrive within this time. */
 const HEADERS_MS_MAX = 20_000;
@@ -122,7 +116,7 @@ interface AutoHandlers {
   process(): RemoteProcess;
 }
 
-/** The server side of bootstrap/peer-request.ts. */
+/** The server side of peer-request.ts. */
 class Guard {
   readonly #options: GuardOptions;
   /** Random bytes that the next proof on a connection must cover. */

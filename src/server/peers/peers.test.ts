@@ -8,8 +8,9 @@ import { ClusterSecret, TCP_SOCKETS } from "../../db/adapters/index.ts";
 import { NODE_RUNTIME } from "../../db/adapters/peers/index.ts";
 import { type Announcement, peerClusterId } from "../../db/join/index.ts";
 import type { PeerListener } from "../../db/member/index.ts";
-import { announce, type MemberIdentity } from "../bootstrap/index.ts";
 import { loadConfig } from "../config/server-config.ts";
+import type { MemberIdentity } from "../identity/index.ts";
+import { announce } from "./join-requests.ts";
 import { Peers } from "./peers.ts";
 
 const ignore = (): undefined => undefined;

@@ -25,28 +25,20 @@ import {
   RESTORED,
   type StateHash,
 } from "../../db/replica/index.ts";
-import type { StartConfig } from "../bootstrap/index.ts";
-import {
-  type AutoStart,
-  announce,
-  askBy,
-  askMemberBy,
-  callBack,
-  drawId,
-  type MemberIdentity,
-  notifyUnfit,
-  originOf,
-  type PeerAccess,
-  type RemoteMember,
-  reportIn,
-} from "../bootstrap/index.ts";
 import { ServerConfigError } from "../config/config-error.ts";
+import type { StartConfig } from "../config/start-config.ts";
 import { isSecure } from "../config/values.ts";
+import { drawId, type MemberIdentity, originOf } from "../identity/index.ts";
 import { withIpv6 } from "../ports/dual-stack.ts";
 import { removeStaleSocket } from "../ports/stale-socket.ts";
+import type { AutoStart } from "../start/auto-start.ts";
 import { RefusalLog } from "../tls/refusal-log.ts";
+import { announce, notifyUnfit } from "./join-requests.ts";
 import { answerToPost, requestTransfer } from "./leader-transfer.ts";
 import { type GuardOptions, servePeerHttp } from "./peer-http.ts";
+import type { PeerAccess } from "./peer-request.ts";
+import { callBack } from "./process-request.ts";
+import { askBy, askMemberBy, type RemoteMember, reportIn } from "./remote-cluster.ts";
 import { RivalWatch } from "./rival-watch.ts";
 
 type Access = PeerAccess & { readonly runtime: Runtime };

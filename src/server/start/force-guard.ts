@@ -3,15 +3,10 @@ import type { FileSystem } from "../../db/adapters/files/index.ts";
 import type { Runtime } from "../../db/adapters/peers/index.ts";
 import { livingPeers } from "../../db/join/index.ts";
 import type { RecordedMembership } from "../../db/replica/index.ts";
-import {
-  dataLayout,
-  drawId,
-  type MemberIdentity,
-  type PeerAccess,
-  type StartConfig,
-  writeIdentity,
-} from "../bootstrap/index.ts";
 import { ServerConfigError } from "../config/config-error.ts";
+import type { StartConfig } from "../config/start-config.ts";
+import { dataLayout, drawId, type MemberIdentity, writeIdentity } from "../identity/index.ts";
+import type { PeerAccess } from "../peers/index.ts";
 import { askKnownPeers } from "./known-peers.ts";
 
 interface ForceParts {

@@ -8,17 +8,14 @@
 import type { Runtime } from "../../db/adapters/peers/index.ts";
 import { type PeerAnswer, ROUND_INTERVAL_MS } from "../../db/join/index.ts";
 import { sleep } from "../../db/member/index.ts";
-import {
-  type MemberIdentity,
-  type PeerAccess,
-  type StartConfig,
-  type WaitOptions,
-  WaitReporter,
-} from "../bootstrap/index.ts";
 import { ServerConfigError } from "../config/config-error.ts";
+import type { StartConfig } from "../config/start-config.ts";
+import type { MemberIdentity } from "../identity/index.ts";
+import type { PeerAccess } from "../peers/index.ts";
 import { recordedCluster } from "../start-warnings.ts";
 import type { DataFiles } from "../storage/data-files.ts";
 import { askKnownPeers } from "./known-peers.ts";
+import { type WaitOptions, WaitReporter } from "./wait-reporter.ts";
 
 const QUIET_MS = 5000;
 /** A member that refuses still answers for this long, so that the other one refuses, too. */

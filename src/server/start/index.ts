@@ -1,18 +1,11 @@
 // The part of a server that a simulation runs, too. It loads neither lmdb nor the client ports. Begin with
 // open-member.ts.
-export {
-  ANNOUNCE_PATH,
-  dataLayout,
-  JOIN_PATH,
-  type MemberIdentity,
-  type PeerAccess,
-  readDrawnId,
-  readIdentity,
-  requestJoin,
-  type StartConfig,
-  type UndecidedCause,
-} from "../bootstrap/index.ts";
+
 export { ServerConfigError } from "../config/config-error.ts";
+export type { StartConfig } from "../config/start-config.ts";
+export { dataLayout, type MemberIdentity, readDrawnId, readIdentity } from "../identity/index.ts";
+export { ANNOUNCE_PATH, JOIN_PATH, type PeerAccess, requestJoin } from "../peers/index.ts";
 export type { StorageAdapters } from "../storage/data-files.ts";
+export type { UndecidedCause } from "./auto-start.ts";
 export { type OpenedMember, openMember, type StartEvents } from "./open-member.ts";
 export { runAndRejoin } from "./rejoin.ts";

@@ -1,14 +1,9 @@
 // One round of questions to every peer that a member with an identity knows of, before it starts.
 import { type Peer, type PeerAnswer, sharesUrl } from "../../db/join/index.ts";
 import type { RecordedMembership } from "../../db/replica/index.ts";
-import {
-  askBy,
-  askMemberBy,
-  type MemberIdentity,
-  type PeerAccess,
-  reportIn,
-  type StartConfig,
-} from "../bootstrap/index.ts";
+import type { StartConfig } from "../config/start-config.ts";
+import type { MemberIdentity } from "../identity/index.ts";
+import { askBy, askMemberBy, type PeerAccess, reportIn } from "../peers/index.ts";
 
 interface Knowledge {
   readonly identity: MemberIdentity;

@@ -3,8 +3,8 @@ import { test } from "node:test";
 import { temporaryDirectory } from "../../../test/support/temporary-directory.ts";
 import { NODE_FILES } from "../../db/adapters/files/index.ts";
 import { NODE_RUNTIME } from "../../db/adapters/peers/index.ts";
-import { dataLayout, type MemberIdentity, readIdentity } from "../bootstrap/index.ts";
 import { loadConfig } from "../config/server-config.ts";
+import { dataLayout, type MemberIdentity, readIdentity } from "../identity/index.ts";
 import { movedData } from "./last-settings.ts";
 
 test("a moved member reports the same random id after a restart, so it finds the epoch that has counted it", () => {

@@ -3,17 +3,11 @@ import type { FileSystem } from "../../db/adapters/files/index.ts";
 import type { Runtime } from "../../db/adapters/peers/index.ts";
 import { type MovedReport, sharesUrl } from "../../db/join/index.ts";
 import { RESTORED } from "../../db/replica/index.ts";
-import {
-  areSameAddresses,
-  dataLayout,
-  drawId,
-  type FormerData,
-  type MemberIdentity,
-  type Resolve,
-  type StartConfig,
-  writeIdentity,
-} from "../bootstrap/index.ts";
+import type { StartConfig } from "../config/start-config.ts";
+import { dataLayout, drawId, type MemberIdentity, writeIdentity } from "../identity/index.ts";
+import { areSameAddresses, type Resolve } from "../peers/index.ts";
 import type { DataFiles } from "../storage/data-files.ts";
+import type { FormerData } from "./auto-start.ts";
 
 export const MOVED_WITHOUT_AUTO =
   "--initial-advertise-peer-urls has changed, and this member's log has the old URLs. If the member has moved, run keelson member update unless you have. If the directory is a copy, stop it: two members with one id can lose acknowledged writes";

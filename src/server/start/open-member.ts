@@ -7,33 +7,21 @@ import type { Runtime } from "../../db/adapters/peers/index.ts";
 import { isSameEpoch } from "../../db/join/index.ts";
 import type { EventLog } from "../../db/member/index.ts";
 import type { RecordedMembership } from "../../db/replica/index.ts";
-import {
-  AutoStart,
-  type AutoStartEvents,
-  askBy,
-  askMemberBy,
-  awaitFirstStart,
-  awaitOwnAddress,
-  type Bootstrapped,
-  bootstrap,
-  dataLayout,
-  type FormerData,
-  interruptedReadings,
-  isForcing,
-  type MemberIdentity,
-  type PeerAccess,
-  type Resolve,
-  type StartConfig,
-  type WaitOptions,
-  writeIdentity,
-} from "../bootstrap/index.ts";
+import type { StartConfig } from "../config/start-config.ts";
+import { dataLayout, interruptedReadings, isForcing, type MemberIdentity, writeIdentity } from "../identity/index.ts";
+import { askBy, askMemberBy, type PeerAccess, type Resolve } from "../peers/index.ts";
 import { Peers } from "../peers/peers.ts";
 import { damageIn } from "../storage/damage.ts";
 import { type DataFiles, openDataFiles, type StorageAdapters } from "../storage/data-files.ts";
+import { AutoStart, type AutoStartEvents, type FormerData } from "./auto-start.ts";
+import { awaitFirstStart } from "./await-first-start.ts";
+import { type Bootstrapped, bootstrap } from "./bootstrap.ts";
 import { beginForcing } from "./force-guard.ts";
 import { awaitEmptySeeds, isGrowing } from "./growth.ts";
 import { askKnownPeers } from "./known-peers.ts";
 import { hasMoved, MOVED_WITHOUT_AUTO, movedData, withSettings } from "./last-settings.ts";
+import { awaitOwnAddress } from "./own-address.ts";
+import type { WaitOptions } from "./wait-reporter.ts";
 
 const CRASHES_MAX = 3;
 

@@ -2,7 +2,8 @@
 // away, or must be replaced.
 import type { FileSystem } from "../../db/adapters/files/index.ts";
 import type { EventLog, ExitReason } from "../../db/member/index.ts";
-import { dataLayout, markRemoved, type StartConfig } from "../bootstrap/index.ts";
+import type { StartConfig } from "../config/start-config.ts";
+import { dataLayout, markRemoved } from "../identity/index.ts";
 
 /**
  * Calls `run`, which runs one member to its end, and again if that member learned of its removal before it had seen a

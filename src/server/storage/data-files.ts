@@ -20,9 +20,8 @@ import {
   Wal,
   type Work,
 } from "../../db/wal/index.ts";
-import type { StartConfig } from "../bootstrap/index.ts";
+import type { StartConfig } from "../config/start-config.ts";
 import {
-  type Bootstrapped,
   dataLayout,
   isForcing,
   type MemberIdentity,
@@ -30,7 +29,8 @@ import {
   markRemoved,
   noteStart,
   updateIdentity,
-} from "../bootstrap/index.ts";
+} from "../identity/index.ts";
+import type { Bootstrapped } from "../start/bootstrap.ts";
 import { LostLogError } from "./damage.ts";
 import { openNotes } from "./note-files.ts";
 

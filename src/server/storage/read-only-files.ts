@@ -2,7 +2,7 @@
 import { existsSync } from "node:fs";
 import { EngineDirectory, NodeDisk } from "../../db/adapters/index.ts";
 import { CorruptionError, type Recovered, Wal } from "../../db/wal/index.ts";
-import type { DataLayout, MemberIdentity } from "../bootstrap/index.ts";
+import type { DataLayout, MemberIdentity } from "../identity/index.ts";
 
 interface OpenedLog {
   readonly wal: Wal;

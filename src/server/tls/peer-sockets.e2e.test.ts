@@ -8,8 +8,8 @@ import { eventually } from "../../../test/support/eventually.ts";
 import { TestAuthority } from "../../../test/support/pki/openssl-authority.ts";
 import { temporaryDirectory } from "../../../test/support/temporary-directory.ts";
 import { ClusterSecret, TcpTransport } from "../../db/adapters/index.ts";
-import { askBy, type PeerAccess } from "../bootstrap/index.ts";
 import { loadConfig } from "../config/server-config.ts";
+import { askBy, type PeerAccess } from "../peers/index.ts";
 import { Security } from "./security.ts";
 
 const LOCALHOST = "127.0.0.1";

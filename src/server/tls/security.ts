@@ -3,12 +3,12 @@
 
 import { messageOf } from "../../base/index.ts";
 import type { ClusterSecret } from "../../db/adapters/index.ts";
-import type { PeerAccess } from "../bootstrap/index.ts";
 import { loadTrustedPemWriter } from "../certificates/index.ts";
 import { ServerConfigError } from "../config/config-error.ts";
 import type { ServerConfig } from "../config/server-config.ts";
 import type { TlsSettings } from "../config/tls-flags.ts";
 import type { Logger } from "../log/log.ts";
+import type { PeerAccess } from "../peers/index.ts";
 import { ExpiryWarnings } from "./expiry-warnings.ts";
 import { peerSockets } from "./peer-sockets.ts";
 import { RefusalLog } from "./refusal-log.ts";

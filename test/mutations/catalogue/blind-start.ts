@@ -9,7 +9,7 @@ const BUGS: readonly Pick<PlantedBug, "name" | "kind" | "does" | "patches">[] = 
     does: "a small file is renamed into place before its content is synced",
     patches: [
       {
-        file: "src/server/bootstrap/identity-file.ts",
+        file: "src/server/identity/identity-file.ts",
         find: "files.sync(temporary);\n  files.rename(temporary, file);",
         replace: "files.rename(temporary, file);\n  files.sync(file);",
       },
@@ -19,9 +19,7 @@ const BUGS: readonly Pick<PlantedBug, "name" | "kind" | "does" | "patches">[] = 
     name: "identity-moved-with-the-rest",
     kind: "L",
     does: "the identity of a removed member moves aside together with its store instead of last",
-    patches: [
-      { file: "src/server/bootstrap/move-aside.ts", find: "except: [identity, wal]", replace: "except: [wal]" },
-    ],
+    patches: [{ file: "src/server/identity/move-aside.ts", find: "except: [identity, wal]", replace: "except: [wal]" }],
   },
   {
     name: "log-noted-before-created",
@@ -42,7 +40,7 @@ const BUGS: readonly Pick<PlantedBug, "name" | "kind" | "does" | "patches">[] = 
     does: "a peer that has not caught up may testify that an empty member has never run",
     patches: [
       {
-        file: "src/server/bootstrap/first-start.ts",
+        file: "src/server/start/first-start.ts",
         find: 'if (!isPublished(answering)) return "nothing";',
         replace: 'if (answer.members.length === 0) return "nothing";',
       },
@@ -54,7 +52,7 @@ const BUGS: readonly Pick<PlantedBug, "name" | "kind" | "does" | "patches">[] = 
     does: "the mark of an unfinished first catch-up is dropped when the identity is read",
     patches: [
       {
-        file: "src/server/bootstrap/identity-file.ts",
+        file: "src/server/identity/identity-file.ts",
         find: "...(catchingUp === true && { catchingUp }),",
         replace: "",
       },
@@ -66,7 +64,7 @@ const BUGS: readonly Pick<PlantedBug, "name" | "kind" | "does" | "patches">[] = 
     does: "half of the first members being blank counts as a majority",
     patches: [
       {
-        file: "src/server/bootstrap/first-start.ts",
+        file: "src/server/start/first-start.ts",
         find: "blank > (others.length + 1) / 2",
         replace: "blank >= (others.length + 1) / 2",
       },
@@ -78,7 +76,7 @@ const BUGS: readonly Pick<PlantedBug, "name" | "kind" | "does" | "patches">[] = 
     does: "an empty first member decides as soon as a majority has been asked",
     patches: [
       {
-        file: "src/server/bootstrap/await-first-start.ts",
+        file: "src/server/start/await-first-start.ts",
         find: "answers.size === others.length",
         replace: "answers.size >= others.length / 2",
       },
@@ -90,7 +88,7 @@ const BUGS: readonly Pick<PlantedBug, "name" | "kind" | "does" | "patches">[] = 
     does: "a joining member takes the first list that has it, even if another says that its id has run",
     patches: [
       {
-        file: "src/server/bootstrap/bootstrap.ts",
+        file: "src/server/start/bootstrap.ts",
         find: "found.find(({ entry }) => entry.clientUrls.length > 0) ?? found[0]",
         replace: "found[0]",
       },
@@ -100,7 +98,7 @@ const BUGS: readonly Pick<PlantedBug, "name" | "kind" | "does" | "patches">[] = 
     name: "force-applied-at-every-start",
     kind: "S",
     does: "a new cluster is forced at every start with the flag instead of once",
-    patches: [{ file: "src/server/bootstrap/identity-file.ts", find: " && identity.forced !== true", replace: "" }],
+    patches: [{ file: "src/server/identity/identity-file.ts", find: " && identity.forced !== true", replace: "" }],
   },
   {
     name: "drawn-id-forgotten-before-identity",
@@ -108,7 +106,7 @@ const BUGS: readonly Pick<PlantedBug, "name" | "kind" | "does" | "patches">[] = 
     does: "the drawn id is deleted before the identity is written",
     patches: [
       {
-        file: "src/server/bootstrap/auto-start.ts",
+        file: "src/server/start/auto-start.ts",
         find: "writeIdentity(layout.identity, found.identity, files);\n    forgetDrawnId(layout, files);",
         replace: "forgetDrawnId(layout, files);\n    writeIdentity(layout.identity, found.identity, files);",
       },

@@ -13,7 +13,7 @@ const bugs: readonly Omit<PlantedBug, "system">[] = [
     does: "an empty directory derives its id from its flags, so it takes the id of its lost predecessor",
     patches: [
       {
-        file: "src/server/bootstrap/auto-start.ts",
+        file: "src/server/start/auto-start.ts",
         find: "ports.files, ports.runtime)",
         replace: "ports.files, { randomBytes: (length) => Buffer.alloc(length, config.name) })",
       },

@@ -8,8 +8,8 @@ import { EngineDirectory } from "../../../src/db/adapters/index.ts";
 import { MemoryEngine, Store } from "../../../src/db/mvcc/index.ts";
 import { FIRST_ENGINE } from "../../../src/db/replica/index.ts";
 import { restoreSnapshot } from "../../../src/server/backup/restore.ts";
-import { dataLayout } from "../../../src/server/bootstrap/index.ts";
 import { loadConfig } from "../../../src/server/config/server-config.ts";
+import { dataLayout } from "../../../src/server/identity/index.ts";
 import { Cluster } from "../../support/cluster/cluster.ts";
 import { eventually } from "../../support/eventually.ts";
 

@@ -4,7 +4,7 @@ import { cpSync, rmSync } from "node:fs";
 import path from "node:path";
 import { test } from "node:test";
 import { Client } from "../../../src/client/index.ts";
-import { dataLayout } from "../../../src/server/bootstrap/index.ts";
+import { dataLayout } from "../../../src/server/identity/index.ts";
 import { Cluster } from "../../support/cluster/cluster.ts";
 import { eventually } from "../../support/eventually.ts";
 import { postToGateway } from "../../support/wire/gateway.ts";

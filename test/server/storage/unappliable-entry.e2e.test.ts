@@ -13,7 +13,7 @@ import { NodeDisk } from "../../../src/db/adapters/index.ts";
 import { BoltFile } from "../../../src/db/mvcc/index.ts";
 import { WriteTxn } from "../../../src/db/mvcc/write-txn.ts";
 import { Wal } from "../../../src/db/wal/index.ts";
-import { dataLayout, readIdentity } from "../../../src/server/bootstrap/index.ts";
+import { dataLayout, readIdentity } from "../../../src/server/identity/index.ts";
 import { loadConfig, withOfflineBackup } from "../../../src/server/index.ts";
 import { identityFlags, memberOn } from "../../releases/stored.ts";
 import { ROOT } from "../../support/repository.ts";

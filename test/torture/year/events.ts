@@ -6,7 +6,7 @@ import path from "node:path";
 import { setTimeout as delay } from "node:timers/promises";
 import { LmdbEngine } from "../../../src/db/adapters/index.ts";
 import { Store } from "../../../src/db/mvcc/index.ts";
-import { dataLayout } from "../../../src/server/bootstrap/index.ts";
+import { dataLayout } from "../../../src/server/identity/index.ts";
 import { delayDisk, HANG_MS } from "../../support/cluster/delay-disk.ts";
 import { runKeelson } from "../../support/run-program.ts";
 import { base64, type Pod, rangeOf } from "./pod.ts";

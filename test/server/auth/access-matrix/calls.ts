@@ -1,8 +1,8 @@
 // Generates the calls of one caller: every RPC and every HTTP route, by every transport. Paths come from the product's own tables.
 import { toBinary, toJsonString } from "@bufbuild/protobuf";
 import { GATEWAY_PATHS, GATEWAY_PREFIXES } from "../../../../src/db/api/gateway/gateway-paths.ts";
-import { MEMBERS_PATH } from "../../../../src/server/bootstrap/index.ts";
 import { ENDPOINT_PATHS } from "../../../../src/server/http/endpoints.ts";
+import { MEMBERS_PATH } from "../../../../src/server/peers/index.ts";
 import { UI_DATA_PATHS } from "../../../../src/server/ui/serve-ui.ts";
 import { grpcPath } from "./admin.ts";
 import type { Ports } from "./guarded-cluster.ts";

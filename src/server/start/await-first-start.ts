@@ -3,12 +3,12 @@
 import type { Clock } from "../../base/index.ts";
 import { NODE_RUNTIME } from "../../db/adapters/peers/index.ts";
 import { idText, sleep } from "../../db/member/index.ts";
+import type { StartConfig } from "../config/start-config.ts";
+import { type MemberIdentity, originOf, unstarted } from "../identity/index.ts";
+import type { RemoteMember } from "../peers/index.ts";
 import { firstIdentity, firstMembersOf } from "./bootstrap.ts";
 import { dataLossError } from "./data-loss.ts";
 import { type FirstMember, type FirstStartVerdict, verdictOn } from "./first-start.ts";
-import { type MemberIdentity, originOf, unstarted } from "./identity-file.ts";
-import type { AskPeers, RemoteMember } from "./remote-cluster.ts";
-import type { StartConfig } from "./start-config.ts";
 import { type Wait, type WaitOptions, WaitReporter } from "./wait-reporter.ts";
 
 const POLL_MS = 100;
@@ -77,16 +77,6 @@ export async function awaitFirstStart(
   // If a majority is blank, nothing is committed, and an empty member is up to date.
   const earlier = [...answers.values()].find((answer) => answer !== undefined && answer.isBlank !== true);
   return earlier === undefined ? identity : { ...identity, ...originOf(earlier), catchingUp: true };
-}
-
-/** Returns the first answer from any of a member's URLs. */
-export function askMemberBy(
-  ask: AskPeers,
-): (member: Pick<FirstMember, "peerUrls">) => Promise<RemoteMember | undefined> {
-  return async ({ peerUrls }) => {
-    const answers = peerUrls.map(async (url) => (await ask([url]))[0] ?? Promise.reject(new Error("no answer")));
-    return await Promise.any(answers).catch(() => undefined);
-  };
 }
 
 function stepOf(awaited: readonly FirstMember[], foreign: ReadonlyMap<bigint, bigint>): string {

@@ -7,12 +7,12 @@ import { pino } from "pino";
 import { temporaryDirectory } from "../../../test/support/temporary-directory.ts";
 import { deriveClusterId, deriveMemberId } from "../../db/member/index.ts";
 import { loadConfig, type ServerConfig } from "../config/server-config.ts";
+import { dataLayout, markRemoved, noteStart, readIdentity, writeIdentity } from "../identity/index.ts";
+import type { RemoteMember } from "../peers/index.ts";
 import { awaitFirstStart } from "./await-first-start.ts";
-import { bootstrap, dataLayout, firstIdentity } from "./bootstrap.ts";
+import { bootstrap, firstIdentity } from "./bootstrap.ts";
 import { requireNeverStarted } from "./data-loss.ts";
 import type { FirstMember } from "./first-start.ts";
-import { markRemoved, noteStart, readIdentity, writeIdentity } from "./identity-file.ts";
-import type { RemoteMember } from "./remote-cluster.ts";
 
 const A = "http://127.0.0.1:1001";
 const B = "http://127.0.0.1:1002";

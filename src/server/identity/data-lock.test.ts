@@ -2,8 +2,8 @@ import assert from "node:assert/strict";
 import path from "node:path";
 import test from "node:test";
 import { temporaryDirectory } from "../../../test/support/temporary-directory.ts";
-import { dataLayout } from "./bootstrap.ts";
 import { awaitUnlocked, lockData } from "./data-lock.ts";
+import { dataLayout } from "./layout.ts";
 
 test("two members with data directories of their own cannot share one log", async () => {
   const directory = temporaryDirectory();

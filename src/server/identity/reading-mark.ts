@@ -5,7 +5,7 @@ import path from "node:path";
 import { messageOf } from "../../base/index.ts";
 import type { FileSystem } from "../../db/adapters/files/index.ts";
 import { StorageError } from "../../db/wal/index.ts";
-import type { DataLayout } from "./bootstrap.ts";
+import type { DataLayout } from "./layout.ts";
 
 const MARK_FILE = "reading";
 

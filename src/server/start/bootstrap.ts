@@ -1,36 +1,23 @@
 // The identity of a starting member: the one in its data directory, a first member of a new cluster, or one that joins.
-import path from "node:path";
-import { type FileSystem, isLockFile, NODE_FILES } from "../../db/adapters/files/index.ts";
+import type { FileSystem } from "../../db/adapters/files/index.ts";
 import { deriveClusterId, deriveMemberId, idText } from "../../db/member/index.ts";
 import type { ClusterMember } from "../../db/replica/index.ts";
 import { ServerConfigError } from "../config/config-error.ts";
+import type { StartConfig } from "../config/start-config.ts";
 import type { InitialMember } from "../config/values.ts";
+import {
+  dataLayout,
+  type MemberIdentity,
+  originOf,
+  readIdentity,
+  requireUnused,
+  unstarted,
+} from "../identity/index.ts";
+import { type AskPeers, areSameAddresses, type RemoteMember, type Resolve } from "../peers/index.ts";
 import { dataLossError } from "./data-loss.ts";
 import type { FirstMember } from "./first-start.ts";
-import { type MemberIdentity, originOf, readIdentity, unstarted } from "./identity-file.ts";
-import { areSameAddresses, type Resolve } from "./peer-address.ts";
-import type { AskPeers, RemoteMember } from "./remote-cluster.ts";
-import type { StartConfig } from "./start-config.ts";
 
 const JOIN_ATTEMPTS_MAX = 4;
-
-/** The paths of a member's files. See docs/operate/operating.md. */
-export interface DataLayout {
-  readonly member: string;
-  readonly identity: string;
-  readonly wal: string;
-  readonly store: string;
-}
-
-export function dataLayout({ dataDir, walDir }: Pick<StartConfig, "dataDir" | "walDir">): DataLayout {
-  const member = path.resolve(dataDir, "member");
-  return {
-    member,
-    identity: path.join(member, "identity.json"),
-    wal: walDir === undefined ? path.join(member, "wal") : path.resolve(walDir),
-    store: path.join(member, "store"),
-  };
-}
 
 export interface Bootstrapped {
   readonly identity: MemberIdentity;
@@ -64,31 +51,6 @@ export async function bootstrap(config: StartConfig, { ask, files, resolve }: Bo
   await requireSelf(config, resolve);
   if (config.initialClusterState === "new") return { identity: firstIdentity(config), start: "first" };
   return { identity: await join(config, { ask, resolve }), start: "join" };
-}
-
-/** Files without an identity: another program's data, or remains of a member's. */
-export function requireUnused(
-  { dataDir }: StartConfig,
-  { member, wal, store }: DataLayout,
-  files: FileSystem = NODE_FILES,
-): void {
-  if (files.exists(path.join(member, "snap")))
-    throw new ServerConfigError(
-      `--data-dir ${dataDir} contains etcd data, which Keelson cannot open; choose an empty directory, and restore an etcd snapshot or copy the keys with a client`,
-    );
-  const used = [wal, store].find((directory) => files.exists(directory) && files.list(directory).some(isData));
-  if (used !== undefined)
-    throw new ServerConfigError(
-      `${used} contains files, but ${member} has no identity.json to tell which member they belong to; move them away`,
-    );
-}
-
-/**
- * Whether a file name belongs to a log or a store. A separate file system, as for --wal-dir, begins with a directory
- * lost+found.
- */
-export function isData(name: string): boolean {
-  return !isLockFile(name) && name !== "lost+found";
 }
 
 /** This member's entry in --initial-cluster. */

@@ -17,26 +17,25 @@ import {
 } from "../../db/join/index.ts";
 import { type FoundPlace, findCluster, idText, type RepairKind } from "../../db/member/index.ts";
 import { ServerConfigError } from "../config/config-error.ts";
-import { askMemberBy } from "./await-first-start.ts";
-import { type Bootstrapped, dataLayout, requireSelf, requireUnused } from "./bootstrap.ts";
-import { drawnId, forgetDrawnId } from "./drawn-id.ts";
+import type { StartConfig } from "../config/start-config.ts";
 import {
   type ClusterOrigin,
   DamagedIdentityError,
+  dataLayout,
+  drawnId,
+  forgetDrawnId,
   isForcing,
   type MemberIdentity,
   markRemoved,
+  moveAside,
   originOf,
   readIdentity,
+  requireUnused,
   unstarted,
   writeIdentity,
-} from "./identity-file.ts";
-import { announce, requestJoin } from "./join-requests.ts";
-import { moveAside } from "./move-aside.ts";
-import type { Resolve } from "./peer-address.ts";
-import type { PeerAccess } from "./peer-request.ts";
-import { askBy, reportIn } from "./remote-cluster.ts";
-import type { StartConfig } from "./start-config.ts";
+} from "../identity/index.ts";
+import { announce, askBy, askMemberBy, type PeerAccess, type Resolve, reportIn, requestJoin } from "../peers/index.ts";
+import { type Bootstrapped, requireSelf } from "./bootstrap.ts";
 import { type WaitOptions, WaitReporter } from "./wait-reporter.ts";
 
 /** Includes the time for which a seed listens before it begins. */

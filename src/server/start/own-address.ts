@@ -6,12 +6,9 @@ import type { FileSystem } from "../../db/adapters/files/index.ts";
 import type { Runtime } from "../../db/adapters/peers/index.ts";
 import { isSameEpoch, peerClusterId } from "../../db/join/index.ts";
 import { sleep } from "../../db/member/index.ts";
-import { dataLayout } from "./bootstrap.ts";
-import { type MemberIdentity, writeIdentity } from "./identity-file.ts";
-import type { PeerAccess } from "./peer-request.ts";
-import { processesAt } from "./process-request.ts";
-import { askBy } from "./remote-cluster.ts";
-import type { StartConfig } from "./start-config.ts";
+import type { StartConfig } from "../config/start-config.ts";
+import { dataLayout, type MemberIdentity, writeIdentity } from "../identity/index.ts";
+import { askBy, type PeerAccess, processesAt } from "../peers/index.ts";
 import { type WaitOptions, WaitReporter } from "./wait-reporter.ts";
 
 /** Short, because every restart waits this long if the member can't call itself. */

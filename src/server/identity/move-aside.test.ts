@@ -4,7 +4,7 @@ import path from "node:path";
 import { test } from "node:test";
 import { temporaryDirectory } from "../../../test/support/temporary-directory.ts";
 import { type FileSystem, NODE_FILES } from "../../db/adapters/files/index.ts";
-import { dataLayout } from "./bootstrap.ts";
+import { dataLayout } from "./layout.ts";
 import { moveAside } from "./move-aside.ts";
 
 test("the identity moves last, after a sync, so that a crash leaves no data without it", async () => {

@@ -3,7 +3,7 @@ import * as z from "zod";
 import { peerAddressOf } from "../../db/adapters/peers/index.ts";
 import type { MovedReport, PeerReport } from "../../db/join/index.ts";
 import type { ClusterMember, StateHash } from "../../db/replica/index.ts";
-import { backupHash, type ClusterOrigin } from "./identity-file.ts";
+import { backupHash, type ClusterOrigin } from "../identity/index.ts";
 import { ask, type PeerAccess } from "./peer-request.ts";
 
 /** The path on the peer port of every member. */
@@ -110,4 +110,14 @@ async function askPeer(peerUrl: string, access: PeerAccess): Promise<RemoteMembe
   const address = peerAddressOf(peerUrl);
   const text = address && (await ask(address, MEMBERS_PATH, access));
   return text === undefined ? undefined : parseJson(text, schema);
+}
+
+/** Returns the first answer from any of a member's URLs. */
+export function askMemberBy(
+  ask: AskPeers,
+): (member: Pick<ClusterMember, "peerUrls">) => Promise<RemoteMember | undefined> {
+  return async ({ peerUrls }) => {
+    const answers = peerUrls.map(async (url) => (await ask([url]))[0] ?? Promise.reject(new Error("no answer")));
+    return await Promise.any(answers).catch(() => undefined);
+  };
 }

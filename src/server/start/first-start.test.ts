@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import test from "node:test";
+import type { RemoteMember } from "../peers/index.ts";
 import { type FirstMember, verdictOn } from "./first-start.ts";
-import type { RemoteMember } from "./remote-cluster.ts";
 
 const CLUSTER = 7n;
 

@@ -11,7 +11,7 @@
 // member belongs to another cluster. Say 1 runs alone and has data, and 2 and 3 are started with all three in
 // --initial-cluster, in the hope of joining it. They would form a second cluster, and clients would see two sets of
 // data.
-import type { RemoteMember } from "./remote-cluster.ts";
+import type { RemoteMember } from "../peers/index.ts";
 
 /** A first member of the cluster, according to the flags of the member that asks. */
 export interface FirstMember {

@@ -1,5 +1,5 @@
 // The settings that a member's start reads.
-import type { ServerConfig } from "../config/server-config.ts";
+import type { ServerConfig } from "./server-config.ts";
 
 export type StartConfig = Pick<
   ServerConfig,

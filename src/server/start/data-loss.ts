@@ -3,8 +3,8 @@
 
 import { idText } from "../../db/member/index.ts";
 import { ServerConfigError } from "../config/config-error.ts";
-import type { MemberIdentity } from "./identity-file.ts";
-import type { RemoteMember } from "./remote-cluster.ts";
+import type { MemberIdentity } from "../identity/index.ts";
+import type { RemoteMember } from "../peers/index.ts";
 
 type Ids = Pick<MemberIdentity, "memberId" | "clusterId">;
 

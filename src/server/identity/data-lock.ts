@@ -1,7 +1,7 @@
 // The locks on all directories of a member: --wal-dir may be outside the data directory, even in another member's.
 import { setTimeout as delay } from "node:timers/promises";
 import { type DirectoryLock, lockDirectory, lockDirectoryForReading } from "../../db/adapters/files/index.ts";
-import type { DataLayout } from "./bootstrap.ts";
+import type { DataLayout } from "./layout.ts";
 
 type Directories = Pick<DataLayout, "member" | "wal">;
 

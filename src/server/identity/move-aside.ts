@@ -1,7 +1,7 @@
 // The clearing of a removed member's directories, so that a new member can use them. Nothing is deleted.
 import path from "node:path";
 import type { FileSystem } from "../../db/adapters/files/index.ts";
-import { type DataLayout, isData } from "./bootstrap.ts";
+import { type DataLayout, isData } from "./layout.ts";
 
 /**
  * Moves the member's files to `member.LABEL` beside `member`, and returns that directory. The locks stay in place.

@@ -1,0 +1,48 @@
+// The layout of a member's data directory.
+import path from "node:path";
+import { type FileSystem, isLockFile, NODE_FILES } from "../../db/adapters/files/index.ts";
+import { ServerConfigError } from "../config/config-error.ts";
+import type { StartConfig } from "../config/start-config.ts";
+
+/** The paths of a member's files. See docs/operate/operating.md. */
+export interface DataLayout {
+  readonly member: string;
+  readonly identity: string;
+  readonly wal: string;
+  readonly store: string;
+}
+
+export function dataLayout({ dataDir, walDir }: Pick<StartConfig, "dataDir" | "walDir">): DataLayout {
+  const member = path.resolve(dataDir, "member");
+  return {
+    member,
+    identity: path.join(member, "identity.json"),
+    wal: walDir === undefined ? path.join(member, "wal") : path.resolve(walDir),
+    store: path.join(member, "store"),
+  };
+}
+
+/** Files without an identity: another program's data, or remains of a member's. */
+export function requireUnused(
+  { dataDir }: StartConfig,
+  { member, wal, store }: DataLayout,
+  files: FileSystem = NODE_FILES,
+): void {
+  if (files.exists(path.join(member, "snap")))
+    throw new ServerConfigError(
+      `--data-dir ${dataDir} contains etcd data, which Keelson cannot open; choose an empty directory, and restore an etcd snapshot or copy the keys with a client`,
+    );
+  const used = [wal, store].find((directory) => files.exists(directory) && files.list(directory).some(isData));
+  if (used !== undefined)
+    throw new ServerConfigError(
+      `${used} contains files, but ${member} has no identity.json to tell which member they belong to; move them away`,
+    );
+}
+
+/**
+ * Whether a file name belongs to a log or a store. A separate file system, as for --wal-dir, begins with a directory
+ * lost+found.
+ */
+export function isData(name: string): boolean {
+  return !isLockFile(name) && name !== "lost+found";
+}

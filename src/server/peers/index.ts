@@ -1,0 +1,6 @@
+// The requests on the peer port, from the caller's side. peers.ts answers them.
+export { ANNOUNCE_PATH, announce, JOIN_PATH, requestJoin } from "./join-requests.ts";
+export { areSameAddresses, type Resolve } from "./peer-address.ts";
+export { ask, type PeerAccess } from "./peer-request.ts";
+export { processesAt } from "./process-request.ts";
+export { type AskPeers, askBy, askMemberBy, MEMBERS_PATH, type RemoteMember, reportIn } from "./remote-cluster.ts";
