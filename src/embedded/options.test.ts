@@ -32,6 +32,7 @@ test("a member listens on its address in the cluster, or on all addresses if tha
   assert.equal(peerUrlsOf({ name: "a", cluster }), "http://10.0.0.1:2380");
   assert.equal(peerUrlsOf({ name: "b", cluster }), "http://0.0.0.0:2381");
   assert.equal(peerUrlsOf({ name: "c", cluster, tls }), "https://[fd00::3]:2380");
+  assert.equal(peerUrlsOf({ name: "a", cluster: { a: "db.1:2380" } }), "http://0.0.0.0:2380");
   assert.equal(peerUrlsOf({ name: "b", cluster, flags: { "listen-peer-urls": "http://[::]:1" } }), "http://[::]:1");
 });
 

@@ -161,7 +161,7 @@ function clusterFlags({ name, cluster, tls }: OpenOptions, given: Flags): Flags 
   if (own === undefined)
     throw invalid(`name is ${JSON.stringify(name)}; allowed: a member of cluster (${[...urls.keys()].join(", ")})`);
   // A host name may not resolve yet, or to another address than the one that peers reach.
-  const { hostname } = new URL(own);
+  const hostname = URL.parse(own)?.hostname ?? "";
   const isAddress = hostname === "localhost" || hostname.startsWith("[") || isIP(hostname) !== 0;
   return {
     "listen-peer-urls": isAddress ? own : own.replace(/\/\/[^:]+/, "//0.0.0.0"),

@@ -18,6 +18,7 @@ import {
 import type { ReplicatedMember } from "../db/member/index.ts";
 import { ServerConfigError } from "./config/config-error.ts";
 import type { ServerConfig } from "./config/server-config.ts";
+import { hostIn } from "./config/values.ts";
 import { admit, type EndpointOptions, sendNotYet, serveEndpoint } from "./http/endpoints.ts";
 import type { StartingMember } from "./http/health.ts";
 import type { Logger } from "./log/log.ts";
@@ -230,5 +231,5 @@ function reportRefusals(message: string, { log, monitoring }: ApiParts): Refusal
 
 /** The names by which this member expects to be called. */
 function ownHosts({ listenClientUrls, advertiseClientUrls }: ServerConfig): readonly string[] {
-  return [...listenClientUrls.map(({ host }) => host), ...advertiseClientUrls.map((url) => new URL(url).hostname)];
+  return [...listenClientUrls.map(({ host }) => host), ...advertiseClientUrls.map(hostIn)];
 }

@@ -79,6 +79,7 @@ test("a self-signed certificate is its own authority", async () => {
 });
 
 test("hosts come from URLs: names, IPv4 and IPv6 addresses, each once", async () => {
+  assert.deepEqual(hostsOf(["unix://127.0.0.1:2100300003", "https://db.1:2379"]), []);
   const hosts = hostsOf(["https://db-1:2379", "http://10.0.0.1:2380", "https://[::1]:2379", "https://db-1:2380"]);
   assert.deepEqual(hosts, ["db-1", "10.0.0.1", "::1"]);
   const { cert } = await issueCertificate(authority, { name: "m1", hosts: [...hosts, "*.bücher.example"] });

@@ -3,9 +3,9 @@ import { isIP } from "node:net";
 import { domainToASCII } from "node:url";
 import { CertificateError } from "../../platform/pki/index.ts";
 
-/** The host of each URL, once: names and IP addresses. */
+/** The host of each URL that has a valid one, once: names and IP addresses. */
 export function hostsOf(urls: readonly string[]): readonly string[] {
-  return [...new Set(urls.map((url) => new URL(url).hostname.replace(/^\[(.*)\]$/, "$1")))];
+  return [...new Set(urls.flatMap((url) => URL.parse(url)?.hostname.replace(/^\[(.*)\]$/, "$1") ?? []))];
 }
 
 /** Whether a certificate can name `text`: a host name, also with a wildcard, or an IP address. */

@@ -119,6 +119,14 @@ function endpointOf(given: string, to: UrlsFor): ParsedUrl | undefined {
   return { url: url.replace(/\/$/, ""), host: host.replaceAll(/[[\]]/g, ""), port: Number(port) };
 }
 
+/**
+ * The host of a URL of the flags, as a client would send it. `URL` alone won't do: it rejects some of them, such as
+ * unix://name:2100300003 and http://etcd.1:2379.
+ */
+export function hostIn(url: string): string {
+  return URL.parse(url)?.hostname.replaceAll(/[[\]]/g, "") ?? endpointOf(url, "clients")?.host ?? "";
+}
+
 /** The parts of a comma-separated list. Empty ones are dropped: a loop in a template leaves a comma at the end. */
 function partsOf(text: string): readonly string[] {
   return text

@@ -21,6 +21,13 @@ test("peer URLs are compared as addresses, not as texts", async () => {
 test("Unix sockets are compared as texts", async () => {
   assert.ok(await same("unix://a.sock", "unix://a.sock"));
   assert.ok(!(await same("unix://a.sock", "unix://b.sock")));
+  assert.ok(!(await same("unix://127.0.0.1:2100300003", "unix://127.0.0.1:2100300004")));
+  assert.ok(await same("unix://a:2100300003 http://db-1:2380", "unix://a:2100300003 http://10.0.0.1:2380"));
+});
+
+test("so are hosts that the flags allow, and browsers don't", async () => {
+  assert.ok(await same("http://db.1:2380", "http://db.1:2380"));
+  assert.ok(!(await same("http://db.1:2380", "http://db.2:2380")));
 });
 
 test("URLs with and without TLS differ", async () => {

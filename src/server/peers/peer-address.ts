@@ -26,16 +26,22 @@ export async function areSameAddresses(
   );
 }
 
-/** A Unix socket has no origin. */
+/** A Unix socket has no origin, and the flags allow hosts that `URL` rejects. Both are compared as texts. */
 function originOf(url: string): string {
-  return url.startsWith("unix:") ? url : new URL(url).origin;
+  return parseNetworkUrl(url)?.origin ?? url;
+}
+
+function parseNetworkUrl(url: string): URL | null {
+  return url.startsWith("unix:") ? null : URL.parse(url);
 }
 
 /** The addresses, with the port, of each URL. */
 function placesOf(urls: readonly string[], resolve: Resolve): Promise<readonly (readonly string[])[]> {
   return Promise.all(
     urls.map(async (url) => {
-      const { protocol, hostname, port } = new URL(url);
+      const parsed = parseNetworkUrl(url);
+      if (parsed === null) return [url];
+      const { protocol, hostname, port } = parsed;
       return (await resolve(hostname.replaceAll(/[[\]]/g, ""))).map((address) => `${protocol} ${address} ${port}`);
     }),
   );

@@ -105,6 +105,7 @@ test("cluster: members come, are promoted and go; addresses are checked", async 
   await served.cluster.adopt(ID).start();
   const promoted = await eventually("the learner is promoted", () => client.call(Cluster, "memberPromote", { ID }));
   assert.equal(promoted.members.find((member) => member.ID === ID)?.isLearner, false);
+  await client.call(Cluster, "memberUpdate", { ID, peerURLs: ["unix://127.0.0.1:2100300003"] });
   const moved = await client.call(Cluster, "memberUpdate", { ID, peerURLs: ["http://10.0.0.2:2380"] });
   assert.deepEqual(moved.members.find((member) => member.ID === ID)?.peerURLs, ["http://10.0.0.2:2380"]);
   assert.equal((await client.call(Cluster, "memberRemove", { ID })).members.length, 1);

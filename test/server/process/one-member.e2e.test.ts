@@ -21,10 +21,10 @@ const url = (): string => cluster.member(0).clientUrl;
 const textOf = (bytes: Uint8Array | undefined): string => Buffer.from(bytes ?? []).toString();
 
 /** fetch decides about Host and Origin itself. */
-function getWith(headers: Record<string, string>): Promise<number | undefined> {
+function getWith(headers: Record<string, string>, clientUrl = url()): Promise<number | undefined> {
   return new Promise((resolve, reject) => {
     http
-      .get(`${url()}/version`, { headers, agent: false }, (response) => {
+      .get(`${clientUrl}/version`, { headers, agent: false }, (response) => {
         response.resume();
         resolve(response.statusCode);
       })
@@ -169,4 +169,11 @@ test("a member whose log is gone does not forget what it promised", async () => 
   ]);
   assert.equal(status, 2);
   assert.match(stderr, /the log of this member is missing from /);
+});
+
+test("a member starts with advertised URLs that browsers reject, as in etcd's integration tests", async () => {
+  const flags = ["--advertise-client-urls=unix://127.0.0.1:2100300003,http://db.1:2379", "--host-whitelist=other"];
+  await using odd = await Cluster.start({ product: "keelson", flags });
+  assert.equal(await getWith({ host: "db.1:2379" }, odd.member(0).clientUrl), 200);
+  assert.equal(await getWith({ host: "db.2:2379" }, odd.member(0).clientUrl), 421);
 });

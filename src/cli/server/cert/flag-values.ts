@@ -12,7 +12,7 @@ export function addHosts(text: string, before: readonly string[]): readonly stri
 
 function hostIn(text: string): string {
   const url = text.includes("://") ? text : `https://${text}`;
-  const [host = text] = URL.canParse(url) ? hostsOf([url]) : [];
+  const [host = text] = hostsOf([url]);
   if (UNSPECIFIED.includes(host)) {
     throw new InvalidArgumentError(`No one connects to ${host}: name the addresses that clients and members use.`);
   }

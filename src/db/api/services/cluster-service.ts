@@ -55,5 +55,7 @@ function checkUrls(urls: readonly string[]): void {
 }
 
 function isMemberUrl(text: string): boolean {
-  return /^\s*(https?|unixs?):\/\/[^/?#\s]+:\d+\/?\s*$/.test(text) && URL.canParse(text.trim());
+  const [, scheme] = /^\s*(https?|unixs?):\/\/[^/?#\s]+:\d+\/?\s*$/.exec(text) ?? [];
+  // The number in a socket's name is no port, and may be larger than `URL` allows.
+  return scheme !== undefined && (scheme.startsWith("unix") || URL.canParse(text.trim()));
 }
