@@ -20,8 +20,7 @@ import { askBy } from "./peers/index.ts";
 import type { Peers } from "./peers/peers.ts";
 import { explainTooLarge, memoryBudget } from "./process/memory-limit.ts";
 import { notifyServiceManager } from "./process/service-manager.ts";
-import type { Bootstrapped } from "./start/bootstrap.ts";
-import { openMember, type StartEvents } from "./start/index.ts";
+import { type OpenedMember, openMember, type StartEvents } from "./start/index.ts";
 import { firstStartWarnings, type RecordedCluster, recordedCluster, restartWarnings } from "./start-warnings.ts";
 import type { DataFiles } from "./storage/data-files.ts";
 import { nodeStorage } from "./storage/node-storage.ts";
@@ -208,7 +207,7 @@ function supervise(
   return { exited, stop };
 }
 
-interface Started extends Bootstrapped {
+interface Started extends Pick<OpenedMember, "identity" | "start"> {
   readonly config: ServerConfig;
   readonly files: DataFiles;
   readonly replica: Replica;

@@ -276,7 +276,7 @@ const TESTS: Readonly<Record<string, Readonly<Record<string, string>>>> = {
       "only a member that has caught up can say that an id was never published, or was removed",
     "half-blank-is-enough": "half of the first members don't begin a cluster, but a majority does",
   },
-  "src/server/identity/identity-file.test.ts": {
+  "src/server/identity/member-record.test.ts": {
     "catching-up-not-read-back": "a member that restarts before its first catch-up still has to catch up",
     "force-applied-at-every-start":
       "--force-new-cluster applies once while it stays set, and again after a start without it",
@@ -289,7 +289,7 @@ const TESTS: Readonly<Record<string, Readonly<Record<string, string>>>> = {
     "epoch-not-compared":
       "a member accepts a peer of its own epoch, and refuses one that was left behind in the former",
   },
-  "src/server/start/last-settings.test.ts": {
+  "src/server/start/moved.test.ts": {
     "move-id-not-stored":
       "a moved member reports the same random id after a restart, so it finds the epoch that has counted it",
   },

@@ -17,3 +17,4 @@ export { type Peer, sharesUrl } from "./peer.ts";
 export { type ClusterHealth, nextRepair, type Repair, UNKNOWN_MEMBER, type Unfitness } from "./repair.ts";
 export type { EmptyReport, IdentifiedReport, MovedReport, PeerAnswer, PeerReport, Relocation } from "./reports.ts";
 export { type Claimed, findRival } from "./rival.ts";
+export { hasMoved, standingOf, standingWithData } from "./standing.ts";

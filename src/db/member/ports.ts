@@ -120,8 +120,6 @@ export interface MemberPeers extends PeerLinks {
   askForHashes(): Promise<ReadonlyMap<MemberId, readonly StateHash[]>>;
   /** Asks a member to have itself replaced. Resolves at the answer or its timeout. */
   notifyUnfit?(member: MemberId, unfitness: Unfitness): Promise<void>;
-  /** The replica's members have the URLs of MemberStorage.relocation. */
-  relocationRecorded?(): void;
   close(): void;
 }
 

@@ -12,7 +12,7 @@ import { deriveClusterId, idText } from "../../db/member/index.ts";
 import { BoltError, BoltFile } from "../../db/mvcc/index.ts";
 import { ServerConfigError } from "../config/config-error.ts";
 import type { ServerConfig } from "../config/server-config.ts";
-import { type DataLayout, isData, type MemberIdentity, unstarted, writeIdentity } from "../identity/index.ts";
+import { type DataLayout, isData, type MemberIdentity, MemberRecord, unstarted } from "../identity/index.ts";
 import type { Logger } from "../log/log.ts";
 import type { AskPeers } from "../peers/index.ts";
 import { askOthers } from "../start/bootstrap.ts";
@@ -58,7 +58,7 @@ export async function importEtcdData(
     for (const remote of await askOthers(identity, ask)) requireNeverStarted(identity, remote);
     removeRemains(layout);
     const { revision, keys } = await fillDirectory(layout, { identity, backup, options: {} });
-    writeIdentity(layout.identity, identity); // last: without it the directory is still etcd's
+    MemberRecord.create(layout.identity, identity); // last: without it the directory is still etcd's
     log.info(
       { member: idText(identity.memberId), revision, keys },
       "opened the data of an etcd member. Its files are unchanged and no longer used: never start etcd with them again",

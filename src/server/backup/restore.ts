@@ -35,8 +35,8 @@ import {
   isData,
   lockData,
   type MemberIdentity,
+  MemberRecord,
   requireUnused,
-  writeIdentity,
 } from "../identity/index.ts";
 import { askBy } from "../peers/index.ts";
 import { explainTooLarge, memoryBudget } from "../process/memory-limit.ts";
@@ -127,7 +127,7 @@ async function restore(backup: HashedBackup, config: ServerConfig, options: Rest
     try {
       writeFileSync(mark, layout.wal);
       const { revision, keys } = await fillDirectory(layout, { identity, backup, options });
-      writeIdentity(layout.identity, identity); // last: without it the directory holds no member
+      MemberRecord.create(layout.identity, identity); // last: without it the directory holds no member
       rmSync(mark);
       return { identity, revision, keys };
     } catch (error) {

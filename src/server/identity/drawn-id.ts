@@ -4,7 +4,7 @@ import path from "node:path";
 import type { FileSystem } from "../../db/adapters/files/index.ts";
 import type { Runtime } from "../../db/adapters/peers/index.ts";
 import { ServerConfigError } from "../config/config-error.ts";
-import { writeDurably } from "./identity-file.ts";
+import { writeDurably } from "./durable-file.ts";
 import type { DataLayout } from "./layout.ts";
 
 type Directory = Pick<DataLayout, "member">;

@@ -1,6 +1,3 @@
-// The identity file of a data directory: which member it belongs to, and how the cluster began. Written before anything
-// else.
-import path from "node:path";
 import * as z from "zod";
 import { crc32c, encodeText } from "../../base/index.ts";
 import { type FileSystem, NODE_FILES } from "../../db/adapters/files/index.ts";
@@ -41,7 +38,7 @@ export interface MemberIdentity extends ClusterOrigin {
    * The member began empty in a cluster that had data, and has never caught up (db/member/duties/first-catch-up.ts).
    * Earlier releases don't write this.
    */
-  readonly catchingUp?: true;
+  readonly catchingUp?: true | undefined;
   /** --force-new-cluster was given at the last start. It applies only once. */
   readonly forced?: boolean;
   /** The epoch of a forced cluster is drawn, but the log may not be forced yet. */
@@ -52,7 +49,7 @@ export interface MemberIdentity extends ClusterOrigin {
   readonly moveId?: bigint | undefined;
   /** The store may lack the URLs of `relocation`. */
   readonly isRelocating?: true | undefined;
-  /** Another process has answered under this id: see own-address.ts. */
+  /** Another process has answered under this id: see start/own-address.ts. */
   readonly isCopy?: true | undefined;
   /** The leader has found that the member must be replaced. */
   readonly unfit?: Unfitness | undefined;
@@ -132,8 +129,8 @@ export function readIdentity(
   return { ...rest, ...optional, firstMembers: firstMembers.map(unstarted), foundMembers: foundMembers.map(unstarted) };
 }
 
-/** Writes it durably: after this the directory belongs to this member. */
-export function writeIdentity(file: string, identity: MemberIdentity, files: FileSystem = NODE_FILES): void {
+/** The text of the file. */
+export function identityText(identity: MemberIdentity): string {
   const { clusterId, memberId, firstMembers, foundMembers, ...rest } = identity;
   const content = {
     product: PRODUCT,
@@ -146,59 +143,7 @@ export function writeIdentity(file: string, identity: MemberIdentity, files: Fil
   };
   const withHexIds = (_: string, value: unknown): unknown => (typeof value === "bigint" ? value.toString(16) : value);
   const checksum = checksumOf(JSON.stringify(content, withHexIds));
-  writeDurably(file, `${JSON.stringify({ ...content, checksum }, withHexIds, 2)}\n`, files);
-}
-
-/** Replaces a small file atomically. Only its owner can read it. */
-export function writeDurably(file: string, text: string, files: FileSystem): void {
-  const directory = path.dirname(file);
-  const temporary = `${file}.new`;
-  files.makeDirectory(directory);
-  files.write(temporary, text);
-  files.sync(temporary);
-  files.rename(temporary, file);
-  files.sync(directory);
-  files.sync(path.dirname(directory));
-}
-
-/** Whether this start forces a new cluster. The flag applies only once: it may remain in a service's settings. */
-export function isForcing(
-  identity: MemberIdentity,
-  { forceNewCluster }: { readonly forceNewCluster: boolean },
-): boolean {
-  return identity.forcing === true || (forceNewCluster && identity.forced !== true);
-}
-
-/** Records that the log exists, and whether --force-new-cluster was given. Returns the identity as it is on disk. */
-export function noteStart(
-  file: string,
-  identity: MemberIdentity,
-  { forced }: { readonly forced: boolean },
-  files: FileSystem = NODE_FILES,
-): MemberIdentity {
-  if (identity.logCreated && (identity.forced ?? false) === forced && identity.forcing === undefined) return identity;
-  const started = { ...identity, logCreated: true, forced, forcing: undefined };
-  writeIdentity(file, started, files);
-  return started;
-}
-
-/** Changes some fields durably, unless the directory has no identity. */
-export function updateIdentity(file: string, change: Partial<MemberIdentity>, files: FileSystem): void {
-  const identity = readIdentity(file, files);
-  if (identity !== undefined) writeIdentity(file, { ...identity, ...change }, files);
-}
-
-/** Records that the member was removed. */
-export function markRemoved(file: string, files: FileSystem = NODE_FILES): void {
-  updateIdentity(file, { removed: true }, files);
-}
-
-/** Records that the member has caught up for the first time. */
-export function markCaughtUp(file: string, files: FileSystem = NODE_FILES): void {
-  const identity = readIdentity(file, files);
-  if (identity === undefined) return;
-  const { catchingUp: _, ...caughtUp } = identity;
-  writeIdentity(file, caughtUp, files);
+  return `${JSON.stringify({ ...content, checksum }, withHexIds, 2)}\n`;
 }
 
 /** A member of which only the address is known. */

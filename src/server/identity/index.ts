@@ -1,22 +1,17 @@
 // A member's data directory as its start sees it: the identity, the locks, and the files that are moved aside. Begin
-// with identity-file.ts.
+// with member-record.ts.
 export { awaitUnlocked, lockData, lockDataForReading } from "./data-lock.ts";
 export { drawId, drawnId, forgetDrawnId, readDrawnId } from "./drawn-id.ts";
 export {
   backupHash,
   type ClusterOrigin,
   DamagedIdentityError,
-  isForcing,
   type MemberIdentity,
-  markCaughtUp,
-  markRemoved,
-  noteStart,
   originOf,
   readIdentity,
   unstarted,
-  updateIdentity,
-  writeIdentity,
 } from "./identity-file.ts";
 export { type DataLayout, dataLayout, isData, requireUnused } from "./layout.ts";
+export { MemberRecord } from "./member-record.ts";
 export { moveAside } from "./move-aside.ts";
 export { beginReading, interruptedReadings } from "./reading-mark.ts";

@@ -1,4 +1,5 @@
 // A member's peers over TCP: the transport of Raft's messages, and HTTP requests on the same ports.
+
 import type { Timer } from "../../base/index.ts";
 import {
   KnownMembers,
@@ -8,7 +9,14 @@ import {
   type Runtime,
   TcpTransport,
 } from "../../db/adapters/peers/index.ts";
-import { addressRefusal, isSameEpoch, peerClusterId, sharesUrl, type Unfitness } from "../../db/join/index.ts";
+import {
+  addressRefusal,
+  isSameEpoch,
+  type Newcomer,
+  peerClusterId,
+  sharesUrl,
+  type Unfitness,
+} from "../../db/join/index.ts";
 import {
   type EventLog,
   idText,
@@ -31,7 +39,6 @@ import { isSecure } from "../config/values.ts";
 import { drawId, type MemberIdentity, originOf } from "../identity/index.ts";
 import { withIpv6 } from "../ports/dual-stack.ts";
 import { removeStaleSocket } from "../ports/stale-socket.ts";
-import type { AutoStart } from "../start/auto-start.ts";
 import { RefusalLog } from "../tls/refusal-log.ts";
 import { announce, notifyUnfit } from "./join-requests.ts";
 import { answerToPost, requestTransfer } from "./leader-transfer.ts";
@@ -43,9 +50,16 @@ import { RivalWatch } from "./rival-watch.ts";
 
 type Access = PeerAccess & { readonly runtime: Runtime };
 
+/** A member's record, or a stand-in while it has none. */
+interface IdentitySource {
+  readonly identity: MemberIdentity;
+}
+
+type Searching = Pick<Newcomer, "report" | "moved" | "announced">;
+
 /** The state that changes while the member starts. */
-interface Self {
-  identity: MemberIdentity;
+interface Self extends IdentitySource {
+  source: IdentitySource;
   /** Until the identity is final. */
   newcomer: PeersOptions["newcomer"];
   /** The member runs with --initial-cluster-state=auto. */
@@ -67,7 +81,7 @@ interface PeersOptions {
   /** The data directory was empty, and the flags describe a new cluster. */
   readonly isFirstStart: boolean;
   /** The member has no identity yet, and runs with `auto`. */
-  readonly newcomer: Pick<AutoStart, "report" | "moved" | "announced"> | undefined;
+  readonly newcomer: Searching | undefined;
   readonly access: Access;
   readonly log: EventLog;
   readonly onRoundTrip: (peer: string, seconds: number) => void;
@@ -112,7 +126,10 @@ export class Peers implements MemberPeers {
     const { runtime } = access;
     const isAuto = config.initialClusterState === "auto";
     const self: Self = {
-      identity,
+      source: { identity },
+      get identity() {
+        return this.source.identity;
+      },
       newcomer,
       isAuto,
       processId: isAuto ? drawId(runtime) : 0n,
@@ -193,15 +210,15 @@ export class Peers implements MemberPeers {
   }
 
   /** The identity has turned out to be unusable, and `newcomer` looks for another. */
-  search(newcomer: AutoStart): void {
+  search(newcomer: Searching & IdentitySource): void {
     this.#self.newcomer = newcomer;
-    this.#self.identity = newcomer.identity;
+    this.#self.source = newcomer;
   }
 
   /** Sets the final identity, before `connect`: the answers of the peers may have changed it. */
-  identify(identity: MemberIdentity): void {
+  identify(record: IdentitySource): void {
     this.#self.newcomer = undefined;
-    this.#self.identity = identity;
+    this.#self.source = record;
   }
 
   connect(listener: PeerListener): void {
@@ -260,11 +277,6 @@ export class Peers implements MemberPeers {
     const member = membersOf(this.#self).find(({ id }) => id === memberId);
     const notice = { peerClusterId: peerClusterId(this.#self.identity), memberId, unfitness };
     if (member !== undefined) await notifyUnfit(member, notice, quietly(this.#access));
-  }
-
-  relocationRecorded(): void {
-    this.#self.identity = { ...this.#self.identity, isRelocating: undefined };
-    this.membersChanged();
   }
 
   membersChanged(): void {

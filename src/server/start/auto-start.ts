@@ -1,5 +1,6 @@
 // The start of a member with --initial-cluster-state=auto that can't simply restart: its directory is empty, or its
 // data is removed, damaged or moved. It asks its peers until db/join decides which member it is.
+
 import { assert } from "../../base/index.ts";
 import type { FileSystem } from "../../db/adapters/files/index.ts";
 import type { Runtime } from "../../db/adapters/peers/index.ts";
@@ -12,7 +13,6 @@ import {
   type Peer,
   peerClusterId,
   type Resumption,
-  type Unfitness,
   type WaitCause,
 } from "../../db/join/index.ts";
 import { type FoundPlace, findCluster, idText, type RepairKind } from "../../db/member/index.ts";
@@ -20,22 +20,18 @@ import { ServerConfigError } from "../config/config-error.ts";
 import type { StartConfig } from "../config/start-config.ts";
 import {
   type ClusterOrigin,
-  DamagedIdentityError,
   dataLayout,
   drawnId,
   forgetDrawnId,
-  isForcing,
   type MemberIdentity,
-  markRemoved,
+  MemberRecord,
   moveAside,
   originOf,
-  readIdentity,
   requireUnused,
   unstarted,
-  writeIdentity,
 } from "../identity/index.ts";
 import { announce, askBy, askMemberBy, type PeerAccess, type Resolve, reportIn, requestJoin } from "../peers/index.ts";
-import { type Bootstrapped, requireSelf } from "./bootstrap.ts";
+import { requireSelf } from "./bootstrap.ts";
 import { type WaitOptions, WaitReporter } from "./wait-reporter.ts";
 
 /** Includes the time for which a seed listens before it begins. */
@@ -62,11 +58,6 @@ const ADVICE: Readonly<Record<WaitCause, string>> = {
     "all peers are empty, but have not confirmed the members of the new cluster. They need the same --initial-cluster, each URL leading to another process, and must all reach each other",
 };
 
-const UNFITNESS: Readonly<Record<Unfitness, string>> = {
-  "rolled-back": "the log lacks entries that this member has acknowledged",
-  corrupt: "the CORRUPT alarm names this member",
-};
-
 /** An identity whose directory is new. */
 const UNUSED = { firstMembers: [], foundMembers: [], logCreated: false, removed: false } as const;
 
@@ -89,10 +80,17 @@ export interface AutoStartEvents {
   repaired?(kind: RepairKind): void;
 }
 
+/** A member whose identity is on disk. */
+export interface Identified {
+  readonly record: MemberRecord;
+  /** "restart": the identity existed, and the flags about the initial cluster are ignored. */
+  readonly start: "restart" | "first" | "join";
+}
+
 /** The data of a member that must not restart. */
 export interface FormerData {
   /** Undefined: its file is damaged. */
-  readonly identity: MemberIdentity | undefined;
+  readonly record: MemberRecord | undefined;
   /** In words. Undefined: the member was removed. */
   readonly problem?: string | undefined;
   /** The error that ends the start if the member has no peer to get the data from. */
@@ -120,7 +118,8 @@ export class AutoStart {
   constructor(config: StartConfig, former: FormerData | undefined, ports: AutoStartPorts) {
     const id = former === undefined ? drawnId(dataLayout(config), ports.files, ports.runtime) : undefined;
     const { name, initialAdvertisePeerUrls: peerUrls, initialCluster: seeds, initialClusterToken: token } = config;
-    const { identity, moved } = former ?? {};
+    const { record, moved } = former ?? {};
+    const identity = record?.identity;
     this.#ports = ports;
     this.#config = config;
     this.#former = former;
@@ -145,17 +144,12 @@ export class AutoStart {
   }
 
   /**
-   * Undefined: the member has a usable identity. Throws ServerConfigError if the directory isn't a member's, or
+   * `former` is undefined for a directory without an identity. Throws ServerConfigError if that has other files, or if
    * --initial-cluster contradicts the other flags. The caller has locked the directory.
    */
-  static async open(config: StartConfig, ports: AutoStartPorts): Promise<AutoStart | undefined> {
-    const { files, resolve } = ports;
-    const layout = dataLayout(config);
-    const former = formerIn(config, files);
-    if (former !== undefined) forgetDrawnId(layout, files);
-    if (former?.identity?.removed === false && former.problem === undefined) return undefined;
-    if (former === undefined) requireUnused(config, layout, files);
-    await requireOwnSeed(config, resolve);
+  static async open(config: StartConfig, former: FormerData | undefined, ports: AutoStartPorts): Promise<AutoStart> {
+    if (former === undefined) requireUnused(config, dataLayout(config), ports.files);
+    await requireOwnSeed(config, ports.resolve);
     return new AutoStart(config, former, ports);
   }
 
@@ -178,7 +172,7 @@ export class AutoStart {
    * Resolves when the identity is on disk, however long that takes. The peer port must be open. Rejects with
    * FormerData.damage.
    */
-  async run(access: PeerAccess, options: RunOptions): Promise<Bootstrapped> {
+  async run(access: PeerAccess, options: RunOptions): Promise<Identified> {
     const { files } = this.#ports;
     const layout = dataLayout(this.#config);
     const { problem } = this.#former ?? {};
@@ -193,11 +187,10 @@ export class AutoStart {
       options.log.info({ cluster: idText(clusterId), replaces: replaces && idText(replaces) }, "joined the cluster");
     const origin = origins.get(peerClusterId(place));
     const identity = identityAt(place, { origin, peerUrls: this.#config.initialAdvertisePeerUrls });
-    const found: Bootstrapped = { start: firstMembers.length > 0 ? "first" : "join", identity };
     if (this.#former !== undefined) await this.#moveAside(this.#former, options);
-    writeIdentity(layout.identity, found.identity, files);
+    const record = MemberRecord.create(layout.identity, identity, files);
     forgetDrawnId(layout, files);
-    return found;
+    return { record, start: firstMembers.length > 0 ? "first" : "join" };
   }
 
   #find(
@@ -246,52 +239,28 @@ export class AutoStart {
   }
 
   /** The moved member keeps its id and its data. */
-  #resume({ epoch, relocation }: Resumption, { log, repaired }: RunOptions): Bootstrapped {
-    const former = this.#former?.identity;
-    assert(former !== undefined, "only a member with an identity has moved");
-    const identity: MemberIdentity = {
-      ...former,
-      ...(relocation !== undefined && { epoch, relocation, isRelocating: true }),
-      peerUrls: this.#config.initialAdvertisePeerUrls,
-      moveId: undefined,
-      isCopy: undefined,
-    };
-    writeIdentity(dataLayout(this.#config).identity, identity, this.#ports.files);
-    if (relocation === undefined) {
+  #resume(resumption: Resumption, { log, repaired }: RunOptions): Identified {
+    const record = this.#former?.record;
+    assert(record !== undefined, "only a member with an identity has moved");
+    record.resumed(resumption, this.#config.initialAdvertisePeerUrls);
+    if (resumption.relocation === undefined) {
       log.info("the cluster has recorded the new peer URLs of this member");
     } else {
       log.warn("all voters have moved; continuing at the new peer URLs, apart from any member at the old ones");
       repaired?.("addresses");
     }
-    return { start: "restart", identity };
+    return { record, start: "restart" };
   }
 
   /** The cluster has admitted a new id, so it no longer lists the former one. */
-  async #moveAside({ identity, problem }: FormerData, { log, repaired }: RunOptions): Promise<void> {
+  async #moveAside({ record, problem }: FormerData, { log, repaired }: RunOptions): Promise<void> {
     const { files } = this.#ports;
     const layout = dataLayout(this.#config);
-    if (identity?.removed === false) markRemoved(layout.identity, files);
-    const label = identity === undefined ? "damaged" : `removed-${idText(identity.memberId)}`;
+    if (record?.identity.removed === false) record.removed();
+    const label = record === undefined ? "damaged" : `removed-${idText(record.identity.memberId)}`;
     const directory = await moveAside(layout, label, files);
     log.warn({ directory, problem }, "moved the data of the removed member aside; delete it when it isn't needed");
     if (problem !== undefined) repaired?.("member-replaced");
-  }
-}
-
-/** The member in the directory, as far as its identity tells. */
-function formerIn(config: StartConfig, files: FileSystem): FormerData | undefined {
-  const layout = dataLayout(config);
-  try {
-    const identity = readIdentity(layout.identity, files);
-    if (identity === undefined) return undefined;
-    const { unfit, removed } = identity;
-    return {
-      identity,
-      problem: unfit === undefined || removed || isForcing(identity, config) ? undefined : UNFITNESS[unfit],
-    };
-  } catch (error) {
-    if (!(error instanceof DamagedIdentityError) || config.forceNewCluster) throw error;
-    return { identity: undefined, problem: error.message, damage: error };
   }
 }
 

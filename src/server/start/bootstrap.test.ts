@@ -7,7 +7,6 @@ import { pino } from "pino";
 import { temporaryDirectory } from "../../../test/support/temporary-directory.ts";
 import { deriveClusterId, deriveMemberId } from "../../db/member/index.ts";
 import { loadConfig, type ServerConfig } from "../config/server-config.ts";
-import { dataLayout, markRemoved, noteStart, readIdentity, writeIdentity } from "../identity/index.ts";
 import type { RemoteMember } from "../peers/index.ts";
 import { awaitFirstStart } from "./await-first-start.ts";
 import { bootstrap, firstIdentity } from "./bootstrap.ts";
@@ -32,32 +31,21 @@ function clusterWith(own: { clientUrls: string[] } | undefined): RemoteMember {
   return { clusterId, members };
 }
 
-test("a first member takes the ids of etcd, and keeps them whatever the flags say later", async () => {
-  const directory = temporaryDirectory();
-  const first = await bootstrap(config(directory), ask());
-  assert.equal(first.start, "first");
-  assert.deepEqual([first.identity.memberId, first.identity.clusterId], [ids[0], clusterId]);
+test("a first member takes the ids of etcd", async () => {
+  const identity = await bootstrap(config(temporaryDirectory()), ask());
+  assert.deepEqual([identity.memberId, identity.clusterId], [ids[0], clusterId]);
   assert.deepEqual(
-    first.identity.firstMembers.map(({ id, name }) => ({ id, name })),
+    identity.firstMembers.map(({ id, name }) => ({ id, name })),
     ids.map((id) => ({ id, name: "" })),
   );
-  writeIdentity(dataLayout(config(directory)).identity, first.identity);
-  const again = await bootstrap(config(directory, "--initial-cluster-token=other"), ask());
-  assert.deepEqual(again, { identity: first.identity, start: "restart" });
-  noteStart(dataLayout(config(directory)).identity, again.identity, { forced: false });
-  assert.equal(readIdentity(dataLayout(config(directory)).identity)?.logCreated, true);
 });
 
-test("the initial cluster has this member with its URLs; on a restart it may say anything", async () => {
+test("the initial cluster has this member with its URLs", async () => {
   const directory = temporaryDirectory();
   const renamed = config(directory, "--name=c");
   await assert.rejects(bootstrap(renamed, ask()), /lists the members a, b; add this one, --name "c"/);
   const moved = config(directory, "--initial-advertise-peer-urls=http://127.0.0.1:9");
   await assert.rejects(bootstrap(moved, ask()), /they must be equal/);
-  const { identity } = await bootstrap(config(directory), ask());
-  writeIdentity(dataLayout(config(directory)).identity, identity);
-  assert.deepEqual(await bootstrap(moved, ask()), { identity, start: "restart" });
-  assert.deepEqual(await bootstrap(renamed, ask()), { identity, start: "restart" });
 });
 
 test("a backup is not restored for a member that its cluster knows already", () => {
@@ -131,7 +119,7 @@ test("a member that joins retries if its first requests get no answer", async ()
   const cluster = clusterWith({ clientUrls: [] });
   const rounds = [[], [], [], [cluster]];
   const joining = config(directory, "--initial-cluster-state=existing");
-  const { identity } = await bootstrap(joining, { ask: async () => rounds.shift() ?? [] });
+  const identity = await bootstrap(joining, { ask: async () => rounds.shift() ?? [] });
   assert.equal(identity.clusterId, cluster.clusterId);
 });
 
@@ -148,7 +136,7 @@ test("a member that joins takes its ids from the cluster", async () => {
   const published = bootstrap(joining, ask(lagging, clusterWith({ clientUrls: ["http://127.0.0.1:1"] })));
   await assert.rejects(published, /has already been bootstrapped/, "one that knows more is believed");
   const remote = { clusterId: 7n, members: [{ id: 9n, name: "", peerUrls: [A], clientUrls: [], isLearner: true }] };
-  const { identity } = await bootstrap(joining, ask(remote));
+  const identity = await bootstrap(joining, ask(remote));
   const foundMembers = [{ id: 9n, name: "", peerUrls: [A], clientUrls: [] }];
   assert.deepEqual(identity, {
     clusterId: 7n,
@@ -159,10 +147,6 @@ test("a member that joins takes its ids from the cluster", async () => {
     catchingUp: true,
     removed: false,
   });
-  writeIdentity(dataLayout(joining).identity, identity);
-  assert.deepEqual(await bootstrap(joining, ask()), { identity, start: "restart" });
-  markRemoved(dataLayout(joining).identity);
-  await assert.rejects(bootstrap(joining, ask()), /member 9 was removed from cluster 7;/);
 });
 
 test("a directory that is not ours is refused in one line", async () => {
@@ -175,15 +159,4 @@ test("a directory that is not ours is refused in one line", async () => {
     bootstrap(config(path.join(directory, "half")), ask()),
     /has no identity\.json to tell which member/,
   );
-  const files: [string, RegExp][] = [
-    ["{", /is damaged/],
-    ['{"product":"keelson member","version":1}', /is damaged/],
-    ['{"product":"keelson member","version":2}', /format version 2, but this program supports only version 1/],
-  ];
-  for (const [content, expected] of files) {
-    const file = dataLayout(config(path.join(directory, "bad"))).identity;
-    mkdirSync(path.dirname(file), { recursive: true });
-    writeFileSync(file, content);
-    await assert.rejects(bootstrap(config(path.join(directory, "bad")), ask()), expected);
-  }
 });

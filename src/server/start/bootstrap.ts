@@ -1,32 +1,16 @@
-// The identity of a starting member: the one in its data directory, a first member of a new cluster, or one that joins.
+// The identity of a member with an empty directory and without `auto`: a first member of a new cluster, or one that joins.
 import type { FileSystem } from "../../db/adapters/files/index.ts";
 import { deriveClusterId, deriveMemberId, idText } from "../../db/member/index.ts";
 import type { ClusterMember } from "../../db/replica/index.ts";
 import { ServerConfigError } from "../config/config-error.ts";
 import type { StartConfig } from "../config/start-config.ts";
 import type { InitialMember } from "../config/values.ts";
-import {
-  dataLayout,
-  type MemberIdentity,
-  originOf,
-  readIdentity,
-  requireUnused,
-  unstarted,
-} from "../identity/index.ts";
+import { dataLayout, type MemberIdentity, originOf, requireUnused, unstarted } from "../identity/index.ts";
 import { type AskPeers, areSameAddresses, type RemoteMember, type Resolve } from "../peers/index.ts";
 import { dataLossError } from "./data-loss.ts";
 import type { FirstMember } from "./first-start.ts";
 
 const JOIN_ATTEMPTS_MAX = 4;
-
-export interface Bootstrapped {
-  readonly identity: MemberIdentity;
-  /**
-   * "restart": the data directory existed, and the flags about the initial cluster are ignored. Otherwise the identity
-   * must still be written; for a "first" member only after awaitFirstStart, which may change it.
-   */
-  readonly start: "restart" | "first" | "join";
-}
 
 interface BootstrapPorts {
   readonly ask: AskPeers;
@@ -36,21 +20,14 @@ interface BootstrapPorts {
 }
 
 /**
- * Returns the member's identity. Throws ServerConfigError if the directory isn't a member's, or if the flags fit
- * neither a new cluster nor the existing one. The caller has locked the directory.
+ * Returns an identity that must still be written; that of a first member only after awaitFirstStart, which may change
+ * it. Throws ServerConfigError if the directory has other files, or if the flags fit neither a new cluster nor the
+ * existing one. The caller has locked the directory.
  */
-export async function bootstrap(config: StartConfig, { ask, files, resolve }: BootstrapPorts): Promise<Bootstrapped> {
-  const layout = dataLayout(config);
-  const present = readIdentity(layout.identity, files);
-  if (present?.removed === true)
-    throw new ServerConfigError(
-      `member ${idText(present.memberId)} was removed from cluster ${idText(present.clusterId)}; to join again, empty ${layout.member}, run keelson member add, and start with --initial-cluster-state=existing`,
-    );
-  if (present !== undefined) return { identity: present, start: "restart" };
-  requireUnused(config, layout, files);
+export async function bootstrap(config: StartConfig, { ask, files, resolve }: BootstrapPorts): Promise<MemberIdentity> {
+  requireUnused(config, dataLayout(config), files);
   await requireSelf(config, resolve);
-  if (config.initialClusterState === "new") return { identity: firstIdentity(config), start: "first" };
-  return { identity: await join(config, { ask, resolve }), start: "join" };
+  return config.initialClusterState === "new" ? firstIdentity(config) : await join(config, { ask, resolve });
 }
 
 /** This member's entry in --initial-cluster. */

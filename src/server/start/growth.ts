@@ -12,8 +12,6 @@ import { ServerConfigError } from "../config/config-error.ts";
 import type { StartConfig } from "../config/start-config.ts";
 import type { MemberIdentity } from "../identity/index.ts";
 import type { PeerAccess } from "../peers/index.ts";
-import { recordedCluster } from "../start-warnings.ts";
-import type { DataFiles } from "../storage/data-files.ts";
 import { askKnownPeers } from "./known-peers.ts";
 import { type WaitOptions, WaitReporter } from "./wait-reporter.ts";
 
@@ -25,13 +23,6 @@ interface GrowthPorts extends WaitOptions {
   readonly access: PeerAccess & { readonly runtime: Runtime };
   /** Called after each round that has decided nothing. */
   waiting?(): void;
-}
-
-/** Whether the member must call `awaitEmptySeeds`. One that is relocating has done so. */
-export function isGrowing(config: StartConfig, { identity, recorded }: DataFiles): boolean {
-  if (config.growsFromOne !== true || config.initialCluster.length === 1 || identity.isRelocating === true)
-    return false;
-  return recordedCluster(identity, recorded().members).beganAndIsAlone;
 }
 
 /** Resolves when all other seeds are empty, however long they are silent. Throws ServerConfigError if one has data. */

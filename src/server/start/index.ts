@@ -7,5 +7,6 @@ export { dataLayout, type MemberIdentity, readDrawnId, readIdentity } from "../i
 export { ANNOUNCE_PATH, JOIN_PATH, type PeerAccess, requestJoin } from "../peers/index.ts";
 export type { StorageAdapters } from "../storage/data-files.ts";
 export type { UndecidedCause } from "./auto-start.ts";
-export { type OpenedMember, openMember, type StartEvents } from "./open-member.ts";
+export { type OpenedMember, openMember } from "./open-member.ts";
 export { runAndRejoin } from "./rejoin.ts";
+export type { StartEvents } from "./start-host.ts";

@@ -2,12 +2,12 @@
 //
 // A volume that is copied together with its settings hasn't moved: its flags name the original's URL. It shows as a copy
 // only while the original answers there. The directory remembers that, and waits until the URL leads to itself.
-import type { FileSystem } from "../../db/adapters/files/index.ts";
+
 import type { Runtime } from "../../db/adapters/peers/index.ts";
 import { isSameEpoch, peerClusterId } from "../../db/join/index.ts";
 import { sleep } from "../../db/member/index.ts";
 import type { StartConfig } from "../config/start-config.ts";
-import { dataLayout, type MemberIdentity, writeIdentity } from "../identity/index.ts";
+import type { MemberIdentity, MemberRecord } from "../identity/index.ts";
 import { askBy, type PeerAccess, processesAt } from "../peers/index.ts";
 import { type WaitOptions, WaitReporter } from "./wait-reporter.ts";
 
@@ -17,29 +17,22 @@ const POLL_MS = 1000;
 
 interface OwnAddressPorts extends WaitOptions {
   readonly access: PeerAccess & { readonly runtime: Runtime };
-  readonly files: FileSystem;
   readonly processId: bigint;
 }
 
-/** Resolves with the identity when the member may start. The peer port must be open. */
+/** Resolves when the member may start. The peer port must be open. */
 export async function awaitOwnAddress(
   config: StartConfig,
-  identity: MemberIdentity,
+  record: MemberRecord,
   ports: OwnAddressPorts,
-): Promise<MemberIdentity> {
-  const { access, files } = ports;
-  const { clock } = access.runtime;
+): Promise<void> {
+  const { clock } = ports.access.runtime;
   const urls = config.initialAdvertisePeerUrls;
   const reporter = new WaitReporter(ports, { quietMs: 0, clock });
-  const { isCopy: wasCopy = false, ...original } = identity;
-  for (let isCopy = wasCopy; ; await sleep(clock, POLL_MS)) {
-    const { hasTwin, leadHere } = await callOwnUrls(urls, identity, ports);
-    if (!hasTwin && (!isCopy || leadHere)) {
-      if (isCopy) writeIdentity(dataLayout(config).identity, original, files);
-      return original;
-    }
-    if (!isCopy) writeIdentity(dataLayout(config).identity, { ...original, isCopy: true }, files);
-    isCopy = true;
+  for (; ; await sleep(clock, POLL_MS)) {
+    const { hasTwin, leadHere } = await callOwnUrls(urls, record.identity, ports);
+    if (!hasTwin && (leadHere || !record.identity.isCopy)) return record.foundOriginal();
+    record.foundCopy();
     reporter.waits({
       step: "its data directory is a copy of another member's",
       peers: urls.join(),

@@ -1,9 +1,10 @@
 // The second start, within one process, of a member with --initial-cluster-state=auto that was removed while it was
 // away, or must be replaced.
+
 import type { FileSystem } from "../../db/adapters/files/index.ts";
 import type { EventLog, ExitReason } from "../../db/member/index.ts";
 import type { StartConfig } from "../config/start-config.ts";
-import { dataLayout, markRemoved } from "../identity/index.ts";
+import { dataLayout, MemberRecord } from "../identity/index.ts";
 
 /**
  * Calls `run`, which runs one member to its end, and again if that member learned of its removal before it had seen a
@@ -22,7 +23,7 @@ export async function runAndRejoin(
     });
     if (ending === "unfit") continue;
     if (ending !== "removed" || hadLeader || config.initialClusterState !== "auto") return ending;
-    markRemoved(dataLayout(config).identity, files);
+    MemberRecord.open(dataLayout(config).identity, files)?.removed();
     log.info("the member was removed while it was away; joining again");
   }
 }

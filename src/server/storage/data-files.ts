@@ -1,8 +1,10 @@
 // The storage of a member in its data directory: the log, the engines, and the marks in the identity file.
+
 import { assert } from "../../base/index.ts";
 import type { FileSystem } from "../../db/adapters/files/index.ts";
 import type { Runtime } from "../../db/adapters/peers/index.ts";
 import type { ApiHost } from "../../db/api/index.ts";
+import { standingOf } from "../../db/join/index.ts";
 import type { MemberStorage } from "../../db/member/index.ts";
 import {
   asSoleMember,
@@ -21,16 +23,7 @@ import {
   type Work,
 } from "../../db/wal/index.ts";
 import type { StartConfig } from "../config/start-config.ts";
-import {
-  dataLayout,
-  isForcing,
-  type MemberIdentity,
-  markCaughtUp,
-  markRemoved,
-  noteStart,
-  updateIdentity,
-} from "../identity/index.ts";
-import type { Bootstrapped } from "../start/bootstrap.ts";
+import { dataLayout, type MemberIdentity, type MemberRecord } from "../identity/index.ts";
 import { LostLogError } from "./damage.ts";
 import { openNotes } from "./note-files.ts";
 
@@ -60,8 +53,6 @@ export interface StorageAdapters {
 
 export interface DataFiles {
   readonly storage: MemberStorage;
-  /** As it is on disk now. */
-  readonly identity: MemberIdentity;
   /** The cluster according to these files. Call it before the member starts. */
   recorded(): RecordedMembership;
   /** The log as it was found, before --force-new-cluster. */
@@ -70,12 +61,15 @@ export interface DataFiles {
   readonly isForced: boolean;
 }
 
-interface DataFilesOptions extends Bootstrapped {
+interface DataFilesOptions {
+  readonly record: MemberRecord;
+  /** See MemberStorage.isFirstStart. */
+  readonly isFirstStart: boolean;
   readonly runtime: Runtime;
   readonly files: FileSystem;
   readonly adapters: StorageAdapters;
-  /** Precedes the forcing of a new cluster, and may refuse it. Returns the identity that it has written. */
-  readonly beginForcing: (recorded: RecordedMembership) => Promise<MemberIdentity>;
+  /** Precedes the forcing of a new cluster, and may refuse it. */
+  readonly beginForcing: (recorded: RecordedMembership) => Promise<void>;
   /**
    * Closes the engines when their commits are durable, and then the log. The caller disposes it after a failure, too:
    * an open file would keep the process alive, and on Node 26 its garbage collection is a fatal error.
@@ -90,9 +84,10 @@ interface DataFilesOptions extends Bootstrapped {
  */
 export async function openDataFiles(
   config: StartConfig,
-  { identity, start, runtime, files, adapters, beginForcing, resources }: DataFilesOptions,
+  { record, isFirstStart, runtime, files, adapters, beginForcing, resources }: DataFilesOptions,
 ): Promise<DataFiles> {
   const layout = dataLayout(config);
+  const { identity } = record;
   const { clusterId, memberId, firstMembers } = identity;
   const { scheduler, capacityBytes, segmentBytes } = adapters;
   const disk = resources.adopt(adapters.openLog(layout.wal), (opened) => opened.close());
@@ -118,32 +113,31 @@ export async function openDataFiles(
   resources.defer(() => engines.close());
   const found = { wal, recovered, firstMembers, engines, capacityBytes };
   const opened = await scheduler.timeSliced(recoveringStore(found));
-  const isForced = isForcing(identity, config) && !recovered.created;
-  const unforced = isForced ? await beginForcing(recordedMembership(opened, found)) : identity;
+  const isForced = standingOf(identity, config) === "forcing" && !recovered.created;
+  if (isForced) await beginForcing(recordedMembership(opened, found));
   const log = isForced ? await forceNewCluster(identity, { disk, wal, recovered }) : recovered;
-  const started = noteStart(layout.identity, unforced, { forced: config.forceNewCluster }, files);
-  const { epoch, relocation: movers, isRelocating } = started;
+  record.openedLog({ forced: config.forceNewCluster });
+  const { epoch, relocation: movers, isRelocating } = record.identity;
   const { entries, hardState } = log;
   const untaken = [isForced && hardState ? { ...opened, initial: { ...opened.initial, entries, hardState } } : opened];
-  const update = (change: Partial<MemberIdentity>): void => updateIdentity(layout.identity, change, files);
   const storage: MemberStorage = {
     ...found,
     recovered: log,
     clusterId,
     epoch,
     memberId,
-    isFirstStart: start === "first",
+    isFirstStart,
     needsCatchUp: identity.catchingUp === true,
-    relocation: isRelocating && movers && { movers, markRecorded: () => update({ isRelocating: undefined }) },
+    relocation: isRelocating && movers && { movers, markRecorded: () => record.relocationRecorded() },
     engineFailure: engineFailure.promise,
     notes: resources.use(openNotes(layout.member, { files, adapters })),
     takeStore: () => untaken.pop(),
     openDisk: (events) => disk.openDisk(events),
-    markCaughtUp: () => markCaughtUp(layout.identity, files),
-    markRemoved: () => markRemoved(layout.identity, files),
-    markUnfit: (unfit) => update({ unfit }),
+    markCaughtUp: () => record.caughtUp(),
+    markRemoved: () => record.removed(),
+    markUnfit: (unfit) => record.foundUnfit(unfit),
   };
-  return { storage, identity: started, recorded: recordedIn(untaken, storage), recovered, isForced };
+  return { storage, recorded: recordedIn(untaken, storage), recovered, isForced };
 }
 
 function recordedIn(untaken: readonly RecoveredStore[], storage: MemberStorage): DataFiles["recorded"] {

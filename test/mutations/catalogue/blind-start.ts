@@ -9,7 +9,7 @@ const BUGS: readonly Pick<PlantedBug, "name" | "kind" | "does" | "patches">[] = 
     does: "a small file is renamed into place before its content is synced",
     patches: [
       {
-        file: "src/server/identity/identity-file.ts",
+        file: "src/server/identity/durable-file.ts",
         find: "files.sync(temporary);\n  files.rename(temporary, file);",
         replace: "files.rename(temporary, file);\n  files.sync(file);",
       },
@@ -30,7 +30,7 @@ const BUGS: readonly Pick<PlantedBug, "name" | "kind" | "does" | "patches">[] = 
         file: "src/server/storage/data-files.ts",
         find: "await disk.perform(repairs);",
         replace:
-          "if (recovered.created) noteStart(layout.identity, identity, { forced: config.forceNewCluster }, files);\n  await disk.perform(repairs);",
+          "if (recovered.created) record.openedLog({ forced: config.forceNewCluster });\n  await disk.perform(repairs);",
       },
     ],
   },
@@ -98,7 +98,7 @@ const BUGS: readonly Pick<PlantedBug, "name" | "kind" | "does" | "patches">[] = 
     name: "force-applied-at-every-start",
     kind: "S",
     does: "a new cluster is forced at every start with the flag instead of once",
-    patches: [{ file: "src/server/identity/identity-file.ts", find: " && identity.forced !== true", replace: "" }],
+    patches: [{ file: "src/db/join/standing.ts", find: " && marks.forced !== true", replace: "" }],
   },
   {
     name: "drawn-id-forgotten-before-identity",
@@ -107,8 +107,9 @@ const BUGS: readonly Pick<PlantedBug, "name" | "kind" | "does" | "patches">[] = 
     patches: [
       {
         file: "src/server/start/auto-start.ts",
-        find: "writeIdentity(layout.identity, found.identity, files);\n    forgetDrawnId(layout, files);",
-        replace: "forgetDrawnId(layout, files);\n    writeIdentity(layout.identity, found.identity, files);",
+        find: "const record = MemberRecord.create(layout.identity, identity, files);\n    forgetDrawnId(layout, files);",
+        replace:
+          "forgetDrawnId(layout, files);\n    const record = MemberRecord.create(layout.identity, identity, files);",
       },
     ],
   },

@@ -29,9 +29,9 @@ const BUGS: readonly Pick<PlantedBug, "name" | "kind" | "does" | "patches">[] = 
     does: "a directory at a new address restarts like any other",
     patches: [
       {
-        file: "src/server/start/open-member.ts",
-        find: "if (mayRepair) return movedData(config, data, host);",
-        replace: "",
+        file: "src/server/start/open-data.ts",
+        find: 'if (config.initialClusterState === "auto")',
+        replace: "if (false)",
       },
     ],
   },
@@ -79,9 +79,9 @@ const BUGS: readonly Pick<PlantedBug, "name" | "kind" | "does" | "patches">[] = 
     does: "a moved member draws another random id at each start, so it misses the epoch that counted it",
     patches: [
       {
-        file: "src/server/start/last-settings.ts",
-        find: "const identity = { ...data.identity, moveId };",
-        replace: "const identity = data.identity;",
+        file: "src/server/start/moved.ts",
+        find: "record.moved(moveId);",
+        replace: "",
       },
     ],
   },

@@ -64,7 +64,7 @@ async function becomeReady(member: ReplicatedMember, parts: DutyParts, signal: A
     await recordRelocation(member, storage.relocation.movers, { clock, signal });
     if (signal.aborted) return;
     storage.relocation.markRecorded();
-    parts.peers.relocationRecorded?.();
+    parts.peers.membersChanged();
   }
   const attributes = { name: config.name, clientUrls: config.advertiseClientUrls };
   await publish(member, attributes, { clock, signal });

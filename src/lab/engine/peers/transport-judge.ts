@@ -104,7 +104,6 @@ export class TransportJudge {
       askForHashes: () => peers.askForHashes(),
       conflict: async () => await peers.conflict?.(),
       notifyUnfit: async (member, unfitness) => await peers.notifyUnfit?.(member, unfitness),
-      relocationRecorded: () => peers.relocationRecorded?.(),
     };
   }
 

@@ -1,0 +1,37 @@
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { standingOf, standingWithData } from "./standing.ts";
+
+const [A, B, C] = ["http://a", "http://b", "http://c"];
+const AUTO = {
+  initialClusterState: "auto",
+  forceNewCluster: false,
+  initialAdvertisePeerUrls: [A],
+  initialCluster: ["a", "b"],
+} as const;
+const SOUND = { removed: false, peerUrls: [A] };
+
+test("a removal outranks --force-new-cluster, which outranks a doubt about the data", () => {
+  const unfit = { ...SOUND, unfit: "corrupt" } as const;
+  const forcing = { ...AUTO, forceNewCluster: true };
+  assert.equal(standingOf({ ...unfit, removed: true }, forcing), "removed");
+  assert.equal(standingOf(unfit, forcing), "forcing");
+  assert.equal(standingOf(unfit, AUTO), "unfit");
+  assert.equal(standingOf(unfit, { ...AUTO, initialClusterState: "existing" }), "restart");
+  assert.equal(standingOf({ ...SOUND, forcing: true }, AUTO), "forcing", "a forcing that has begun needs no flag");
+});
+
+test("a directory has moved only if neither its last start nor its log has one of its URLs", () => {
+  const standing = (last: string[] | undefined, ownUrls: string[]) =>
+    standingWithData({ ...SOUND, peerUrls: last }, AUTO, { ownUrls, beganAndIsAlone: false });
+  assert.equal(standing([B], [B]), "moved");
+  assert.equal(standing([B], [A, C]), "restart", "member update came first");
+  assert.equal(standing([A, C], [B]), "restart", "the flag was stale at the last start, too");
+  assert.equal(standing(undefined, [B]), "restart", "an earlier release has recorded no URLs");
+});
+
+test("a member that was alone grows only once", () => {
+  const standing = (marks: object) =>
+    standingWithData({ ...SOUND, ...marks }, { ...AUTO, growsFromOne: true }, { ownUrls: [], beganAndIsAlone: true });
+  assert.deepEqual([standing({}), standing({ isRelocating: true })], ["growing", "restart"]);
+});

@@ -1,0 +1,15 @@
+// The small files of a data directory, which a crash must leave whole.
+import path from "node:path";
+import type { FileSystem } from "../../db/adapters/files/index.ts";
+
+/** Replaces a small file atomically. Only its owner can read it. */
+export function writeDurably(file: string, text: string, files: FileSystem): void {
+  const directory = path.dirname(file);
+  const temporary = `${file}.new`;
+  files.makeDirectory(directory);
+  files.write(temporary, text);
+  files.sync(temporary);
+  files.rename(temporary, file);
+  files.sync(directory);
+  files.sync(path.dirname(directory));
+}

@@ -1,0 +1,81 @@
+import assert from "node:assert/strict";
+import { existsSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import path from "node:path";
+import { test } from "node:test";
+import { temporaryDirectory } from "../../../test/support/temporary-directory.ts";
+import { standingOf } from "../../db/join/index.ts";
+import { identityText, type MemberIdentity, readIdentity } from "./identity-file.ts";
+import { MemberRecord } from "./member-record.ts";
+
+const IDENTITY: MemberIdentity = {
+  clusterId: 7n,
+  memberId: 1n,
+  firstMembers: [],
+  foundMembers: [],
+  logCreated: true,
+  removed: false,
+};
+
+function created(identity = IDENTITY) {
+  const file = path.join(temporaryDirectory(), "member", "identity.json");
+  MemberRecord.create(file, identity);
+  return { file, open: () => MemberRecord.open(file) ?? assert.fail("the identity is gone") };
+}
+
+test("a member that restarts before its first catch-up still has to catch up", () => {
+  const { file, open } = created({ ...IDENTITY, catchingUp: true });
+  assert.equal(readIdentity(file)?.catchingUp, true);
+  open().caughtUp();
+  assert.deepEqual(readIdentity(file), IDENTITY);
+});
+
+test("--force-new-cluster applies once while it stays set, and again after a start without it", () => {
+  const { open } = created();
+  const flags = { initialClusterState: "new", initialAdvertisePeerUrls: [], initialCluster: [] } as const;
+  const standings = [true, true, false, true].map((forceNewCluster) => {
+    const record = open();
+    const standing = standingOf(record.identity, { ...flags, forceNewCluster });
+    record.openedLog({ forced: forceNewCluster });
+    return standing;
+  });
+  assert.deepEqual(standings, ["forcing", "restart", "restart", "forcing"]);
+});
+
+test("a transition that would break an invariant stops the member, and leaves the file as it was", () => {
+  const { file, open } = created({ ...IDENTITY, logCreated: false });
+  const text = readFileSync(file, "utf8");
+  assert.throws(() => open().moved(5n), /only a member with a log has moved/);
+  assert.throws(
+    () => open().resumed({ type: "resume", epoch: 1n, relocation: [] }, []),
+    /only a member that has moved/,
+  );
+  assert.equal(readFileSync(file, "utf8"), text);
+});
+
+test("a file that already breaks an invariant doesn't stop a start", () => {
+  const { file, open } = created();
+  writeFileSync(file, identityText({ ...IDENTITY, isRelocating: true }));
+  open().started({ peerUrls: ["http://a"], compactsUnderPressure: false });
+  assert.deepEqual(readIdentity(file)?.peerUrls, ["http://a"]);
+});
+
+test("the removal of a member whose directory was deleted doesn't bring the directory back", () => {
+  const { file, open } = created();
+  const record = open();
+  rmSync(path.dirname(file), { recursive: true });
+  record.removed();
+  assert.equal(existsSync(path.dirname(file)), false);
+});
+
+test("a file that is no identity of this version is refused in one line", () => {
+  const { file, open } = created();
+  const texts: [string, RegExp][] = [
+    ["{", /is damaged/],
+    ['{"product":"keelson member","version":1}', /is damaged/],
+    ['{"product":"keelson member","version":2}', /format version 2, but this program supports only version 1/],
+  ];
+  for (const [text, expected] of texts) {
+    writeFileSync(file, text);
+    assert.throws(open, expected);
+  }
+});

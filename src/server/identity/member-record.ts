@@ -1,0 +1,136 @@
+// The owner of a member's identity file. No other code writes it, and every change is one of these transitions:
+//
+//   transition           sets                                          ends
+//   create               the ids, the origin, catchingUp
+//   openedLog            logCreated, forced                            forcing
+//   started              peerUrls, compactsUnderPressure               moveId, isCopy, unfit
+//   caughtUp                                                           catchingUp
+//   foundCopy            isCopy
+//   foundOriginal                                                      isCopy
+//   moved                moveId
+//   resumed              peerUrls; epoch, relocation, isRelocating     moveId, isCopy
+//   beganForcing         forcing, epoch; relocation, isRelocating
+//   relocationRecorded                                                 isRelocating
+//   foundUnfit           unfit
+//   removed              removed
+//
+// db/join/standing.ts decides what these marks mean for a start.
+import { assert } from "../../base/index.ts";
+import { type FileSystem, NODE_FILES } from "../../db/adapters/files/index.ts";
+import type { Relocation, Resumption, Unfitness } from "../../db/join/index.ts";
+import { writeDurably } from "./durable-file.ts";
+import { identityText, type MemberIdentity, readIdentity } from "./identity-file.ts";
+
+/** By their description. A file of an earlier release may break one, so a transition must only keep those that hold. */
+const INVARIANTS: Readonly<Record<string, (identity: MemberIdentity) => boolean>> = {
+  "a member that is relocating knows the new URLs": ({ isRelocating, relocation }) =>
+    !isRelocating || relocation !== undefined,
+  "a relocation begins an epoch": ({ relocation, epoch }) => relocation === undefined || epoch !== undefined,
+  "forcing begins an epoch": ({ forcing, epoch }) => !forcing || epoch !== undefined,
+  "only a member with a log has moved or is unfit": ({ logCreated, moveId, unfit }) =>
+    logCreated || (moveId ?? unfit) === undefined,
+};
+
+/** Each transition is durable when it returns, and throws the system's error if the file can't be written. */
+export class MemberRecord {
+  readonly #file: string;
+  readonly #files: FileSystem;
+  #identity: MemberIdentity;
+
+  private constructor(file: string, identity: MemberIdentity, files: FileSystem) {
+    this.#file = file;
+    this.#files = files;
+    this.#identity = identity;
+  }
+
+  /** Undefined if there is no such file. Throws what `readIdentity` throws. */
+  static open(file: string, files: FileSystem = NODE_FILES): MemberRecord | undefined {
+    const identity = readIdentity(file, files);
+    return identity && new MemberRecord(file, identity, files);
+  }
+
+  /** After this, the directory belongs to that member. */
+  static create(file: string, identity: MemberIdentity, files: FileSystem = NODE_FILES): MemberRecord {
+    assert(!identity.removed, "a new member isn't removed");
+    for (const [invariant, holds] of Object.entries(INVARIANTS)) assert(holds(identity), invariant);
+    writeDurably(file, identityText(identity), files);
+    return new MemberRecord(file, identity, files);
+  }
+
+  get identity(): MemberIdentity {
+    return this.#identity;
+  }
+
+  /** The log is on disk, and forced if that was due. `forced`: --force-new-cluster was given. */
+  openedLog({ forced }: { readonly forced: boolean }): void {
+    const { logCreated, forced: wasForced = false, forcing } = this.#identity;
+    if (!logCreated || wasForced !== forced || forcing) this.#write({ logCreated: true, forced, forcing: undefined });
+  }
+
+  /** The member is about to start with these settings, whatever its marks say. */
+  started({ peerUrls, compactsUnderPressure }: { peerUrls: readonly string[]; compactsUnderPressure: boolean }): void {
+    const { moveId, isCopy, unfit, ...last } = this.#identity;
+    const compacts = last.compactsUnderPressure ?? (compactsUnderPressure || undefined);
+    const isUnchanged = last.peerUrls?.join() === peerUrls.join() && last.compactsUnderPressure === compacts;
+    if (isUnchanged && (moveId ?? isCopy ?? unfit) === undefined) return;
+    this.#write({ peerUrls, compactsUnderPressure: compacts, moveId: undefined, isCopy: undefined, unfit: undefined });
+  }
+
+  /** The member has caught up with its cluster for the first time. */
+  caughtUp(): void {
+    this.#write({ catchingUp: undefined });
+  }
+
+  /** Another process has answered under this id. */
+  foundCopy(): void {
+    if (!this.#identity.isCopy) this.#write({ isCopy: true });
+  }
+
+  /** The peer URLs lead to this process. */
+  foundOriginal(): void {
+    if (this.#identity.isCopy) this.#write({ isCopy: undefined });
+  }
+
+  /** The directory is at other peer URLs. See Mover.moveId. */
+  moved(moveId: bigint): void {
+    assert((this.#identity.moveId ?? moveId) === moveId, "a directory keeps the id of its move");
+    this.#write({ moveId });
+  }
+
+  /** The moved member continues under its id, at `peerUrls`. */
+  resumed({ epoch, relocation }: Resumption, peerUrls: readonly string[]): void {
+    assert(this.#identity.moveId !== undefined, "only a member that has moved resumes");
+    const newEpoch = relocation && { epoch, relocation, isRelocating: true as const };
+    this.#write({ ...newEpoch, peerUrls, moveId: undefined, isCopy: undefined });
+  }
+
+  /** From now on every start completes the forcing, so a forced log never meets a peer in the old epoch. */
+  beganForcing(epoch: bigint, relocation: Relocation | undefined): void {
+    assert(!this.#identity.forcing, "one forcing draws one epoch");
+    this.#write({ epoch, forcing: true, relocation, isRelocating: relocation && true });
+  }
+
+  /** The store has the URLs of the relocation on disk. */
+  relocationRecorded(): void {
+    this.#write({ isRelocating: undefined });
+  }
+
+  /** The leader has found that the member must be replaced. */
+  foundUnfit(unfit: Unfitness): void {
+    this.#write({ unfit });
+  }
+
+  /** The cluster has removed the member. No transition ends this. */
+  removed(): void {
+    this.#write({ removed: true });
+  }
+
+  #write(change: Partial<Omit<MemberIdentity, "clusterId" | "memberId" | "firstMembers" | "foundMembers">>): void {
+    const next = { ...this.#identity, ...change };
+    for (const [invariant, holds] of Object.entries(INVARIANTS))
+      assert(holds(next) || !holds(this.#identity), invariant);
+    // kubeadm deletes the directory of a running member as soon as that is removed.
+    if (this.#files.exists(this.#file)) writeDurably(this.#file, identityText(next), this.#files);
+    this.#identity = next;
+  }
+}

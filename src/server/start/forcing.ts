@@ -1,0 +1,42 @@
+// The steps before --force-new-cluster changes the log: the refusal beside a living cluster, and the new epoch.
+
+import type { Runtime } from "../../db/adapters/peers/index.ts";
+import { hasMoved, livingPeers } from "../../db/join/index.ts";
+import type { RecordedMembership } from "../../db/replica/index.ts";
+import { ServerConfigError } from "../config/config-error.ts";
+import type { StartConfig } from "../config/start-config.ts";
+import { drawId, type MemberIdentity, type MemberRecord } from "../identity/index.ts";
+import type { PeerAccess } from "../peers/index.ts";
+import { askKnownPeers } from "./known-peers.ts";
+
+interface ForceParts {
+  readonly recorded: RecordedMembership;
+  readonly access: PeerAccess & { readonly runtime: Runtime };
+}
+
+/** Records a new epoch, unless an earlier start has. Throws ServerConfigError if the cluster is alive. */
+export async function beginForcing(config: StartConfig, record: MemberRecord, parts: ForceParts): Promise<void> {
+  const { recorded, access } = parts;
+  const { identity } = record;
+  if (identity.forcing === true) return;
+  if (config.forceDespiteLeader !== true) await requireLost(config, identity, parts);
+  const epoch = drawId(access.runtime);
+  const from = recorded.members.find(({ id }) => id === identity.memberId)?.peerUrls ?? [];
+  const mover = { id: identity.memberId, moveId: epoch, from, to: config.initialAdvertisePeerUrls };
+  // The members that join it must call the new address.
+  const isElsewhere = config.initialClusterState === "auto" && hasMoved(identity, config, { ownUrls: from });
+  record.beganForcing(epoch, isElsewhere || identity.isRelocating ? [mover] : undefined);
+}
+
+async function requireLost(
+  config: StartConfig,
+  identity: MemberIdentity,
+  { recorded, access }: ForceParts,
+): Promise<void> {
+  const answers = await askKnownPeers(config, { identity, members: recorded.members, access });
+  const living = livingPeers({ ...identity, voters: recorded.voters }, answers);
+  if (living.length === 0) return;
+  throw new ServerConfigError(
+    `--force-new-cluster is refused: the cluster is running at ${living.map(({ peerUrls }) => peerUrls.join()).join(", ")}, and may have newer data; nothing was changed. Remove the flag to rejoin it. To begin a second cluster from this directory, add --force-new-cluster-despite-leader`,
+  );
+}

@@ -1,0 +1,114 @@
+// The second half of a start: a member with an identity opens its files, which may show that it must not restart.
+import { isSameEpoch, standingOf, standingWithData } from "../../db/join/index.ts";
+import { RESTORED, type RecordedMembership } from "../../db/replica/index.ts";
+import type { StartConfig } from "../config/start-config.ts";
+import { dataLayout, interruptedReadings, type MemberIdentity, type MemberRecord } from "../identity/index.ts";
+import { areSameAddresses } from "../peers/index.ts";
+import type { Peers } from "../peers/peers.ts";
+import { recordedCluster } from "../start-warnings.ts";
+import { damageIn } from "../storage/damage.ts";
+import { type DataFiles, openDataFiles } from "../storage/data-files.ts";
+import { AutoStart, type FormerData, type Identified } from "./auto-start.ts";
+import { beginForcing } from "./forcing.ts";
+import { awaitEmptySeeds } from "./growth.ts";
+import { askKnownPeers } from "./known-peers.ts";
+import { beginMove, MOVED_WITHOUT_AUTO, recordedUrls } from "./moved.ts";
+import { awaitOwnAddress } from "./own-address.ts";
+import { type StartHost, waitOptions } from "./start-host.ts";
+
+const CRASHES_MAX = 3;
+
+type ListeningHost = StartHost & { readonly peers: Peers };
+
+interface Opened {
+  readonly record: MemberRecord;
+  readonly data: DataFiles;
+}
+
+/** Opens the files. Under `auto`, it returns what is wrong with them instead, if the peers must decide about that. */
+export async function openData(
+  config: StartConfig,
+  { record, start }: Identified,
+  host: ListeningHost,
+): Promise<DataFiles | FormerData> {
+  const access = { ...host.access, runtime: host.runtime };
+  const isRestart = start === "restart" && standingOf(record.identity, config) === "restart";
+  const mayRepair = isRestart && config.initialClusterState === "auto";
+  if (mayRepair)
+    await awaitOwnAddress(config, record, { ...waitOptions(host), access, processId: host.peers.processId });
+  if (mayRepair && (await keepsCrashing(config, record.identity, { ...host, access })))
+    return { record, problem: `${CRASHES_MAX} starts in a row have crashed while they read the data files` };
+  const force = (recorded: RecordedMembership) => beginForcing(config, record, { recorded, access });
+  const options = { ...host, record, isFirstStart: start === "first", beginForcing: force };
+  const endReading = host.events.reading?.();
+  let data: DataFiles;
+  try {
+    data = await openDataFiles(config, options).finally(endReading);
+  } catch (error) {
+    const problem = mayRepair ? damageIn(error) : undefined;
+    if (problem === undefined) throw error;
+    return { record, problem, damage: error };
+  }
+  return isRestart ? await restart(config, { record, data }, host) : recordStart(config, { record, data });
+}
+
+async function restart(config: StartConfig, opened: Opened, host: ListeningHost): Promise<DataFiles | FormerData> {
+  const { record, data } = opened;
+  const { identity } = record;
+  const recorded = data.recorded();
+  const { beganAndIsAlone } = recordedCluster(identity, recorded.members);
+  const standing = standingWithData(identity, config, { ownUrls: recordedUrls(identity, recorded), beganAndIsAlone });
+  if (standing === "growing") return await grow(config, opened, host);
+  const [last, now] = [identity.peerUrls ?? [], config.initialAdvertisePeerUrls];
+  // Another name of the same address is no move.
+  if (standing === "moved" && !(await areSameAddresses(last, now, { resolve: host.resolve }))) {
+    host.events.moved?.(identity, recorded.members);
+    const problem = `the peer URLs have changed from ${last.join()} to ${now.join()}`;
+    if (config.initialClusterState === "auto")
+      return { record, problem, moved: beginMove(config, record, { recorded, runtime: host.runtime }) };
+    host.log.warn(MOVED_WITHOUT_AUTO);
+  }
+  return recordStart(config, opened);
+}
+
+/** A member that was alone usually has no address in its log. It gets one as a moved directory does. */
+async function grow(config: StartConfig, opened: Opened, host: ListeningHost): Promise<DataFiles | FormerData> {
+  const { record, data } = opened;
+  const { runtime } = host;
+  const moved = beginMove(config, record, { recorded: data.recorded(), runtime });
+  host.peers.search(new AutoStart(config, { record, moved }, host));
+  await awaitEmptySeeds(config, record.identity, { ...waitOptions(host), access: { ...host.access, runtime } });
+  const { from, to } = moved.mover;
+  return from.join() === to.join() ? recordStart(config, opened) : { record, moved };
+}
+
+/** Records the settings of a member that is about to start. */
+function recordStart(config: StartConfig, { record, data }: Opened): DataFiles {
+  record.started({
+    peerUrls: config.initialAdvertisePeerUrls,
+    compactsUnderPressure: config.compactionUnderPressure !== "off" && beginsCluster(record.identity, data),
+  });
+  const beganUnderPressureCompaction = record.identity.compactsUnderPressure === true;
+  return { ...data, storage: { ...data.storage, beganUnderPressureCompaction } };
+}
+
+/** Whether this is a first member, new or restored, that has taken no part in an election. */
+function beginsCluster(identity: MemberIdentity, { recovered }: DataFiles): boolean {
+  const firstTerm = identity.backup === undefined ? 0 : RESTORED.term;
+  const isFirst = identity.firstMembers.length > 0 && identity.catchingUp !== true;
+  return isFirst && (recovered.hardState?.currentTerm ?? 0) <= firstTerm;
+}
+
+/**
+ * Some damaged pages crash the process instead of causing an error. Too little memory does so, too, and then on all
+ * members. So the files count as damaged only while the cluster has a leader without them.
+ */
+async function keepsCrashing(
+  config: StartConfig,
+  identity: MemberIdentity,
+  { files, access }: StartHost,
+): Promise<boolean> {
+  if (interruptedReadings(dataLayout(config), files) < CRASHES_MAX) return false;
+  const answers = await askKnownPeers(config, { identity, members: identity.firstMembers, access });
+  return answers.some(({ report }) => report?.type === "member" && report.hasLeader && isSameEpoch(report, identity));
+}

@@ -1,0 +1,44 @@
+// The ports of a member's start. server/member-server.ts implements them on Node, and src/lab/engine in virtual time.
+import type { FileSystem } from "../../db/adapters/files/index.ts";
+import type { Runtime } from "../../db/adapters/peers/index.ts";
+import type { EventLog } from "../../db/member/index.ts";
+import type { RecordedMembership } from "../../db/replica/index.ts";
+import type { MemberIdentity } from "../identity/index.ts";
+import type { PeerAccess, Resolve } from "../peers/index.ts";
+import type { StorageAdapters } from "../storage/data-files.ts";
+import type { AutoStartEvents } from "./auto-start.ts";
+import type { WaitOptions } from "./wait-reporter.ts";
+
+export interface StartHost {
+  readonly runtime: Runtime;
+  readonly access: PeerAccess;
+  /** Default: the system's resolver. */
+  readonly resolve?: Resolve;
+  readonly files: FileSystem;
+  readonly adapters: StorageAdapters;
+  readonly log: EventLog;
+  readonly events: StartEvents;
+  /** See GuardOptions.answerGet. */
+  readonly answerPage?: (url: URL) => Promise<string> | string | undefined;
+  /** The host disposes it when the start fails, or the member has stopped. */
+  readonly resources: AsyncDisposableStack;
+}
+
+export interface StartEvents extends AutoStartEvents {
+  /** The directory has no usable identity. */
+  unidentified?(): void;
+  /** The peer port is open, and the member waits for its peers before it has an identity. */
+  waiting?(): void;
+  /** See WaitOptions.onWaiting. */
+  step?(step: string, wait: { readonly isLong: boolean }): void;
+  /** The data files are about to be read. Returns a function that is called when they have been read or refused. */
+  reading?(): () => void;
+  /** The directory has moved, and nothing was written yet. An error ends the start. */
+  moved?(identity: MemberIdentity, members: RecordedMembership["members"]): void;
+  /** A peer has answered a ping. This continues after the start. */
+  roundTrip?(peer: string, seconds: number): void;
+}
+
+export function waitOptions({ events, log }: StartHost): StartEvents & WaitOptions {
+  return { ...events, log, onWaiting: events.step ?? (() => undefined) };
+}
