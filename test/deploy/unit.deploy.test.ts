@@ -1,10 +1,11 @@
-// deploy/keelson.service, without a running systemd: its exposure, and its filters against a traced member.
+// deploy/keelson.service, without a running systemd: its exposure, its mounts, and its filters against a traced member.
 // test/docs/manual.e2e.test.ts installs it and runs `systemd-analyze verify`.
 import assert from "node:assert/strict";
-import { execFileSync } from "node:child_process";
-import { readFileSync } from "node:fs";
+import { execFileSync, spawnSync } from "node:child_process";
+import { mkdirSync, readFileSync, writeFileSync } from "node:fs";
 import path from "node:path";
 import { test } from "node:test";
+import { Section } from "../docs/manual/page.ts";
 import { runInNamespaces, withoutNamespaces } from "../support/namespaces.ts";
 import { KEELSON, ROOT } from "../support/repository.ts";
 import { PYTHON, skipWithout } from "../support/system-programs.ts";
@@ -36,6 +37,29 @@ test("systemd rates the unit's exposure at 2.0 or less", { skip: skipWithout("sy
   const report = analyze("security", "--offline=true", UNIT);
   const exposure = /Overall exposure level for keelson.service: (\d+\.\d)/.exec(report)?.[1];
   assert.ok(Number(exposure) <= 2, report);
+});
+
+test("the unit waits for the disk of its data, and with the manual's drop-in for that of its log", {
+  skip: skipWithout("systemd-analyze"),
+}, () => {
+  const directory = temporaryDirectory();
+  const write = (name: string, text: string): void => writeFileSync(path.join(directory, name), text);
+  const mounts = ["mnt-wal.mount", "var-lib-keelson.mount"];
+  for (const name of mounts)
+    write(name, `[Mount]\nWhat=tmpfs\nType=tmpfs\nWhere=/${path.parse(name).name.replaceAll("-", "/")}\n`);
+  write("keelson.service", readFileSync(UNIT, "utf8"));
+
+  /** At this level of logging, systemd prints the unit as it has loaded it. */
+  const awaitedMounts = (): readonly string[] => {
+    const env = { ...process.env, SYSTEMD_LOG_LEVEL: "debug" };
+    const words = ["verify", path.join(directory, "keelson.service")];
+    const { stdout } = spawnSync("systemd-analyze", words, { env, encoding: "utf8" });
+    return mounts.filter((name) => stdout.includes(`\tRequires: ${name} `) && stdout.includes(`\tAfter: ${name} `));
+  };
+  assert.deepEqual(awaitedMounts(), ["var-lib-keelson.mount"]);
+  mkdirSync(path.join(directory, "keelson.service.d"));
+  write("keelson.service.d/override.conf", new Section("install", "Mounted disks").next().text);
+  assert.deepEqual(awaitedMounts(), mounts);
 });
 
 test("the unit permits every system call and address family that a member uses", {

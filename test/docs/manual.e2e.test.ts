@@ -75,6 +75,10 @@ describe("the manual", { skip: skipWithoutNamespaces(), concurrency: 2 }, () => 
     { skip: skipWithout("systemd-analyze") },
   );
 
+  procedure(["install", "Mounted disks"], async (section) => {
+    section.excuse("[Unit]", "test/deploy/unit.deploy.test.ts lets systemd load it");
+  });
+
   procedure(["operating", "Start a cluster of three"], async (section, site) => {
     const hosts = await Promise.all([site.host("a"), site.host("b"), site.host("c")]);
     const settings = section.next();
