@@ -74,6 +74,7 @@ auth:
   #   root: {password: {secret: keelson-users, key: root}}
   #   ann: {password: {secret: keelson-users, key: ann}, roles: [app]}
   users: {}
+  # An empty prefix grants all keys.
   #   app: [{type: readwrite, prefix: app/}, {type: read, key: version}]
   roles: {}
 

@@ -22,7 +22,13 @@
 {{- end -}}
 apiVersion: v1
 kind: ConfigMap
-metadata: {{- include "keelson.metadata" (list . "-users") | nindent 2 }}
+metadata:
+  {{- include "keelson.metadata" (list . "-users") | nindent 2 }}
+  {{- /* `helm template`, Argo CD and parent charts don't show this chart's notes. */}}
+  {{- with include "keelson.allKeysWarning" . }}
+  annotations:
+    keelson/warning: {{ quote . }}
+  {{- end }}
 data:
   users.json: {{ dict "users" $users "roles" $auth.roles | toJson | quote }}
 {{- if gt (int .Values.replicas) 0 }}

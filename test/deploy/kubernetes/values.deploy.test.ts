@@ -10,9 +10,12 @@ import { CHART } from "./release.ts";
 
 const FIRST_WITH_CHART = "59485f49";
 
+function helm(words: readonly string[], input = ""): Promise<Outcome> {
+  return runProgram(condaProgram("helm"), words, { input, env: { KUBECONFIG: "/dev/null" } });
+}
+
 function render(values: string, chart = CHART, ...flags: readonly string[]): Promise<Outcome> {
-  const words = ["template", "db", chart, `--set=${values}`, ...flags];
-  return runProgram(condaProgram("helm"), words, { input: "", env: { KUBECONFIG: "/dev/null" } });
+  return helm(["template", "db", chart, `--set=${values}`, ...flags]);
 }
 
 async function objectsOf(...words: Parameters<typeof render>) {
@@ -159,6 +162,24 @@ describe("the chart's values", { skip: skipWithout("helm") }, () => {
     const marked = { metadata: { labels: { a: "b" }, annotations: { c: "d" } }, spec: { serviceAccountName: "mine" } };
     for (const job of Object.values(jobs)) assert.partialDeepStrictEqual(job, marked);
     assert.match(JSON.stringify(jobs["trim"]), /svc\.cluster\.local:80"/);
+  });
+
+  test("the notes and the users' ConfigMap name each role whose prefix is empty", async () => {
+    const input = `auth:
+      roles:
+        narrow: [{type: readwrite, prefix: app/}, {type: read, key: version}]
+        reader: [{type: write, prefix: app/}, {type: read, prefix: ""}]
+        slip:
+          - type: readwrite
+            prefix: !urgent/`;
+    const words = ["install", "db", CHART, "--dry-run=client", `--set=${root}`, "--values=-"];
+    const { stdout, stderr } = await helm(words, input);
+    const [manifests = "", notes = assert.fail(stderr)] = stdout.split("\nNOTES:\n");
+    for (const text of [manifests, notes])
+      assert.deepEqual(text.match(/The role .*? all keys/g), [
+        "The role reader has an empty prefix, which grants read access to all keys",
+        "The role slip has an empty prefix, which grants readwrite access to all keys",
+      ]);
   });
 
   test("a new cluster compacts under pressure, unless `flags` decides", async () => {
