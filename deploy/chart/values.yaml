@@ -101,7 +101,8 @@ restore:
   # Instead of `from`: a file on the backup claim, or `latest`.
   file: ""
   # Above 0: raises the revision by this much and compacts the history, for clients that cache revisions.
-  bumpRevision: 0
+  # auto: 1000000000 for a running cluster, whose watchers would otherwise miss events, and 0 for a file.
+  bumpRevision: auto
 
 # For backup.copyTo, and for a file in restore.from.
 rclone:

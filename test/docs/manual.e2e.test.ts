@@ -371,6 +371,11 @@ describe("the manual", { skip: skipWithoutNamespaces(), concurrency: 2 }, () => 
     WITH_ETCD,
   );
 
+  procedure(["migration", "On Kubernetes"], async (section) => {
+    for (const beginning of ["kubectl get secret", "restore:"])
+      section.excuse(beginning, "it needs Kubernetes; test/deploy/kubernetes/off-cluster.ts follows this section");
+  });
+
   test("every section with a code block has a test", () => {
     const sections = PAGES.flatMap((page) => [...sectionsOf(page).keys()].map((heading) => `${page}: ${heading}`));
     assert.deepEqual(sections.sort(), [...tested].sort());

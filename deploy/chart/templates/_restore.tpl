@@ -5,12 +5,31 @@
 {{- with .Values.restore.from }}{{ sha256sum . }}{{ else }}{{ .Values.restore.file }}{{ end -}}
 {{- end -}}
 
+{{/* Not empty if restore.from names a running cluster, and no file. */}}
+{{- define "keelson.isSourceRunning" -}}
+{{ regexFind "^https?://[^/]+/?$" (.Values.restore.from | default "") }}
+{{- end -}}
+
+{{/*
+How far a restore raises the revision; 0 if it doesn't.
+
+A running source goes on after its backup, even without writers: their leases expire. Its watchers would resume beyond revisions that the new
+cluster uses again, and miss those events. A billion revisions outlast a day of 10,000 writes per second.
+*/}}
+{{- define "keelson.bumpRevision" -}}
+{{- if eq (toString .Values.restore.bumpRevision) "auto" -}}
+  {{- empty (include "keelson.isSourceRunning" .) | ternary 0 1000000000 -}}
+{{- else -}}
+  {{- int64 .Values.restore.bumpRevision -}}
+{{- end -}}
+{{- end -}}
+
 {{/* The container that writes the backup of restore.from to /scratch/backup.db. */}}
 {{- define "keelson.fetchContainer" -}}
 {{- $from := .Values.restore.from -}}
 {{- $file := "/scratch/backup.db" -}}
 {{- $fetch := dict "root" . "component" "fetch" "mounts" (list (dict "name" "scratch" "mountPath" "/scratch")) -}}
-{{- if regexMatch "^https?://[^/]+/?$" $from -}}
+{{- if include "keelson.isSourceRunning" . -}}
   {{- with .Values.restore.tlsSecret -}}
     {{- $keys := (lookup "v1" "Secret" $.Release.Namespace .).data | required (printf "cannot restore: the secret %s was not found" .) -}}
     {{- $env := list -}}

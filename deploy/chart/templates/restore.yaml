@@ -9,11 +9,12 @@ It is refused while any pod has a claim: old members could have a quorum of thei
 {{- $name := include "keelson.name" . -}}
 {{- $namespace := .Release.Namespace -}}
 {{- $source := include "keelson.restoreSource" . -}}
+{{- $bump := include "keelson.bumpRevision" . | int64 -}}
 {{- $previous := (lookup "v1" "ConfigMap" $namespace $name).data -}}
 
 {{- if and $restore.file $restore.from -}}
   {{- fail "set either restore.file or restore.from" -}}
-{{- else if and $restore.bumpRevision (not $source) -}}
+{{- else if and $bump (not $source) -}}
   {{- fail "restore.bumpRevision needs restore.file or restore.from" -}}
 {{- end -}}
 
@@ -50,7 +51,7 @@ It is refused while any pod has a claim: old members could have a quorum of thei
 {{- $args = concat $args (list (printf "--initial-cluster=%s=%s" $pod $url) (printf "--initial-advertise-peer-urls=%s" $url)) -}}
 {{- /* Each restore gets its own cluster id, also from the same file. */ -}}
 {{- $args = append $args (printf "--initial-cluster-token=%s" uuidv4) -}}
-{{- with $restore.bumpRevision }}{{ $args = concat $args (list (printf "--bump-revision=%d" (int64 .)) "--mark-compacted") }}{{ end -}}
+{{- with $bump }}{{ $args = concat $args (list (printf "--bump-revision=%d" .) "--mark-compacted") }}{{ end -}}
 apiVersion: v1
 kind: PersistentVolumeClaim
 metadata:

@@ -25,7 +25,11 @@ const COMMAND_TIMEOUT_MS = 280_000;
 /** The `skip` option of a test. */
 export function skipWithoutKubernetes(): string | false {
   const programs = ["helm", "kubectl", "kube-apiserver", "kube-controller-manager", "kube-scheduler"];
-  return skipWithoutImage() || skipWithout(...programs, "etcd", "rclone", "weed") || skipWithoutRelease("59485f49");
+  return (
+    skipWithoutImage() ||
+    skipWithout(...programs, "etcd", "etcdctl", "rclone", "weed") ||
+    skipWithoutRelease("59485f49")
+  );
 }
 
 interface Job {
@@ -104,6 +108,15 @@ export class Namespace {
 
   kubectl(...words: readonly string[]): Promise<string> {
     return this.succeeds("kubectl", words);
+  }
+
+  /** Runs a script of the manual that calls kubectl. It must succeed. */
+  async paste(script: string): Promise<void> {
+    const prelude = `kubectl() { '${condaProgram("kubectl")}' --namespace=${this.name} "$@"; }`;
+    const options = { input: "", env: this.kubernetes.env, inheritsEnv: false };
+    const words = ["-e", "-o", "pipefail", "-c", `${prelude}\n${script}`];
+    const { status, stderr } = await runProgram("/bin/bash", words, options);
+    assert.equal(status, 0, `${script}\n${stderr}`);
   }
 
   /** Waits until a Job has ended, and checks that it has succeeded. */

@@ -1,8 +1,10 @@
 // Data that enters and leaves the Kubernetes cluster: from a running etcd into a release, to a bucket, and back from there.
 import assert from "node:assert/strict";
-import { Client } from "../../../src/client/index.ts";
+import { parse } from "yaml";
+import { Client, CompactedError } from "../../../src/client/index.ts";
+import { Section } from "../../docs/manual/page.ts";
 import { eventually } from "../../support/eventually.ts";
-import { RunningProgram } from "../../support/run-program.ts";
+import { RunningProgram, runProgram } from "../../support/run-program.ts";
 import { temporaryDirectory } from "../../support/temporary-directory.ts";
 import type { Scenario } from "./kubernetes.ts";
 import { NODE_ADDRESS } from "./node/network.ts";
@@ -12,17 +14,24 @@ import { Witness } from "./witness.ts";
 
 const ETCD_URL = `http://${NODE_ADDRESS}:12379`;
 const KEY = "app/from-etcd";
-const VALUES = { replicas: 1, rclone: { existingSecret: "s3" } };
+const ROOT = { user: "root", password: "generated" };
 
 export const offCluster: Scenario = async (namespace, step) => {
   const release = new Release(namespace);
   const folder = `backups/${namespace.name}/${NAME}`;
   await using _s3 = await startS3("backups");
+  const manual = new Section("migration", "On Kubernetes");
+  const copyPassword = manual.next();
+  const values = { ...parse(manual.next().text), replicas: 1, rclone: { existingSecret: "s3" } };
   let file = "";
 
+  const createSecret = (name: string, entries: Readonly<Record<string, string>>): Promise<string> => {
+    const literals = Object.entries(entries).map(([key, text]) => `--from-literal=${key}=${text}`);
+    return namespace.kubectl("create", "secret", "generic", name, ...literals);
+  };
   const assertRestored = async (): Promise<void> => {
     await release.ready(1);
-    await using witness = new Witness(release);
+    await using witness = new Witness(release, { credentials: ROOT });
     await witness.verify([KEY]);
   };
   const discard = async (): Promise<void> => {
@@ -30,15 +39,26 @@ export const offCluster: Scenario = async (namespace, step) => {
     await release.deleteMemberClaims();
   };
 
-  await step("restore.from fills a new release from a running etcd", async () => {
+  await step("the manual's migration outlasts etcd's secret, and a watcher gets an error, not a gap", async () => {
     const urls = [`--listen-client-urls=${ETCD_URL}`, `--advertise-client-urls=${ETCD_URL}`];
     await using _etcd = new RunningProgram("etcd", [`--data-dir=${temporaryDirectory()}`, ...urls]);
-    await using client = new Client({ endpoints: [ETCD_URL] });
-    await eventually("etcd takes a put", () => client.put(KEY, ""));
-    const literals = Object.entries(S3_ENV).map(([key, text]) => `--from-literal=${key}=${text}`);
-    await namespace.kubectl("create", "secret", "generic", "s3", ...literals);
-    await release.apply("install", { ...VALUES, restore: { from: ETCD_URL }, backup: { copyTo: "s3://backups" } });
+    await using source = new Client({ endpoints: [ETCD_URL] });
+    const { header } = await eventually("etcd takes a put", () => source.put(KEY, ""));
+    for (const words of [`user add root:${ROOT.password}`, "user grant-role root root", "auth enable"])
+      assert.equal((await runProgram("etcdctl", [`--endpoints=${ETCD_URL}`, ...words.split(" ")])).status, 0);
+    await createSecret("my-etcd", { "etcd-root-password": ROOT.password });
+    await createSecret("s3", S3_ENV);
+
+    await namespace.paste(copyPassword.text);
+    await release.apply("install", { ...values, restore: { from: ETCD_URL }, backup: { copyTo: "s3://backups" } });
+    await namespace.kubectl("delete", "secret", "my-etcd");
     await assertRestored();
+
+    // It has seen one more revision of etcd than the backup has.
+    await using client = new Client({ endpoints: [`${release.serviceHost}:2379`], credentials: ROOT });
+    await assert.rejects(async () => {
+      for await (const _ of client.watch("app/", { prefix: true, startRevision: header.revision + 2 })) break;
+    }, CompactedError);
   });
 
   await step("a backup is copied to the bucket", async () => {
@@ -55,7 +75,7 @@ export const offCluster: Scenario = async (namespace, step) => {
     await discard();
   });
 
-  const restoring = (from: string) => ({ ...VALUES, backup: { enabled: false }, restore: { from } });
+  const restoring = (from: string) => ({ ...values, backup: { enabled: false }, restore: { from } });
   await step("a missing file fails the install, and starts no member", async () => {
     await release.assertRefuses("install", restoring(`s3://${folder}/missing.db`), /etcd-restore/);
     assert.deepEqual(release.pods, []);

@@ -1,7 +1,8 @@
 // The chart's values under `helm template`: what is refused, and what depends on them.
 import assert from "node:assert/strict";
 import { describe, test } from "node:test";
-import { parseAllDocuments } from "yaml";
+import { parse, parseAllDocuments } from "yaml";
+import { Section } from "../../docs/manual/page.ts";
 import { checkOut, RELEASES, skipWithout as skipWithoutRelease } from "../../releases/releases.ts";
 import { type Outcome, runKeelson, runProgram } from "../../support/run-program.ts";
 import { condaProgram, skipWithout } from "../../support/system-programs.ts";
@@ -89,6 +90,15 @@ describe("the chart's values", { skip: skipWithout("helm") }, () => {
     for (const { metadata, spec } of objects.filter((object) => object.spec?.selector))
       assert.equal((spec.selector.matchLabels ?? spec.selector)["app.kubernetes.io/name"], metadata.name.split("-")[1]);
     assert.equal((await objectsOf("locks.enabled=false", parent)).length, objects.length / 2);
+  });
+
+  test("the manual's values for APISIX and Milvus name the clients' Service", async () => {
+    const objects = await objectsOf("fullnameOverride=keelson");
+    const { metadata, spec } = objects.find(({ kind }) => kind === "Service");
+    const address = `${metadata.name}:${spec.ports[0].port}`;
+    const section = new Section("kubernetes", "APISIX and Milvus");
+    assert.deepEqual(parse(section.next().text).externalEtcd.host, [`http://${address}`]);
+    assert.deepEqual(parse(section.next().text).externalEtcd.endpoints, [address]);
   });
 
   test("the namespace is named only in the objects' metadata", async () => {
