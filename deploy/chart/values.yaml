@@ -18,6 +18,10 @@ image:
   # Names of secrets.
   pullSecrets: []
 
+# Whether global.imageRegistry, global.imagePullSecrets, global.storageClass and global.defaultStorageClass apply.
+# auto: in a new release, but not in one that a chart before 0.4.0 has installed. With `helm template` and Argo CD, set true or false.
+useGlobals: auto
+
 # Further flags of `keelson serve`, without the dashes. Example: {auto-compaction-retention: 1h}
 # auto-compaction-under-pressure is if-new unless you set it: true also compacts a cluster that began before 0.3.0, and false never does.
 flags: {}
@@ -25,7 +29,7 @@ flags: {}
 # The claim of each member. An upgrade that changes it prints the commands to run first.
 storage:
   size: 8Gi
-  # Empty: the default class.
+  # Empty: the global class, otherwise the default class.
   className: ""
 
 # A member derives its limits from the memory limit, which must be at least 192Mi.

@@ -97,7 +97,7 @@ volumeMounts: {{- toYaml . | nindent 2 }}
 {{- define "keelson.rcloneContainer" -}}
 {{- $ := .root -}}
 name: {{ .component }}
-image: {{ ($.Values.rclone).image | default "docker.io/rclone/rclone:1.73.3" | quote }}
+image: {{ include "keelson.image" (list $ (($.Values.rclone).image | default "docker.io/rclone/rclone:1.73.3")) | quote }}
 {{ include "keelson.containerPolicies" $ }}
 args: {{- concat .args (list "--config=" "--verbose") | toYaml | nindent 2 }}
 resources: {{- toYaml $.Values.jobResources | nindent 2 }}

@@ -29,7 +29,7 @@ automountServiceAccountToken: false
 {{- /* A Service named etcd would set variables such as ETCD_PORT, and a member reads every ETCD_ variable as a flag. */}}
 enableServiceLinks: false
 securityContext: {{- include "keelson.podSecurityContext" . | nindent 2 }}
-{{- with .Values.image.pullSecrets }}
+{{- with include "keelson.pullSecrets" . | fromJsonArray }}
 imagePullSecrets:
   {{- range . }}
   - name: {{ quote . }}
@@ -43,7 +43,7 @@ imagePullSecrets:
 {{- end -}}
 
 {{- define "keelson.containerSettings" -}}
-image: {{ printf "%s:%s" .Values.image.repository (.Values.image.tag | default .Chart.AppVersion) | quote }}
+image: {{ include "keelson.image" (list . (printf "%s:%s" .Values.image.repository (.Values.image.tag | default .Chart.AppVersion))) | quote }}
 {{ include "keelson.containerPolicies" . }}
 {{- end -}}
 
@@ -75,11 +75,25 @@ securityContext:
     fieldRef: {fieldPath: metadata.namespace}
 {{- end -}}
 
+{{/* The spec of a member's claim. */}}
+{{- define "keelson.memberClaimSpec" -}}
+{{ include "keelson.claimSpec" (dict "size" .Values.storage.size "className" (.Values.storage.className | default (include "keelson.globalClass" .))) }}
+{{- end -}}
+
+{{/* The spec of the backups' claim. That claim outlives its release, and its class can't change. So a global class applies only to a new one. */}}
+{{- define "keelson.backupClaimSpec" -}}
+{{- $class := include "keelson.globalClass" . -}}
+{{- with and $class (lookup "v1" "PersistentVolumeClaim" .Release.Namespace (include "keelson.backupClaim" .)).spec -}}
+  {{- $class = .storageClassName | default (hasKey . "storageClassName" | ternary "-" "") -}}
+{{- end -}}
+{{ include "keelson.claimSpec" (dict "size" .Values.backup.size "className" (.Values.backup.className | default $class)) }}
+{{- end -}}
+
 {{/* Takes a dict with `size` and `className`. */}}
 {{- define "keelson.claimSpec" -}}
 accessModes: [ReadWriteOnce]
 {{- with .className }}
-storageClassName: {{ quote . }}
+storageClassName: {{ eq . "-" | ternary "" . | quote }}
 {{- end }}
 resources:
   requests:

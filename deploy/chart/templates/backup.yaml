@@ -44,7 +44,7 @@ kind: PersistentVolumeClaim
 metadata:
   {{- include "keelson.metadata" (list . "-backups") | nindent 2 }}
   annotations: {{- include "keelson.keep" . | nindent 4 }}
-spec: {{- include "keelson.claimSpec" $backup | nindent 2 }}
+spec: {{- include "keelson.backupClaimSpec" . | nindent 2 }}
 ---
 {{- /*
 Most storage classes bind a claim only when a pod uses it, so `helm install --wait` would wait for the first backup. This Job is that pod.

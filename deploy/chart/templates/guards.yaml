@@ -25,7 +25,7 @@
     {{- $grow := "" -}}
     {{- with include "keelson.memberClaims" (list $ $name) }}{{ $grow = printf "%s patch pvc %s --patch '%s' && " $kubectl . $patch }}{{ end -}}
     {{- fail (printf "Helm can't grow the claims of a StatefulSet. Run `%s%s`, and repeat the upgrade. The members keep running" $grow $release) -}}
-  {{- else if ne ($claim.storageClassName | default "") ($.Values.storage.className | default "") -}}
+  {{- else if ne (toJson $claim.storageClassName) (include "keelson.memberClaimSpec" $ | fromYaml | dig "storageClassName" nil | toJson) -}}
     {{- fail (printf "a claim can't change its class. To give only new claims this class, run `%s`, and repeat the upgrade" $release) -}}
   {{- end -}}
 {{- end -}}

@@ -25,7 +25,7 @@ It is refused while any pod has a claim: old members could have a quorum of thei
 
 {{- else if $source -}}
 {{- /* Tools that render without a connection may run the hooks of an install at every sync. */ -}}
-{{- if not (lookup "v1" "PersistentVolumeClaim" $namespace "") -}}
+{{- if not (include "keelson.isConnected" .) -}}
   {{- fail "cannot restore: the claims can't be looked up. A restore needs `helm install`, not `helm template`" -}}
 {{- end -}}
 {{- with include "keelson.memberClaims" (list . $name) -}}
@@ -63,7 +63,7 @@ metadata:
     helm.sh/hook-weight: "-1"
     {{- /* The default policy would delete a claim of this name first. */}}
     helm.sh/hook-delete-policy: hook-failed
-spec: {{- include "keelson.claimSpec" .Values.storage | nindent 2 }}
+spec: {{- include "keelson.memberClaimSpec" . | nindent 2 }}
 ---
 {{ include "keelson.hookJob" (set $job "args" $args) }}
 {{- end }}

@@ -37,7 +37,12 @@ previous template's hash when it runs. A lookup would be outdated in a rollback.
 {{- end -}}
 apiVersion: v1
 kind: ConfigMap
-metadata: {{- include "keelson.metadata" (list . "") | nindent 2 }}
+metadata:
+  {{- include "keelson.metadata" (list . "") | nindent 2 }}
+  {{- with include "keelson.globalsWarning" . }}
+  annotations:
+    keelson/warning: {{ quote . }}
+  {{- end }}
 data:
   {{- /* Stopping all pods leaves the cluster as it is. Without a list, a pod that `kubectl scale` starts must not run. */}}
   {{- with join "," $seeds }}
@@ -47,6 +52,7 @@ data:
   pod-template: {{ quote $template }}
   restored-from: {{ include "keelson.restoreSource" . | default (get $previous "restored-from") | quote }}
   chart: {{ quote .Chart.Name }}
+  defaults: {{ include "keelson.defaults" . | quote }}
 
 {{- if gt $replicas 0 }}
 {{- $trim := list "member" "trim" (toString $replicas) (printf "--peer-url=%s" (include "keelson.peerUrl" (list . (printf "%s-{n}" $name)))) }}

@@ -15,4 +15,4 @@ spec:
       kind: PersistentVolumeClaim
       metadata:
         name: data
-      spec: {{- include "keelson.claimSpec" .Values.storage | nindent 8 }}
+      spec: {{- include "keelson.memberClaimSpec" . | nindent 8 }}

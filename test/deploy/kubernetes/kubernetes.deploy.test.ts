@@ -3,6 +3,7 @@ import assert from "node:assert/strict";
 import { after, before, describe, test } from "node:test";
 import { buildImage } from "../image.ts";
 import { campaign } from "./campaign.ts";
+import { defaults } from "./defaults.ts";
 import { installs } from "./installs.ts";
 import { type Kubernetes, Namespace, type Scenario, skipWithoutKubernetes, startKubernetes } from "./kubernetes.ts";
 import { lifeCycle } from "./life-cycle.ts";
@@ -17,6 +18,7 @@ const SCENARIOS: Readonly<Record<string, Scenario>> = {
   secured,
   "off-cluster": offCluster,
   installs,
+  defaults,
   campaign,
 };
 

@@ -10,6 +10,9 @@ import { parentChart } from "./parent-chart.ts";
 import { CHART } from "./release.ts";
 
 const FIRST_WITH_CHART = "59485f49";
+const GLOBALS = "global.imageRegistry=mirror.example,global.imagePullSecrets={pull},global.defaultStorageClass=fast";
+/** Argo CD renders every sync as an install. */
+const ARGO = "peers.existingSecret=peers";
 
 function helm(words: readonly string[], input = ""): Promise<Outcome> {
   return runProgram(condaProgram("helm"), words, { input, env: { KUBECONFIG: "/dev/null" } });
@@ -58,6 +61,8 @@ describe("the chart's values", { skip: skipWithout("helm") }, () => {
     ["restore.from=s3://b/f,restore.file=latest", /either restore.file or restore.from/],
     ["backup.copyTo=bucket/prefix", /copyTo.*does not match/],
     ["backup.copyTo=s3://b,backup.enabled=false", /needs backup.enabled/],
+    ["global.imagePullSecrets=pull", /global.imagePullSecrets must be a list.*useGlobals=false/],
+    ["global.storageClass.name=fast", /global.storageClass must be a string/],
     ["enabled=false", /condition: keelson.enabled/],
   ] as const)
     test(`${values} is refused`, async () => {
@@ -77,11 +82,39 @@ describe("the chart's values", { skip: skipWithout("helm") }, () => {
       skip: skipWithoutRelease(release),
     }, async () => {
       const immutableFields = async (chart: string) => {
-        const { metadata, spec } = await objectOf("StatefulSet", "ipv6=false", chart);
+        const { metadata, spec } = await objectOf("StatefulSet", `${ARGO},${GLOBALS}`, chart);
         return [metadata.name, spec.selector, spec.serviceName, spec.podManagementPolicy, spec.volumeClaimTemplates];
       };
       assert.deepEqual(await immutableFields(CHART), await immutableFields(`${checkOut(release)}/deploy/chart`));
     });
+
+  /** The images, pull secrets and storage classes of all objects. */
+  const sourcesWith = async (values: string, ...flags: readonly string[]) => {
+    const objects = await objectsOf(`backup.copyTo=s3://b,image.tag=x,${values}`, CHART, ...flags);
+    const fields = JSON.stringify(objects).match(/(?<="(image|imagePullSecrets|storageClassName)":)(".*?"|\[.*?])/g);
+    return [...new Set(fields)].sort().join(" ").replaceAll('"', "'");
+  };
+
+  test("global values reach a new release's images, pods and claims", async () => {
+    const images = "'mirror.example/keelson:x' 'mirror.example/rclone/rclone:1.73.3'";
+    for (const values of [GLOBALS, `${GLOBALS},${ARGO},useGlobals=true`, `${GLOBALS},image.repository=a.b:1/keelson`])
+      assert.equal(await sourcesWith(values), `'fast' ${images} [{'name':'pull'}]`);
+    const own = "image.pullSecrets={own},storage.className=slow";
+    assert.equal(
+      await sourcesWith(`${GLOBALS},${own},global.storageClass=-,global.imagePullSecrets[0].name=pull`),
+      `'' ${images} 'slow' [{'name':'own'},{'name':'pull'}]`,
+    );
+  });
+
+  test("a release that may be old ignores global values, and says so", async () => {
+    const without = await sourcesWith("");
+    assert.equal(await sourcesWith(GLOBALS, "--is-upgrade"), without);
+    assert.equal(await sourcesWith(`${GLOBALS},${ARGO}`), without);
+    assert.equal(await sourcesWith(`${GLOBALS},useGlobals=false`), without);
+    assert.match((await render(`global.imageRegistry=a,${ARGO}`)).stdout, /global.imageRegistry: ignored/);
+    for (const values of [ARGO, GLOBALS, `${GLOBALS},${ARGO},useGlobals=false`])
+      assert.doesNotMatch((await render(values)).stdout, /ignored/);
+  });
 
   test("two aliases share no name, and no selector takes the other's pods; a condition removes one", async () => {
     const parent = parentChart(CHART, "locks", "config");

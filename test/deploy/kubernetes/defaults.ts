@@ -1,0 +1,61 @@
+// The defaults that differ between a new release and one of 0.3.0's chart. No pod has to run, so the releases have no replicas.
+import assert from "node:assert/strict";
+import path from "node:path";
+import { checkOut } from "../../releases/releases.ts";
+import type { Scenario } from "./kubernetes.ts";
+import { parentChart } from "./parent-chart.ts";
+import { CHART, NAME, Release } from "./release.ts";
+
+const GLOBAL = { imageRegistry: "mirror.example", defaultStorageClass: "fast" };
+/** The selector keeps the Job that binds the backup claim off the nodes, which lack its image. */
+const STOPPED = { replicas: 0, image: { tag: "1" }, nodeSelector: { absent: "label" } };
+const VALUES = { ...STOPPED, global: GLOBAL };
+
+const OLD = { image: "keelson:1", storageClass: undefined };
+const NEW = { image: "mirror.example/keelson:1", storageClass: "fast" };
+
+export const defaults: Scenario = async (namespace, step) => {
+  const releasedChart = path.join(checkOut("756280a2"), "deploy", "chart");
+  const release = new Release(namespace);
+  const specOf = async (object: string) => JSON.parse(await namespace.kubectl("get", object, "--output=json")).spec;
+  const settingsOf = async (name: string) => {
+    const { template, volumeClaimTemplates } = await specOf(`statefulset/${name}`);
+    const [{ image }] = template.spec.containers;
+    return { image, storageClass: volumeClaimTemplates[0].spec.storageClassName };
+  };
+
+  await step("a release of 0.3.0 keeps its defaults through upgrades and a rollback", async () => {
+    await new Release(namespace, releasedChart).apply("install", VALUES);
+    await release.apply("upgrade", {});
+    assert.deepEqual(await settingsOf(NAME), OLD);
+    const notes = await namespace.succeeds("helm", ["upgrade", NAME, CHART, "--reset-then-reuse-values"]);
+    assert.match(notes, /global.defaultStorageClass, global.imageRegistry: ignored/);
+    assert.deepEqual(await settingsOf(NAME), OLD);
+    await namespace.succeeds("helm", ["rollback", NAME, "1"]);
+  });
+
+  await step("it takes the global values on request, and the class only for new claims", async () => {
+    await release.assertRefuses("upgrade", { useGlobals: true }, /a claim can't change its class/);
+    await namespace.kubectl("delete", "statefulset", NAME, "--cascade=orphan");
+    await release.apply("upgrade", { useGlobals: true });
+    assert.deepEqual(await settingsOf(NAME), NEW);
+    await release.uninstall();
+  });
+
+  await step("a new release keeps the new defaults in an upgrade, and the old backup claim its class", async () => {
+    await release.apply("install", { ...VALUES, peers: { existingSecret: "peers" } });
+    await release.apply("upgrade", {});
+    assert.deepEqual(await settingsOf(NAME), NEW);
+    assert.equal((await specOf(`pvc/${NAME}-backups`)).storageClassName, "directories");
+  });
+
+  await step("a dependency that an upgrade adds is new, beside one that is old", async () => {
+    const values = JSON.stringify({ global: GLOBAL, locks: STOPPED, config: STOPPED });
+    const apply = (command: string, chart: string) =>
+      namespace.succeeds("helm", [command, "app", chart, "--values=-"], values);
+    await apply("install", parentChart(releasedChart, "locks"));
+    await apply("upgrade", parentChart(CHART, "locks", "config"));
+    assert.deepEqual([await settingsOf("app-locks"), await settingsOf("app-config")], [OLD, NEW]);
+    assert.equal((await specOf("pvc/app-config-backups")).storageClassName, "fast");
+  });
+};
