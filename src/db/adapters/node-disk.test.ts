@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { readdirSync, readFileSync, statSync, writeFileSync } from "node:fs";
+import { readdirSync, readFileSync, statSync, symlinkSync, writeFileSync } from "node:fs";
 import path from "node:path";
 import test from "node:test";
 import { temporaryDirectory } from "../../../test/support/temporary-directory.ts";
@@ -64,4 +64,12 @@ test("an error names the operation and the file", async () => {
     assert.match(error.message, /^cannot sync .*missing: ENOENT/);
     return true;
   });
+});
+
+test("a file that can't be examined isn't reported as missing", () => {
+  const directory = temporaryDirectory();
+  const disk = new NodeDisk(directory);
+  symlinkSync("loop", path.join(directory, "loop"));
+  assert.throws(() => disk.read("loop"), { name: "StorageError", message: /ELOOP/ });
+  assert.equal(disk.read("missing"), undefined);
 });

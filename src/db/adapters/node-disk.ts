@@ -3,12 +3,12 @@
 import {
   closeSync,
   constants,
-  existsSync,
   fdatasync,
   fstatSync,
   openSync,
   readdirSync,
   readSync,
+  statSync,
   write,
   writeSync,
 } from "node:fs";
@@ -58,7 +58,8 @@ export class NodeDisk implements DiskReader {
 
   read(name: string): Uint8Array | undefined {
     const file = this.path(name);
-    return withStorageError(`read ${file}`, () => (existsSync(file) ? readWhole(file) : undefined));
+    // existsSync would report an I/O error as a missing file, which counts as damage.
+    return withStorageError(`read ${file}`, () => statSync(file, { throwIfNoEntry: false }) && readWhole(file));
   }
 
   /** Performs one operation. */

@@ -44,10 +44,12 @@ export type StoreNumber =
   | "consistent_index"
   | "clusterTimeMs";
 
+export const WRONG_CHECKSUM = "the checksum of its rows is wrong: they are not those that were written";
+
 /** Memory of each revision of a key. */
 const REVISION_BYTES = 48;
 /** The rows that one step of `openingState` reads: about 1 ms. */
-const ROWS_PER_STEP = 500;
+export const ROWS_PER_STEP = 500;
 /** A larger row counts as several. */
 const ROW_BYTES = 4096;
 /**
@@ -104,11 +106,11 @@ export function* openingState(engine: Engine, memoryBytesMax: number): Steps<Sto
   } finally {
     view.close();
   }
+  requireChecksum(buffer); // first, so that a refused store stays as it was
   for (let from = 0; from < ahead.length; from += COMMIT_ROWS) {
     engine.commit(ahead.slice(from, from + COMMIT_ROWS));
     yield;
   }
-  requireChecksum(buffer);
   const index = yield* loader.building();
   for (const [key, id] of leaseOf) {
     lessor.restoreKey(key, id);
@@ -175,14 +177,14 @@ export function* measuringState(engine: Engine): Steps<number> {
   return bytes + buffer.rows * REVISION_BYTES;
 }
 
-function costOf([, value]: Row): number {
+/** The share of a step that reading this row takes, in small rows. */
+export function costOf([, value]: Row): number {
   return Math.max(1, value.length / ROW_BYTES);
 }
 
 function requireChecksum(buffer: WriteBuffer): void {
   const { checksum, committedChecksum = checksum } = buffer;
-  if (checksum !== committedChecksum)
-    throw new Error("the checksum of its rows is wrong: they are not those that were written");
+  if (checksum !== committedChecksum) throw new Error(WRONG_CHECKSUM);
 }
 
 /** The record of a version that the index knows. */

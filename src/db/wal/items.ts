@@ -155,8 +155,9 @@ export function decodeMembership(bytes: Uint8Array): Membership | undefined {
   try {
     const value: unknown = JSON.parse(decodeText(bytes));
     return isMembership(value) ? value : undefined;
-  } catch {
-    return undefined;
+  } catch (error) {
+    if (error instanceof SyntaxError) return undefined;
+    throw error;
   }
 }
 

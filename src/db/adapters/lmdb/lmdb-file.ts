@@ -11,7 +11,7 @@ import { StorageError } from "../../wal/index.ts";
 import { diskFullMessage } from "../directories.ts";
 import { storageError } from "../storage-errors.ts";
 import { mapBytes, requireAddressSpace } from "./address-space.ts";
-import { requireLmdb, requireWhole } from "./page-checks.ts";
+import { pageError, requireLmdb, requireWhole } from "./page-checks.ts";
 import { RowCopies } from "./row-copies.ts";
 
 /** lmdb's CommonJS build is one file. Its ES modules take half as long again to load, and 2 MiB more. */
@@ -61,7 +61,7 @@ export class LmdbFile {
 
   /**
    * Opens the file at its last synced transaction, or creates it. `onFailure` is called when a transaction could not be
-   * written or flushed. Throws StorageError.
+   * written or flushed. Throws StorageError. A damaged page is a CorruptionError, here and in later reads.
    */
   constructor(path: string, onFailure: (error: StorageError) => void) {
     this.path = path;
@@ -94,14 +94,18 @@ export class LmdbFile {
         meta: this.root.openDB("meta", codec),
       };
     } catch (error) {
-      throw storageError(`open ${path}`, error);
+      throw storageError(`open ${path}`, pageError(path, error));
     }
     listenToFailures(this.root, (status) => onFailure(new StorageError(describeFailure(path, status))));
   }
 
   get(table: Table, key: Uint8Array, transaction?: ReadTransaction): Uint8Array | undefined {
     const { [table]: rows } = this.tables;
-    return transaction === undefined ? rows.get(key) : rows.get(key, { transaction });
+    try {
+      return transaction === undefined ? rows.get(key) : rows.get(key, { transaction });
+    } catch (error) {
+      throw pageError(this.path, error);
+    }
   }
 
   /** Without a transaction, each chunk is read from the newest visible state. */
@@ -113,13 +117,17 @@ export class LmdbFile {
       const options = { ...fixed, start, exclusiveStart, limit };
       const chunk: Row[] = [];
       let bytes = 0;
-      this.copies.together(() => {
-        for (const { key, value } of rows.getRange(options)) {
-          chunk.push([key, value]);
-          bytes += value.length;
-          if (bytes >= CHUNK_BYTES) return;
-        }
-      });
+      try {
+        this.copies.together(() => {
+          for (const { key, value } of rows.getRange(options)) {
+            chunk.push([key, value]);
+            bytes += value.length;
+            if (bytes >= CHUNK_BYTES) return;
+          }
+        });
+      } catch (error) {
+        throw pageError(this.path, error);
+      }
       yield* chunk;
       const last = chunk[chunk.length - 1];
       if (last === undefined || (chunk.length < limit && bytes < CHUNK_BYTES)) return;

@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { copyFileSync, statSync, truncateSync } from "node:fs";
+import { copyFileSync, readFileSync, statSync, truncateSync, writeFileSync } from "node:fs";
 import path from "node:path";
 import { test } from "node:test";
 import { temporaryDirectory } from "../../../../test/support/temporary-directory.ts";
@@ -89,4 +89,18 @@ test("a file that has lost only the end of a large value is refused", async () =
   await writer.close();
   truncateSync(file, statSync(file).size - 50 * PAGE_BYTES);
   assert.throws(() => open(file), { name: "CorruptionError" });
+});
+
+test("a damaged page that lmdb reports is a CorruptionError", async () => {
+  const file = path.join(scratch, "zeroed.mdb");
+  const key = Buffer.from("the only key");
+  const writer = open(file);
+  await writer.write([[{ table: "key", key, value: Buffer.alloc(10) }]]).flushed;
+  await writer.close();
+  const bytes = readFileSync(file);
+  const page = bytes.indexOf(key) - (bytes.indexOf(key) % PAGE_BYTES);
+  writeFileSync(file, bytes.fill(0, page, page + PAGE_BYTES));
+  const reader = open(file);
+  assert.throws(() => rowsOf(reader), { name: "CorruptionError", message: /zeroed\.mdb: the store is damaged: MDB_/ });
+  await reader.close();
 });

@@ -26,6 +26,18 @@ export interface OpenedState {
   readonly lastTxnId: number;
 }
 
+/**
+ * lmdb's errors for a page that isn't what its tree says. BAD_TXN reports a row with impossible flags, or a read after
+ * such a page: lmdb-js doesn't throw every error, and only a bad page invalidates a read transaction.
+ */
+const BAD_PAGE = /\bMDB_(PAGE_NOTFOUND|CORRUPTED|INVALID|CURSOR_FULL|BAD_TXN)\b|^Invalid key size/;
+
+/** A CorruptionError if lmdb has thrown `error` for a damaged page of this file; otherwise `error`. */
+export function pageError(path: string, error: unknown): unknown {
+  const isBadPage = error instanceof Error && BAD_PAGE.test(error.message);
+  return isBadPage ? new CorruptionError(path, `the store is damaged: ${error.message}`) : error;
+}
+
 /** Checks both meta pages. A missing or empty file passes. Throws CorruptionError, or a system error. */
 export function requireLmdb(path: string): void {
   if (!existsSync(path)) return;

@@ -1,8 +1,8 @@
 // Recovery of a member's store: opens it, and checks it against the recovered log.
 
-import { messageOf, type Steps } from "../../../base/index.ts";
+import type { Steps } from "../../../base/index.ts";
 import type { HardState, InitialState, LogIndex, Term } from "../../../raft/index.ts";
-import type { Store } from "../../mvcc/index.ts";
+import { type Engine, findingDamage, type Store } from "../../mvcc/index.ts";
 import { CorruptionError, type Recovered, StorageError } from "../../wal/index.ts";
 import type { Engines } from "../engines.ts";
 import { firstMembership, type ReplicaStorage } from "../options.ts";
@@ -19,7 +19,7 @@ export interface RecoveredStore {
 /**
  * Opens the store that the log names, and deletes incomplete engines. The store may be behind the log, which is then
  * applied again, or ahead of the recovered commit index. Throws CorruptionError if one of the two has lost durable
- * data, and StoreTooLargeError.
+ * data, StoreTooLargeError, and StorageError if the store can't be opened for another reason.
  */
 export function* recoveringStore({
   recovered,
@@ -53,16 +53,39 @@ export function lastRecoveredIndex({ entries, snapshot }: Recovered): LogIndex {
   return entries.at(-1)?.index ?? snapshot?.lastIncludedIndex ?? 0;
 }
 
-/** Opens the store. Errors that lmdb or the store throw for damaged rows become CorruptionError. */
+/**
+ * Opens the store. A failure becomes a CorruptionError only if the rows prove the damage, because a repair may follow
+ * from that. Otherwise a release that can't open sound stores would have one member after the other replaced.
+ */
 function* openingIntact(engines: Engines, name: string, capacityBytes: number | undefined): Steps<Store> {
   const engine = engines.open(name);
   try {
     return yield* openingStore(engine, capacityBytes);
   } catch (error) {
-    if (error instanceof StorageError || error instanceof CorruptionError || error instanceof StoreTooLargeError)
-      throw error;
-    throw new CorruptionError(name, `the store is damaged: ${messageOf(error)}`);
+    if (isExplained(error)) throw error;
+    yield* requiringSoundRows(engine, name);
+    throw unexplained(name, error);
   }
+}
+
+function* requiringSoundRows(engine: Engine, name: string): Steps<void> {
+  try {
+    const damage = yield* findingDamage(engine);
+    if (damage !== undefined) throw new CorruptionError(name, `the store is damaged: ${damage}`);
+  } catch (error) {
+    throw isExplained(error) ? error : unexplained(name, error);
+  }
+}
+
+function isExplained(error: unknown): boolean {
+  return error instanceof StorageError || error instanceof CorruptionError || error instanceof StoreTooLargeError;
+}
+
+function unexplained(name: string, cause: unknown): StorageError {
+  return new StorageError(
+    `cannot open ${name}: ${String(cause)}; no damage was found, so keep the files. After an upgrade, start the previous version; otherwise check the memory and the disk`,
+    { cause },
+  );
 }
 
 function snapshotRefOf({ snapshot }: Recovered): SnapshotRef | undefined {
