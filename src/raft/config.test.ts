@@ -75,6 +75,11 @@ test("heartbeats come at least twice in an election timeout", () => {
   }
 });
 
+test("the period of unanimous pre-votes is a whole number of ticks", () => {
+  for (const unanimousStartTicks of [-1, 1.5, Number.NaN])
+    assert.throws(() => raftConfig({ id: "1", unanimousStartTicks }), /^RangeError: unanimousStartTicks is /);
+});
+
 test("a lease of its own length is a whole number of ticks, and no longer than the election timeout", () => {
   const settings = { id: "1", electionTimeoutTicks: 20 };
   assert.equal(raftConfig(settings).leaseTicks, undefined);

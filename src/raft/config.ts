@@ -40,6 +40,11 @@ export interface RaftConfig {
    * earlier; idle leaders then renew more often.
    */
   readonly leaseTicks?: number;
+  /**
+   * For this long after its start, a node that has neither followed a leader nor led needs the pre-vote of every voter
+   * (unanimous-start.ts). Measured by the clock. Default: 0, a majority always suffices.
+   */
+  readonly unanimousStartTicks?: number;
   /** An unanswered message is considered lost after this long. */
   readonly resendTicks: number;
   readonly replication: ReplicationMode;
@@ -140,6 +145,7 @@ export function raftConfig(options: RaftOptions): RaftConfig {
   if (config.leaseTicks !== undefined) {
     requireWhole("leaseTicks", config.leaseTicks, { from: 1, to: config.electionTimeoutTicks });
   }
+  requireWhole("unanimousStartTicks", config.unanimousStartTicks ?? 0, { from: 0, to: Number.MAX_SAFE_INTEGER });
   for (const name of countsFromOne) requireWhole(name, config[name], { from: 1, to: Number.MAX_SAFE_INTEGER });
   return config;
 }

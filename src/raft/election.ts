@@ -5,6 +5,7 @@ import { countVotes } from "./quorum.ts";
 import { type Raft, resetElectionTimer, send, sendAfterPersist } from "./raft.ts";
 import { becomeCandidate, becomeFollower, becomeLeader, becomePreCandidate } from "./roles.ts";
 import type { ElectionStart } from "./state/voting-state.ts";
+import { missingPreVotes } from "./unanimous-start.ts";
 
 /** Starts a pre-election; after TimeoutNow the election itself. */
 export function startElection(raft: Raft, start: ElectionStart): void {
@@ -42,7 +43,7 @@ export function recordVote(raft: Raft, { from, granted }: { from: string; grante
   if (result === "pending") return;
   if (result === "lost") becomeFollower(raft, { term: voting.currentTerm, leader: undefined });
   else if (node.role === "candidate") becomeLeader(raft);
-  else {
+  else if (missingPreVotes(raft).length === 0) {
     becomeCandidate(raft);
     askForVotes(raft);
   }
@@ -90,5 +91,6 @@ export function followLeader(raft: Raft, leader: string): void {
   if (node.role !== "follower") becomeFollower(raft, { term: voting.currentTerm, leader });
   voting.leader = leader;
   node.lastLeaderContactAt = raft.now;
+  node.leaderlessStartAt = Number.NEGATIVE_INFINITY;
   resetElectionTimer(raft);
 }

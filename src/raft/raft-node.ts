@@ -403,8 +403,9 @@ export class RaftNode {
     const raft = this.#raft;
     assert(now >= raft.now, "the clock is monotonic");
     raft.now = now;
-    // If the node started without a clock, the last contact may lie ahead. Its protection then counts from the first
+    // If the node started without a clock, its start and the last contact may lie ahead. They then count from the first
     // event.
+    raft.node.leaderlessStartAt = Math.min(raft.node.leaderlessStartAt, now);
     raft.node.lastLeaderContactAt = Math.min(raft.node.lastLeaderContactAt, now);
     return this.#change(handler);
   }

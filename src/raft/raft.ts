@@ -91,6 +91,7 @@ export function createRaft(options: NodeOptions, initial: InitialState, now: num
       randomizedElectionTimeoutTicks: 0,
       // A restarted node may have answered a leader just before it crashed, and must protect it.
       lastLeaderContactAt: hasPast ? (now ?? Number.POSITIVE_INFINITY) : Number.NEGATIVE_INFINITY,
+      leaderlessStartAt: config.unanimousStartTicks ? (now ?? Number.POSITIVE_INFINITY) : Number.NEGATIVE_INFINITY,
       isReluctant: false,
     },
     voting: {

@@ -37,6 +37,7 @@ export function becomeLeader(raft: Raft): void {
   assert(node.role === "candidate", "only a candidate becomes leader");
   leaveRole(raft);
   node.role = "leader";
+  node.leaderlessStartAt = Number.NEGATIVE_INFINITY;
   voting.leader = node.id;
   const nextIndex = stateMachine.log.lastIndex + 1;
   const peers = members(stateMachine.memberships.current).filter((id) => id !== node.id);

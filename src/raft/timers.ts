@@ -9,6 +9,7 @@ import { isPromotable, type Raft, resetElectionTimer } from "./raft.ts";
 import type { LeaderState } from "./state/leader-state.ts";
 import { isStream } from "./stream-transport.ts";
 import { stepDown } from "./transfer.ts";
+import { warnOfSilentVoters } from "./unanimous-start.ts";
 
 /** A reluctant node waits this many election timeouts longer: the others' longest timeout, and most of a second one. */
 const RELUCTANCE_TIMEOUTS = 3;
@@ -29,6 +30,7 @@ function tickElectionTimer(raft: Raft): void {
   node.electionElapsedTicks++;
   if (isVoteRetryDue(raft)) askForVotes(raft);
   if (node.electionElapsedTicks < node.randomizedElectionTimeoutTicks + reluctanceTicks(raft)) return;
+  warnOfSilentVoters(raft);
   if (!isPromotable(raft)) resetElectionTimer(raft);
   else if (!protectsLeader(raft)) startElection(raft, "pre-vote");
 }

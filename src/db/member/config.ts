@@ -14,7 +14,7 @@ export interface MemberConfig {
   readonly advertiseClientUrls: readonly string[];
   /** Part of the ids of added members. */
   readonly initialClusterToken: string;
-  /** Under "auto", the leader has damaged members replaced. */
+  /** Under "auto", the leader has damaged members replaced, and the first election after a restart waits for all voters. */
   readonly initialClusterState?: "new" | "existing" | "auto";
   /** The leader removes a dead voter when this many others answer. Undefined: never. */
   readonly clusterSize?: number | undefined;
@@ -55,6 +55,9 @@ export interface MemberConfig {
 /** Bytes around a request in the log. */
 const COMMAND_OVERHEAD_BYTES = 64 * 1024;
 
+/** Under "auto", a restarted member waits at most this many election timeouts for the pre-votes of all voters. */
+const UNANIMOUS_START_TIMEOUTS = 10;
+
 /** The shortest election timeout in ticks. Each timeout is drawn from one to two times this. */
 export function electionTicksOf({ electionTimeoutMs, heartbeatIntervalMs }: MemberConfig): number {
   return Math.ceil(electionTimeoutMs / heartbeatIntervalMs);
@@ -70,7 +73,13 @@ export function configFor(
 }
 
 /** Draws the seed of the election timeouts, and the incarnation, from `random`. */
-export function replicaOptions(config: MemberConfig, memberId: MemberId, random: Pick<Prng, "uint32">): ReplicaOptions {
+export function replicaOptions(
+  config: MemberConfig,
+  { memberId, isFirstStart }: { readonly memberId: MemberId; readonly isFirstStart?: boolean },
+  random: Pick<Prng, "uint32">,
+): ReplicaOptions {
+  // A new cluster has no older volumes.
+  const distrustsVolumes = config.initialClusterState === "auto" && !isFirstStart;
   const { quotaBytes, snapshotCount, learnersMax, strictReconfigCheck } = config;
   const { storeBytes, writeBytes } = config.memory;
   const commandBytesMax = config.requestBytesMax + COMMAND_OVERHEAD_BYTES;
@@ -82,6 +91,7 @@ export function replicaOptions(config: MemberConfig, memberId: MemberId, random:
       heartbeatTicks: 1,
       transport: "stream",
       electionTimeoutTicks: electionTicksOf(config),
+      unanimousStartTicks: distrustsVolumes ? UNANIMOUS_START_TIMEOUTS * electionTicksOf(config) : 0,
       commandBytesMax,
     },
     incarnation: random.uint32(),

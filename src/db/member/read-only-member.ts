@@ -48,7 +48,7 @@ export function offlineReplica(
   storage: ReplicaStorage & { readonly memberId: MemberId },
 ): Replica {
   // It starts no election and sends nothing, so any seed will do.
-  return new Replica(replicaOptions(config, storage.memberId, new Prng(0)), storage, 0);
+  return new Replica(replicaOptions(config, storage, new Prng(0)), storage, 0);
 }
 
 /** Applies the committed entries. Throws if one can't be applied; the store may then hold a part of it. */

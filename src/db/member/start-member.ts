@@ -77,7 +77,7 @@ export function startMember(configured: MemberConfig, host: MemberHost): Running
   const clockNote = new ClockNote(new Note("cluster-clock", storage.notes, log), clock);
   const replica = new Replica(
     {
-      ...replicaOptions(config, memberId, host.random),
+      ...replicaOptions(config, storage, host.random),
       logger: raftLogger(log, clock),
       clock: clockNote.restored,
       observer: observer.replica,

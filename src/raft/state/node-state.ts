@@ -16,6 +16,11 @@ export interface NodeState {
    * election timeout of it, votes are refused (§6, last paragraph), which makes leader leases safe.
    */
   lastLeaderContactAt: number;
+  /**
+   * The clock (ms) at the start, until this node follows a leader or leads; then -Infinity. Always -Infinity without
+   * `unanimousStartTicks`.
+   */
+  leaderlessStartAt: number;
   /** Set by the shell: another node should lead, if one can. See RaftNode.setReluctant. */
   isReluctant: boolean;
 }
