@@ -44,6 +44,12 @@ export function noteFault(
   becomeProbe(progress, raft.stateMachine.log.lastIndex + 1);
 }
 
+/** The node has committed entries that the leader lacks. Its shell must stop it: see RaftNode.hasForked. */
+export function noteFork(raft: Raft, leader: NodeId): void {
+  warn(raft, `what is committed here contradicts the log of ${leader}: one of both belongs to another cluster`);
+  raft.node.hasForked = true;
+}
+
 /**
  * Whether a leader's log contradicts what is committed here. No leader of this cluster has such a log (Leader
  * Completeness, §5.4.3).
@@ -53,7 +59,12 @@ export function contradictsCommitted(
   { prevLogIndex, prevLogTerm, entries }: Pick<AppendEntries, "prevLogIndex" | "prevLogTerm" | "entries">,
 ): boolean {
   const { log, commitIndex } = stateMachine;
-  const differs = (index: LogIndex, term: Term) => index <= commitIndex && (log.termAt(index) ?? term) !== term;
+  const differs = (index: LogIndex, term: Term): boolean => {
+    if (index > commitIndex) return false;
+    const own = log.termAt(index);
+    // Terms never decrease, so a compacted entry is no newer than the last of them.
+    return own === undefined ? term > (log.termAt(log.firstIndex - 1) ?? term) : own !== term;
+  };
   if (differs(prevLogIndex, prevLogTerm)) return true;
   return prevLogIndex < commitIndex && entries.some(({ index, term }) => differs(index, term));
 }

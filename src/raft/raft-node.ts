@@ -287,6 +287,13 @@ export class RaftNode {
   get leader(): NodeId | undefined {
     return this.#raft.voting.leader;
   }
+  /**
+   * A leader has contradicted what is committed here, so a disk has lost entries, or belongs to another cluster. Stop the
+   * node: its state machine may hold writes that the cluster lacks.
+   */
+  get hasForked(): boolean {
+    return this.#raft.node.hasForked;
+  }
   get firstIndex(): LogIndex {
     return this.#raft.stateMachine.log.firstIndex;
   }

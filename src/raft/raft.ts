@@ -39,8 +39,8 @@ export interface ForwardedReads {
   readonly life: string;
   /** The number of reads so far. */
   count: number;
-  /** The caller's context of each read, by the context on the wire. */
-  readonly contexts: Map<string, string>;
+  /** The caller's context of each read, and what was committed when it began, by the context on the wire. */
+  readonly contexts: Map<string, { readonly context: string; readonly commitIndex: LogIndex }>;
 }
 
 /** Output that no Ready has returned yet. */
@@ -93,6 +93,7 @@ export function createRaft(options: NodeOptions, initial: InitialState, now: num
       lastLeaderContactAt: hasPast ? (now ?? Number.POSITIVE_INFINITY) : Number.NEGATIVE_INFINITY,
       leaderlessStartAt: config.unanimousStartTicks ? (now ?? Number.POSITIVE_INFINITY) : Number.NEGATIVE_INFINITY,
       isReluctant: false,
+      hasForked: false,
     },
     voting: {
       currentTerm,

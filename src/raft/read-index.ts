@@ -1,10 +1,12 @@
 // Linearizable reads without writing to the log: read-index (dissertation §6.4) and leader leases (§6.4.1).
+
 import { hasCommittedInTerm } from "./commit.ts";
 import { voteProtectionMs } from "./election.ts";
 import type { LogIndex, NodeId } from "./entry.ts";
+import { contradictsCommitted, noteFork } from "./member-fault.ts";
+import type { ReadIndexResponse } from "./messages.ts";
 import { isQuorum, quorumValue } from "./quorum.ts";
 import { type Raft, send } from "./raft.ts";
-import type { ReadState } from "./ready.ts";
 
 /**
  * The leader accepts a read. It waits for a round of heartbeats, unless there is a valid lease, or its own request
@@ -82,17 +84,21 @@ export function forwardRead(raft: Raft, context: string, leader: NodeId): void {
   const [oldest] = contexts.keys();
   if (oldest !== undefined && contexts.size >= config.pendingReadsMax) contexts.delete(oldest);
   const onWire = `${context}#${life}.${now}.${++forwardedReads.count}`;
-  contexts.set(onWire, context);
+  contexts.set(onWire, { context, commitIndex: raft.stateMachine.commitIndex });
   send(raft, { type: "ReadIndexRequest", from: node.id, to: leader, term: voting.currentTerm, context: onWire });
 }
 
 /** The leader's answer. A duplicate, or an answer to an earlier run of this node, is too old for a current read. */
-export function takeForwardedRead(raft: Raft, { context: onWire, readIndex }: ReadState): void {
+export function takeForwardedRead(raft: Raft, { from, term, context: onWire, readIndex }: ReadIndexResponse): void {
   const { contexts } = raft.forwardedReads;
-  const context = contexts.get(onWire);
-  if (context === undefined) return;
+  const read = contexts.get(onWire);
+  if (read === undefined) return;
   contexts.delete(onWire);
-  raft.outbox.readStates.push({ context, readIndex });
+  // A read index is an entry of the leader's term, and follows all that was committed before the read began. A leader
+  // whose log is only shorter than this one shows the fork in no other way.
+  const position = { prevLogIndex: readIndex, prevLogTerm: term, entries: [] };
+  if (readIndex < read.commitIndex || contradictsCommitted(raft, position)) noteFork(raft, from);
+  else raft.outbox.readStates.push({ context: read.context, readIndex });
 }
 
 function confirmedRound(raft: Raft, id: NodeId): number {

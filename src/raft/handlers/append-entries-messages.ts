@@ -4,8 +4,7 @@ import { advanceCommit, commitTo } from "../commit.ts";
 import { followLeader } from "../election.ts";
 import type { Entry, LogIndex } from "../entry.ts";
 import { noteAnswered } from "../link-quality.ts";
-import { warn } from "../logger.ts";
-import { contradictsCommitted, faultShownBy, noteFault } from "../member-fault.ts";
+import { contradictsCommitted, faultShownBy, noteFault, noteFork } from "../member-fault.ts";
 import type { AppendEntries, AppendEntriesResponse, InstallSnapshot } from "../messages.ts";
 import { advanceMatch, becomeProbe, becomeReplicate, heardFrom, type Progress } from "../progress.ts";
 import { appendToLog, type Raft, sendAfterPersist } from "../raft.ts";
@@ -67,7 +66,7 @@ function answersOlderTerm({ success, matchIndex, conflictIndex }: AppendEntriesR
 
 /** Refuses the leader's log at `index` permanently: no earlier index would match either. */
 export function refuseOtherLog(raft: Raft, message: AppendEntries | InstallSnapshot, index: LogIndex): void {
-  warn(raft, `what is committed here contradicts the log of ${message.from}: one of both belongs to another cluster`);
+  noteFork(raft, message.from);
   respond(raft, message, { success: false, matchIndex: index, conflictIndex: index + 1, conflictTerm: 0 });
 }
 

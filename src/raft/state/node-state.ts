@@ -23,4 +23,6 @@ export interface NodeState {
   leaderlessStartAt: number;
   /** Set by the shell: another node should lead, if one can. See RaftNode.setReluctant. */
   isReluctant: boolean;
+  /** A leader has contradicted what is committed here. It lasts until the node restarts. See member-fault.ts. */
+  hasForked: boolean;
 }

@@ -1,0 +1,63 @@
+// A follower whose committed log is no part of its leader's, because a majority was restored from older disks.
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { type InitialState, type Message, membershipOf, RaftNode } from "../../../src/raft/index.ts";
+
+const membership = membershipOf(["A", "B", "C"]);
+const FROM_LEADER = { from: "A", to: "C", term: 3 };
+
+/** C has committed an entry of each term, and follows A in term 3. They agree on the first entry. */
+function follower(terms: number[], past: Partial<InitialState> = {}): RaftNode {
+  const entries = terms.map((term, at) => ({ type: "no-op" as const, index: at + 1, term }));
+  const hardState = { currentTerm: 3, votedFor: undefined, commitIndex: terms.length };
+  const node = new RaftNode({ id: "C", seed: 1 }, { membership, entries, hardState, ...past }, 0);
+  node.step(heartbeat(1, 1), 1);
+  assert.equal(node.hasForked, false);
+  return node;
+}
+
+function heartbeat(prevLogIndex: number, prevLogTerm: number): Message {
+  const rest = { entries: [], leaderCommit: prevLogIndex, replyWanted: true, sentAt: 0, round: 0 };
+  return { type: "AppendEntries", ...FROM_LEADER, prevLogIndex, prevLogTerm, ...rest };
+}
+
+/** Whether a read is served if the leader answers with this index. */
+function serves(node: RaftNode, readIndex: number): boolean {
+  node.readIndex("read", 2);
+  const asked = node.ready();
+  node.advance(asked);
+  const request = asked.messages.find(({ type }) => type === "ReadIndexRequest");
+  assert.ok(request?.type === "ReadIndexRequest");
+  node.step({ type: "ReadIndexResponse", ...FROM_LEADER, context: request.context, readIndex }, 3);
+  return node.ready().readStates.length > 0;
+}
+
+test("§5.4.3 a leader with another term at a committed index shows a fork", () => {
+  const node = follower([1, 2, 2]);
+  node.step(heartbeat(2, 3), 2);
+  assert.equal(node.hasForked, true);
+});
+
+test("§5.4.3 so does a leader whose term at a compacted index is newer than the snapshot", () => {
+  const snapshot = { lastIncludedIndex: 3, lastIncludedTerm: 2, membership, state: new Uint8Array() };
+  const node = follower([1, 2, 2, 2], { snapshot });
+  node.step(heartbeat(2, 2), 2);
+  assert.equal(node.hasForked, false);
+  node.step(heartbeat(2, 3), 2);
+  assert.equal(node.hasForked, true);
+});
+
+test("§8 a read index that precedes the committed log shows a fork, even if both logs have used the same terms", () => {
+  const node = follower([1, 3, 3]);
+  assert.deepEqual([serves(node, 2), node.hasForked], [false, true]);
+});
+
+test("§8 a read index at a committed entry of an earlier term shows a fork", () => {
+  const node = follower([1, 2, 2]);
+  assert.deepEqual([serves(node, 3), node.hasForked], [false, true]);
+});
+
+test("§8 a read index at the end of the same log is served", () => {
+  const node = follower([1, 3, 3]);
+  assert.deepEqual([serves(node, 3), node.hasForked], [true, false]);
+});
