@@ -12,6 +12,6 @@ export {
   unstarted,
 } from "./identity-file.ts";
 export { type DataLayout, dataLayout, isData, requireUnused } from "./layout.ts";
-export { MemberRecord } from "./member-record.ts";
+export { type Doubt, MemberRecord } from "./member-record.ts";
 export { moveAside } from "./move-aside.ts";
 export { beginReading, interruptedReadings } from "./reading-mark.ts";

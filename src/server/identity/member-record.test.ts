@@ -41,6 +41,15 @@ test("--force-new-cluster applies once while it stays set, and again after a sta
   assert.deepEqual(standings, ["forcing", "restart", "restart", "forcing"]);
 });
 
+test("a start and a forcing return the doubts that they end, once", () => {
+  const { open } = created({ ...IDENTITY, isCopy: true, unfit: "rolled-back" });
+  const settings = { peerUrls: ["http://a"], compactsUnderPressure: false };
+  assert.deepEqual([open().started(settings), open().started(settings)], [["copy", "rolled-back"], []]);
+  open().foundUnfit("corrupt");
+  assert.deepEqual(open().beganForcing(5n, undefined), ["corrupt"]);
+  assert.equal(open().identity.unfit, undefined, "a crash must not leave a sole member that waits for its replacement");
+});
+
 test("a transition that would break an invariant stops the member, and leaves the file as it was", () => {
   const { file, open } = created({ ...IDENTITY, logCreated: false });
   const text = readFileSync(file, "utf8");

@@ -9,7 +9,7 @@
 //   foundOriginal                                                      isCopy
 //   moved                moveId
 //   resumed              peerUrls; epoch, relocation, isRelocating     moveId, isCopy
-//   beganForcing         forcing, epoch; relocation, isRelocating
+//   beganForcing         forcing, epoch; relocation, isRelocating      isCopy, unfit
 //   relocationRecorded                                                 isRelocating
 //   foundUnfit           unfit
 //   removed              removed
@@ -30,6 +30,11 @@ const INVARIANTS: Readonly<Record<string, (identity: MemberIdentity) => boolean>
   "only a member with a log has moved or is unfit": ({ logCreated, moveId, unfit }) =>
     logCreated || (moveId ?? unfit) === undefined,
 };
+
+const NO_DOUBTS = { isCopy: undefined, unfit: undefined };
+
+/** A mark that says that the member must not vote. Only the operator's flags can override it. */
+export type Doubt = "copy" | Unfitness;
 
 /** Each transition is durable when it returns, and throws the system's error if the file can't be written. */
 export class MemberRecord {
@@ -67,13 +72,21 @@ export class MemberRecord {
     if (!logCreated || wasForced !== forced || forcing) this.#write({ logCreated: true, forced, forcing: undefined });
   }
 
-  /** The member is about to start with these settings, whatever its marks say. */
-  started({ peerUrls, compactsUnderPressure }: { peerUrls: readonly string[]; compactsUnderPressure: boolean }): void {
-    const { moveId, isCopy, unfit, ...last } = this.#identity;
+  /** The member is about to start with these settings, whatever its marks say. Returns the doubts that this ends. */
+  started({
+    peerUrls,
+    compactsUnderPressure,
+  }: {
+    peerUrls: readonly string[];
+    compactsUnderPressure: boolean;
+  }): readonly Doubt[] {
+    const doubts = doubtsIn(this.#identity);
+    const last = this.#identity;
     const compacts = last.compactsUnderPressure ?? (compactsUnderPressure || undefined);
     const isUnchanged = last.peerUrls?.join() === peerUrls.join() && last.compactsUnderPressure === compacts;
-    if (isUnchanged && (moveId ?? isCopy ?? unfit) === undefined) return;
-    this.#write({ peerUrls, compactsUnderPressure: compacts, moveId: undefined, isCopy: undefined, unfit: undefined });
+    if (isUnchanged && last.moveId === undefined && doubts.length === 0) return [];
+    this.#write({ peerUrls, compactsUnderPressure: compacts, moveId: undefined, ...NO_DOUBTS });
+    return doubts;
   }
 
   /** The member has caught up with its cluster for the first time. */
@@ -104,10 +117,15 @@ export class MemberRecord {
     this.#write({ ...newEpoch, peerUrls, moveId: undefined, isCopy: undefined });
   }
 
-  /** From now on every start completes the forcing, so a forced log never meets a peer in the old epoch. */
-  beganForcing(epoch: bigint, relocation: Relocation | undefined): void {
+  /**
+   * From now on every start completes the forcing, so a forced log never meets a peer in the old epoch. Returns the doubts
+   * that this ends: in the new epoch, no other member could replace this one.
+   */
+  beganForcing(epoch: bigint, relocation: Relocation | undefined): readonly Doubt[] {
     assert(!this.#identity.forcing, "one forcing draws one epoch");
-    this.#write({ epoch, forcing: true, relocation, isRelocating: relocation && true });
+    const doubts = doubtsIn(this.#identity);
+    this.#write({ epoch, forcing: true, relocation, isRelocating: relocation && true, ...NO_DOUBTS });
+    return doubts;
   }
 
   /** The store has the URLs of the relocation on disk. */
@@ -133,4 +151,8 @@ export class MemberRecord {
     if (this.#files.exists(this.#file)) writeDurably(this.#file, identityText(next), this.#files);
     this.#identity = next;
   }
+}
+
+function doubtsIn({ isCopy, unfit }: MemberIdentity): readonly Doubt[] {
+  return [isCopy && ("copy" as const), unfit].filter((doubt) => doubt !== undefined);
 }

@@ -2,16 +2,19 @@
 
 import type { Runtime } from "../../db/adapters/peers/index.ts";
 import { hasMoved, livingPeers } from "../../db/join/index.ts";
+import type { EventLog } from "../../db/member/index.ts";
 import type { RecordedMembership } from "../../db/replica/index.ts";
 import { ServerConfigError } from "../config/config-error.ts";
 import type { StartConfig } from "../config/start-config.ts";
 import { drawId, type MemberIdentity, type MemberRecord } from "../identity/index.ts";
 import type { PeerAccess } from "../peers/index.ts";
+import { warnOfOverrides } from "./doubts.ts";
 import { askKnownPeers } from "./known-peers.ts";
 
 interface ForceParts {
   readonly recorded: RecordedMembership;
   readonly access: PeerAccess & { readonly runtime: Runtime };
+  readonly log: EventLog;
 }
 
 /** Records a new epoch, unless an earlier start has. Throws ServerConfigError if the cluster is alive. */
@@ -25,7 +28,8 @@ export async function beginForcing(config: StartConfig, record: MemberRecord, pa
   const mover = { id: identity.memberId, moveId: epoch, from, to: config.initialAdvertisePeerUrls };
   // The members that join it must call the new address.
   const isElsewhere = config.initialClusterState === "auto" && hasMoved(identity, config, { ownUrls: from });
-  record.beganForcing(epoch, isElsewhere || identity.isRelocating ? [mover] : undefined);
+  const doubts = record.beganForcing(epoch, isElsewhere || identity.isRelocating ? [mover] : undefined);
+  warnOfOverrides(parts.log, doubts, "--force-new-cluster");
 }
 
 async function requireLost(

@@ -1,4 +1,5 @@
 // The second half of a start: a member with an identity opens its files, which may show that it must not restart.
+
 import { isSameEpoch, standingOf, standingWithData } from "../../db/join/index.ts";
 import { RESTORED, type RecordedMembership } from "../../db/replica/index.ts";
 import type { StartConfig } from "../config/start-config.ts";
@@ -9,6 +10,7 @@ import { recordedCluster } from "../start-warnings.ts";
 import { damageIn } from "../storage/damage.ts";
 import { type DataFiles, openDataFiles } from "../storage/data-files.ts";
 import { AutoStart, type FormerData, type Identified } from "./auto-start.ts";
+import { warnOfOverrides } from "./doubts.ts";
 import { beginForcing } from "./forcing.ts";
 import { awaitEmptySeeds } from "./growth.ts";
 import { askKnownPeers } from "./known-peers.ts";
@@ -38,7 +40,7 @@ export async function openData(
     await awaitOwnAddress(config, record, { ...waitOptions(host), access, processId: host.peers.processId });
   if (mayRepair && (await keepsCrashing(config, record.identity, { ...host, access })))
     return { record, problem: `${CRASHES_MAX} starts in a row have crashed while they read the data files` };
-  const force = (recorded: RecordedMembership) => beginForcing(config, record, { recorded, access });
+  const force = (recorded: RecordedMembership) => beginForcing(config, record, { recorded, access, log: host.log });
   const options = { ...host, record, isFirstStart: start === "first", beginForcing: force };
   const endReading = host.events.reading?.();
   let data: DataFiles;
@@ -49,7 +51,7 @@ export async function openData(
     if (problem === undefined) throw error;
     return { record, problem, damage: error };
   }
-  return isRestart ? await restart(config, { record, data }, host) : recordStart(config, { record, data });
+  return isRestart ? await restart(config, { record, data }, host) : recordStart(config, { record, data }, host);
 }
 
 async function restart(config: StartConfig, opened: Opened, host: ListeningHost): Promise<DataFiles | FormerData> {
@@ -68,7 +70,7 @@ async function restart(config: StartConfig, opened: Opened, host: ListeningHost)
       return { record, problem, moved: beginMove(config, record, { recorded, runtime: host.runtime }) };
     host.log.warn(MOVED_WITHOUT_AUTO);
   }
-  return recordStart(config, opened);
+  return recordStart(config, opened, host);
 }
 
 /** A member that was alone usually has no address in its log. It gets one as a moved directory does. */
@@ -79,15 +81,16 @@ async function grow(config: StartConfig, opened: Opened, host: ListeningHost): P
   host.peers.search(new AutoStart(config, { record, moved }, host));
   await awaitEmptySeeds(config, record.identity, { ...waitOptions(host), access: { ...host.access, runtime } });
   const { from, to } = moved.mover;
-  return from.join() === to.join() ? recordStart(config, opened) : { record, moved };
+  return from.join() === to.join() ? recordStart(config, opened, host) : { record, moved };
 }
 
 /** Records the settings of a member that is about to start. */
-function recordStart(config: StartConfig, { record, data }: Opened): DataFiles {
-  record.started({
+function recordStart(config: StartConfig, { record, data }: Opened, { log }: StartHost): DataFiles {
+  const doubts = record.started({
     peerUrls: config.initialAdvertisePeerUrls,
     compactsUnderPressure: config.compactionUnderPressure !== "off" && beginsCluster(record.identity, data),
   });
+  warnOfOverrides(log, doubts, `--initial-cluster-state=${config.initialClusterState}`);
   const beganUnderPressureCompaction = record.identity.compactsUnderPressure === true;
   return { ...data, storage: { ...data.storage, beganUnderPressureCompaction } };
 }

@@ -2,7 +2,8 @@
 //
 // The order of these steps decides what a crash leaves behind. So they reach the clock, sockets and files only through
 // a StartHost, and src/lab/engine runs them under faults.
-import { standingOf, type Unfitness } from "../../db/join/index.ts";
+
+import { standingOf } from "../../db/join/index.ts";
 import { idText } from "../../db/member/index.ts";
 import { ServerConfigError } from "../config/config-error.ts";
 import type { StartConfig } from "../config/start-config.ts";
@@ -19,13 +20,9 @@ import type { DataFiles } from "../storage/data-files.ts";
 import { AutoStart, type FormerData, type Identified } from "./auto-start.ts";
 import { awaitFirstStart } from "./await-first-start.ts";
 import { bootstrap } from "./bootstrap.ts";
+import { DOUBTS } from "./doubts.ts";
 import { openData } from "./open-data.ts";
 import { type StartHost, waitOptions } from "./start-host.ts";
-
-const UNFITNESS: Readonly<Record<Unfitness, string>> = {
-  "rolled-back": "the log lacks entries that this member has acknowledged",
-  corrupt: "the CORRUPT alarm names this member",
-};
 
 export interface OpenedMember extends Pick<Identified, "start"> {
   /** As it is on disk when the member starts. */
@@ -73,7 +70,7 @@ async function findIdentity(config: StartConfig, host: StartHost): Promise<Liste
       if (!isAuto) throw removedError(config, identity);
       return await findPlace(config, { record }, host);
     case "unfit":
-      return await findPlace(config, { record, problem: identity.unfit && UNFITNESS[identity.unfit] }, host);
+      return await findPlace(config, { record, problem: identity.unfit && DOUBTS[identity.unfit] }, host);
     case "forcing":
     case "restart":
       return { record, start: "restart", peers: await listen(config, host, { identity }) };

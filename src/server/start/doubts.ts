@@ -1,0 +1,18 @@
+// The marks that keep a member from voting, in words.
+import type { EventLog } from "../../db/member/index.ts";
+import type { Doubt } from "../identity/index.ts";
+
+export const DOUBTS: Readonly<Record<Doubt, string>> = {
+  "rolled-back": "the log lacks entries that this member has acknowledged",
+  corrupt: "the CORRUPT alarm names this member",
+  copy: "another process has answered under this member's id",
+};
+
+/** `cause` names the flags that have ended these marks. */
+export function warnOfOverrides(log: EventLog, doubts: readonly Doubt[], cause: string): void {
+  for (const mark of doubts)
+    log.warn(
+      { mark },
+      `${cause} overrides a safety mark in identity.json: ${DOUBTS[mark]}. The member votes and serves again, so acknowledged writes can be lost. If that is not intended, replace the member`,
+    );
+}
