@@ -18,10 +18,12 @@ import { sleep } from "./sleep.ts";
  */
 const REFUSED_PAUSE_MS = 300;
 
-/** Both requests resolve with undefined if the peer doesn't answer in time, and never reject. */
+/** Both requests resolve with undefined if the peer doesn't answer in time. An error of any port ends the search. */
 interface SearchPorts {
   readonly clock: Clock;
   ask(peer: Peer): Promise<PeerReport | undefined>;
+  /** A leader could admit the member. False: it must wait all the same. */
+  mayJoin(): Promise<boolean>;
   requestJoin(leader: Peer, request: JoinRequest): Promise<JoinOutcome | undefined>;
   /** A round has decided nothing. */
   waits(cause: WaitCause, peers: readonly Peer[]): void;
@@ -75,6 +77,7 @@ export async function findCluster(
         return { how: "late", clusterId, epoch, memberId: drawnId, firstMembers: [], foundMembers };
       }
       case "join": {
+        if (!(await ports.mayJoin())) break;
         const { leader, request } = decision;
         const { clusterId, epoch, replaces } = request;
         const outcome = await ports.requestJoin(leader, request);

@@ -26,3 +26,13 @@ export class CorruptionError extends Error {
 export class IncompatibleError extends Error {
   override readonly name = "IncompatibleError";
 }
+
+/** A file of the log is another member's. */
+export class ForeignLogError extends IncompatibleError {
+  readonly owner: { readonly clusterId: bigint; readonly memberId: bigint };
+
+  constructor(message: string, owner: ForeignLogError["owner"]) {
+    super(message);
+    this.owner = owner;
+  }
+}

@@ -2,7 +2,7 @@
 
 import { crc32c, setUint64, uint64, viewOf } from "../../base/index.ts";
 import { hex } from "./bytes.ts";
-import { CorruptionError, IncompatibleError } from "./errors.ts";
+import { CorruptionError, ForeignLogError, IncompatibleError } from "./errors.ts";
 
 /** The owner of the files; 64 bits each. */
 export interface Identity {
@@ -75,8 +75,9 @@ export function readFileHeader(
   }
   const found = { clusterId: view.getBigUint64(16, true), memberId: view.getBigUint64(24, true) };
   if (found.clusterId !== identity.clusterId || found.memberId !== identity.memberId) {
-    throw new IncompatibleError(
+    throw new ForeignLogError(
       `${file} belongs to ${named(found)}, not to ${named(identity)}. Give this member its own data directory`,
+      found,
     );
   }
   return {

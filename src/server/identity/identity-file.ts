@@ -51,6 +51,8 @@ export interface MemberIdentity extends ClusterOrigin {
   readonly isRelocating?: true | undefined;
   /** Another process has answered under this id: see start/own-address.ts. */
   readonly isCopy?: true | undefined;
+  /** The members that this directory has had before, the newest last. A disk that is mounted late may bring back a log of theirs. */
+  readonly formerIds?: readonly bigint[] | undefined;
   /** The leader has found that the member must be replaced. */
   readonly unfit?: Unfitness | undefined;
 }
@@ -100,6 +102,7 @@ const contentSchema = z.object({
   moveId: hexId.optional(),
   isRelocating: mark,
   isCopy: mark,
+  formerIds: z.array(hexId).optional(),
   unfit: z.enum(["rolled-back", "corrupt"]).optional(),
 });
 

@@ -1,6 +1,7 @@
 // A member's data directory as its start sees it: the identity, the locks, and the files that are moved aside. Begin
 // with member-record.ts.
 export { awaitUnlocked, lockData, lockDataForReading } from "./data-lock.ts";
+export { DirectoryChangedError, watchDirectories } from "./directory-watch.ts";
 export { drawId, drawnId, forgetDrawnId, readDrawnId } from "./drawn-id.ts";
 export {
   backupHash,

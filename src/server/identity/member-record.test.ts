@@ -4,6 +4,7 @@ import path from "node:path";
 import { test } from "node:test";
 import { temporaryDirectory } from "../../../test/support/temporary-directory.ts";
 import { standingOf } from "../../db/join/index.ts";
+import { DirectoryChangedError } from "./directory-watch.ts";
 import { identityText, type MemberIdentity, readIdentity } from "./identity-file.ts";
 import { MemberRecord } from "./member-record.ts";
 
@@ -59,6 +60,16 @@ test("a transition that would break an invariant stops the member, and leaves th
     /only a member that has moved/,
   );
   assert.equal(readFileSync(file, "utf8"), text);
+});
+
+test("neither a new identity nor a transition replaces the file of another member", () => {
+  const { file, open } = created();
+  const record = open();
+  const mounted = identityText({ ...IDENTITY, memberId: 2n });
+  writeFileSync(file, mounted);
+  assert.throws(() => MemberRecord.create(file, IDENTITY), DirectoryChangedError);
+  assert.throws(() => record.caughtUp(), DirectoryChangedError);
+  assert.equal(readFileSync(file, "utf8"), mounted);
 });
 
 test("a file that already breaks an invariant doesn't stop a start", () => {

@@ -1,7 +1,7 @@
 // The owner of a member's identity file. No other code writes it, and every change is one of these transitions:
 //
 //   transition           sets                                          ends
-//   create               the ids, the origin, catchingUp
+//   create               the ids, the origin, catchingUp, formerIds
 //   openedLog            logCreated, forced                            forcing
 //   started              peerUrls, compactsUnderPressure               moveId, isCopy, unfit
 //   caughtUp                                                           catchingUp
@@ -15,9 +15,11 @@
 //   removed              removed
 //
 // db/join/standing.ts decides what these marks mean for a start.
+import path from "node:path";
 import { assert } from "../../base/index.ts";
 import { type FileSystem, NODE_FILES } from "../../db/adapters/files/index.ts";
 import type { Relocation, Resumption, Unfitness } from "../../db/join/index.ts";
+import { DirectoryChangedError } from "./directory-watch.ts";
 import { writeDurably } from "./durable-file.ts";
 import { identityText, type MemberIdentity, readIdentity } from "./identity-file.ts";
 
@@ -36,7 +38,10 @@ const NO_DOUBTS = { isCopy: undefined, unfit: undefined };
 /** A mark that says that the member must not vote. Only the operator's flags can override it. */
 export type Doubt = "copy" | Unfitness;
 
-/** Each transition is durable when it returns, and throws the system's error if the file can't be written. */
+/**
+ * Each transition is durable when it returns. It throws the system's error if the file can't be written, and
+ * DirectoryChangedError if that has become another member's.
+ */
 export class MemberRecord {
   readonly #file: string;
   readonly #files: FileSystem;
@@ -54,11 +59,13 @@ export class MemberRecord {
     return identity && new MemberRecord(file, identity, files);
   }
 
-  /** After this, the directory belongs to that member. */
+  /** After this, the directory belongs to that member. Throws DirectoryChangedError if the file exists. */
   static create(file: string, identity: MemberIdentity, files: FileSystem = NODE_FILES): MemberRecord {
     assert(!identity.removed, "a new member isn't removed");
     for (const [invariant, holds] of Object.entries(INVARIANTS)) assert(holds(identity), invariant);
-    writeDurably(file, identityText(identity), files);
+    writeDurably(file, identityText(identity), files, () => {
+      if (files.exists(file)) throw new DirectoryChangedError(path.dirname(file));
+    });
     return new MemberRecord(file, identity, files);
   }
 
@@ -148,8 +155,15 @@ export class MemberRecord {
     for (const [invariant, holds] of Object.entries(INVARIANTS))
       assert(holds(next) || !holds(this.#identity), invariant);
     // kubeadm deletes the directory of a running member as soon as that is removed.
-    if (this.#files.exists(this.#file)) writeDurably(this.#file, identityText(next), this.#files);
+    if (this.#files.exists(this.#file))
+      writeDurably(this.#file, identityText(next), this.#files, () => this.#requireOwnFile());
     this.#identity = next;
+  }
+
+  #requireOwnFile(): void {
+    const { clusterId, memberId } = readIdentity(this.#file, this.#files) ?? {};
+    if (clusterId !== this.#identity.clusterId || memberId !== this.#identity.memberId)
+      throw new DirectoryChangedError(path.dirname(this.#file));
   }
 }
 

@@ -16,7 +16,6 @@ import {
   type WaitCause,
 } from "../../db/join/index.ts";
 import { type FoundPlace, findCluster, idText, type RepairKind } from "../../db/member/index.ts";
-import { ServerConfigError } from "../config/config-error.ts";
 import type { StartConfig } from "../config/start-config.ts";
 import {
   type ClusterOrigin,
@@ -27,15 +26,17 @@ import {
   MemberRecord,
   moveAside,
   originOf,
-  requireUnused,
   unstarted,
 } from "../identity/index.ts";
-import { announce, askBy, askMemberBy, type PeerAccess, type Resolve, reportIn, requestJoin } from "../peers/index.ts";
-import { requireSelf } from "./bootstrap.ts";
+import { announce, askBy, askMemberBy, type PeerAccess, reportIn, requestJoin } from "../peers/index.ts";
 import { type WaitOptions, WaitReporter } from "./wait-reporter.ts";
 
 /** Includes the time for which a seed listens before it begins. */
 const QUIET_MS = 5000;
+
+/** How long the disk of --wal-dir may take to be mounted, before its log counts as lost. */
+const MOUNT_MS = 30_000;
+const FORMER_IDS_MAX = 16;
 
 const ADVICE: Readonly<Record<WaitCause, string>> = {
   silent:
@@ -64,7 +65,6 @@ const UNUSED = { firstMembers: [], foundMembers: [], logCreated: false, removed:
 interface AutoStartPorts {
   readonly runtime: Runtime;
   readonly files: FileSystem;
-  readonly resolve?: Resolve | undefined;
 }
 
 /** "refused" and "unanswered" refer to a request to join. */
@@ -95,10 +95,12 @@ export interface FormerData {
   readonly problem?: string | undefined;
   /** The error that ends the start if the member has no peer to get the data from. */
   readonly damage?: unknown;
+  /** The log is missing from a directory of its own, whose disk may still be mounted. */
+  readonly mayBeUnmounted?: boolean;
   readonly moved?: MovedReport;
 }
 
-interface RunOptions extends WaitOptions, AutoStartEvents {
+interface RunOptions extends Required<WaitOptions>, AutoStartEvents {
   /** The id under which the peer port answers the leader's call. */
   readonly processId: bigint;
 }
@@ -143,16 +145,6 @@ export class AutoStart {
     this.identity = { ...UNUSED, clusterId: 0n, memberId: id ?? identity?.memberId ?? 0n };
   }
 
-  /**
-   * `former` is undefined for a directory without an identity. Throws ServerConfigError if that has other files, or if
-   * --initial-cluster contradicts the other flags. The caller has locked the directory.
-   */
-  static async open(config: StartConfig, former: FormerData | undefined, ports: AutoStartPorts): Promise<AutoStart> {
-    if (former === undefined) requireUnused(config, dataLayout(config), ports.files);
-    await requireOwnSeed(config, ports.resolve);
-    return new AutoStart(config, former, ports);
-  }
-
   /** See Newcomer.report. */
   get report(): EmptyReport | undefined {
     return this.#newcomer.report;
@@ -170,7 +162,7 @@ export class AutoStart {
 
   /**
    * Resolves when the identity is on disk, however long that takes. The peer port must be open. Rejects with
-   * FormerData.damage.
+   * FormerData.damage, or with DirectoryChangedError.
    */
   async run(access: PeerAccess, options: RunOptions): Promise<Identified> {
     const { files } = this.#ports;
@@ -180,13 +172,18 @@ export class AutoStart {
       options.log.warn({ problem }, "this member does not vote until its peers have decided about its data");
     const origins = new Map<bigint, ClusterOrigin>();
     const place = await this.#find(access, options, origins);
+    options.requireUnchanged();
     if ("type" in place) return this.#resume(place, options);
     options.decided?.(place);
     const { how, clusterId, replaces, firstMembers } = place;
     if (how === "admitted")
       options.log.info({ cluster: idText(clusterId), replaces: replaces && idText(replaces) }, "joined the cluster");
     const origin = origins.get(peerClusterId(place));
-    const identity = identityAt(place, { origin, peerUrls: this.#config.initialAdvertisePeerUrls });
+    const identity = identityAt(place, {
+      origin,
+      peerUrls: this.#config.initialAdvertisePeerUrls,
+      former: this.#former?.record?.identity,
+    });
     if (this.#former !== undefined) await this.#moveAside(this.#former, options);
     const record = MemberRecord.create(layout.identity, identity, files);
     forgetDrawnId(layout, files);
@@ -200,7 +197,8 @@ export class AutoStart {
   ): Promise<FoundPlace | Resumption> {
     const { clock } = this.#ports.runtime;
     const { processId } = options;
-    const { problem, damage, moved } = this.#former ?? {};
+    const { problem, damage, moved, mayBeUnmounted } = this.#former ?? {};
+    const mountedMs = clock.now() + (mayBeUnmounted ? MOUNT_MS : 0);
     const { name, initialCluster } = this.#config;
     const isSeed = initialCluster.some((seed) => seed.name === name);
     const ask = askMemberBy(askBy(access));
@@ -222,9 +220,15 @@ export class AutoStart {
           await announce(peer, { name, peerUrls: moved.mover.to }, access);
         return report;
       },
+      async mayJoin() {
+        options.requireUnchanged();
+        if (clock.now() >= mountedMs) return true;
+        waits([], `the member is replaced if the log doesn't appear within ${MOUNT_MS / 1000} s of its start`);
+        return false;
+      },
       requestJoin: (leader, request) => requestJoin(leader, { ...request, processId }, access),
       waits: (cause, peers) => {
-        if (damage !== undefined && this.#newcomer.isAlone(clock.now())) throw damage;
+        if (damage !== undefined && clock.now() >= mountedMs && this.#newcomer.isAlone(clock.now())) throw damage;
         options.undecided?.(cause, this.report);
         waits(peers, ADVICE[cause]);
       },
@@ -264,20 +268,13 @@ export class AutoStart {
   }
 }
 
-/** A member needn't be a seed. If it is one, by its name or by a URL, both must be its own. */
-async function requireOwnSeed(config: StartConfig, resolve: Resolve | undefined): Promise<void> {
-  const { name, initialCluster, initialAdvertisePeerUrls: own } = config;
-  const other = initialCluster.find((seed) => seed.name !== name && seed.peerUrls.some((url) => own.includes(url)));
-  if (other !== undefined)
-    throw new ServerConfigError(
-      `--initial-cluster has this member's peer URL for "${other.name}", but --name is "${name}"; correct --name or --initial-advertise-peer-urls`,
-    );
-  if (initialCluster.some((seed) => seed.name === name)) await requireSelf(config, resolve);
-}
-
 function identityAt(
   place: FoundPlace,
-  { origin, peerUrls }: { readonly origin: ClusterOrigin | undefined; readonly peerUrls: readonly string[] },
+  {
+    origin,
+    peerUrls,
+    former,
+  }: { origin: ClusterOrigin | undefined; peerUrls: readonly string[]; former: MemberIdentity | undefined },
 ): MemberIdentity {
   return {
     ...UNUSED,
@@ -287,6 +284,7 @@ function identityAt(
     firstMembers: place.firstMembers.map(unstarted),
     foundMembers: place.foundMembers.map(unstarted),
     peerUrls,
+    ...(former && { formerIds: [...(former.formerIds ?? []), former.memberId].slice(-FORMER_IDS_MAX) }),
     ...(place.how !== "begin" && { catchingUp: true }),
   };
 }

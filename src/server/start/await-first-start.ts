@@ -59,8 +59,11 @@ export async function awaitFirstStart(
       await sleep(clock, POLL_MS);
     }
   };
-  for (const other of others) void poll(other);
-  const verdict = await decided.promise;
+  for (const other of others) poll(other).catch(decided.reject);
+  const verdict = await decided.promise.finally(() => {
+    isDecided = true;
+  });
+  options.requireUnchanged?.();
   const restored = [...answers.values()].find((answer) => answer?.backup !== undefined);
   const found = firstIdentity(config, restored?.backup);
   if (verdict !== "begin") throw dataLossError(found, verdict);

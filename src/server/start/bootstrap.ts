@@ -48,6 +48,17 @@ export async function requireSelf(config: StartConfig, resolve?: Resolve): Promi
   );
 }
 
+/** With `auto`, a member needn't be a seed. If it is one, by its name or by a URL, both must be its own. */
+export async function requireOwnSeed(config: StartConfig, resolve: Resolve | undefined): Promise<void> {
+  const { name, initialCluster, initialAdvertisePeerUrls: own } = config;
+  const other = initialCluster.find((seed) => seed.name !== name && seed.peerUrls.some((url) => own.includes(url)));
+  if (other !== undefined)
+    throw new ServerConfigError(
+      `--initial-cluster has this member's peer URL for "${other.name}", but --name is "${name}"; correct --name or --initial-advertise-peer-urls`,
+    );
+  if (initialCluster.some((seed) => seed.name === name)) await requireSelf(config, resolve);
+}
+
 /**
  * The identity of a first member, from its flags. The cluster begins empty, or with the data of the backup with this
  * hash.

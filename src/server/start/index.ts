@@ -3,7 +3,13 @@
 
 export { ServerConfigError } from "../config/config-error.ts";
 export type { StartConfig } from "../config/start-config.ts";
-export { dataLayout, type MemberIdentity, readDrawnId, readIdentity } from "../identity/index.ts";
+export {
+  DirectoryChangedError,
+  dataLayout,
+  type MemberIdentity,
+  readDrawnId,
+  readIdentity,
+} from "../identity/index.ts";
 export { ANNOUNCE_PATH, JOIN_PATH, type PeerAccess, requestJoin } from "../peers/index.ts";
 export type { StorageAdapters } from "../storage/data-files.ts";
 export type { UndecidedCause } from "./auto-start.ts";

@@ -1,13 +1,15 @@
 // The second half of a start: a member with an identity opens its files, which may show that it must not restart.
 
 import { isSameEpoch, standingOf, standingWithData } from "../../db/join/index.ts";
+import { idText } from "../../db/member/index.ts";
 import { RESTORED, type RecordedMembership } from "../../db/replica/index.ts";
+import { ForeignLogError } from "../../db/wal/index.ts";
 import type { StartConfig } from "../config/start-config.ts";
 import { dataLayout, interruptedReadings, type MemberIdentity, type MemberRecord } from "../identity/index.ts";
 import { areSameAddresses } from "../peers/index.ts";
 import type { Peers } from "../peers/peers.ts";
 import { recordedCluster } from "../start-warnings.ts";
-import { damageIn } from "../storage/damage.ts";
+import { damageIn, LostLogError } from "../storage/damage.ts";
 import { type DataFiles, openDataFiles } from "../storage/data-files.ts";
 import { AutoStart, type FormerData, type Identified } from "./auto-start.ts";
 import { warnOfOverrides } from "./doubts.ts";
@@ -16,11 +18,11 @@ import { awaitEmptySeeds } from "./growth.ts";
 import { askKnownPeers } from "./known-peers.ts";
 import { beginMove, MOVED_WITHOUT_AUTO, recordedUrls } from "./moved.ts";
 import { awaitOwnAddress } from "./own-address.ts";
-import { type StartHost, waitOptions } from "./start-host.ts";
+import type { StartHost, WaitingHost } from "./start-host.ts";
 
 const CRASHES_MAX = 3;
 
-type ListeningHost = StartHost & { readonly peers: Peers };
+type ListeningHost = WaitingHost & { readonly peers: Peers };
 
 interface Opened {
   readonly record: MemberRecord;
@@ -36,10 +38,10 @@ export async function openData(
   const access = { ...host.access, runtime: host.runtime };
   const isRestart = start === "restart" && standingOf(record.identity, config) === "restart";
   const mayRepair = isRestart && config.initialClusterState === "auto";
-  if (mayRepair)
-    await awaitOwnAddress(config, record, { ...waitOptions(host), access, processId: host.peers.processId });
+  if (mayRepair) await awaitOwnAddress(config, record, { ...host.waits, access, processId: host.peers.processId });
   if (mayRepair && (await keepsCrashing(config, record.identity, { ...host, access })))
     return { record, problem: `${CRASHES_MAX} starts in a row have crashed while they read the data files` };
+  host.waits.requireUnchanged();
   const force = (recorded: RecordedMembership) => beginForcing(config, record, { recorded, access, log: host.log });
   const options = { ...host, record, isFirstStart: start === "first", beginForcing: force };
   const endReading = host.events.reading?.();
@@ -47,11 +49,32 @@ export async function openData(
   try {
     data = await openDataFiles(config, options).finally(endReading);
   } catch (error) {
-    const problem = mayRepair ? damageIn(error) : undefined;
-    if (problem === undefined) throw error;
-    return { record, problem, damage: error };
+    const finding = mayRepair ? findingIn(error, { config, identity: record.identity, files: host.files }) : undefined;
+    if (finding === undefined) throw error;
+    return { ...finding, record, damage: error };
   }
   return isRestart ? await restart(config, { record, data }, host) : recordStart(config, { record, data }, host);
+}
+
+/** What an error of the files says about them. Undefined: nothing that a replacement would mend. */
+function findingIn(
+  error: unknown,
+  { config, identity, files }: { config: StartConfig; identity: MemberIdentity; files: StartHost["files"] },
+): Pick<FormerData, "problem" | "mayBeUnmounted"> | undefined {
+  const { member, wal } = dataLayout(config);
+  if (error instanceof LostLogError && config.walDir !== undefined)
+    return {
+      problem: `the log is missing from ${wal}; if its disk is not mounted yet, mount it`,
+      mayBeUnmounted: true,
+    };
+  if (error instanceof ForeignLogError) {
+    const { memberId } = error.owner;
+    // Earlier releases have recorded no former ids.
+    const isFormer = identity.formerIds?.includes(memberId) || files.exists(`${member}.removed-${idText(memberId)}`);
+    return isFormer ? { problem: `${wal} holds the log of this member's former id ${idText(memberId)}` } : undefined;
+  }
+  const problem = damageIn(error);
+  return problem === undefined ? undefined : { problem };
 }
 
 async function restart(config: StartConfig, opened: Opened, host: ListeningHost): Promise<DataFiles | FormerData> {
@@ -79,7 +102,7 @@ async function grow(config: StartConfig, opened: Opened, host: ListeningHost): P
   const { runtime } = host;
   const moved = beginMove(config, record, { recorded: data.recorded(), runtime });
   host.peers.search(new AutoStart(config, { record, moved }, host));
-  await awaitEmptySeeds(config, record.identity, { ...waitOptions(host), access: { ...host.access, runtime } });
+  await awaitEmptySeeds(config, record.identity, { ...host.waits, access: { ...host.access, runtime } });
   const { from, to } = moved.mover;
   return from.join() === to.join() ? recordStart(config, opened, host) : { record, moved };
 }

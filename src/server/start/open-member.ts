@@ -13,16 +13,17 @@ import {
   forgetDrawnId,
   type MemberIdentity,
   MemberRecord,
+  requireUnused,
 } from "../identity/index.ts";
 import { askBy, askMemberBy } from "../peers/index.ts";
 import { Peers } from "../peers/peers.ts";
 import type { DataFiles } from "../storage/data-files.ts";
 import { AutoStart, type FormerData, type Identified } from "./auto-start.ts";
 import { awaitFirstStart } from "./await-first-start.ts";
-import { bootstrap } from "./bootstrap.ts";
+import { bootstrap, requireOwnSeed } from "./bootstrap.ts";
 import { DOUBTS } from "./doubts.ts";
 import { openData } from "./open-data.ts";
-import { type StartHost, waitOptions } from "./start-host.ts";
+import { type StartHost, type WaitingHost, withWaits } from "./start-host.ts";
 
 export interface OpenedMember extends Pick<Identified, "start"> {
   /** As it is on disk when the member starts. */
@@ -35,7 +36,8 @@ type Listening = Identified & { readonly peers: Peers };
 
 /**
  * Resolves when the member can start, however long its peers take. The caller has locked the directories. Throws
- * ServerConfigError for the peer port and for flags that don't fit the cluster, and the errors of `openDataFiles`.
+ * ServerConfigError for the peer port and for flags that don't fit the cluster, the errors of `openDataFiles`, and
+ * DirectoryChangedError if the start must begin again.
  */
 export async function openMember(config: StartConfig, host: StartHost): Promise<OpenedMember> {
   // A killed process may have renamed its identity into place without a sync. If this start relied on that file, a
@@ -44,7 +46,8 @@ export async function openMember(config: StartConfig, host: StartHost): Promise<
   const { peers, ...first } = await findIdentity(config, host);
   for (let found: Identified = first; ; ) {
     const resources = host.resources.use(new AsyncDisposableStack());
-    const opened = await openData(config, found, { ...host, resources, peers });
+    const waiting = withWaits(config, host);
+    const opened = await openData(config, found, { ...waiting, resources, peers });
     if ("storage" in opened) {
       peers.identify(found.record);
       return { identity: found.record.identity, start: found.start, peers, data: opened };
@@ -52,7 +55,7 @@ export async function openMember(config: StartConfig, host: StartHost): Promise<
     await resources.disposeAsync();
     const newcomer = new AutoStart(config, opened, host);
     peers.search(newcomer);
-    found = await search(newcomer, host, peers);
+    found = await search(newcomer, waiting, peers);
   }
 }
 
@@ -60,7 +63,8 @@ export async function openMember(config: StartConfig, host: StartHost): Promise<
 async function findIdentity(config: StartConfig, host: StartHost): Promise<Listening> {
   const isAuto = config.initialClusterState === "auto";
   const stored = readStored(config, host);
-  if (stored === undefined) return await (isAuto ? findPlace(config, undefined, host) : takePlace(config, host));
+  if (stored === undefined)
+    return await (isAuto ? findPlace(config, undefined, host) : takePlace(config, withWaits(config, host)));
   if (isAuto) forgetDrawnId(dataLayout(config), host.files);
   const { record } = stored;
   if (record === undefined) return await findPlace(config, stored, host);
@@ -73,7 +77,7 @@ async function findIdentity(config: StartConfig, host: StartHost): Promise<Liste
       return await findPlace(config, { record, problem: identity.unfit && DOUBTS[identity.unfit] }, host);
     case "forcing":
     case "restart":
-      return { record, start: "restart", peers: await listen(config, host, { identity }) };
+      return await keepPlace(config, record, withWaits(config, host));
   }
 }
 
@@ -89,16 +93,25 @@ function readStored(config: StartConfig, { files }: StartHost): FormerData | und
   }
 }
 
+async function keepPlace(config: StartConfig, record: MemberRecord, host: WaitingHost): Promise<Listening> {
+  const peers = await listen(config, host, { identity: record.identity });
+  host.waits.requireUnchanged();
+  return { record, start: "restart", peers };
+}
+
 /** With `auto`, the peers decide. */
 async function findPlace(config: StartConfig, former: FormerData | undefined, host: StartHost): Promise<Listening> {
-  const newcomer = await AutoStart.open(config, former, host);
+  if (former === undefined) requireUnused(config, dataLayout(config), host.files);
+  const newcomer = new AutoStart(config, former, host);
+  const waiting = withWaits(config, host);
+  await requireOwnSeed(config, host.resolve);
   host.events.unidentified?.();
   const peers = await listen(config, host, { identity: newcomer.identity, newcomer });
-  return { ...(await search(newcomer, host, peers)), peers };
+  return { ...(await search(newcomer, waiting, peers)), peers };
 }
 
 /** Without `auto`, the flags describe the place of an empty directory, and the peers only confirm it. */
-async function takePlace(config: StartConfig, host: StartHost): Promise<Listening> {
+async function takePlace(config: StartConfig, host: WaitingHost): Promise<Listening> {
   const { runtime, files, resolve, events } = host;
   const ask = askBy({ ...host.access, runtime, isNewcomer: true });
   const expected = await bootstrap(config, { ask, files, resolve });
@@ -107,15 +120,15 @@ async function takePlace(config: StartConfig, host: StartHost): Promise<Listenin
   const peers = await listen(config, host, { identity: expected, isFirstStart });
   if (isFirstStart && config.initialCluster.length > 1) events.waiting?.();
   const polling = { ask: askMemberBy(ask), clock: runtime.clock };
-  const place = isFirstStart ? await awaitFirstStart(config, waitOptions(host), polling) : expected;
+  const place = isFirstStart ? await awaitFirstStart(config, host.waits, polling) : expected;
   const identity = { ...place, peerUrls: config.initialAdvertisePeerUrls };
   const record = MemberRecord.create(dataLayout(config).identity, identity, files);
   return { record, start: isFirstStart ? "first" : "join", peers };
 }
 
-function search(newcomer: AutoStart, host: StartHost, { processId }: Peers): Promise<Identified> {
+function search(newcomer: AutoStart, host: WaitingHost, { processId }: Peers): Promise<Identified> {
   host.events.waiting?.();
-  return newcomer.run({ ...host.access, runtime: host.runtime, isNewcomer: true }, { ...waitOptions(host), processId });
+  return newcomer.run({ ...host.access, runtime: host.runtime, isNewcomer: true }, { ...host.waits, processId });
 }
 
 async function listen(

@@ -1,10 +1,10 @@
 // The second start, within one process, of a member with --initial-cluster-state=auto that was removed while it was
-// away, or must be replaced.
+// away, or must be replaced. Any member starts again if its directory changes while it waits.
 
 import type { FileSystem } from "../../db/adapters/files/index.ts";
 import type { EventLog, ExitReason } from "../../db/member/index.ts";
 import type { StartConfig } from "../config/start-config.ts";
-import { dataLayout, MemberRecord } from "../identity/index.ts";
+import { DirectoryChangedError, dataLayout, MemberRecord } from "../identity/index.ts";
 
 /**
  * Calls `run`, which runs one member to its end, and again if that member learned of its removal before it had seen a
@@ -20,8 +20,12 @@ export async function runAndRejoin(
     let hadLeader = false;
     const ending = await run(() => {
       hadLeader = true;
+    }).catch((error: unknown) => {
+      if (!(error instanceof DirectoryChangedError)) throw error;
+      log.warn(`${error.message}; starting again`);
+      return "changed" as const;
     });
-    if (ending === "unfit") continue;
+    if (ending === "unfit" || ending === "changed") continue;
     if (ending !== "removed" || hadLeader || config.initialClusterState !== "auto") return ending;
     MemberRecord.open(dataLayout(config).identity, files)?.removed();
     log.info("the member was removed while it was away; joining again");

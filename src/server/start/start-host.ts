@@ -1,9 +1,12 @@
 // The ports of a member's start. server/member-server.ts implements them on Node, and src/lab/engine in virtual time.
+
 import type { FileSystem } from "../../db/adapters/files/index.ts";
 import type { Runtime } from "../../db/adapters/peers/index.ts";
 import type { EventLog } from "../../db/member/index.ts";
 import type { RecordedMembership } from "../../db/replica/index.ts";
+import type { StartConfig } from "../config/start-config.ts";
 import type { MemberIdentity } from "../identity/index.ts";
+import { dataLayout, watchDirectories } from "../identity/index.ts";
 import type { PeerAccess, Resolve } from "../peers/index.ts";
 import type { StorageAdapters } from "../storage/data-files.ts";
 import type { AutoStartEvents } from "./auto-start.ts";
@@ -39,6 +42,12 @@ export interface StartEvents extends AutoStartEvents {
   roundTrip?(peer: string, seconds: number): void;
 }
 
-export function waitOptions({ events, log }: StartHost): StartEvents & WaitOptions {
-  return { ...events, log, onWaiting: events.step ?? (() => undefined) };
+/** A host for one phase of the start, whose waits end if the directories change. */
+export type WaitingHost = StartHost & { readonly waits: StartEvents & Required<WaitOptions> };
+
+/** Call it in the turn in which the directories are read. */
+export function withWaits(config: StartConfig, host: StartHost): WaitingHost {
+  const { events, log, files } = host;
+  const requireUnchanged = watchDirectories(dataLayout(config), files);
+  return { ...host, waits: { ...events, log, onWaiting: events.step ?? (() => undefined), requireUnchanged } };
 }

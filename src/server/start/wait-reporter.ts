@@ -10,6 +10,8 @@ export interface WaitOptions {
    * Receives the step of the start that is waiting. `isLong`: it has waited longer than members that start together.
    */
   readonly onWaiting: (step: string, wait: { readonly isLong: boolean }) => void;
+  /** Called in each round of a wait. See watchDirectories. */
+  readonly requireUnchanged?: () => void;
 }
 
 export interface Wait {
@@ -36,8 +38,10 @@ export class WaitReporter {
     this.#options = options;
   }
 
+  /** Throws DirectoryChangedError, which ends the wait. */
   waits({ step, peers, message }: Wait): void {
-    const { log, onWaiting } = this.#options;
+    const { log, onWaiting, requireUnchanged } = this.#options;
+    requireUnchanged?.();
     const nowMs = this.#clock.now();
     const isLong = nowMs - this.#sinceMs >= this.#quietMs;
     onWaiting(step, { isLong });

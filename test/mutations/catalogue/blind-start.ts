@@ -10,8 +10,8 @@ const BUGS: readonly Pick<PlantedBug, "name" | "kind" | "does" | "patches">[] = 
     patches: [
       {
         file: "src/server/identity/durable-file.ts",
-        find: "files.sync(temporary);\n  files.rename(temporary, file);",
-        replace: "files.rename(temporary, file);\n  files.sync(file);",
+        find: "files.sync(temporary);\n  beforeReplacing?.();\n  files.rename(temporary, file);",
+        replace: "beforeReplacing?.();\n  files.rename(temporary, file);\n  files.sync(file);",
       },
     ],
   },

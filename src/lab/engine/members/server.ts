@@ -13,6 +13,7 @@ import {
   startMember,
 } from "../../../db/member/index.ts";
 import {
+  DirectoryChangedError,
   type OpenedMember,
   openMember,
   runAndRejoin,
@@ -117,7 +118,11 @@ export class VirtualServer {
 
   async #runMember(sawLeader: () => void): Promise<ExitReason | "stopped"> {
     const resources = new AsyncDisposableStack();
-    const opened = await Promise.race([this.#open(resources), this.#stopRequest.promise]);
+    const opening = this.#open(resources).catch(async (error: unknown) => {
+      if (error instanceof DirectoryChangedError) await resources.disposeAsync(); // the process starts again
+      throw error;
+    });
+    const opened = await Promise.race([opening, this.#stopRequest.promise]);
     if (opened === "stopped") return opened;
     const host = this.#memberHost(opened, sawLeader);
     const running = startMember(this.config, this.#options.probe?.instrument?.(host, opened) ?? host);

@@ -1,0 +1,53 @@
+// The check that a member's directories are still the ones that its start has read.
+//
+// Problem: a machine boots, and starts its member before the data volume is mounted. The member finds an empty
+// directory, and waits for its peers. Then the volume appears. If the member acted on what it had read, it would begin
+// a second cluster, and overwrite the identity on the volume.
+//
+// Idea: a waiting member looks again in each round, and before it acts. After any change it starts over, which also
+// takes the locks on the new volume.
+import { type FileSystem, isLockFile } from "../../db/adapters/files/index.ts";
+import { idText } from "../../db/member/index.ts";
+import { ServerConfigError } from "../config/config-error.ts";
+import { readDrawnId } from "./drawn-id.ts";
+import { readIdentity } from "./identity-file.ts";
+import { type DataLayout, isData } from "./layout.ts";
+
+/** A volume was mounted or unmounted, or a person has changed the files. The start must begin again. */
+export class DirectoryChangedError extends ServerConfigError {
+  constructor(directory: string) {
+    super(`${directory} has changed while this member was using it, as when a volume is mounted late`);
+  }
+}
+
+type Files = Pick<FileSystem, "exists" | "read" | "list">;
+
+/** Returns a function that throws DirectoryChangedError if the directories aren't as they are now. */
+export function watchDirectories(layout: DataLayout, files: Files): () => void {
+  const [member, log] = [memberSummary(layout, files), logSummary(layout, files)];
+  return () => {
+    if (memberSummary(layout, files) !== member) throw new DirectoryChangedError(layout.member);
+    if (logSummary(layout, files) !== log) throw new DirectoryChangedError(layout.wal);
+  };
+}
+
+/** It leaves out the identity's marks, which a waiting member changes itself. An empty volume lacks only the lock. */
+function memberSummary(layout: DataLayout, files: Files): string {
+  const isLocked = namesIn(layout.member, files).some(isLockFile);
+  try {
+    const id = readIdentity(layout.identity, files)?.memberId ?? readDrawnId(layout, files);
+    return `${isLocked} ${files.exists(layout.identity)} ${id && idText(id)}`;
+  } catch (error) {
+    if (error instanceof ServerConfigError) return `${isLocked} ${error.message}`;
+    throw error;
+  }
+}
+
+function logSummary({ wal }: DataLayout, files: Files): string {
+  const names = namesIn(wal, files);
+  return `${names.some(isLockFile)} ${names.some(isData)}`;
+}
+
+function namesIn(directory: string, files: Files): readonly string[] {
+  return files.exists(directory) ? files.list(directory) : [];
+}
