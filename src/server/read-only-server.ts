@@ -22,7 +22,7 @@ export async function startReadOnlyServer(config: ServerConfig, options: StartOp
     api.delayHandshakes(); // reading the data may take long
     resources.adopt(await lockData(layout), (lock) => lock.release());
     const identity = readIdentity(layout.identity);
-    const opened = identity && readLog(layout, identity);
+    const opened = identity && !identity.forked ? readLog(layout, identity) : undefined;
     if (identity === undefined || opened === undefined || "error" in opened)
       throw new ServerConfigError(`the disk of --data-dir ${config.dataDir} is full, and there is no data to serve`);
     const engines = resources.adopt(readStores(layout, identity), (stores) => stores.close());

@@ -24,6 +24,8 @@ export interface FormerSelf extends ClusterEpoch {
   readonly memberId: MemberId;
   /** Undefined: the data can't be trusted, wherever it is. */
   readonly moved?: MovedReport | undefined;
+  /** Its log has forked, so it never asks for its own removal. */
+  readonly forked?: true | undefined;
 }
 
 /** The member that decides. */
@@ -53,6 +55,8 @@ export type WaitCause =
   | "other-epoch"
   /** The directory has moved, and neither has its cluster a leader, nor have all voters moved. */
   | "moved"
+  /** The log has forked, and no leader has shown that the member was removed. */
+  | "forked"
   /** These peers have a cluster, but none of them leads it. */
   | "no-leader"
   /** The leader doesn't run with `auto`. */
@@ -124,6 +128,11 @@ function decideWithData(self: Self, former: FormerSelf, answers: readonly PeerAn
   if (resumption !== undefined) return resumption;
   const members = membersAmong(answers);
   const own = members.filter(({ report }) => isSameEpoch(report, former));
+  if (former.forked) {
+    const leaders = own.filter(({ report }) => report.isLeader);
+    const isListed = leaders.some(({ report }) => report.members.some(({ id }) => id === former.memberId));
+    return leaders.length === 0 || isListed ? wait("forked", []) : askLeader(self, leaders);
+  }
   if (own.length === 0 && members.length > 0) return wait("other-epoch", members);
   if (own.some(({ report }) => report.isLeader)) return askLeader(self, own);
   return wait(former.moved === undefined ? "no-leader" : "moved", answers);
@@ -156,7 +165,7 @@ function askLeader(self: Self, answers: readonly MemberAnswer[]): StartDecision 
   const { clusterId, epoch, members, voters } = leader.report;
   // An unused id is about to become this member's. If the request named it, a late duplicate would remove it.
   const replaces = members.find((member) => sharesUrl(member, self) && !isUnused(member, voters))?.id;
-  const formerId = self.former?.memberId;
+  const formerId = self.former?.forked ? undefined : self.former?.memberId;
   const optional = { ...(epoch !== undefined && { epoch }), ...(formerId !== undefined && { formerId }) };
   const request = { clusterId, name, peerUrls, isLearner, replaces, ...optional };
   return { type: "join", leader: leader.peer, request };

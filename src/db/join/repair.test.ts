@@ -11,6 +11,7 @@ const health = (more: Partial<ClusterHealth>): ClusterHealth => ({
   joining: [],
   connected: ALL,
   rolledBack: [],
+  forked: [],
   alarms: [],
   agreeing: ALL,
   ...more,
@@ -50,6 +51,19 @@ test("an alarm ends with its member; one for no member ends only with such an al
   assert.equal(repair({ alarms: corrupt(0n, 9n), agreeing: [1n, 2n] }), undefined);
   assert.equal(repair({ alarms: corrupt(0n) }), undefined);
   assert.equal(repair({ alarms: [{ memberId: 9n, type: "nospace" }] }), undefined);
+});
+
+test("a member that has forked is neither replaced nor removed, and an alarm that it has caused ends", () => {
+  const forked = { forked: [3n], agreeing: [1n, 2n] };
+  for (const isAuto of [true, false])
+    for (const id of [3n, 0n])
+      assert.deepEqual(repair({ ...forked, alarms: corrupt(id) }, { isAuto }), {
+        type: "disarm",
+        alarm: corrupt(id)[0],
+      });
+  assert.equal(repair({ ...forked, agreeing: [1n], alarms: corrupt(0n) }), undefined, "the others differ, too");
+  assert.equal(repair({ forked: [4n], voters: [...ALL, 4n] }, { clusterSize: 3, dead: [4n] }), undefined);
+  assert.match(replacementObstacle(2n, health({ forked: [3n] })) ?? "", /no majority; start those/);
 });
 
 test("a dead voter is removed only with --cluster-size, and once that many others vote and answer", () => {

@@ -2,6 +2,10 @@
 //
 // A member whose data can't be trusted is replaced like a lost disk. The leader only notifies it. The member then stops
 // voting, and asks to join under a new id (admission.ts); it moves its files aside once it has been admitted.
+//
+// A member whose log has forked is never replaced. Members 1 and 2 are restored from older snapshots than 3, and elect
+// a leader. The data of 3 differs, but it is the only copy of the last writes. So 3 stops by itself, and the leader only
+// ends an alarm that the difference has raised.
 import type { Alarm, MemberId } from "../../base/index.ts";
 import { majorityOf } from "./reports.ts";
 
@@ -18,6 +22,8 @@ export interface ClusterHealth {
   /** The leader is among them. */
   readonly connected: readonly MemberId[];
   readonly rolledBack: readonly MemberId[];
+  /** Members whose committed log contradicts the leader's. */
+  readonly forked: readonly MemberId[];
   readonly alarms: readonly Alarm[];
   /** The members whose data was just found equal to the leader's. The leader is among them. */
   readonly agreeing: readonly MemberId[];
@@ -43,12 +49,11 @@ export type Repair =
 export const UNKNOWN_MEMBER = 0n;
 
 export function nextRepair(health: ClusterHealth, { isAuto, clusterSize, dead }: RepairPolicy): Repair | undefined {
-  const repair = isAuto ? (unfitMember(health) ?? outlivedAlarm(health)) : undefined;
+  const repair = alarmOfFork(health) ?? (isAuto ? (unfitMember(health) ?? outlivedAlarm(health)) : undefined);
   if (repair !== undefined || clusterSize === undefined) return repair;
-  const id = dead.find((voter) => health.voters.includes(voter) && !health.connected.includes(voter));
-  const voting = health.voters.filter(
-    (voter) => health.connected.includes(voter) && !health.rolledBack.includes(voter),
-  );
+  const voters = health.voters.filter((voter) => !health.forked.includes(voter));
+  const id = dead.find((voter) => voters.includes(voter) && !health.connected.includes(voter));
+  const voting = voters.filter((voter) => health.connected.includes(voter) && !health.rolledBack.includes(voter));
   return id !== undefined && voting.length >= clusterSize ? { type: "remove", id } : undefined;
 }
 
@@ -80,16 +85,32 @@ function unfitMember(health: ClusterHealth): Repair | undefined {
 
 /** An alarm ends when its member has left. One that names no member ends with it, if the remaining voters agree. */
 function outlivedAlarm(health: ClusterHealth): Repair | undefined {
-  const { members, voters, alarms, agreeing } = health;
+  const { members } = health;
   const memberId = namedByAlarms(health).find((id) => !members.includes(id));
   if (memberId === undefined) return undefined;
-  const unknown = alarms.find((alarm) => alarm.type === "corrupt" && alarm.memberId === UNKNOWN_MEMBER);
+  const unknown = unknownAlarm(health);
   if (unknown === undefined) return { type: "disarm", alarm: { memberId, type: "corrupt" } };
-  return voters.every((id) => agreeing.includes(id)) ? { type: "disarm", alarm: unknown } : undefined;
+  return doVotersAgree(health) ? { type: "disarm", alarm: unknown } : undefined;
+}
+
+/** A fork explains different data. An alarm that names no member ends only if all other voters agree. */
+function alarmOfFork(health: ClusterHealth): Repair | undefined {
+  const memberId = namedByAlarms(health).find((id) => health.forked.includes(id));
+  if (memberId !== undefined) return { type: "disarm", alarm: { memberId, type: "corrupt" } };
+  const unknown = health.forked.length > 0 && doVotersAgree(health) ? unknownAlarm(health) : undefined;
+  return unknown && { type: "disarm", alarm: unknown };
+}
+
+function unknownAlarm({ alarms }: ClusterHealth): Alarm | undefined {
+  return alarms.find(({ type, memberId }) => type === "corrupt" && memberId === UNKNOWN_MEMBER);
+}
+
+function doVotersAgree({ voters, forked, agreeing }: ClusterHealth): boolean {
+  return voters.every((id) => agreeing.includes(id) || forked.includes(id));
 }
 
 function soundVoters(health: ClusterHealth): readonly MemberId[] {
-  const unfit = [...health.rolledBack, ...namedByAlarms(health)];
+  const unfit = [...health.rolledBack, ...health.forked, ...namedByAlarms(health)];
   return health.voters.filter((id) => health.connected.includes(id) && !unfit.includes(id));
 }
 

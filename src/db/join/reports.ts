@@ -57,7 +57,13 @@ export interface Mover {
 /** The members that have moved together. Their new URLs hold until the log has them. */
 export type Relocation = readonly Mover[];
 
-export type PeerReport = EmptyReport | IdentifiedReport | MovedReport;
+/** The answer of a member whose log has forked. It takes no part in its cluster, but has data. */
+interface ForkedReport extends ClusterEpoch {
+  readonly type: "forked";
+  readonly memberId: MemberId;
+}
+
+export type PeerReport = EmptyReport | IdentifiedReport | MovedReport | ForkedReport;
 
 /** One peer in one round. `report` is undefined if it didn't answer. */
 export interface PeerAnswer {

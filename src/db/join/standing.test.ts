@@ -18,6 +18,9 @@ test("a removal outranks --force-new-cluster, which outranks a doubt about the d
   assert.equal(standingOf(unfit, forcing), "forcing");
   assert.equal(standingOf(unfit, AUTO), "unfit");
   assert.equal(standingOf(unfit, { ...AUTO, initialClusterState: "existing" }), "restart");
+  for (const initialClusterState of ["auto", "existing"] as const)
+    assert.equal(standingOf({ ...unfit, forked: true }, { ...AUTO, initialClusterState }), "forked");
+  assert.equal(standingOf({ ...SOUND, forked: true }, forcing), "forcing");
   assert.equal(standingOf({ ...SOUND, forcing: true }, AUTO), "forcing", "a forcing that has begun needs no flag");
 });
 

@@ -9,6 +9,7 @@ import type { Unfitness } from "./repair.ts";
 export interface Marks {
   readonly removed: boolean;
   readonly unfit?: Unfitness | undefined;
+  readonly forked?: true | undefined;
   readonly forced?: boolean | undefined;
   readonly forcing?: true | undefined;
   readonly isRelocating?: true | undefined;
@@ -36,6 +37,8 @@ export type Standing =
   | "forcing"
   /** It never votes again under its id. With `auto`, it joins under another. */
   | "removed"
+  /** A leader has contradicted its committed log. It may hold the only copy of some writes, so a person must decide. */
+  | "forked"
   /** Its leader has found that it must be replaced. Only `auto` can do that. */
   | "unfit"
   /** It opens its files. */
@@ -45,6 +48,7 @@ export function standingOf(marks: Marks, flags: Flags): Standing {
   if (marks.removed) return "removed";
   // The flag applies only once: it may remain in a service's settings.
   if (marks.forcing === true || (flags.forceNewCluster && marks.forced !== true)) return "forcing";
+  if (marks.forked) return "forked";
   return marks.unfit !== undefined && flags.initialClusterState === "auto" ? "unfit" : "restart";
 }
 

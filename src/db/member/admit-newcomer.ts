@@ -30,7 +30,7 @@ export async function admitNewcomer(
     const agreeing = hasData && !signal.aborted ? await agreeingMembers(member, peers, signal) : undefined;
     await member.linearize();
     for (;;) {
-      const health = clusterHealth(member, peers, agreeing);
+      const health = clusterHealth(member, peers, { agreeing });
       const step = nextJoinStep(request, { clusterId, epoch, replica, isConnected, health, newId: drawId() });
       if (step.type === "refused") return step;
       await member.execute(step.command);

@@ -1,30 +1,36 @@
 // The leader's view of its members, as db/join/repair.ts takes it.
 import type { MemberId } from "../../base/index.ts";
 import type { ClusterHealth } from "../join/index.ts";
-import { memberIdOf } from "../replica/index.ts";
-import { areEqual } from "./duties/hash-check.ts";
+import { areEqual, membersWithFault } from "./duties/hash-check.ts";
 import type { MemberPeers, PeerLinks } from "./ports.ts";
 import type { ReplicatedMember } from "./replicated-member.ts";
 
 type Leader = Pick<ReplicatedMember, "memberId" | "replica">;
 
-/** `agreeing` is the result of `agreeingMembers`; without it, no other member counts as equal. */
+/** What the leader has learned by asking its peers. */
+interface Answers {
+  /** The result of `agreeingMembers`; without it, no other member counts as equal. */
+  readonly agreeing?: readonly MemberId[] | undefined;
+  /** The result of `askForForked`. */
+  readonly forked?: readonly MemberId[] | undefined;
+}
+
 export function clusterHealth(
   { memberId, replica }: Leader,
   peers: Pick<PeerLinks, "activeForMs">,
-  agreeing: readonly MemberId[] = [memberId],
+  { agreeing = [memberId], forked = [] }: Answers = {},
 ): ClusterHealth {
   const listed = replica.members();
   const members = listed.map(({ id }) => id);
   const voters = replica.voters();
-  const { progress } = replica.raftStatus();
   return {
     leader: memberId,
     members,
     voters,
     joining: listed.flatMap(({ id, isLearner }) => (isLearner || voters.includes(id) ? [] : id)),
     connected: members.filter((id) => id === memberId || peers.activeForMs(id) !== undefined),
-    rolledBack: [...progress].flatMap(([node, { fault }]) => (fault === "lost-log" ? memberIdOf(node) : [])),
+    rolledBack: membersWithFault(replica, "lost-log"),
+    forked: [...new Set([...membersWithFault(replica, "other-log"), ...forked])],
     alarms: replica.alarms(),
     agreeing,
   };

@@ -53,6 +53,8 @@ export interface MemberStorage extends ReplicaStorage {
   markRemoved(): void;
   /** Durably records that this member must be replaced, and not vote again. */
   markUnfit?(unfitness: Unfitness): void;
+  /** Durably records that a leader has contradicted this member's committed log. */
+  markForked?(): void;
 }
 
 /** Small texts that a member keeps for its next start. They aren't replicated, and no data depends on them. */
@@ -118,6 +120,8 @@ export interface MemberPeers extends PeerLinks {
   membersChanged(): void;
   /** The state hashes of the other members that respond. Members of the first release have none. */
   askForHashes(): Promise<ReadonlyMap<MemberId, readonly StateHash[]>>;
+  /** The other members that report a fork of their log. */
+  askForForked?(): Promise<readonly MemberId[]>;
   /** Asks a member to have itself replaced. Resolves at the answer or its timeout. */
   notifyUnfit?(member: MemberId, unfitness: Unfitness): Promise<void>;
   close(): void;
@@ -127,7 +131,16 @@ export interface MemberPeers extends PeerLinks {
 export interface PeerListener {
   readonly replica: Pick<
     Replica,
-    "members" | "voters" | "clusterVersion" | "wasRemoved" | "stateHashes" | "term" | "role" | "leader" | "appliedIndex"
+    | "alarms"
+    | "members"
+    | "voters"
+    | "clusterVersion"
+    | "wasRemoved"
+    | "stateHashes"
+    | "term"
+    | "role"
+    | "leader"
+    | "appliedIndex"
   >;
   /** See Replica.receive. */
   received(message: PeerMessage): string | undefined;

@@ -18,7 +18,7 @@ export const REPAIR_KINDS = [
   "member-replaced",
   // All voters had moved to new peer URLs, and this one continued with them.
   "addresses",
-  // As the leader, this member ended the CORRUPT alarm of a member that had left.
+  // As the leader, this member ended the CORRUPT alarm of a member that had left or forked.
   "corrupt-alarm",
   // As the leader, this member removed a dead voter beyond --cluster-size.
   "dead-voter",

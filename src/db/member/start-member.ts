@@ -203,7 +203,10 @@ function peerListener(
     replica,
     received(message) {
       observer.received?.(message);
-      return loop.handle((now) => replica.receive(message, now));
+      if (replica.hasForked) return undefined;
+      const fault = loop.handle((now) => replica.receive(message, now));
+      if (replica.hasForked) termination.unfit(() => storage.markForked?.());
+      return fault;
     },
     connected: (peer, version) => void loop.handle((now) => replica.peerConnected(peer, version, now)),
     died: (peer) => void loop.handle((now) => replica.peerDied(peer, now)),
@@ -212,13 +215,12 @@ function peerListener(
       if (!hasLeader(parts) || termination.awaitsRemoval) termination.removed();
     },
     unfit(unfitness) {
-      if (signal.aborted) return;
-      try {
-        storage.markUnfit?.(unfitness);
-        termination.unfit();
-      } catch (error) {
-        termination.fail(error);
-      }
+      // A member that has applied the alarm has the leader's log. One that hasn't may be about to find its fork.
+      const isNamed = replica
+        .alarms()
+        .some(({ type, memberId }) => type === "corrupt" && memberId === storage.memberId);
+      if (signal.aborted || replica.hasForked || (unfitness === "corrupt" && !isNamed)) return;
+      termination.unfit(() => storage.markUnfit?.(unfitness));
     },
     admit: (request) => admitNewcomer(member, request, { ...parts, epoch: storage.epoch, drawId, signal }),
     transferLeadership: (target) => loop.handle((now) => replica.transferLeadership(target, now)),

@@ -1,4 +1,4 @@
-// The termination of a member that stops by itself: it was removed from its cluster, must be replaced, or failed.
+// The termination of a member that stops by itself: it was removed from its cluster, must be replaced, has forked, or failed.
 //
 // kubeadm deletes the data directory as soon as `member remove` has returned. The member may then miss its files before
 // or after it learns of its removal. Neither is a failure: the cluster doesn't need the data any more.
@@ -6,7 +6,7 @@ import { type Clock, isSystemError, type Timer } from "../../base/index.ts";
 import { StorageError } from "../wal/index.ts";
 import type { EventLog } from "./ports.ts";
 
-/** Why a member stopped by itself. "unfit": it must be replaced, see db/join/repair.ts. */
+/** Why a member stopped by itself. "unfit": its data has a mark that its next start deals with, see db/join/standing.ts. */
 export type ExitReason = "removed" | "unfit" | "failed";
 
 interface TerminationParts {
@@ -53,8 +53,14 @@ export class MemberTermination {
     this._exited.resolve("removed");
   }
 
-  unfit(): void {
-    this._exited.resolve("unfit");
+  /** `mark` records why, durably. */
+  unfit(mark: () => void): void {
+    try {
+      mark();
+      this._exited.resolve("unfit");
+    } catch (error) {
+      this.fail(error);
+    }
   }
 
   fail(error: unknown): void {

@@ -170,7 +170,7 @@ export class Replica {
     const { self } = this.context;
     const { proposals, leaderLog } = this.writes;
     const { sender, receiver } = this.snapshots;
-    if (message.to !== self.node) return;
+    if (message.to !== self.node || this.hasForked) return;
     switch (message.type) {
       case "ProposalsForwarded":
         return leaderLog.appendForwarded(message, now);
@@ -455,6 +455,10 @@ export class Replica {
   /** Whether a removed member had this id. Remembered from cluster version 2 on. */
   wasRemoved(id: MemberId): boolean {
     return this.state.cluster.wasRemoved(id);
+  }
+  /** See RaftNode.hasForked. The replica ignores all messages from then on, so it neither votes nor answers a read. */
+  get hasForked(): boolean {
+    return this.node.hasForked;
   }
   /** A copy of Raft's state, for display. */
   raftStatus(): RaftStatus {

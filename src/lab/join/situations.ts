@@ -69,6 +69,7 @@ const STARTS = [
   "waits: other-token",
   "waits: other-epoch",
   "waits: moved",
+  "waits: forked",
   "waits: refused by the leader",
   "waits: no answer from the leader",
 ] as const;

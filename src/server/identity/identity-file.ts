@@ -53,6 +53,8 @@ export interface MemberIdentity extends ClusterOrigin {
   readonly isCopy?: true | undefined;
   /** The members that this directory has had before, the newest last. A disk that is mounted late may bring back a log of theirs. */
   readonly formerIds?: readonly bigint[] | undefined;
+  /** A leader has contradicted the member's committed log. */
+  readonly forked?: true | undefined;
   /** The leader has found that the member must be replaced. */
   readonly unfit?: Unfitness | undefined;
 }
@@ -103,6 +105,7 @@ const contentSchema = z.object({
   isRelocating: mark,
   isCopy: mark,
   formerIds: z.array(hexId).optional(),
+  forked: mark,
   unfit: z.enum(["rolled-back", "corrupt"]).optional(),
 });
 

@@ -9,9 +9,11 @@
 //   foundOriginal                                                      isCopy
 //   moved                moveId
 //   resumed              peerUrls; epoch, relocation, isRelocating     moveId, isCopy
-//   beganForcing         forcing, epoch; relocation, isRelocating      isCopy, unfit
+//   beganForcing         forcing, epoch; relocation, isRelocating      isCopy, unfit, forked
+//   startedWithoutForce                                                forced
 //   relocationRecorded                                                 isRelocating
 //   foundUnfit           unfit
+//   foundFork            forked
 //   removed              removed
 //
 // db/join/standing.ts decides what these marks mean for a start.
@@ -29,14 +31,14 @@ const INVARIANTS: Readonly<Record<string, (identity: MemberIdentity) => boolean>
     !isRelocating || relocation !== undefined,
   "a relocation begins an epoch": ({ relocation, epoch }) => relocation === undefined || epoch !== undefined,
   "forcing begins an epoch": ({ forcing, epoch }) => !forcing || epoch !== undefined,
-  "only a member with a log has moved or is unfit": ({ logCreated, moveId, unfit }) =>
-    logCreated || (moveId ?? unfit) === undefined,
+  "only a member with a log has moved, has forked or is unfit": ({ logCreated, moveId, unfit, forked }) =>
+    logCreated || (moveId ?? unfit ?? forked) === undefined,
 };
 
-const NO_DOUBTS = { isCopy: undefined, unfit: undefined };
+const NO_DOUBTS = { isCopy: undefined, unfit: undefined, forked: undefined };
 
 /** A mark that says that the member must not vote. Only the operator's flags can override it. */
-export type Doubt = "copy" | Unfitness;
+export type Doubt = "copy" | "forked" | Unfitness;
 
 /**
  * Each transition is durable when it returns. It throws the system's error if the file can't be written, and
@@ -79,7 +81,7 @@ export class MemberRecord {
     if (!logCreated || wasForced !== forced || forcing) this.#write({ logCreated: true, forced, forcing: undefined });
   }
 
-  /** The member is about to start with these settings, whatever its marks say. Returns the doubts that this ends. */
+  /** The member is about to start with these settings, whatever its other marks say. Returns the doubts that this ends. */
   started({
     peerUrls,
     compactsUnderPressure,
@@ -87,6 +89,7 @@ export class MemberRecord {
     peerUrls: readonly string[];
     compactsUnderPressure: boolean;
   }): readonly Doubt[] {
+    assert(!this.#identity.forked, "a member that has forked starts only in a new epoch");
     const doubts = doubtsIn(this.#identity);
     const last = this.#identity;
     const compacts = last.compactsUnderPressure ?? (compactsUnderPressure || undefined);
@@ -135,6 +138,11 @@ export class MemberRecord {
     return doubts;
   }
 
+  /** The member waits without opening its log, and without --force-new-cluster. That flag applies again afterwards. */
+  startedWithoutForce(): void {
+    if (this.#identity.forced) this.#write({ forced: false });
+  }
+
   /** The store has the URLs of the relocation on disk. */
   relocationRecorded(): void {
     this.#write({ isRelocating: undefined });
@@ -143,6 +151,11 @@ export class MemberRecord {
   /** The leader has found that the member must be replaced. */
   foundUnfit(unfit: Unfitness): void {
     this.#write({ unfit });
+  }
+
+  /** A leader has contradicted the committed log. */
+  foundFork(): void {
+    this.#write({ forked: true });
   }
 
   /** The cluster has removed the member. No transition ends this. */
@@ -167,6 +180,6 @@ export class MemberRecord {
   }
 }
 
-function doubtsIn({ isCopy, unfit }: MemberIdentity): readonly Doubt[] {
-  return [isCopy && ("copy" as const), unfit].filter((doubt) => doubt !== undefined);
+function doubtsIn({ isCopy, unfit, forked }: MemberIdentity): readonly Doubt[] {
+  return [isCopy && ("copy" as const), forked && ("forked" as const), unfit].filter((doubt) => doubt !== undefined);
 }

@@ -302,16 +302,24 @@ export class Peers implements MemberPeers {
   }
 
   async askForHashes(): Promise<ReadonlyMap<bigint, readonly StateHash[]>> {
+    const answers = await this.#askMembers();
+    return new Map(
+      answers.flatMap(({ memberId, hashes }) =>
+        memberId !== undefined && hashes !== undefined ? [[memberId, hashes] as const] : [],
+      ),
+    );
+  }
+
+  async askForForked(): Promise<readonly bigint[]> {
+    return (await this.#askMembers()).flatMap(({ memberId, hasForked }) => (hasForked ? (memberId ?? []) : []));
+  }
+
+  /** The reports of the other members of this epoch that respond. */
+  async #askMembers(): Promise<readonly RemoteMember[]> {
     const { identity, listener } = this.#self;
     const others = relocated(listener?.replica.members() ?? [], identity).filter(({ id }) => id !== identity.memberId);
     const answers = await askBy(this.#access)(others.flatMap(({ peerUrls }) => peerUrls));
-    return new Map(
-      answers.flatMap(({ memberId, hashes, ...cluster }) =>
-        isSameEpoch(cluster, identity) && memberId !== undefined && hashes !== undefined
-          ? [[memberId, hashes] as const]
-          : [],
-      ),
-    );
+    return answers.filter((answer) => isSameEpoch(answer, identity));
   }
 
   /** By member id in hexadecimal. */
@@ -381,7 +389,8 @@ function autoHandlers(self: Self, access: Access): GuardOptions["auto"] {
 /** The member's report about itself; undefined: it is still starting. */
 function reportOf(self: Self, isFirstStart: boolean): RemoteMember | undefined {
   const { identity, listener, newcomer, isAuto } = self;
-  const { clusterId, memberId, backup } = identity;
+  const { clusterId, epoch, memberId, backup } = identity;
+  if (identity.forked) return { clusterId, epoch, memberId, isBlank: false, members: [], hasForked: true };
   if (listener !== undefined) {
     const { replica } = listener;
     const members = relocated(replica.members(), identity);

@@ -30,6 +30,8 @@ export interface RemoteMember extends ClusterOrigin {
   readonly tokens?: readonly string[] | undefined;
   /** Present if the directory has moved, and takes no part in its cluster. */
   readonly moved?: Omit<MovedReport, "type" | "clusterId" | "epoch"> | undefined;
+  /** The log has forked. See ForkedReport. */
+  readonly hasForked?: boolean | undefined;
   /** Present if the process runs with `auto`, and has no identity yet. See EmptyReport. */
   readonly seen?: readonly bigint[] | undefined;
 }
@@ -68,6 +70,7 @@ const schema = z.object({
   moved: z
     .object({ mover, voters: z.array(decimalId), lastTerm: z.int(), lastIndex: z.int(), commitIndex: z.int() })
     .optional(),
+  hasForked: z.boolean().optional(),
   seen: z.array(decimalId).optional(),
   members: memberList,
 });
@@ -77,6 +80,7 @@ export function reportIn(remote: RemoteMember | undefined): PeerReport | undefin
   if (remote === undefined) return undefined;
   const { clusterId, epoch, memberId, seen, moved, voters = [], isLeader = false, servesJoin = false } = remote;
   if (seen !== undefined && memberId !== undefined) return { type: "empty", id: memberId, seen };
+  if (remote.hasForked && memberId !== undefined) return { type: "forked", clusterId, epoch, memberId };
   if (moved !== undefined) return { ...moved, type: "moved", clusterId, epoch };
   return { ...remote, type: "member", voters, isLeader, servesJoin };
 }

@@ -1,5 +1,5 @@
 // The start of a member with --initial-cluster-state=auto that can't simply restart: its directory is empty, or its
-// data is removed, damaged or moved. It asks its peers until db/join decides which member it is.
+// data is removed, damaged, moved or forked. It asks its peers until db/join decides which member it is.
 
 import { assert } from "../../base/index.ts";
 import type { FileSystem } from "../../db/adapters/files/index.ts";
@@ -29,6 +29,7 @@ import {
   unstarted,
 } from "../identity/index.ts";
 import { announce, askBy, askMemberBy, type PeerAccess, reportIn, requestJoin } from "../peers/index.ts";
+import { forkedWait } from "./forked.ts";
 import { type WaitOptions, WaitReporter } from "./wait-reporter.ts";
 
 /** Includes the time for which a seed listens before it begins. */
@@ -38,7 +39,7 @@ const QUIET_MS = 5000;
 const MOUNT_MS = 30_000;
 const FORMER_IDS_MAX = 16;
 
-const ADVICE: Readonly<Record<WaitCause, string>> = {
+const ADVICE: Readonly<Record<Exclude<WaitCause, "forked">, string>> = {
   silent:
     "no answer from peers that may have data. A new cluster begins only when all members of --initial-cluster run, with the same secret or CA",
   "two-clusters":
@@ -113,6 +114,7 @@ export class AutoStart {
   readonly #former: FormerData | undefined;
   /**
    * A placeholder for the peer port, which accepts no member yet. Its id is the drawn one, or that of the former member.
+   * A member that has forked keeps its identity, and reports it.
    */
   readonly identity: MemberIdentity;
 
@@ -142,7 +144,9 @@ export class AutoStart {
     if (identity?.removed === false && identity.peerUrls?.join() === peerUrls.join() && identity.epoch === undefined)
       for (const member of [...identity.firstMembers, ...identity.foundMembers])
         if (member.id !== identity.memberId) this.#newcomer.heardOf(member);
-    this.identity = { ...UNUSED, clusterId: 0n, memberId: id ?? identity?.memberId ?? 0n };
+    this.identity = identity?.forked
+      ? identity
+      : { ...UNUSED, clusterId: 0n, memberId: id ?? identity?.memberId ?? 0n };
   }
 
   /** See Newcomer.report. */
@@ -230,7 +234,8 @@ export class AutoStart {
       waits: (cause, peers) => {
         if (damage !== undefined && clock.now() >= mountedMs && this.#newcomer.isAlone(clock.now())) throw damage;
         options.undecided?.(cause, this.report);
-        waits(peers, ADVICE[cause]);
+        if (cause === "forked") reporter.waits(forkedWait(this.#config, this.identity));
+        else waits(peers, ADVICE[cause]);
       },
       refused: (leader, reason) => {
         options.undecided?.(reason === undefined ? "unanswered" : "refused", this.report);
@@ -261,7 +266,10 @@ export class AutoStart {
     const { files } = this.#ports;
     const layout = dataLayout(this.#config);
     if (record?.identity.removed === false) record.removed();
-    const label = record === undefined ? "damaged" : `removed-${idText(record.identity.memberId)}`;
+    const label =
+      record === undefined
+        ? "damaged"
+        : `${record.identity.forked ? "forked" : "removed"}-${idText(record.identity.memberId)}`;
     const directory = await moveAside(layout, label, files);
     log.warn({ directory, problem }, "moved the data of the removed member aside; delete it when it isn't needed");
     if (problem !== undefined) repaired?.("member-replaced");

@@ -5,6 +5,7 @@ import type { Doubt } from "../identity/index.ts";
 export const DOUBTS: Readonly<Record<Doubt, string>> = {
   "rolled-back": "the log lacks entries that this member has acknowledged",
   corrupt: "the CORRUPT alarm names this member",
+  forked: "a leader has contradicted this member's committed log",
   copy: "another process has answered under this member's id",
 };
 

@@ -22,6 +22,7 @@ import { AutoStart, type FormerData, type Identified } from "./auto-start.ts";
 import { awaitFirstStart } from "./await-first-start.ts";
 import { bootstrap, requireOwnSeed } from "./bootstrap.ts";
 import { DOUBTS } from "./doubts.ts";
+import { awaitChoice } from "./forked.ts";
 import { openData } from "./open-data.ts";
 import { type StartHost, type WaitingHost, withWaits } from "./start-host.ts";
 
@@ -69,10 +70,16 @@ async function findIdentity(config: StartConfig, host: StartHost): Promise<Liste
   const { record } = stored;
   if (record === undefined) return await findPlace(config, stored, host);
   const { identity } = record;
-  switch (standingOf(identity, config)) {
+  const standing = standingOf(identity, config);
+  if ((standing === "forked" || standing === "unfit") && !config.forceNewCluster) record.startedWithoutForce();
+  switch (standing) {
     case "removed":
       if (!isAuto) throw removedError(config, identity);
       return await findPlace(config, { record }, host);
+    case "forked":
+      return await (isAuto
+        ? findPlace(config, { record }, host)
+        : standAside(config, identity, withWaits(config, host)));
     case "unfit":
       return await findPlace(config, { record, problem: identity.unfit && DOUBTS[identity.unfit] }, host);
     case "forcing":
@@ -97,6 +104,13 @@ async function keepPlace(config: StartConfig, record: MemberRecord, host: Waitin
   const peers = await listen(config, host, { identity: record.identity });
   host.waits.requireUnchanged();
   return { record, start: "restart", peers };
+}
+
+/** The peer port stays open, so that the leader learns of the fork. */
+async function standAside(config: StartConfig, identity: MemberIdentity, host: WaitingHost): Promise<never> {
+  await listen(config, host, { identity });
+  host.events.waiting?.();
+  return await awaitChoice(config, identity, host);
 }
 
 /** With `auto`, the peers decide. */

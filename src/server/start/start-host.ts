@@ -10,7 +10,7 @@ import { dataLayout, watchDirectories } from "../identity/index.ts";
 import type { PeerAccess, Resolve } from "../peers/index.ts";
 import type { StorageAdapters } from "../storage/data-files.ts";
 import type { AutoStartEvents } from "./auto-start.ts";
-import type { WaitOptions } from "./wait-reporter.ts";
+import type { StepState, WaitOptions } from "./wait-reporter.ts";
 
 export interface StartHost {
   readonly runtime: Runtime;
@@ -33,7 +33,7 @@ export interface StartEvents extends AutoStartEvents {
   /** The peer port is open, and the member waits for its peers before it has an identity. */
   waiting?(): void;
   /** See WaitOptions.onWaiting. */
-  step?(step: string, wait: { readonly isLong: boolean }): void;
+  step?(step: string, state: StepState): void;
   /** The data files are about to be read. Returns a function that is called when they have been read or refused. */
   reading?(): () => void;
   /** The directory has moved, and nothing was written yet. An error ends the start. */

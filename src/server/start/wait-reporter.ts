@@ -4,17 +4,29 @@ import type { EventLog } from "../../db/member/index.ts";
 
 const LOG_INTERVAL_MS = 60_000;
 
+/**
+ * The labels of the metric keelson_member_waiting. "forked", "budget" and "no-room" need a person. "surplus": the cluster
+ * has its size without this member. "peers": any other wait.
+ */
+export const WAIT_CAUSES = ["forked", "budget", "no-room", "surplus", "peers"] as const;
+
+/** `isLong`: it has waited longer than members that start together. `cause` is undefined for a step that is no wait. */
+export interface StepState {
+  readonly isLong: boolean;
+  readonly cause?: (typeof WAIT_CAUSES)[number];
+}
+
 export interface WaitOptions {
   readonly log: EventLog;
-  /**
-   * Receives the step of the start that is waiting. `isLong`: it has waited longer than members that start together.
-   */
-  readonly onWaiting: (step: string, wait: { readonly isLong: boolean }) => void;
+  /** Receives the step of the start that is waiting. */
+  readonly onWaiting: (step: string, state: StepState) => void;
   /** Called in each round of a wait. See watchDirectories. */
   readonly requireUnchanged?: () => void;
 }
 
 export interface Wait {
+  /** Default: "peers". Any other is reported at once. */
+  readonly cause?: StepState["cause"];
   /** For probes and clients, which have not signed in: names, but no addresses. */
   readonly step: string;
   /** For the log. */
@@ -39,15 +51,16 @@ export class WaitReporter {
   }
 
   /** Throws DirectoryChangedError, which ends the wait. */
-  waits({ step, peers, message }: Wait): void {
+  waits({ cause = "peers", step, peers, message }: Wait): void {
     const { log, onWaiting, requireUnchanged } = this.#options;
     requireUnchanged?.();
     const nowMs = this.#clock.now();
-    const isLong = nowMs - this.#sinceMs >= this.#quietMs;
-    onWaiting(step, { isLong });
+    const isLong = cause !== "peers" || nowMs - this.#sinceMs >= this.#quietMs;
+    onWaiting(step, { isLong, cause });
     const line = `${peers} ${message}`;
     if (!isLong || (this.#logged?.line === line && nowMs - this.#logged.atMs < LOG_INTERVAL_MS)) return;
     this.#logged = { line, atMs: nowMs };
-    log.warn({ waitsFor: peers }, message);
+    if (cause === "peers" || cause === "surplus") log.warn({ waitsFor: peers }, message);
+    else log.error(message);
   }
 }

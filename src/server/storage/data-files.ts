@@ -135,6 +135,7 @@ export async function openDataFiles(
     openDisk: (events) => disk.openDisk(events),
     markCaughtUp: () => record.caughtUp(),
     markRemoved: () => record.removed(),
+    markForked: () => record.foundFork(),
     markUnfit: (unfit) => record.foundUnfit(unfit),
   };
   return { storage, recorded: recordedIn(untaken, storage), recovered, isForced };

@@ -2,7 +2,7 @@
 // differ.
 import { type Clock, messageOf } from "../../../base/index.ts";
 import { UNKNOWN_MEMBER } from "../../join/index.ts";
-import type { StateHash } from "../../replica/index.ts";
+import { memberIdOf, type Replica, type StateHash } from "../../replica/index.ts";
 import { idText } from "../ids.ts";
 import type { EventLog, MemberPeers } from "../ports.ts";
 import type { ReplicatedMember } from "../replicated-member.ts";
@@ -33,6 +33,16 @@ export function areEqual(some: readonly StateHash[], others: readonly StateHash[
   return common.length === 0 ? undefined : common.every(({ index, hash }) => expected.get(index) === hash);
 }
 
+/** The followers whose answers have shown this leader that their disks don't fit its log. */
+export function membersWithFault(
+  replica: Pick<Replica, "raftStatus">,
+  fault: "lost-log" | "other-log",
+): readonly bigint[] {
+  return [...replica.raftStatus().progress].flatMap(([node, progress]) =>
+    progress.fault === fault ? memberIdOf(node) : [],
+  );
+}
+
 interface HashCheckOptions {
   /** The interval of the leader's checks; 0: only after the start. */
   readonly everyMs: number;
@@ -51,8 +61,11 @@ export async function checkHashes(
   while (!signal.aborted && (isStarting || everyMs > 0)) {
     const { leader } = member;
     if (leader !== 0n && (isStarting || leader === member.memberId)) {
-      const others = await peers.askForHashes();
+      const others = new Map(await peers.askForHashes());
       if (signal.aborted) return; // the store may be closed by now
+      // The data of a member that has forked differs without being corrupt.
+      for (const id of membersWithFault(member.replica, "other-log")) others.delete(id);
+      if (member.replica.hasForked) return;
       const own = member.replica.stateHashes();
       const corrupt = findCorrupt(new Map(others).set(member.memberId, own), member.cluster.members().length);
       for (const id of corrupt) await raiseAlarm(member, id, log);

@@ -9,12 +9,14 @@ import type { ReplicatedMember } from "../replicated-member.ts";
 import { sleep } from "../sleep.ts";
 
 const INTERVAL_MS = 300;
+/** Without `auto` and --cluster-size, only the alarm of a fork can be due. */
+const RARE_INTERVAL_MS = 1000;
 /** A voter counts as dead after this many election timeouts without a connection to the leader. */
 const DEAD_TIMEOUTS = 5;
 
 interface RepairParts {
   readonly config: Pick<MemberConfig, "initialClusterState" | "clusterSize" | "electionTimeoutMs">;
-  readonly peers: Pick<MemberPeers, "activeForMs" | "askForHashes" | "notifyUnfit">;
+  readonly peers: Pick<MemberPeers, "activeForMs" | "askForHashes" | "askForForked" | "notifyUnfit">;
   readonly clock: Clock;
   readonly log: EventLog;
   readonly observer: MemberObserver;
@@ -25,22 +27,30 @@ export async function repairCluster(member: ReplicatedMember, parts: RepairParts
   const { config, peers, clock } = parts;
   const { clusterSize, electionTimeoutMs } = config;
   const isAuto = config.initialClusterState === "auto";
-  if (!isAuto && clusterSize === undefined) return;
+  const intervalMs = isAuto || clusterSize !== undefined ? INTERVAL_MS : RARE_INTERVAL_MS;
   let silentSince = new Map<MemberId, number>();
-  for (; !signal.aborted; await sleep(clock, INTERVAL_MS, signal)) {
+  for (; !signal.aborted; await sleep(clock, intervalMs, signal)) {
     if (member.replica.role !== "leader") {
       silentSince.clear();
       continue;
     }
-    const isCorrupt = isAuto && member.replica.alarms().some(({ type }) => type === "corrupt");
-    const health = clusterHealth(member, peers, isCorrupt ? await agreeingMembers(member, peers, signal) : undefined);
+    const health = clusterHealth(member, peers);
     const now = clock.now();
     const silent = health.voters.filter((id) => !health.connected.includes(id));
     silentSince = new Map(silent.map((id) => [id, silentSince.get(id) ?? now]));
     const dead = [...silentSince].flatMap(([id, since]) =>
       now - since >= DEAD_TIMEOUTS * electionTimeoutMs ? id : [],
     );
-    const repair = nextRepair(health, { isAuto, clusterSize, dead });
+    const policy = { isAuto, clusterSize, dead };
+    const isCorrupt = health.alarms.some(({ type }) => type === "corrupt");
+    let repair = nextRepair(health, policy);
+    // Only these decisions are worth a question to every peer.
+    if (isCorrupt || repair?.type === "remove") {
+      const forked = await peers.askForForked?.();
+      const mustCompare = isCorrupt && !signal.aborted && (isAuto || [...health.forked, ...(forked ?? [])].length > 0);
+      const agreeing = mustCompare ? await agreeingMembers(member, peers, signal) : undefined;
+      repair = nextRepair(clusterHealth(member, peers, { agreeing, forked }), policy);
+    }
     if (repair === undefined || signal.aborted || member.replica.role !== "leader") continue;
     // A refusal or a timeout needs no handling: the next round decides from the state of the log.
     await perform(repair, member, parts).catch(() => undefined);
@@ -56,7 +66,10 @@ async function perform(repair: Repair, member: ReplicatedMember, parts: RepairPa
       return await member.cluster.moveLeader(repair.to);
     case "disarm":
       await member.alarms.deactivate(repair.alarm, "cluster");
-      log.info({ member: idText(repair.alarm.memberId) }, "ended the CORRUPT alarm, because its member has left");
+      log.info(
+        { member: idText(repair.alarm.memberId) },
+        "ended the CORRUPT alarm, because its member has left or has forked",
+      );
       return observer.repaired?.("corrupt-alarm");
     case "remove":
       await member.execute({ type: "member-remove", id: repair.id, by: "cluster" });

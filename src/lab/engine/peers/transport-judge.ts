@@ -102,6 +102,7 @@ export class TransportJudge {
       activeForMs: (member) => peers.activeForMs(member),
       askToTransfer: (transfer) => peers.askToTransfer(transfer),
       askForHashes: () => peers.askForHashes(),
+      askForForked: async () => (await peers.askForForked?.()) ?? [],
       conflict: async () => await peers.conflict?.(),
       notifyUnfit: async (member, unfitness) => await peers.notifyUnfit?.(member, unfitness),
     };

@@ -1,0 +1,41 @@
+// The start of a member whose committed log a leader has contradicted. It serves nothing until a person has chosen
+// between its data and that of its cluster.
+import { idText, sleep } from "../../db/member/index.ts";
+import type { StartConfig } from "../config/start-config.ts";
+import { dataLayout, type MemberIdentity } from "../identity/index.ts";
+import { DOUBTS } from "./doubts.ts";
+import type { WaitingHost } from "./start-host.ts";
+import { type Wait, WaitReporter } from "./wait-reporter.ts";
+
+const POLL_MS = 1000;
+
+/** Without `auto`, only a change of the directory ends the wait. Rejects with DirectoryChangedError. */
+export async function awaitChoice(config: StartConfig, identity: MemberIdentity, host: WaitingHost): Promise<never> {
+  const { clock } = host.runtime;
+  const reporter = new WaitReporter(host.waits, { quietMs: 0, clock });
+  for (; ; await sleep(clock, POLL_MS)) reporter.waits(forkedWait(config, identity));
+}
+
+/** What has happened, and the commands for both choices. */
+export function forkedWait(config: StartConfig, { memberId }: MemberIdentity): Wait {
+  const { name, dataDir, walDir, initialAdvertisePeerUrls, initialClusterState } = config;
+  const id = idText(memberId);
+  const { member, wal } = dataLayout(config);
+  const directories = `--data-dir ${dataDir}${walDir === undefined ? "" : ` --wal-dir ${walDir}`}`;
+  const rejoining =
+    initialClusterState === "auto"
+      ? `; this member then moves its files to ${member}.forked-${id}, and joins again`
+      : `, stop this member, move ${member}${walDir === undefined ? "" : ` and the files in ${wal}`} away, run "keelson member add ${name} --peer-urls ${initialAdvertisePeerUrls.join()}", and start it with --initial-cluster-state=existing`;
+  return {
+    cause: "forked",
+    step: "its log has forked from its cluster's, and it waits for a person",
+    peers: "",
+    message: [
+      `the log has forked: ${DOUBTS.forked}, as after a restore of volumes from snapshots of different ages.`,
+      "This member may hold the only copy of acknowledged writes, so it neither serves nor votes, and no repair replaces it.",
+      `To save its data, stop it and run "keelson snapshot save forked.db ${directories}".`,
+      `To keep the cluster's data, run "keelson member remove ${id}"${rejoining}.`,
+      "To keep this member's data instead, stop all members, start this one once with --force-new-cluster, and add the others with empty data directories",
+    ].join(" "),
+  };
+}
