@@ -137,9 +137,13 @@ function startEvents(config: ServerConfig, { monitoring, api, log, events }: Ope
     },
     waiting: () => events.waiting?.(),
     moved: (identity, members) => events.moved?.(recordedCluster(identity, members)),
-    step: (step, wait) => api.reportStep(step, wait),
+    step(step, state) {
+      api.reportStep(step, state);
+      monitoring.stepped(state);
+    },
     reading() {
       api.reportStep("opening its data", { isLong: false });
+      monitoring.stepped({ isLong: false });
       const layout = dataLayout(config);
       const mark = beginReading(layout);
       if (mark.wasInterrupted) log.warn({ store: layout.store }, INTERRUPTED_READING);

@@ -1,12 +1,16 @@
 // The observer of a member in a process. It feeds the Prometheus metrics, and the history and trace of the cluster
 // page.
+
 import { CLUSTER_VERSION, ETCD_VERSION, type Method } from "../db/api/index.ts";
 import { idText, type MemberObserver, type ReplicatedMember } from "../db/member/index.ts";
 import type { ServerConfig } from "./config/server-config.ts";
+import { dataLayout } from "./identity/index.ts";
 import { MemberMetrics, type MemberSample } from "./metrics/member-metrics.ts";
+import { measureRepairs } from "./metrics/repair-metrics.ts";
 import type { Repairs } from "./metrics/repairs.ts";
 import { measureReplica } from "./metrics/replica-metrics.ts";
 import type { Peers } from "./peers/peers.ts";
+import type { StepState } from "./start/wait-reporter.ts";
 import { measureSecurity, type Security } from "./tls/index.ts";
 import { Activity } from "./ui/activity.ts";
 import { ClusterView } from "./ui/cluster-view.ts";
@@ -43,11 +47,13 @@ export class Monitoring {
   readonly #config: ServerConfig;
   readonly #options: MonitoringOptions;
   #observed: Observed | undefined;
+  #waitCause: StepState["cause"];
 
   constructor(config: ServerConfig, options: MonitoringOptions) {
     const versions = { server: ETCD_VERSION, cluster: CLUSTER_VERSION, keelson: options.version };
     const metrics = new MemberMetrics({ ...options, versions });
     measureSecurity(metrics.registry, options.security);
+    measureRepairs(metrics.registry, dataLayout(config), () => this.#waitCause);
     this.metrics = metrics;
     this.#config = config;
     this.#options = options;
@@ -76,6 +82,11 @@ export class Monitoring {
     return this.#observed?.view;
   }
 
+  /** The start has reached another step. */
+  stepped({ isLong, cause }: StepState): void {
+    this.#waitCause = isLong ? cause : undefined;
+  }
+
   attach(member: ReplicatedMember, peers = NO_PEERS): void {
     const { security, version } = this.#options;
     const page = { member, activity: new Activity(), recorder: new Recorder() };
@@ -86,6 +97,7 @@ export class Monitoring {
       access: security.peers,
       version,
     });
+    this.#waitCause = undefined;
     this.#observed = { ...page, peers, view };
     this.metrics.readFrom(() => sampleOf(member, peers));
   }

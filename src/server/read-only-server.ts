@@ -1,5 +1,6 @@
 // The server of a member whose disk is full. The member can't write its log, so it serves only reads, and takes no part
 // in its cluster until there is room.
+
 import { systemClock } from "../db/adapters/index.ts";
 import { idText, type MemberHost, startReadOnlyMember } from "../db/member/index.ts";
 import { openClientSide } from "./client-api.ts";
@@ -9,8 +10,9 @@ import { dataLayout, lockData, readIdentity } from "./identity/index.ts";
 import type { MemberServer, StartOptions } from "./member-server.ts";
 import { memoryBudget } from "./process/memory-limit.ts";
 import { notifyServiceManager } from "./process/service-manager.ts";
-import { awaitRoom, ROOM_MIB } from "./storage/await-room.ts";
+import { awaitRoom } from "./storage/await-room.ts";
 import { readLog, readStores } from "./storage/read-only-files.ts";
+import { ROOM_MIB } from "./storage/room.ts";
 
 /** Like startServer, but it changes no file, and opens no peer port. */
 export async function startReadOnlyServer(config: ServerConfig, options: StartOptions): Promise<MemberServer> {

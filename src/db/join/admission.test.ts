@@ -8,11 +8,28 @@ const former: ClusterMember = { id: 3n, name: "c", peerUrls, clientUrls: [], isL
 
 function stepFor(
   members: readonly ClusterMember[],
-  { replaces = 3n, voters = [3n], isConnected = false, clusterVersion = 4, clusterId = 7n, hasData = false } = {},
+  {
+    replaces = 3n,
+    voters = [3n],
+    isConnected = false,
+    clusterVersion = 4,
+    clusterId = 7n,
+    hasData = false,
+    isFull = false,
+    more = {},
+  } = {},
 ) {
   const replica = { role: "leader", members: () => members, voters: () => voters, clusterVersion } as const;
-  const request = { clusterId, name: "c", peerUrls, replaces, isLearner: false, ...(hasData && { formerId: 3n }) };
-  const step = nextJoinStep(request, { clusterId: 7n, replica, isConnected: () => isConnected, newId: 9n });
+  const request = {
+    clusterId,
+    name: "c",
+    peerUrls,
+    replaces,
+    isLearner: false,
+    ...(hasData && { formerId: 3n }),
+    ...more,
+  };
+  const step = nextJoinStep(request, { clusterId: 7n, replica, isConnected: () => isConnected, isFull, newId: 9n });
   return step.type === "refused" ? step.reason : `${step.command.type}, admits ${step.admits}`;
 }
 
@@ -35,6 +52,22 @@ test("a copy of a running member's directory doesn't replace that member", () =>
     stepFor([former], { hasData: true, isConnected: true }),
     /^member 3 is running, so this directory is a copy/,
   );
+});
+
+test("a cluster that has its size keeps out only the members that it has removed", () => {
+  for (const returning of [{ hasData: true }, { more: { wasRemoved: true } }]) {
+    assert.match(stepFor([], { ...returning, isFull: true }), /^this member was removed, and --cluster-size/);
+    assert.equal(stepFor([], returning), "member-add, admits undefined");
+  }
+  assert.equal(stepFor([], { isFull: true }), "member-add, admits undefined");
+  const addedByHand = stepFor([{ ...former, name: "" }], { voters: [], isFull: true, more: { wasRemoved: true } });
+  assert.equal(addedByHand, "member-publish, admits 3");
+});
+
+test("a member that only leaves is removed, and gets no new id", () => {
+  const more = { onlyLeaves: true };
+  assert.equal(stepFor([former], { more }), "member-remove, admits undefined");
+  assert.equal(stepFor([], { more }), "the member only asked to leave");
 });
 
 test("a request that was meant for another cluster is refused", () => {

@@ -10,6 +10,7 @@
 //
 //   it has the data of a listed id                     remove that id, if the others can do without it
 //   its URL has an id with a name, or one that votes   remove that id
+//   it was removed, and the cluster has its size       wait
 //   its URL isn't listed                               add a new id, which gets its vote when it has caught up
 //   its URL has an id without a name                   write the name, and then hand out the id
 import type { ClusterMember, MemberId } from "../../base/index.ts";
@@ -19,6 +20,9 @@ import { type ClusterHealth, replacementObstacle } from "./repair.ts";
 
 /** All members of this cluster version understand the requests of `auto`. */
 export const JOIN_VERSION = 4;
+
+const SURPLUS =
+  "this member was removed, and --cluster-size other voters answer. It joins when one of them is gone; if it isn't needed, stop it";
 
 export interface JoinRequest extends Peer {
   /**
@@ -37,17 +41,33 @@ export interface JoinRequest extends Peer {
   readonly replaces: MemberId | undefined;
   /** It is to remain without a vote. */
   readonly isLearner: boolean;
+  /** It has the data of a member that the cluster has removed. */
+  readonly wasRemoved?: boolean | undefined;
+  /** It can't join yet, and only asks for the removal of its former id. A leader of an earlier release admits it anyway. */
+  readonly onlyLeaves?: boolean | undefined;
 }
 
 export type JoinOutcome =
-  | { readonly type: "admitted"; readonly id: MemberId; readonly members: readonly ClusterMember[] }
-  /** `reason`: one line. The newcomer asks again. */
-  | { readonly type: "refused"; readonly reason: string };
+  | {
+      readonly type: "admitted";
+      readonly id: MemberId;
+      readonly members: readonly ClusterMember[];
+      readonly warning?: string | undefined;
+    }
+  | JoinRefusal;
+
+/** The newcomer asks again. */
+export interface JoinRefusal {
+  readonly type: "refused";
+  /** One line. */
+  readonly reason: string;
+  /** The cluster has its size without it. */
+  readonly isSurplus?: boolean | undefined;
+}
 
 export type JoinStep =
   /** Commit the command. Then hand out the id `admits`, or take the next step if there is none. */
-  | { readonly type: "commit"; readonly command: MemberCommand; readonly admits?: MemberId }
-  | Extract<JoinOutcome, { type: "refused" }>;
+  { readonly type: "commit"; readonly command: MemberCommand; readonly admits?: MemberId } | JoinRefusal;
 
 interface LeaderView {
   readonly clusterId: bigint;
@@ -60,6 +80,8 @@ interface LeaderView {
   readonly newId: MemberId;
   /** Needed for a request with `formerId`. */
   readonly health?: ClusterHealth | undefined;
+  /** The result of `isAtSize`. */
+  readonly isFull?: boolean;
 }
 
 /**
@@ -97,6 +119,8 @@ export function nextJoinStep(request: JoinRequest, view: LeaderView): JoinStep {
   const [former, second] = members.filter((member) => sharesUrl(member, request));
   if (former !== undefined && second !== undefined)
     return refuse(`members ${hex(former.id)} and ${hex(second.id)} each have one of these peer URLs`);
+  if (request.onlyLeaves && (former === undefined || former.id !== request.replaces))
+    return refuse("the member only asked to leave");
   // Its address has changed, or is spelled differently. Beside its former self it would raise the quorum without adding
   // a voter.
   const namesake = members.find((member) => member !== former && member.name === name);
@@ -104,6 +128,9 @@ export function nextJoinStep(request: JoinRequest, view: LeaderView): JoinStep {
     return refuse(
       `member ${hex(namesake.id)} has the name ${JSON.stringify(name)} and other peer URLs; choose another --name, or remove it with keelson member remove`,
     );
+  // Its machine was given up, and has booted again. Another newcomer may be meant to replace a voter that still runs.
+  if (former === undefined && view.isFull && !isLearner && (request.wasRemoved || formerId !== undefined))
+    return { type: "refused", reason: SURPLUS, isSurplus: true };
   if (former === undefined)
     return replica.clusterVersion >= JOIN_VERSION
       ? { type: "commit", command: { type: "member-add", id: newId, peerUrls, isLearner, by: "cluster" } }

@@ -12,11 +12,13 @@
 // Idea: each seed also reports the ids that it saw in its last round. It begins only if all seeds report the ids that
 // it sees now. Seed 1 never reports {a, d, c}, so 3 waits, finds the cluster of 1, and takes its place there. Seed 2
 // finds it too, and replaces b.
+
 import type { ClusterMember, MemberAttributes, MemberId } from "../../base/index.ts";
 import { isUnused, type JoinRequest } from "./admission.ts";
 import { type ClusterEpoch, isSameEpoch, peerClusterId } from "./epoch.ts";
 import { decideMove, type Resumption } from "./move.ts";
 import { type Peer, sharesUrl } from "./peer.ts";
+import type { Unfitness } from "./repair.ts";
 import { type MemberAnswer, type MovedReport, membersAmong, type PeerAnswer } from "./reports.ts";
 
 /** The member whose data is in the directory. Its cluster hasn't removed it, as far as it knows. */
@@ -26,6 +28,7 @@ export interface FormerSelf extends ClusterEpoch {
   readonly moved?: MovedReport | undefined;
   /** Its log has forked, so it never asks for its own removal. */
   readonly forked?: true | undefined;
+  readonly unfit?: Unfitness | undefined;
 }
 
 /** The member that decides. */
@@ -89,7 +92,13 @@ export type StartDecision =
       readonly epoch?: bigint | undefined;
       readonly members: readonly ClusterMember[];
     }
-  | { readonly type: "join"; readonly leader: Peer; readonly request: JoinRequest & { readonly clusterId: bigint } }
+  /** `mustLeave`: its former id keeps the cluster from writing, so that must go even if the member can't join yet. */
+  | {
+      readonly type: "join";
+      readonly leader: Peer;
+      readonly request: JoinRequest & { readonly clusterId: bigint };
+      readonly mustLeave?: true;
+    }
   | Resumption
   | { readonly type: "wait"; readonly cause: WaitCause; readonly peers: readonly Peer[] };
 
@@ -168,7 +177,10 @@ function askLeader(self: Self, answers: readonly MemberAnswer[]): StartDecision 
   const formerId = self.former?.forked ? undefined : self.former?.memberId;
   const optional = { ...(epoch !== undefined && { epoch }), ...(formerId !== undefined && { formerId }) };
   const request = { clusterId, name, peerUrls, isLearner, replaces, ...optional };
-  return { type: "join", leader: leader.peer, request };
+  const usedId = formerId ?? replaces;
+  const isCorrupt = self.former?.unfit === "corrupt" || leader.report.corrupt?.some((id) => id === usedId);
+  const mustLeave = isCorrupt && members.some(({ id }) => id === usedId);
+  return { type: "join", leader: leader.peer, request, ...(mustLeave && { mustLeave }) };
 }
 
 /**

@@ -4,6 +4,7 @@ export {
   addressRefusal,
   JOIN_VERSION,
   type JoinOutcome,
+  type JoinRefusal,
   type JoinRequest,
   type JoinStep,
   nextJoinStep,
@@ -14,7 +15,7 @@ export { livingPeers } from "./force.ts";
 export type { Resumption } from "./move.ts";
 export { ANNOUNCE_INTERVAL_MS, type Announcement, Newcomer, ROUND_INTERVAL_MS } from "./newcomer.ts";
 export { type Peer, sharesUrl } from "./peer.ts";
-export { type ClusterHealth, nextRepair, type Repair, UNKNOWN_MEMBER, type Unfitness } from "./repair.ts";
+export { type ClusterHealth, isAtSize, nextRepair, type Repair, UNKNOWN_MEMBER, type Unfitness } from "./repair.ts";
 export type { EmptyReport, IdentifiedReport, MovedReport, PeerAnswer, PeerReport, Relocation } from "./reports.ts";
 export { type Claimed, findRival } from "./rival.ts";
 export { hasMoved, standingOf, standingWithData } from "./standing.ts";

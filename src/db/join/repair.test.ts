@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { type ClusterHealth, nextRepair, type RepairPolicy, replacementObstacle } from "./repair.ts";
+import { type ClusterHealth, isAtSize, nextRepair, type RepairPolicy, replacementObstacle } from "./repair.ts";
 
 const ALL = [1n, 2n, 3n];
 const corrupt = (...ids: readonly bigint[]) => ids.map((memberId) => ({ memberId, type: "corrupt" }) as const);
@@ -73,4 +73,15 @@ test("a dead voter is removed only with --cluster-size, and once that many other
   assert.equal(repair(four, { ...policy, dead: [] }), undefined);
   assert.equal(repair({ ...four, rolledBack: [2n] }, policy), undefined);
   assert.equal(repair({ voters: [1n, 2n, 4n], joining: [3n] }, policy), undefined);
+});
+
+test("a cluster has its size while a voter restarts or catches up, but not while one is dead or unsound", () => {
+  const isFull = (more: Partial<ClusterHealth>, dead: bigint[] = []) =>
+    isAtSize(health(more), { clusterSize: 3, dead });
+  assert.deepEqual([isFull({ connected: [1n, 2n] }), isFull({ voters: [1n, 2n], joining: [3n] })], [true, true]);
+  assert.deepEqual(
+    [isFull({}, [3n]), isFull({ forked: [3n] }), isFull({ alarms: corrupt(3n) })],
+    [false, false, false],
+  );
+  assert.equal(isAtSize(health({}), { clusterSize: undefined, dead: [] }), false);
 });

@@ -34,7 +34,7 @@ export interface RepairPolicy {
   readonly isAuto: boolean;
   /** --cluster-size. */
   readonly clusterSize: number | undefined;
-  /** The voters that have been silent for longer than a restart takes. */
+  /** The members that have been silent for longer than a restart takes. */
   readonly dead: readonly MemberId[];
 }
 
@@ -55,6 +55,16 @@ export function nextRepair(health: ClusterHealth, { isAuto, clusterSize, dead }:
   const id = dead.find((voter) => voters.includes(voter) && !health.connected.includes(voter));
   const voting = voters.filter((voter) => health.connected.includes(voter) && !health.rolledBack.includes(voter));
   return id !== undefined && voting.length >= clusterSize ? { type: "remove", id } : undefined;
+}
+
+/**
+ * Whether --cluster-size sound members vote, or are about to. One that is only restarting still counts: otherwise a
+ * rolling update would let a further voter in.
+ */
+export function isAtSize(health: ClusterHealth, { clusterSize, dead }: Omit<RepairPolicy, "isAuto">): boolean {
+  const lost = [...dead, ...unsoundMembers(health)];
+  const sound = [...health.voters, ...health.joining].filter((id) => !lost.includes(id));
+  return clusterSize !== undefined && sound.length >= clusterSize;
 }
 
 /** Why member `id` can't give up its data now, in words. */
@@ -110,8 +120,12 @@ function doVotersAgree({ voters, forked, agreeing }: ClusterHealth): boolean {
 }
 
 function soundVoters(health: ClusterHealth): readonly MemberId[] {
-  const unfit = [...health.rolledBack, ...health.forked, ...namedByAlarms(health)];
+  const unfit = unsoundMembers(health);
   return health.voters.filter((id) => health.connected.includes(id) && !unfit.includes(id));
+}
+
+function unsoundMembers(health: ClusterHealth): readonly MemberId[] {
+  return [...health.rolledBack, ...health.forked, ...namedByAlarms(health)];
 }
 
 function namedByAlarms({ alarms }: ClusterHealth): readonly MemberId[] {

@@ -28,6 +28,8 @@ export interface IdentifiedReport extends ClusterEpoch {
   /** The voters that it is connected to, itself included. */
   readonly runningVoters?: number | undefined;
   readonly appliedIndex?: number | undefined;
+  /** The members that a CORRUPT alarm names. */
+  readonly corrupt?: readonly MemberId[] | undefined;
   /** Its --initial-cluster-token, and that of its cluster's restore. Undefined: they aren't known. */
   readonly tokens?: readonly string[] | undefined;
   /** The move with which its epoch began. */

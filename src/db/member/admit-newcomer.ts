@@ -1,12 +1,18 @@
 // The leader's handling of a request to join. db/join/admission.ts decides each step.
-import { messageOf } from "../../base/index.ts";
-import { type JoinOutcome, type JoinRequest, nextJoinStep } from "../join/index.ts";
+
+import { type Clock, messageOf } from "../../base/index.ts";
+import { isAtSize, type JoinOutcome, type JoinRequest, nextJoinStep } from "../join/index.ts";
 import { agreeingMembers, clusterHealth } from "./cluster-health.ts";
+import type { MemberConfig } from "./config.ts";
+import type { DeadMembers } from "./dead-members.ts";
 import { idText } from "./ids.ts";
 import type { EventLog, MemberPeers } from "./ports.ts";
 import type { ReplicatedMember } from "./replicated-member.ts";
 
 interface AdmissionParts {
+  readonly config: Pick<MemberConfig, "clusterSize">;
+  readonly clock: Clock;
+  readonly deadMembers: DeadMembers;
   readonly peers: Pick<MemberPeers, "activeForMs" | "askForHashes">;
   readonly epoch: bigint | undefined;
   readonly log: EventLog;
@@ -19,7 +25,7 @@ interface AdmissionParts {
 export async function admitNewcomer(
   member: ReplicatedMember,
   request: JoinRequest,
-  { peers, epoch, log, drawId, signal }: AdmissionParts,
+  { config: { clusterSize }, clock, deadMembers, peers, epoch, log, drawId, signal }: AdmissionParts,
 ): Promise<JoinOutcome> {
   const { clusterId, replica, memberId } = member;
   const isConnected = (id: bigint): boolean => id === memberId || peers.activeForMs(id) !== undefined;
@@ -29,15 +35,19 @@ export async function admitNewcomer(
     const hasData = replica.members().some(({ id }) => id === request.formerId);
     const agreeing = hasData && !signal.aborted ? await agreeingMembers(member, peers, signal) : undefined;
     await member.linearize();
-    for (;;) {
+    for (let warning: string | undefined; ; ) {
       const health = clusterHealth(member, peers, { agreeing });
-      const step = nextJoinStep(request, { clusterId, epoch, replica, isConnected, health, newId: drawId() });
+      const isFull = isAtSize(health, { clusterSize, dead: deadMembers.observe(health, clock.now()) });
+      const step = nextJoinStep(request, { clusterId, epoch, replica, isConnected, health, isFull, newId: drawId() });
       if (step.type === "refused") return step;
       await member.execute(step.command);
       if (step.command.type === "member-remove") note(step.command.id, "removed the former id of a member that joins");
+      if (step.command.type === "member-add" && isFull && !request.isLearner)
+        warning = `the cluster has more voters than --cluster-size ${clusterSize} once ${request.name} has caught up; stop one member, or raise that flag`;
       if (step.admits === undefined) continue;
+      if (warning !== undefined) log.warn(warning);
       note(step.admits, "admitted a member");
-      return { type: "admitted", id: step.admits, members: replica.members() };
+      return { type: "admitted", id: step.admits, members: replica.members(), warning };
     }
   } catch (error) {
     return { type: "refused", reason: messageOf(error) };

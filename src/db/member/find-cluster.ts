@@ -2,6 +2,7 @@
 import type { Clock, MemberAttributes, MemberId } from "../../base/index.ts";
 import {
   type JoinOutcome,
+  type JoinRefusal,
   type JoinRequest,
   type Newcomer,
   type Peer,
@@ -27,8 +28,8 @@ interface SearchPorts {
   requestJoin(leader: Peer, request: JoinRequest): Promise<JoinOutcome | undefined>;
   /** A round has decided nothing. */
   waits(cause: WaitCause, peers: readonly Peer[]): void;
-  /** `reason` is undefined if the leader didn't answer. */
-  refused(leader: Peer, reason: string | undefined): void;
+  /** `refusal` is undefined if the leader didn't answer. */
+  refused(leader: Peer, refusal: JoinRefusal | undefined): void;
 }
 
 /** A member's place in a cluster. It must be on disk before the member starts. */
@@ -46,6 +47,8 @@ export interface FoundPlace {
   readonly foundMembers: readonly Pick<MemberAttributes, "id" | "peerUrls">[];
   /** The former id that the last request named. */
   readonly replaces?: MemberId | undefined;
+  /** From the leader that admitted it. */
+  readonly warning?: string | undefined;
 }
 
 /**
@@ -77,15 +80,19 @@ export async function findCluster(
         return { how: "late", clusterId, epoch, memberId: drawnId, firstMembers: [], foundMembers };
       }
       case "join": {
-        if (!(await ports.mayJoin())) break;
-        const { leader, request } = decision;
+        const { leader, request, mustLeave } = decision;
+        if (!(await ports.mayJoin())) {
+          if (mustLeave) await ports.requestJoin(leader, { ...request, onlyLeaves: true });
+          await sleep(clock, REFUSED_PAUSE_MS);
+          break;
+        }
         const { clusterId, epoch, replaces } = request;
         const outcome = await ports.requestJoin(leader, request);
         if (outcome?.type === "admitted") {
-          const { id: memberId, members: foundMembers } = outcome;
-          return { how: "admitted", clusterId, epoch, memberId, firstMembers: [], foundMembers, replaces };
+          const { id: memberId, members: foundMembers, warning } = outcome;
+          return { how: "admitted", clusterId, epoch, memberId, firstMembers: [], foundMembers, replaces, warning };
         }
-        ports.refused(leader, outcome?.reason);
+        ports.refused(leader, outcome);
         await sleep(clock, REFUSED_PAUSE_MS);
       }
     }

@@ -7,10 +7,12 @@
 //                                             storage, peers
 //
 // Time, randomness, storage and peers come from the host: src/server gives it real ones, src/lab/engine simulated ones.
+
 import { type Clock, messageOf, type Prng } from "../../base/index.ts";
 import { type Effects, memberIdOf, Replica, type ReplicaOptions } from "../replica/index.ts";
 import { admitNewcomer } from "./admit-newcomer.ts";
 import { configFor, electionTicksOf, type MemberConfig, replicaOptions } from "./config.ts";
+import { DeadMembers } from "./dead-members.ts";
 import { alarmLog } from "./duties/alarm-log.ts";
 import { ClockNote } from "./duties/clock-note.ts";
 import { DiskWatch } from "./duties/disk-watch.ts";
@@ -89,7 +91,7 @@ export function startMember(configured: MemberConfig, host: MemberHost): Running
   );
   const termination = new MemberTermination({ clock, log, explain: host.explain ?? messageOf });
   void storage.engineFailure?.then((error) => termination.fail(error));
-  const parts = { ...host, observer, config, replica, termination };
+  const parts = { ...host, observer, config, replica, termination, deadMembers: new DeadMembers(config) };
   const disk = new DiskWatch({ ...parts, handle: (event) => loop.handle(event) });
   const loop: ReplicaLoop = new ReplicaLoop(
     replica,
@@ -137,6 +139,7 @@ interface Parts extends MemberHost {
   readonly config: MemberConfig;
   readonly replica: Replica;
   readonly termination: MemberTermination;
+  readonly deadMembers: DeadMembers;
 }
 
 /** Routes the replica's effects. `answer` passes them to the requests that wait. */

@@ -70,6 +70,10 @@ const STARTS = [
   "waits: other-epoch",
   "waits: moved",
   "waits: forked",
+  "waits: mount",
+  "waits: budget",
+  "waits: no-room",
+  "waits: surplus",
   "waits: refused by the leader",
   "waits: no answer from the leader",
 ] as const;

@@ -121,7 +121,13 @@ export const FLAGS = {
     "cluster",
     integerValue({ from: 0, to: 1000 }),
     "0",
-    "remove a dead voter once this many others vote and answer; default: never",
+    "intended number of voters: remove a dead one, and keep a removed member out, while this many answer; default: no limit",
+  ),
+  "max-moved-aside": flag(
+    "cluster",
+    integerValue({ from: -1, to: 1000 }),
+    "-1",
+    "directories to keep of those that repairs and moves put aside; a forked one and the newest damaged one always stay; -1: all",
   ),
   "strict-reconfig-check": booleanFlag("cluster", "true", "reject member changes that could lose the quorum"),
   "feature-gates": flag(

@@ -30,6 +30,8 @@ export interface ServerConfig extends Omit<MemberConfig, "memory" | "replicaLimi
   readonly initialClusterState: "new" | "existing" | "auto";
   /** --initial-cluster-token was given. */
   readonly isTokenExplicit?: boolean;
+  /** --max-moved-aside. Undefined: all are kept. */
+  readonly movedAsideMax?: number | undefined;
   readonly forceNewCluster: boolean;
   readonly forceDespiteLeader?: boolean;
   readonly txnOperationsMax: number;
@@ -149,6 +151,7 @@ function configOf(values: FlagValues, gathered: GatheredSettings): ServerConfig 
     initialClusterToken: values["initial-cluster-token"],
     isTokenExplicit: gathered.settings.has("initial-cluster-token"),
     clusterSize: values["cluster-size"] || undefined,
+    movedAsideMax: values["max-moved-aside"] < 0 ? undefined : values["max-moved-aside"],
     forceNewCluster: values["force-new-cluster"],
     forceDespiteLeader: values["force-new-cluster-despite-leader"],
     strictReconfigCheck: values["strict-reconfig-check"],

@@ -6,6 +6,7 @@ export type StartConfig = Pick<
   | "name"
   | "dataDir"
   | "walDir"
+  | "movedAsideMax"
   | "growsFromOne"
   | "listenPeerUrls"
   | "initialAdvertisePeerUrls"

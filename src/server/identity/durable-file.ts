@@ -15,5 +15,4 @@ export function writeDurably(file: string, text: string, files: FileSystem, befo
   beforeReplacing?.();
   files.rename(temporary, file);
   files.sync(directory);
-  files.sync(path.dirname(directory));
 }

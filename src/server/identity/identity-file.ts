@@ -171,7 +171,8 @@ function checksumOf(text: string): string {
   return crc32c(encodeText(text)).toString(16);
 }
 
-function jsonOf(text: string): unknown {
+/** Undefined if the text is no JSON. */
+export function jsonOf(text: string): unknown {
   try {
     return JSON.parse(text);
   } catch {

@@ -14,5 +14,15 @@ export {
 } from "./identity-file.ts";
 export { type DataLayout, dataLayout, isData, requireUnused } from "./layout.ts";
 export { type Doubt, MemberRecord } from "./member-record.ts";
-export { moveAside } from "./move-aside.ts";
+export { asideDirectory, moveAside } from "./move-aside.ts";
+export {
+  type CopyCause,
+  deleteCopies,
+  expiredCopies,
+  movedAsideBytes,
+  noteCopy,
+  type OldCopy,
+  oldCopies,
+} from "./old-copies.ts";
 export { beginReading, interruptedReadings } from "./reading-mark.ts";
+export { countRepair, fitsBudget, REPAIRS_PER_DAY_MAX, recentRepairs } from "./repair-budget.ts";

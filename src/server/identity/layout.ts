@@ -10,6 +10,8 @@ export interface DataLayout {
   readonly identity: string;
   readonly wal: string;
   readonly store: string;
+  /** See repair-budget.ts. It lies beside `member`, so that it outlasts a repair. */
+  readonly repairs: string;
 }
 
 export function dataLayout({ dataDir, walDir }: Pick<StartConfig, "dataDir" | "walDir">): DataLayout {
@@ -19,6 +21,7 @@ export function dataLayout({ dataDir, walDir }: Pick<StartConfig, "dataDir" | "w
     identity: path.join(member, "identity.json"),
     wal: walDir === undefined ? path.join(member, "wal") : path.resolve(walDir),
     store: path.join(member, "store"),
+    repairs: path.resolve(dataDir, "repairs"),
   };
 }
 

@@ -5,7 +5,7 @@ import { test } from "node:test";
 import { temporaryDirectory } from "../../../test/support/temporary-directory.ts";
 import { type FileSystem, NODE_FILES } from "../../db/adapters/files/index.ts";
 import { dataLayout } from "./layout.ts";
-import { moveAside } from "./move-aside.ts";
+import { asideDirectory, moveAside } from "./move-aside.ts";
 
 test("the identity moves last, after a sync, so that a crash leaves no data without it", async () => {
   const layout = dataLayout({ dataDir: temporaryDirectory(), walDir: undefined });
@@ -22,7 +22,8 @@ test("the identity moves last, after a sync, so that a crash leaves no data with
       if (directory === layout.member) steps.push("sync");
     },
   };
-  const aside = await moveAside(layout, "removed", files);
+  const aside = asideDirectory(layout, "removed", files);
+  await moveAside(layout, aside, files);
   assert.deepEqual(steps, ["move 1.wal", "move store", "sync", "move identity.json", "sync"]);
   assert.deepEqual(readdirSync(aside).sort(), ["identity.json", "store", "wal"]);
 });

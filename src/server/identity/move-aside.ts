@@ -1,24 +1,33 @@
 // The clearing of a removed member's directories, so that a new member can use them. Nothing is deleted.
+
 import path from "node:path";
 import type { FileSystem } from "../../db/adapters/files/index.ts";
 import { type DataLayout, isData } from "./layout.ts";
+import { NOTE_FILE } from "./old-copies.ts";
 
-/**
- * Moves the member's files to `member.LABEL` beside `member`, and returns that directory. The locks stay in place.
- * The identity moves last, so that a start after a crash finds a removed member again, and moves the rest.
- */
-export async function moveAside(
-  { member, wal, identity }: DataLayout,
-  label: string,
-  files: FileSystem,
-): Promise<string> {
+/** `member.LABEL` beside `member`. It is the same after a crash, until `moveAside` has finished. */
+export function asideDirectory({ member, identity }: DataLayout, label: string, files: FileSystem): string {
   let aside = `${member}.${label}`;
   // The same files may have been put back, from a snapshot of the volume.
   for (let n = 2; files.exists(path.join(aside, path.basename(identity))); n++) aside = `${member}.${label}-${n}`;
+  return aside;
+}
+
+/**
+ * Moves the member's files to `aside`. The locks stay in place. The identity moves last, so that a start after a crash
+ * finds a removed member again, and moves the rest.
+ */
+export async function moveAside(
+  { member, wal, identity }: DataLayout,
+  aside: string,
+  files: FileSystem,
+): Promise<void> {
+  // A person may have put a copy back, with its note.
+  const outdatedNote = path.join(member, NOTE_FILE);
+  if (files.exists(outdatedNote)) files.remove(outdatedNote);
   await moveFiles(wal, { to: path.join(aside, "wal"), except: [identity] }, files);
   await moveFiles(member, { to: aside, except: [identity, wal] }, files);
   await moveFiles(member, { to: aside, except: [wal] }, files);
-  return aside;
 }
 
 async function moveFiles(

@@ -27,6 +27,8 @@ const requestSchema = peerSchema.extend({
   formerId: decimalId.optional(),
   replaces: decimalId.optional(),
   isLearner: z.boolean().default(false),
+  wasRemoved: z.boolean().optional(),
+  onlyLeaves: z.boolean().optional(),
 });
 const announcementSchema = peerSchema.extend({
   to: z.string().optional(),
@@ -40,8 +42,13 @@ const noticeSchema = z.object({
   unfitness: z.enum(["rolled-back", "corrupt"]),
 });
 const outcomeSchema = z.discriminatedUnion("type", [
-  z.object({ type: z.literal("admitted"), id: decimalId, members: memberList }),
-  z.object({ type: z.literal("refused"), reason: z.string().transform(printable) }),
+  z.object({
+    type: z.literal("admitted"),
+    id: decimalId,
+    members: memberList,
+    warning: z.string().transform(printable).optional(),
+  }),
+  z.object({ type: z.literal("refused"), reason: z.string().transform(printable), isSurplus: z.boolean().optional() }),
 ]);
 
 /** The leader's request to a member to have itself replaced. */

@@ -394,6 +394,7 @@ function reportOf(self: Self, isFirstStart: boolean): RemoteMember | undefined {
   if (listener !== undefined) {
     const { replica } = listener;
     const members = relocated(replica.members(), identity);
+    const corrupt = replica.alarms().flatMap((alarm) => (alarm.type === "corrupt" ? alarm.memberId : []));
     return {
       clusterId,
       memberId,
@@ -409,6 +410,7 @@ function reportOf(self: Self, isFirstStart: boolean): RemoteMember | undefined {
       runningVoters: runningVoters(self),
       appliedIndex: replica.appliedIndex,
       tokens: tokensOf(self),
+      ...(corrupt.length > 0 && { corrupt }),
     };
   }
   const { report: empty, moved } = newcomer ?? {};

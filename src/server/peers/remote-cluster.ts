@@ -28,6 +28,8 @@ export interface RemoteMember extends ClusterOrigin {
   readonly runningVoters?: number | undefined;
   readonly appliedIndex?: number | undefined;
   readonly tokens?: readonly string[] | undefined;
+  /** Absent before release 0.4. See IdentifiedReport. */
+  readonly corrupt?: readonly bigint[] | undefined;
   /** Present if the directory has moved, and takes no part in its cluster. */
   readonly moved?: Omit<MovedReport, "type" | "clusterId" | "epoch"> | undefined;
   /** The log has forked. See ForkedReport. */
@@ -70,6 +72,7 @@ const schema = z.object({
   moved: z
     .object({ mover, voters: z.array(decimalId), lastTerm: z.int(), lastIndex: z.int(), commitIndex: z.int() })
     .optional(),
+  corrupt: z.array(decimalId).optional(),
   hasForked: z.boolean().optional(),
   seen: z.array(decimalId).optional(),
   members: memberList,

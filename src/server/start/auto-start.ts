@@ -24,19 +24,17 @@ import {
   forgetDrawnId,
   type MemberIdentity,
   MemberRecord,
-  moveAside,
   originOf,
   unstarted,
 } from "../identity/index.ts";
 import { announce, askBy, askMemberBy, type PeerAccess, reportIn, requestJoin } from "../peers/index.ts";
 import { forkedWait } from "./forked.ts";
-import { type WaitOptions, WaitReporter } from "./wait-reporter.ts";
+import { type FormerData, type Obstacle, Replacement } from "./replacement.ts";
+import { type Wait, type WaitOptions, WaitReporter } from "./wait-reporter.ts";
 
 /** Includes the time for which a seed listens before it begins. */
 const QUIET_MS = 5000;
 
-/** How long the disk of --wal-dir may take to be mounted, before its log counts as lost. */
-const MOUNT_MS = 30_000;
 const FORMER_IDS_MAX = 16;
 
 const ADVICE: Readonly<Record<Exclude<WaitCause, "forked">, string>> = {
@@ -68,8 +66,14 @@ interface AutoStartPorts {
   readonly files: FileSystem;
 }
 
-/** "refused" and "unanswered" refer to a request to join. */
-export type UndecidedCause = WaitCause | "refused" | "unanswered";
+/** The last three refer to a request to join. */
+export type UndecidedCause =
+  | WaitCause
+  | NonNullable<Obstacle["cause"]>
+  | "mount"
+  | "surplus"
+  | "refused"
+  | "unanswered";
 
 /** The outcomes of the rounds, for an observer. */
 export interface AutoStartEvents {
@@ -86,19 +90,6 @@ export interface Identified {
   readonly record: MemberRecord;
   /** "restart": the identity existed, and the flags about the initial cluster are ignored. */
   readonly start: "restart" | "first" | "join";
-}
-
-/** The data of a member that must not restart. */
-export interface FormerData {
-  /** Undefined: its file is damaged. */
-  readonly record: MemberRecord | undefined;
-  /** In words. Undefined: the member was removed. */
-  readonly problem?: string | undefined;
-  /** The error that ends the start if the member has no peer to get the data from. */
-  readonly damage?: unknown;
-  /** The log is missing from a directory of its own, whose disk may still be mounted. */
-  readonly mayBeUnmounted?: boolean;
-  readonly moved?: MovedReport;
 }
 
 interface RunOptions extends Required<WaitOptions>, AutoStartEvents {
@@ -175,20 +166,24 @@ export class AutoStart {
     if (problem !== undefined)
       options.log.warn({ problem }, "this member does not vote until its peers have decided about its data");
     const origins = new Map<bigint, ClusterOrigin>();
-    const place = await this.#find(access, options, origins);
+    const ports = { files, clock: this.#ports.runtime.clock, log: options.log };
+    const replacement = this.#former && new Replacement(this.#config, this.#former, ports);
+    const place = await this.#find(access, options, { origins, replacement });
     options.requireUnchanged();
     if ("type" in place) return this.#resume(place, options);
     options.decided?.(place);
     const { how, clusterId, replaces, firstMembers } = place;
     if (how === "admitted")
       options.log.info({ cluster: idText(clusterId), replaces: replaces && idText(replaces) }, "joined the cluster");
+    if (place.warning !== undefined) options.log.warn(place.warning);
     const origin = origins.get(peerClusterId(place));
     const identity = identityAt(place, {
       origin,
       peerUrls: this.#config.initialAdvertisePeerUrls,
       former: this.#former?.record?.identity,
     });
-    if (this.#former !== undefined) await this.#moveAside(this.#former, options);
+    await replacement?.clearDirectory();
+    if (problem !== undefined) options.repaired?.("member-replaced");
     const record = MemberRecord.create(layout.identity, identity, files);
     forgetDrawnId(layout, files);
     return { record, start: firstMembers.length > 0 ? "first" : "join" };
@@ -197,19 +192,26 @@ export class AutoStart {
   #find(
     access: PeerAccess,
     options: RunOptions,
-    origins: Map<bigint, ClusterOrigin>,
+    { origins, replacement }: { origins: Map<bigint, ClusterOrigin>; replacement: Replacement | undefined },
   ): Promise<FoundPlace | Resumption> {
     const { clock } = this.#ports.runtime;
     const { processId } = options;
-    const { problem, damage, moved, mayBeUnmounted } = this.#former ?? {};
-    const mountedMs = clock.now() + (mayBeUnmounted ? MOUNT_MS : 0);
+    const { problem, damage, moved } = this.#former ?? {};
     const { name, initialCluster } = this.#config;
+    const { removed, forked } = this.#former?.record?.identity ?? {};
+    const wasRemoved = removed || forked;
     const isSeed = initialCluster.some((seed) => seed.name === name);
     const ask = askMemberBy(askBy(access));
     const reporter = new WaitReporter(options, { quietMs: QUIET_MS, clock });
-    const waits = (peers: readonly Peer[], advice: string): void =>
+    const waits = (
+      peers: readonly Peer[],
+      { cause, step, advice }: Partial<Pick<Wait, "cause" | "step">> & { advice: string },
+    ): void =>
       reporter.waits({
-        step: `it has no cluster yet${peers.length > 0 ? `, and waits for ${peers.map(({ name }) => name || "a peer").join(", ")}` : ""}`,
+        cause,
+        step:
+          step ??
+          `it has no cluster yet${peers.length > 0 ? `, and waits for ${peers.map(({ name }) => name || "a peer").join(", ")}` : ""}`,
         peers: peers.map(({ name, peerUrls }) => `${name}=${peerUrls.join()}`).join(),
         message: `waiting to begin or join a cluster: ${problem === undefined ? "" : `${problem}; `}${advice}`,
       });
@@ -226,23 +228,28 @@ export class AutoStart {
       },
       async mayJoin() {
         options.requireUnchanged();
-        if (clock.now() >= mountedMs) return true;
-        waits([], `the member is replaced if the log doesn't appear within ${MOUNT_MS / 1000} s of its start`);
+        const obstacle = await replacement?.obstacle();
+        options.requireUnchanged();
+        if (obstacle === undefined) return true;
+        options.undecided?.(obstacle.cause ?? "mount", undefined);
+        waits([], obstacle);
         return false;
       },
-      requestJoin: (leader, request) => requestJoin(leader, { ...request, processId }, access),
+      requestJoin: (leader, request) => requestJoin(leader, { ...request, processId, wasRemoved }, access),
       waits: (cause, peers) => {
-        if (damage !== undefined && clock.now() >= mountedMs && this.#newcomer.isAlone(clock.now())) throw damage;
+        if (damage !== undefined && !replacement?.awaitsMount && this.#newcomer.isAlone(clock.now())) throw damage;
         options.undecided?.(cause, this.report);
         if (cause === "forked") reporter.waits(forkedWait(this.#config, this.identity));
-        else waits(peers, ADVICE[cause]);
+        else waits(peers, { advice: ADVICE[cause] });
       },
-      refused: (leader, reason) => {
-        options.undecided?.(reason === undefined ? "unanswered" : "refused", this.report);
-        waits(
-          [leader],
-          reason === undefined ? "the leader did not answer the request to join" : `the leader refuses: ${reason}`,
-        );
+      refused: (leader, refusal) => {
+        const cause = refusal?.isSurplus ? "surplus" : undefined;
+        options.undecided?.(cause ?? (refusal === undefined ? "unanswered" : "refused"), this.report);
+        const advice =
+          refusal === undefined
+            ? "the leader did not answer the request to join"
+            : `the leader refuses: ${refusal.reason}`;
+        waits([leader], { cause, advice, ...(cause && { step: "it was removed, and its cluster has enough voters" }) });
       },
     });
   }
@@ -259,20 +266,6 @@ export class AutoStart {
       repaired?.("addresses");
     }
     return { record, start: "restart" };
-  }
-
-  /** The cluster has admitted a new id, so it no longer lists the former one. */
-  async #moveAside({ record, problem }: FormerData, { log, repaired }: RunOptions): Promise<void> {
-    const { files } = this.#ports;
-    const layout = dataLayout(this.#config);
-    if (record?.identity.removed === false) record.removed();
-    const label =
-      record === undefined
-        ? "damaged"
-        : `${record.identity.forked ? "forked" : "removed"}-${idText(record.identity.memberId)}`;
-    const directory = await moveAside(layout, label, files);
-    log.warn({ directory, problem }, "moved the data of the removed member aside; delete it when it isn't needed");
-    if (problem !== undefined) repaired?.("member-replaced");
   }
 }
 

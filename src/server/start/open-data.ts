@@ -11,13 +11,14 @@ import type { Peers } from "../peers/peers.ts";
 import { recordedCluster } from "../start-warnings.ts";
 import { damageIn, LostLogError } from "../storage/damage.ts";
 import { type DataFiles, openDataFiles } from "../storage/data-files.ts";
-import { AutoStart, type FormerData, type Identified } from "./auto-start.ts";
+import { AutoStart, type Identified } from "./auto-start.ts";
 import { warnOfOverrides } from "./doubts.ts";
 import { beginForcing } from "./forcing.ts";
 import { awaitEmptySeeds } from "./growth.ts";
 import { askKnownPeers } from "./known-peers.ts";
 import { beginMove, MOVED_WITHOUT_AUTO, recordedUrls } from "./moved.ts";
 import { awaitOwnAddress } from "./own-address.ts";
+import type { FormerData } from "./replacement.ts";
 import type { StartHost, WaitingHost } from "./start-host.ts";
 
 const CRASHES_MAX = 3;

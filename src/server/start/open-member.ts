@@ -3,6 +3,7 @@
 // The order of these steps decides what a crash leaves behind. So they reach the clock, sockets and files only through
 // a StartHost, and src/lab/engine runs them under faults.
 
+import path from "node:path";
 import { standingOf } from "../../db/join/index.ts";
 import { idText } from "../../db/member/index.ts";
 import { ServerConfigError } from "../config/config-error.ts";
@@ -18,12 +19,13 @@ import {
 import { askBy, askMemberBy } from "../peers/index.ts";
 import { Peers } from "../peers/peers.ts";
 import type { DataFiles } from "../storage/data-files.ts";
-import { AutoStart, type FormerData, type Identified } from "./auto-start.ts";
+import { AutoStart, type Identified } from "./auto-start.ts";
 import { awaitFirstStart } from "./await-first-start.ts";
 import { bootstrap, requireOwnSeed } from "./bootstrap.ts";
 import { DOUBTS } from "./doubts.ts";
 import { awaitChoice } from "./forked.ts";
 import { openData } from "./open-data.ts";
+import { deleteOldCopies, type FormerData } from "./replacement.ts";
 import { type StartHost, type WaitingHost, withWaits } from "./start-host.ts";
 
 export interface OpenedMember extends Pick<Identified, "start"> {
@@ -43,7 +45,9 @@ type Listening = Identified & { readonly peers: Peers };
 export async function openMember(config: StartConfig, host: StartHost): Promise<OpenedMember> {
   // A killed process may have renamed its identity into place without a sync. If this start relied on that file, a
   // power loss could leave a log without an identity.
-  host.files.sync(dataLayout(config).member);
+  const { member } = dataLayout(config);
+  for (const directory of [member, path.dirname(member)]) host.files.sync(directory);
+  await deleteOldCopies(config, host);
   const { peers, ...first } = await findIdentity(config, host);
   for (let found: Identified = first; ; ) {
     const resources = host.resources.use(new AsyncDisposableStack());

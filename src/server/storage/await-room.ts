@@ -7,9 +7,8 @@ import { promisify } from "node:util";
 import { type Clock, isSystemError } from "../../base/index.ts";
 import { freeBytes } from "../../db/adapters/index.ts";
 import { sleep } from "../../db/member/index.ts";
+import { ROOM_MIB } from "./room.ts";
 
-/** Two segments of the log and a commit of the store. With less, the member would soon fail again. */
-export const ROOM_MIB = 40;
 const MIB = 1024 * 1024;
 const LOOK_MS = 1000;
 const PROBE_MS = 5000;

@@ -1,8 +1,10 @@
 // The port to the small files and the directories of a member's start, and its implementation on Node.
-import { existsSync, readdirSync, readFileSync, renameSync, rmSync, writeFileSync } from "node:fs";
-import { cp, rename, rm } from "node:fs/promises";
+
+import { existsSync, readdirSync, readFileSync, renameSync, rmSync, statSync, writeFileSync } from "node:fs";
+import { cp, lstat, readdir, rename, rm } from "node:fs/promises";
+import { join } from "node:path";
 import { isSystemError } from "../../../base/index.ts";
-import { makeDirectory, syncNow } from "../directories.ts";
+import { freeBytes, makeDirectory, syncNow } from "../directories.ts";
 
 /**
  * Paths are absolute, and failures are system errors. A file's text is durable only after a sync of the file, and its
@@ -22,9 +24,19 @@ export interface FileSystem {
   remove(file: string): void;
   /** Creates a directory and its parents durably, unless it exists. */
   makeDirectory(directory: string): void;
+  /** Deletes a directory with all its files, if it exists. It takes long, and isn't atomic. */
+  removeTree(directory: string): Promise<void>;
+  /** The bytes that a file, or a directory with all its files, takes on disk. 0 if it doesn't exist. */
+  sizeOf(path: string): Promise<number>;
+  /** The free bytes of a directory's file system. */
+  freeBytes(directory: string): number;
+  /** When a file was last written, in ms since 1970. */
+  modifiedMs(file: string): number;
 }
 
 const OWNER_ONLY = 0o600;
+/** The unit of `blocks` in stat(2). */
+const BLOCK_BYTES = 512;
 
 export const NODE_FILES: FileSystem = {
   exists: (path) => existsSync(path),
@@ -44,4 +56,21 @@ export const NODE_FILES: FileSystem = {
   },
   remove: (file) => rmSync(file),
   makeDirectory,
+  removeTree: (directory) => rm(directory, { recursive: true, force: true }),
+  sizeOf,
+  freeBytes,
+  modifiedMs: (file) => statSync(file).mtimeMs,
 };
+
+/** A file may be deleted meanwhile. */
+async function sizeOf(path: string): Promise<number> {
+  try {
+    const stats = await lstat(path);
+    let bytes = stats.blocks * BLOCK_BYTES;
+    if (stats.isDirectory()) for (const name of await readdir(path)) bytes += await sizeOf(join(path, name));
+    return bytes;
+  } catch (error) {
+    if (isSystemError(error) && error.code === "ENOENT") return 0;
+    throw error;
+  }
+}

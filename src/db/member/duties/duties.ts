@@ -1,6 +1,8 @@
 // The work that a member does without being asked, from its start until it stops.
+
 import type { Clock } from "../../../base/index.ts";
 import type { MemberConfig } from "../config.ts";
+import type { DeadMembers } from "../dead-members.ts";
 import { idText } from "../ids.ts";
 import type { EventLog, MemberObserver, MemberPeers, MemberStorage } from "../ports.ts";
 import type { ReplicatedMember } from "../replicated-member.ts";
@@ -20,6 +22,7 @@ interface DutyParts {
   readonly peers: MemberPeers;
   readonly log: EventLog;
   readonly observer: MemberObserver;
+  readonly deadMembers: DeadMembers;
   readonly termination: MemberTermination;
   /** Undefined: the member caught up before this start. */
   readonly firstCatchUp: FirstCatchUp | undefined;

@@ -1,8 +1,10 @@
 // The leader's repairs of its cluster. db/join/repair.ts decides each.
-import { type Clock, type MemberId, unreachable } from "../../../base/index.ts";
+
+import { type Clock, unreachable } from "../../../base/index.ts";
 import { nextRepair, type Repair } from "../../join/index.ts";
 import { agreeingMembers, clusterHealth } from "../cluster-health.ts";
 import type { MemberConfig } from "../config.ts";
+import type { DeadMembers } from "../dead-members.ts";
 import { idText } from "../ids.ts";
 import type { EventLog, MemberObserver, MemberPeers } from "../ports.ts";
 import type { ReplicatedMember } from "../replicated-member.ts";
@@ -11,11 +13,10 @@ import { sleep } from "../sleep.ts";
 const INTERVAL_MS = 300;
 /** Without `auto` and --cluster-size, only the alarm of a fork can be due. */
 const RARE_INTERVAL_MS = 1000;
-/** A voter counts as dead after this many election timeouts without a connection to the leader. */
-const DEAD_TIMEOUTS = 5;
 
 interface RepairParts {
-  readonly config: Pick<MemberConfig, "initialClusterState" | "clusterSize" | "electionTimeoutMs">;
+  readonly config: Pick<MemberConfig, "initialClusterState" | "clusterSize">;
+  readonly deadMembers: DeadMembers;
   readonly peers: Pick<MemberPeers, "activeForMs" | "askForHashes" | "askForForked" | "notifyUnfit">;
   readonly clock: Clock;
   readonly log: EventLog;
@@ -24,24 +25,17 @@ interface RepairParts {
 
 /** Repairs the cluster while this member leads, until `signal` aborts. */
 export async function repairCluster(member: ReplicatedMember, parts: RepairParts, signal: AbortSignal): Promise<void> {
-  const { config, peers, clock } = parts;
-  const { clusterSize, electionTimeoutMs } = config;
+  const { config, peers, clock, deadMembers } = parts;
+  const { clusterSize } = config;
   const isAuto = config.initialClusterState === "auto";
   const intervalMs = isAuto || clusterSize !== undefined ? INTERVAL_MS : RARE_INTERVAL_MS;
-  let silentSince = new Map<MemberId, number>();
   for (; !signal.aborted; await sleep(clock, intervalMs, signal)) {
     if (member.replica.role !== "leader") {
-      silentSince.clear();
+      deadMembers.forget();
       continue;
     }
     const health = clusterHealth(member, peers);
-    const now = clock.now();
-    const silent = health.voters.filter((id) => !health.connected.includes(id));
-    silentSince = new Map(silent.map((id) => [id, silentSince.get(id) ?? now]));
-    const dead = [...silentSince].flatMap(([id, since]) =>
-      now - since >= DEAD_TIMEOUTS * electionTimeoutMs ? id : [],
-    );
-    const policy = { isAuto, clusterSize, dead };
+    const policy = { isAuto, clusterSize, dead: deadMembers.observe(health, clock.now()) };
     const isCorrupt = health.alarms.some(({ type }) => type === "corrupt");
     let repair = nextRepair(health, policy);
     // Only these decisions are worth a question to every peer.

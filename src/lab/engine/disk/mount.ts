@@ -63,6 +63,15 @@ export function mountFiles(
       await sleep(incarnation, incarnation.random.float() * MOVE_MS_MAX);
       perform("rename", () => disk.rename(from, to));
     },
+    async removeTree(directory) {
+      if (!disk.exists(directory)) return;
+      await sleep(incarnation, incarnation.random.float() * MOVE_MS_MAX);
+      perform("remove", () => disk.remove(directory));
+    },
+    // The files have neither sizes nor times.
+    sizeOf: () => Promise.resolve(0),
+    freeBytes: () => (disk.isFull || disk.isTight ? 0 : Number.POSITIVE_INFINITY),
+    modifiedMs: () => 0,
   };
 }
 
@@ -146,6 +155,10 @@ export function flipBit(disk: VirtualFiles, logDirectory: string, random: Prng):
 
 class LogFile implements OpaqueFile {
   segments = new MachineDisk();
+
+  get isEmpty(): boolean {
+    return this.segments.files.list().length === 0;
+  }
 
   copy(): LogFile {
     return Object.assign(new LogFile(), { segments: new MachineDisk(this.segments.files.copy()) });

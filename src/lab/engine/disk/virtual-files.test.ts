@@ -3,8 +3,8 @@ import path from "node:path";
 import { test } from "node:test";
 import { temporaryDirectory } from "../../../../test/support/temporary-directory.ts";
 import { Prng } from "../../../base/index.ts";
-import { type FileSystem, NODE_FILES } from "../../../db/adapters/files/index.ts";
-import { VirtualFiles } from "./virtual-files.ts";
+import { NODE_FILES } from "../../../db/adapters/files/index.ts";
+import { type SmallFiles, VirtualFiles } from "./virtual-files.ts";
 
 /** Every content of /d that a crash leaves after `write`, which starts with /d/a synced as "old". */
 function outcomes(write: (files: VirtualFiles) => void): string[] {
@@ -55,7 +55,7 @@ test("without a crash, random operations have the results of real files", () => 
   for (let step = 0; step < 500; step++) {
     const [one, other] = [directory(), directory()];
     const [file, target] = [path.join(one, random.pick(["a", "b"])), path.join(other, random.pick(["a", "b"]))];
-    const operation = random.pick<(files: Omit<FileSystem, "move">) => unknown>([
+    const operation = random.pick<(files: SmallFiles) => unknown>([
       (files) => files.makeDirectory(one),
       (files) => files.write(file, `${step}`),
       (files) => files.read(file),

@@ -11,6 +11,8 @@ export interface OpaqueFile {
   crash(random: Prng, fate: { readonly isPowerLost: boolean }): void;
   /** An independent file with everything written so far. */
   copy(): OpaqueFile;
+  /** It stands for no real file yet, so its directory doesn't list it. */
+  readonly isEmpty?: boolean;
 }
 
 class TextFile {
@@ -32,9 +34,14 @@ interface Link {
   readonly inode: Inode | undefined;
 }
 
-export class VirtualFiles implements Omit<FileSystem, "move"> {
+/** The operations that take no time. mount.ts adds the others. */
+export type SmallFiles = Omit<FileSystem, "move" | "removeTree" | "sizeOf" | "freeBytes" | "modifiedMs">;
+
+export class VirtualFiles implements SmallFiles {
   /** No file can be written. Names can still be changed. */
   isFull = false;
+  /** Files can be written, but a second copy of the data wouldn't fit. */
+  isTight = false;
   readonly #root = new Directory();
   /** The changes of names that aren't durable, the oldest first. Each is atomic. */
   #journal: (readonly Link[])[] = [];
@@ -44,7 +51,8 @@ export class VirtualFiles implements Omit<FileSystem, "move"> {
   }
 
   list(directory: string): readonly string[] {
-    return [...this.#require(directory, Directory).entries.keys()];
+    const { entries } = this.#require(directory, Directory);
+    return [...entries].flatMap(([name, inode]) => ("isEmpty" in inode && inode.isEmpty ? [] : name));
   }
 
   read(file: string): string {
