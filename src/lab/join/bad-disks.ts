@@ -6,9 +6,9 @@ import { type DiskCondition, SERVE_DEFAULTS } from "../engine/index.ts";
 import type { JoinRule } from "../rules/index.ts";
 import { RuleBroken } from "../simulator/index.ts";
 import { recovery } from "./ending.ts";
-import { type Waiting, wait } from "./episodes.ts";
 import type { JoinMachine } from "./machine.ts";
 import type { JoinStage } from "./stage.ts";
+import { type Waiting, wait } from "./waiting.ts";
 
 /** The shares of the runs. None has both, because a member pauses after a resignation. */
 const [EPISODE_SHARE, FAULTS_SHARE] = [1 / 5, 1 / 6];

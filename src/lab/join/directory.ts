@@ -1,4 +1,5 @@
 // A host's data directory as the judges see it. The shipped start writes the files, and this only reads them.
+import path from "node:path";
 import type { MemberId } from "../../base/index.ts";
 import { type MemberIdentity, readDrawnId, readIdentity } from "../../server/start/index.ts";
 import { DATA_LAYOUT, VirtualFiles } from "../engine/index.ts";
@@ -9,6 +10,7 @@ import type { WatchedDisk } from "./watched-disk.ts";
 export interface StoredIdentity extends Pick<MemberIdentity, "clusterId" | "memberId" | "firstMembers"> {
   readonly sinceMs: number;
   isRemoved: boolean;
+  hasForked?: boolean;
   epoch: bigint | undefined;
   /** Why its member must be replaced. It counts as a lost disk from then on. */
   doubt: Doubt | undefined;
@@ -31,6 +33,8 @@ const LOST_PATHS = {
   identity: [DATA_LAYOUT.identity],
   data: [DATA_LAYOUT.identity, DATA_LAYOUT.wal, DATA_LAYOUT.store],
 };
+
+export const DATA_DIRECTORY = path.dirname(DATA_LAYOUT.member);
 
 const UNREADABLE = "{";
 
@@ -73,6 +77,7 @@ export class WatchedDirectory {
     this.identity = this.#identities.find((known) => known.clusterId === clusterId && known.memberId === memberId);
     if (this.identity !== undefined) {
       this.identity.isRemoved = isRemoved;
+      this.identity.hasForked = found.forked === true;
       this.identity.leavesEpoch &&= epoch === this.identity.epoch;
       this.identity.epoch = epoch;
       // A power loss may take the mark.
@@ -107,6 +112,13 @@ export class WatchedDirectory {
     this.files = files;
     this.distrust("rolled back");
     if (this.identity !== undefined) this.identity.knownInTerm = knownInTerm;
+  }
+
+  /** The operator allows further repairs. */
+  forgetRepairs(): void {
+    if (!this.files.exists(DATA_LAYOUT.repairs)) return;
+    this.files.remove(DATA_LAYOUT.repairs);
+    this.files.sync(DATA_DIRECTORY);
   }
 
   withDamagedIdentity(): WatchedDirectory {

@@ -12,9 +12,9 @@ import { drawId } from "./faults.ts";
 import type { JoinMachine } from "./machine.ts";
 import type { JoinStage } from "./stage.ts";
 import { WRONG_SECRET } from "./stranger.ts";
+import { expect, type Waiting, wait } from "./waiting.ts";
 
 const OUTAGE_MS_MAX = 3000;
-const STEP_MS_MAX = 30_000;
 /**
  * After this time without a fault, the rules for working links apply. And no power loss takes a member's publication
  * from a store any more, by which its peers recognize a lost disk.
@@ -25,9 +25,6 @@ const TROUBLE_MS = 9000;
 /** Enough for a start and a few attempts to connect. */
 const HANDSHAKES_MS = 700;
 const PARTITION_MS_MAX = 40_000;
-
-/** Yields whenever it waits. */
-export type Waiting = Generator<void, void>;
 
 interface Scene {
   readonly stage: JoinStage;
@@ -203,10 +200,6 @@ function memberIdOn({ directory }: JoinMachine): MemberId {
   return directory.identity?.memberId ?? 0n;
 }
 
-export function* wait(stage: JoinStage, ms: number): Waiting {
-  for (const untilMs = stage.nowMs + ms; stage.nowMs < untilMs; ) yield;
-}
-
 function* refusal(stage: JoinStage, ...machines: readonly JoinMachine[]): Waiting {
   stage.haveRefused.clear();
   for (const machine of machines) stage.mayRefuse.add(machine);
@@ -225,15 +218,6 @@ function* change(stage: JoinStage, about: JoinMachine, command: MemberCommand & 
   }
 }
 
-function* until(stage: JoinStage, expected: string, isDone: () => boolean): Waiting {
-  const deadlineMs = stage.nowMs + STEP_MS_MAX;
-  while (!isDone()) {
-    if (stage.nowMs > deadlineMs)
-      throw new RuleBroken(
-        "liveness",
-        "a member can be replaced by hand",
-        `the operator waits in vain until ${expected}`,
-      );
-    yield;
-  }
+function until(stage: JoinStage, expected: string, isDone: () => boolean): Waiting {
+  return expect(stage, { rule: "a member can be replaced by hand", expected }, isDone);
 }

@@ -102,6 +102,12 @@ export class JoinJudge {
       broken("only its own cluster removes a member", `${name} gives up its data, although its cluster lists it`);
   }
 
+  /** No watched cluster loses committed entries, so none of its members may find a fork. */
+  requireNoFork({ name, directory: { identity } }: JoinMachine): void {
+    if (identity?.hasForked && identity.knownInTerm === undefined)
+      broken("only a fork stops a member for good", `${name} claims that its log has forked`);
+  }
+
   /** A machine has written an identity. */
   identified(machine: JoinMachine, identity: StoredIdentity): void {
     const { name, directory } = machine;

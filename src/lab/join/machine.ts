@@ -1,8 +1,8 @@
 // One host over all its processes and data directories, with the supervisor that restarts its server.
+
 import type { Prng } from "../../base/index.ts";
 import { type Peer, peerClusterId } from "../../db/join/index.ts";
-import type { MemberConfig } from "../../db/member/index.ts";
-import type { MemberIdentity, ServerConfigError } from "../../server/start/index.ts";
+import type { MemberIdentity, ServerConfigError, UndecidedCause } from "../../server/start/index.ts";
 import {
   type DiskCondition,
   type DiskPace,
@@ -22,6 +22,7 @@ import {
 } from "../engine/index.ts";
 import { type StoredIdentity, WatchedDirectory } from "./directory.ts";
 import type { JoinPlan } from "./plan.ts";
+import type { JoinCounts } from "./situations.ts";
 
 const RESTART_MS_MAX = 1000;
 const SHORT_LOGS = { snapshotCount: 4, keepEntries: 1, commitIntervalMs: 200 };
@@ -38,6 +39,7 @@ type Mistake =
 export interface MachineContext {
   readonly timeline: RunTimeline;
   readonly plan: JoinPlan;
+  readonly counts: JoinCounts;
   readonly peers: PeerNetwork;
   readonly transportJudge: TransportJudge;
   readonly machines: readonly JoinMachine[];
@@ -63,7 +65,11 @@ export class JoinMachine implements Peer {
   /** It outlasts crashes. See bad-disks.ts. */
   readonly diskCondition: DiskCondition = { logDelayMs: 0, storeHangs: false };
   /** Further settings of its processes. See scarce-space.ts. */
-  settings: Partial<MemberConfig> = {};
+  settings: Partial<VirtualConfig> = {};
+  /** Its next process runs a release that can't open a store. */
+  isFaultyRelease = false;
+  /** Why its process has last waited for a place. */
+  waitCause: UndecidedCause | undefined;
   /** The secret and the --initial-cluster-state of its next process. */
   secret = PEER_SECRET;
   state: InitialCluster["state"];
@@ -109,11 +115,12 @@ export class JoinMachine implements Peer {
     const seeds = machines.filter(({ name }) => this.#context.initialPeers().includes(name));
     const replicaLimits = plan.hasShortLogs ? SHORT_LOGS : {};
     return {
-      ...virtualConfig(this.name, { names: [], state: this.state }, { replicaLimits, ...this.settings }),
+      ...virtualConfig(this.name, { names: [], state: this.state }, { replicaLimits }),
       name: this.memberName,
       initialAdvertisePeerUrls: this.peerUrls,
       initialCluster: seeds.map(({ memberName, peerUrls }) => ({ name: memberName, peerUrls })),
       clusterSize: plan.clusterSize,
+      ...this.settings,
     };
   }
 
@@ -147,10 +154,12 @@ export class JoinMachine implements Peer {
   #boot(incarnation: Incarnation): void {
     const { plan, peers, transportJudge } = this.#context;
     this.initialPeers = this.#context.initialPeers();
+    this.waitCause = undefined;
     const server = new VirtualServer(incarnation, {
       config: { ...this.config(), ...this.#mistakenFlags() },
       api: undefined,
       secret: this.secret,
+      isFaultyRelease: this.isFaultyRelease,
       disk: this.directory.files,
       pace: { ...diskPace(plan), condition: this.diskCondition },
       peers,
@@ -195,6 +204,7 @@ export class JoinMachine implements Peer {
 
   #exited(why: ServerExit, random: Prng): void {
     const isRefusal = typeof why !== "string";
+    if (why === "faulty release") this.#context.counts["starts: failed by a faulty release"]++;
     if (isRefusal) this.#context.refused(this, why);
     const restart = this.#process.holdDown(isRefusal ? "refused to start" : why);
     this.#context.timeline.queue.after(random.float() * RESTART_MS_MAX, restart);

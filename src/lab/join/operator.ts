@@ -1,6 +1,6 @@
 // The operator's work after the faults: only what docs/guarantees.md leaves to a person. Each case is an exclusion.
 import { type Peer, sharesUrl } from "../../db/join/index.ts";
-import { peerUrlOf } from "../engine/index.ts";
+import { DATA_LAYOUT, peerUrlOf } from "../engine/index.ts";
 import { RuleBroken } from "../simulator/index.ts";
 import { WatchedDirectory } from "./directory.ts";
 import { recovery } from "./ending.ts";
@@ -100,6 +100,10 @@ function tend(stage: JoinStage, machine: JoinMachine): void {
     judge.exclude("excluded: a directory of another cluster or epoch");
     machine.crash("emptied by hand", timeline.random("operator"))();
     machine.directory = new WatchedDirectory();
+  }
+  if (machine.waitCause === "budget" && machine.directory.files.exists(DATA_LAYOUT.repairs)) {
+    judge.exclude("excluded: more damage than the budget repairs");
+    machine.directory.forgetRepairs();
   }
   const namesake = stage
     .leaderOf()

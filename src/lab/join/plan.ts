@@ -1,10 +1,13 @@
 // The settings that a seed draws before its run: hosts, initial peers, and families of faults (swarm testing).
 import type { Prng } from "../../base/index.ts";
-import { INCIDENT_KINDS, type IncidentKind, STEPS, type Step } from "./situations.ts";
+import { EPISODE_KINDS, type EpisodeKind, INCIDENT_KINDS, type IncidentKind, STEPS, type Step } from "./situations.ts";
 
 const FAULT_KINDS = ["crash", "wipe", "partition", "remove", "add", "twin", "impostor"] as const;
 /** Without `auto`, a lost disk needs an operator: episodes.ts plays that after the faults. */
 const KINDS_WITHOUT_AUTO: readonly JoinFaultKind[] = ["crash", "partition", "impostor"];
+
+const EPISODE_SHARE = 0.3;
+const EPISODES_WITHOUT_AUTO: readonly EpisodeKind[] = ["restored volumes, the newest last"];
 
 /** Incidents need a cluster, and time for their repairs to meet other faults. */
 const INCIDENTS = { fromMs: 4000, furtherMs: 4000 };
@@ -55,6 +58,8 @@ export interface JoinPlan {
   readonly hasShortLogs: boolean;
   /** Some syncs of the logs outlast a tick. */
   readonly hasStallingDisks: boolean;
+  /** It ends the run, if the cluster has recovered and is large enough. */
+  readonly lastEpisode?: EpisodeKind | undefined;
 }
 
 /** `hosts` fixes their number. */
@@ -102,6 +107,7 @@ export function drawJoinPlan(random: Prng, hosts: number | undefined): JoinPlan 
     mayLoseQuorum,
     hasShortLogs: random.chance(0.3),
     hasStallingDisks: random.pick([false, true, false, false]),
+    lastEpisode: random.chance(EPISODE_SHARE) ? random.pick(isAuto ? EPISODE_KINDS : EPISODES_WITHOUT_AUTO) : undefined,
   };
 }
 

@@ -50,6 +50,7 @@ export class StartProbe {
     assert(cause !== "leader-without-auto", "a leader that runs with auto says so");
     if (cause !== this.#lastCause) this.#count(waitSituation(cause));
     this.#lastCause = cause;
+    this.#machine.waitCause = cause;
     const seen = own?.seen.join() ?? "";
     if (own !== undefined && seen !== this.#lastSeen && seen !== "") {
       this.#context.judge.confirmed(own);
@@ -59,6 +60,7 @@ export class StartProbe {
   }
 
   #decided(place: FoundPlace): void {
+    this.#machine.waitCause = undefined;
     if (this.#machine.mistake?.type === "other cluster")
       return this.#context.judge.decidedElsewhere(this.#machine, place);
     this.#count(startSituation(place, this.#context.addedByHand));
@@ -79,6 +81,7 @@ export class StartProbe {
     if (change === "sync") this.#machine.inspectDirectory();
     if (directory.isForeign) return this.#passed("a change of a file");
     this.#context.judge.requireTrueRemoval(this.#machine);
+    this.#context.judge.requireNoFork(this.#machine);
     if (drawnId !== undefined) this.#context.judge.requireId(this.#machine);
     if (drawnId === undefined && directory.drawnId !== undefined) {
       this.#passed("drawing an id");

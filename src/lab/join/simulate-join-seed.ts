@@ -4,12 +4,14 @@
 //                     │                  │
 //               directory.ts          probe.ts ──> watched-disk.ts ──> cluster-history.ts: Raft's invariants
 //                     └──> judge.ts <────┘
+
 import { catchUncaught, drive, inTurn, Patches, RunTimeline, withoutStacks } from "../engine/index.ts";
 import { replayCommand, type SystemOptions, type SystemReport, violationFromError } from "../simulator/index.ts";
 import { TRACE_FORMAT, TRACE_VERSION } from "../trace/index.ts";
 import { BadDisks } from "./bad-disks.ts";
 import { playEpisodes } from "./episodes.ts";
 import { JoinFaults } from "./faults.ts";
+import { playLastEpisode } from "./last-episode.ts";
 import { recoveryWithOperator } from "./operator.ts";
 import { drawJoinPlan, type JoinPlan } from "./plan.ts";
 import { scheduleScarceSpace } from "./scarce-space.ts";
@@ -18,7 +20,7 @@ import { STRANGER } from "./stranger.ts";
 
 const LOOK_EVERY_MS = 110;
 /** Above the sum of all bounds. */
-const LIMIT_MS = 400_000;
+const LIMIT_MS = 900_000;
 
 export interface JoinOptions extends SystemOptions {
   /** Replaces the plan that the seed draws, to stage a situation. The seed still draws victims and delays. */
@@ -88,4 +90,5 @@ function* afterFaults(stage: JoinStage, faults: JoinFaults, disks: BadDisks): Ge
   yield* recoveryWithOperator(stage);
   if (!stage.plan.isAuto) yield* playEpisodes(stage);
   yield* disks.playEpisode();
+  yield* playLastEpisode(stage);
 }

@@ -45,6 +45,21 @@ export const INCIDENT_KINDS = [
 
 export type IncidentKind = (typeof INCIDENT_KINDS)[number];
 
+/** See last-episode.ts. */
+export const EPISODE_KINDS = [
+  "restored volumes, the newest last",
+  "restored volumes, all together",
+  "late volumes",
+  "late log disks",
+  "a log disk later than the wait",
+  "damage beyond the budget",
+  "no room for a repair",
+  "a faulty release",
+  "removed machines return",
+] as const;
+
+export type EpisodeKind = (typeof EPISODE_KINDS)[number];
+
 /** The rows of the table in docs/operate/joining.md, and the starts without `auto`. */
 const STARTS = [
   "starts: restart",
@@ -61,6 +76,7 @@ const STARTS = [
   "starts: with the state new",
   "starts: with the state existing",
   "starts: refused",
+  "starts: failed by a faulty release",
   "waits: silent",
   "waits: unconfirmed",
   "waits: no-cluster",
@@ -95,6 +111,9 @@ const FAULTS = [
   "answers late",
   ...CONNECTION_FAULTS,
   "volumes rolled back",
+  "volumes mounted under a waiting member",
+  "members that fork",
+  "corrupt members that leave and wait",
   "copies that found a place",
   "copies that began an epoch",
   "members unready beside another cluster",
@@ -133,6 +152,7 @@ const EXCLUSIONS = [
   "excluded: a name listed at another address",
   "excluded: an older volume that no leader notices",
   "excluded: a moved member that is its own only seed",
+  "excluded: more damage than the budget repairs",
 ] as const;
 
 export type Exclusion = (typeof EXCLUSIONS)[number];
@@ -141,6 +161,8 @@ const SITUATIONS = [
   ...STARTS,
   ...FAULTS,
   ...INCIDENT_KINDS.map((kind) => `incidents: ${kind}` as const),
+  ...EPISODE_KINDS.map((kind) => `episodes: ${kind}` as const),
+  "episodes that hit several members",
   ...STEPS.map((step) => `faults after ${step}` as const),
   ...EXCLUSIONS,
   "runs with an exclusion",

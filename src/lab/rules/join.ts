@@ -75,6 +75,27 @@ export const JOIN_RULES = {
   "a member can be replaced by hand": {
     meaning: "Without auto, a member that has lost its disk refuses to start, and can be removed and added again.",
   },
+  "a forked member serves nothing": {
+    meaning:
+      "After volumes are restored from snapshots of different ages, no linearizable read misses a later write. A member with a newer log stops, and keeps its data until a person removes it; the others keep writing.",
+  },
+  "only a fork stops a member for good": {
+    meaning: "No member records a fork while its cluster has lost no committed entry.",
+  },
+  "an older volume wins no election at a common start": {
+    meaning: "With auto, members that start together keep every write that one of their volumes holds.",
+  },
+  "a late disk costs no data": {
+    meaning:
+      "A volume that is mounted under a waiting member keeps its identity. A member whose log disk is late is not replaced within 30 s, and recovers when a former log appears.",
+  },
+  "repairs have limits": {
+    meaning:
+      "A member is not replaced beyond its budget, without room, or for a fault of its release. If it is corrupt, it leaves all the same, and it keeps no more old copies than it may.",
+  },
+  "a removed member waits while the cluster has its size": {
+    meaning: "It stays out while a voter restarts, and joins when one is gone.",
+  },
 } satisfies RuleFamily;
 
 export type JoinRule = keyof typeof JOIN_RULES;

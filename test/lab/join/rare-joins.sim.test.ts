@@ -1,29 +1,13 @@
 // Situations of the system `join` that few seeds reach. Each has a written plan, in which a seed only chooses the victim
 // and the delays.
+
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { simulateJoinSeed } from "../../../src/lab/join/index.ts";
 import type { JoinPlan } from "../../../src/lab/join/plan.ts";
 import type { JoinSituation } from "../../../src/lab/join/situations.ts";
 import { searchSeeds } from "../../support/seed-range.ts";
-
-const THREE_CALM_HOSTS: JoinPlan = {
-  isAuto: true,
-  sizes: [{ atMs: 0, hosts: 3, initialPeers: 3 }],
-  startSpreadMs: 20,
-  faultsMs: 12_000,
-  faults: [],
-  incidents: [],
-  clusterSize: undefined,
-  aimedSteps: [],
-  requestFaultChances: { join: 0, other: 0 },
-  fileCrashChance: 0,
-  hasConnectionFaults: false,
-  lookupMsMax: 20,
-  mayLoseQuorum: false,
-  hasShortLogs: false,
-  hasStallingDisks: false,
-};
+import { THREE_CALM_HOSTS } from "./calm-plan.ts";
 
 /** Runs the plan until a seed needs this exclusion. No seed on the way may break a rule. */
 async function reachExclusion(exclusion: JoinSituation, changes: Partial<JoinPlan>): Promise<void> {

@@ -30,6 +30,8 @@ export interface DiskCondition {
 
 export type FileChange = "write" | "sync" | "rename" | "remove";
 
+type Engine = ReturnType<ReturnType<StorageAdapters["openEngines"]>["open"]>;
+
 const MOVE_MS_MAX = 10;
 /** A delayed sync notices a change of the condition within this time. */
 const DELAY_STEP_MS = 50;
@@ -139,6 +141,29 @@ export function mountStorage(
         if (!incarnation.isDead) engines.flushing()();
       };
       return { ...withMaintenance(engines, storeBytes), close };
+    },
+  };
+}
+
+/** The adapters of a release with a bug: its first reading of a store throws, however sound that is. */
+export function withFaultyRelease(adapters: StorageAdapters): StorageAdapters {
+  let hasThrown = false;
+  const faulty = (engine: Engine): Engine =>
+    new Proxy(engine, {
+      get(target, key) {
+        if (key === "view" && !hasThrown) {
+          hasThrown = true;
+          throw new TypeError("the release has a bug");
+        }
+        const value: unknown = Reflect.get(target, key);
+        return typeof value === "function" ? value.bind(target) : value;
+      },
+    });
+  return {
+    ...adapters,
+    openEngines(directory, options) {
+      const engines = adapters.openEngines(directory, options);
+      return { ...engines, open: (...args) => faulty(engines.open(...args)) };
     },
   };
 }

@@ -99,6 +99,20 @@ export class VirtualFiles implements SmallFiles {
     return this.#require(file, Kind);
   }
 
+  /**
+   * Takes a directory's files away as if they were on a disk of their own, and leaves an empty mount point. Returns a
+   * function that mounts them again, over whatever is there by then.
+   */
+  unmount(directory: string): () => void {
+    const volume = this.#require(directory, Directory);
+    const place = (inode: Directory): void => {
+      const link = this.#link(directory, inode);
+      for (const entries of [link.directory.entries, link.directory.syncedEntries]) applyTo(entries, link);
+    };
+    place(new Directory());
+    return () => place(volume);
+  }
+
   /** A snapshot of the volume: everything written so far, synced or not. */
   copy(): VirtualFiles {
     const copy = new VirtualFiles();

@@ -1,5 +1,6 @@
 // One simulated server process. It runs the shipped start, transport, member and gRPC services, and replaces only the
 // clock, the sockets and the files. server/member-server.ts is its counterpart on Node.
+
 import { inspect } from "node:util";
 import { isSystemError, stackOf } from "../../../base/index.ts";
 import type { FileSystem } from "../../../db/adapters/files/index.ts";
@@ -12,6 +13,7 @@ import {
   type ReplicatedMember,
   startMember,
 } from "../../../db/member/index.ts";
+import { StorageError } from "../../../db/wal/index.ts";
 import {
   DirectoryChangedError,
   type OpenedMember,
@@ -21,7 +23,7 @@ import {
   type StartEvents,
 } from "../../../server/start/index.ts";
 import { RuleBroken } from "../../simulator/index.ts";
-import { type DiskPace, type FileChange, mountFiles, mountStorage } from "../disk/mount.ts";
+import { type DiskPace, type FileChange, mountFiles, mountStorage, withFaultyRelease } from "../disk/mount.ts";
 import type { VirtualFiles } from "../disk/virtual-files.ts";
 import type { Incarnation } from "../incarnation.ts";
 import { type PeerNetwork, runtimeOn } from "../peers/peer-network.ts";
@@ -40,6 +42,8 @@ export interface ServerOptions {
   readonly pace: DiskPace;
   readonly peers: PeerNetwork;
   readonly transportJudge: Pick<TransportJudge, "watch"> | undefined;
+  /** See withFaultyRelease. */
+  readonly isFaultyRelease?: boolean;
   readonly probe?: ServerProbe;
 }
 
@@ -62,7 +66,7 @@ export interface StartedMember {
 }
 
 /** Why a process exits. A ServerConfigError is a refusal to start. */
-export type ServerExit = ExitReason | "stopped" | "full disk" | ServerConfigError;
+export type ServerExit = ExitReason | "stopped" | "full disk" | "faulty release" | ServerConfigError;
 
 export class VirtualServer {
   readonly incarnation: Incarnation;
@@ -104,6 +108,8 @@ export class VirtualServer {
       (why) => incarnation.nextTurn(() => exit(why)),
       (error) => {
         if (isSystemError(error) && error.code === "ENOSPC") return incarnation.nextTurn(() => exit("full disk"));
+        if (error instanceof StorageError && this.#options.isFaultyRelease)
+          return incarnation.nextTurn(() => exit("faulty release"));
         if (!(error instanceof ServerConfigError)) return incarnation.fail(error);
         this.#log.error(error.message);
         incarnation.nextTurn(() => exit(error));
@@ -137,15 +143,16 @@ export class VirtualServer {
 
   #open(resources: AsyncDisposableStack): Promise<OpenedMember> {
     const { incarnation } = this;
-    const { disk, pace, peers, secret, probe = {} } = this.#options;
+    const { disk, pace, peers, secret, isFaultyRelease, probe = {} } = this.#options;
     const storeBytes = (): number => this.#member?.served.watchable.store.sizeBytes ?? 0;
     disk.makeDirectory(DATA_LAYOUT.wal); // a real server makes it for its locks
+    const adapters = mountStorage(disk, incarnation, { scheduler: this.#apiHost.scheduler, pace, storeBytes });
     return openMember(this.config, {
       runtime: runtimeOn(incarnation),
       access: { sockets: peers.socketsOn(incarnation), secret: () => secret },
       resolve: async (name) => [name],
       files: this.#files,
-      adapters: mountStorage(disk, incarnation, { scheduler: this.#apiHost.scheduler, pace, storeBytes }),
+      adapters: isFaultyRelease ? withFaultyRelease(adapters) : adapters,
       log: this.#log,
       events: probe,
       resources,

@@ -1,0 +1,44 @@
+// The last episode of a run: a fault that hits one member or several at once, in a cluster that has recovered from all
+// others. It is the only fault then, so its rules can say exactly what must happen.
+import { JOIN_VERSION } from "../../db/join/index.ts";
+import { mountLogsLate, mountLogTooLate, mountVolumesLate } from "./late-mounts.ts";
+import { damageBeyondBudget, damageWithoutRoom, returnAfterRemoval, rollOutFaultyRelease } from "./repair-limits.ts";
+import { restoreNewestLast, restoreTogether } from "./restored-volumes.ts";
+import type { Scene } from "./scene.ts";
+import type { EpisodeKind } from "./situations.ts";
+import type { JoinStage } from "./stage.ts";
+import { type Waiting, wait } from "./waiting.ts";
+
+/** Long enough for connections to recover from earlier faults. */
+const CALM_MS = 3000;
+
+const EPISODES: Readonly<Record<EpisodeKind, { play(scene: Scene): Waiting; hostsMin: number }>> = {
+  "restored volumes, the newest last": { play: restoreNewestLast, hostsMin: 3 },
+  "restored volumes, all together": { play: restoreTogether, hostsMin: 3 },
+  "late volumes": { play: mountVolumesLate, hostsMin: 3 },
+  "late log disks": { play: mountLogsLate, hostsMin: 3 },
+  "a log disk later than the wait": { play: mountLogTooLate, hostsMin: 3 },
+  "damage beyond the budget": { play: damageBeyondBudget, hostsMin: 3 },
+  "no room for a repair": { play: damageWithoutRoom, hostsMin: 3 },
+  "a faulty release": { play: rollOutFaultyRelease, hostsMin: 3 },
+  "removed machines return": { play: returnAfterRemoval, hostsMin: 4 },
+};
+
+/** Throws RuleBroken. */
+export function* playLastEpisode(stage: JoinStage): Waiting {
+  const { plan, machines, counts, peers, timeline } = stage;
+  const kind = plan.lastEpisode;
+  if (kind === undefined || machines.length < EPISODES[kind].hostsMin) return;
+  if (counts["runs that end with every host a voter"] === 0) return;
+  while (peers.staleLanes.length > 0) yield;
+  yield* wait(stage, CALM_MS);
+  if (machines.some(({ member }) => !member?.isReady || member.served.clusterVersion < JOIN_VERSION)) return;
+  const random = timeline.random("last episode");
+  const [first, ...majority] = random.shuffle(machines);
+  if (first === undefined) return;
+  const further = majority.splice(0, random.integer({ from: 0, to: Math.ceil(machines.length / 2) - 2 }));
+  for (const { directory } of machines) directory.forgetRepairs();
+  stage.annotate(kind);
+  yield* EPISODES[kind].play({ stage, random, minority: [first, ...further], majority });
+  counts[`episodes: ${kind}`]++;
+}

@@ -1,0 +1,152 @@
+// Episodes in which a member must not be replaced, or not yet.
+import path from "node:path";
+import { nodeIdOf } from "../../db/replica/index.ts";
+import { members } from "../../raft/index.ts";
+import { DATA_LAYOUT, flipBit } from "../engine/index.ts";
+import { DATA_DIRECTORY } from "./directory.ts";
+import { recovery } from "./ending.ts";
+import type { JoinMachine } from "./machine.ts";
+import { broken, drawVictims, idOn, noteVictims, type Scene } from "./scene.ts";
+import type { JoinStage } from "./stage.ts";
+import { expect, type Waiting, wait } from "./waiting.ts";
+
+const RULE = "repairs have limits";
+const SIZE_RULE = "a removed member waits while the cluster has its size";
+const BUDGET = 3;
+/** Several times what a replacement takes to begin. */
+const WATCHED_MS = 4000;
+/** Less than a voter must be silent to count as dead. */
+const RESTART_MS_MAX = 1000;
+
+export function* damageBeyondBudget(scene: Scene): Waiting {
+  const { stage, random } = scene;
+  const victims = noteVictims(stage, scene.minority);
+  const movedAsideMax = random.chance(1 / 3) ? undefined : random.pick([0, 2]);
+  for (const machine of victims) machine.settings = { ...machine.settings, movedAsideMax };
+  for (let left = BUDGET; left > 0; left--) {
+    for (const machine of victims) damage(scene, machine);
+    yield* recovery(stage);
+  }
+  for (const machine of victims) requireCopies(machine, movedAsideMax);
+  if (victims.length === 1 && random.chance(0.5)) yield* corrupt(scene, victims[0]);
+  else for (const machine of victims) damage(scene, machine);
+  yield* requireWait(scene, victims, "budget");
+  for (const { directory } of victims) directory.forgetRepairs();
+  yield* recovery(stage);
+}
+
+export function* damageWithoutRoom(scene: Scene): Waiting {
+  const victims = noteVictims(scene.stage, scene.minority);
+  for (const machine of victims) {
+    machine.directory.files.isTight = true;
+    damage(scene, machine);
+  }
+  yield* requireWait(scene, victims, "no-room");
+  for (const { directory } of victims) directory.files.isTight = false;
+  yield* recovery(scene.stage);
+}
+
+/** The release is rolled back after its members have failed to start a few times. */
+export function* rollOutFaultyRelease(scene: Scene): Waiting {
+  const { stage, random } = scene;
+  const ids = new Map(drawVictims(scene).map((machine) => [machine, idOn(machine)]));
+  for (const isFaultyRelease of [true, false]) {
+    for (const machine of ids.keys()) {
+      machine.isFaultyRelease = isFaultyRelease;
+      machine.crash("another release", random)();
+    }
+    yield* wait(stage, WATCHED_MS);
+  }
+  yield* recovery(stage);
+  for (const [machine, id] of ids)
+    if (idOn(machine) !== id) broken(RULE, `${machine.name} is replaced, although its data was sound`);
+}
+
+/** --cluster-size is lowered by the number of machines that then die, are removed, and boot again. */
+export function* returnAfterRemoval(scene: Scene): Waiting {
+  const { stage, random, minority } = scene;
+  const { machines, judge } = stage;
+  const victims = noteVictims(stage, minority.slice(0, machines.length - 3));
+  const [restarted, dying] = machines.filter((machine) => !victims.includes(machine));
+  if (restarted === undefined || dying === undefined) return;
+  const size = machines.length - victims.length;
+  for (const machine of [...victims, dying]) judge.removedByHand.add(idOn(machine));
+  yield* setSize(scene, size);
+  const boots = victims.map((machine) => machine.crash("death", random));
+  yield* expect(stage, { rule: SIZE_RULE, expected: "the dead voters are removed" }, () => memberCount(stage) === size);
+  for (const boot of boots) boot();
+  const requireSize = (): void => {
+    if (memberCount(stage) > size) broken(SIZE_RULE, `the cluster has more than ${size} members again`);
+  };
+  yield* expect(stage, { rule: SIZE_RULE, expected: "the removed members wait" }, () => {
+    requireSize();
+    return victims.every(({ waitCause }) => waitCause === "surplus");
+  });
+  stage.timeline.queue.after(random.float() * RESTART_MS_MAX, restarted.crash("restart", random));
+  for (const _ of wait(stage, WATCHED_MS)) yield requireSize();
+  const revive = dying.crash("death", random);
+  yield* expect(stage, { rule: SIZE_RULE, expected: "a removed member takes the place of a dead voter" }, () =>
+    victims.some(({ member }) => member?.isReady),
+  );
+  revive();
+  yield* setSize(scene, machines.length);
+}
+
+function* setSize({ stage, random }: Scene, clusterSize: number): Waiting {
+  for (const machine of stage.machines) {
+    machine.settings = { ...machine.settings, clusterSize };
+    machine.crash("new flags", random)();
+  }
+  yield* recovery(stage);
+}
+
+function memberCount({ judge }: JoinStage): number {
+  const cluster = judge.clusters.at(-1);
+  return cluster === undefined ? 0 : members(cluster.membership).length;
+}
+
+function damage({ random }: Scene, machine: JoinMachine): void {
+  const restart = machine.crash("a flipped bit", random);
+  flipBit(machine.directory.files, DATA_LAYOUT.wal, random);
+  machine.directory.distrust("damaged");
+  restart();
+}
+
+/** The alarm keeps the whole cluster from writing, so it must end although its member can't return. */
+function* corrupt({ stage }: Scene, machine: JoinMachine): Waiting {
+  const alarm = { memberId: idOn(machine), type: "corrupt" } as const;
+  const replica = () => stage.leaderOf()?.member?.served.replica;
+  const isListed = (): boolean => replica()?.raftStatus().membership.voters.includes(nodeIdOf(alarm.memberId)) ?? true;
+  const hasAlarm = (): boolean =>
+    replica()
+      ?.alarms()
+      .some(({ type }) => type === "corrupt") ?? true;
+  const expected = `the corrupt member on ${machine.name} has left, and its alarm has ended`;
+  for (const _ of expect(stage, { rule: RULE, expected }, () => !isListed() && !hasAlarm())) {
+    if (!hasAlarm()) stage.operate({ type: "alarm", action: "activate", alarm, by: "cluster" }, machine);
+    yield;
+  }
+  stage.counts["corrupt members that leave and wait"]++;
+}
+
+/** Also after a restart. */
+function* requireWait({ stage, random }: Scene, victims: readonly JoinMachine[], cause: "budget" | "no-room"): Waiting {
+  const ids = victims.map(idOn);
+  const areWaiting = (): boolean => {
+    const replaced = victims.find((machine, at) => idOn(machine) !== ids[at]);
+    if (replaced !== undefined) broken(RULE, `${replaced.name} is replaced, although it must wait: ${cause}`);
+    return victims.every(({ waitCause }) => waitCause === cause);
+  };
+  yield* expect(stage, { rule: RULE, expected: `the members wait: ${cause}` }, areWaiting);
+  for (const machine of victims) machine.crash("restart", random)();
+  for (const _ of wait(stage, WATCHED_MS)) yield void areWaiting();
+}
+
+/** All repairs were for damage, so the newest copy stays. */
+function requireCopies({ name, directory: { files } }: JoinMachine, max: number | undefined): void {
+  const copies = files
+    .list(DATA_DIRECTORY)
+    .filter((entry) => entry.startsWith("member.") && files.exists(path.join(DATA_DIRECTORY, entry, "identity.json")));
+  const isRight = max === undefined ? copies.length >= BUDGET : copies.length === Math.max(1, max);
+  if (!isRight) broken(RULE, `${name} has ${copies.length} old copies, with --max-moved-aside=${max ?? -1}`);
+}

@@ -1,0 +1,158 @@
+// Episodes in which all volumes are restored from snapshots, and those of a majority are older than the others.
+//
+// Committed entries may be lost then, so Raft's invariants stop watching the cluster, and these episodes judge it as
+// clients do.
+import { encodeText } from "../../base/index.ts";
+import { peerClusterId } from "../../db/join/index.ts";
+import { idText, type ReplicatedMember } from "../../db/member/index.ts";
+import type { MemberCommand } from "../../db/replica/index.ts";
+import { DATA_LAYOUT } from "../engine/index.ts";
+import { RuleBroken } from "../simulator/index.ts";
+import { WatchedDirectory } from "./directory.ts";
+import type { JoinMachine } from "./machine.ts";
+import { broken, identityOn, idOn, noteVictims, type Scene } from "./scene.ts";
+import type { JoinStage } from "./stage.ts";
+import { expect, type Waiting, wait } from "./waiting.ts";
+
+const RULE = "a forked member serves nothing";
+const ELECTION_RULE = "an older volume wins no election at a common start";
+/** Long enough for some writes, and for their commit index to reach the disks. */
+const APART_MS = 2000;
+const START_SPREAD_MS = 3000;
+const WATCHED_MS = 3000;
+
+interface Restored {
+  /** Starts a machine. */
+  readonly boots: ReadonlyMap<JoinMachine, () => void>;
+  /** Acknowledged keys that the newer volumes have. */
+  readonly keys: readonly string[];
+}
+
+export function* restoreTogether(scene: Scene): Waiting {
+  const { stage, random } = scene;
+  const { boots, keys } = yield* restore(scene);
+  noteVictims(stage, scene.majority);
+  for (const boot of boots.values()) stage.timeline.queue.after(random.float() * START_SPREAD_MS, boot);
+  yield* expect(stage, { rule: ELECTION_RULE, expected: "all members are ready" }, () =>
+    stage.machines.every(({ server }) => server?.member?.isReady),
+  );
+  for (const { name, server } of stage.machines) {
+    const lost = keys.find((key) => !hasKey(server?.member?.served, key));
+    if (lost !== undefined) broken(ELECTION_RULE, `${name} lacks ${lost}, which a volume had`);
+  }
+}
+
+export function* restoreNewestLast(scene: Scene): Waiting {
+  const { stage, random, minority, majority } = scene;
+  const { boots } = yield* restore(scene);
+  const clients = new Clients(stage);
+  for (const machine of majority) boots.get(machine)?.();
+  yield* clients.awaitWrite();
+  const ids = new Map(noteVictims(stage, minority).map((machine) => [machine, idOn(machine)]));
+  for (const machine of minority) boots.get(machine)?.();
+  // A leader that has compacted its log sends a snapshot, which shows no fork.
+  const isSettled = (machine: JoinMachine): boolean =>
+    identityOn(machine)?.forked === true || (stage.plan.hasShortLogs && machine.server?.member?.isReady === true);
+  yield* clients.during(
+    expect(stage, { rule: RULE, expected: "the newer members stop" }, () => minority.every(isSettled)),
+  );
+  const forked = minority.filter((machine) => identityOn(machine)?.forked);
+  stage.counts["members that fork"] += forked.length;
+  for (const machine of forked) {
+    if (random.chance(0.5)) machine.crash("restart", random)();
+    const alarm = { memberId: idOn(machine), type: "corrupt" } as const;
+    if (random.chance(0.5)) clients.execute({ type: "alarm", action: "activate", alarm, by: "cluster" });
+  }
+  yield* clients.during(wait(stage, WATCHED_MS));
+  yield* clients.awaitWrite();
+  for (const machine of forked) {
+    if (machine.server?.member !== undefined) broken(RULE, `${machine.name} still runs its member`);
+    if (idOn(machine) !== ids.get(machine))
+      broken(RULE, `${machine.name} is replaced, although no one has chosen that`);
+  }
+  if (stage.plan.isAuto) for (const machine of forked) yield* keepClusterData(stage, machine, clients);
+}
+
+/** The operator removes the forked member. */
+function* keepClusterData(stage: JoinStage, machine: JoinMachine, clients: Clients): Waiting {
+  const id = idOn(machine);
+  const expected = `${machine.name} joins again`;
+  for (const _ of expect(stage, { rule: RULE, expected }, () => machine.server?.member?.isReady === true)) {
+    if (machine.waitCause === "forked") clients.execute({ type: "member-remove", id, by: "cluster" });
+    yield;
+  }
+  if (!machine.directory.files.exists(`${DATA_LAYOUT.member}.forked-${idText(id)}`))
+    broken(RULE, `${machine.name} has not kept its forked data`);
+}
+
+function* restore({ stage, random, minority, majority }: Scene): Generator<void, Restored> {
+  const { machines, judge, foreignIds } = stage;
+  const snapshots = (some: readonly JoinMachine[]) =>
+    some.map((machine) => [machine, machine.directory.files.copy()] as const);
+  const older = snapshots(majority);
+  yield* wait(stage, APART_MS);
+  const keys = [...(judge.clusters.at(-1)?.acknowledged ?? [])];
+  yield* wait(stage, APART_MS);
+  const volumes = [...older, ...snapshots(minority)];
+  const identity = identityOn(minority[0]);
+  if (identity !== undefined) foreignIds.add(peerClusterId(identity));
+  const boots = new Map(machines.map((machine) => [machine, machine.crash("restore", random)]));
+  for (const [machine, files] of volumes) {
+    machine.directory = new WatchedDirectory(files);
+    machine.inspectDirectory();
+  }
+  return { boots, keys };
+}
+
+/** A writer at the leader, and a linearizable reader at every member. */
+class Clients {
+  readonly #stage: JoinStage;
+  #begun = 0;
+  #acknowledged = 0;
+
+  constructor(stage: JoinStage) {
+    this.#stage = stage;
+  }
+
+  *during(waiting: Waiting): Waiting {
+    for (const _ of waiting) {
+      const number = ++this.#begun;
+      const request = { key: encodeText(`restored${number}`), value: new Uint8Array() };
+      this.execute({ type: "put", request }, () => {
+        this.#acknowledged = Math.max(this.#acknowledged, number);
+      });
+      if (this.#acknowledged > 0) for (const machine of this.#stage.machines) this.#read(machine);
+      yield;
+    }
+  }
+
+  /** Waits until a write that begins now is acknowledged. */
+  awaitWrite(): Waiting {
+    const before = this.#begun;
+    return this.during(
+      expect(this.#stage, { rule: RULE, expected: "the others write" }, () => this.#acknowledged > before),
+    );
+  }
+
+  /** It may fail, or its outcome may be unknown. */
+  execute(command: MemberCommand, done?: () => void): void {
+    const { server } = this.#stage.machines.find((one) => one.server?.member?.served.replica.role === "leader") ?? {};
+    const served = server?.member?.served;
+    const answered = (result: object): void => ("refused" in result ? undefined : done?.());
+    server?.incarnation.deliver(() => void served?.execute(command).then(answered, () => undefined));
+  }
+
+  #read({ name, server }: JoinMachine): void {
+    const served = server?.member?.served;
+    const key = `restored${this.#acknowledged}`;
+    const check = (): void => {
+      if (!hasKey(served, key))
+        server?.incarnation.fail(new RuleBroken("ghost", RULE, `a read at ${name} misses ${key}`));
+    };
+    server?.incarnation.deliver(() => void served?.linearize().then(check, () => undefined));
+  }
+}
+
+function hasKey(member: ReplicatedMember | undefined, key: string): boolean {
+  return (member?.watchable.store.countKeys({ key: encodeText(key) }) ?? 0) > 0;
+}

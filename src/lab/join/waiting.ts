@@ -1,0 +1,27 @@
+// The waits of an episode, in virtual time.
+import type { JoinRule } from "../rules/index.ts";
+import { RuleBroken } from "../simulator/index.ts";
+import type { JoinStage } from "./stage.ts";
+
+const STEP_MS_MAX = 30_000;
+
+/** Yields whenever it waits. */
+export type Waiting = Generator<void, void>;
+
+export function* wait(stage: JoinStage, ms: number): Waiting {
+  for (const untilMs = stage.nowMs + ms; stage.nowMs < untilMs; ) yield;
+}
+
+/** Waits until `isDone`. Throws RuleBroken if that takes too long. */
+export function* expect(
+  stage: JoinStage,
+  { rule, expected, withinMs = STEP_MS_MAX }: { rule: JoinRule; expected: string; withinMs?: number },
+  isDone: () => boolean,
+): Waiting {
+  const deadlineMs = stage.nowMs + withinMs;
+  while (!isDone()) {
+    if (stage.nowMs > deadlineMs)
+      throw new RuleBroken("liveness", rule, `the operator waits in vain until ${expected}`);
+    yield;
+  }
+}
