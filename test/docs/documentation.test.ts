@@ -36,7 +36,8 @@ test("the messages that docs/operate/operating.md explains are those of the prog
 });
 
 test("the reasons that docs/operate/joining.md explains are those of the program", () => {
-  const source = ["src/server/start/auto-start.ts", "src/db/join/admission.ts"].map(read).join("\n");
+  const starts = ["auto-start", "open-data", "replacement"].map((name) => `src/server/start/${name}.ts`);
+  const source = [...starts, "src/db/join/admission.ts"].map(read).join("\n");
   const [, , ...rows] = tableAfter(read("docs/operate/joining.md"), "## When a member waits");
   assert.ok(rows.length > 6);
   for (const part of rows.flatMap(([reason = ""]) => reason.split(/: | X |\.\.\./)))

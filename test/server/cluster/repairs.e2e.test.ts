@@ -1,8 +1,10 @@
 // The repairs of --initial-cluster-state=auto with real processes and files. The system "join" covers their races.
+
 import assert from "node:assert/strict";
 import { globSync, readdirSync, readFileSync, renameSync, rmSync, writeFileSync } from "node:fs";
 import path from "node:path";
 import { describe, test } from "node:test";
+import { MemberRecord } from "../../../src/server/identity/index.ts";
 import {
   clientOf,
   copyVolume,
@@ -15,9 +17,11 @@ import {
   wipe,
   write,
 } from "../../support/cluster/auto-cluster.ts";
+import { Cluster } from "../../support/cluster/cluster.ts";
 import type { MemberProcess } from "../../support/cluster/member-process.ts";
 import { eventually } from "../../support/eventually.ts";
 
+const BUDGET = 3;
 const VALUE = "v".repeat(200);
 
 /** Flips a bit in every copy of the value. */
@@ -62,6 +66,15 @@ describe("repairs", { concurrency: 2 }, () => {
         assert.deepEqual(setAside(m3), []);
         m2.start();
       }
+      if (round === BUDGET) {
+        await m3.logs(/was replaced 3 times within a day.* delete \S+\/repairs,/);
+        const metrics = await fetchText(m3, "/metrics");
+        for (const line of [/^keelson_recent_repairs 3$/m, /^keelson_member_waiting\{cause="budget"\} 1$/m])
+          assert.match(metrics, line);
+        assert.match(metrics, /^keelson_moved_aside_bytes \d{5,}$/m);
+        assert.equal(setAside(m3).length, BUDGET);
+        rmSync(path.join(m3.dataDir, "repairs"));
+      }
       await m3.ready();
       assert.equal(await read(m3, name), VALUE, name);
       assert.equal(setAside(m3).length, round + 1, name);
@@ -69,6 +82,10 @@ describe("repairs", { concurrency: 2 }, () => {
     }
     await using client = clientOf(m1);
     assert.equal((await client.cluster.members()).length, 3);
+    await m3.stop();
+    m3.addFlags("--max-moved-aside=0");
+    await cluster.startMembers([m3]);
+    assert.deepEqual(setAside(m3), ["member.damaged"], "the newest damaged copy stays");
 
     await using lone = await createAuto({ size: 1 });
     await lone.startMembers();
@@ -79,6 +96,15 @@ describe("repairs", { concurrency: 2 }, () => {
     only.start();
     assert.equal(await only.ended(), 2);
     assert.deepEqual(setAside(only), []);
+  });
+
+  test("a start without auto says that it overrides the mark of an older volume", async () => {
+    await using cluster = await Cluster.start({ product: "keelson" });
+    const member = cluster.member(0);
+    await member.stop();
+    MemberRecord.open(path.join(member.dataDir, "member", "identity.json"))?.foundUnfit("rolled-back");
+    await cluster.startMembers();
+    await member.logs(/overrides a safety mark in identity\.json: the log lacks entries/);
   });
 
   test("an older volume, a CORRUPT leader and a machine with a new name are replaced", async () => {
@@ -117,5 +143,14 @@ describe("repairs", { concurrency: 2 }, () => {
     await eventually("the dead voter is removed", async () =>
       assert.deepEqual(Object.keys(await idsIn(client)).sort(), names),
     );
+
+    follower.start();
+    await follower.logs(/this member was removed, and --cluster-size other voters answer/);
+    assert.match(await fetchText(follower, "/metrics"), /^keelson_member_waiting\{cause="surplus"\} 1$/m);
+    const fourth = await createLike(cluster, follower, "m5");
+    fourth.addFlags("--name=m5", "--cluster-size=3");
+    await cluster.startMembers([fourth]);
+    await fourth.logs(/more voters than --cluster-size 3/);
+    assert.deepEqual(Object.keys(await idsIn(client)).sort(), [...names, "m5"]);
   });
 });

@@ -1,0 +1,103 @@
+// All volumes are restored from snapshots of different ages. The commands that the forked member prints are run.
+import assert from "node:assert/strict";
+import { cpSync, readdirSync, renameSync } from "node:fs";
+import path from "node:path";
+import { describe, test } from "node:test";
+import { createAuto, fetchText, read, wipe, write } from "../../support/cluster/auto-cluster.ts";
+import { Cluster } from "../../support/cluster/cluster.ts";
+import type { MemberProcess } from "../../support/cluster/member-process.ts";
+import { eventually } from "../../support/eventually.ts";
+import { runKeelson } from "../../support/run-program.ts";
+
+const flags = ["--election-timeout=500"];
+
+/** The first two members are restored to before the put of "owner", and write that key again. Then the third starts. */
+async function fork(cluster: Cluster) {
+  const [a, b, c] = [cluster.member(0), cluster.member(1), cluster.member(2)];
+  await cluster.startMembers();
+  const snapshotOf = ({ dataDir }: MemberProcess) => `${dataDir}.snapshot`;
+  for (const member of [a, b]) {
+    member.signal("SIGSTOP");
+    cpSync(member.dataDir, snapshotOf(member), { recursive: true });
+    member.signal("SIGCONT");
+  }
+  for (let count = 0; count < 40; count++) await write(c, "owner", "before the restore");
+  await c.stop();
+  for (const member of [a, b]) {
+    await wipe(member);
+    renameSync(snapshotOf(member), member.dataDir);
+  }
+  const restoredAt = a.log.length;
+  await cluster.startMembers([a, b]);
+  await write(a, "owner", "after the restore");
+  // A busy machine may have caused elections after the snapshots. With a higher term, the third member could win one.
+  while (termOf(a.log.slice(restoredAt)) <= termOf(c.log)) {
+    await a.stop();
+    await cluster.startMembers([a]);
+  }
+  c.start();
+  await c.logs(/the log has forked/);
+  return { a, b, c };
+}
+
+/** The highest term in these log lines. */
+function termOf(log: string): number {
+  return Math.max(...[...log.matchAll(/"term": ?(\d+)/g)].map(([, term]) => Number(term)));
+}
+
+/** Runs the command with this beginning that the member has printed in quotes. */
+async function runPrinted(member: MemberProcess, beginning: string, cwd: string, ...more: string[]): Promise<string> {
+  const [, command = ""] = new RegExp(`"keelson (${beginning}[^"\\\\]*)`).exec(member.log) ?? assert.fail(member.log);
+  const words = command.split(" ").map((word) => (word === "forked.db" ? path.join(cwd, word) : word));
+  return await eventually(command, async () => {
+    const { status, stdout, stderr } = await runKeelson([...words, ...more]);
+    assert.equal(status, 0, stderr);
+    return stdout;
+  });
+}
+
+async function assertStandsAside(member: MemberProcess): Promise<void> {
+  await eventually("the member waits", async () =>
+    assert.match(await fetchText(member, "/metrics"), /^keelson_member_waiting\{cause="forked"\} 1$/m),
+  );
+  assert.equal(await fetchText(member, "/livez"), "ok\n");
+  assert.match(await fetchText(member, "/readyz"), /its log has forked/);
+  const range = { method: "POST", body: JSON.stringify({ key: btoa("owner"), serializable: true }) };
+  assert.equal((await fetch(`${member.clientUrl}/v3/kv/range`, range)).status, 503);
+}
+
+describe("a forked member", { concurrency: 2 }, () => {
+  test("with auto it waits through an alarm and a restart, and joins again once a person has removed it", async () => {
+    await using cluster = await createAuto({ flags });
+    const { a, c } = await fork(cluster);
+    await assertStandsAside(c);
+    const [, id] = /member remove (\w+)/.exec(c.log) ?? [];
+    const alarm = JSON.stringify({ action: "ACTIVATE", alarm: "CORRUPT", memberID: `${BigInt(`0x${id}`)}` });
+    await eventually(
+      "the alarm is raised",
+      async () => (await fetch(`${a.clientUrl}/v3/maintenance/alarm`, { method: "POST", body: alarm })).ok,
+    );
+    await write(a, "after the alarm");
+
+    await c.stop();
+    assert.match(await runPrinted(c, "snapshot save", cluster.directory), /revision 4\d/);
+    c.addFlags("--max-moved-aside=0");
+    c.start();
+    await assertStandsAside(c);
+    await runPrinted(c, "member remove", cluster.directory, `--endpoints=${a.clientUrl}`);
+    await c.ready();
+    assert.equal(await read(c, "owner"), "after the restore");
+    assert.deepEqual(readdirSync(c.dataDir).sort(), ["member", `member.forked-${id}`]);
+  });
+
+  test("without auto it waits, too, and --force-new-cluster keeps its data", async () => {
+    await using cluster = await Cluster.create({ product: "keelson", size: 3, flags });
+    const { a, b, c } = await fork(cluster);
+    await assertStandsAside(c);
+    await Promise.all([wipe(a), wipe(b), c.stop()]);
+    c.addFlags("--force-new-cluster");
+    await cluster.startMembers([c]);
+    assert.equal(await read(c, "owner"), "before the restore");
+    assert.match(c.log, /--force-new-cluster overrides a safety mark/);
+  });
+});
