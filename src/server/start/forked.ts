@@ -1,18 +1,22 @@
 // The start of a member whose committed log a leader has contradicted. It serves nothing until a person has chosen
 // between its data and that of its cluster.
+import type { Clock } from "../../base/index.ts";
 import { idText, sleep } from "../../db/member/index.ts";
 import type { StartConfig } from "../config/start-config.ts";
 import { dataLayout, type MemberIdentity } from "../identity/index.ts";
 import { DOUBTS } from "./doubts.ts";
-import type { WaitingHost } from "./start-host.ts";
-import { type Wait, WaitReporter } from "./wait-reporter.ts";
+import { type Wait, type WaitOptions, WaitReporter } from "./wait-reporter.ts";
 
 const POLL_MS = 1000;
 
 /** Without `auto`, only a change of the directory ends the wait. Rejects with DirectoryChangedError. */
-export async function awaitChoice(config: StartConfig, identity: MemberIdentity, host: WaitingHost): Promise<never> {
-  const { clock } = host.runtime;
-  const reporter = new WaitReporter(host.waits, { quietMs: 0, clock });
+export async function awaitChoice(
+  config: StartConfig,
+  identity: MemberIdentity,
+  options: WaitOptions & { readonly clock: Clock },
+): Promise<never> {
+  const { clock } = options;
+  const reporter = new WaitReporter(options, { quietMs: 0, clock });
   for (; ; await sleep(clock, POLL_MS)) reporter.waits(forkedWait(config, identity));
 }
 

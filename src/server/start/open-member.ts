@@ -114,7 +114,7 @@ async function keepPlace(config: StartConfig, record: MemberRecord, host: Waitin
 async function standAside(config: StartConfig, identity: MemberIdentity, host: WaitingHost): Promise<never> {
   await listen(config, host, { identity });
   host.events.waiting?.();
-  return await awaitChoice(config, identity, host);
+  return await awaitChoice(config, identity, { ...host.waits, clock: host.runtime.clock });
 }
 
 /** With `auto`, the peers decide. */
