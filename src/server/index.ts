@@ -2,6 +2,7 @@
 export { ETCD_VERSION } from "../db/api/index.ts";
 export { type OfflineBackup, withOfflineBackup } from "./backup/offline-backup.ts";
 export { type Restored, readOrigin, restoreSnapshot } from "./backup/restore.ts";
+export { holdsMember, readPosition } from "./backup/stopped-member.ts";
 export { ServerConfigError } from "./config/config-error.ts";
 export { flagsHelp } from "./config/help.ts";
 export { type LoadedConfig, loadConfig, type ServerConfig } from "./config/server-config.ts";

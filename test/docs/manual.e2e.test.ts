@@ -6,14 +6,14 @@ import { checkOut, skipWithout as skipWithoutRelease } from "../releases/release
 import { skipWithoutNamespaces } from "../support/cluster/machines.ts";
 import { ROOT } from "../support/repository.ts";
 import { skipWithout } from "../support/system-programs.ts";
-import { assertCluster, type Host, putData, Site, startAll } from "./manual/operator.ts";
+import { assertRefusedByEtcd, newestOf, START_ETCD, useEtcdPaths, Watcher } from "./manual/migration.ts";
+import { assertCluster, type Host, pasteOnAll, putData, Site, startAll } from "./manual/operator.ts";
 import { type Block, Section, sectionsOf } from "./manual/page.ts";
 
 const PAGES = ["install", "operating", "maintenance", "migration"] as const;
 
 const ID = { a: "4294cd242dee662a", c: "49cc23ede3f683b9" };
 const WITH_ETCD = { skip: skipWithout("etcd", "etcdctl") };
-const START_ETCD = "etcd --config-file /etc/etcd/member.yaml";
 const ADD_D = "keelson member add d --peer-urls http://10.0.0.4:2380";
 
 const tested = new Set<string>();
@@ -329,10 +329,17 @@ describe("the manual", { skip: skipWithoutNamespaces(), concurrency: 2 }, () => 
       await a.logs(section.next());
       await assertCluster([a]);
       assert.equal(await a.machine.run("keelson member list"), members);
+      await a.stop();
+      await assertRefusedByEtcd(a);
+      await a.paste(section.next());
+      await startAll([a], START_ETCD);
+      await assertCluster([a]);
     },
     WITH_ETCD,
   );
 
+  // A watcher misses no event there and back. Each time one member lags, and a lease is about to expire.
+  tested.add("migration: Back to etcd");
   procedure(
     ["migration", "Several members"],
     async (section, site) => {
@@ -341,32 +348,56 @@ describe("the manual", { skip: skipWithoutNamespaces(), concurrency: 2 }, () => 
       await useEtcdPaths(hosts);
       await startAll(hosts, START_ETCD);
       await putData(a);
-      await a.paste(section.next());
-      a.copyTo([b, c], "backup.db");
-      await Promise.all(hosts.map(({ member }) => member.stop("SIGKILL")));
-      const restore = section.next();
-      for (const host of hosts) await host.paste(restore);
+      const watcher = new Watcher(await site.host("d"), hosts);
+
+      await watcher.stopWhileWriting([c, a, b]);
+      const source = await newestOf(hosts, section.next());
+      assert.notEqual(source, c);
+      await pasteOnAll(hosts, section.next());
+      for (const { machine } of hosts)
+        await source.machine.run(`cp -a /var/lib/etcd/member.etcd '${machine.directory}/newest.etcd'`);
+      await pasteOnAll(hosts, section.next());
+      await assertRefusedByEtcd(a);
       await startAll(hosts, section.next().text);
+      await watcher.assertComplete(c);
+      await assertCluster(hosts);
+
+      const back = new Section("migration", "Back to etcd");
+      await watcher.stopWhileWriting([a, b, c]);
+      const newest = await newestOf(hosts, back.next());
+      assert.notEqual(newest, a);
+      await newest.paste(back.next());
+      newest.copyTo(
+        hosts.filter((host) => host !== newest),
+        "backup.db",
+      );
+      await pasteOnAll(hosts, back.next());
+      back.assertFinished();
+      await startAll(hosts, START_ETCD);
+      await watcher.assertComplete(a);
       await assertCluster(hosts);
     },
     WITH_ETCD,
   );
 
   procedure(
-    ["migration", "Back to etcd"],
+    ["migration", "From a running etcd"],
     async (section, site) => {
       const hosts = await site.configured();
       const [a, b, c] = hosts;
       await useEtcdPaths(hosts);
-      await startAll(hosts, "keelson serve --config-file /etc/etcd/member.yaml");
+      await startAll(hosts, START_ETCD);
       await putData(a);
       await a.paste(section.next());
       a.copyTo([b, c], "backup.db");
-      for (const host of hosts) await host.stop();
-      const restore = section.next();
-      for (const host of hosts) await host.paste(restore);
-      await startAll(hosts, START_ETCD);
+      const watcher = new Watcher(await site.host("d"), hosts);
+      await watcher.assertComplete(a);
+      await Promise.all(hosts.map(({ member }) => member.stop("SIGKILL")));
+      for (const { machine } of hosts) await machine.run("rm -r /var/lib/etcd/member");
+      await pasteOnAll(hosts, section.next());
+      await startAll(hosts, "keelson serve --config-file /etc/etcd/member.yaml");
       await assertCluster(hosts);
+      await watcher.assertCompacted();
     },
     WITH_ETCD,
   );
@@ -400,10 +431,4 @@ async function restartAtNewAddress(host: Host, changeSettings: Block): Promise<v
 /** The `keelson serve` command at the end of an output. */
 function printedCommand(output: string): string {
   return /^ {2}(keelson serve [\s\S]*)/m.exec(output)?.[1] ?? assert.fail(`no command in:\n${output}`);
-}
-
-/** Moves the settings and the data directory to where migration.md expects them. */
-async function useEtcdPaths(hosts: readonly Host[]): Promise<void> {
-  const script = "mv /etc/keelson /etc/etcd; sed -i 's,/var/lib/keelson,/var/lib/etcd,' /etc/etcd/member.yaml";
-  for (const { machine } of hosts) await machine.run(script);
 }

@@ -3,7 +3,14 @@ import path from "node:path";
 import { describe } from "node:test";
 import { ETCD_35, skipWithoutEtcd35 } from "../support/system-programs.ts";
 
-const FILES = ["differential/keelson", "etcd-directory", "clients/snapshot", "history", "clients/grpc-proxy"];
+const FILES = [
+  "differential/keelson",
+  "etcd-directory",
+  "stopped-member",
+  "clients/snapshot",
+  "history",
+  "clients/grpc-proxy",
+];
 
 process.env["PATH"] = [ETCD_35, process.env["PATH"]].join(path.delimiter);
 for (const file of FILES)

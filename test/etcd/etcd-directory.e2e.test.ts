@@ -144,7 +144,7 @@ test("three members that etcdctl has restored become a cluster; those of a runni
     await new Etcdctl(old.member(1).clientUrl).prints(ROOT, "snapshot", "save", backup);
     await Promise.all(old.members.map((member) => member.stop()));
     const refused = await runKeelson(["serve", ...old.member(0).flags]);
-    assert.match(refused.stderr, /it is one of 3 members\. Take a backup of the cluster/);
+    assert.match(refused.stderr, /it is one of 3 members\. Stop them all, and restore each from the one directory/);
 
     for (const { flags } of cluster.members) {
       const wanted = flags.flatMap((flag, at) =>

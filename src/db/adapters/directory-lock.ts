@@ -21,8 +21,9 @@ const LOCK_FILE = "lock.db";
 /** Names the process that holds the lock, for error messages. Versions before `lock.db` lock this file itself. */
 const HOLDER_FILE = "lock";
 const FILE_MODE = 0o600;
-/** By its text, because Deno's errors lack SQLite's code. */
+/** By their texts, because Deno's errors lack SQLite's code. */
 const SQLITE_BUSY = "database is locked";
+const SQLITE_NOTADB = "file is not a database";
 
 /** Keeps the databases reachable. Garbage collection would close them, and release their locks. */
 const held = new Set<DatabaseSync>();
@@ -84,6 +85,26 @@ export function tryLockDirectory(directory: string): DirectoryLock | undefined {
   return database && lockOf(database, undefined);
 }
 
+/**
+ * Whether another process has locked all of `file` for writing, as etcd locks its log. The file may have any content,
+ * and isn't changed: SQLite locks a file before it reads it. Throws StorageError.
+ */
+export function isFileLocked(file: string): boolean {
+  const { DatabaseSync } = sqliteFor(file);
+  let database: DatabaseSync | undefined;
+  try {
+    database = new DatabaseSync(file, { timeout: 0, readOnly: true });
+    database.exec("SELECT * FROM sqlite_schema");
+    return false;
+  } catch (error) {
+    const text = error instanceof Error ? error.message : "";
+    if (text !== SQLITE_BUSY && text !== SQLITE_NOTADB) throw storageError(`test the lock of ${file}`, error);
+    return text === SQLITE_BUSY;
+  } finally {
+    database?.close();
+  }
+}
+
 function lockOf(database: DatabaseSync | undefined, legacy: Exclude<LegacyLock, "held"> | undefined): DirectoryLock {
   return {
     release: () => {
@@ -100,12 +121,7 @@ function lockDatabase(directory: string, mode: "exclusive" | "shared"): Database
 }
 
 function tryLockDatabase(directory: string, mode: "exclusive" | "shared"): DatabaseSync | undefined {
-  const sqlite = process.getBuiltinModule("node:sqlite");
-  // Some builds of Node lack it. A weaker lock could miss a process that has this one.
-  if (sqlite === undefined)
-    throw new StorageError(
-      `cannot lock ${directory}: this build of Node (${process.execPath}) has no node:sqlite; run Keelson with another one, for example from nodejs.org`,
-    );
+  const sqlite = sqliteFor(directory);
   let database: DatabaseSync | undefined;
   try {
     const readOnly = mode === "shared";
@@ -120,6 +136,16 @@ function tryLockDatabase(directory: string, mode: "exclusive" | "shared"): Datab
   }
   held.add(database);
   return database;
+}
+
+function sqliteFor(locked: string): typeof import("node:sqlite") {
+  const sqlite = process.getBuiltinModule("node:sqlite");
+  // Some builds of Node lack it. A weaker lock could miss a process that has this one.
+  if (sqlite === undefined)
+    throw new StorageError(
+      `cannot lock ${locked}: this build of Node (${process.execPath}) has no node:sqlite; run Keelson with another one, for example from nodejs.org`,
+    );
+  return sqlite;
 }
 
 function unlock(database: DatabaseSync | undefined): void {

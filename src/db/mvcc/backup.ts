@@ -133,16 +133,29 @@ export function* restoreBackup(engine: Engine, read: ReadFile): Generator<void, 
       yield;
     }
   }
-  for (const [name, value] of file.rows("meta")) {
-    const known = REVISIONS.some((one) => compareBytes(bytesOf(one), name) === 0);
-    if (!known) continue;
-    const { main } = revisionOf(value);
-    requireCountable("revision", main);
+  for (const [name, main] of compactionsIn(file)) {
     revision = Math.max(revision, main); // the last change may be a deletion whose record was compacted
     writes.push({ table: "meta", key: name, value: encodeNumber(main) });
   }
   writes.push({ table: "meta", key: bytesOf("revision"), value: encodeNumber(revision) });
   engine.commit(writes);
+}
+
+/** The revision that `restoreBackup` would give the store, and its errors. Reads every key. */
+export function revisionIn(file: BoltFile): number {
+  let revision = 1;
+  for (const [key, value] of file.rows("key")) revision = checkedRevision(key, value);
+  return Math.max(revision, ...Array.from(compactionsIn(file), ([, main]) => main));
+}
+
+/** The rows of "meta" that are in REVISIONS. */
+function* compactionsIn(file: BoltFile): Generator<readonly [name: Uint8Array, revision: number], void, undefined> {
+  for (const [name, value] of file.rows("meta")) {
+    if (!REVISIONS.some((one) => compareBytes(bytesOf(one), name) === 0)) continue;
+    const { main } = revisionOf(value);
+    requireCountable("revision", main);
+    yield [name, main];
+  }
 }
 
 /** The main revision of a row of the table "key". Throws BoltError if one of its numbers is too high. */

@@ -16,6 +16,9 @@ import { readLog, readStores } from "../storage/read-only-files.ts";
 export interface OfflineBackup extends Backup {
   readonly revision: number;
   readonly keys: number;
+  /** The last entry of the log that it has applied. The term is 0 without a log. */
+  readonly term: number;
+  readonly index: number;
   /** Why the log couldn't be read. The last writes, of about a second, are then missing. */
   readonly logError: string | undefined;
   /** Defined if an entry of the log can't be applied. The backup has everything before it. */
@@ -62,13 +65,14 @@ async function readBackup<Result>(
     const log = readLog(layout, identity);
     const engines = attempt.adopt(readStores(layout, identity), (opened) => opened.close());
     if ("error" in log)
-      return await use({ ...backupOf(newestStore(engines), identity), logError: log.error, unapplied });
+      return await use({ ...backupOf(newestStore(engines), identity), term: 0, logError: log.error, unapplied });
     const entries = log.recovered.entries.filter(({ index }) => unapplied === undefined || index < unapplied.from);
     const recovered = withAllCommitted({ ...log.recovered, entries });
     const replica = offlineReplica({ ...config, memory: memoryBudget() }, { ...identity, ...log, recovered, engines });
     const failed = tryReplay(replica);
+    const term = entries.at(-1)?.term ?? recovered.snapshot?.lastIncludedTerm ?? 0;
     if (failed === undefined)
-      return await use({ ...backupOf(replica.watchable.store, identity), logError: undefined, unapplied });
+      return await use({ ...backupOf(replica.watchable.store, identity), term, logError: undefined, unapplied });
     unapplied = { ...failed, to: unapplied?.to ?? failed.to };
   }
 }
@@ -89,9 +93,9 @@ function tryReplay(replica: Replica): UnappliedEntries | undefined {
   }
 }
 
-function backupOf(store: Store, { clusterId }: MemberIdentity): Omit<OfflineBackup, "logError" | "unapplied"> {
+function backupOf(store: Store, { clusterId }: MemberIdentity): Omit<OfflineBackup, "term" | "logError" | "unapplied"> {
   const backup = store.backup(bucketsOf(new AuthState(store)), clusterId);
-  return { ...backup, revision: store.revision, keys: store.liveKeys };
+  return { ...backup, revision: store.revision, keys: store.liveKeys, index: store.appliedIndex };
 }
 
 /** Without the log it isn't known which store is in use. A store that was still being received has applied less. */

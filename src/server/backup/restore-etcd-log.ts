@@ -6,6 +6,7 @@ import { crc32c, MessageReader } from "../../base/index.ts";
 
 /** An entry of Raft's log. */
 export interface EtcdEntry {
+  readonly term: number;
   readonly index: number;
   readonly type: "request" | "membership";
   readonly data: Uint8Array;
@@ -14,35 +15,55 @@ export interface EtcdEntry {
 export interface EtcdLog {
   readonly memberId: bigint;
   /** In the order of the log, whose beginning may be compacted. */
-  readonly entries: Iterable<EtcdEntry>;
+  entries(): Iterable<EtcdEntry>;
   /** Undefined: the log has no entries. */
   readonly firstIndex: number | undefined;
   /** That of its newest snapshot record. etcd writes it there from 3.5 on. */
   readonly membership: EtcdMembership | undefined;
+  /** The last entry of its newest snapshot; zeros if there is none. */
+  readonly snapshot: { readonly term: number; readonly index: number };
+  /** It may be outdated unless the log `wasClosed`. */
+  readonly commitIndex: number;
+  /** etcd shut down cleanly. It then deletes the empty file that it keeps ready for the next segment. */
+  readonly wasClosed: boolean;
 }
 
 /** The types of records. */
-const [METADATA, ENTRY, CHECKSUM, SNAPSHOT] = [1, 2, 4, 5];
+const [METADATA, ENTRY, STATE, CHECKSUM, SNAPSHOT] = [1, 2, 3, 4, 5];
 const SEGMENT = /^[0-9a-f]{16}-[0-9a-f]{16}\.wal$/;
+const NEXT_SEGMENTS = ["0.tmp", "1.tmp"];
 
 /** Whether a file of this name belongs to etcd's log. Those of Keelson's log have one number in their names. */
 export function isOfEtcdLog(name: string): boolean {
-  return SEGMENT.test(name) || name === "0.tmp" || name === "1.tmp";
+  return SEGMENT.test(name) || NEXT_SEGMENTS.includes(name);
+}
+
+/** The paths of the files of etcd's log in `directory`, oldest first. */
+export function etcdSegments(directory: string): readonly string[] {
+  const files = existsSync(directory) ? readdirSync(directory).filter((name) => SEGMENT.test(name)) : [];
+  return files.sort().map((name) => path.join(directory, name));
 }
 
 /** Undefined: there is no log. Throws AssertionError if a record is damaged. */
 export function readEtcdLog(directory: string): EtcdLog | undefined {
-  const files = existsSync(directory) ? readdirSync(directory).filter((name) => SEGMENT.test(name)) : [];
-  const segments = files.sort().map((name) => path.join(directory, name));
+  const segments = etcdSegments(directory);
   let memberId: bigint | undefined;
   let firstIndex: number | undefined;
   let membership: EtcdMembership | undefined;
+  let [snapshot, commitIndex] = [{ term: 0, index: 0 }, 0];
   for (const { type, data } of recordsOf(segments)) {
     if (type === METADATA) memberId ??= BigInt.asUintN(64, int64In(data, 1));
     else if (type === ENTRY) firstIndex ??= entryIn(data).index;
-    else if (type === SNAPSHOT) membership = newerOf(membership, membershipIn(data));
+    else if (type === STATE) commitIndex = Number(int64In(data, 3));
+    else if (type === SNAPSHOT) {
+      membership = newerOf(membership, membershipIn(data));
+      const index = Number(int64In(data, 1));
+      if (index > snapshot.index) snapshot = { term: Number(int64In(data, 2)), index };
+    }
   }
-  return memberId === undefined ? undefined : { memberId, firstIndex, membership, entries: entriesOf(segments) };
+  if (memberId === undefined) return undefined;
+  const wasClosed = !NEXT_SEGMENTS.some((name) => existsSync(path.join(directory, name)));
+  return { memberId, firstIndex, membership, snapshot, commitIndex, wasClosed, entries: () => entriesOf(segments) };
 }
 
 /** A field of a message that is a 64-bit integer; 0 if it is missing. */
@@ -61,14 +82,15 @@ function* entriesOf(segments: readonly string[]): Generator<EtcdEntry, void, und
 
 function entryIn(record: Uint8Array): EtcdEntry {
   const fields = new MessageReader(record);
-  let [index, kind, data] = [0, 0, new Uint8Array(0) as Uint8Array];
+  let [term, index, kind, data] = [0, 0, 0, new Uint8Array(0) as Uint8Array];
   for (let field = fields.next(); field !== 0; field = fields.next()) {
     if (field === 1) kind = fields.number();
+    else if (field === 2) term = fields.number();
     else if (field === 3) index = fields.number();
     else if (field === 4) data = fields.bytes();
     else fields.skip();
   }
-  return { index, type: kind === 0 ? "request" : "membership", data };
+  return { term, index, type: kind === 0 ? "request" : "membership", data };
 }
 
 interface EtcdRecord {

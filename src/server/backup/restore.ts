@@ -1,4 +1,4 @@
-// The restore of a backup into the data directory of an initial member of a new cluster.
+// The restore of a backup, or of a stopped etcd member, into the data directory of an initial member of a new cluster.
 import { createHash, randomBytes } from "node:crypto";
 import {
   closeSync,
@@ -7,8 +7,8 @@ import {
   openSync,
   readdirSync,
   readFileSync,
-  readSync,
   rmSync,
+  statSync,
   writeFileSync,
 } from "node:fs";
 import path from "node:path";
@@ -44,12 +44,15 @@ import { askOthers, firstIdentity, requireSelf } from "../start/bootstrap.ts";
 import { requireNeverStarted } from "../start/data-loss.ts";
 import { startError } from "../storage/errors.ts";
 import { Security } from "../tls/index.ts";
+import { type BackupFile, hashOf, readAt } from "./backup-file.ts";
+import type { EtcdMember } from "./etcd-member.ts";
+import { leaveNote, removeNote } from "./retire-etcd.ts";
+import { openEtcdSource } from "./stopped-member.ts";
 
 /** A backup ends with the SHA-256 of everything before it. */
 const HASH_BYTES = 32;
 /** Files of etcd's storage engine consist of whole pages, so 32 more bytes are a hash (etcd uses the same rule). */
 const PAGE_BYTES_MIN = 512;
-const CHUNK_BYTES = 1 << 20;
 /** Marks the files of a restore that was killed, which the next one may delete. It holds the log's directory. */
 const UNFINISHED_FILE = "restoring";
 
@@ -70,26 +73,21 @@ export interface RestoreOptions {
   readonly progress?: (doneBytes: number, totalBytes: number) => void;
 }
 
-/** An open file of etcd's storage engine. */
-export interface BackupFile {
-  readonly file: string;
-  readonly descriptor: number;
-  /** Without the hash at its end. */
-  readonly totalBytes: number;
-}
-
 interface HashedBackup extends BackupFile {
   /** SHA-256 over `totalBytes`. */
   readonly hash: Buffer;
+  /** Defined if the file is the store of this member. */
+  readonly etcd?: EtcdMember;
 }
 
 /**
- * Fills the data directory that `config` names, which must be new, from the backup in `file`, Keelson's or etcd's.
- * Restore every first member of the new cluster from the same backup with the same options. Throws ServerConfigError if
- * the directory is in use, or if the file is no backup, damaged or incomplete; the directory then has no member.
+ * Fills the data directory that `config` names, which must be new, from `source`: a backup, Keelson's or etcd's, or the
+ * directory of a stopped etcd member. Restore every first member of the new cluster from the same source with the same
+ * options. Throws ServerConfigError if a directory is in use, or if the source is damaged or incomplete; the data
+ * directory then has no member.
  */
 export async function restoreSnapshot(
-  file: string,
+  source: string,
   config: ServerConfig,
   options: RestoreOptions = {},
 ): Promise<Restored> {
@@ -97,7 +95,8 @@ export async function restoreSnapshot(
     throw new ServerConfigError(
       "a backup can only be restored into a new cluster: --initial-cluster-state must be new",
     );
-  const backup = openBackup(file, options);
+  const isDirectory = existsSync(source) && statSync(source).isDirectory();
+  const backup = isDirectory ? openEtcdStore(source) : openBackup(source, options);
   try {
     return await restore(backup, config, options);
   } catch (error) {
@@ -112,6 +111,7 @@ async function restore(backup: HashedBackup, config: ServerConfig, options: Rest
   const mark = path.join(layout.member, UNFINISHED_FILE);
   const discard = (): void => {
     for (const directory of [layout.store, layout.wal]) emptyDirectory(directory);
+    removeNote(layout);
     rmSync(mark, { force: true });
   };
   const lock = await lockData(layout);
@@ -127,6 +127,10 @@ async function restore(backup: HashedBackup, config: ServerConfig, options: Rest
     try {
       writeFileSync(mark, layout.wal);
       const { revision, keys } = await fillDirectory(layout, { identity, backup, options });
+      if (backup.etcd !== undefined) {
+        backup.etcd.requireUnchanged();
+        leaveNote(layout);
+      }
       MemberRecord.create(layout.identity, identity); // last: without it the directory holds no member
       rmSync(mark);
       return { identity, revision, keys };
@@ -244,6 +248,15 @@ export function readOrigin(file: string): BackupOrigin | "unknown" | "damaged" {
   }
 }
 
+/**
+ * Opens the store of a stopped etcd member. The stores of two members have different hashes, so members that were
+ * restored from them refuse each other: even at one revision, their users or leases may differ.
+ */
+function openEtcdStore(directory: string): HashedBackup {
+  const etcd = openEtcdSource(directory, (why) => cannotRestore(directory, why));
+  return { ...etcd.backup, hash: hashOf(etcd.backup), etcd };
+}
+
 /** Opens a backup, and compares it with the hash at its end. Throws ServerConfigError. */
 function openBackup(file: string, { skipHashCheck = false }: RestoreOptions): HashedBackup {
   const descriptor = openFile(file);
@@ -252,7 +265,7 @@ function openBackup(file: string, { skipHashCheck = false }: RestoreOptions): Ha
     const hasHash = size % PAGE_BYTES_MIN === HASH_BYTES;
     const totalBytes = hasHash ? size - HASH_BYTES : size;
     if (totalBytes === 0) throw cannotRestore(file, "it is empty");
-    const hash = hashOf(descriptor, totalBytes);
+    const hash = hashOf({ descriptor, totalBytes });
     if (!skipHashCheck) {
       if (!hasHash && size % PAGE_BYTES_MIN === 0)
         throw cannotRestore(file, "it has no checksum; add --skip-hash-check if it is a copy of etcd's member/snap/db");
@@ -265,20 +278,6 @@ function openBackup(file: string, { skipHashCheck = false }: RestoreOptions): Ha
     closeSync(descriptor);
     throw error;
   }
-}
-
-function hashOf(descriptor: number, totalBytes: number): Buffer {
-  const hash = createHash("sha256");
-  for (let at = 0; at < totalBytes; at += CHUNK_BYTES)
-    hash.update(readAt(descriptor, { at, length: Math.min(CHUNK_BYTES, totalBytes - at) }));
-  return hash.digest();
-}
-
-/** Fewer than `length` bytes at the end of the file. */
-function readAt(descriptor: number, { at, length }: { readonly at: number; readonly length: number }): Uint8Array {
-  if (length <= 0) return new Uint8Array(0);
-  const bytes = Buffer.allocUnsafe(length);
-  return bytes.subarray(0, readSync(descriptor, bytes, 0, length, at));
 }
 
 function openFile(file: string): number {

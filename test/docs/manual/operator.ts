@@ -121,6 +121,10 @@ export async function startAll(hosts: readonly Host[], command?: string): Promis
   await Promise.all(hosts.map((host) => host.start(command).prints(READY)));
 }
 
+export async function pasteOnAll(hosts: readonly Host[], block: Block): Promise<void> {
+  await Promise.all(hosts.map((host) => host.paste(block)));
+}
+
 export async function putData({ machine }: Host): Promise<void> {
   for (const [key, value] of Object.entries(DATA)) await machine.run(`keelson put ${key} ${value}`);
 }

@@ -82,6 +82,7 @@ const VARIABLE = [
   /(?<=^Member ) *[0-9a-f]+(?= added)/gm,
   /(?<=^Leadership transferred from )[0-9a-f]+/gm,
   /\d+ keys, revision \d+/g,
+  /^term \d+, revision \d+, index \d+$/gm,
 ];
 
 /** Members are listed in the order of their IDs, and the ID of an added member depends on the time. */

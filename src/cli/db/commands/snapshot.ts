@@ -8,7 +8,14 @@ import { SnapshotFile } from "../../../client/internal/index.ts";
 import { hasRunningMember } from "../../../embedded/run/index.ts";
 import { writeStderr, writeStdout } from "../../../platform/terminal/index.ts";
 import { Maintenance } from "../../../protocol/etcd/proto/index.ts";
-import { loadConfig, restoreSnapshot, withOfflineBackup } from "../../../server/index.ts";
+import {
+  holdsMember,
+  loadConfig,
+  readPosition,
+  restoreSnapshot,
+  type ServerConfig,
+  withOfflineBackup,
+} from "../../../server/index.ts";
 import { ConfigError, integer } from "../../flags.ts";
 import { manualPage } from "../../package.ts";
 import { restoreAdvice } from "../../server/start-advice.ts";
@@ -46,7 +53,8 @@ export function snapshotCommand(): Command {
   return new Command("snapshot")
     .description("Saves the store of a member to a file, and restores members from it.")
     .addCommand(saveCommand())
-    .addCommand(restoreCommand());
+    .addCommand(restoreCommand())
+    .addCommand(revisionCommand());
 }
 
 function saveCommand(): Command {
@@ -89,9 +97,8 @@ interface OfflineFlags {
   readonly walDir?: string;
 }
 
-async function saveOffline({ path, reserve }: SaveTarget, { dataDir = "", walDir = "" }: OfflineFlags): Promise<void> {
-  const { config } = loadConfig([`--data-dir=${dataDir}`, `--wal-dir=${walDir}`], {});
-  await withOfflineBackup(config, async ({ chunks, totalBytes, revision, keys, logError, unapplied }) => {
+async function saveOffline({ path, reserve }: SaveTarget, flags: OfflineFlags): Promise<void> {
+  await withOfflineBackup(offlineConfig(flags), async ({ chunks, totalBytes, revision, keys, logError, unapplied }) => {
     reserve?.(totalBytes);
     const file = await openFile(path);
     try {
@@ -147,11 +154,15 @@ Stop the old cluster. Restore every member of the new one from the same file, wi
 the same --initial-cluster, token and options. Members restored from different
 files refuse each other.
 
+To migrate from etcd, stop all its members, and find the directory with the highest
+revision (keelson snapshot revision). Copy that directory to every machine, and
+restore from it. No revision is then used twice, so watchers miss no event.
+
 Then start each member with keelson serve, its data directory, and the addresses
 to listen on. The data directory doesn't store those, and the defaults are on loopback.
 
 Clients that outlive the old cluster, such as Kubernetes controllers, may have
-seen later revisions than the file has. Without --bump-revision their watches miss
+seen later revisions than a file has. Without --bump-revision their watches miss
 events until the new cluster reaches those revisions. Bump by more than the number
 of writes since the backup; 1000000000 is plenty.
 
@@ -166,9 +177,9 @@ More: ${manualPage("operate/maintenance")}`;
 
 function restoreCommand(): Command {
   return new Command("restore")
-    .summary("create a member of a new cluster from a file")
-    .description("Creates a data directory from a file written by snapshot save.")
-    .argument("<file>", "file to restore, or a directory of snapshot save --keep for its newest")
+    .summary("create a member of a new cluster from a file, or from etcd")
+    .description("Creates a data directory from a file written by snapshot save, or from a stopped etcd member.")
+    .argument("<file>", "file to restore; a directory of snapshot save --keep for its newest; or etcd's data directory")
     .argument(
       "[flags...]",
       "flags of keelson serve: --config-file, --name, --data-dir, --wal-dir, --initial-cluster, …",
@@ -217,14 +228,47 @@ async function restore(
   }
 }
 
-/** A file itself, or the newest snapshot of a directory. */
+/** A file itself, the newest snapshot of a directory, or the directory of a member. */
 function snapshotAt(path: string): string {
   if (!isDirectory(path)) return path;
   const [newest] = seriesIn(path);
-  if (newest === undefined)
-    throw new ConfigError(`cannot restore ${path}: the directory has no file of snapshot save --keep; name a file`);
+  if (newest === undefined) {
+    if (holdsMember(path)) return path;
+    throw new ConfigError(
+      `cannot restore ${path}: the directory has no file of snapshot save --keep, and no etcd member; name a file`,
+    );
+  }
   writeStdout(`Restoring ${newest}\n`);
   return newest;
+}
+
+const REVISION_HELP = `
+The newest member of a cluster has the highest term; among those, the highest
+revision; among those, the highest index. Migrate from that member.
+
+A directory is refused while its member runs, or if a migration from it would
+lack entries of its log. Nothing in it is changed.
+
+Example:
+  keelson snapshot revision /var/lib/etcd
+
+More: ${manualPage("operate/migration")}`;
+
+function revisionCommand(): Command {
+  return new Command("revision")
+    .summary("print the revision in the directory of a stopped member")
+    .description("Prints how far the data of a stopped member reaches, Keelson's or etcd's.")
+    .argument("<directory>", "data directory of the member")
+    .option("--wal-dir <directory>", "--wal-dir of that member, if set")
+    .addHelpText("after", REVISION_HELP)
+    .action(async (dataDir: string, flags: OfflineFlags) => {
+      const { term, revision, index } = await readPosition(offlineConfig({ ...flags, dataDir }));
+      writeStdout(`term ${term}, revision ${revision}, index ${index}\n`);
+    });
+}
+
+function offlineConfig({ dataDir = "", walDir = "" }: OfflineFlags): ServerConfig {
+  return loadConfig([`--data-dir=${dataDir}`, `--wal-dir=${walDir}`], {}).config;
 }
 
 function isDirectory(path: string): boolean {

@@ -3,6 +3,7 @@ export { makeDirectory } from "../directories.ts";
 export {
   type DirectoryLock,
   inUse,
+  isFileLocked,
   isLockFile,
   lockDirectory,
   lockDirectoryForReading,

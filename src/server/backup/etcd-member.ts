@@ -1,0 +1,222 @@
+// The files of a stopped etcd member, for reading. Keelson takes only etcd's store, and never applies etcd's log. So the
+// log is read to find out who the members are, and whether the store is complete.
+import { createHash } from "node:crypto";
+import { closeSync, fstatSync, openSync, statSync } from "node:fs";
+import path from "node:path";
+import * as z from "zod";
+import { AssertionError, isSystemError, MessageReader } from "../../base/index.ts";
+import { isFileLocked } from "../../db/adapters/files/index.ts";
+import { BoltError, BoltFile, revisionIn } from "../../db/mvcc/index.ts";
+import { StorageError } from "../../db/wal/index.ts";
+import { type BackupFile, readAt } from "./backup-file.ts";
+import {
+  type EtcdEntry,
+  type EtcdLog,
+  type EtcdMembership,
+  etcdSegments,
+  readEtcdLog,
+  readEtcdMembership,
+} from "./restore-etcd-log.ts";
+import { Tail } from "./restore-etcd-tail.ts";
+
+/** The directories of an etcd member. */
+export interface EtcdDirectories {
+  /** Holds the store and the snapshots. */
+  readonly snap: string;
+  readonly wal: string;
+}
+
+interface OpenOptions {
+  /** Makes the error for files that can't be used. */
+  readonly refuse: (why: string) => Error;
+  /** What to do if there is no log. */
+  readonly withoutLog: string;
+}
+
+export const IN_USE_BY_ETCD = "etcd is running with it; stop etcd with SIGTERM";
+export const GIVE_WAL_DIR = "give the --wal-dir that etcd used";
+
+/** Where etcd has its files, with the same --data-dir and --wal-dir. */
+export function etcdDirectoriesOf({ member, wal }: { readonly member: string; readonly wal: string }): EtcdDirectories {
+  return { snap: path.join(member, "snap"), wal };
+}
+
+/** The store of etcd in its directory `snap`. */
+export function etcdStoreIn(snap: string): string {
+  return path.join(snap, "db");
+}
+
+/** Whether a running etcd has this log. It locks the newest segment for as long as it runs. */
+export function isEtcdRunning(wal: string): boolean {
+  return etcdSegments(wal).some(isFileLocked);
+}
+
+/** The constructor and all methods throw the error of `refuse`, also for damaged files. They change no file. */
+export class EtcdMember implements Disposable {
+  readonly backup: BackupFile;
+  readonly memberId: bigint;
+  /** The members of its cluster. */
+  readonly peerUrls: ReadonlyMap<bigint, readonly string[]>;
+  readonly tail: Tail;
+  readonly #snap: string;
+  readonly #wal: string;
+  readonly #refuse: OpenOptions["refuse"];
+  readonly #store: BoltFile;
+  readonly #version: string;
+
+  constructor({ snap, wal }: EtcdDirectories, { refuse, withoutLog }: OpenOptions) {
+    this.#snap = snap;
+    this.#wal = wal;
+    this.#refuse = refuse;
+    const file = etcdStoreIn(snap);
+    if (this.#reading(() => isEtcdRunning(wal))) throw refuse(IN_USE_BY_ETCD);
+    this.#version = this.#reading(() => versionOf(file));
+    const log = this.#reading(() => readEtcdLog(wal));
+    if (log === undefined) throw refuse(`there is no log in ${wal}; ${withoutLog}`);
+    const descriptor = this.#reading(() => openSync(file, "r"));
+    try {
+      const totalBytes = fstatSync(descriptor).size;
+      const read = (at: number, length: number) =>
+        readAt(descriptor, { at, length: Math.min(length, totalBytes - at) });
+      this.backup = { file, descriptor, totalBytes };
+      this.memberId = log.memberId;
+      this.#store = this.#reading(() => new BoltFile(read));
+      this.peerUrls = this.#reading(() => membersOf(log, { snap, store: this.#store }));
+      const isAlone = this.peerUrls.size <= 1;
+      this.tail = this.#reading(
+        () => new Tail(log, { store: this.#store, appliedIndex: appliedIndexOf(this.#store), isAlone }),
+      );
+    } catch (error) {
+      closeSync(descriptor);
+      throw error;
+    }
+  }
+
+  /** Throws if the store lacks entries of the log. */
+  requireComplete(): void {
+    if (!this.tail.isUnapplied) return;
+    const remedy =
+      this.peerUrls.size > 1
+        ? "Start all members with etcd, put a key (etcdctl put), stop them with SIGTERM"
+        : "Start etcd with it, put a key (etcdctl put), stop it with SIGTERM";
+    throw this.#refuse(`its last writes are only in its log. ${remedy}, and try again`);
+  }
+
+  /** Throws if etcd was started since the files were opened. */
+  requireUnchanged(): void {
+    if (this.#reading(() => isEtcdRunning(this.#wal) || versionOf(this.backup.file) !== this.#version))
+      throw this.#refuse("etcd was started while its store was copied; stop etcd with SIGTERM, and try again");
+  }
+
+  revision(): number {
+    return this.#reading(() => revisionIn(this.#store));
+  }
+
+  /** Equal for all members that were restored from one backup, though their files may differ. */
+  contentHash(): string {
+    return this.#reading(() => {
+      const hash = createHash("sha256");
+      for (const bucket of ["lease", "key"]) {
+        for (const row of this.#store.rows(bucket)) for (const part of row) hash.update(`${part.length} `).update(part);
+      }
+      return hash.digest("hex");
+    });
+  }
+
+  [Symbol.dispose](): void {
+    closeSync(this.backup.descriptor);
+  }
+
+  #reading<Result>(read: () => Result): Result {
+    try {
+      return read();
+    } catch (error) {
+      if (isSystemError(error) || error instanceof StorageError) throw this.#refuse(error.message);
+      if (error instanceof BoltError) throw this.#refuse(`${etcdStoreIn(this.#snap)}: ${error.message}`);
+      const isUndecodable = [AssertionError, RangeError, SyntaxError, z.ZodError].some((type) => error instanceof type);
+      throw isUndecodable ? this.#refuse("a record of its log or its store is damaged") : error;
+    }
+  }
+}
+
+/** Changes when the file is written or replaced. */
+function versionOf(file: string): string {
+  const { ino, size, mtimeNs } = statSync(file, { bigint: true });
+  return `${ino} ${size} ${mtimeNs}`;
+}
+
+function membersOf(
+  log: EtcdLog,
+  parts: { readonly snap: string; readonly store: BoltFile },
+): ReadonlyMap<bigint, readonly string[]> {
+  const members = new Members(baseMembership(log, parts), parts.store);
+  for (const entry of log.entries()) if (entry.type === "membership") members.change(entry);
+  return members.peerUrls;
+}
+
+/** The index of the last request that the store is certain to have applied. */
+function appliedIndexOf(store: BoltFile): number {
+  for (const [name, value] of store.rows("meta"))
+    if (Buffer.from(name).toString() === "consistent_index") return Number(Buffer.from(value).readBigUInt64BE());
+  return 0;
+}
+
+/**
+ * The membership that the log's changes build on; undefined if the log has them all. The store is asked only if no
+ * snapshot reaches the log, because it may also list members of earlier clusters.
+ */
+function baseMembership(
+  log: EtcdLog,
+  { snap, store }: { readonly snap: string; readonly store: BoltFile },
+): EtcdMembership | undefined {
+  const snapshot = readEtcdMembership(snap, log);
+  const index = appliedIndexOf(store);
+  if ((snapshot?.index ?? 0) + 1 >= (log.firstIndex ?? index + 1)) return snapshot;
+  return { index, members: Array.from(store.rows("members"), ([id]) => memberIdIn(id)) };
+}
+
+/** The key of a member's row is its id in hexadecimal. */
+function memberIdIn(key: Uint8Array): bigint {
+  return BigInt(`0x${Buffer.from(key)}`);
+}
+
+const memberSchema = z.object({ peerURLs: z.array(z.string()).default([]) });
+
+/** The members with their peer URLs. */
+class Members {
+  readonly peerUrls = new Map<bigint, readonly string[]>();
+  readonly #since: number;
+
+  /** The store also lists members of earlier clusters. The snapshot says which ones are current. */
+  constructor(membership: EtcdMembership | undefined, store: BoltFile) {
+    this.#since = membership?.index ?? 0;
+    for (const id of membership?.members ?? []) this.peerUrls.set(id, []);
+    for (const [id, member] of store.rows("members")) this.#locate(memberIdIn(id), member);
+  }
+
+  /** Changes from before the snapshot contribute only the members' URLs. */
+  change({ index, data }: EtcdEntry): void {
+    const fields = new MessageReader(data);
+    let [type, id, member] = [0, 0n, new Uint8Array(0) as Uint8Array];
+    for (let field = fields.next(); field !== 0; field = fields.next()) {
+      if (field === 2) type = fields.number();
+      else if (field === 3) id = BigInt.asUintN(64, fields.int64());
+      else if (field === 4) member = fields.bytes();
+      else fields.skip();
+    }
+    if (index > this.#since) {
+      if (type === REMOVE) this.peerUrls.delete(id);
+      else if (!this.peerUrls.has(id)) this.peerUrls.set(id, []);
+    }
+    this.#locate(id, member);
+  }
+
+  #locate(id: bigint, member: Uint8Array): void {
+    if (!this.peerUrls.has(id) || member.length === 0) return;
+    const { peerURLs } = memberSchema.parse(JSON.parse(Buffer.from(member).toString()));
+    if (peerURLs.length > 0) this.peerUrls.set(id, peerURLs);
+  }
+}
+
+/** The type of a change that removes a member. */
+const REMOVE = 1;

@@ -1,0 +1,80 @@
+// The directory of a stopped member as the source of a migration, and how far its data reaches.
+import { existsSync } from "node:fs";
+import path from "node:path";
+import { ServerConfigError } from "../config/config-error.ts";
+import type { ServerConfig } from "../config/server-config.ts";
+import { dataLayout } from "../identity/index.ts";
+import { EtcdMember, etcdDirectoriesOf, etcdStoreIn, GIVE_WAL_DIR } from "./etcd-member.ts";
+import { withOfflineBackup } from "./offline-backup.ts";
+
+/** Of the members of one cluster, the newest has the highest term, then the highest revision, then the highest index. */
+export interface MemberPosition {
+  /** Term and index of the last entry of the log that the data includes. */
+  readonly term: number;
+  readonly index: number;
+  readonly revision: number;
+}
+
+/**
+ * The position of a stopped member, Keelson's or etcd's. Changes nothing. Throws ServerConfigError if there is none, if
+ * it is running, or if a migration from it would lack entries of its log.
+ */
+export async function readPosition(config: ServerConfig): Promise<MemberPosition> {
+  const refuse = (why: string): Error => new ServerConfigError(`cannot use ${config.dataDir}: ${why}`);
+  if (existsSync(dataLayout(config).identity))
+    return await withOfflineBackup(config, ({ term, index, revision, logError, unapplied }) => {
+      if (logError !== undefined) throw refuse(`its log cannot be read (${logError})`);
+      if (unapplied !== undefined)
+        throw refuse(`entry ${unapplied.from} of its log cannot be applied (${unapplied.reason})`);
+      return { term, index, revision };
+    });
+  const member = etcdMemberIn(config.dataDir);
+  if (member === undefined) throw refuse("it is not the data directory of a member");
+  const wal = config.walDir ?? path.join(member, "wal");
+  using etcd = new EtcdMember(etcdDirectoriesOf({ member, wal }), { refuse, withoutLog: GIVE_WAL_DIR });
+  etcd.requireComplete();
+  return { ...etcd.tail.last, revision: etcd.revision() };
+}
+
+/** Whether `directory` is the data directory of a member, Keelson's or etcd's, or its folder `member` under any name. */
+export function holdsMember(directory: string): boolean {
+  return etcdMemberIn(directory) !== undefined || isOfKeelson(directory);
+}
+
+/**
+ * Opens the stopped etcd member in a directory that `holdsMember`. Throws the error of `refuse` if it is running, if its
+ * store lacks entries of its log, or if it is Keelson's: any files of etcd in it are then outdated.
+ */
+export function openEtcdSource(directory: string, refuse: (why: string) => Error): EtcdMember {
+  if (isOfKeelson(directory))
+    throw refuse(
+      "it is the directory of a Keelson member; restore the file that keelson snapshot save --data-dir writes",
+    );
+  const member = etcdMemberIn(directory);
+  if (member === undefined) throw refuse("it is not the data directory of an etcd member");
+  const withoutLog = "if etcd had a --wal-dir, move that directory there";
+  const etcd = new EtcdMember(etcdDirectoriesOf({ member, wal: path.join(member, "wal") }), { refuse, withoutLog });
+  try {
+    etcd.requireComplete();
+    return etcd;
+  } catch (error) {
+    etcd[Symbol.dispose]();
+    throw error;
+  }
+}
+
+/** The folder that has etcd's store. */
+function etcdMemberIn(directory: string): string | undefined {
+  if (isOfKeelson(directory)) return undefined;
+  return foldersOf(directory).find((member) => existsSync(etcdStoreIn(path.join(member, "snap"))));
+}
+
+function isOfKeelson(directory: string): boolean {
+  const { identity } = dataLayout({ dataDir: directory, walDir: undefined });
+  return foldersOf(directory).some((member) => existsSync(path.join(member, path.basename(identity))));
+}
+
+/** Where the folder `member` may be. */
+function foldersOf(directory: string): readonly string[] {
+  return [path.join(directory, "member"), directory];
+}
