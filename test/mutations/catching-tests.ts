@@ -266,6 +266,13 @@ const TESTS: Readonly<Record<string, Readonly<Record<string, string>>>> = {
     "lease-keys-read-without-linearizing": "the keys of a lease are read linearizably",
     "promotion-ignored": "cluster: members come, are promoted and go; addresses are checked",
   },
+  "test/lab/join/last-episodes.sim.test.ts": {
+    "fork-forgotten-at-restart": "restored volumes, the newest last",
+    "late-volume-not-noticed": "late log disks",
+    "former-log-refused": "a log disk later than the wait",
+    "corrupt-member-stays-beyond-budget": "damage beyond the budget",
+    "restart-admits-removed-member": "removed machines return",
+  },
   "src/server/start/bootstrap.test.ts": {
     "join-trusts-first-answer": "a member that joins takes its ids from the cluster",
     "verdict-before-all-were-asked":

@@ -7,19 +7,6 @@ import type { EpisodeKind, JoinSituation } from "../../../src/lab/join/situation
 import { searchSeeds } from "../../support/seed-range.ts";
 import { THREE_CALM_HOSTS } from "./calm-plan.ts";
 
-/** What each episode must reach, beside several victims at once. */
-const SITUATIONS: Readonly<Record<EpisodeKind, readonly JoinSituation[]>> = {
-  "restored volumes, the newest last": ["members that fork", "waits: forked"],
-  "restored volumes, all together": [],
-  "late volumes": ["volumes mounted under a waiting member"],
-  "late log disks": ["waits: mount"],
-  "a log disk later than the wait": ["starts: replacement of damaged or moved data"],
-  "damage beyond the budget": ["waits: budget", "corrupt members that leave and wait"],
-  "no room for a repair": ["waits: no-room"],
-  "a faulty release": ["starts: failed by a faulty release"],
-  "removed machines return": ["waits: surplus"],
-};
-
 async function reach(situations: readonly JoinSituation[], changes: Partial<JoinPlan>): Promise<void> {
   const missing = new Set(situations);
   await searchSeeds(situations.join(", "), 40, async (seed) => {
@@ -32,13 +19,25 @@ async function reach(situations: readonly JoinSituation[], changes: Partial<Join
   });
 }
 
-for (const lastEpisode of Object.keys(SITUATIONS) as EpisodeKind[])
-  test(lastEpisode, () =>
-    reach([`episodes: ${lastEpisode}`, "episodes that hit several members", ...SITUATIONS[lastEpisode]], {
-      lastEpisode,
-      sizes: [{ atMs: 0, hosts: 5, initialPeers: 5 }],
-    }),
-  );
+function play(lastEpisode: EpisodeKind, ...situations: readonly JoinSituation[]): Promise<void> {
+  return reach([`episodes: ${lastEpisode}`, "episodes that hit several members", ...situations], {
+    lastEpisode,
+    sizes: [{ atMs: 0, hosts: 5, initialPeers: 5 }],
+  });
+}
+
+test("restored volumes, the newest last", () =>
+  play("restored volumes, the newest last", "members that fork", "waits: forked"));
+test("restored volumes, all together", () => play("restored volumes, all together"));
+test("late volumes", () => play("late volumes", "volumes mounted under a waiting member"));
+test("late log disks", () => play("late log disks", "waits: mount"));
+test("a log disk later than the wait", () =>
+  play("a log disk later than the wait", "starts: replacement of damaged or moved data"));
+test("damage beyond the budget", () =>
+  play("damage beyond the budget", "waits: budget", "corrupt members that leave and wait"));
+test("no room for a repair", () => play("no room for a repair", "waits: no-room"));
+test("a faulty release", () => play("a faulty release", "starts: failed by a faulty release"));
+test("removed machines return", () => play("removed machines return", "waits: surplus"));
 
 test("a fork without auto", () =>
   reach(["members that fork"], { isAuto: false, lastEpisode: "restored volumes, the newest last" }));

@@ -234,8 +234,8 @@ export const inventedBugs: readonly PlantedBug[] = [
       ceiling: 300,
     },
     "src/raft/read-index.ts",
-    "contexts.delete(onWire);\n  raft.outbox.readStates.push({ context, readIndex });",
-    "contexts.delete(onWire);\n  raft.outbox.readStates.push({ context, readIndex: Math.min(readIndex, raft.stateMachine.commitIndex) });",
+    "context: read.context, readIndex });",
+    "context: read.context, readIndex: Math.min(readIndex, raft.stateMachine.commitIndex) });",
   ),
   invention(
     {

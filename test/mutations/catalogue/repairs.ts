@@ -85,6 +85,44 @@ const BUGS: readonly Pick<PlantedBug, "name" | "kind" | "does" | "patches">[] = 
       },
     ],
   },
+  {
+    name: "fork-forgotten-at-restart",
+    kind: "S",
+    does: "a member whose log has forked starts like any other",
+    patches: [{ file: "src/db/member/start-member.ts", find: "storage.markForked?.()", replace: "undefined" }],
+  },
+  {
+    name: "late-volume-not-noticed",
+    kind: "L",
+    does: "a waiting member never reads its log directory again",
+    patches: [
+      { file: "src/server/identity/directory-watch.ts", find: "logSummary(layout, files) !== log", replace: "false" },
+    ],
+  },
+  {
+    name: "former-log-refused",
+    kind: "L",
+    does: "the log of a member's former id stops it for good",
+    patches: [{ file: "src/server/start/open-data.ts", find: "return isFormer ?", replace: "return false ?" }],
+  },
+  {
+    name: "corrupt-member-stays-beyond-budget",
+    kind: "L",
+    does: "a corrupt member that must wait keeps its id, and so its alarm",
+    patches: [{ file: "src/db/member/find-cluster.ts", find: "if (mustLeave)", replace: "if (false)" }],
+  },
+  {
+    name: "restart-admits-removed-member",
+    kind: "S",
+    does: "a voter that restarts counts as gone, so a removed member joins",
+    patches: [
+      {
+        file: "src/db/join/repair.ts",
+        find: "const lost = [...dead,",
+        replace: "const lost = [...health.members.filter((id) => !health.connected.includes(id)),",
+      },
+    ],
+  },
 ];
 
 export const repairBugs: readonly PlantedBug[] = BUGS.map((bug, at) => ({
