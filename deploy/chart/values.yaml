@@ -32,6 +32,10 @@ storage:
   # Empty: the global class, otherwise the default class.
   className: ""
 
+# How many directories that were moved aside a member keeps on its claim, or `all`. It never deletes a forked one, or the newest damaged one.
+# auto: 1 in a new release with new claims, otherwise all. With `helm template` and Argo CD, set it.
+maxMovedAside: auto
+
 # A member derives its limits from the memory limit, which must be at least 192Mi.
 resources:
   requests:

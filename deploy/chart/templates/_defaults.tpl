@@ -12,6 +12,8 @@ sync as an install. But a release that is rendered more than once must have peer
   {{- $defaults := get $previous "defaults" | default "{}" | fromJson -}}
   {{- if and (not $previous) (or (include "keelson.isConnected" .) (and .Release.IsInstall (not .Values.peers.existingSecret))) -}}
     {{- $_ := set $defaults "useGlobals" true -}}
+    {{- /* Old claims may hold directories that their release has promised to keep. */ -}}
+    {{- if not (include "keelson.memberClaims" (list . (include "keelson.name" .))) }}{{ $_ := set $defaults "maxMovedAside" 1 }}{{ end -}}
   {{- end -}}
   {{- /* Every container needs it, and a lookup is a request. */ -}}
   {{- $_ := set . "keelsonDefaults" $defaults -}}

@@ -87,6 +87,11 @@ spec:
         - name: ETCD_INITIAL_CLUSTER
           valueFrom:
             configMapKeyRef: {name: {{ $name }}, key: initial-cluster}
+        {{- $copies := include "keelson.resolved" (list . "maxMovedAside") }}
+        {{- if not (has $copies (list "" "all")) }}
+        {{- /* A tag needn't show the image's version. Before 0.4.0, a member refuses this flag, but only warns about the variable. */}}
+        - {name: ETCD_MAX_MOVED_ASIDE, value: {{ quote $copies }}}
+        {{- end }}
         {{- /* For `kubectl exec POD -- keelson ...`. */}}
         - {name: ETCDCTL_ENDPOINTS, value: {{ quote $clientUrl }}}
         {{- with include "keelson.clientTlsEnv" . }}{{ trim . | nindent 8 }}{{ end }}

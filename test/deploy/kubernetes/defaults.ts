@@ -11,8 +11,8 @@ const GLOBAL = { imageRegistry: "mirror.example", defaultStorageClass: "fast" };
 const STOPPED = { replicas: 0, image: { tag: "1" }, nodeSelector: { absent: "label" } };
 const VALUES = { ...STOPPED, global: GLOBAL };
 
-const OLD = { image: "keelson:1", storageClass: undefined };
-const NEW = { image: "mirror.example/keelson:1", storageClass: "fast" };
+const OLD = { image: "keelson:1", storageClass: undefined, maxMovedAside: undefined };
+const NEW = { image: "mirror.example/keelson:1", storageClass: "fast", maxMovedAside: "1" };
 
 export const defaults: Scenario = async (namespace, step) => {
   const releasedChart = path.join(checkOut("756280a2"), "deploy", "chart");
@@ -20,8 +20,9 @@ export const defaults: Scenario = async (namespace, step) => {
   const specOf = async (object: string) => JSON.parse(await namespace.kubectl("get", object, "--output=json")).spec;
   const settingsOf = async (name: string) => {
     const { template, volumeClaimTemplates } = await specOf(`statefulset/${name}`);
-    const [{ image }] = template.spec.containers;
-    return { image, storageClass: volumeClaimTemplates[0].spec.storageClassName };
+    const [{ image, env }] = template.spec.containers;
+    const maxMovedAside = env.find(({ name }: { name: string }) => name === "ETCD_MAX_MOVED_ASIDE")?.value;
+    return { image, storageClass: volumeClaimTemplates[0].spec.storageClassName, maxMovedAside };
   };
 
   await step("a release of 0.3.0 keeps its defaults through upgrades and a rollback", async () => {
@@ -34,10 +35,10 @@ export const defaults: Scenario = async (namespace, step) => {
     await namespace.succeeds("helm", ["rollback", NAME, "1"]);
   });
 
-  await step("it takes the global values on request, and the class only for new claims", async () => {
+  await step("it takes the new values on request, and the class only for new claims", async () => {
     await release.assertRefuses("upgrade", { useGlobals: true }, /a claim can't change its class/);
     await namespace.kubectl("delete", "statefulset", NAME, "--cascade=orphan");
-    await release.apply("upgrade", { useGlobals: true });
+    await release.apply("upgrade", { useGlobals: true, maxMovedAside: 1 });
     assert.deepEqual(await settingsOf(NAME), NEW);
     await release.uninstall();
   });

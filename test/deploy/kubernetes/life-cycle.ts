@@ -1,6 +1,7 @@
 // The life of one release under continuous writes, from its install to a restore. Each step builds on those before it.
 import assert from "node:assert/strict";
 import { readdirSync } from "node:fs";
+import { Section } from "../../docs/manual/page.ts";
 import { eventually } from "../../support/eventually.ts";
 import { pathOf } from "./api.ts";
 import type { Scenario } from "./kubernetes.ts";
@@ -29,6 +30,17 @@ export const lifeCycle: Scenario = async (namespace, step) => {
     await release.ready(replicas);
     assert.deepEqual(uidsOf(release.pods.slice(0, staying.length)), staying, "scaling restarts no pod");
     return verify();
+  };
+
+  /** Runs the manual's two commands. */
+  const deleteMovedAside = async (pod: Pod): Promise<void> => {
+    const { text } = new Section("kubernetes", "Directories that were moved aside").next();
+    const run = async (flag: string, directory = ""): Promise<string> => {
+      const script = new RegExp(`-- node ${flag} '(.*)'`).exec(text)?.[1] ?? assert.fail(text);
+      return (await kubelet.workerOf(pod).exec("node", flag, script.replace("member.removed-ID", directory))).stdout;
+    };
+    await run("--eval", /member\.removed-[\w-]+/.exec(await run("--print"))?.[0] ?? assert.fail("no directory"));
+    assert.deepEqual((await run("--print")).match(/member[^']*/g), ["member"]);
   };
 
   await step("install one member, with --wait", async () => {
@@ -69,6 +81,7 @@ export const lifeCycle: Scenario = async (namespace, step) => {
     await release.apply("upgrade", { backup: { schedule: "* * * * *", keep: 1 } }, "--no-hooks"); // for a later step
     assert.deepEqual(await scale(5), [3, 4]);
     assert.match(kubelet.workerOf(release.pod(4)).log, /moved the data of the removed member aside/);
+    await deleteMovedAside(release.pod(4));
     assert.deepEqual(await scale(3), []);
     await release.assertRefuses("upgrade", { replicas: 1 }, /would lose the quorum.*3 members/);
   });

@@ -87,6 +87,7 @@ export const upgrades: Scenario = async (namespace, step) => {
     await release.apply("install", NO_BACKUPS);
     await release.ready(3);
     assert.deepEqual((await witness.verify()).slice(1), ids.slice(1));
+    assert.doesNotMatch(await get(`statefulset/${NAME}`, ".spec.template"), /MAX_MOVED_ASIDE/);
   });
 
   await step(

@@ -144,7 +144,7 @@ describe("the chart's values", { skip: skipWithout("helm") }, () => {
 
   test("an image of 0.2.0 gets nothing that it can't read", async () => {
     const { stdout } = await render("image.tag=0.2.0");
-    assert.doesNotMatch(stdout, /\$\(POD_NAMESPACE\)|--make-room|--rollout|--skip-without|under-pressure/);
+    assert.doesNotMatch(stdout, /\$\(POD_NAMESPACE\)|--make-room|--rollout|--skip-without|under-pressure|--max-moved/);
   });
 
   test("on OpenShift, pods have only the ids that the user has chosen", async () => {
@@ -230,6 +230,18 @@ describe("the chart's values", { skip: skipWithout("helm") }, () => {
     const settingsWith = async (values: string) =>
       (await render(values)).stdout.match(new RegExp(`(?<=--${flag}=)[\\w-]+`, "g"));
     assert.deepEqual(await Promise.all(["", `flags.${flag}=false`].map(settingsWith)), [["if-new"], ["false"]]);
+  });
+
+  test("only a release that is known to be new deletes what was moved aside, unless the value decides", async () => {
+    const limitWith = async (values: string, ...flags: readonly string[]) => {
+      const { env } = (await podsOf(values, CHART, ...flags))["member"].spec.containers[0];
+      return env.find(({ name }: { name: string }) => name === "ETCD_MAX_MOVED_ASIDE")?.value ?? "all";
+    };
+    assert.equal(await limitWith(""), "1");
+    assert.equal(await limitWith("maxMovedAside=all"), "all");
+    assert.equal(await limitWith(ARGO), "all");
+    assert.equal(await limitWith("", "--is-upgrade"), "all");
+    assert.equal(await limitWith(`${ARGO},maxMovedAside=2`, "--is-upgrade"), "2");
   });
 
   test("two restarts in a row outlast the caches of DNS", async () => {
