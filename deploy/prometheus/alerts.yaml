@@ -117,6 +117,54 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} is unready, because another cluster lists it as a member."
 
+      # The gauge survives restarts, and counts for a day.
+      - alert: KeelsonMemberRepaired
+        expr: keelson_recent_repairs{job=~".*keelson.*"} > 0
+        labels: { severity: warning }
+        annotations:
+          summary: "{{ $labels.instance }} was replaced because of damage, {{ $value }} of at most 3 times in 24 hours."
+
+      # A repair during the start precedes the counter's first sample, so increase() alone would miss it. The other kinds are routine.
+      - alert: KeelsonMembershipRepaired
+        expr: |
+          increase(keelson_repairs_total{job=~".*keelson.*", kind=~"member-replaced|addresses|dead-voter"}[1h]) > 0
+          or (
+            keelson_repairs_total{job=~".*keelson.*", kind=~"member-replaced|addresses|dead-voter"} > 0
+            unless last_over_time(keelson_repairs_total{job=~".*keelson.*"}[1h] offset 1h)
+          )
+        labels: { severity: warning }
+        annotations:
+          summary: "{{ $labels.instance }} has changed the membership by a repair of the kind {{ $labels.kind }}."
+
+      - alert: KeelsonMemberForked
+        expr: keelson_member_waiting{job=~".*keelson.*", cause="forked"} == 1
+        labels: { severity: critical }
+        annotations:
+          summary: "{{ $labels.instance }} has stopped serving, because its leader contradicts its committed log. It may have the only copy of acknowledged writes."
+
+      - alert: KeelsonRepairBlocked
+        expr: keelson_member_waiting{job=~".*keelson.*", cause=~"budget|no-room"} == 1
+        for: 1m
+        labels: { severity: critical }
+        annotations:
+          summary: "{{ $labels.instance }} stays out of its cluster until an operator acts. The cause is {{ $labels.cause }}."
+
+      # These waits may end by themselves. One cause may follow the other.
+      - alert: KeelsonMemberWaiting
+        expr: max by (job, namespace, instance) (keelson_member_waiting{job=~".*keelson.*", cause=~"peers|surplus"}) == 1
+        for: 10m
+        labels: { severity: warning }
+        annotations:
+          summary: "{{ $labels.instance }} has waited outside its cluster for 10 minutes."
+
+      # An eighth of the chart's default claim. Lower it for smaller disks.
+      - alert: KeelsonMovedAsideLarge
+        expr: keelson_moved_aside_bytes{job=~".*keelson.*"} > 1024 ^ 3
+        for: 10m
+        labels: { severity: warning }
+        annotations:
+          summary: "The directories that {{ $labels.instance }} has moved aside exceed 1 GiB."
+
       # Automatic renewal usually begins 30 days before the end.
       - alert: KeelsonCertificateExpiring
         expr: keelson_certificate_expiry_timestamp_seconds{job=~".*keelson.*"} - time() < 14 * 86400

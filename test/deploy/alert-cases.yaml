@@ -350,3 +350,97 @@ tests:
           - exp_labels: { job: keelson, instance: b, severity: critical }
             exp_annotations:
               summary: "b is unready, because another cluster lists it as a member."
+
+  - name: a member that was replaced for damage, until the day is over
+    interval: 1m
+    input_series:
+      - series: 'keelson_recent_repairs{job="keelson", instance="a"}'
+        values: 0 1 2 0
+    alert_rule_test:
+      - { alertname: KeelsonMemberRepaired, eval_time: 0m, exp_alerts: [] }
+      - alertname: KeelsonMemberRepaired
+        eval_time: 2m
+        exp_alerts:
+          - exp_labels: { job: keelson, instance: a, severity: warning }
+            exp_annotations:
+              summary: "a was replaced because of damage, 2 of at most 3 times in 24 hours."
+      - { alertname: KeelsonMemberRepaired, eval_time: 3m, exp_alerts: [] }
+
+  - name: a repair of the membership, also before the first sample, but not a compaction or a gap in the samples
+    interval: 1m
+    input_series:
+      - series: 'keelson_repairs_total{job="keelson", instance="a", kind="dead-voter"}'
+        values: 0x69 1x20 stale _x9 1x100
+      - series: 'keelson_repairs_total{job="keelson", instance="a", kind="compaction"}'
+        values: 0+1x200
+      - series: 'keelson_repairs_total{job="keelson", instance="b", kind="member-replaced"}'
+        values: _x70 1x130
+    alert_rule_test:
+      - { alertname: KeelsonMembershipRepaired, eval_time: 65m, exp_alerts: [] }
+      - alertname: KeelsonMembershipRepaired
+        eval_time: 75m
+        exp_alerts:
+          - exp_labels: { job: keelson, instance: a, kind: dead-voter, severity: warning }
+            exp_annotations:
+              summary: "a has changed the membership by a repair of the kind dead-voter."
+          - exp_labels: { job: keelson, instance: b, kind: member-replaced, severity: warning }
+            exp_annotations:
+              summary: "b has changed the membership by a repair of the kind member-replaced."
+      - { alertname: KeelsonMembershipRepaired, eval_time: 158m, exp_alerts: [] }
+
+  - name: members that need an operator, and one that waits long for changing causes, but not a short wait
+    interval: 1m
+    input_series:
+      - series: 'keelson_member_waiting{job="keelson", instance="a", cause="forked"}'
+        values: 0 1x14
+      - series: 'keelson_member_waiting{job="keelson", instance="b", cause="budget"}'
+        values: 0 1x14
+      - series: 'keelson_member_waiting{job="keelson", instance="c", cause="no-room"}'
+        values: 0 1x14
+      - series: 'keelson_member_waiting{job="keelson", instance="d", cause="peers"}'
+        values: 1x4 0x10
+      - series: 'keelson_member_waiting{job="keelson", instance="d", cause="surplus"}'
+        values: 0x4 1x10
+      - series: 'keelson_member_waiting{job="keelson", instance="e", cause="peers"}'
+        values: 1x8 0x6
+    alert_rule_test:
+      - { alertname: KeelsonMemberForked, eval_time: 0m, exp_alerts: [] }
+      - alertname: KeelsonMemberForked
+        eval_time: 1m
+        exp_alerts:
+          - exp_labels: { job: keelson, instance: a, cause: forked, severity: critical }
+            exp_annotations:
+              summary: "a has stopped serving, because its leader contradicts its committed log. It may have the only copy of acknowledged writes."
+      - { alertname: KeelsonRepairBlocked, eval_time: 1m, exp_alerts: [] }
+      - alertname: KeelsonRepairBlocked
+        eval_time: 2m
+        exp_alerts:
+          - exp_labels: { job: keelson, instance: b, cause: budget, severity: critical }
+            exp_annotations:
+              summary: "b stays out of its cluster until an operator acts. The cause is budget."
+          - exp_labels: { job: keelson, instance: c, cause: no-room, severity: critical }
+            exp_annotations:
+              summary: "c stays out of its cluster until an operator acts. The cause is no-room."
+      - { alertname: KeelsonMemberWaiting, eval_time: 8m, exp_alerts: [] }
+      - alertname: KeelsonMemberWaiting
+        eval_time: 12m
+        exp_alerts:
+          - exp_labels: { job: keelson, instance: d, severity: warning }
+            exp_annotations:
+              summary: "d has waited outside its cluster for 10 minutes."
+
+  - name: large directories that were moved aside, but not small ones
+    interval: 1m
+    input_series:
+      - series: 'keelson_moved_aside_bytes{job="keelson", instance="a"}'
+        values: 1100000000x12
+      - series: 'keelson_moved_aside_bytes{job="keelson", instance="b"}'
+        values: 1000000000x12
+    alert_rule_test:
+      - { alertname: KeelsonMovedAsideLarge, eval_time: 9m, exp_alerts: [] }
+      - alertname: KeelsonMovedAsideLarge
+        eval_time: 11m
+        exp_alerts:
+          - exp_labels: { job: keelson, instance: a, severity: warning }
+            exp_annotations:
+              summary: "The directories that a has moved aside exceed 1 GiB."

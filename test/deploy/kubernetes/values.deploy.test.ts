@@ -259,6 +259,15 @@ describe("the chart's values", { skip: skipWithout("helm") }, () => {
     ]);
   });
 
+  test("every Service with the metrics port lists the pods that aren't ready", async () => {
+    const services = (await objectsOf("")).filter(({ kind }) => kind === "Service");
+    const scraped = services.filter(({ spec }) => spec.ports.some(({ name }: { name: string }) => name === "metrics"));
+    assert.deepEqual(
+      scraped.map(({ spec }) => spec.publishNotReadyAddresses),
+      [true],
+    );
+  });
+
   test("the PodMonitor selects the members' metrics port, under a job that the alert rules match", async () => {
     const { metadata, spec } = await objectOf(
       "PodMonitor",
