@@ -1,20 +1,19 @@
 // What happens to a cluster in a year. Each event causes its fault, sees that it took effect, and takes back only what
-// its cause would: a copy is deleted, a disk is freed. None gives the cluster an operator's command.
+// its cause would: a copy is deleted, a disk is freed. Only a fork needs a person's command.
 import assert from "node:assert/strict";
-import { cpSync, globSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import path from "node:path";
 import { setTimeout as delay } from "node:timers/promises";
 import { LmdbEngine } from "../../../src/db/adapters/index.ts";
 import { Store } from "../../../src/db/mvcc/index.ts";
-import { dataLayout } from "../../../src/server/identity/index.ts";
 import { delayDisk, HANG_MS } from "../../support/cluster/delay-disk.ts";
 import { runKeelson } from "../../support/run-program.ts";
-import { base64, type Pod, rangeOf } from "./pod.ts";
-import { KEPT, type Site } from "./site.ts";
+import { mountDataLate, mountLogsLate } from "./late-mounts.ts";
+import { base64, type Pod, rangeOf, segmentWith } from "./pod.ts";
+import { restoreNewestLast, restoreTogether } from "./restores.ts";
+import { CHANCE_MS, KEPT, type Site } from "./site.ts";
 import { isNoSpace, VALUE } from "./writers.ts";
 
-/** For how long a process gets the chance to do harm. */
-const CHANCE_MS = 8000;
 const SLOW_DISK_MS = 300;
 
 export interface YearEvent {
@@ -45,6 +44,10 @@ export const EVENTS: readonly YearEvent[] = [
   { name: "a replaced machine", play: async (site) => void (await replaceMachine(site)), causesReplacement: true },
   { name: "a wiped disk", play: (site) => spoil(site, (pod) => pod.wipe()), causesReplacement: true },
   { name: FULL_QUOTA, play: fillQuota },
+  { name: "restored snapshots", play: restoreTogether },
+  { name: "restored snapshots with a fork", play: restoreNewestLast, causesReplacement: true },
+  { name: "late data volumes", play: mountDataLate },
+  { name: "late log disks", play: mountLogsLate },
 ];
 
 /** The manifests are applied elsewhere, with an empty volume. Then the real pod restarts, slowly. */
@@ -52,7 +55,7 @@ async function copySettings(site: Site): Promise<void> {
   const original = site.random.pick(site.pods);
   await using copy = site.createPod({ name: original.name, slot: site.newSlot(), seeds: () => site.pods });
   copy.extraFlags = [`--initial-advertise-peer-urls=${original.peerUrl}`];
-  await startUntilAlive(site, copy);
+  await site.startUntilAlive(copy);
   await site.stop(original);
   await delay(CHANCE_MS);
   original.start();
@@ -66,7 +69,7 @@ async function cloneMember(site: Site): Promise<void> {
   await Promise.all([site.stop(original), site.stop(other)]);
   await using clone = site.createPod({ name: original.name, slot: site.newSlot() });
   await original.copyTo(clone.dataDir);
-  await startUntilAlive(site, clone);
+  await site.startUntilAlive(clone);
   await delay(CHANCE_MS);
   await Promise.all([clone.stop("SIGKILL"), site.stop(leader, "SIGKILL")]);
   for (const pod of [original, other]) pod.start();
@@ -95,7 +98,7 @@ async function restoreAlone(site: Site): Promise<void> {
   const alone = [`--initial-cluster=${pod.name}=${pod.peerUrl}`, `--initial-advertise-peer-urls=${pod.peerUrl}`];
   await keelson("snapshot", "restore", backup, `--name=${pod.name}`, `--data-dir=${pod.dataDir}`, ...alone);
   rmSync(backup);
-  await startUntilAlive(site, pod);
+  await site.startUntilAlive(pod);
   await delay(CHANCE_MS);
   await site.progress();
   await site.stop(pod);
@@ -134,22 +137,19 @@ async function fillDisks(site: Site): Promise<void> {
   // Once the first of two has failed, the second is still needed for every write, and so fails as well.
   await site.until("the members only serve reads", () => {
     const writable = pods.filter((pod) => !pod.log.includes("only serves reads", logged.get(pod)));
-    for (const pod of writable) pod.fillDisk();
+    for (const pod of writable) pod.volume.fill();
     return writable.length === 0;
   });
-  for (const pod of pods) pod.freeDisk();
+  for (const pod of pods) pod.volume.free();
 }
 
 async function restoreOlderVolume(site: Site): Promise<void> {
   const [, pod] = await site.roles();
-  const snapshot = path.join(site.directory, "snapshot");
-  await pod.copyTo(snapshot);
+  await pod.takeSnapshot();
   await site.progress(50);
   await site.until(`${pod.name} has the newer writes`, () => pod.count(KEPT));
   await site.stop(pod);
-  pod.wipe();
-  cpSync(snapshot, pod.dataDir, { recursive: true });
-  rmSync(snapshot, { recursive: true });
+  pod.restoreSnapshot();
   pod.start();
 }
 
@@ -164,9 +164,8 @@ async function spoil(site: Site, change: (pod: Pod) => void | Promise<void>): Pr
 }
 
 /** In the first large value of the newest segment that has one. */
-function flipBit({ dataDir }: Pod): void {
-  const segments = globSync(path.join(dataLayout({ dataDir, walDir: undefined }).wal, "*.wal")).sort();
-  const file = segments.findLast((each) => readFileSync(each).includes(VALUE)) ?? assert.fail("the log has no value");
+function flipBit({ layout }: Pod): void {
+  const file = segmentWith(layout.wal, VALUE) ?? assert.fail("the log has no value");
   const bytes = readFileSync(file);
   const at = bytes.indexOf(VALUE);
   bytes.writeUInt8(bytes.readUInt8(at) ^ 1, at);
@@ -174,8 +173,7 @@ function flipBit({ dataDir }: Pod): void {
 }
 
 /** Adds a row with a valid checksum, as a bug would. Only the comparison with other members finds it. */
-async function changeStore({ dataDir }: Pod): Promise<void> {
-  const { store: directory } = dataLayout({ dataDir, walDir: undefined });
+async function changeStore({ layout: { store: directory } }: Pod): Promise<void> {
   for (const entry of readdirSync(directory, { withFileTypes: true }).filter((each) => each.isDirectory())) {
     const engine = new LmdbEngine(path.join(directory, entry.name), { onFailure: assert.fail });
     const store = new Store(engine);
@@ -214,11 +212,6 @@ async function fillQuota(site: Site): Promise<void> {
     return false;
   });
   await site.until("the keys are deleted", () => pod.call("kv/deleterange", rangeOf("ballast/")));
-}
-
-async function startUntilAlive(site: Site, pod: Pod): Promise<void> {
-  pod.start();
-  await site.until(`${pod.name} is alive`, async () => (await fetch(`${pod.clientUrl}/livez`)).ok);
 }
 
 async function keelson(...words: readonly string[]): Promise<void> {

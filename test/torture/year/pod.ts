@@ -1,12 +1,12 @@
 // A member as Kubernetes runs it: with the chart's flags, a volume of its own, and a kubelet that restarts it.
-import { execFileSync, spawnSync } from "node:child_process";
-import { cpSync, mkdirSync, readdirSync, rmSync, statfsSync } from "node:fs";
+import { cpSync, existsSync, globSync, readdirSync, readFileSync, renameSync, rmSync, writeFileSync } from "node:fs";
 import path from "node:path";
 import { setTimeout as delay } from "node:timers/promises";
+import { type DataLayout, dataLayout } from "../../../src/server/identity/index.ts";
 import { MemberProcess } from "../../support/cluster/member-process.ts";
+import { Volume } from "./volume.ts";
 
 const RESTART_MS = 1000;
-const VOLUME = "size=2g";
 /** As in a container of 256 MiB: the memory is scaled down with the quota, and with it the length of the log. */
 const MEMORY_LIMIT = ["prlimit", `--data=${1088 * 1024 * 1024}`];
 const FIRST_PORT = 20_000;
@@ -33,7 +33,7 @@ export interface PodOptions {
 
 /** The fields of the gateway's responses that the year reads. Numbers and bytes are texts. */
 export interface GatewayResponse {
-  readonly header: { readonly cluster_id: string; readonly member_id: string; readonly revision: string };
+  readonly header: { readonly cluster_id: string; readonly member_id: string; readonly raft_term: string };
   readonly leader?: string;
   readonly count?: string;
   readonly kvs?: readonly { readonly value: string }[];
@@ -46,6 +46,9 @@ export interface GatewayResponse {
 export class Pod implements AsyncDisposable {
   readonly name: string;
   readonly dataDir: string;
+  readonly volume: Volume;
+  /** Without --wal-dir. */
+  readonly layout: DataLayout;
   /** The statuses with which it has exited by itself; null: a signal. */
   readonly exits: (number | null)[] = [];
   // A change of these two takes effect at the next start.
@@ -61,8 +64,8 @@ export class Pod implements AsyncDisposable {
     this.dataDir = options.dataDir;
     this.#options = options;
     this.#process = this.#define([]);
-    mkdirSync(this.dataDir);
-    execFileSync("mount", ["-t", "tmpfs", "-o", VOLUME, "tmpfs", this.dataDir]);
+    this.volume = new Volume(this.dataDir);
+    this.layout = dataLayout({ dataDir: this.dataDir, walDir: undefined });
   }
 
   get clientUrl(): string {
@@ -115,14 +118,26 @@ export class Pod implements AsyncDisposable {
     this.#process.signal("SIGCONT");
   }
 
-  /** Shrinks the volume to its files. Repeat it: it fails if they grow meanwhile, and the member may delete some. */
-  fillDisk(): void {
-    const { blocks, bfree, bsize } = statfsSync(this.dataDir);
-    spawnSync("mount", ["-o", `remount,size=${(blocks - bfree) * bsize}`, this.dataDir]);
+  /** Replaces its previous snapshot. */
+  async takeSnapshot(): Promise<void> {
+    rmSync(this.#snapshot, { recursive: true, force: true });
+    await this.copyTo(this.#snapshot);
   }
 
-  freeDisk(): void {
-    execFileSync("mount", ["-o", `remount,${VOLUME}`, this.dataDir]);
+  /** Uses the snapshot up. The pod must be stopped. */
+  restoreSnapshot(): void {
+    this.wipe();
+    cpSync(this.#snapshot, this.dataDir, { recursive: true });
+    rmSync(this.#snapshot, { recursive: true });
+  }
+
+  /** Dates its recorded repairs back by `ms`, as if that time had passed. Its clock stays the real one. */
+  ageRepairs(ms: number): void {
+    const { repairs } = this.layout;
+    if (!existsSync(repairs)) return;
+    const earlier = (time: string): string => new Date(Date.parse(time) - ms).toISOString();
+    writeFileSync(`${repairs}.aged`, readFileSync(repairs, "utf8").replaceAll(/^\S+/gm, earlier));
+    renameSync(`${repairs}.aged`, repairs);
   }
 
   /** The chart's readiness probe. */
@@ -146,6 +161,10 @@ export class Pod implements AsyncDisposable {
     return (await this.call("maintenance/status")).header.member_id;
   }
 
+  async term(): Promise<string> {
+    return (await this.call("maintenance/status")).header.raft_term;
+  }
+
   /** The keys that begin with `prefix`, read linearizably. */
   async count(prefix: string): Promise<number> {
     return Number((await this.call("kv/range", { ...rangeOf(prefix), count_only: true })).count ?? 0);
@@ -154,7 +173,11 @@ export class Pod implements AsyncDisposable {
   /** Deletes the pod and its volume. */
   async [Symbol.asyncDispose](): Promise<void> {
     await this.stop("SIGKILL");
-    execFileSync("umount", ["--lazy", this.dataDir]);
+    this.volume[Symbol.dispose]();
+  }
+
+  get #snapshot(): string {
+    return `${this.dataDir}.snapshot`;
   }
 
   #define(seeds: readonly Pod[]): MemberProcess {
@@ -171,6 +194,12 @@ export class Pod implements AsyncDisposable {
     defined.reportsExit = false;
     return defined;
   }
+}
+
+/** The newest segment of the log in `directory` that contains `text`. */
+export function segmentWith(directory: string, text: string): string | undefined {
+  const segments = globSync(path.join(directory, "*.wal")).sort();
+  return segments.findLast((file) => readFileSync(file).includes(text));
 }
 
 export function base64(text: string): string {

@@ -15,6 +15,7 @@ const QUOTAS = 20;
 /** A round of all events takes about this long, with calm between them. */
 const ROUND_SECONDS = 900;
 const SAMPLE_MS = 2000;
+const YEAR_MS = 365 * 24 * 60 * 60 * 1000;
 
 export interface YearOptions {
   readonly seed: number;
@@ -30,6 +31,10 @@ export interface YearResult {
   readonly writtenBytes: number;
   /** Each event that was played, and the seconds from its beginning until service had returned. */
   readonly played: readonly { readonly name: string; readonly seconds: number }[];
+  /** Acknowledged writes that restores have taken back. */
+  readonly takenBack: number;
+  /** The commands that a person had to run. */
+  readonly commands: readonly string[];
   readonly levels: readonly Level[];
   readonly bytesAside: number;
   readonly violations: readonly string[];
@@ -75,6 +80,8 @@ async function playYear(
     for (const [at, event] of plan.entries()) {
       await delay(Math.max(0, 1000 * (((at + 0.5) / plan.length) * seconds - elapsed())));
       judgeSideEffects(site, `before ${event.name}`);
+      // The budget of repairs counts real days.
+      for (const pod of site.pods) pod.ageRepairs(YEAR_MS / plan.length);
       phase = event.name;
       const from = elapsed();
       await event.play(site);
@@ -96,6 +103,8 @@ async function playYear(
     seconds: elapsed(),
     writtenBytes: site.writers.acknowledged * VALUE_BYTES,
     played,
+    takenBack: site.writers.takenBack,
+    commands: site.commands,
     levels,
     bytesAside: bytesAside(site.pods),
     violations: [...site.violations, ...levelViolations(levels, quotaBytes)],
@@ -131,6 +140,9 @@ export function yearSummary(result: YearResult, { seed, quotaBytes }: YearOption
     `seed ${seed}: ${played.length} events in ${Math.round(seconds)} s`,
     `acknowledged: ${inMib(writtenBytes)}, ${(writtenBytes / quotaBytes).toFixed(1)} times the quota`,
     ...names.map((name) => `  ${name}: ${timesOf(name)}`),
+    `taken back by restores: ${result.takenBack} acknowledged writes`,
+    `commands of a person: ${result.commands.length}`,
+    ...result.commands.map((command) => `  ${command}`),
     levelOf("memory"),
     levelOf("disk"),
     `moved aside by repairs: ${inMib(result.bytesAside)}`,

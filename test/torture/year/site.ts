@@ -1,9 +1,11 @@
 // The production of a year: three pods, their Service, the writers, and the rule that service returns.
+import assert from "node:assert/strict";
 import { randomBytes } from "node:crypto";
 import { writeFileSync } from "node:fs";
 import path from "node:path";
 import { Prng } from "../../../src/base/index.ts";
 import { eventually } from "../../support/eventually.ts";
+import { runKeelson } from "../../support/run-program.ts";
 import { temporaryDirectory } from "../../support/temporary-directory.ts";
 import { base64, CHART_FLAGS, Pod, type PodOptions } from "./pod.ts";
 import { Service } from "./service.ts";
@@ -11,6 +13,8 @@ import { Writers } from "./writers.ts";
 
 const SIZE = 3;
 const POLL = { intervalMs: 250 };
+/** For how long a process gets the chance to do harm. */
+export const CHANCE_MS = 8000;
 /** Keys that are written once: a copy of production has them, and no member may lose them. */
 export const KEPT = "kept/";
 
@@ -34,6 +38,8 @@ export class Site implements AsyncDisposable {
   pods: readonly Pod[];
   /** The names of the members that have got a new id since the first recovery. The judge empties it. */
   readonly replaced: string[] = [];
+  /** The commands that a person had to run. */
+  readonly commands: string[] = [];
   readonly #memberIds = new Set<string>();
   readonly #logDirectory: string;
   readonly #stopping = new AbortController();
@@ -73,15 +79,42 @@ export class Site implements AsyncDisposable {
       `--quota-backend-bytes=${this.quotaBytes}`,
       `--cluster-size=${SIZE}`,
       "--initial-cluster-token=production",
+      "--max-moved-aside=1",
     ];
     const [dataDir, logFile] = [path.join(this.directory, volume), path.join(this.#logDirectory, `${volume}.log`)];
     return new Pod({ ...options, flags, dataDir, logFile });
+  }
+
+  async startUntilAlive(pod: Pod): Promise<void> {
+    pod.start();
+    await this.until(`${pod.name} is alive`, async () => (await fetch(`${pod.clientUrl}/livez`)).ok);
   }
 
   async stop(pod: Pod, signal?: "SIGKILL"): Promise<void> {
     this.service.withdraw(pod);
     await pod.stop(signal);
     this.service.withdraw(pod);
+  }
+
+  async stopAll(signal?: "SIGKILL"): Promise<void> {
+    await Promise.all(this.pods.map((pod) => this.stop(pod, signal)));
+  }
+
+  /** Runs `keelson COMMAND` against `pods` until it succeeds, and records it for the report. */
+  async runAsPerson(command: string, pods: readonly Pod[]): Promise<void> {
+    this.commands.push(`keelson ${command}`);
+    const words = [...command.split(" "), `--endpoints=${pods.map(({ clientUrl }) => clientUrl)}`];
+    await this.until(`keelson ${command} succeeds`, async () => {
+      const { status, stderr } = await runKeelson(words);
+      assert.equal(status, 0, stderr);
+    });
+  }
+
+  /** The pods in a drawn order. */
+  drawOrder(): readonly [Pod, Pod, Pod] {
+    const [first, second, third] = this.random.shuffle(this.pods);
+    assert.ok(first && second && third);
+    return [first, second, third];
   }
 
   /** The leader, and then the followers in a drawn order. */

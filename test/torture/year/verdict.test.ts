@@ -17,6 +17,13 @@ test("a counter may only have advanced by a write whose outcome is unknown", () 
   assert.match(counterFault({ known: 7, isInDoubt: false }, 8) ?? "", /not written/);
 });
 
+test("a restore may take back only the writes after its snapshot", () => {
+  const counter = { known: 7, isInDoubt: true, restored: 4 };
+  for (const stored of [4, 6, 8]) assert.equal(counterFault(counter, stored), undefined);
+  assert.match(counterFault(counter, 3) ?? "", /is lost/);
+  assert.match(counterFault(counter, 9) ?? "", /not written/);
+});
+
 test("a sawtooth is level; a leak and a peak are not", () => {
   const judge = (mibAt: (at: number) => number): string => {
     const levels = Array.from({ length: 90 }, (_, at) => ({ memory: mibAt(at) * MIB, disk: 50 * MIB }));

@@ -18,21 +18,31 @@ export interface Counter {
   readonly known: number;
   /** An earlier attempt to store the next count has an unknown outcome. */
   readonly isInDoubt: boolean;
+  /** All volumes were just restored, and this count must have survived. Default: `known`. */
+  readonly restored?: number | undefined;
 }
 
+/** The certainly stored count of each writer, by its name. */
+export type Counts = ReadonlyMap<string, number>;
+
 /** The fault, if a compare-and-set has failed and found `stored`. */
-export function counterFault({ known, isInDoubt }: Counter, stored: number): string | undefined {
-  if (stored < known) return `an acknowledged write is lost: the count is ${stored}, after ${known}`;
+export function counterFault({ known, isInDoubt, restored = known }: Counter, stored: number): string | undefined {
+  if (stored < restored) return `an acknowledged write is lost: the count is ${stored}, after ${restored}`;
+  if (stored < known) return undefined;
   return isInDoubt && stored === known + 1 ? undefined : `the count is ${stored}, which was not written after ${known}`;
 }
 
 export class Writers {
   acknowledged = 0;
+  /** Acknowledged writes that restores have taken back. */
+  takenBack = 0;
   /** Writes that were refused with NOSPACE. */
   refusedForSpace = 0;
   readonly #service: Pick<Service, "next">;
   readonly #violate: (text: string) => void;
   readonly #pauseMs: number;
+  readonly #counts = new Map<string, number>();
+  #restored = new Map<string, number>();
   #hurries = 0;
 
   constructor(service: Pick<Service, "next">, bytesPerSecond: number, violate: (text: string) => void) {
@@ -47,14 +57,26 @@ export class Writers {
     return { [Symbol.dispose]: () => void this.#hurries-- };
   }
 
+  counts(): Counts {
+    return new Map(this.#counts);
+  }
+
+  /** Lets each writer's next response show a loss, down to `counts`. Call it while all members are stopped. */
+  allowLossAfter(counts: Counts): void {
+    this.#restored = new Map(counts);
+  }
+
   async run(signal: AbortSignal): Promise<void> {
     await Promise.all(Array.from({ length: WRITERS }, (_, at) => this.#count(`writer${at + 1}`, signal)));
   }
 
   async #count(name: string, signal: AbortSignal): Promise<void> {
     let counter: Counter = { known: 0, isInDoubt: false };
+    this.#counts.set(name, 0);
     while (!signal.aborted) {
       const dueMs = performance.now() + this.#pauseMs;
+      // Read first: the response to an earlier request may come from before the restore.
+      const restored = this.#restored.get(name);
       const response = await this.#increment(name, counter.known);
       if (response === undefined) {
         counter = { ...counter, isInDoubt: true };
@@ -62,10 +84,15 @@ export class Writers {
         continue;
       }
       const stored = response.succeeded === true ? counter.known + 1 : countIn(response);
-      const fault = response.succeeded === true ? undefined : counterFault(counter, stored);
+      const fault = response.succeeded === true ? undefined : counterFault({ ...counter, restored }, stored);
       if (fault !== undefined) this.#violate(`${name}: ${fault}`);
       if (response.succeeded === true) this.acknowledged++;
+      if (restored !== undefined) {
+        this.takenBack += Math.max(0, counter.known - stored);
+        this.#restored.delete(name);
+      }
       counter = { known: stored, isInDoubt: false };
+      this.#counts.set(name, stored);
       while (this.#hurries === 0 && !signal.aborted && performance.now() < dueMs)
         await delay(Math.min(RETRY_MS, Math.max(1, dueMs - performance.now())));
     }

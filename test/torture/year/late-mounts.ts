@@ -1,0 +1,51 @@
+// The events in which the power fails, and the members start before their disks are mounted.
+import { cpSync, rmSync } from "node:fs";
+import { setTimeout as delay } from "node:timers/promises";
+import { CHANCE_MS, type Site } from "./site.ts";
+import { Volume } from "./volume.ts";
+
+/**
+ * Every member starts without its data volume. The order avoids the two cases that no member can notice: all seeds are
+ * empty at once, or a leader admits an empty member.
+ */
+export async function mountDataLate(site: Site): Promise<void> {
+  const [first, second, last] = site.drawOrder();
+  await site.stopAll("SIGKILL");
+  for (const { volume } of site.pods) volume.unmount();
+  await Promise.all([first, second].map((pod) => site.startUntilAlive(pod)));
+  await delay(CHANCE_MS);
+  const logged = first.log.length;
+  first.volume.mount();
+  await site.until(`${first.name} notices its volume`, () => first.log.includes("has changed while", logged));
+  await site.startUntilAlive(last);
+  await delay(CHANCE_MS);
+  for (const { volume } of [second, last]) volume.mount();
+}
+
+/** Every member starts without the disk of --wal-dir. The chart has no such disks, so the logs move there and back. */
+export async function mountLogsLate(site: Site): Promise<void> {
+  using stack = new DisposableStack();
+  await site.stopAll("SIGKILL");
+  const disks = site.pods.map((pod) => {
+    const disk = stack.use(new Volume(`${pod.dataDir}-wal`));
+    cpSync(pod.layout.wal, disk.directory, { recursive: true });
+    rmSync(pod.layout.wal, { recursive: true });
+    disk.unmount();
+    pod.extraFlags = [`--wal-dir=${disk.directory}`];
+    return { pod, disk, logged: pod.log.length };
+  });
+  for (const pod of site.pods) pod.start();
+  await site.until("the members miss their logs", () =>
+    disks.every(({ pod, logged }) => pod.log.includes("if its disk is not mounted yet", logged)),
+  );
+  await delay(CHANCE_MS);
+  for (const { disk } of disks) disk.mount();
+  await site.recovery();
+
+  await site.stopAll();
+  for (const { pod, disk } of disks) {
+    cpSync(disk.directory, pod.layout.wal, { recursive: true });
+    pod.extraFlags = [];
+  }
+  for (const pod of site.pods) pod.start();
+}

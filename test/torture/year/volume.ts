@@ -1,0 +1,45 @@
+// A disk in memory, with a real mount.
+import { execFileSync, spawnSync } from "node:child_process";
+import { mkdirSync, statfsSync } from "node:fs";
+
+const SIZE = "size=2g";
+
+export class Volume implements Disposable {
+  readonly directory: string;
+
+  /** Creates the mount point `directory`. */
+  constructor(directory: string) {
+    this.directory = directory;
+    mkdirSync(directory, { recursive: true });
+    execFileSync("mount", ["-t", "tmpfs", "-o", SIZE, "tmpfs", directory]);
+  }
+
+  /** Shrinks it to its files. Repeat it: it fails if they grow meanwhile, and the member may delete some. */
+  fill(): void {
+    const { blocks, bfree, bsize } = statfsSync(this.directory);
+    spawnSync("mount", ["-o", `remount,size=${(blocks - bfree) * bsize}`, this.directory]);
+  }
+
+  free(): void {
+    execFileSync("mount", ["-o", `remount,${SIZE}`, this.directory]);
+  }
+
+  /** Leaves the bare mount point, until `mount`. The files are kept. */
+  unmount(): void {
+    mkdirSync(this.#parked, { recursive: true });
+    execFileSync("mount", ["--no-mtab", "--move", this.directory, this.#parked]);
+  }
+
+  mount(): void {
+    execFileSync("mount", ["--no-mtab", "--move", this.#parked, this.directory]);
+  }
+
+  /** Deletes the files. After an event that has failed, it may be unmounted. */
+  [Symbol.dispose](): void {
+    for (const directory of [this.directory, this.#parked]) spawnSync("umount", ["--lazy", directory]);
+  }
+
+  get #parked(): string {
+    return `${this.directory}.unmounted`;
+  }
+}
