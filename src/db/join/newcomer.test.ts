@@ -21,3 +21,11 @@ test("a newcomer ignores an announcement for another name, or from a cluster wit
   newcomer.announced({ ...peer, to: "b", tokens: ["ours"] });
   assert.deepEqual(newcomer.peers, [peer]);
 });
+
+test("a learner that has left, and has restarted since, still asks to join as a learner", () => {
+  const leader = { name: "a", peerUrls: ["http://a"] };
+  const self = { id: undefined, name: "l", peerUrls: ["http://l"], seeds: [leader], wasLearner: true };
+  const report = { type: "member", clusterId: 7n, members: [], voters: [], isLeader: true, servesJoin: true } as const;
+  const decision = new Newcomer(self, 0).decide(new Map([[leader, report]]), 0);
+  assert.equal(decision.type === "join" && decision.request.isLearner, true);
+});

@@ -38,6 +38,8 @@ interface NewcomerOptions extends Peer {
   readonly explicitToken?: string | undefined;
   readonly formerClusterId?: bigint | undefined;
   readonly former?: FormerSelf | undefined;
+  /** An earlier process has found `isLearner`. */
+  readonly wasLearner?: boolean | undefined;
 }
 
 /** A member's notice to a silent peer. Earlier releases leave out the optional fields. */
@@ -58,14 +60,20 @@ export class Newcomer {
   private readonly startedMs: number;
   private readonly known: Peer[];
   private seen: readonly MemberId[] = [];
-  private isLearner = false;
+  private isListedAsLearner: boolean;
   private hasIdentity = false;
 
   /** `now`: when its peer port opened. */
   constructor(self: NewcomerOptions, now: number) {
     this.self = self;
     this.startedMs = now;
+    this.isListedAsLearner = self.wasLearner === true;
     this.known = self.seeds.filter(({ name }) => name !== self.name);
+  }
+
+  /** Its cluster has listed it as a learner, so it joins as one. */
+  get isLearner(): boolean {
+    return this.isListedAsLearner;
   }
 
   /** The peers to ask in the next round. */
@@ -115,7 +123,7 @@ export class Newcomer {
     );
     for (const member of members) this.heardOf(member);
     // Remembered, because the leader forgets the role when it removes the former id.
-    this.isLearner ||= members.some(
+    this.isListedAsLearner ||= members.some(
       (member) => member.isLearner && (member.id === former?.memberId || sharesUrl(member, self)),
     );
     const { decision, seen } = decideStart(

@@ -109,6 +109,10 @@ function eventsOf(config: ServerConfig, { owner, sockets, holders, watch }: Part
     starting(adopt) {
       sockets.acceptClient = adopt;
       holders.member = undefined;
+      if (state.wasReady) {
+        Object.assign(state, { wasReady: false, hasLeader: false }); // the next member may have to wait for a person
+        reportReadiness();
+      }
       watch.pin([config.dataDir]); // a start may move the store aside
     },
     waiting: () => void owner.report({ type: "listening" }),

@@ -43,9 +43,13 @@ export function* mountVolumesLate(scene: Scene): Waiting {
       broken(RULE, `the volume of ${machine.name} has lost its identity`);
 }
 
-export function* mountLogsLate(scene: Scene): Waiting {
+export function mountLogsLate(scene: Scene): Waiting {
+  return requireLogsInTime(scene, drawVictims(scene));
+}
+
+function* requireLogsInTime(scene: Scene, victims: readonly JoinMachine[]): Waiting {
   const { stage, random } = scene;
-  const ids = new Map(drawVictims(scene).map((machine) => [machine, idOn(machine)]));
+  const ids = new Map(victims.map((machine) => [machine, idOn(machine)]));
   for (const machine of ids.keys()) {
     const { start, mount } = unmountLog(scene, machine);
     start();
@@ -57,7 +61,10 @@ export function* mountLogsLate(scene: Scene): Waiting {
     if (idOn(machine) !== id) broken(RULE, `${machine.name} is replaced, although its log came in time`);
 }
 
-/** The members are replaced. At their next start, the logs of their former ids cover the new ones. */
+/**
+ * The members are replaced. At their next start, the logs of their former ids cover the new ones, and they are replaced
+ * again. At a third start the disks are late once more, and the logs on the mount points must not be taken for theirs.
+ */
 export function* mountLogTooLate(scene: Scene): Waiting {
   const { stage, random } = scene;
   const boots = noteVictims(stage, scene.minority).map((machine) => ({
@@ -80,6 +87,7 @@ export function* mountLogTooLate(scene: Scene): Waiting {
     start();
   }
   yield* recovery(stage);
+  yield* requireLogsInTime(scene, scene.minority);
 }
 
 function unmountLog(scene: Scene, machine: JoinMachine): ReturnType<typeof unmount> {

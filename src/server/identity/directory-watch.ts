@@ -6,8 +6,7 @@
 //
 // Idea: a waiting member looks again in each round, and before it acts. After any change it starts over, which also
 // takes the locks on the new volume.
-import { type FileSystem, isLockFile } from "../../db/adapters/files/index.ts";
-import { idText } from "../../db/member/index.ts";
+import type { FileSystem } from "../../db/adapters/files/index.ts";
 import { ServerConfigError } from "../config/config-error.ts";
 import { readDrawnId } from "./drawn-id.ts";
 import { readIdentity } from "./identity-file.ts";
@@ -20,7 +19,7 @@ export class DirectoryChangedError extends ServerConfigError {
   }
 }
 
-type Files = Pick<FileSystem, "exists" | "read" | "list">;
+type Files = Pick<FileSystem, "exists" | "read" | "list" | "inodeOf">;
 
 /** Returns a function that throws DirectoryChangedError if the directories aren't as they are now. */
 export function watchDirectories(layout: DataLayout, files: Files): () => void {
@@ -31,23 +30,19 @@ export function watchDirectories(layout: DataLayout, files: Files): () => void {
   };
 }
 
-/** It leaves out the identity's marks, which a waiting member changes itself. An empty volume lacks only the lock. */
+/** It leaves out the identity's marks, which a waiting member changes itself. */
 function memberSummary(layout: DataLayout, files: Files): string {
-  const isLocked = namesIn(layout.member, files).some(isLockFile);
+  if (!files.exists(layout.member)) return "";
+  const inode = files.inodeOf(layout.member);
   try {
     const id = readIdentity(layout.identity, files)?.memberId ?? readDrawnId(layout, files);
-    return `${isLocked} ${files.exists(layout.identity)} ${id && idText(id)}`;
+    return `${inode} ${files.exists(layout.identity)} ${id}`;
   } catch (error) {
-    if (error instanceof ServerConfigError) return `${isLocked} ${error.message}`;
+    if (error instanceof ServerConfigError) return `${inode} ${error.message}`;
     throw error;
   }
 }
 
 function logSummary({ wal }: DataLayout, files: Files): string {
-  const names = namesIn(wal, files);
-  return `${names.some(isLockFile)} ${names.some(isData)}`;
-}
-
-function namesIn(directory: string, files: Files): readonly string[] {
-  return files.exists(directory) ? files.list(directory) : [];
+  return files.exists(wal) ? `${files.inodeOf(wal)} ${files.list(wal).some(isData)}` : "";
 }

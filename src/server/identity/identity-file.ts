@@ -6,6 +6,8 @@ import type { MemberAttributes } from "../../db/replica/index.ts";
 import { ServerConfigError } from "../config/config-error.ts";
 
 const FORMAT_VERSION = 1;
+/** The same fields. Earlier releases would ignore the mark of a fork, and serve stale data, so they must refuse the file. */
+const FORKED_VERSION = 2;
 const PRODUCT = "keelson member";
 
 /** The facts about a cluster that aren't in its log. A member that joins takes them from a peer. */
@@ -53,6 +55,10 @@ export interface MemberIdentity extends ClusterOrigin {
   readonly isCopy?: true | undefined;
   /** The members that this directory has had before, the newest last. A disk that is mounted late may bring back a log of theirs. */
   readonly formerIds?: readonly bigint[] | undefined;
+  /** It has replaced a member whose --wal-dir was empty, so its own log may lie on a bare mount point. */
+  readonly beganWithoutLog?: true | undefined;
+  /** The member was a learner when it began to wait for its replacement. */
+  readonly isLearner?: true | undefined;
   /** A leader has contradicted the member's committed log. */
   readonly forked?: true | undefined;
   /** The leader has found that the member must be replaced. */
@@ -105,6 +111,8 @@ const contentSchema = z.object({
   isRelocating: mark,
   isCopy: mark,
   formerIds: z.array(hexId).optional(),
+  beganWithoutLog: mark,
+  isLearner: mark,
   forked: mark,
   unfit: z.enum(["rolled-back", "corrupt"]).optional(),
 });
@@ -121,12 +129,18 @@ export function readIdentity(
   const damaged = new DamagedIdentityError(`${file} is damaged, or was not written by Keelson`);
   const head = headSchema.safeParse(json).data;
   if (head === undefined) throw damaged;
-  if (head.version !== FORMAT_VERSION)
+  if (head.version !== FORMAT_VERSION && head.version !== FORKED_VERSION)
     throw new ServerConfigError(
-      `${file} has format version ${head.version}, but this program supports only version ${FORMAT_VERSION}; start the member with a newer program`,
+      `${file} has format version ${head.version}, but this program supports only versions up to ${FORKED_VERSION}; start the member with a newer program`,
     );
   const content = contentSchema.safeParse(json).data;
-  if (content === undefined || !isIntact(json)) throw damaged;
+  if (!isIntact(json)) throw damaged;
+  // With a right checksum, the fault may be this program's, and a repair would replace a sound member.
+  if (content === undefined && "checksum" in Object(json))
+    throw new ServerConfigError(
+      `${file} is intact, but has fields that this program cannot read; start the version that wrote it`,
+    );
+  if (content === undefined) throw damaged;
   const { firstMembers, foundMembers, forced, catchingUp, ...rest } = content;
   const optional = {
     ...(forced !== undefined && { forced }),
@@ -140,7 +154,7 @@ export function identityText(identity: MemberIdentity): string {
   const { clusterId, memberId, firstMembers, foundMembers, ...rest } = identity;
   const content = {
     product: PRODUCT,
-    version: FORMAT_VERSION,
+    version: identity.forked ? FORKED_VERSION : FORMAT_VERSION,
     clusterId,
     memberId,
     firstMembers: firstMembers.map(written),
@@ -171,8 +185,7 @@ function checksumOf(text: string): string {
   return crc32c(encodeText(text)).toString(16);
 }
 
-/** Undefined if the text is no JSON. */
-export function jsonOf(text: string): unknown {
+function jsonOf(text: string): unknown {
   try {
     return JSON.parse(text);
   } catch {

@@ -16,13 +16,13 @@ export { type DataLayout, dataLayout, isData, requireUnused } from "./layout.ts"
 export { type Doubt, MemberRecord } from "./member-record.ts";
 export { asideDirectory, moveAside } from "./move-aside.ts";
 export {
+  beginCopy,
   type CopyCause,
   deleteCopies,
   expiredCopies,
   movedAsideBytes,
-  noteCopy,
   type OldCopy,
   oldCopies,
 } from "./old-copies.ts";
-export { beginReading, interruptedReadings } from "./reading-mark.ts";
+export { beginReading, forgetReadings, interruptedReadings } from "./reading-mark.ts";
 export { countRepair, fitsBudget, REPAIRS_PER_DAY_MAX, recentRepairs } from "./repair-budget.ts";

@@ -10,8 +10,9 @@ export interface DataLayout {
   readonly identity: string;
   readonly wal: string;
   readonly store: string;
-  /** See repair-budget.ts. It lies beside `member`, so that it outlasts a repair. */
+  /** See repair-budget.ts and old-copies.ts. They lie beside `member`, so that they outlast a repair. */
   readonly repairs: string;
+  readonly movedAside: string;
 }
 
 export function dataLayout({ dataDir, walDir }: Pick<StartConfig, "dataDir" | "walDir">): DataLayout {
@@ -22,6 +23,7 @@ export function dataLayout({ dataDir, walDir }: Pick<StartConfig, "dataDir" | "w
     wal: walDir === undefined ? path.join(member, "wal") : path.resolve(walDir),
     store: path.join(member, "store"),
     repairs: path.resolve(dataDir, "repairs"),
+    movedAside: path.resolve(dataDir, "moved-aside"),
   };
 }
 
@@ -38,7 +40,7 @@ export function requireUnused(
   const used = [wal, store].find((directory) => files.exists(directory) && files.list(directory).some(isData));
   if (used !== undefined)
     throw new ServerConfigError(
-      `${used} contains files, but ${member} has no identity.json to tell which member they belong to; move them away`,
+      `${used} contains files, but ${member} has no identity.json to tell which member they belong to; mount the data directory's disk if it is missing, or else move them away`,
     );
 }
 

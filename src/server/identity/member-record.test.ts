@@ -51,6 +51,15 @@ test("a start and a forcing return the doubts that they end, once", () => {
   assert.equal(open().identity.unfit, undefined, "a crash must not leave a sole member that waits for its replacement");
 });
 
+test("only a forked identity has version 2, which earlier releases refuse", () => {
+  const { file, open } = created();
+  const version = () => JSON.parse(readFileSync(file, "utf8")).version;
+  open().foundFork();
+  assert.deepEqual([version(), open().identity.forked], [2, true]);
+  open().beganForcing(5n, undefined);
+  assert.equal(version(), 1);
+});
+
 test("a transition that would break an invariant stops the member, and leaves the file as it was", () => {
   const { file, open } = created({ ...IDENTITY, logCreated: false });
   const text = readFileSync(file, "utf8");
@@ -92,7 +101,8 @@ test("a file that is no identity of this version is refused in one line", () => 
   const texts: [string, RegExp][] = [
     ["{", /is damaged/],
     ['{"product":"keelson member","version":1}', /is damaged/],
-    ['{"product":"keelson member","version":2}', /format version 2, but this program supports only version 1/],
+    ['{"product":"keelson member","version":3}', /format version 3, but this program supports only versions up to 2/],
+    [identityText({ ...IDENTITY, unfit: "by a later release" as "corrupt" }), /is intact, but has fields/],
   ];
   for (const [text, expected] of texts) {
     writeFileSync(file, text);

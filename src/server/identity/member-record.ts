@@ -1,9 +1,9 @@
 // The owner of a member's identity file. No other code writes it, and every change is one of these transitions:
 //
 //   transition           sets                                          ends
-//   create               the ids, the origin, catchingUp, formerIds
+//   create               the ids, the origin, catchingUp, formerIds, beganWithoutLog
 //   openedLog            logCreated, forced                            forcing
-//   started              peerUrls, compactsUnderPressure               moveId, isCopy, unfit
+//   started              peerUrls, compactsUnderPressure               moveId, isCopy, unfit, isLearner
 //   caughtUp                                                           catchingUp
 //   foundCopy            isCopy
 //   foundOriginal                                                      isCopy
@@ -13,6 +13,7 @@
 //   startedWithoutForce                                                forced
 //   relocationRecorded                                                 isRelocating
 //   foundUnfit           unfit
+//   foundLearner         isLearner
 //   foundFork            forked
 //   removed              removed
 //
@@ -94,8 +95,8 @@ export class MemberRecord {
     const last = this.#identity;
     const compacts = last.compactsUnderPressure ?? (compactsUnderPressure || undefined);
     const isUnchanged = last.peerUrls?.join() === peerUrls.join() && last.compactsUnderPressure === compacts;
-    if (isUnchanged && last.moveId === undefined && doubts.length === 0) return [];
-    this.#write({ peerUrls, compactsUnderPressure: compacts, moveId: undefined, ...NO_DOUBTS });
+    if (isUnchanged && (last.moveId ?? last.isLearner) === undefined && doubts.length === 0) return [];
+    this.#write({ peerUrls, compactsUnderPressure: compacts, moveId: undefined, isLearner: undefined, ...NO_DOUBTS });
     return doubts;
   }
 
@@ -151,6 +152,11 @@ export class MemberRecord {
   /** The leader has found that the member must be replaced. */
   foundUnfit(unfit: Unfitness): void {
     this.#write({ unfit });
+  }
+
+  /** A member that waits for its replacement is listed as a learner. */
+  foundLearner(): void {
+    if (!this.#identity.isLearner) this.#write({ isLearner: true });
   }
 
   /** A leader has contradicted the committed log. */

@@ -27,3 +27,12 @@ test("the identity moves last, after a sync, so that a crash leaves no data with
   assert.deepEqual(steps, ["move 1.wal", "move store", "sync", "move identity.json", "sync"]);
   assert.deepEqual(readdirSync(aside).sort(), ["identity.json", "store", "wal"]);
 });
+
+test("a log in the data directory itself takes neither the older copies nor the record of repairs with it", async () => {
+  const dataDir = temporaryDirectory();
+  const layout = dataLayout({ dataDir, walDir: dataDir });
+  for (const directory of [layout.store, `${layout.member}.forked-1`]) mkdirSync(directory, { recursive: true });
+  for (const file of [layout.identity, layout.repairs, path.join(layout.wal, "1.wal")]) writeFileSync(file, "");
+  await moveAside(layout, asideDirectory(layout, "removed-2", NODE_FILES), NODE_FILES);
+  assert.deepEqual(readdirSync(dataDir).sort(), ["member", "member.forked-1", "member.removed-2", "repairs"]);
+});

@@ -3,7 +3,7 @@
 import path from "node:path";
 import type { FileSystem } from "../../db/adapters/files/index.ts";
 import { type DataLayout, isData } from "./layout.ts";
-import { NOTE_FILE } from "./old-copies.ts";
+import { outlastsRepairs } from "./old-copies.ts";
 
 /** `member.LABEL` beside `member`. It is the same after a crash, until `moveAside` has finished. */
 export function asideDirectory({ member, identity }: DataLayout, label: string, files: FileSystem): string {
@@ -17,15 +17,14 @@ export function asideDirectory({ member, identity }: DataLayout, label: string, 
  * Moves the member's files to `aside`. The locks stay in place. The identity moves last, so that a start after a crash
  * finds a removed member again, and moves the rest.
  */
-export async function moveAside(
-  { member, wal, identity }: DataLayout,
-  aside: string,
-  files: FileSystem,
-): Promise<void> {
-  // A person may have put a copy back, with its note.
-  const outdatedNote = path.join(member, NOTE_FILE);
-  if (files.exists(outdatedNote)) files.remove(outdatedNote);
-  await moveFiles(wal, { to: path.join(aside, "wal"), except: [identity] }, files);
+export async function moveAside(layout: DataLayout, aside: string, files: FileSystem): Promise<void> {
+  const { member, wal, identity } = layout;
+  // --wal-dir may be the data directory itself.
+  const lasting = files
+    .list(wal)
+    .map((name) => path.join(wal, name))
+    .filter((file) => outlastsRepairs(layout, file));
+  await moveFiles(wal, { to: path.join(aside, "wal"), except: [identity, ...lasting] }, files);
   await moveFiles(member, { to: aside, except: [identity, wal] }, files);
   await moveFiles(member, { to: aside, except: [wal] }, files);
 }
@@ -38,7 +37,7 @@ async function moveFiles(
   files.makeDirectory(to);
   for (const name of files.list(directory).filter(isData)) {
     const [source, target] = [path.join(directory, name), path.join(to, name)];
-    // --wal-dir may be the data directory itself, or lie below `member`.
+    // --wal-dir may contain `member`, or lie below it.
     if ([...except, to].some((kept) => `${kept}${path.sep}`.startsWith(`${source}${path.sep}`))) continue;
     await files.move(source, target);
   }

@@ -7,7 +7,7 @@ import { temporaryDirectory } from "../../../test/support/temporary-directory.ts
 import { NODE_FILES } from "../../db/adapters/files/index.ts";
 import { identityText } from "./identity-file.ts";
 import { dataLayout } from "./layout.ts";
-import { type CopyCause, deleteCopies, expiredCopies, movedAsideBytes, noteCopy, oldCopies } from "./old-copies.ts";
+import { beginCopy, type CopyCause, deleteCopies, expiredCopies, movedAsideBytes, oldCopies } from "./old-copies.ts";
 
 const IDENTITY = { clusterId: 7n, memberId: 1n, firstMembers: [], foundMembers: [], logCreated: true, removed: true };
 
@@ -19,8 +19,8 @@ function directoryWithCopies() {
     { cause, marks, seconds = 0 }: { cause?: CopyCause; marks?: object; seconds?: number },
   ) => {
     const directory = `${layout.member}.${label}`;
-    mkdirSync(directory);
-    if (cause !== undefined) noteCopy(layout, { directory, cause }, NODE_FILES);
+    if (cause === undefined) mkdirSync(directory);
+    else beginCopy(layout, { directory, cause }, NODE_FILES);
     writeFileSync(path.join(directory, "identity.json"), identityText({ ...IDENTITY, ...marks }));
     utimesSync(path.join(directory, "identity.json"), seconds, seconds);
   };
@@ -28,6 +28,7 @@ function directoryWithCopies() {
     const expired = expiredCopies(oldCopies(layout, NODE_FILES), max);
     await deleteCopies(layout, expired, { files: NODE_FILES, onDeleted: () => undefined });
     return readdirSync(dataDir)
+      .filter((name) => name.startsWith("member."))
       .map((name) => name.replace("member.", ""))
       .sort();
   };

@@ -1,55 +1,57 @@
 // The directories that were moved aside: why each was, and which of them --max-moved-aside deletes.
+//
+// The file `moved-aside` has a line for each, the oldest first: its name and its cause. So their order needs no clock.
 import path from "node:path";
-import * as z from "zod";
 import type { FileSystem } from "../../db/adapters/files/index.ts";
 import { ServerConfigError } from "../config/config-error.ts";
 import { writeDurably } from "./durable-file.ts";
-import { jsonOf, readIdentity } from "./identity-file.ts";
+import { readIdentity } from "./identity-file.ts";
 import type { DataLayout } from "./layout.ts";
 
-export const NOTE_FILE = "moved-aside.json";
 const NAME = /^member\.(?:(?:removed|forked)-[0-9a-f]+|damaged)(?:-\d+)?$/;
 /** A copy gets this name first, so that a crash leaves no part of it under its own. */
 const DELETING = "member.deleting";
 
-const noteSchema = z.object({
-  cause: z.enum(["removed", "moved", "damaged", "forked"]),
-  /** Higher than that of every earlier copy, whatever the clock did. */
-  number: z.int(),
-});
+const CAUSES = ["removed", "moved", "damaged", "forked"] as const;
 
-export type CopyCause = z.infer<typeof noteSchema>["cause"];
+export type CopyCause = (typeof CAUSES)[number];
 
 export interface OldCopy {
   readonly directory: string;
-  /** Undefined: an earlier release has left no note, so it may be damaged. */
+  /** Undefined: an earlier release has left it, so it may be damaged. */
   readonly cause: CopyCause | undefined;
 }
 
-type Layout = Pick<DataLayout, "member" | "identity">;
+type Layout = Pick<DataLayout, "member" | "identity" | "movedAside">;
 
 /** The complete copies, the newest first. */
-export function oldCopies(layout: Layout, files: FileSystem): readonly (OldCopy & { readonly number: number })[] {
+export function oldCopies(layout: Layout, files: FileSystem): readonly OldCopy[] {
+  const noted = notedCopies(layout, files);
   const copies = directoriesBeside(layout, files).flatMap((directory) => {
     const identity = path.join(directory, path.basename(layout.identity));
     if (!files.exists(identity)) return [];
-    const file = path.join(directory, NOTE_FILE);
-    const note = files.exists(file) ? noteSchema.safeParse(jsonOf(files.read(file))).data : undefined;
-    const { cause, number } = note ?? { cause: causeByMarks(identity, files), number: 0 };
-    return { directory, cause, number, modifiedMs: files.modifiedMs(identity) };
+    const line = noted.findIndex((copy) => copy.directory === directory);
+    const cause = noted[line]?.cause ?? causeByMarks(identity, files);
+    return { directory, cause, line, modifiedMs: files.modifiedMs(identity) };
   });
-  return copies.sort((one, other) => other.number - one.number || other.modifiedMs - one.modifiedMs);
+  return copies.sort((one, other) => other.line - one.line || other.modifiedMs - one.modifiedMs);
 }
 
-/** Records why `directory` is about to receive a member's files, unless a start that has crashed did. */
-export function noteCopy(
-  layout: Layout,
-  { directory, cause }: OldCopy & { cause: CopyCause },
-  files: FileSystem,
-): void {
-  const file = path.join(directory, NOTE_FILE);
-  const number = (oldCopies(layout, files)[0]?.number ?? 0) + 1;
-  if (!files.exists(file)) writeDurably(file, `${JSON.stringify({ cause, number })}\n`, files);
+/** Creates `directory` for a member's files, and records why, unless a start that has crashed did. */
+export function beginCopy(layout: Layout, copy: OldCopy & { readonly cause: CopyCause }, files: FileSystem): void {
+  const noted = notedCopies(layout, files);
+  if (noted.some(({ directory }) => directory === copy.directory)) return;
+  const lines = [...noted, copy].map(({ directory, cause }) => `${path.basename(directory)} ${cause}\n`);
+  writeDurably(layout.movedAside, lines.join(""), files);
+  files.makeDirectory(copy.directory);
+}
+
+/** Whether this entry of a data directory is an old copy, or describes repairs. */
+export function outlastsRepairs(layout: DataLayout, file: string): boolean {
+  const isCopy = NAME.test(path.basename(file)) || path.basename(file) === DELETING;
+  return (
+    [layout.repairs, layout.movedAside].includes(file) || (isCopy && path.dirname(file) === path.dirname(layout.member))
+  );
 }
 
 /**
@@ -84,6 +86,18 @@ export async function movedAsideBytes(layout: Layout, files: FileSystem): Promis
   let bytes = await files.sizeOf(path.join(path.dirname(layout.member), DELETING));
   for (const directory of directoriesBeside(layout, files)) bytes += await files.sizeOf(directory);
   return bytes;
+}
+
+/** The lines of the file whose directories exist. */
+function notedCopies(layout: Layout, files: FileSystem): readonly OldCopy[] {
+  const lines = files.exists(layout.movedAside) ? files.read(layout.movedAside).split("\n") : [];
+  const present = directoriesBeside(layout, files);
+  return lines.flatMap((line) => {
+    const [name, word] = line.split(" ");
+    const directory = present.find((each) => path.basename(each) === name);
+    const cause = CAUSES.find((each) => each === word);
+    return directory === undefined || cause === undefined ? [] : { directory, cause };
+  });
 }
 
 function directoriesBeside({ member }: Layout, files: FileSystem): readonly string[] {

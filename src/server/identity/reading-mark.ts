@@ -24,6 +24,15 @@ export function interruptedReadings(
   return files.exists(mark) ? files.read(mark).length : 0;
 }
 
+/** The next start reads the files, however many have crashed. */
+export function forgetReadings(
+  { member }: Pick<DataLayout, "member">,
+  files: Pick<FileSystem, "exists" | "remove">,
+): void {
+  const mark = path.join(member, MARK_FILE);
+  if (files.exists(mark)) files.remove(mark);
+}
+
 /** Call `end` when the files have been read or refused. Throws StorageError. */
 export function beginReading({ member }: Pick<DataLayout, "member">): ReadingMark {
   const mark = path.join(member, MARK_FILE);

@@ -29,7 +29,7 @@ import {
 } from "../identity/index.ts";
 import { announce, askBy, askMemberBy, type PeerAccess, reportIn, requestJoin } from "../peers/index.ts";
 import { forkedWait } from "./forked.ts";
-import { type FormerData, type Obstacle, Replacement } from "./replacement.ts";
+import { deleteOldCopies, type FormerData, type Obstacle, Replacement } from "./replacement.ts";
 import { type Wait, type WaitOptions, WaitReporter } from "./wait-reporter.ts";
 
 /** Includes the time for which a seed listens before it begins. */
@@ -127,6 +127,7 @@ export class AutoStart {
         token,
         explicitToken: config.isTokenExplicit === true ? token : undefined,
         formerClusterId: identity?.clusterId,
+        wasLearner: identity?.isLearner,
         former: identity?.removed === false ? { ...identity, moved } : undefined,
       },
       ports.runtime.clock.now(),
@@ -180,12 +181,13 @@ export class AutoStart {
     const identity = identityAt(place, {
       origin,
       peerUrls: this.#config.initialAdvertisePeerUrls,
-      former: this.#former?.record?.identity,
+      former: this.#former,
     });
     await replacement?.clearDirectory();
     if (problem !== undefined) options.repaired?.("member-replaced");
     const record = MemberRecord.create(layout.identity, identity, files);
     forgetDrawnId(layout, files);
+    if (replacement !== undefined) await deleteOldCopies(this.#config, ports);
     return { record, start: firstMembers.length > 0 ? "first" : "join" };
   }
 
@@ -215,6 +217,10 @@ export class AutoStart {
         peers: peers.map(({ name, peerUrls }) => `${name}=${peerUrls.join()}`).join(),
         message: `waiting to begin or join a cluster: ${problem === undefined ? "" : `${problem}; `}${advice}`,
       });
+    // The leader forgets the role when it removes the former id, and the member may restart before it has a new one.
+    const rememberRole = (): void => {
+      if (this.#newcomer.isLearner) this.#former?.record?.foundLearner();
+    };
     return findCluster(this.#newcomer, this.identity.memberId, {
       clock,
       async ask(peer) {
@@ -228,6 +234,7 @@ export class AutoStart {
       },
       async mayJoin() {
         options.requireUnchanged();
+        rememberRole();
         const obstacle = await replacement?.obstacle();
         options.requireUnchanged();
         if (obstacle === undefined) return true;
@@ -237,6 +244,8 @@ export class AutoStart {
       },
       requestJoin: (leader, request) => requestJoin(leader, { ...request, processId, wasRemoved }, access),
       waits: (cause, peers) => {
+        options.requireUnchanged();
+        rememberRole();
         if (damage !== undefined && !replacement?.awaitsMount && this.#newcomer.isAlone(clock.now())) throw damage;
         options.undecided?.(cause, this.report);
         if (cause === "forked") reporter.waits(forkedWait(this.#config, this.identity));
@@ -275,8 +284,9 @@ function identityAt(
     origin,
     peerUrls,
     former,
-  }: { origin: ClusterOrigin | undefined; peerUrls: readonly string[]; former: MemberIdentity | undefined },
+  }: { origin: ClusterOrigin | undefined; peerUrls: readonly string[]; former: FormerData | undefined },
 ): MemberIdentity {
+  const last = former?.record?.identity;
   return {
     ...UNUSED,
     ...origin,
@@ -285,7 +295,8 @@ function identityAt(
     firstMembers: place.firstMembers.map(unstarted),
     foundMembers: place.foundMembers.map(unstarted),
     peerUrls,
-    ...(former && { formerIds: [...(former.formerIds ?? []), former.memberId].slice(-FORMER_IDS_MAX) }),
+    ...(last && { formerIds: [...(last.formerIds ?? []), last.memberId].slice(-FORMER_IDS_MAX) }),
+    ...(former?.lacksLog && { beganWithoutLog: true }),
     ...(place.how !== "begin" && { catchingUp: true }),
   };
 }

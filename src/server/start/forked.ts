@@ -38,8 +38,8 @@ export function forkedWait(config: StartConfig, { memberId }: MemberIdentity): W
       `the log has forked: ${DOUBTS.forked}, as after a restore of volumes from snapshots of different ages.`,
       "This member may hold the only copy of acknowledged writes, so it neither serves nor votes, and no repair replaces it.",
       `To save its data, stop it and run "keelson snapshot save forked.db ${directories}".`,
-      `To keep the cluster's data, run "keelson member remove ${id}"${rejoining}.`,
-      "To keep this member's data instead, stop all members, start this one once with --force-new-cluster, and add the others with empty data directories",
+      `To keep the cluster's data, run "keelson member remove ${id}" with the --endpoints of another member${rejoining}.`,
+      "To keep this member's data instead, stop all members, start this one once with --force-new-cluster, and add the others with empty data directories. If a majority has forked, do the same with the member whose data you choose",
     ].join(" "),
   };
 }

@@ -41,7 +41,11 @@ export async function openData(
   const mayRepair = isRestart && config.initialClusterState === "auto";
   if (mayRepair) await awaitOwnAddress(config, record, { ...host.waits, access, processId: host.peers.processId });
   if (mayRepair && (await keepsCrashing(config, record.identity, { ...host, access })))
-    return { record, problem: `${CRASHES_MAX} starts in a row have crashed while they read the data files` };
+    return {
+      record,
+      problem: `${CRASHES_MAX} starts in a row have crashed while they read the data files`,
+      mayBeSound: "crashes",
+    };
   host.waits.requireUnchanged();
   const force = (recorded: RecordedMembership) => beginForcing(config, record, { recorded, access, log: host.log });
   const options = { ...host, record, isFirstStart: start === "first", beginForcing: force };
@@ -61,18 +65,23 @@ export async function openData(
 function findingIn(
   error: unknown,
   { config, identity, files }: { config: StartConfig; identity: MemberIdentity; files: StartHost["files"] },
-): Pick<FormerData, "problem" | "mayBeUnmounted"> | undefined {
+): Pick<FormerData, "problem" | "mayBeSound" | "lacksLog"> | undefined {
   const { member, wal } = dataLayout(config);
   if (error instanceof LostLogError && config.walDir !== undefined)
     return {
       problem: `the log is missing from ${wal}; if its disk is not mounted yet, mount it`,
-      mayBeUnmounted: true,
+      mayBeSound: "unmounted",
+      lacksLog: true,
     };
   if (error instanceof ForeignLogError) {
     const { memberId } = error.owner;
     // Earlier releases have recorded no former ids.
     const isFormer = identity.formerIds?.includes(memberId) || files.exists(`${member}.removed-${idText(memberId)}`);
-    return isFormer ? { problem: `${wal} holds the log of this member's former id ${idText(memberId)}` } : undefined;
+    // A member that began without its log has waited for this disk. For any other, this may be the bare mount point.
+    const mayBeSound = config.walDir !== undefined && !identity.beganWithoutLog ? "unmounted" : undefined;
+    return isFormer
+      ? { problem: `${wal} holds the log of this member's former id ${idText(memberId)}`, mayBeSound }
+      : undefined;
   }
   const problem = damageIn(error);
   return problem === undefined ? undefined : { problem };

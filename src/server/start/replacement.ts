@@ -1,12 +1,13 @@
 // The replacement of a member under a new id, as its own directory sees it: the limits that come first, and the clearing
 // of the directory afterwards.
-import type { Clock } from "../../base/index.ts";
+import { type Clock, isSystemError } from "../../base/index.ts";
 import type { FileSystem } from "../../db/adapters/files/index.ts";
 import type { MovedReport } from "../../db/join/index.ts";
 import { type EventLog, idText } from "../../db/member/index.ts";
 import type { StartConfig } from "../config/start-config.ts";
 import {
   asideDirectory,
+  beginCopy,
   type CopyCause,
   countRepair,
   type DataLayout,
@@ -14,9 +15,9 @@ import {
   deleteCopies,
   expiredCopies,
   fitsBudget,
+  forgetReadings,
   type MemberRecord,
   moveAside,
-  noteCopy,
   type OldCopy,
   oldCopies,
   REPAIRS_PER_DAY_MAX,
@@ -36,8 +37,13 @@ export interface FormerData {
   readonly problem?: string | undefined;
   /** The error that ends the start if the member has no peer to get the data from. */
   readonly damage?: unknown;
-  /** The log is missing from a directory of its own, whose disk may still be mounted. */
-  readonly mayBeUnmounted?: boolean;
+  /**
+   * Why the damage isn't certain. "unmounted": the disk of --wal-dir may still be mounted. "crashes": the cause may be
+   * the release, or too little memory.
+   */
+  readonly mayBeSound?: "unmounted" | "crashes" | undefined;
+  /** --wal-dir is empty. */
+  readonly lacksLog?: boolean;
   readonly moved?: MovedReport;
 }
 
@@ -72,7 +78,7 @@ export class Replacement {
     this.#ports = ports;
     this.#cause = causeOf(former);
     this.#formerId = former.record && idText(former.record.identity.memberId);
-    this.#mountedMs = ports.clock.now() + (former.mayBeUnmounted ? MOUNT_MS : 0);
+    this.#mountedMs = ports.clock.now() + (former.mayBeSound === "unmounted" ? MOUNT_MS : 0);
     this.#foundWallMs = ports.clock.wallMs();
   }
 
@@ -83,6 +89,14 @@ export class Replacement {
 
   /** Call it when a leader could admit the member: it deletes old copies early if their room is needed. */
   async obstacle(): Promise<Obstacle | undefined> {
+    const obstacle = await this.#findObstacle();
+    // A person may now mend the cause, so the next start must try the files again.
+    if (obstacle !== undefined && this.#former.mayBeSound === "crashes")
+      forgetReadings(this.#layout, this.#ports.files);
+    return obstacle;
+  }
+
+  async #findObstacle(): Promise<Obstacle | undefined> {
     if (this.awaitsMount)
       return {
         step: "it waits for the disk of its log",
@@ -111,7 +125,7 @@ export class Replacement {
     const label =
       record === undefined ? "damaged" : `${this.#cause === "forked" ? "forked" : "removed"}-${this.#formerId}`;
     const directory = asideDirectory(this.#layout, label, files);
-    noteCopy(this.#layout, { directory, cause: this.#cause }, files);
+    beginCopy(this.#layout, { directory, cause: this.#cause }, files);
     if (this.#cause === "damaged") countRepair(this.#layout, { atMs: clock.wallMs(), formerId: this.#formerId }, files);
     if (record?.identity.removed === false) record.removed();
     await moveAside(this.#layout, directory, files);
@@ -121,41 +135,53 @@ export class Replacement {
         ? "moved the data of the forked member aside; it may hold the only copy of acknowledged writes"
         : "moved the data of the removed member aside; delete it when it isn't needed",
     );
-    await deleteOldCopies(this.#config, this.#ports);
   }
 
-  /** Returns the free bytes that the new member needs: about as much as the former store, and a log. */
+  /** Returns the free bytes that the new member needs: about as much as the former store and log. */
   async #makeRoom(): Promise<number> {
     const { files } = this.#ports;
     const { member, store, wal } = this.#layout;
     const { walDir, movedAsideMax = Number.POSITIVE_INFINITY } = this.#config;
-    const own: OldCopy = { directory: member, cause: this.#cause };
+    // Files that may turn out sound don't take the place of the newest damaged copy.
+    const own: OldCopy = { directory: member, cause: this.#former.mayBeSound ? "removed" : this.#cause };
     const expired = expiredCopies([own, ...oldCopies(this.#layout, files)], movedAsideMax);
-    // A log on another disk is copied to this one.
-    const logBytes = walDir === undefined ? 0 : await files.sizeOf(wal);
-    const freedBytes = expired.includes(own) ? await files.sizeOf(member) : 0;
-    const neededBytes = logBytes + Math.max(0, (await files.sizeOf(store)) + ROOM_MIB * MIB - freedBytes);
-    if (files.freeBytes(member) < neededBytes)
-      await discard(
-        this.#layout,
-        expired.filter((copy) => copy !== own),
-        this.#ports,
-      );
+    const logBytes = await files.sizeOf(wal);
+    // A log on another disk is copied to this one, and the new log takes its place there.
+    const newBytes =
+      (await files.sizeOf(store)) +
+      (walDir === undefined ? Math.max(logBytes, ROOM_MIB * MIB) : logBytes + ROOM_MIB * MIB);
+    const neededBytes = newBytes - (expired.includes(own) && !this.#former.mayBeSound ? await files.sizeOf(member) : 0);
+    const older = expired.filter((copy) => copy !== own);
+    let lackingBytes = neededBytes - files.freeBytes(member);
+    if (lackingBytes <= 0) return neededBytes;
+    for (const { directory } of older) lackingBytes -= await files.sizeOf(directory);
+    if (lackingBytes <= 0) await discard(this.#layout, () => older, this.#ports);
     return neededBytes;
   }
 }
 
 /** Applies --max-moved-aside. */
 export async function deleteOldCopies(config: StartConfig, ports: Omit<Ports, "clock">): Promise<void> {
-  if (config.movedAsideMax === undefined) return;
+  const { movedAsideMax } = config;
+  if (movedAsideMax === undefined) return;
   const layout = dataLayout(config);
-  await discard(layout, expiredCopies(oldCopies(layout, ports.files), config.movedAsideMax), ports);
+  await discard(layout, () => expiredCopies(oldCopies(layout, ports.files), movedAsideMax), ports);
 }
 
-function discard(layout: DataLayout, copies: readonly OldCopy[], { files, log }: Omit<Ports, "clock">): Promise<void> {
+/** A copy that can't be read or deleted must not keep a sound member from starting. */
+async function discard(
+  layout: DataLayout,
+  select: () => readonly OldCopy[],
+  { files, log }: Omit<Ports, "clock">,
+): Promise<void> {
   const onDeleted = ({ directory }: OldCopy): void =>
     log.info({ directory }, "deleted an old copy, by --max-moved-aside");
-  return deleteCopies(layout, copies, { files, onDeleted });
+  try {
+    await deleteCopies(layout, select(), { files, onDeleted });
+  } catch (error) {
+    if (!isSystemError(error)) throw error;
+    log.warn({ error: error.message }, "cannot delete an old copy; delete it by hand");
+  }
 }
 
 function causeOf({ record, moved, problem }: FormerData): CopyCause {

@@ -103,7 +103,7 @@ const BUGS: readonly Pick<PlantedBug, "name" | "kind" | "does" | "patches">[] = 
     name: "former-log-refused",
     kind: "L",
     does: "the log of a member's former id stops it for good",
-    patches: [{ file: "src/server/start/open-data.ts", find: "return isFormer ?", replace: "return false ?" }],
+    patches: [{ file: "src/server/start/open-data.ts", find: "return isFormer", replace: "return false" }],
   },
   {
     name: "corrupt-member-stays-beyond-budget",

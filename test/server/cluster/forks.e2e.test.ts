@@ -87,7 +87,7 @@ describe("a forked member", { concurrency: 2 }, () => {
     await runPrinted(c, "member remove", cluster.directory, `--endpoints=${a.clientUrl}`);
     await c.ready();
     assert.equal(await read(c, "owner"), "after the restore");
-    assert.deepEqual(readdirSync(c.dataDir).sort(), ["member", `member.forked-${id}`]);
+    assert.deepEqual(readdirSync(c.dataDir).sort(), ["member", `member.forked-${id}`, "moved-aside"]);
   });
 
   test("without auto it waits, too, and --force-new-cluster keeps its data", async () => {

@@ -1,6 +1,6 @@
 // The port to the small files and the directories of a member's start, and its implementation on Node.
 
-import { existsSync, readdirSync, readFileSync, renameSync, rmSync, statSync, writeFileSync } from "node:fs";
+import { readdirSync, readFileSync, renameSync, rmSync, statSync, writeFileSync } from "node:fs";
 import { cp, lstat, readdir, rename, rm } from "node:fs/promises";
 import { join } from "node:path";
 import { isSystemError } from "../../../base/index.ts";
@@ -30,6 +30,8 @@ export interface FileSystem {
   sizeOf(path: string): Promise<number>;
   /** The free bytes of a directory's file system. */
   freeBytes(directory: string): number;
+  /** Distinguishes a directory from any other that is mounted over it, or takes its name. */
+  inodeOf(directory: string): string;
   /** When a file was last written, in ms since 1970. */
   modifiedMs(file: string): number;
 }
@@ -39,7 +41,8 @@ const OWNER_ONLY = 0o600;
 const BLOCK_BYTES = 512;
 
 export const NODE_FILES: FileSystem = {
-  exists: (path) => existsSync(path),
+  // Not existsSync, which takes an I/O error for a missing file.
+  exists: (path) => statSync(path, { throwIfNoEntry: false }) !== undefined,
   list: (directory) => readdirSync(directory),
   read: (file) => readFileSync(file, "utf8"),
   write: (file, text) => writeFileSync(file, text, { mode: OWNER_ONLY }),
@@ -59,6 +62,10 @@ export const NODE_FILES: FileSystem = {
   removeTree: (directory) => rm(directory, { recursive: true, force: true }),
   sizeOf,
   freeBytes,
+  inodeOf(directory) {
+    const { dev, ino } = statSync(directory, { bigint: true });
+    return `${dev}:${ino}`;
+  },
   modifiedMs: (file) => statSync(file).mtimeMs,
 };
 

@@ -56,6 +56,7 @@ export function mountFiles(
     exists: (file) => disk.exists(file),
     list: (directory) => disk.list(directory),
     read: (file) => disk.read(file),
+    inodeOf: (directory) => disk.inodeOf(directory),
     write: (file, text) => perform("write", () => disk.write(file, text)),
     sync: (file) => perform("sync", () => disk.sync(file)),
     rename: (from, to) => perform("rename", () => disk.rename(from, to)),

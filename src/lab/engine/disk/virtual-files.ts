@@ -23,6 +23,8 @@ class TextFile {
 class Directory {
   entries = new Map<string, Inode>();
   readonly syncedEntries = new Map<string, Inode>();
+  /** The directory over which this one is mounted. */
+  mountPoint: Directory | undefined;
 }
 
 type Inode = Directory | TextFile | OpaqueFile;
@@ -43,6 +45,8 @@ export class VirtualFiles implements SmallFiles {
   /** Files can be written, but a second copy of the data wouldn't fit. */
   isTight = false;
   readonly #root = new Directory();
+  /** The directories whose number was asked for. */
+  readonly #numbered: Directory[] = [];
   /** The changes of names that aren't durable, the oldest first. Each is atomic. */
   #journal: (readonly Link[])[] = [];
 
@@ -53,6 +57,12 @@ export class VirtualFiles implements SmallFiles {
   list(directory: string): readonly string[] {
     const { entries } = this.#require(directory, Directory);
     return [...entries].flatMap(([name, inode]) => ("isEmpty" in inode && inode.isEmpty ? [] : name));
+  }
+
+  inodeOf(directory: string): string {
+    const inode = this.#require(directory, Directory);
+    if (!this.#numbered.includes(inode)) this.#numbered.push(inode);
+    return `${this.#numbered.indexOf(inode)}`;
   }
 
   read(file: string): string {
@@ -100,8 +110,8 @@ export class VirtualFiles implements SmallFiles {
   }
 
   /**
-   * Takes a directory's files away as if they were on a disk of their own, and leaves an empty mount point. Returns a
-   * function that mounts them again, over whatever is there by then.
+   * Takes a directory's files away as if they were on a disk of their own, and leaves the mount point, which is empty
+   * at first. Returns a function that mounts them again.
    */
   unmount(directory: string): () => void {
     const volume = this.#require(directory, Directory);
@@ -109,7 +119,8 @@ export class VirtualFiles implements SmallFiles {
       const link = this.#link(directory, inode);
       for (const entries of [link.directory.entries, link.directory.syncedEntries]) applyTo(entries, link);
     };
-    place(new Directory());
+    volume.mountPoint ??= new Directory();
+    place(volume.mountPoint);
     return () => place(volume);
   }
 
