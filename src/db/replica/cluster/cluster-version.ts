@@ -11,7 +11,7 @@ import type { MemberCommand } from "../commands/member-command.ts";
 /**
  * The newest version that this binary supports, in the log and with its peers. Version 1 is that of the first release.
  */
-export const NEWEST_VERSION = 5;
+export const NEWEST_VERSION = 6;
 
 /**
  * The command as members of `version` know it, without later fields; undefined if they don't know it. This is the only
