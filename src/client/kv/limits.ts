@@ -26,7 +26,7 @@ export function explainLimit(error: unknown, bytes: number, txn: TxnRequest = {}
   if (TOO_DEEP.test(error.message)) return nestedTooDeeply(`${measure(txn).levels} levels`);
   if (TOO_LARGE.test(error.message)) {
     const limit = "the members' --max-request-bytes (default: 1572864)";
-    return withDetail(error, `it has ${bytes} bytes; write less at once, or raise ${limit}`);
+    return withAdvice(error, `it has ${bytes} bytes; write less at once, or raise ${limit}`);
   }
   if (error.message !== TOO_MANY_OPERATIONS) return error;
   const { levels, operations } = measure(txn);
@@ -34,21 +34,22 @@ export function explainLimit(error: unknown, bytes: number, txn: TxnRequest = {}
     levels === 0
       ? `its longest list of conditions or operations has ${operations}`
       : `it counts as ${operations} with op.txn nested ${levels} deep`;
-  return withDetail(error, `${size}; split it, or raise the members' --max-txn-ops (default: 128)`);
+  return withAdvice(error, `${size}; split it, or raise the members' --max-txn-ops (default: 128)`);
 }
 
-/** Appends to an error's message, also where its stack repeats that. */
-export function withDetail(error: RpcError, detail: string): RpcError {
-  const { message, stack = "" } = error;
-  error.message = `${message}; ${detail}`;
-  error.stack = stack.replace(message, () => error.message);
+/** Adds to an error's advice, and to its stack. The message stays etcd's text, which programs compare. */
+export function withAdvice(error: RpcError, addition: string): RpcError {
+  const { message, advice, stack = "" } = error;
+  const shown = advice === undefined ? message : `${message}; ${advice}`;
+  error.advice = advice === undefined ? addition : `${advice}; ${addition}`;
+  error.stack = stack.replace(shown, () => `${shown}; ${addition}`);
   return error;
 }
 
 function nestedTooDeeply(levels: string): RpcError {
   const remedy = "flatten it: each level counts towards the members' --max-txn-ops (default: 128)";
-  const message = `${TOO_MANY_OPERATIONS}; op.txn is nested ${levels}; ${remedy}`;
-  return Object.assign(new RpcError("invalid-argument", message), { call: "Txn" });
+  const error = Object.assign(new RpcError("invalid-argument", TOO_MANY_OPERATIONS), { call: "Txn" });
+  return withAdvice(error, `op.txn is nested ${levels}; ${remedy}`);
 }
 
 /**

@@ -18,7 +18,7 @@ import {
   ttlOf,
 } from "../expiring-put.ts";
 import { type Bytes, type KeyValue, toBytes, toMapKey, toText } from "../kv/key-value.ts";
-import { TOO_MANY_OPERATIONS, withDetail } from "../kv/limits.ts";
+import { TOO_MANY_OPERATIONS, withAdvice } from "../kv/limits.ts";
 import { checkKeyOptions, PUT_RULES } from "../kv/options.ts";
 import { compare, type Operation, op } from "../kv/txn.ts";
 import { performance } from "../real-time.ts";
@@ -155,8 +155,8 @@ class Attempt implements ClientTransaction {
     try {
       return (await commitExpiring(this.#client.connection, txn, { leases, signal: this.#signal })).succeeded;
     } catch (error) {
-      if (!(error instanceof RpcError && error.message.startsWith(TOO_MANY_OPERATIONS))) throw error;
-      throw withDetail(error, `keys read by client.transaction: ${this.#reads.size}, written: ${this.#writes.size}`);
+      if (!(error instanceof RpcError && error.message === TOO_MANY_OPERATIONS)) throw error;
+      throw withAdvice(error, `keys read by client.transaction: ${this.#reads.size}, written: ${this.#writes.size}`);
     }
   }
 

@@ -4,33 +4,37 @@ import { test } from "node:test";
 import { op } from "../../../src/client/index.ts";
 import type { Backend } from "./testbed.ts";
 
+const TOO_MANY = "etcdserver: too many operations in txn request";
+
 export function portableLimitTests(start: () => Promise<Backend>): void {
-  const refusal = (message: RegExp, code = "invalid-argument") => ({
+  const refusal = (message: string | RegExp, advice: RegExp, code = "invalid-argument") => ({
     name: "RpcError",
     code,
     message,
-    stack: /--max-/,
+    advice,
+    stack: advice,
   });
 
-  test("a request beyond a limit is refused with etcd's text, its size and the flag", async () => {
+  test("a request beyond a limit is refused with etcd's text, and advice that names its size and the flag", async () => {
     await using backend = await start();
     const client = backend.client();
     const wide = client.transaction(async (tx) => {
       await tx.get("limits/0");
       for (let at = 0; at < 129; at++) tx.put(`limits/${at}`, "");
     });
-    await assert.rejects(
-      wide,
-      refusal(/^etcdserver: too many operations in txn request; .* has 129; .*128.*: 1, written: 129$/),
-    );
+    await assert.rejects(wide, refusal(TOO_MANY, /has 129; .*--max-txn-ops.*128.*: 1, written: 129/));
     await assert.rejects(
       client.put("k", Buffer.alloc(1_600_000)),
-      refusal(/^etcdserver: request is too large; it has 1600007 bytes.*1572864/),
+      refusal("etcdserver: request is too large", /it has 1600007 bytes.*--max-request-bytes.*1572864/),
     );
     const huge = client.transaction((tx) => tx.put("k", Buffer.alloc(2_100_000)));
     await assert.rejects(
       huge,
-      refusal(/^grpc: received message larger than max .* it has 21000\d\d bytes/, "resource-exhausted"),
+      refusal(
+        /^grpc: received message larger than max \(\d+ vs\. \d+\)$/,
+        /it has 21000\d\d bytes/,
+        "resource-exhausted",
+      ),
     );
   });
 
@@ -44,7 +48,8 @@ export function portableLimitTests(start: () => Promise<Backend>): void {
     };
     assert.equal((await commit(127)).succeeded, true);
     for (const levels of [128, 2000])
-      await assert.rejects(commit(levels), refusal(new RegExp(`too many operations.* nested ${levels} `)));
-    for (const levels of [2001, 5000]) await assert.rejects(commit(levels), refusal(/nested more than 2000 levels/));
+      await assert.rejects(commit(levels), refusal(TOO_MANY, new RegExp(`nested ${levels} `)));
+    for (const levels of [2001, 5000])
+      await assert.rejects(commit(levels), refusal(TOO_MANY, /nested more than 2000 levels/));
   });
 }
