@@ -30,7 +30,8 @@ export function checkDeleteRange({ key }: DeleteRangeRequest): Refused | undefin
 }
 
 export function checkPut(request: PutRequest): Refused | undefined {
-  const { key, value, lease = 0n, ttlSeconds, ignoreValue, ignoreLease } = request;
+  const { key, value, lease = 0n, ignoreValue, ignoreLease } = request;
+  const ttlSeconds = request.grantSeconds ?? request.ttlSeconds;
   if (key.length === 0) return refuse("key-not-provided");
   if (ignoreValue === true && value.length > 0) return refuse("value-provided");
   if (ignoreLease === true && lease !== 0n) return refuse("lease-provided");

@@ -1,6 +1,7 @@
 // The datastore: etcd's revisions, transactions, compaction, watches and leases, as a pure library over a port to a
 // storage engine.
 export { type Backup, type BackupOrigin, originIn, requireCountable, restoreBackup, revisionIn } from "./backup.ts";
+export { BARS_VERSION } from "./barred-ids.ts";
 export { BoltError, BoltFile } from "./bolt/reader.ts";
 export type { BucketRows } from "./bolt/writer.ts";
 export { compareBytes } from "./bytes.ts";
@@ -39,7 +40,7 @@ export {
 export { MemoryEngine } from "./storage/memory-engine.ts";
 export { findWrite, rowsWithin } from "./storage/sorted-writes.ts";
 export { type ApplyingOptions, type OperationCounts, type OversizedStore, Store } from "./store.ts";
-export { hasTtl, partsOf, type TxnPart } from "./txn-parts.ts";
+export { hasTtl, partsOf, putsOf, type TxnPart } from "./txn-parts.ts";
 export type { RevisionEvents } from "./watch/history.ts";
 export {
   type EncodedEvents,

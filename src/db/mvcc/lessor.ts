@@ -4,10 +4,12 @@
 // The lease of a put with a TTL is a key lease (key-leases.ts). It becomes an ordinary one when it is renewed, or when a
 // put attaches a key to it.
 import { assert } from "../../base/index.ts";
+import { BarredIds } from "./barred-ids.ts";
 import type { KeyText } from "./bytes.ts";
 import { type KeyLease, KeyLeases } from "./key-leases.ts";
 import type { LeaseId } from "./key-value.ts";
 import { decodeLease, encodeLease, type Lease, leaseKey } from "./lease-record.ts";
+import { type PutRequest, type Refused, refuse } from "./requests.ts";
 import { compareTexts, type SortedMap, sortedByText } from "./sorted-map.ts";
 import type { WriteBuffer } from "./storage/write-buffer.ts";
 
@@ -30,15 +32,17 @@ interface HeldLease {
 /** Memory, estimated. */
 export const LEASE_BYTES = 400;
 export const KEY_LEASE_BYTES = 150;
+const BAR_BYTES = 150;
 export const ATTACHED_KEY_BYTES = 100;
 
 /** All leases. Invariant: a key is attached to at most one, and that one exists. */
 export class Lessor {
   readonly keyLeases = new KeyLeases();
+  readonly barred: BarredIds;
   /** The key leases that the current command has made ordinary, as they were before. */
   converted: Lease[] = [];
-  /** The key leases that the current command has granted. */
-  granted: KeyLease[] = [];
+  /** The leases that the puts of the current command have granted. */
+  granted: Omit<Lease, "remainingSeconds">[] = [];
   private readonly buffer: WriteBuffer;
   /** The ordinary leases. */
   private readonly leasesById = new Map<LeaseId, HeldLease>();
@@ -49,6 +53,7 @@ export class Lessor {
 
   constructor(buffer: WriteBuffer) {
     this.buffer = buffer;
+    this.barred = new BarredIds(buffer);
   }
 
   /** Adds a lease from a store that is being opened; its keys are attached afterwards. */
@@ -69,7 +74,7 @@ export class Lessor {
   /** The estimated memory of leases and their keys. */
   get memoryBytes(): number {
     const leaseBytes = this.leasesById.size * LEASE_BYTES + this.keyLeases.size * KEY_LEASE_BYTES;
-    return leaseBytes + this.leaseByKey.size * ATTACHED_KEY_BYTES;
+    return leaseBytes + this.leaseByKey.size * ATTACHED_KEY_BYTES + this.barred.size * BAR_BYTES;
   }
 
   lookup(id: LeaseId): Lease | undefined {
@@ -151,9 +156,31 @@ export class Lessor {
     this.buffer.put("lease", leaseKey(lease.id), encodeLease(lease));
   }
 
-  /** Moves the deadline of the key's own lease, or grants `id` if it has none. Returns the id to attach the key to. */
-  grantToKey(key: KeyText, { id, ttlSeconds, deadlineMs }: Omit<KeyLease, "key" | "orphan">): LeaseId {
-    const before = this.keyLeases.get(this.leaseOf(key));
+  /** Why a put can't have the lease that it names. */
+  refusalOf({ lease: id = 0n, ttlSeconds, grantSeconds }: PutRequest): Refused | undefined {
+    if (id === 0n) return undefined;
+    if (this.lookup(id) !== undefined) return grantSeconds === undefined ? undefined : refuse("lease-exists");
+    const mayGrant = (grantSeconds ?? ttlSeconds) !== undefined && !this.barred.has(id);
+    return mayGrant ? undefined : refuse("lease-not-found");
+  }
+
+  /** Grants the ordinary lease that a put asks for. */
+  grantToPut(id: LeaseId, ttlSeconds: number): void {
+    const lease = { id, ttlSeconds, remainingSeconds: 0 };
+    this.grant(lease);
+    this.granted.push(lease);
+  }
+
+  /**
+   * Moves the deadline of the key's own lease, or grants `id` if it has none or that is replaced. Returns the id to attach
+   * the key to.
+   */
+  grantToKey(
+    key: KeyText,
+    { id, ttlSeconds, deadlineMs }: Omit<KeyLease, "key" | "orphan">,
+    { replacesLease = false }: Pick<PutRequest, "replacesLease">,
+  ): LeaseId {
+    const before = replacesLease ? undefined : this.keyLeases.get(this.leaseOf(key));
     const lease = { id: before?.id ?? id, ttlSeconds, deadlineMs, key: before?.key ?? key, orphan: 0 };
     this.keyLeases.set(lease, before);
     if (before === undefined) this.granted.push(lease);
@@ -213,6 +240,7 @@ export class Lessor {
   release(): void {
     this.leasesById.clear();
     this.keyLeases.clear();
+    this.barred.clear();
     this.leaseByKey.clear();
   }
 

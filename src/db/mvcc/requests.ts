@@ -40,6 +40,10 @@ export interface PutRequest {
    * one with the id `lease`.
    */
   readonly ttlSeconds?: number;
+  /** With `ttlSeconds`: the key doesn't keep its key lease, which becomes an orphan. */
+  readonly replacesLease?: boolean;
+  /** Instead of `ttlSeconds`: grants `lease` as an ordinary lease with this TTL. Refused if it exists. */
+  readonly grantSeconds?: number;
   readonly prevKv?: boolean;
   /** Keep the key's value, or its lease; refused if the key doesn't exist. */
   readonly ignoreValue?: boolean;
@@ -54,6 +58,8 @@ export function needsExistingKey({ ignoreValue, ignoreLease }: PutRequest): bool
 export interface StorePutResult {
   readonly revision: number;
   readonly prevKv?: StoredKeyValue;
+  /** The TTL of the ordinary lease that the put has granted. */
+  readonly grantedSeconds?: number;
 }
 
 export interface DeleteRangeRequest {
@@ -145,14 +151,21 @@ export type Command =
   | TxnCommand
   | { readonly type: "compact"; readonly revision: number }
   | { readonly type: "lease-grant"; readonly id: LeaseId; readonly ttlSeconds: number }
-  | { readonly type: "lease-revoke"; readonly id: LeaseId }
+  | RevokeCommand
   | { readonly type: "lease-checkpoint"; readonly checkpoints: readonly LeaseCheckpoint[] }
   | ExpireCommand;
 
-/** A command that sets or checks the deadline of a key lease. */
+/** A command that sets or checks the deadline of a key lease, or bars an id. */
 interface Timed {
   /** The cluster's time, which the leader fills in. */
   readonly timeMs: number;
+}
+
+export interface RevokeCommand extends Partial<Timed> {
+  readonly type: "lease-revoke";
+  readonly id: LeaseId;
+  /** Also bars the id for at least so long (barred-ids.ts). Such a command succeeds even if there is no lease. */
+  readonly barMs?: number;
 }
 
 /** Ends key leases, and deletes their keys in one revision. */

@@ -76,7 +76,11 @@ export function* openingState(engine: Engine, memoryBytesMax: number): Steps<Sto
   // Use a view: the engine may be defragmented, and switch files, between two steps.
   const view = engine.view();
   try {
-    for (const row of view.range("meta", {})) buffer.restored("meta", row);
+    for (const row of view.range("meta", {})) {
+      buffer.restored("meta", row);
+      lessor.barred.restore(row);
+      if (budget.spend(1)) yield;
+    }
     const committed = readNumber(view, "revision") ?? 1;
     for (const row of view.range("lease", {})) {
       buffer.restored("lease", row);

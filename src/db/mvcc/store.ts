@@ -21,6 +21,7 @@ import {
   type KeyEvent,
   type RangeRequest,
   type Refused,
+  type RevokeCommand,
   refuse,
   type StoreRangeResult,
   type StoreTxnResult,
@@ -283,7 +284,7 @@ export class Store {
       case "lease-grant":
         return this.grant(command);
       case "lease-revoke":
-        return yield* this.revoke(command.id, run);
+        return yield* this.revoke(command, run);
       case "lease-expire":
         return yield* this.expire(command, run);
       default:
@@ -302,9 +303,11 @@ export class Store {
   }
 
   /** Deletes all keys of a lease in one revision, in their order. */
-  private *revoke(id: LeaseId, { txn }: TxnRun): Steps<CommandResult | Refused> {
-    const { lessor } = this.state;
-    if (lessor.lookup(id) === undefined) return refuse("lease-not-found");
+  private *revoke({ id, barMs, timeMs = 0 }: RevokeCommand, { txn }: TxnRun): Steps<CommandResult | Refused> {
+    const { lessor, revision } = this.state;
+    if (barMs !== undefined) lessor.barred.add(id, { timeMs, barMs });
+    if (lessor.lookup(id) === undefined)
+      return barMs === undefined ? refuse("lease-not-found") : { type: "lease-revoke", revision };
     yield* txn.deleteAll(lessor.keysOf(id));
     lessor.revoke(id);
     return { type: "lease-revoke", revision: txn.revision };
@@ -333,8 +336,8 @@ export class Store {
     return this.state.lessor.converted;
   }
 
-  /** The key leases that the last command has granted. */
-  get grantedLeases(): readonly Pick<Lease, "id" | "ttlSeconds">[] {
+  /** The leases that the puts of the last command have granted. */
+  get grantedLeases(): readonly Omit<Lease, "remainingSeconds">[] {
     return this.state.lessor.granted;
   }
 

@@ -1,5 +1,5 @@
 // A flat list of a transaction's parts, nested ones included, for the checks of permissions, limits and memory.
-import type { Compare, RequestOp, TxnRequest } from "./requests.ts";
+import type { Compare, PutRequest, RequestOp, TxnRequest } from "./requests.ts";
 
 /** A comparison, or an operation other than a transaction. */
 export type TxnPart = { readonly type: "compare"; readonly request: Compare } | Exclude<RequestOp, { type: "txn" }>;
@@ -15,6 +15,12 @@ export function partsOf(request: TxnRequest): readonly TxnPart[] {
 export function hasTtl(op: RequestOp): boolean {
   if (op.type === "txn") return op.request.success.some(hasTtl) || op.request.failure.some(hasTtl);
   return op.type === "put" && op.request.ttlSeconds !== undefined;
+}
+
+/** The puts of an operation, whatever branches are taken. */
+export function putsOf(op: RequestOp): readonly PutRequest[] {
+  const parts = op.type === "txn" ? partsOf(op.request) : [op];
+  return parts.flatMap((part) => (part.type === "put" ? part.request : []));
 }
 
 function addParts({ compare, success, failure }: TxnRequest, parts: TxnPart[]): void {

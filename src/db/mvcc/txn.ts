@@ -148,9 +148,14 @@ function matches(difference: number, { result }: Compare): boolean {
  * ranges.
  */
 function check(state: StoreState, ops: readonly Operation[], window: RevisionWindow): Refused | undefined {
+  const named = new Set<PutRequest["lease"]>();
   for (const op of ops) {
-    const refused = op.type === "put" ? checkPut(state, op.request) : undefined;
+    if (op.type !== "put") continue;
+    const refused = checkPut(state, op.request);
     if (refused !== undefined) return refused;
+    // An earlier put may grant the same id.
+    if (op.request.grantSeconds !== undefined && named.has(op.request.lease)) return refuse("lease-exists");
+    named.add(op.request.lease);
   }
   for (const op of ops) {
     const refused = op.type === "range" ? checkRevision(window, op.request.revision ?? 0) : undefined;
@@ -218,8 +223,7 @@ function* keepsDeleted(ops: readonly Operation[], budget: StepBudget): Steps<boo
 function checkPut({ index, lessor, revision }: StoreState, request: PutRequest): Refused | undefined {
   const keeps = needsExistingKey(request);
   if (keeps && index.at(textOf(request.key), revision) === undefined) return refuse("key-not-found");
-  const lease = request.ttlSeconds === undefined ? (request.lease ?? 0n) : 0n;
-  return lease !== 0n && lessor.lookup(lease) === undefined ? refuse("lease-not-found") : undefined;
+  return lessor.refusalOf(request);
 }
 
 /** Unlike a standalone range, one in a transaction treats only 0 as "now". A negative revision counts as compacted. */

@@ -56,24 +56,26 @@ export class WriteTxn {
   }
 
   /**
-   * Refused, without a change, if the lease doesn't exist, or if there is no key whose value or lease could be kept.
+   * Refused, without a change, if it can't have its lease, or if there is no key whose value or lease could be kept.
    */
   put(request: PutRequest): StorePutResult | Refused {
     const { index, lessor } = this.state;
-    const { lease: id = 0n, ttlSeconds, ignoreValue = false, ignoreLease = false } = request;
+    const { lease: id = 0n, ttlSeconds, grantSeconds, ignoreValue = false, ignoreLease = false } = request;
     const prevKv = request.prevKv === true && this.answer.areWanted;
     const key = textOf(request.key);
     const before = index.at(key, this.next);
     // Here the lease is checked first; in a transaction's checks the key is.
-    const isMissing = id !== 0n && lessor.lookup(id) === undefined;
-    if (isMissing && ttlSeconds === undefined) return refuse("lease-not-found");
+    const refused = lessor.refusalOf(request);
+    if (refused !== undefined) return refused;
     if ((ignoreValue || ignoreLease) && before === undefined) return refuse("key-not-found");
     const previous =
       before !== undefined && (ignoreValue || ignoreLease || prevKv) ? fetch(this.state, before) : undefined;
     if (prevKv && previous !== undefined) this.answer.note(previous);
     let lease = (ignoreLease ? previous?.lease : request.lease) ?? 0n;
-    if (isMissing && ttlSeconds !== undefined)
-      lease = lessor.grantToKey(key, { id, ttlSeconds, deadlineMs: this.timeMs + 1000 * ttlSeconds });
+    const grants = id !== 0n && grantSeconds !== undefined;
+    if (grants) lessor.grantToPut(id, grantSeconds);
+    else if (id !== 0n && ttlSeconds !== undefined && lessor.lookup(id) === undefined)
+      lease = lessor.grantToKey(key, { id, ttlSeconds, deadlineMs: this.timeMs + 1000 * ttlSeconds }, request);
     this.change("put", key, {
       key: request.key,
       value: (ignoreValue ? previous?.value : request.value) ?? NO_BYTES,
@@ -82,7 +84,9 @@ export class WriteTxn {
       version: (before?.version ?? 0) + 1,
       lease,
     });
-    return prevKv && previous !== undefined ? { revision: this.next, prevKv: previous } : { revision: this.next };
+    const result =
+      prevKv && previous !== undefined ? { revision: this.next, prevKv: previous } : { revision: this.next };
+    return grants ? { ...result, grantedSeconds: grantSeconds } : result;
   }
 
   *deleteRange(request: DeleteRangeRequest): Steps<StoreDeleteResult> {

@@ -161,8 +161,8 @@ export class Applier {
     this.listener.applied(command, result);
     const { observer, watchable } = this.context;
     observer.applied?.(command, result);
-    if ("timeMs" in command && !("refused" in result))
-      for (const { ttlSeconds } of watchable.store.grantedLeases) observer.keyLeaseGranted?.(ttlSeconds);
+    if ((command.type === "put" || command.type === "txn") && !("refused" in result))
+      for (const { ttlSeconds } of watchable.store.grantedLeases) observer.leaseGrantedByPut?.(ttlSeconds);
     if (isMembershipCommand(command) && !("refused" in result)) {
       this.pendingChange = { index: index + 1, term, claim };
     } else if (claim !== undefined) {

@@ -16,7 +16,7 @@ export interface ReplicaObserver {
   /** The latest compaction of the history has deleted its records. */
   compacted?(): void;
   /** A put has granted its key a lease. */
-  keyLeaseGranted?(ttlSeconds: number): void;
+  leaseGrantedByPut?(ttlSeconds: number): void;
   /** This leader has renewed a lease. */
   leaseRenewed?(): void;
   /** This leader has ended so many expired leases. */

@@ -249,6 +249,8 @@ export class Replica {
     const time = (command.type === "put" || command.type === "txn") && hasTtl(command) ? { timeMs: 0 } : undefined;
     if (command.type === "txn") return proposals.enqueue({ visitsMax: TXN_VISITS_MAX, ...command, ...time });
     if (time !== undefined) return proposals.enqueue({ ...time, ...command });
+    if (command.type === "lease-revoke" && command.barMs !== undefined)
+      return proposals.enqueue({ timeMs: 0, ...command });
     if (command.type !== "lease-grant") return proposals.enqueue(command);
     return proposals.enqueue({ ...command, ttlSeconds: Math.max(command.ttlSeconds, this.leases.secondsMin) });
   }

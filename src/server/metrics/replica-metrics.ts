@@ -83,7 +83,7 @@ function measureLeases(registry: Registry) {
     ttls.observe(ttlSeconds);
   };
   return {
-    keyLeaseGranted: countGrant,
+    leaseGrantedByPut: countGrant,
     leaseRenewed: () => renewed.inc(),
     leaseExpired: (count: number) => expired.inc(count),
     applied(command: MemberCommand, result: MemberCommandResult): void {

@@ -63,6 +63,13 @@ test("a long key or name is shortened between characters, with its length and di
   });
 });
 
+test("a put shows its TTL, and doesn't claim that the key has the lease that it offers", async () => {
+  const logged = async (fields: object) => (await eventOf(KV, "put", { lease: 7n, ...fields })).request;
+  assert.deepEqual(await logged({ ttlSeconds: 60n }), { ttlSeconds: "60", offeredLease: "7" });
+  assert.deepEqual(await logged({ barrableTtlSeconds: 60n }), { ttlSeconds: "60", offeredLease: "7" });
+  assert.deepEqual(await logged({ grantTtlSeconds: 60n }), { grantTtlSeconds: "60", lease: "7" });
+});
+
 test("revocations, locks and changes of users are writes", async () => {
   const events = [
     await eventOf(Lease, "leaseRevoke", { ID: 7n }),

@@ -11,6 +11,10 @@ const LOGGED: ReadonlySet<string> = new Set([
   "lease",
   "ID",
   "TTL",
+  "ttlSeconds",
+  "grantTtlSeconds",
+  "barrableTtlSeconds",
+  "bar",
   "prevKv",
   "startRevision",
   "name",
@@ -67,7 +71,10 @@ function messageSummary(message: object, budget: Budget): object {
     else if (NESTED.has(name) ? isMessageOrList(field) : LOGGED.has(name) && !isDefault(field))
       summary[name] = fieldSummary(field, budget);
   }
-  return summary;
+  if (!("ttlSeconds" in summary || "barrableTtlSeconds" in summary)) return summary;
+  // The key may keep the lease that it has, so that this id never exists.
+  const { lease: offeredLease, barrableTtlSeconds, ttlSeconds = barrableTtlSeconds, ...others } = summary;
+  return { ...others, ttlSeconds, offeredLease };
 }
 
 function fieldSummary(field: unknown, budget: Budget): unknown {

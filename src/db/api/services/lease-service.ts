@@ -18,6 +18,8 @@ import { accepted, refusalError, throwIfRefused } from "./refusals.ts";
 /** In etcdserverpb.LeaseTimeToLiveResponse. */
 const KEYS_FIELD = 5;
 const KEYS_PER_STEP = 1000;
+/** How long a revocation with `bar` keeps puts from granting the id. */
+const BAR_MS = 60_000;
 
 export function leaseService(member: Member, options: ApiContext): readonly BoundMethod[] {
   const { host, leaseTtlSecondsMin } = options;
@@ -28,8 +30,8 @@ export function leaseService(member: Member, options: ApiContext): readonly Boun
       const granted = await grantLease(member, host, { id: ID, ttlSeconds }, call);
       return { header: headerOf(member, granted.revision), ID: granted.id, TTL: BigInt(granted.ttlSeconds) };
     },
-    async leaseRevoke({ ID }, call) {
-      const { revision } = await execute(member, { type: "lease-revoke", id: ID }, call);
+    async leaseRevoke({ ID, bar }, call) {
+      const { revision } = await execute(member, { type: "lease-revoke", id: ID, ...(bar && { barMs: BAR_MS }) }, call);
       return { header: headerOf(member, revision) };
     },
     async leaseKeepAlive(requests, responses, call) {

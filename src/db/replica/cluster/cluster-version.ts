@@ -4,7 +4,7 @@
 
 import type { NodeId } from "../../../raft/index.ts";
 import type { AuthState } from "../../auth/index.ts";
-import { KEY_LEASES_VERSION, type Store } from "../../mvcc/index.ts";
+import { BARS_VERSION, KEY_LEASES_VERSION, putsOf, type Store } from "../../mvcc/index.ts";
 import { IncompatibleError } from "../../wal/index.ts";
 import type { MemberCommand } from "../commands/member-command.ts";
 
@@ -19,6 +19,13 @@ export const NEWEST_VERSION = 6;
  */
 export function commandAt(version: number, signed: MemberCommand): MemberCommand | undefined {
   const command = version < 3 && signed.by !== undefined ? { ...signed, by: undefined } : signed;
+  if (version < BARS_VERSION && command.type === "lease-revoke") {
+    const { barMs: _barMs, timeMs: _timeMs, ...plain } = command;
+    return plain;
+  }
+  if (version < BARS_VERSION && (command.type === "put" || command.type === "txn")) {
+    if (putsOf(command).some((put) => put.grantSeconds !== undefined || put.replacesLease === true)) return undefined;
+  }
   if (version < KEY_LEASES_VERSION && "timeMs" in command) return undefined;
   switch (command.type) {
     case "auth":

@@ -122,7 +122,8 @@ export function decodeProposal(bytes: Uint8Array): MemberCommand | undefined {
   reader.skip(HEADER_BYTES);
   const time = isTimed(bytes) ? { timeMs: reader.uint64() } : undefined;
   const command = readCommand(reader, type);
-  if (time !== undefined) Object.assign(command, time);
+  if (time !== undefined)
+    Object.assign(command, time, type === "lease-revoke" ? { barMs: reader.varint() } : undefined);
   const signed = reader.isWhole ? command : { ...command, by: readPrincipal(reader) };
   return reader.isWhole ? signed : undefined;
 }
@@ -143,7 +144,10 @@ function writeCommand(writer: ByteWriter, command: MemberCommand): void {
       writer.int64(command.id);
       return writer.float64(command.ttlSeconds);
     case "lease-revoke":
-      return writer.int64(command.id);
+      writer.int64(command.id);
+      // The time shows that the field is there: a principal may follow.
+      if (command.timeMs !== undefined) writer.varint(command.barMs ?? 0);
+      return;
     case "lease-checkpoint":
       return writeCheckpoints(writer, command.checkpoints);
     case "member-remove":

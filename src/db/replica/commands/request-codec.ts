@@ -14,21 +14,24 @@ import type {
 /** Maximum nesting of transactions. No request that passed check-request.ts exceeds it. */
 const DEPTH_MAX = 1000;
 
-const PUT = { lease: 1, prevKv: 2, ignoreValue: 4, ignoreLease: 8, ttl: 16 } as const;
+const PUT = { lease: 1, prevKv: 2, ignoreValue: 4, ignoreLease: 8, ttl: 16, replacesLease: 32, grant: 64 } as const;
 
 export function writePut(writer: ByteWriter, request: PutRequest): void {
-  const { key, value, lease = 0n, ttlSeconds, prevKv, ignoreValue, ignoreLease } = request;
+  const { key, value, lease = 0n, ttlSeconds, grantSeconds, prevKv, ignoreValue, ignoreLease } = request;
   writer.uint8(
     (lease === 0n ? 0 : PUT.lease) |
       (prevKv === true ? PUT.prevKv : 0) |
       (ignoreValue === true ? PUT.ignoreValue : 0) |
       (ignoreLease === true ? PUT.ignoreLease : 0) |
-      (ttlSeconds === undefined ? 0 : PUT.ttl),
+      (ttlSeconds === undefined ? 0 : PUT.ttl) |
+      (request.replacesLease === true ? PUT.replacesLease : 0) |
+      (grantSeconds === undefined ? 0 : PUT.grant),
   );
   writer.bytes(key);
   writer.sharedBytes(value);
   if (lease !== 0n) writer.int64(lease);
   if (ttlSeconds !== undefined) writer.float64(ttlSeconds);
+  if (grantSeconds !== undefined) writer.float64(grantSeconds);
 }
 
 export function readPut(reader: ByteReader): PutRequest {
@@ -44,7 +47,10 @@ export function readPut(reader: ByteReader): PutRequest {
     ignoreValue: (flags & PUT.ignoreValue) !== 0,
     ignoreLease: (flags & PUT.ignoreLease) !== 0,
   };
-  return (flags & PUT.ttl) === 0 ? request : Object.assign(request, { ttlSeconds: reader.integer() });
+  if ((flags & PUT.ttl) !== 0) Object.assign(request, { ttlSeconds: reader.integer() });
+  if ((flags & PUT.replacesLease) !== 0) Object.assign(request, { replacesLease: true });
+  if ((flags & PUT.grant) !== 0) Object.assign(request, { grantSeconds: reader.integer() });
+  return request;
 }
 
 const DELETE = { rangeEnd: 1, prevKv: 2 } as const;

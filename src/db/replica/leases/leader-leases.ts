@@ -55,6 +55,8 @@ export interface LeaseSettings {
   readonly checkpointMs: number;
   /** Added to every lease by a new leader: the time that its election may have taken. */
   readonly graceMs: number;
+  /** The shortest TTL of an ordinary lease. One that was a key lease may have a shorter one in the store. */
+  readonly secondsMin: number;
 }
 
 /** The parts of the replica that LeaderLeases acts on. */
@@ -109,7 +111,7 @@ export class LeaderLeases {
   takeOver(term: Term, now: number): boolean {
     if (this.node.role !== "leader" || this.node.term !== term) return false;
     this.term = term;
-    this.clock = new LeaseClock(this.actions.store().ordinaryLeases(), { now, graceMs: this.settings.graceMs });
+    this.clock = new LeaseClock(this.ordinaryLeases(), { now, graceMs: this.settings.graceMs });
     this.revocations = [];
     this.lastSeenAt = now;
     this.nextCheckpointAt = now + this.settings.checkpointMs;
@@ -133,8 +135,10 @@ export class LeaderLeases {
     if (command.type === "put" || command.type === "txn" || command.type === "lease-checkpoint") {
       for (const lease of this.actions.store().convertedLeases) {
         const isRenewed = command.type === "lease-checkpoint";
-        this.clock.grant(lease.id, isRenewed ? now + 1000 * lease.ttlSeconds : (this.expiryOf(lease) ?? now));
+        this.clock.grant(lease.id, isRenewed ? now + 1000 * this.secondsOf(lease) : (this.expiryOf(lease) ?? now));
       }
+      for (const lease of this.actions.store().grantedLeases)
+        if (lease.deadlineMs === undefined) this.clock.grant(lease.id, now + 1000 * this.secondsOf(lease));
     }
     if (command.type === "alarm" && command.action === "deactivate")
       this.expired = this.expired.concat(this.refused.splice(0));
@@ -146,6 +150,15 @@ export class LeaderLeases {
         if (remainingSeconds > 0) this.inCheckpoint.delete(id);
       }
     }
+  }
+
+  /** The TTL that a lease has once it is ordinary. */
+  private secondsOf({ ttlSeconds }: Pick<Lease, "ttlSeconds">): number {
+    return Math.max(ttlSeconds, this.settings.secondsMin);
+  }
+
+  private *ordinaryLeases(): Generator<Lease, void, undefined> {
+    for (const lease of this.actions.store().ordinaryLeases()) yield { ...lease, ttlSeconds: this.secondsOf(lease) };
   }
 
   private revoked(id: LeaseId): void {
@@ -242,7 +255,7 @@ export class LeaderLeases {
     this.lastSeenAt = now;
     const { graceMs } = this.settings;
     if (this.clock === undefined || stalledMs <= graceMs) return;
-    for (const { id, ttlSeconds } of this.actions.store().ordinaryLeases()) {
+    for (const { id, ttlSeconds } of this.ordinaryLeases()) {
       const expiresAt = this.clock.expiryOf(id);
       if (expiresAt === undefined) continue;
       const forgivenUntil = Math.min(expiresAt + stalledMs, now + graceMs + 1000 * ttlSeconds * RENEWAL_SHARE);
@@ -291,16 +304,18 @@ export class LeaderLeases {
   private keepWaiting(queued: QueuedRequest, now: number): void {
     this.queue.push(queued);
     const { action, lease: id } = queued.request;
-    const { ttlSeconds = 0 } = this.actions.store().lease(id) ?? {};
+    const ttlSeconds = this.secondsOf(this.actions.store().lease(id) ?? { ttlSeconds: 0 });
     const expiresAt = this.clock?.expiryOf(id) ?? 0;
     const keptUntil = now + 1000 * ttlSeconds;
     if (action === "keep-alive" && expiresAt > now && keptUntil > expiresAt) this.clock?.renew(id, keptUntil);
   }
 
   private timeOf(
-    { id, ttlSeconds }: Lease,
+    lease: Lease,
     { action, expiresAt, now }: { action: LeaseRequest["action"]; expiresAt: number; now: number },
   ): LeaseTtl {
+    const { id } = lease;
+    const ttlSeconds = lease.deadlineMs === undefined ? this.secondsOf(lease) : lease.ttlSeconds;
     if (action === "time-to-live") {
       return { id, grantedSeconds: ttlSeconds, remainingSeconds: Math.floor(Math.max(0, expiresAt - now) / 1000) };
     }

@@ -28,6 +28,7 @@ export class Leases {
       revokesMax: limits.leaseBatchSize,
       checkpointMs: limits.leaseCheckpointMs,
       graceMs: electionTimeoutMs,
+      secondsMin: this.secondsMin,
     };
     this.leader = new LeaderLeases(node, settings, {
       observer,

@@ -6,7 +6,7 @@
 //   entry 8   it grants lease 5 for 600 s
 //   entry 9   the leader, which has applied neither, revokes lease 5 as expired, or records that it has 1 s left
 import type { LogIndex, RaftNode } from "../../../raft/index.ts";
-import type { LeaseId } from "../../mvcc/index.ts";
+import { type LeaseId, putsOf } from "../../mvcc/index.ts";
 import { decodeProposal, typeOfEntry } from "../commands/command-codec.ts";
 
 /** The ids that the entries after `appliedIndex` revoke, and then grant. */
@@ -15,10 +15,14 @@ export function reusedIds(node: RaftNode, appliedIndex: LogIndex): ReadonlySet<L
   if (appliedIndex >= node.lastIndex) return reused;
   for (const entry of node.entries({ from: appliedIndex + 1, to: node.lastIndex }) ?? []) {
     const type = typeOfEntry(entry);
-    if (entry.type !== "command" || (type !== "lease-revoke" && type !== "lease-grant")) continue;
+    const mayReuse = revoked.size > 0 && (type === "lease-grant" || type === "put" || type === "txn");
+    if (entry.type !== "command" || (type !== "lease-revoke" && !mayReuse)) continue;
     const command = decodeProposal(entry.command);
     if (command?.type === "lease-revoke") revoked.add(command.id);
     if (command?.type === "lease-grant" && revoked.has(command.id)) reused.add(command.id);
+    if (command?.type !== "put" && command?.type !== "txn") continue;
+    for (const { lease = 0n, ttlSeconds, grantSeconds } of putsOf(command))
+      if ((grantSeconds ?? ttlSeconds) !== undefined && revoked.has(lease)) reused.add(lease);
   }
   return reused;
 }

@@ -1,12 +1,15 @@
 // The execution of calls. Commands are proposed, and the model oracle checks their outcomes. Queries are checked in
 // queries.ts.
+
 import { NO_SUCH_USER, type Principal } from "../../../db/auth/index.ts";
+import type { Lease } from "../../../db/mvcc/index.ts";
 import { checkTxn, type LeaseId } from "../../../db/mvcc/index.ts";
 import type { LeaseTtl, MemberCommand } from "../../../db/replica/index.ts";
 import type { LogIndex } from "../../../raft/index.ts";
 import type { MemberIncarnation, SimulatedMember } from "../database/member.ts";
 import type { CallPorts, DatabaseObserver } from "../database/observer.ts";
 import { violated } from "../invariants/ground-truth.ts";
+import { ordinarySeconds } from "../invariants/lease-deadlines.ts";
 import { requireAnswer } from "../invariants/model-difference.ts";
 import type { ModelLog, ReplayedEntry } from "../model/model-log.ts";
 import { conflictIn, deletesOwnPut } from "../model/txn-conflicts.ts";
@@ -141,8 +144,10 @@ export class CallRunner {
    */
   #requireGranted({ type, id }: LeaseQuery, time: LeaseTtl, floor: LogIndex): void {
     const { grantedSeconds, remainingSeconds } = time;
+    const secondsOf = ({ ttlSeconds, deadlineMs }: Lease) =>
+      deadlineMs === undefined ? ordinarySeconds(ttlSeconds, electionMs(this.#ports.world.settings)) : ttlSeconds;
     const isIt = (index: LogIndex) =>
-      this.#log.at(index).state.leases.some((lease) => lease.id === id && lease.ttlSeconds === grantedSeconds);
+      this.#log.at(index).state.leases.some((lease) => lease.id === id && secondsOf(lease) === grantedSeconds);
     let index = this.#log.lastIndex;
     while (index >= floor && !isIt(index)) index--;
     const secondsMax = grantedSeconds + electionMs(this.#ports.world.settings) / 1000;
@@ -168,8 +173,8 @@ function principalAt({ replica }: MemberIncarnation, by: CallRequest["by"]): Pri
   return { name: by.name, since: by.since ?? replica.auth.user(by.name)?.since ?? NO_SUCH_USER };
 }
 
-/** The TTL that a grant gets. As in etcd, it is at least one and a half election timeouts. */
+/** The TTL that a grant gets. */
 function grantedTtl(command: MemberCommand, electionTimeoutMs: number): { readonly ttlSeconds?: number } {
   if (command.type !== "lease-grant") return {};
-  return { ttlSeconds: Math.max(command.ttlSeconds, Math.ceil((1.5 * electionTimeoutMs) / 1000)) };
+  return { ttlSeconds: ordinarySeconds(command.ttlSeconds, electionTimeoutMs) };
 }

@@ -52,7 +52,14 @@ export const COMMANDS: {
       ttlSeconds: drawing.prng.integer({ from: 0, to: 4 }),
     }),
   ],
-  "lease-revoke": [2, (drawing) => ({ type: "lease-revoke", id: drawLease(drawing) })],
+  "lease-revoke": [
+    3,
+    (drawing) => ({
+      type: "lease-revoke",
+      id: drawLease(drawing),
+      ...(drawing.prng.chance(0.3) && { barMs: drawing.prng.integer({ from: 0, to: 2000 }) }),
+    }),
+  ],
   "member-add": [0.5, drawAddition],
   "member-remove": [
     0.5,

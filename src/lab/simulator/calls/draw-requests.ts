@@ -62,6 +62,8 @@ export const RANGE_OPTIONS: Options<RangeRequest> = {
 export const PUT_OPTIONS: Options<PutRequest> = {
   lease: [0.3, drawLease],
   ttlSeconds: [0.3, ({ prng }) => prng.integer({ from: 1, to: 4 })],
+  replacesLease: [0.25, yes],
+  grantSeconds: [0.2, ({ prng }) => prng.integer({ from: 1, to: 4 })],
   prevKv: [0.3, yes],
   ignoreValue: [0.1, yes],
   ignoreLease: [0.1, yes],
@@ -120,10 +122,12 @@ export function drawRange(drawing: Drawing): Plain<RangeRequest> {
 
 export function drawPut(drawing: Drawing): Plain<PutRequest> {
   const key = drawing.prng.pick(WRITTEN_KEYS);
-  const { lease, ttlSeconds, ...options } = drawOptions(drawing, PUT_OPTIONS, key);
+  const { lease, ttlSeconds, replacesLease, grantSeconds, ...options } = drawOptions(drawing, PUT_OPTIONS, key);
   const value = options.ignoreValue === true ? "" : drawing.prng.pick(VALUES);
+  if (grantSeconds !== undefined && options.ignoreLease !== true)
+    return { key, value, ...options, lease: drawLeaseId(drawing), grantSeconds };
   if (ttlSeconds !== undefined && options.ignoreLease !== true)
-    return { key, value, ...options, lease: drawLeaseId(drawing), ttlSeconds };
+    return { key, value, ...options, lease: drawLeaseId(drawing), ttlSeconds, ...(replacesLease && { replacesLease }) };
   return { key, value, ...options, ...(lease !== undefined && options.ignoreLease !== true && { lease }) };
 }
 

@@ -29,7 +29,8 @@
 //
 // The revocations in flight are limited, and Raft may refuse a proposal. Only then may a lease be overdue.
 //
-// A key lease has its own rules (key-lease-rules.ts). Once it is ordinary, it has at most its TTL left.
+// A key lease has its own rules (key-lease-rules.ts). Once it is ordinary, it has at most its TTL left, and that
+// TTL is at least one and a half election timeouts.
 //
 // Checkpoints bound a lease across leaders, so they are checked as well: each is on time, and leaves no more than the
 // deadline does.
@@ -64,6 +65,11 @@ interface Renewal {
   /** The leader's commit index when the request arrived. */
   readonly commitIndex: LogIndex;
   readonly arrivedAt: number;
+}
+
+/** The TTL of an ordinary lease. As in etcd, it is at least one and a half election timeouts. */
+export function ordinarySeconds(ttlSeconds: number, electionMs: number): number {
+  return Math.max(ttlSeconds, Math.ceil((1.5 * electionMs) / 1000));
 }
 
 /** The deadlines of one leader in one term. */
@@ -211,16 +217,20 @@ export class LeaseDeadlines {
     if (command?.type === "lease-revoke") this.#leases.delete(command.id);
     for (const lease of state.leases) {
       if (lease.deadlineMs !== undefined || this.#leases.has(lease.id)) continue;
-      this.#begin(lease, { leftMs: 1000 * lease.ttlSeconds + 1, now });
+      this.#begin(lease, { leftMs: 1000 * this.#secondsOf(lease) + 1, now });
     }
   }
 
   #takeOver(leases: readonly Lease[], now: number): void {
     for (const lease of leases) {
       if (lease.deadlineMs !== undefined) continue;
-      const seconds = lease.remainingSeconds > 0 ? lease.remainingSeconds : lease.ttlSeconds;
+      const seconds = lease.remainingSeconds > 0 ? lease.remainingSeconds : this.#secondsOf(lease);
       this.#begin(lease, { leftMs: 1000 * seconds + this.#settings.electionMs, now });
     }
+  }
+
+  #secondsOf({ ttlSeconds }: Pick<Lease, "ttlSeconds">): number {
+    return ordinarySeconds(ttlSeconds, this.#settings.electionMs);
   }
 
   #begin(
@@ -228,8 +238,8 @@ export class LeaseDeadlines {
     { leftMs, now }: { readonly leftMs: number; readonly now: number },
   ): void {
     const { leaseCheckpointMs } = this.#settings;
-    const ttlMs = 1000 * ttlSeconds;
-    const checkpointDue = ttlMs > leaseCheckpointMs ? now + leaseCheckpointMs : Number.POSITIVE_INFINITY;
+    const ttlMs = 1000 * this.#secondsOf({ ttlSeconds });
+    const checkpointDue = 1000 * ttlSeconds > leaseCheckpointMs ? now + leaseCheckpointMs : Number.POSITIVE_INFINITY;
     this.#leases.set(id, { ttlMs, deadline: now + leftMs, checkpointDue, checkpointIndex: 0, revocationIndex: 0 });
   }
 

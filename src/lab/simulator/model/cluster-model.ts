@@ -1,4 +1,5 @@
 // The model of the cluster state: members, alarms and the cluster version. It shares only types with db/replica.
+import type { RequestOp } from "../../../db/mvcc/index.ts";
 import type {
   Alarm,
   ClusterCommand,
@@ -137,10 +138,16 @@ export class ModelCluster {
 
 /** The cluster version that introduced a command. */
 function requiredVersion(command: MemberCommand): number {
+  if ("barMs" in command || ((command.type === "put" || command.type === "txn") && hasNewGrant(command))) return 6;
   if ("timeMs" in command) return 5;
   if (command.type === "auth") return command.change.type === "rotate-token-key" ? 4 : 3;
   if (command.by !== undefined) return 3;
   return command.type === "txn" && command.visitsMax !== undefined ? 2 : 1;
+}
+
+function hasNewGrant(op: RequestOp): boolean {
+  if (op.type === "txn") return [...op.request.success, ...op.request.failure].some(hasNewGrant);
+  return op.type === "put" && (op.request.grantSeconds !== undefined || op.request.replacesLease === true);
 }
 
 /** The name of a node is its member id, in hexadecimal. */

@@ -43,6 +43,8 @@ export class ModelStore {
   revision = 1;
   compactRevision = -1;
   readonly leases = new Map<bigint, Lease>();
+  /** The ids that no put may grant, with the time after which a later bar removes them. */
+  readonly #bars = new Map<LeaseId, number>();
   /** The cluster's time in the current command. */
   #timeMs = 0;
 
@@ -136,8 +138,7 @@ export class ModelStore {
     const { revision } = this;
     switch (command.type) {
       case "put": {
-        if (this.#lacksLease(command.request)) return { refused: "lease-not-found" };
-        const refused = this.#checkPut(command.request);
+        const refused = this.#checkLease(command.request) ?? this.#checkPut(command.request);
         return refused ?? { type: "put", ...this.#put(command.request) };
       }
       case "delete-range":
@@ -154,7 +155,8 @@ export class ModelStore {
         this.leases.set(command.id, { id: command.id, ttlSeconds: command.ttlSeconds, remainingSeconds: 0 });
         return { type: "lease-grant", revision, id: command.id, ttlSeconds: command.ttlSeconds };
       case "lease-revoke": {
-        if (!this.leases.delete(command.id)) return { refused: "lease-not-found" };
+        if (command.barMs !== undefined) this.#bar(command.id, command.barMs);
+        if (!this.leases.delete(command.id) && command.barMs === undefined) return { refused: "lease-not-found" };
         const held = this.keysOf(command.id, revision);
         for (const key of held) this.#delete(key);
         return { type: "lease-revoke", revision: held.length > 0 ? revision + 1 : revision };
@@ -188,12 +190,24 @@ export class ModelStore {
     return { type: "lease-expire", revision: keys.length > 0 ? revision + 1 : revision, expired: ended.length };
   }
 
-  #lacksLease({ lease = 0n, ttlSeconds }: PutRequest): boolean {
-    return lease !== 0n && ttlSeconds === undefined && !this.leases.has(lease);
+  /** No run has as many bars as a store removes at once. */
+  #bar(id: LeaseId, barMs: number): void {
+    for (const [other, untilMs] of this.#bars) if (untilMs < this.#timeMs) this.#bars.delete(other);
+    this.#bars.set(id, Math.max(this.#bars.get(id) ?? 0, this.#timeMs + barMs));
+  }
+
+  #checkLease({ lease = 0n, ttlSeconds, grantSeconds }: PutRequest): Refused | undefined {
+    if (this.leases.has(lease) && grantSeconds !== undefined) return { refused: "lease-exists" };
+    if (this.leases.has(lease) || lease === 0n) return undefined;
+    const isPlain = ttlSeconds === undefined && grantSeconds === undefined;
+    return isPlain || this.#bars.has(lease) ? { refused: "lease-not-found" } : undefined;
   }
 
   /** The lease of a key after a put, given its lease before. Grants it, moves its deadline, or makes it ordinary. */
-  #leaseAfter({ lease = 0n, ignoreLease, ttlSeconds = 0 }: PutRequest, before: LeaseId): LeaseId {
+  #leaseAfter(request: PutRequest, before: LeaseId): LeaseId {
+    const { lease = 0n, ignoreLease, ttlSeconds = 0, grantSeconds, replacesLease } = request;
+    if (grantSeconds !== undefined)
+      this.leases.set(lease, { id: lease, ttlSeconds: grantSeconds, remainingSeconds: 0 });
     if (ignoreLease === true || lease === before) return before;
     if (lease === 0n) return 0n;
     const named = this.leases.get(lease);
@@ -202,7 +216,7 @@ export class ModelStore {
       this.leases.set(lease, ordinary);
       return lease;
     }
-    const id = this.leases.get(before)?.deadlineMs === undefined ? lease : before;
+    const id = replacesLease === true || this.leases.get(before)?.deadlineMs === undefined ? lease : before;
     this.leases.set(id, { id, ttlSeconds, remainingSeconds: 0, deadlineMs: this.#timeMs + 1000 * ttlSeconds });
     return id;
   }
@@ -211,7 +225,7 @@ export class ModelStore {
     const { key, ignoreValue, ignoreLease } = request;
     const exists = this.seenAt(this.revision, { key }).length > 0;
     if ((ignoreValue === true || ignoreLease === true) && !exists) return { refused: "key-not-found" };
-    return this.#lacksLease(request) ? { refused: "lease-not-found" } : undefined;
+    return this.#checkLease(request);
   }
 
   #put(request: PutRequest): StorePutResult {
@@ -226,7 +240,8 @@ export class ModelStore {
       lease: this.#leaseAfter(request, old?.lease ?? 0n),
     };
     this.#record({ main, event: { type: "put", kv } });
-    return { revision: main, ...(request.prevKv === true && old !== undefined && { prevKv: old }) };
+    const granted = request.grantSeconds !== undefined && { grantedSeconds: request.grantSeconds };
+    return { revision: main, ...granted, ...(request.prevKv === true && old !== undefined && { prevKv: old }) };
   }
 
   #delete(key: Uint8Array): void {
@@ -254,8 +269,9 @@ export class ModelStore {
     decide(request);
     const checked = this.#operations(request, decisions);
     const refused =
-      firstRefusal(checked, (op) => (op.type === "put" ? this.#checkPut(op.request) : undefined)) ??
-      firstRefusal(checked, (op) => (op.type === "range" ? this.#checkRange(op.request) : undefined));
+      firstRefusal(checked, (op) =>
+        op.type === "put" ? (this.#checkPut(op.request) ?? checkSecondGrant(op.request, checked)) : undefined,
+      ) ?? firstRefusal(checked, (op) => (op.type === "range" ? this.#checkRange(op.request) : undefined));
     if (refused !== undefined) return refused;
     if (keepsDeletedKey(checked)) return { refused: "duplicate-key" };
     const result = this.#execute(request, decisions);
@@ -308,6 +324,12 @@ export class ModelStore {
     const field = { version: kv.version, create: kv.createRevision, mod: kv.modRevision }[compare.target];
     return field - compare.operand;
   }
+}
+
+/** A put can't grant a lease that an earlier one of its transaction names. */
+function checkSecondGrant(put: PutRequest, ops: readonly RequestOp[]): Refused | undefined {
+  const first = ops.find((op) => op.type === "put" && op.request.lease === put.lease);
+  return put.grantSeconds !== undefined && first?.request !== put ? { refused: "lease-exists" } : undefined;
 }
 
 function firstRefusal(ops: readonly RequestOp[], check: (op: RequestOp) => Refused | undefined): Refused | undefined {

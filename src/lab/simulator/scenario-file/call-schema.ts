@@ -39,6 +39,8 @@ const put = typed(["put"], {
     value: text,
     lease: id.exactOptional(),
     ttlSeconds: z.int().min(1).exactOptional(),
+    replacesLease: flag,
+    grantSeconds: z.int().min(1).exactOptional(),
     prevKv: flag,
     ignoreValue: flag,
     ignoreLease: flag,
@@ -94,7 +96,8 @@ const call = z.discriminatedUnion("type", [
   typed(["txn"], { request: txn }),
   typed(["compact"], { revision: z.int() }),
   typed(["lease-grant"], { id, ttlSeconds: z.int().max(1_000_000) }),
-  typed(["lease-revoke", "lease-keep-alive", "lease-time-to-live", "member-remove", "member-promote"], { id }),
+  typed(["lease-revoke"], { id, barMs: z.int().min(0).max(1_000_000).exactOptional() }),
+  typed(["lease-keep-alive", "lease-time-to-live", "member-remove", "member-promote"], { id }),
   typed(["member-add"], { id, peerUrls: z.array(text), isLearner: z.boolean() }),
   typed(["member-update"], { id, peerUrls: z.array(text) }),
   typed(["alarm"], {

@@ -14,17 +14,21 @@ import {
 import type { HeaderNumbers } from "../headers.ts";
 
 const { numberLength } = MessageWriter;
+/** In a PutResponse. Its tag has two bytes. */
+const GRANTED_TTL_FIELD = 1010;
 
 /** etcdserverpb.PutResponse. */
-export function encodePutResponse({ prevKv }: StorePutResult, header: HeaderNumbers): Uint8Array {
+export function encodePutResponse({ prevKv, grantedSeconds = 0 }: StorePutResult, header: HeaderNumbers): Uint8Array {
   const kvBytes = prevKv === undefined ? 0 : lengthOfKeyValue(prevKv);
-  const length = headerFieldLength(header) + (prevKv === undefined ? 0 : nestedLength(kvBytes));
+  const grantBytes = grantedSeconds === 0 ? 0 : 1 + numberLength(grantedSeconds);
+  const length = headerFieldLength(header) + (prevKv === undefined ? 0 : nestedLength(kvBytes)) + grantBytes;
   const writer = new MessageWriter(Buffer.allocUnsafe(length));
   writeHeaderField(writer, header);
   if (prevKv !== undefined) {
     writer.message(2, kvBytes);
     writeKeyValue(writer, prevKv);
   }
+  writer.number(GRANTED_TTL_FIELD, grantedSeconds);
   return writer.finish();
 }
 

@@ -4,11 +4,13 @@ import type { MessageInitShape } from "@bufbuild/protobuf";
 import { RpcError } from "../../../../protocol/etcd/index.ts";
 import type * as pb from "../../../../protocol/etcd/proto/index.ts";
 import {
+  BARS_VERSION,
   type Compare,
   checkDeleteRange,
   checkPut,
   checkRange,
   type DeleteRangeRequest,
+  KEY_LEASES_VERSION,
   type PutRequest,
   type RangeRequest,
   type Refused,
@@ -47,42 +49,61 @@ export function rangeRequest(message: pb.RangeRequest): RangeRequest {
   };
 }
 
-/** `ttlSecondsMin`: the shortest TTL; undefined: the cluster can't grant key leases, so a TTL is ignored as in etcd. */
-export function putRequest(message: pb.PutRequest, ttlSecondsMin?: number): PutRequest {
+/** What decides about the lease that a put may grant. */
+export interface GrantRules {
+  /** A field that this version doesn't know is ignored, as in etcd. */
+  readonly clusterVersion: number;
+  /** The shortest TTL of an ordinary lease. */
+  readonly leaseTtlSecondsMin: number;
+}
+
+const NO_GRANTS: GrantRules = { clusterVersion: 1, leaseTtlSecondsMin: 1 };
+
+export function putRequest(message: pb.PutRequest, rules = NO_GRANTS): PutRequest {
   const { key, value, lease, prevKv, ignoreValue, ignoreLease } = message;
-  if (message.ttlSeconds === undefined || (ttlSecondsMin === undefined && lease !== 0n))
-    return { key, value, lease, prevKv, ignoreValue, ignoreLease };
-  const ttlSeconds = Math.max(Number(message.ttlSeconds), ttlSecondsMin ?? 1, 1);
-  return { key, value, lease, prevKv, ignoreValue, ignoreLease, ttlSeconds };
+  const request = { key, value, lease, prevKv, ignoreValue, ignoreLease };
+  const grant = grantOf(message, rules);
+  return grant === undefined ? request : Object.assign(request, grant);
+}
+
+function grantOf(
+  { lease, prevKv, ttlSeconds, grantTtlSeconds, barrableTtlSeconds }: pb.PutRequest,
+  { clusterVersion, leaseTtlSecondsMin }: GrantRules,
+): Pick<PutRequest, "ttlSeconds" | "replacesLease" | "grantSeconds"> | undefined {
+  if (clusterVersion < BARS_VERSION) {
+    if (ttlSeconds === undefined || (clusterVersion < KEY_LEASES_VERSION && lease !== 0n)) return undefined;
+    // An older leader wouldn't raise the TTL of such a lease when it is renewed.
+    return { ttlSeconds: Math.max(Number(ttlSeconds), leaseTtlSecondsMin, 1) };
+  }
+  if (grantTtlSeconds !== undefined) return { grantSeconds: Math.max(Number(grantTtlSeconds), leaseTtlSecondsMin, 1) };
+  const asked = ttlSeconds ?? barrableTtlSeconds;
+  // A caller that sees the previous lease may revoke it.
+  return asked === undefined ? undefined : { ttlSeconds: Math.max(Number(asked), 1), replacesLease: prevKv };
 }
 
 export function deleteRangeRequest({ key, rangeEnd, prevKv }: pb.DeleteRangeRequest): DeleteRangeRequest {
   return { key, rangeEnd, prevKv };
 }
 
-export function txnRequest(
-  { compare, success, failure }: pb.TxnRequest,
-  ttlSecondsMin?: number,
-  depth = 0,
-): TxnRequest {
+export function txnRequest({ compare, success, failure }: pb.TxnRequest, rules = NO_GRANTS, depth = 0): TxnRequest {
   if (depth > NESTING_MAX) throw new RpcError("invalid-argument", "etcdserver: too many operations in txn request");
   return {
     compare: compare.map(comparison),
-    success: success.map((op) => requestOp(op, ttlSecondsMin, depth)),
-    failure: failure.map((op) => requestOp(op, ttlSecondsMin, depth)),
+    success: success.map((op) => requestOp(op, rules, depth)),
+    failure: failure.map((op) => requestOp(op, rules, depth)),
   };
 }
 
-function requestOp({ request }: pb.RequestOp, ttlSecondsMin: number | undefined, depth: number): RequestOp {
+function requestOp({ request }: pb.RequestOp, rules: GrantRules, depth: number): RequestOp {
   switch (request.case) {
     case "requestRange":
       return { type: "range", request: rangeRequest(request.value) };
     case "requestPut":
-      return { type: "put", request: putRequest(request.value, ttlSecondsMin) };
+      return { type: "put", request: putRequest(request.value, rules) };
     case "requestDeleteRange":
       return { type: "delete-range", request: deleteRangeRequest(request.value) };
     case "requestTxn":
-      return { type: "txn", request: txnRequest(request.value, ttlSecondsMin, depth + 1) };
+      return { type: "txn", request: txnRequest(request.value, rules, depth + 1) };
     default:
       throw new RpcError("invalid-argument", "etcdserver: key not found");
   }

@@ -10,7 +10,6 @@ import {
   checkRange,
   checkTxn,
   isReadOnly,
-  KEY_LEASES_VERSION,
   type Store,
   type StorePutResult,
   type StoreTxnResult,
@@ -27,7 +26,14 @@ import { linearizeStore, readStore } from "../read-store.ts";
 import { accepted, throwIfRefused } from "../refusals.ts";
 import { encodeDeletion, encodeTxn, readRange } from "./kv-chunks.ts";
 import { encodePutResponse } from "./kv-encoding.ts";
-import { deleteRangeRequest, firstRefusal, putRequest, rangeRequest, txnRequest } from "./kv-messages.ts";
+import {
+  deleteRangeRequest,
+  firstRefusal,
+  type GrantRules,
+  putRequest,
+  rangeRequest,
+  txnRequest,
+} from "./kv-messages.ts";
 import { streamRange } from "./range-stream.ts";
 
 /** The bytes that etcd's log entry adds to a request: its id and its type. */
@@ -43,7 +49,7 @@ export function kvService(
     if (requestBytes + ENTRY_OVERHEAD_BYTES <= requestBytesMax) return;
     throw new RpcError("invalid-argument", "etcdserver: request is too large");
   };
-  const ttlSecondsMin = () => (member.clusterVersion >= KEY_LEASES_VERSION ? leaseTtlSecondsMin : undefined);
+  const grantRules = (): GrantRules => ({ clusterVersion: member.clusterVersion, leaseTtlSecondsMin });
   const putResponse = (result: StorePutResult): Encoded =>
     Encoded.whole([encodePutResponse(result, headerAt(result.revision))]);
   const handlers: Handlers<typeof KV> = {
@@ -58,7 +64,7 @@ export function kvService(
     },
     rangeStream: (message, responses, call) => streamRange(member, scheduler, { message, responses, call }),
     put(message, call) {
-      const request = putRequest(message, ttlSecondsMin());
+      const request = putRequest(message, grantRules());
       throwIfRefused(checkPut(request));
       checkSize(call);
       return execute(member, { type: "put", request }, call).then(putResponse);
@@ -71,7 +77,7 @@ export function kvService(
       return scheduler.timeSliced(encodeDeletion(result, headerAt(result.revision)), call);
     },
     async txn(message, call) {
-      const request = readableTxn(message, { operationsMax: txnOperationsMax, ttlSecondsMin: ttlSecondsMin() });
+      const request = readableTxn(message, { operationsMax: txnOperationsMax, rules: grantRules() });
       throwIfRefused(checkTxn(request, { operationsMax: txnOperationsMax }));
       const isRead = isReadOnly(request);
       if (!isRead) checkSize(call);
@@ -95,10 +101,10 @@ export function kvService(
 /** Converts a message to a request. If that fails, throws the refusal that etcd would report. */
 function readableTxn(
   message: TxnMessage,
-  { operationsMax, ttlSecondsMin }: { readonly operationsMax: number; readonly ttlSecondsMin: number | undefined },
+  { operationsMax, rules }: { readonly operationsMax: number; readonly rules: GrantRules },
 ): TxnRequest {
   try {
-    return txnRequest(message, ttlSecondsMin);
+    return txnRequest(message, rules);
   } catch (error) {
     throwIfRefused(firstRefusal(message, operationsMax));
     throw error;
