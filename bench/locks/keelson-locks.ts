@@ -1,11 +1,14 @@
 // Keelson's lock, with the client's defaults. A guarded put is a transaction under `lock.held`.
-import { Client, type Lock, op } from "../../src/client/index.ts";
+import path from "node:path";
+import type * as Keelson from "../../src/client/index.ts";
 import type { HeldLock, Locks } from "./locks.ts";
 
-export function connect(endpoints: readonly string[]): Locks {
+/** With the client of the sources in `checkout`. */
+export async function connect(endpoints: readonly string[], checkout: string): Promise<Locks> {
+  const { Client, op }: typeof Keelson = await import(path.join(checkout, "src/client/index.ts"));
   const client = new Client({ endpoints });
 
-  const heldLock = (lock: Lock): HeldLock => ({
+  const heldLock = (lock: Keelson.Lock): HeldLock => ({
     isLost: () => lock.lost.aborted,
     async putGuarded(key, value) {
       await client.txn().when(lock.held).do(op.put(key, value)).commit();

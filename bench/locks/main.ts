@@ -1,21 +1,31 @@
 // `npm run bench:locks`: Keelson's lock beside redlock on Redis, under the same load, pauses and kills.
 import { parseArgs } from "node:util";
 import { median } from "../../src/base/index.ts";
+import { RELEASES } from "../../test/releases/releases.ts";
 import { skipWithout } from "../../test/support/system-programs.ts";
 import { fail, progress, wholeNumber } from "../command-line.ts";
 import { short } from "../peer/report.ts";
-import { crashServers, cycleLocks, killHolder, type Load, pauseHolder, SHORT_TTL_SECONDS } from "./procedures.ts";
+import {
+  crashServers,
+  cycleLocks,
+  killHolder,
+  type Load,
+  lockOccasionally,
+  pauseHolder,
+  SHORT_TTL_SECONDS,
+} from "./procedures.ts";
 import { redisVersion, SERVER_COUNT } from "./servers.ts";
-import { SETUPS, Side } from "./side.ts";
+import { SETUPS, Side, setupOf } from "./side.ts";
 
 const HELP = `Usage: npm run bench:locks -- [options]
 
 Compares Keelson's lock with redlock, each on three servers on this machine, and prints a Markdown table.
-Needs redis-server. With the defaults it takes between 3 and 4 minutes.
+Needs redis-server. With the defaults it takes between 4 and 5 minutes.
 
   --rounds N    rounds of every procedure (4)
   --seconds N   length of a round of load, and of its warm-up (2)
-  --only PART   load, pause, kill or restart; may be repeated
+  --only PART   load, occasional, pause, kill or restart; may be repeated
+  --beside REV  adds a column for this release, such as ${RELEASES.at(-1)}; needs the history of git
 `;
 
 const LOADS: Readonly<Record<string, Load>> = {
@@ -25,13 +35,14 @@ const LOADS: Readonly<Record<string, Load>> = {
 };
 
 /** Restarts come last: a restarted member has to compile its code again. */
-const PARTS = { load: runLoads, pause: runPauses, kill: runKills, restart: runRestarts };
+const PARTS = { load: runLoads, occasional: runOccasional, pause: runPauses, kill: runKills, restart: runRestarts };
 
 const { values } = parseArgs({
   options: {
     rounds: { type: "string", default: "4" },
     seconds: { type: "string", default: "2" },
     only: { type: "string", multiple: true, default: Object.keys(PARTS) },
+    beside: { type: "string" },
     help: { type: "boolean", short: "h", default: false },
   },
 });
@@ -49,12 +60,15 @@ async function run(): Promise<void> {
     if (!Object.hasOwn(PARTS, part)) fail(`--only ${part}: allowed is ${Object.keys(PARTS).join(", ")}`);
   const missing = skipWithout("redis-server");
   if (missing !== false) fail(missing);
+  const release = RELEASES.find((one) => one === values.beside);
+  if (release !== values.beside) fail(`--beside ${values.beside}: allowed is ${RELEASES.join(", ")}`);
+  const setups = release === undefined ? SETUPS : SETUPS.toSpliced(1, 0, setupOf(release));
 
   await using started = new AsyncDisposableStack();
-  for (const setup of SETUPS) sides.push(started.use(await Side.start(setup)));
+  for (const setup of setups) sides.push(started.use(await Side.start(setup)));
   progress(`Redis ${redisVersion()}, Node ${process.versions.node}, rounds: ${rounds}\n`);
-  console.log(`| row | ${SETUPS.map(({ name }) => name).join(" | ")} |`);
-  console.log(`|---|${"---:|".repeat(SETUPS.length)}`);
+  console.log(`| row | ${setups.map(({ name }) => name).join(" | ")} |`);
+  console.log(`|---|${"---:|".repeat(setups.length)}`);
   for (const [part, runPart] of Object.entries(PARTS)) if (values.only.includes(part)) await runPart();
 }
 
@@ -71,6 +85,11 @@ async function runLoads(): Promise<void> {
         formatMedian(all.map(({ longestWaitMs }) => longestWaitMs)),
       );
   }
+}
+
+async function runOccasional(): Promise<void> {
+  const results = await inTurns("an occasional lock", lockOccasionally);
+  addRow("an occasional lock is acquired in, median, ms", results, (all) => formatMedian(all.flat()));
 }
 
 async function runPauses(): Promise<void> {

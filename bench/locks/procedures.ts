@@ -9,6 +9,7 @@ export const SHORT_TTL_SECONDS = 2;
 /** The TTL of all other locks. No procedure lasts this long. */
 const LONG_TTL_SECONDS = 60;
 const LOCKS_PER_CRASH = 10;
+const OCCASIONAL = { count: 8, pauseMs: 300, ttlSeconds: LONG_TTL_SECONDS };
 
 export interface Load {
   readonly workers: number;
@@ -33,6 +34,11 @@ export async function cycleLocks(
     perSecond: results.reduce((sum, { cycles }) => sum + cycles, 0) / seconds,
     longestWaitMs: Math.max(...results.map(({ longestWaitMs }) => longestWaitMs)),
   };
+}
+
+/** One caller takes a free lock now and then. Returns the ms that each acquisition took. */
+export async function lockOccasionally(side: Side): Promise<readonly number[]> {
+  return await (await side.worker(0)).call("lockAfterPauses", randomUUID(), OCCASIONAL);
 }
 
 /**

@@ -13,9 +13,9 @@ export interface Servers extends AsyncDisposable {
   crashAndRestart(count: number): Promise<void>;
 }
 
-/** The first member to crash is the leader. */
-export async function startKeelson(): Promise<Servers> {
-  const cluster = await Cluster.start({ product: "keelson", size: SERVER_COUNT });
+/** The first member to crash is the leader. `checkout`: other sources than this clone's. */
+export async function startKeelson(checkout?: string): Promise<Servers> {
+  const cluster = await Cluster.start({ product: "keelson", size: SERVER_COUNT, ...(checkout && { checkout }) });
   return {
     endpoints: cluster.clientUrls,
     async crashAndRestart(count) {

@@ -1,4 +1,5 @@
 // A side of the comparison: three servers, and the worker processes that use them.
+import { checkOut, type Release } from "../../test/releases/releases.ts";
 import type { Library } from "./locks.ts";
 import { type Servers, startKeelson, startRedis } from "./servers.ts";
 import { Worker } from "./worker.ts";
@@ -6,6 +7,8 @@ import { Worker } from "./worker.ts";
 export interface Setup {
   readonly name: string;
   readonly library: Library;
+  /** Other sources of Keelson's client than this clone's. */
+  readonly checkout?: string;
   readonly startServers: () => Promise<Servers>;
 }
 
@@ -18,6 +21,12 @@ export const SETUPS: readonly Setup[] = [
     startServers: () => startRedis(["--appendonly", "yes", "--appendfsync", "always"]),
   },
 ];
+
+/** The members and the client of an earlier release. */
+export function setupOf(release: Release): Setup {
+  const checkout = checkOut(release);
+  return { name: release, library: "keelson", checkout, startServers: () => startKeelson(checkout) };
+}
 
 export class Side implements AsyncDisposable {
   readonly setup: Setup;
@@ -41,7 +50,7 @@ export class Side implements AsyncDisposable {
 
   /** A connected worker that belongs to the caller. */
   async startWorker(): Promise<Worker> {
-    const worker = new Worker(this.setup.library, this.servers.endpoints);
+    const worker = new Worker(this.setup.library, this.servers.endpoints, this.setup.checkout);
     await worker.call("get", "any key");
     return worker;
   }

@@ -1,11 +1,12 @@
 // A process that uses locks at its parent's command. It loads only the library that it uses.
-// Usage: node worker-program.ts keelson|redlock ENDPOINT...
+// Usage: node worker-program.ts keelson|redlock CHECKOUT ENDPOINT...
 import assert from "node:assert/strict";
+import { setTimeout as delay } from "node:timers/promises";
 import type { HeldLock } from "./locks.ts";
 
-const [library, ...endpoints] = process.argv.slice(2);
+const [library, checkout = "", ...endpoints] = process.argv.slice(2);
 const { connect } = library === "keelson" ? await import("./keelson-locks.ts") : await import("./redlock-locks.ts");
-const locks = connect(endpoints);
+const locks = await connect(endpoints, checkout);
 const held = new Map<string, HeldLock>();
 
 const heldLock = (name: string): HeldLock => held.get(name) ?? assert.fail(`${name} was not acquired`);
@@ -38,6 +39,22 @@ const COMMANDS = {
     assert.ok(!lock.isLost(), "the lock was lost before the pause");
     process.kill(process.pid, "SIGSTOP");
     await Promise.all([locks.put(keys.plain, value), lock.putGuarded(keys.guarded, value)]);
+  },
+
+  /** Acquires and releases a lock after each pause. Returns the ms that each acquisition took. */
+  async lockAfterPauses(
+    name: string,
+    { count, pauseMs, ttlSeconds }: { count: number; pauseMs: number; ttlSeconds: number },
+  ) {
+    const waitsMs: number[] = [];
+    while (waitsMs.length < count) {
+      await delay(pauseMs);
+      const askedMs = performance.now();
+      const lock = await locks.lock(name, ttlSeconds);
+      waitsMs.push(performance.now() - askedMs);
+      await lock.release();
+    }
+    return waitsMs;
   },
 
   /** Runs one caller per name, which acquires and releases that lock in a loop. */

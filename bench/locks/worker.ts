@@ -1,6 +1,7 @@
 // The parent's handle of a worker process.
 import { type ChildProcess, fork } from "node:child_process";
 import path from "node:path";
+import { ROOT } from "../../test/support/repository.ts";
 import { killOnExit } from "../../test/support/run-program.ts";
 import type { Library } from "./locks.ts";
 import type { Commands, Request } from "./worker-program.ts";
@@ -13,8 +14,8 @@ export class Worker implements AsyncDisposable {
   readonly #pending = new Map<number, (result: never) => void>();
   #nextId = 0;
 
-  constructor(library: Library, endpoints: readonly string[]) {
-    this.#child = fork(PROGRAM, [library, ...endpoints], { execArgv: [] });
+  constructor(library: Library, endpoints: readonly string[], checkout = ROOT) {
+    this.#child = fork(PROGRAM, [library, checkout, ...endpoints], { execArgv: [] });
     killOnExit(this.#child);
     this.#exited = new Promise((resolve) => this.#child.once("exit", (status, signal) => resolve(signal ?? status)));
     this.#child.on("message", ({ id, result }: { id: number; result: never }) => {

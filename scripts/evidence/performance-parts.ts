@@ -44,7 +44,7 @@ export const PERFORMANCE_PARTS: Parts<PerformanceResults> = {
   floor: comparison(1, "--peer floor"),
   nats: comparison(2, "--peer nats"),
   redlock: programPart({
-    minutes: 4,
+    minutes: 5,
     command: "npm run bench:locks",
     size: { real: "", tiny: "-- --rounds 1 --only pause" },
     run: async (command) => ({ ...(await tableFrom(command)), redis: redisVersion() }),
