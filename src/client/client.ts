@@ -31,16 +31,15 @@ import type { DeleteResult, GetResult, PutResult } from "./kv/results.ts";
 import { TXN_PARTS, Txn, type TxnParts } from "./kv/txn.ts";
 import {
   grantOptionsOf,
-  isLeaseMissing,
   KeptLease,
   type LeaseOptions,
   type LeaseTime,
+  randomLeaseId,
   requestLease,
   warnOfMilliseconds,
 } from "./lease.ts";
 import { MaintenanceCalls } from "./maintenance.ts";
 import { requireNode } from "./node-version.ts";
-import { performance, RealDate } from "./real-time.ts";
 import { KeyedMutex } from "./recipes/conflict.ts";
 import type { Duty } from "./recipes/duty.ts";
 import { elect } from "./recipes/elect.ts";
@@ -54,7 +53,6 @@ import {
   type LockedAction,
   type LockHolder,
   type LockOptions,
-  type LockSession,
   lockArguments,
   lockHolder,
   whileHeld,
@@ -62,7 +60,6 @@ import {
 import { type OnceOptions, type OnceResult, once } from "./recipes/once.ts";
 import { list } from "./recipes/read-prefix.ts";
 import type { KvClient } from "./recipes/recipe-client.ts";
-import { SpareLeases } from "./recipes/spare-leases.ts";
 import { type ClientTransaction, transaction } from "./recipes/transaction.ts";
 import { type Change, type UpdateOptions, update } from "./recipes/update.ts";
 import { firstInQueue } from "./recipes/wait-queue.ts";
@@ -86,13 +83,11 @@ export class Client implements AsyncDisposable {
   readonly auth: AuthCalls;
   readonly maintenance: MaintenanceCalls;
   readonly #updates = new KeyedMutex();
-  readonly #spares: SpareLeases;
 
   /** Connects with the first call. Throws EndpointError, TlsOptionsError, and an Error if Node.js is too old. */
   constructor(options: ClientOptions | ClientOptions["endpoints"]) {
     requireNode(process.versions.node);
     this.connection = new Connection(options);
-    this.#spares = new SpareLeases(this.connection);
     this.cluster = new ClusterCalls(this.connection);
     this.auth = new AuthCalls(this.connection);
     this.maintenance = new MaintenanceCalls(this.connection);
@@ -250,7 +245,7 @@ export class Client implements AsyncDisposable {
   lock<T>(name: Bytes, options: LockOptions | undefined, action: LockedAction<T>): Promise<T>;
   async lock(name: Bytes, ...rest: readonly LockArgument[]): Promise<unknown> {
     const { options, action } = lockArguments("client.lock", name, rest);
-    const lock = this.#withLease(name, options, Lock.acquire);
+    const lock = Lock.acquire(this.connection, { name, lease: this.#contenderLease(options), signal: options.signal });
     return action === undefined ? lock : whileHeld(await lock, action);
   }
 
@@ -268,8 +263,8 @@ export class Client implements AsyncDisposable {
   async tryLock(name: Bytes, ...rest: readonly LockArgument[]): Promise<unknown> {
     const { options, action } = lockArguments("client.tryLock", name, rest);
     const { signal } = options;
-    if ((await this.lockHolder(name, { signal })) !== undefined) return undefined; // saves granting a lease
-    const lock = await this.#withLease(name, options, Lock.tryAcquire);
+    if ((await this.lockHolder(name, { signal })) !== undefined) return undefined; // a busy lock costs no write
+    const lock = await Lock.tryAcquire(this.connection, { name, lease: this.#contenderLease(options), signal });
     return lock === undefined || action === undefined ? lock : whileHeld(lock, action);
   }
 
@@ -283,7 +278,7 @@ export class Client implements AsyncDisposable {
     checkValue("client.campaign", "the name", name, is.bytes);
     checkValue("client.campaign", "the value", value, is.bytes);
     checkLeniently("client.campaign", options, LOCK_OPTIONS);
-    const lease = await this.#session(options);
+    const lease = this.#contenderLease(options);
     return Leadership.campaign(this.connection, { name, value, lease, signal: options.signal });
   }
 
@@ -333,37 +328,10 @@ export class Client implements AsyncDisposable {
     return { connection: this.connection, get: get.bind(this), txn: txn.bind(this) };
   }
 
-  /** Contends for a lock with a spare lease, or else with a new one. */
-  async #withLease<Result>(
-    name: Bytes,
-    options: LockOptions,
-    contend: (connection: Connection, session: LockSession) => Promise<Result>,
-  ): Promise<Result> {
-    const { signal } = options;
-    const spares = this.#spares;
-    const wantedSeconds = options.ttlSeconds ?? LOCK_TTL_SECONDS;
-    const spare = spares.take(wantedSeconds);
-    try {
-      if (spare !== undefined) return await contend(this.connection, { name, signal, spares, ...spare });
-    } catch (error) {
-      // Another client may have revoked the lease while it was spare.
-      if (!isLeaseMissing(error) || spare?.lease.lost.aborted) throw error;
-    }
-    const asked = { wantedSeconds, askedMs: performance.now(), askedWallMs: RealDate.now() };
-    const lease = await this.#session(options);
-    const grant = { id: lease.id, ttlSeconds: lease.ttlSeconds, ...asked };
-    return await contend(this.connection, { name, signal, spares, grant, lease });
-  }
-
-  /**
-   * Grants the lease of a lock or a leadership. If the signal is aborted, rejects with its reason, as the wait that
-   * follows does.
-   */
-  async #session({ ttlSeconds, signal }: LockOptions): Promise<KeptLease> {
-    try {
-      return await this.lease(ttlSeconds ?? LOCK_TTL_SECONDS, { signal, id: this.connection.lockLeaseId?.() });
-    } catch (error) {
-      throw signal?.aborted === true ? signal.reason : error;
-    }
+  /** The lease of a lock or a leadership. It is granted when its contender enters the queue. */
+  #contenderLease(options: LockOptions): KeptLease {
+    const { ttlSeconds } = grantOptionsOf("client.lease", options.ttlSeconds ?? LOCK_TTL_SECONDS, {});
+    warnOfMilliseconds(ttlSeconds);
+    return new KeptLease(this.connection, { id: this.connection.lockLeaseId?.() ?? randomLeaseId(), ttlSeconds });
   }
 }

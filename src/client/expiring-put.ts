@@ -50,6 +50,8 @@ function ignoreTtl(method: string, when: string, advice: string): undefined {
 export interface KeyLease {
   readonly id: bigint;
   readonly ttlSeconds: number;
+  /** A revocation must be able to stop a late put. So only a cluster that can bar the id grants it with the put. */
+  readonly isBarrable?: boolean;
 }
 
 /** Above every member's limit, so that a longer TTL is refused instead of overflowing. */
@@ -85,8 +87,9 @@ export function commitExpiring(
   return leases.length === 0 ? send() : writeExpiring(connection, leases, { send, signal });
 }
 
-function withLease(request: ReturnType<typeof toPutRequest>, { id, ttlSeconds }: KeyLease): typeof request {
-  return Object.assign(request, { lease: id, ttlSeconds: BigInt(ttlSeconds) });
+function withLease(request: ReturnType<typeof toPutRequest>, { id, ttlSeconds, isBarrable }: KeyLease): typeof request {
+  const ttl = BigInt(ttlSeconds);
+  return Object.assign(request, isBarrable ? { lease: id, barrableTtlSeconds: ttl } : { lease: id, ttlSeconds: ttl });
 }
 
 interface Write<Result> extends Cancellable {
@@ -98,7 +101,8 @@ async function writeExpiring<Result extends PutResult | TxnResult>(
   leases: readonly KeyLease[],
   write: Write<Result>,
 ): Promise<Result> {
-  if (!connection.keyLeases.isLikely) return await grantAndWrite(connection, leases, write);
+  const support = leases.some(({ isBarrable }) => isBarrable) ? connection.barrableLeases : connection.keyLeases;
+  if (!support.isLikely) return await grantAndWrite(connection, leases, write);
   try {
     return await write.send();
   } catch (error) {
@@ -106,7 +110,7 @@ async function writeExpiring<Result extends PutResult | TxnResult>(
   }
   const result = await grantAndWrite(connection, leases, write);
   // Only now is it clear that no other lease of a transaction was missing.
-  if (hasWritten(result)) connection.keyLeases.refused();
+  if (hasWritten(result)) support.refused();
   return result;
 }
 

@@ -45,6 +45,11 @@ export function isLeaseMissing(error: unknown): boolean {
   return error instanceof RpcError && error.message === NOT_FOUND;
 }
 
+/** Whether a member has refused to grant a lease because its id is taken. */
+export function isLeaseTaken(error: unknown): boolean {
+  return error instanceof RpcError && error.message === ALREADY_EXISTS;
+}
+
 /**
  * @internal Renews a lease once. Rejects with RpcError "not-found" if there is no such lease.
  *
@@ -213,14 +218,14 @@ export async function requestLease(
     return { id, ttlSeconds: Number(TTL), askedMs };
   } catch (error) {
     // The lease exists because an earlier attempt was applied, whose answer was lost.
-    const isOurs = error instanceof IndeterminateError && error.message === ALREADY_EXISTS;
+    const isOurs = error instanceof IndeterminateError && isLeaseTaken(error);
     if (!isOurs) throw error;
     return { id, ttlSeconds, askedMs };
   }
 }
 
 /** Positive, like the ids that servers choose. */
-function randomLeaseId(): bigint {
+export function randomLeaseId(): bigint {
   const [random = 0n] = crypto.getRandomValues(new BigUint64Array(1));
   return (random >> 1n) | 1n;
 }
@@ -232,14 +237,27 @@ export class KeptLease implements AsyncDisposable {
   readonly #connection: Connection;
   readonly #end = new AbortController();
   readonly #expiry = new LeaseExpiry();
+  /** @internal False while a contender's put has yet to grant it (recipes/contender-put.ts). */
+  isGranted = false;
+  /** @internal A put that grants it has had no answer, and may still arrive. So a revocation must bar the id. */
+  mayBeGrantedLate = false;
 
-  /** @internal */
-  constructor(connection: Connection, lease: RenewedLease) {
+  /** @internal Without `askedMs`, the lease doesn't exist yet, and `granted` must follow. */
+  constructor(
+    connection: Connection,
+    { id, ttlSeconds, askedMs }: Omit<RenewedLease, "askedMs"> & Partial<RenewedLease>,
+  ) {
     this.#connection = connection;
-    this.id = lease.id;
-    this.ttlSeconds = lease.ttlSeconds;
-    this.#expiry.extend(lease.askedMs, lease.ttlSeconds * 1000);
-    this.#keepAlive(lease).catch((error: unknown) => this.#expiry.end(error));
+    this.id = id;
+    this.ttlSeconds = ttlSeconds;
+    if (askedMs !== undefined) this.granted({ ttlSeconds, askedMs });
+  }
+
+  /** @internal Begins to renew it. The cluster may have raised its TTL. */
+  granted({ ttlSeconds, askedMs }: Omit<RenewedLease, "id">): void {
+    Object.assign(this, { ttlSeconds, isGranted: true });
+    this.#expiry.extend(askedMs, ttlSeconds * 1000);
+    this.#keepAlive({ id: this.id, ttlSeconds, askedMs }).catch((error: unknown) => this.#expiry.end(error));
   }
 
   /**
@@ -266,21 +284,17 @@ export class KeptLease implements AsyncDisposable {
 
   /** @internal Makes `client.close()` revoke the lease, until the returned function is called. */
   revokeAtClose(): () => void {
-    return this.#connection.atClose(LeaseService.method.leaseRevoke, { ID: this.id });
+    const request = revocationOf(this.id, { bars: !this.isGranted || this.mayBeGrantedLate });
+    return this.#connection.atClose(LeaseService.method.leaseRevoke, request);
   }
 
   /** Ends the lease and deletes its keys. */
   async revoke(options: Cancellable = {}): Promise<void> {
     const signal = signalOf("lease.revoke", options);
-    this.detach();
-    const cancelCleanup = this.revokeAtClose(); // closing the client ends the call in flight
-    await revokeLease(this.#connection, this.id, { signal }).finally(cancelCleanup);
-  }
-
-  /** @internal Stops renewing, and reports no loss from now on. */
-  detach(): void {
     this.close();
     this.#expiry.release();
+    const cancelCleanup = this.revokeAtClose(); // closing the client ends the call in flight
+    await revokeLease(this.#connection, this.id, { signal, bars: this.mayBeGrantedLate }).finally(cancelCleanup);
   }
 
   /** Stops renewing. The lease expires after its TTL. */
@@ -303,13 +317,23 @@ export class KeptLease implements AsyncDisposable {
   }
 }
 
+interface Barring {
+  /** For a minute, no put can grant the id. etcd and cluster versions below 6 ignore this. */
+  readonly bars?: boolean;
+}
+
+function revocationOf(id: bigint, { bars }: Barring): { readonly ID: bigint; readonly bar?: boolean } {
+  return bars === true ? { ID: id, bar: true } : { ID: id };
+}
+
 /**
  * Revokes a lease, unless it is gone already. Retried until a member answers: otherwise the waiters of a lock would
  * wait for the whole TTL.
  */
-export async function revokeLease(connection: Connection, id: bigint, { signal }: Cancellable): Promise<void> {
+export async function revokeLease(connection: Connection, id: bigint, options: Cancellable & Barring): Promise<void> {
+  const call = { kind: "idempotent write", signal: options.signal } as const;
   try {
-    await connection.unary(LeaseService.method.leaseRevoke, { ID: id }, { kind: "idempotent write", signal });
+    await connection.unary(LeaseService.method.leaseRevoke, revocationOf(id, options), call);
   } catch (error) {
     if (!(error instanceof RpcError) || error.code !== "not-found") throw error;
   }

@@ -230,9 +230,6 @@ const TESTS: Readonly<Record<string, Readonly<Record<string, string>>>> = {
     "first-deletion-grants-lock": "a waiter doesn't get the lock when only one of the contenders before it has left",
     "waiter-ignores-own-deletion": "a waiter whose key was deleted doesn't get the lock",
     "late-watch-starts-now": "a holder notices a deletion of its key from before its watch began",
-    "spare-lease-never-ages": "a busy client reuses a lease for no more than a tenth of its TTL",
-    "revoked-spare-fails-lock": "a lock takes a new lease if another client has revoked the spare one",
-    "lease-reused-after-doubt": "a lease isn't reused while a late copy of a request could create its key again",
     "renewal-counted-from-answer": "the time of a lease counts from the request to renew it, not from a late answer",
     "cancelled-job-not-recorded":
       "a job that finishes after its call was cancelled is recorded, even through a short outage",

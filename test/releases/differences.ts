@@ -20,17 +20,25 @@ export const DIFFERENCES: readonly Difference[] = [
   {
     program: "59485f49/client.mjs",
     step: "the value after the lease of the previous value is revoked",
+    was: "undefined",
+    is: "'second'",
+    kind: "contradiction",
+    reason:
+      "In 0.2.0 each put with a TTL has its own lease. In 0.3.0 the key keeps its lease, so revoking it deletes the new value. Today a put with prevKv follows 0.2.0.",
+  },
+  {
+    program: "59485f49/client.mjs",
+    step: "the value after a lease that was read before a put with a TTL is revoked",
     was: "'second'",
     is: "undefined",
     kind: "contradiction",
-    reason:
-      "In 0.2.0 each put with a TTL has its own lease. In 0.3.0 the key keeps its lease, so revoking it deletes the new value.",
+    reason: "The same without prevKv. Here today follows 0.3.0, which promises that such puts leave no lease behind.",
   },
   {
     program: "59485f49/client.mjs",
     step: "keys on the lease of a lock end with the lock",
-    was: "true",
-    is: "false",
+    was: "false",
+    is: "true",
     kind: "contradiction",
     reason:
       "0.2.0 revokes a lock's lease at its release. A busy client of 0.3.0 keeps the lease, with its other keys, for the next lock.",
@@ -38,16 +46,16 @@ export const DIFFERENCES: readonly Difference[] = [
   {
     program: "d036a0c/client.mjs",
     step: "too many operations",
-    was: `${REFUSED} too many operations in txn request`,
-    is: `${REFUSED} too many operations in txn request; its longest list of conditions or operations has 200; split it, or raise the members' --max-txn-ops (default: 128)`,
+    was: `${REFUSED} too many operations in txn request; its longest list of conditions or operations has 200; split it, or raise the members' --max-txn-ops (default: 128)`,
+    is: `${REFUSED} too many operations in txn request`,
     kind: "contradiction",
     reason: "Up to 0.2.0 the message is etcd's text. 0.3.0 appends advice, so a comparison for equality fails.",
   },
   {
     program: "d036a0c/client.mjs",
     step: "a value that is too large",
-    was: `${REFUSED} request is too large`,
-    is: `${REFUSED} request is too large; it has 1600011 bytes; write less at once, or raise the members' --max-request-bytes (default: 1572864)`,
+    was: `${REFUSED} request is too large; it has 1600011 bytes; write less at once, or raise the members' --max-request-bytes (default: 1572864)`,
+    is: `${REFUSED} request is too large`,
     kind: "contradiction",
     reason: "Up to 0.2.0 the message is etcd's text. 0.3.0 appends advice, so a comparison for equality fails.",
   },

@@ -20,12 +20,14 @@ function reading<T>(read: (reader: MessageReader) => T): (bytes: Uint8Array) => 
 export const decodePutResponse = reading<PutResult>((reader) => {
   let header: Header = NO_HEADER;
   let prevKv: KeyValue | undefined;
+  let grantedTtlSeconds = 0;
   for (let field = reader.next(); field !== 0; field = reader.next()) {
     if (field === 1) header = readHeader(reader.bytes());
     else if (field === 2) prevKv = readKeyValue(reader.bytes());
+    else if (field === 1010) grantedTtlSeconds = reader.number();
     else reader.skip();
   }
-  return { header, prevKv };
+  return grantedTtlSeconds === 0 ? { header, prevKv } : { header, prevKv, grantedTtlSeconds };
 });
 
 export const decodeRangeResponse = reading<GetResult>((reader) => {

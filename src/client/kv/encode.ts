@@ -29,6 +29,8 @@ export function encodePutRequest(request: MessageInitShape<typeof PutRequestSche
   writer.number(5, Number(request.ignoreValue ?? false));
   writer.number(6, Number(request.ignoreLease ?? false));
   if (request.ttlSeconds !== undefined) writer.explicitInt64(1000, request.ttlSeconds);
+  if (request.grantTtlSeconds !== undefined) writer.explicitInt64(1010, request.grantTtlSeconds);
+  if (request.barrableTtlSeconds !== undefined) writer.explicitInt64(1011, request.barrableTtlSeconds);
   return writer.written();
 }
 

@@ -5,6 +5,8 @@ export interface PutResult {
   readonly header: Header;
   /** The key's previous state, if `prevKv` was requested and the key existed. */
   readonly prevKv: KeyValue | undefined;
+  /** @internal The TTL of the ordinary lease that the put has granted. */
+  readonly grantedTtlSeconds?: number;
 }
 
 export interface GetResult {

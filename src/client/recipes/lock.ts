@@ -9,12 +9,10 @@ import type { Comparison } from "../kv/txn.ts";
 import type { KeptLease } from "../lease.ts";
 import { clearTimeout, setTimeout } from "../real-time.ts";
 import type { Turn } from "./duty.ts";
-import type { Grant, SpareLeases } from "./spare-leases.ts";
 import {
   type Acquisition,
   acquire,
   awaitRemoval,
-  dequeue,
   firstInQueue,
   isQueued,
   type QueueEntry,
@@ -52,10 +50,6 @@ export interface LockHolder {
 export interface LockSession {
   readonly name: Bytes;
   readonly lease: KeptLease;
-  /** @internal With both, the lease may serve another lock after the release. */
-  readonly grant?: Grant;
-  /** @internal */
-  readonly spares?: SpareLeases;
   readonly signal?: AbortSignal | undefined;
 }
 
@@ -73,17 +67,13 @@ export class Lock implements Turn, AsyncDisposable {
   readonly signal: AbortSignal;
   readonly #lease: KeptLease;
   readonly #connection: Connection;
-  readonly #session: LockSession;
   readonly #entry: QueueEntry;
   #stopWatching: () => void;
-  /** Set by the first release. True: the lease may belong to another lock by now, and must not be revoked. */
-  #passedOn: Promise<boolean> | false | undefined;
 
   private constructor(connection: Connection, session: LockSession, acquisition: Acquisition) {
     const { entry, header } = acquisition;
     this.#lease = session.lease;
     this.#connection = connection;
-    this.#session = session;
     this.#entry = entry;
     this.key = toText(entry.key);
     this.revision = entry.revision;
@@ -120,9 +110,6 @@ export class Lock implements Turn, AsyncDisposable {
   async release(options: Cancellable = {}): Promise<void> {
     const signal = signalOf("lock.release", options);
     this.#stopWatching();
-    const earlier = this.#passedOn ? this.#passedOn.catch(() => false) : undefined;
-    this.#passedOn ??= this.#passOn({ signal });
-    if (this.#passedOn !== false && (await (earlier ?? this.#passedOn))) return;
     await this.#lease.revoke({ signal }); // deletes the key, too
   }
 
@@ -139,20 +126,6 @@ export class Lock implements Turn, AsyncDisposable {
       () => this.#lease.lose(new RpcError("not-found", "the lock's key was deleted")),
       () => undefined, // if the watch is refused, the lease's expiry still reports a loss
     );
-  }
-
-  /** Deletes only the key, and keeps the lease for the next lock. False: it isn't fit for that, and nothing was done. */
-  #passOn(options: Cancellable): Promise<boolean> | false {
-    const { grant, spares } = this.#session;
-    if (grant === undefined || spares?.wants(grant) !== true || this.#entry.mayReappear || this.lost.aborted)
-      return false;
-    this.#lease.detach();
-    const cancelCleanup = this.#lease.revokeAtClose(); // closing the client ends the call in flight
-    const keep = (wasQueued: boolean): boolean => {
-      if (wasQueued) spares.keep(grant);
-      return wasQueued;
-    };
-    return dequeue(this.#connection, this.#entry, options).then(keep).finally(cancelCleanup);
   }
 }
 

@@ -5,12 +5,13 @@
 // its transaction, and recognizes the token.
 //
 // A shutdown has opposite effects on the two marks. A claim is withdrawn, because its job won't run. A finished job is
-// still recorded, because it would run again.
+// still recorded, because it would run again. The withdrawal revokes and bars the leases of the claim's attempts, so
+// that one that arrives later is refused.
 import { KV, Lease } from "../../protocol/etcd/proto/index.ts";
-import { commitExpiring, expiringPut, newKeyLease } from "../expiring-put.ts";
+import { commitExpiring, expiringPut, type KeyLease, newKeyLease } from "../expiring-put.ts";
 import type { KeyValue } from "../kv/key-value.ts";
 import { compare, op, toTxnRequest } from "../kv/txn.ts";
-import { requestLease } from "../lease.ts";
+import { revokeLease } from "../lease.ts";
 import { performance } from "../real-time.ts";
 import { DelayedAbort, within } from "../within.ts";
 import type { RecipeClient } from "./recipe-client.ts";
@@ -18,6 +19,8 @@ import { retryThroughOutages, throwIfEnded } from "./retry.ts";
 
 /** How long a caller waits for a cleanup, which then continues in the background. */
 const CLEANUP_MS = 1000;
+
+type LeaseKind = Pick<KeyLease, "isBarrable">;
 
 /** One caller's mark. */
 export class OnceMark {
@@ -46,7 +49,7 @@ export class OnceMark {
     try {
       own = await retryThroughOutages(client, signal, async () => {
         throwIfEnded(client, signal);
-        return this.#create(late.signal, signal ? await this.#grant(signal) : undefined);
+        return this.#create(late.signal, { isBarrable: Boolean(signal) });
       });
       // No `await` may come before `cancelCleanup`: a job must not run after `close` withdrew its claim.
       throwIfEnded(client, signal);
@@ -79,20 +82,9 @@ export class OnceMark {
     }
   }
 
-  /**
-   * The lease of a claim that can be cancelled. Once it is revoked, a delayed claim is refused; a put with a TTL would
-   * grant it again. Undefined if the key is permanent.
-   */
-  async #grant(signal: AbortSignal): Promise<bigint | undefined> {
-    if (!Number.isFinite(this.#keepSeconds)) return undefined;
-    const { id } = await requestLease(this.#client.connection, { ttlSeconds: this.#keepSeconds, signal });
-    this.#unused.add(id);
-    return id;
-  }
-
   /** Resolves with the key if this attempt or an earlier one has created it. */
-  async #create(signal: AbortSignal | undefined, granted?: bigint): Promise<KeyValue | undefined> {
-    const { when, do: put, leases } = this.#creation(granted);
+  async #create(signal: AbortSignal | undefined, options?: LeaseKind): Promise<KeyValue | undefined> {
+    const { when, do: put, leases } = this.#creation(options);
     const read = op.get(this.#key);
     const txn = this.#client
       .txn()
@@ -111,27 +103,28 @@ export class OnceMark {
   #createAtClose(): () => void {
     const { connection } = this.#client;
     const { leases, ...parts } = this.#creation();
-    // No answer is awaited, so this can't depend on whether the cluster grants the lease by itself.
-    const cancels = leases.map(({ id, ttlSeconds }) =>
-      connection.atClose(Lease.method.leaseGrant, { ID: id, TTL: BigInt(ttlSeconds) }),
-    );
-    cancels.push(connection.atClose(KV.method.txn, toTxnRequest(parts)));
+    const create = () => connection.atClose(KV.method.txn, toTxnRequest(parts));
+    const cancels = [create()];
+    // No answer is awaited, so a second attempt follows for a cluster that doesn't grant the lease by itself.
+    for (const { id, ttlSeconds } of leases)
+      cancels.push(connection.atClose(Lease.method.leaseGrant, { ID: id, TTL: BigInt(ttlSeconds) }), create());
     return () => {
       for (const cancel of cancels) cancel();
     };
   }
 
-  #creation(granted?: bigint) {
+  #creation(options?: LeaseKind) {
     const [key, token] = [this.#key, this.#token];
-    const needsLease = granted === undefined && Number.isFinite(this.#keepSeconds);
-    const leases = needsLease ? [newKeyLease(this.#client.connection, this.#keepSeconds)] : [];
-    const put = leases[0] ? expiringPut(key, token, leases[0]) : op.put(key, token, { lease: granted });
+    const needsLease = Number.isFinite(this.#keepSeconds);
+    const leases = needsLease ? [{ ...newKeyLease(this.#client.connection, this.#keepSeconds), ...options }] : [];
+    const put = leases[0] ? expiringPut(key, token, leases[0]) : op.put(key, token);
     return { when: [compare.createRevision(key, "=", 0)], do: [put], leases };
   }
 
   /** Revokes the unused leases. That also deletes a key that such an attempt has created. */
   async #cleanUp(signal: AbortSignal | undefined, withdrawal?: Promise<unknown>): Promise<void> {
-    const done = Promise.allSettled([withdrawal, ...[...this.#unused].map((id) => this.#client.revokeLease(id))]);
+    const revocations = [...this.#unused].map((id) => revokeLease(this.#client.connection, id, { bars: true }));
+    const done = Promise.allSettled([withdrawal, ...revocations]);
     await within(done, { timeMs: performance.now() + CLEANUP_MS, signals: [signal] });
   }
 }

@@ -14,7 +14,6 @@ export interface RecipeClient {
   get(key: Bytes, options: GetOptions & Cancellable): Promise<GetResult>;
   txn(): Txn;
   watch(key: Bytes, options: WatchOptions): Watcher;
-  revokeLease(id: bigint): Promise<unknown>;
   lock(name: Bytes, options: LockOptions): Promise<Lock>;
 }
 

@@ -22,6 +22,7 @@ import type { GetResult } from "../kv/results.ts";
 import { both, type Comparison, compare, op, toTxnRequest } from "../kv/txn.ts";
 import type { KeptLease } from "../lease.ts";
 import { Watcher } from "../watch/watch.ts";
+import { putContender } from "./contender-put.ts";
 import { QueueKeys } from "./queue-keys.ts";
 import { PAGE_KEYS, type QueueSource, readQueue, scanQueue } from "./queue-scan.ts";
 
@@ -32,15 +33,13 @@ export interface QueueEntry {
   /** The revision that created the key. It grows from holder to holder, so it is a fencing token. */
   readonly revision: number;
   readonly header: Header;
-  /** An attempt to create the key had no answer. A late copy of it could create the key again while the lease exists. */
-  readonly mayReappear: boolean;
 }
 
 export interface Contender {
   readonly name: Bytes;
   /** The value of its key. */
   readonly value: Bytes;
-  /** Owns the key. It is revoked if the contender leaves the queue. */
+  /** Owns the key, and is granted with it if necessary. It is revoked if the contender leaves the queue. */
   readonly lease: KeptLease;
   readonly signal?: AbortSignal | undefined;
 }
@@ -78,7 +77,7 @@ async function contend(
   let acquisition: Acquisition | undefined;
   try {
     const source = { connection, keys: new QueueKeys(name), signal: ended };
-    const { entry, place, search } = await enqueue(source, value, lease.id);
+    const { entry, place, search } = await enqueue(source, value, lease);
     const header = await waitUntilFirst({ ...source, entry, search, waits }, place);
     lease.lost.throwIfAborted(); // the last event may have waited in the socket of a paused process
     if (header !== undefined) acquisition = { entry, header };
@@ -86,7 +85,8 @@ async function contend(
   } catch (error) {
     throw ended.aborted ? ended.reason : error;
   } finally {
-    if (acquisition === undefined) lease.revoke().then(cancelCleanup, () => undefined);
+    const mayExist = lease.isGranted || lease.mayBeGrantedLate;
+    if (acquisition === undefined && mayExist) lease.revoke().then(cancelCleanup, () => undefined);
     else cancelCleanup();
     end[Symbol.dispose]();
   }
@@ -122,28 +122,19 @@ const NEWEST = {
 async function enqueue(
   { connection, keys, signal }: QueueSource,
   value: Bytes,
-  lease: bigint,
+  lease: KeptLease,
 ): Promise<{ readonly entry: QueueEntry; readonly place: Place | undefined; readonly search: Search }> {
-  const key = keys.keyOf(lease);
+  const key = keys.keyOf(lease.id);
   const reads = [
     op.get(key, { keysOnly: true }),
     op.get(keys.start, { rangeEnd: keys.rangeEnd, limit: PAGE_KEYS.first, keysOnly: true }),
   ];
-  const request = toTxnRequest({
-    when: [compare.createRevision(key, "=", 0)],
-    do: [op.put(key, value, { lease }), ...reads],
-    otherwise: reads,
-  });
-  let mayReappear = false;
-  const onUnknown = (): void => {
-    mayReappear = true;
-  };
-  const { header, responses } = await commitTxn(connection, request, { kind: "idempotent write", signal, onUnknown });
+  const { header, responses } = await putContender(connection, { key, value, lease, reads, signal });
   const [read, page] = responses.filter((response) => response.type === "get");
   const own = read?.kvs[0];
   if (own === undefined || page === undefined)
     throw new RpcError("internal", "a transaction answered without its operation's answer");
-  const entry = { key, lease, revision: own.createRevision, header, mayReappear };
+  const entry = { key, lease: lease.id, revision: own.createRevision, header };
   const found = page.more ? undefined : placeAmong(keys, entry, { ...page, header });
   const isShort = found?.ahead && page.kvs.length <= SHORT_QUEUE && page.kvs.every((kv) => keys.isContender(kv));
   const allAhead = isShort ? page.kvs.filter(({ createRevision }) => createRevision < entry.revision) : undefined;
@@ -153,17 +144,11 @@ async function enqueue(
 }
 
 /**
- * A condition that holds while the entry is in the queue. A later entry may have the same key and lease, and a put
- * without the lease keeps the create revision.
+ * A condition that holds while the entry is in the queue. A late copy of its put may create the same key and
+ * lease again, and a put without the lease keeps the create revision.
  */
 export function isQueued({ key, lease, revision }: QueueEntry): Comparison {
   return both(compare.createRevision(key, "=", revision), compare.lease(key, "=", lease));
-}
-
-/** Deletes an entry's key, but not its lease. False: it wasn't in the queue. A late copy spares any later entry. */
-export async function dequeue(connection: Connection, entry: QueueEntry, { signal }: Cancellable): Promise<boolean> {
-  const request = toTxnRequest({ when: [isQueued(entry)], do: [op.delete(entry.key)] });
-  return (await commitTxn(connection, request, { kind: "idempotent write", signal })).succeeded;
 }
 
 interface Wait extends QueueSource {

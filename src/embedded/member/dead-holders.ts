@@ -42,9 +42,13 @@ export class DeadHolders {
   }
 }
 
-/** A grant that is still in flight may be missed, but its lease never gets a key. */
+/**
+ * A holder's last put may still be in flight, and would grant its lease. So a write goes first: the log keeps their
+ * order. No lease has the id 0.
+ */
 async function revokeAll(member: ReplicatedMember, series: ReadonlySet<bigint>): Promise<void> {
-  await member.linearize();
+  for (let turns = 0; turns < 2; turns++) await nextTurn(); // the sockets are read between these two
+  await member.execute({ type: "lease-revoke", id: 0n, by: "cluster" });
   const ids: bigint[] = [];
   let visited = 0;
   for (const { id } of member.watchable.store.ordinaryLeases()) {

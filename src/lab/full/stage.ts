@@ -28,7 +28,7 @@ const SITUATIONS = [
   "leases kept",
   "locks acquired",
   "nested locks acquired",
-  "locks on a spare lease",
+  "locks with a late copy of a request",
   "queues disturbed",
   "writes under a lock",
   "writes stopped by a fence",

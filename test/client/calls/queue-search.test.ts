@@ -63,7 +63,7 @@ for (const omitsLeases of [false, true]) {
   });
 }
 
-test("a free lock takes two calls beside some data, and a search skips a folder", async (t) => {
+test("a free lock takes one call beside some data, and a search skips a folder", async (t) => {
   await using testbed = await Testbed.start(inMemory);
   const client = testbed.client();
   const { mock } = t.mock.method(client.connection, "request");
@@ -72,10 +72,10 @@ test("a free lock takes two calls beside some data, and a search skips a folder"
     return client.lock("n", () => mock.callCount());
   };
   await putKeys(client, [...crowd("", 20), ...crowd("name", 100)]);
-  assert.equal(await callsOfLock(), 2);
+  assert.equal(await callsOfLock(), 1);
   await client.delete("n/", { prefix: true });
   for (const part of "abc") await putKeys(client, crowd(`data/${part}`, 128));
-  assert.equal(await callsOfLock(), 4);
+  assert.equal(await callsOfLock(), 3);
 });
 
 test("a search starts again if its revision is compacted, at any of its calls", async (t) => {

@@ -179,7 +179,7 @@ export function lockTests(transport: Transport): void {
       testbed.route.cut();
       return result;
     };
-    t.mock.method(member, "execute").mock.mockImplementationOnce(loseAnswer, 1); // after the lease's grant
+    t.mock.method(member, "execute").mock.mockImplementationOnce(loseAnswer);
     const lock = await client.lock("name");
     assert.deepEqual([lock.revision, lock.header.revision], [2, 3]);
   });

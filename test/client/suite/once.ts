@@ -166,14 +166,16 @@ export function onceTests(transport: Transport): void {
     const { member } = testbed.cluster.at(0);
     const execute = member.execute.bind(member);
     let arrive: (() => Promise<unknown>) | undefined;
+    let isRevoked = false;
     t.mock.method(member, "execute", (...args: Parameters<typeof execute>) => {
+      if (args[0].type === "lease-revoke") return execute(...args).finally(() => (isRevoked = true));
       if (args[0].type !== "txn" || cancel.signal.aborted) return execute(...args);
       arrive = () => execute(...args);
       cancel.abort(new Error("enough"));
       return new Promise(() => undefined);
     });
     await assert.rejects(client.once("k", never, { signal: cancel.signal }), /enough/);
-    await eventually("no lease remains", async () => (await client.leases()).length === 0);
+    await eventually("the claim's lease is revoked", () => isRevoked);
     assert.deepEqual(await arrive?.(), { refused: "lease-not-found" });
     assert.deepEqual(await client.once("k", job), RAN);
   });

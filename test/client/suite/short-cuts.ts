@@ -1,9 +1,8 @@
-// Puts with a TTL and locks in quick succession, which take other paths on Keelson than on etcd.
+// Puts with a TTL and locks, which take other paths on Keelson than on etcd.
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { compare, type Lock } from "../../../src/client/index.ts";
+import { compare } from "../../../src/client/index.ts";
 import { eventually } from "../../support/eventually.ts";
-import { holds } from "./once.ts";
 import type { Backend } from "./testbed.ts";
 
 export function portableShortCutTests(start: () => Promise<Backend>): void {
@@ -36,24 +35,26 @@ export function portableShortCutTests(start: () => Promise<Backend>): void {
     assert.equal((await txn.commit()).succeeded, false);
   });
 
-  test("a lock reuses the lease of a released one, which has no power over it", async () => {
+  test("locks in quick succession have keys of their own, and each release ends its lease", async () => {
     await using backend = await start();
     const client = backend.client();
-    const earlier = await client.leases();
-    const [released, lock] = await eventually("two locks have the same key", async () => {
-      let last: Lock | undefined;
-      for (let count = 0; count < 8; count++) {
-        const next = await client.lock("reused");
-        if (next.key === last?.key) return [last, next] as const;
-        await next.release();
-        last = next;
-      }
-      return false;
-    });
-    await released.release();
-    assert.deepEqual([await holds(client, released.held), await holds(client, lock.held)], [false, true]);
-    assert.ok(lock.revision > released.revision);
-    await lock.release();
-    await eventually("no lease remains", async () => (await client.leases()).every((id) => earlier.includes(id)));
+    const keys = new Set<string>();
+    for (let count = 0; count < 8; count++) {
+      await client.lock("quick", async ({ key }) => {
+        keys.add(key);
+        await client.put("quick-marker", "", { lease: (await client.getKey(key))?.lease });
+      });
+      assert.equal(await client.getKey("quick-marker"), undefined);
+    }
+    assert.equal(keys.size, 8);
+  });
+
+  test("revoking the lease of the previous value spares a key that was put with a TTL", async () => {
+    await using backend = await start();
+    const client = backend.client();
+    await client.put("login", "first", { ttlSeconds: 100 });
+    const { prevKv } = await client.put("login", "second", { ttlSeconds: 100, prevKv: true });
+    await client.revokeLease(prevKv?.lease ?? 0n);
+    assert.equal((await client.getKey("login"))?.text, "second");
   });
 }

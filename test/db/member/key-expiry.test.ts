@@ -111,9 +111,45 @@ scenario("a renewed lease is an ordinary one, which no downtime ends", async (ru
   assert.notEqual(await leaseOf(client, "kept"), lease);
 });
 
-scenario("a busy client's lock is two entries", async (run, client) => {
-  for (let count = 0; count < 4; count++) await client.lock("job", () => undefined);
+scenario("an occasional lock or leadership is two entries, with any TTL", async (run, client) => {
   const before = lastIndexOf(run);
-  for (let count = 0; count < 10; count++) await client.lock("job", () => undefined);
-  assert.equal(lastIndexOf(run) - before, 20);
+  for (const ttlSeconds of [1, 60, 3600]) {
+    await client.lock("job", { ttlSeconds }, () => undefined);
+    await client.tryLock("job", { ttlSeconds }, () => undefined);
+    await (await client.campaign("leader", "", { ttlSeconds })).resign();
+    await run.sleep(1000);
+  }
+  assert.deepEqual([lastIndexOf(run) - before, await client.leases()], [18, []]);
 });
+
+scenario("a TTL of 1 s lasts 1 s, and a renewal raises it to the minimum of leases", async (run, client) => {
+  await (await putTimed(run, client, 1))();
+  await client.put("kept", "", { ttlSeconds: 1 });
+  assert.equal((await renewLease(client.connection, await leaseOf(client, "kept"), { timeoutMs: 1000 })).TTL, 2n);
+  await run.sleep(1900);
+  assert.ok(await client.getKey("kept"));
+});
+
+scenario("with prevKv a key gets a new lease, and the previous one stays for a minute", async (run, client) => {
+  await client.put("timed", "", { ttlSeconds: 600 });
+  const { prevKv } = await client.put("timed", "", { ttlSeconds: 600, prevKv: true });
+  await run.sleep(59_000);
+  assert.deepEqual((await client.leaseTime(prevKv?.lease ?? 0n, { keys: true })).keys, []);
+  assert.equal((await client.leases()).length, 2);
+  await run.sleep(2000);
+  assert.deepEqual(await client.leases(), [await leaseOf(client, "timed")]);
+});
+
+scenario(
+  "the key of a once with a signal is one entry, and expires while all members are down",
+  async (run, client) => {
+    const before = lastIndexOf(run);
+    const options = { keepSeconds: 8, signal: new AbortController().signal };
+    await client.once("job", () => undefined, options);
+    assert.equal(lastIndexOf(run) - before, 1);
+    await run.sleep(500);
+    for (const target of run.members) run.inflict({ kind: "crash", target, ms: 10_000 });
+    await run.sleep(10_000);
+    assert.equal((await client.once("job", () => undefined, options)).ran, true);
+  },
+);

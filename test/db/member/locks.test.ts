@@ -1,21 +1,8 @@
 // A client's locks, leases and jobs on shipped members, in situations that need the exact timing of virtual time.
 import assert from "node:assert/strict";
-import type { Duplex } from "node:stream";
 import type { Client } from "../../../src/client/index.ts";
 import type { SeedRun } from "../../../src/lab/engine/index.ts";
 import { scenario } from "./scenario.ts";
-
-/** Takes and releases a lock. Its key names its lease. */
-const keyOfNextLock = (client: Client, ttlSeconds = 60): Promise<string> =>
-  client.lock("job", { ttlSeconds }, ({ key }) => key);
-
-/** Takes locks in quick succession, until the client keeps their lease for the next one. */
-async function keyOfSpareLease(client: Client): Promise<string> {
-  const keys: string[] = [];
-  for (let count = 0; count < 6; count++) keys.push(await keyOfNextLock(client));
-  assert.equal(keys[5], keys[4], "the lease is reused");
-  return keys[5] ?? "";
-}
 
 /** Begins to wait for the lock, and resolves when the waiter is in the queue. */
 async function enqueue(run: SeedRun): Promise<{ state: string; readonly giveUp: () => void }> {
@@ -60,33 +47,60 @@ scenario("a holder notices a deletion of its key from before its watch began", a
   assert.equal(lock.lost.aborted, true);
 });
 
-scenario("a busy client reuses a lease for no more than a tenth of its TTL", async (run, client) => {
-  const keys: string[] = [];
-  for (let count = 0; count < 40; count++) {
-    keys.push(await keyOfNextLock(client, 5));
-    await run.sleep(50);
-  }
-  const uses = Math.max(...[...Map.groupBy(keys, (key) => key).values()].map(({ length }) => length));
-  assert.ok(uses > 1 && uses <= 10, `one lease served ${uses} locks`);
+/** The first write of `client` has no effect until the result is called, and counts as unanswered. */
+function delayFirstWrite(client: Client, run: SeedRun, isRepeated: boolean): () => Promise<unknown> {
+  const { connection } = client;
+  const request = connection.request.bind(connection);
+  let arrive = (): Promise<unknown> => assert.fail("nothing was written");
+  connection.request = async (path, message, call) => {
+    connection.request = request;
+    arrive = () => run.client().connection.request(path, message, { kind: "write" });
+    if (!isRepeated) await run.sleep(100);
+    call.onUnknown?.();
+    return await request(path, message, call);
+  };
+  return () => arrive();
+}
+
+for (const end of ["its release", "a cancellation", "the client's close"]) {
+  scenario(`a late copy of a contender's put doesn't create its key after ${end}`, async (run, other) => {
+    const [client, cancel] = [run.client(), new AbortController()];
+    await client.leases();
+    const arrive = delayFirstWrite(client, run, end === "its release");
+    const lock = client.lock("job", { signal: cancel.signal }, () => undefined);
+    if (end === "a cancellation") cancel.abort();
+    if (end === "the client's close") client.close();
+    await Promise.allSettled([lock]);
+    await run.sleep(1000);
+    for (const target of run.members) run.inflict({ kind: "crash", target, ms: 1000 });
+    await run.sleep(55_000);
+    await assert.rejects(arrive(), { code: "not-found" });
+    assert.deepEqual([await other.lockHolder("job"), await other.leases()], [undefined, []]);
+  });
+}
+
+scenario("a copy that arrives after its bar has gone blocks the lock for one TTL", async (run, client) => {
+  const lockInDoubt = async (): Promise<() => Promise<unknown>> => {
+    const arrive = delayFirstWrite(client, run, true);
+    await client.lock("job", { ttlSeconds: 5 }, () => undefined);
+    return arrive;
+  };
+  const arrive = await lockInDoubt();
+  await run.sleep(61_000);
+  await lockInDoubt(); // a new bar removes the old one
+  await arrive();
+  const arrivedMs = run.nowMs;
+  await client.lock("job", () => undefined);
+  assert.equal(Math.round((run.nowMs - arrivedMs) / 1000), 5);
 });
 
-scenario("a lock takes a new lease if another client has revoked the spare one", async (run, client) => {
-  const operator = run.client();
-  await operator.leases();
-  const key = await keyOfSpareLease(client);
-  await operator.revokeLease(BigInt(`0x${key.slice("job/".length)}`));
-  assert.notEqual(await keyOfNextLock(client), key);
-});
-
-scenario("a lease isn't reused while a late copy of a request could create its key again", async (run) => {
-  const sockets: Duplex[] = [];
-  const client = run.client({}, (socket) => sockets.push(socket));
-  const key = await keyOfSpareLease(client);
-  const retried = keyOfNextLock(client);
-  await run.sleep(0.1); // the request has left, and has no answer yet
-  for (const socket of sockets) socket.destroy();
-  assert.equal(await retried, key);
-  assert.notEqual(await keyOfNextLock(client), key);
+scenario("a lock with a short TTL has the cluster's minimum, also as its holder counts", async (run, client) => {
+  const lock = await client.lock("job", { ttlSeconds: 0.5 });
+  run.network.cut((from) => from === "test");
+  await run.sleep(1800);
+  assert.equal(lock.lost.aborted, false);
+  await run.sleep(300);
+  assert.equal(lock.lost.aborted, true);
 });
 
 scenario("the time of a lease counts from the request to renew it, not from a late answer", async (run, client) => {

@@ -1,11 +1,11 @@
-// Planted bugs in what saves round trips: a follower's read, the reuse of a lock's lease, and puts with a TTL. Each
+// Planted bugs in what saves round trips: a follower's read, the put that grants a lock's lease, and puts with a TTL. Each
 // removes one condition of safety.
 import type { Patch, PlantedBug, System } from "../planted-bug.ts";
 
 const READ_INDEX = "src/raft/read-index.ts";
 const LOCK = "src/client/recipes/lock.ts";
 const QUEUE = "src/client/recipes/wait-queue.ts";
-const SPARES = "src/client/recipes/spare-leases.ts";
+const LESSOR = "src/db/mvcc/lessor.ts";
 const CLOCK = "src/db/replica/leases/cluster-clock.ts";
 const EXPIRY = "src/db/replica/leases/key-expiry.ts";
 
@@ -41,40 +41,26 @@ export const shortCutBugs: readonly PlantedBug[] = [
       replace: "",
     },
   ),
-  bug("full", 710, "spare-lease-stays-spare", "a lease that a lock has taken is still revoked as unused", {
-    file: SPARES,
-    find: "      forget();\n      const askedMs",
-    replace: "      const askedMs",
-  }),
-  bug("full", 711, "spare-lease-never-ages", "each lock counts the TTL of a spare lease from its own beginning", {
-    file: SPARES,
-    find: "return Math.max(performance.now() - askedMs, RealDate.now() - askedWallMs);",
-    replace: "return 0;",
-  }),
-  bug("full", 712, "second-release-revokes", "a second release revokes the lease that the next lock has", {
-    file: LOCK,
-    find: "this.#passedOn.catch(() => false)",
-    replace: "false",
-  }),
-  bug("full", 713, "held-ignores-revision", "`held` of a released lock is true while its successor has the same key", {
-    file: LOCK,
-    find: "return isQueued(this.#entry);",
-    replace: 'return { key: this.#entry.key, target: 4, targetUnion: { case: "lease", value: this.#entry.lease } };',
-  }),
-  bug("full", 714, "release-deletes-any-revision", "a late copy of a release deletes the key of the next lock", {
-    file: QUEUE,
-    find: "when: [isQueued(entry)], do: [op.delete",
-    replace: "do: [op.delete",
-  }),
-  bug("full", 715, "lease-reused-after-doubt", "a lease is reused although a late copy may create its old key again", {
-    file: LOCK,
-    find: " || this.#entry.mayReappear",
+  bug(
+    "full",
+    720,
+    "late-put-revives-lock",
+    "a release doesn't bar the lease's id, so a late put brings the lock back",
+    {
+      file: "src/client/recipes/contender-put.ts",
+      find: '{ kind: "idempotent write", signal, onUnknown }',
+      replace: '{ kind: "idempotent write", signal }',
+    },
+  ),
+  bug("members", 722, "put-grants-barred-id", "a put grants a lease whose id is barred", {
+    file: LESSOR,
+    find: " && !this.barred.has(id)",
     replace: "",
   }),
-  bug("full", 716, "revoked-spare-fails-lock", "a lock fails if another client has revoked the spare lease", {
-    file: "src/client/client.ts",
-    find: "if (!isLeaseMissing(error) || spare?.lease.lost.aborted) throw error;",
-    replace: "throw error;",
+  bug("members", 723, "lease-of-put-never-expires", "the leader gives no deadline to a lease that a put has granted", {
+    file: "src/db/replica/leases/leader-leases.ts",
+    find: "if (lease.deadlineMs === undefined) this.clock.grant(",
+    replace: "if (false) this.clock.grant(",
   }),
   bug("full", 717, "late-watch-starts-now", "a holder misses a deletion of its key from before its watch began", {
     file: LOCK,

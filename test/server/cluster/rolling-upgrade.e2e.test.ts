@@ -1,6 +1,7 @@
 // Three members of each release are replaced by today's under load, one at a time.
 import assert from "node:assert/strict";
 import { readFileSync } from "node:fs";
+import path from "node:path";
 import { type TestContext, test } from "node:test";
 import { setTimeout as delay } from "node:timers/promises";
 import { Client, type Lock } from "../../../src/client/index.ts";
@@ -84,28 +85,30 @@ async function signIn(member: MemberProcess): Promise<string> {
   return String((await call(member, "Authenticate", ROOT_USER)).token);
 }
 
-/** Two callers put keys with a TTL under one lock, until `finish` checks the fences and the keys. */
-function useLocksAndTtls(client: Client): { finish(): Promise<void> } {
+/** Two callers of each client put keys with a TTL under one lock, until `finish` checks the fences and the keys. */
+function useLocksAndTtls(client: Client, others: readonly Client[]): { finish(): Promise<void> } {
+  const turns = new Map([client, ...others].map((each) => [each, 0]));
   const fences: number[] = [];
   const acknowledged: string[] = [];
   let isOver = false;
-  const hold = async ({ revision }: Lock): Promise<void> => {
+  const hold = async (holder: Client, { revision }: Lock): Promise<void> => {
     fences.push(revision);
-    await client.put(`brief/${revision}`, "", { ttlSeconds: 2 });
-    await client.put(`session/${revision}`, "", { ttlSeconds: 3600 });
+    await holder.put(`brief/${revision}`, "", { ttlSeconds: 2 });
+    await holder.put(`session/${revision}`, "", { ttlSeconds: 3600 });
     acknowledged.push(`session/${revision}`);
     fences.push(revision);
+    turns.set(holder, (turns.get(holder) ?? 0) + 1);
   };
-  const callers = [1, 2].map(async () => {
-    while (!isOver && !client.connection.ended.aborted) {
-      await client.lock("lock", hold).catch(() => undefined);
+  const callers = [...turns.keys(), ...turns.keys()].map(async (caller) => {
+    while (!isOver && !caller.connection.ended.aborted) {
+      await caller.lock("lock", (lock) => hold(caller, lock)).catch(() => undefined);
       await delay(PAUSE_MS);
     }
   });
   return {
     async finish() {
-      const before = acknowledged.length;
-      await eventually("the callers continue", () => acknowledged.length > before + 2);
+      for (const each of turns.keys()) turns.set(each, 0);
+      await eventually("all clients continue", () => Math.min(...turns.values()) > 2);
       isOver = true;
       await Promise.all(callers);
       assert.deepEqual(
@@ -130,6 +133,10 @@ for (const release of RELEASES) {
   );
 }
 
+async function clientOf(checkout: string): Promise<typeof Client> {
+  return (await import(path.join(checkout, "src/client/index.ts"))).Client;
+}
+
 async function upgrade(t: TestContext, release: Release): Promise<void> {
   const old = checkOut(release);
   const cluster = await Cluster.create({ product: "keelson", size: 3 });
@@ -152,8 +159,10 @@ async function upgrade(t: TestContext, release: Release): Promise<void> {
   };
   for (const writer of writers) writer.start();
   const credentials = hasAuth ? { user: ROOT_USER.name, password: ROOT_USER.password } : undefined;
-  await using client = new Client({ endpoints: cluster.clientUrls, credentials, requestTimeoutMs: 60_000 });
-  const sessions = useLocksAndTtls(client);
+  const options = { endpoints: cluster.clientUrls, credentials, requestTimeoutMs: 60_000 };
+  await using client = new Client(options);
+  await using oldClient = release === RELEASES.at(-1) ? new (await clientOf(old))(options) : undefined;
+  const sessions = useLocksAndTtls(client, oldClient === undefined ? [] : [oldClient]);
 
   const restart = async (at: number, checkout?: string): Promise<void> => {
     const [member, writer] = [cluster.member(at), writers[at]];
@@ -180,8 +189,9 @@ async function upgrade(t: TestContext, release: Release): Promise<void> {
   await assertTokensValid();
 
   await eventually("a TTL put moves the key's lease, instead of granting another", async () => {
-    const options = { ttlSeconds: 3600, prevKv: true };
-    return (await client.put("moved", "", options)).prevKv?.lease === (await client.getKey("moved"))?.lease;
+    const before = await client.getKey("moved");
+    await client.put("moved", "", { ttlSeconds: 3600 });
+    return before?.lease === (await client.getKey("moved"))?.lease;
   });
   await sessions.finish();
   const { kvs } = await client.get("load/", { prefix: true, keysOnly: true });

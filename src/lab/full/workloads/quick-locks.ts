@@ -1,49 +1,37 @@
-// The workloads of a lock's short cuts: the reuse of leases, the late watch, and the hand-over without a read.
+// The workloads of a lock's short cuts: the put that grants the lease, the late watch, and the hand-over without a read.
 import { type Lock, op } from "../../../client/index.ts";
 import { LEASED_PREFIX } from "../users.ts";
 import type { Actor } from "./actor.ts";
 
-/** No other lock asks for this TTL, so none takes these spare leases. Members round it up. */
+/** Members round the TTL up. */
 const OPTIONS = { ttlSeconds: 2.5 };
-/** A client reuses leases from its fourth release on. */
-const WARM_LOCKS = 4;
 /** A request is held back until the next lock has begun, which waits for its arrival. */
 const DELAY_MS = { held: 200, arrival: 400 };
-/** More than the TTL. */
-const LONG_BURST_MS = 3300;
 
-/** Locks and releases in a row, under a name of its own. It rejects at the first failure of a call. */
+/** Two locks in a row, under names of its own. It rejects at the first failure of a call. */
 export async function lockInBurst(actor: Actor): Promise<void> {
   const { stage, client, random } = actor;
-  const { run, plan } = stage;
   const prefix = ownPrefix(actor);
-  const names = random.pick([["a"], ["a", "b"]]);
-  const untilMs = run.nowMs + (plan.isCalm && random.chance(0.3) ? LONG_BURST_MS : 0);
-  const delayed = plan.isCalm ? undefined : random.pick(["lock", "release"] as const);
-  let previous: Lock | undefined;
-  for (let round = 0; round < WARM_LOCKS + 2 || run.nowMs < untilMs; round++) {
-    if (round === WARM_LOCKS && delayed === "lock") stage.traffic.overtaken.set(prefix, DELAY_MS.held);
-    const lock = await client.lock(`${prefix}${names[round % names.length]}`, OPTIONS);
-    try {
-      if (round > WARM_LOCKS) await run.sleep(delayed === undefined ? 100 : DELAY_MS.arrival);
-      if (round >= WARM_LOCKS && previous !== undefined) await judgeSuccessor(actor, { prefix, previous, lock });
-      if (round === WARM_LOCKS && delayed === "release") stage.traffic.overtaken.set(prefix, DELAY_MS.held);
-    } finally {
-      await lock.release();
-    }
-    if (round === WARM_LOCKS && plan.isCalm && random.chance(0.3))
-      await stage.unlessFailed(client.revokeLease(leaseOf(lock)), "not-found");
-    previous = lock;
+  const isDelayed = !stage.plan.isCalm && random.chance(0.7);
+  if (isDelayed) stage.traffic.overtaken.set(prefix, DELAY_MS.held);
+  const previous = await client.lock(`${prefix}a`, OPTIONS).finally(() => stage.traffic.overtaken.delete(prefix));
+  await previous.release();
+  const lock = await client.lock(prefix + random.pick(["a", "b"]), OPTIONS);
+  try {
+    await stage.run.sleep(isDelayed ? DELAY_MS.arrival : 100);
+    await judgeSuccessor(actor, { prefix, previous, lock });
+    if (isDelayed) stage.counts["locks with a late copy of a request"]++;
+  } finally {
+    await lock.release();
   }
 }
 
-/** A released lock has no effect on the next one, although they may share their lease and their key. */
+/** A released lock has no effect on the next one, and its key doesn't come back. */
 async function judgeSuccessor(
   { stage, client }: Actor,
   { prefix, previous, lock }: { readonly prefix: string; readonly previous: Lock; readonly lock: Lock },
 ): Promise<void> {
-  if (leaseOf(previous) === leaseOf(lock)) stage.counts["locks on a spare lease"]++;
-  await previous.release();
+  stage.predict("whether two locks have the same lease", leaseOf(previous) === leaseOf(lock), false);
   const { succeeded, responses } = await client
     .txn({ when: [previous.held], otherwise: [op.get(prefix, { prefix: true })] })
     .commit();
