@@ -11,7 +11,7 @@ import type { MemberServer, StartOptions } from "./member-server.ts";
 import { memoryBudget } from "./process/memory-limit.ts";
 import { notifyServiceManager } from "./process/service-manager.ts";
 import { awaitRoom } from "./storage/await-room.ts";
-import { readLog, readStores } from "./storage/read-only-files.ts";
+import { readLog, readNotes, readStores } from "./storage/read-only-files.ts";
 import { ROOM_MIB } from "./storage/room.ts";
 
 /** Like startServer, but it changes no file, and opens no peer port. */
@@ -28,7 +28,13 @@ export async function startReadOnlyServer(config: ServerConfig, options: StartOp
     if (identity === undefined || opened === undefined || "error" in opened)
       throw new ServerConfigError(`the disk of --data-dir ${config.dataDir} is full, and there is no data to serve`);
     const engines = resources.adopt(readStores(layout, identity), (stores) => stores.close());
-    const storage = { ...identity, ...opened, engines, needsCatchUp: identity.catchingUp === true };
+    const storage = {
+      ...identity,
+      ...opened,
+      engines,
+      notes: readNotes(layout),
+      needsCatchUp: identity.catchingUp === true,
+    };
     const serve: MemberHost["api"]["serve"] = (member) => {
       monitoring.attach(member);
       api.serve(member);

@@ -1,6 +1,7 @@
 // A member of the database, assembled on the clock, storage and peers of its host. Begin with start-member.ts.
 export { startAnnouncing } from "./announcer.ts";
 export type { AutoCompaction, MemberConfig } from "./config.ts";
+export { backupTimeOf, CLOCK_NOTE, notedClock, restoredClockNote } from "./duties/clock-note.ts";
 export { type FoundPlace, findCluster } from "./find-cluster.ts";
 export { deriveClusterId, deriveMemberId, idText } from "./ids.ts";
 export type {

@@ -32,7 +32,7 @@ export class Note<Value> {
 
   /** Returns before the note is durable. Of several failures in a row, the first is logged. */
   write(value: Value): void {
-    this.files.write(this.name, lineOf(JSON.stringify(value))).then(
+    this.files.write(this.name, noteText(value)).then(
       () => {
         this.hasFailed = false;
       },
@@ -43,6 +43,11 @@ export class Note<Value> {
       },
     );
   }
+}
+
+/** The content of the file of a note. */
+export function noteText(value: unknown): string {
+  return lineOf(JSON.stringify(value));
 }
 
 function lineOf(json: string): string {

@@ -1,13 +1,25 @@
 // A member that serves its data without changing it. It has no loop and no peers, so it takes no part in its cluster.
+
 import { type MemberId, Prng } from "../../base/index.ts";
-import { isOnlyVoter, nodeIdOf, Replica, type ReplicaStorage, withAllCommitted } from "../replica/index.ts";
+import {
+  type ClockState,
+  isOnlyVoter,
+  nodeIdOf,
+  Replica,
+  type ReplicaStorage,
+  withAllCommitted,
+} from "../replica/index.ts";
 import { type MemberConfig, replicaOptions } from "./config.ts";
+import { notedClock } from "./duties/clock-note.ts";
 import type { MemberStorage, PeerLinks } from "./ports.ts";
 import { ReplicatedMember } from "./replicated-member.ts";
 import type { MemberHost, RunningMember } from "./start-member.ts";
 
 interface ReadOnlyHost extends Pick<MemberHost, "clock" | "api"> {
-  readonly storage: ReplicaStorage & Pick<MemberStorage, "clusterId" | "memberId" | "engines" | "needsCatchUp">;
+  readonly storage: ReplicaStorage &
+    Pick<MemberStorage, "clusterId" | "memberId" | "engines" | "needsCatchUp"> & {
+      readonly notes: Pick<MemberStorage["notes"], "read">;
+    };
 }
 
 const NO_PEERS: PeerLinks = { activeForMs: () => undefined, askToTransfer: () => Promise.resolve("not-leader") };
@@ -20,7 +32,7 @@ export function startReadOnlyMember(config: MemberConfig, { clock, storage, api 
   const { clusterId, memberId, engines } = storage;
   const isAlone = isOnlyVoter(nodeIdOf(memberId), storage);
   const recovered = isAlone ? withAllCommitted(storage.recovered) : storage.recovered;
-  const replica = offlineReplica(config, { ...storage, recovered });
+  const replica = offlineReplica(config, { ...storage, recovered }, notedClock(storage.notes, clock));
   replayLog(replica);
   // Without its peers it can never catch up.
   const firstCatchUp = storage.needsCatchUp ? { isDone: isAlone, awaited: Promise.resolve() } : undefined;
@@ -46,9 +58,10 @@ export function startReadOnlyMember(config: MemberConfig, { clock, storage, api 
 export function offlineReplica(
   config: MemberConfig,
   storage: ReplicaStorage & { readonly memberId: MemberId },
+  clock?: ClockState,
 ): Replica {
   // It starts no election and sends nothing, so any seed will do.
-  return new Replica(replicaOptions(config, storage, new Prng(0)), storage, 0);
+  return new Replica({ ...replicaOptions(config, storage, new Prng(0)), clock }, storage, 0);
 }
 
 /** Applies the committed entries. Throws if one can't be applied; the store may then hold a part of it. */

@@ -1,5 +1,6 @@
 // The member that the API's services use: requests become events of the replica, outcomes become answers with etcd's
 // texts.
+
 import type { Clock, Timer } from "../../base/index.ts";
 import type { RpcError } from "../../protocol/etcd/index.ts";
 import { authError, isAuthRefusal, type Member, type MemberStatus } from "../api/index.ts";
@@ -18,6 +19,7 @@ import {
 } from "../replica/index.ts";
 import { ClusterRequests, type ClusterSettings } from "./cluster-requests.ts";
 import type { MemberConfig } from "./config.ts";
+import { backupTimeOf } from "./duties/clock-note.ts";
 import type { DiskWatch } from "./duties/disk-watch.ts";
 import type { FirstCatchUp } from "./duties/first-catch-up.ts";
 import {
@@ -161,7 +163,7 @@ export class ReplicatedMember implements Member {
     };
     this.maintenance = {
       defragment: () => this.defragment(),
-      snapshot: () => this.replica.backup(this.clusterId),
+      snapshot: () => this.replica.backup(this.clusterId, backupTimeOf(this.replica.clockState, this.clock)),
     };
   }
 

@@ -14,7 +14,7 @@ import { admitNewcomer } from "./admit-newcomer.ts";
 import { configFor, electionTicksOf, type MemberConfig, replicaOptions } from "./config.ts";
 import { DeadMembers } from "./dead-members.ts";
 import { alarmLog } from "./duties/alarm-log.ts";
-import { ClockNote } from "./duties/clock-note.ts";
+import { CLOCK_NOTE, ClockNote } from "./duties/clock-note.ts";
 import { DiskWatch } from "./duties/disk-watch.ts";
 import { startDuties } from "./duties/duties.ts";
 import { FirstCatchUp } from "./duties/first-catch-up.ts";
@@ -76,7 +76,7 @@ export function startMember(configured: MemberConfig, host: MemberHost): Running
   const config = configFor(configured, host.storage);
   const { clock, storage, peers, api, log, observer = {}, createNode } = host;
   const { clusterId, memberId, engines } = storage;
-  const clockNote = new ClockNote(new Note("cluster-clock", storage.notes, log), clock);
+  const clockNote = new ClockNote(new Note(CLOCK_NOTE, storage.notes, log), clock);
   const replica = new Replica(
     {
       ...replicaOptions(config, storage, host.random),

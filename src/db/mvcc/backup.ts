@@ -17,7 +17,7 @@ const REVISIONS: readonly StoreNumber[] = ["finishedCompactRev", "scheduledCompa
 /** A restore commits after this many bytes. */
 const COMMIT_BYTES = 4 * 1024 * 1024;
 
-/** A bucket that etcd doesn't have, and ignores. No restore reads it. */
+/** A bucket that etcd doesn't have, and ignores. No store is filled from it. */
 const ORIGIN_BUCKET = "keelson";
 
 /**
@@ -31,6 +31,12 @@ const LEASE_ROW_BYTES_MAX = 48;
 export interface BackupOrigin {
   readonly clusterId: bigint;
   readonly revision: number;
+}
+
+/** One moment by the cluster's clock, on which keys with a TTL expire, and by the wall clock (ms since 1970). */
+export interface BackupTime {
+  readonly clusterMs: number;
+  readonly wallMs: number;
 }
 
 /** A file as a stream of chunks. */
@@ -61,15 +67,29 @@ export function backupOf(
   return { totalBytes: pages * PAGE_BYTES, chunks: closing(view, writeBolt(buckets, { pages })) };
 }
 
-/** The bucket that records a backup's origin, in decimal digits. */
-export function originBucket({ clusterId, revision }: BackupOrigin): BucketRows {
+/** The bucket that records a backup's origin and time, in decimal digits. */
+export function originBucket({ clusterId, revision }: BackupOrigin, time: BackupTime | undefined): BucketRows {
   const row = (name: string, value: bigint | number): Row => [bytesOf(name), bytesOf(`${value}`)];
-  return { name: ORIGIN_BUCKET, rows: [row("clusterId", clusterId), row("revision", revision)] };
+  const times = time === undefined ? [] : [row("timeOfCluster", time.clusterMs), row("timeOfWall", time.wallMs)];
+  return { name: ORIGIN_BUCKET, rows: [row("clusterId", clusterId), row("revision", revision), ...times] };
+}
+
+/** Undefined for a backup without keys that expire, of etcd, or of a release before 0.4.0. Throws BoltError. */
+export function timeIn(file: BoltFile): BackupTime | undefined {
+  const rows = originRows(file);
+  const [clusterMs, wallMs] = [rows.get("timeOfCluster"), rows.get("timeOfWall")];
+  if (clusterMs === undefined || leaseBucketOf(file) !== DEADLINES_BUCKET) return undefined;
+  if (![clusterMs, wallMs].every((text) => /^\d{1,15}$/.test(text ?? ""))) throw new BoltError("its time is damaged");
+  return { clusterMs: Number(clusterMs), wallMs: Number(wallMs) };
+}
+
+function originRows(file: BoltFile): ReadonlyMap<string, string> {
+  return new Map([...file.rows(ORIGIN_BUCKET)].map(([key, value]) => [textOf(key), textOf(value)]));
 }
 
 /** Undefined for a backup of etcd, or of a release before 0.3.0. Throws BoltError if the file is damaged. */
 export function originIn(read: ReadFile): BackupOrigin | undefined {
-  const rows = new Map([...new BoltFile(read).rows(ORIGIN_BUCKET)].map(([key, value]) => [textOf(key), textOf(value)]));
+  const rows = originRows(new BoltFile(read));
   if (rows.size === 0) return undefined;
   const [clusterId = "", revision = ""] = [rows.get("clusterId"), rows.get("revision")];
   if (![clusterId, revision].every((text) => /^\d+$/.test(text))) throw new BoltError("its origin is damaged");

@@ -1,6 +1,15 @@
 // The datastore: etcd's revisions, transactions, compaction, watches and leases, as a pure library over a port to a
 // storage engine.
-export { type Backup, type BackupOrigin, originIn, requireCountable, restoreBackup, revisionIn } from "./backup.ts";
+export {
+  type Backup,
+  type BackupOrigin,
+  type BackupTime,
+  originIn,
+  requireCountable,
+  restoreBackup,
+  revisionIn,
+  timeIn,
+} from "./backup.ts";
 export { BARS_VERSION } from "./barred-ids.ts";
 export { BoltError, BoltFile } from "./bolt/reader.ts";
 export type { BucketRows } from "./bolt/writer.ts";

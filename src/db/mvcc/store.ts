@@ -1,6 +1,7 @@
 // The datastore of a member: a function from a state and a command to the next state, a result and events.
+
 import { assert, finish, type Steps } from "../../base/index.ts";
-import { type Backup, backupOf, originBucket } from "./backup.ts";
+import { type Backup, type BackupTime, backupOf, originBucket } from "./backup.ts";
 import type { BucketRows } from "./bolt/writer.ts";
 import { bytesOf, END_OF_KEYS, type KeyText } from "./bytes.ts";
 import { isReadOnly, TXN_VISITS_MAX } from "./check-request.ts";
@@ -519,10 +520,11 @@ export class Store {
 
   /**
    * The store as an etcd snapshot file, after `others`: buckets whose names come before "keelson". With `clusterId`, it
-   * records its origin. Nothing may have changed since the last `commit`, but the store may change meanwhile.
+   * records its origin, and `time` if keys expire. Nothing may have changed since the last `commit`, but the store may change meanwhile.
    */
-  backup(others: readonly BucketRows[] = [], clusterId?: bigint): Backup {
-    const origin = clusterId === undefined ? [] : [originBucket({ clusterId, revision: this.revision })];
+  backup(others: readonly BucketRows[] = [], clusterId?: bigint, time?: BackupTime): Backup {
+    const expiring = this.keyLeases.size > 0 ? time : undefined;
+    const origin = clusterId === undefined ? [] : [originBucket({ clusterId, revision: this.revision }, expiring)];
     const { rows, sizeBytes } = this.state.buffer;
     const leases = this.keyLeases.size > 0 ? this.leaseCount : 0;
     return backupOf(this.engine.view(), { rows, sizeBytes, leases }, [...others, ...origin]);

@@ -19,7 +19,14 @@ import {
   type Term,
 } from "../../raft/index.ts";
 import { type AuthState, bucketsOf } from "../auth/index.ts";
-import { type Backup, hasTtl, type LeaseId, TXN_VISITS_MAX, type WatchableStore } from "../mvcc/index.ts";
+import {
+  type Backup,
+  type BackupTime,
+  hasTtl,
+  type LeaseId,
+  TXN_VISITS_MAX,
+  type WatchableStore,
+} from "../mvcc/index.ts";
 import type { StorageError, Wal, Work } from "../wal/index.ts";
 import { AppliedState } from "./applied-state.ts";
 import { Applier, type ApplyListener } from "./applier.ts";
@@ -494,9 +501,9 @@ export class Replica {
   }
 
   /** The store as an etcd snapshot file, marked as one of `clusterId`. Not allowed while it `isApplying`. */
-  backup(clusterId?: bigint): Backup {
+  backup(clusterId?: bigint, time?: BackupTime): Backup {
     this.maintenance.commit(this.now, this.appliedIndex);
-    return this.watchable.store.backup(bucketsOf(this.state.auth), clusterId);
+    return this.watchable.store.backup(bucketsOf(this.state.auth), clusterId, time);
   }
 
   /** Does everything that is possible without waiting for the disk or the peers. */

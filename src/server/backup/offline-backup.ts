@@ -1,17 +1,17 @@
 // The backup of a stopped member. It only reads the data directory.
 
 import { messageOf } from "../../base/index.ts";
-import type { EngineDirectory } from "../../db/adapters/index.ts";
+import { type EngineDirectory, systemClock } from "../../db/adapters/index.ts";
 import { AuthState, bucketsOf } from "../../db/auth/index.ts";
-import { offlineReplica, replayLog } from "../../db/member/index.ts";
-import { type Backup, Store } from "../../db/mvcc/index.ts";
+import { backupTimeOf, notedClock, offlineReplica, replayLog } from "../../db/member/index.ts";
+import { type Backup, type BackupTime, Store } from "../../db/mvcc/index.ts";
 import { type Replica, withAllCommitted } from "../../db/replica/index.ts";
 import { ServerConfigError } from "../config/config-error.ts";
 import type { ServerConfig } from "../config/server-config.ts";
 import { dataLayout, lockDataForReading, type MemberIdentity, readIdentity } from "../identity/index.ts";
 import { memoryBudget } from "../process/memory-limit.ts";
 import { startError } from "../storage/errors.ts";
-import { readLog, readStores } from "../storage/read-only-files.ts";
+import { readLog, readNotes, readStores } from "../storage/read-only-files.ts";
 
 export interface OfflineBackup extends Backup {
   readonly revision: number;
@@ -59,20 +59,21 @@ async function readBackup<Result>(
   await using parts = new AsyncDisposableStack();
   const lock = await lockDataForReading(layout);
   parts.defer(() => lock.release());
+  const time = backupTimeOf(notedClock(readNotes(layout), systemClock), systemClock);
   // The store has no rollback. After an entry has failed halfway, the files are opened again, and replayed without it.
   for (let unapplied: UnappliedEntries | undefined; ; ) {
     await using attempt = new AsyncDisposableStack();
     const log = readLog(layout, identity);
     const engines = attempt.adopt(readStores(layout, identity), (opened) => opened.close());
     if ("error" in log)
-      return await use({ ...backupOf(newestStore(engines), identity), term: 0, logError: log.error, unapplied });
+      return await use({ ...backupOf(newestStore(engines), identity, time), term: 0, logError: log.error, unapplied });
     const entries = log.recovered.entries.filter(({ index }) => unapplied === undefined || index < unapplied.from);
     const recovered = withAllCommitted({ ...log.recovered, entries });
     const replica = offlineReplica({ ...config, memory: memoryBudget() }, { ...identity, ...log, recovered, engines });
     const failed = tryReplay(replica);
     const term = entries.at(-1)?.term ?? recovered.snapshot?.lastIncludedTerm ?? 0;
     if (failed === undefined)
-      return await use({ ...backupOf(replica.watchable.store, identity), term, logError: undefined, unapplied });
+      return await use({ ...backupOf(replica.watchable.store, identity, time), term, logError: undefined, unapplied });
     unapplied = { ...failed, to: unapplied?.to ?? failed.to };
   }
 }
@@ -93,8 +94,12 @@ function tryReplay(replica: Replica): UnappliedEntries | undefined {
   }
 }
 
-function backupOf(store: Store, { clusterId }: MemberIdentity): Omit<OfflineBackup, "term" | "logError" | "unapplied"> {
-  const backup = store.backup(bucketsOf(new AuthState(store)), clusterId);
+function backupOf(
+  store: Store,
+  { clusterId }: MemberIdentity,
+  time: BackupTime | undefined,
+): Omit<OfflineBackup, "term" | "logError" | "unapplied"> {
+  const backup = store.backup(bucketsOf(new AuthState(store)), clusterId, time);
   return { ...backup, revision: store.revision, keys: store.liveKeys, index: store.appliedIndex };
 }
 

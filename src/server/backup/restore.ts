@@ -1,4 +1,5 @@
 // The restore of a backup, or of a stopped etcd member, into the data directory of an initial member of a new cluster.
+
 import { createHash, randomBytes } from "node:crypto";
 import {
   closeSync,
@@ -14,16 +15,19 @@ import {
 import path from "node:path";
 import { pino } from "pino";
 import { AssertionError, finish, messageOf } from "../../base/index.ts";
-import { EngineDirectory, type LmdbEngine, NodeDisk } from "../../db/adapters/index.ts";
+import { EngineDirectory, type LmdbEngine, NodeDisk, replaceFile } from "../../db/adapters/index.ts";
 import { restoreUsers } from "../../db/auth/index.ts";
+import { CLOCK_NOTE, restoredClockNote } from "../../db/member/index.ts";
 import {
   type BackupOrigin,
+  type BackupTime,
   BoltError,
   BoltFile,
   originIn,
   RESTORED_REVISION_MAX,
   restoreBackup,
   type Store,
+  timeIn,
 } from "../../db/mvcc/index.ts";
 import { beginRestoredLog, FIRST_ENGINE, openingStore, StoreTooLargeError } from "../../db/replica/index.ts";
 import { Wal } from "../../db/wal/index.ts";
@@ -112,7 +116,7 @@ async function restore(backup: HashedBackup, config: ServerConfig, options: Rest
   const discard = (): void => {
     for (const directory of [layout.store, layout.wal]) emptyDirectory(directory);
     removeNote(layout);
-    rmSync(mark, { force: true });
+    for (const file of [path.join(layout.member, CLOCK_NOTE), mark]) rmSync(file, { force: true });
   };
   const lock = await lockData(layout);
   try {
@@ -179,12 +183,18 @@ export async function fillDirectory(
   const engines = new EngineDirectory(layout.store, { identity, onFailure: failure.reject });
   const disk = new NodeDisk(layout.wal);
   try {
-    const store = await Promise.race([fillStore(engines.open(FIRST_ENGINE), backup, options), failure.promise]);
+    const { store, time } = await Promise.race([
+      fillStore(engines.open(FIRST_ENGINE), backup, options),
+      failure.promise,
+    ]);
     const { wal, repairs } = Wal.open(disk, { identity, nonce: randomBytes(4).readUInt32LE() });
     const log = beginRestoredLog(store, wal, identity.firstMembers);
     await engines.close(); // the log may refer only to a durable store
     await disk.perform(repairs);
     if (log !== undefined) await disk.perform(log);
+    // The leader then ends the keys that are overdue by this clock, through the log.
+    if (time !== undefined)
+      await replaceFile(path.join(layout.member, CLOCK_NOTE), restoredClockNote(time, Date.now()));
     return { revision: store.revision, keys: store.liveKeys };
   } finally {
     await engines.close();
@@ -196,7 +206,7 @@ async function fillStore(
   engine: LmdbEngine,
   { file, descriptor, totalBytes }: BackupFile,
   { progress = () => undefined, bumpRevision = 0 }: RestoreOptions,
-): Promise<Store> {
+): Promise<{ readonly store: Store; readonly time: BackupTime | undefined }> {
   let doneBytes = 0;
   const read = (at: number, length: number): Uint8Array => {
     const bytes = readAt(descriptor, { at, length: Math.min(length, totalBytes - at) });
@@ -216,7 +226,7 @@ async function fillStore(
     if (bumpRevision > bumpMax)
       throw cannotRestore(file, `its revision is ${store.revision}, so --bump-revision must be at most ${bumpMax}`);
     if (bumpRevision > 0) store.bumpRevision(bumpRevision);
-    return store;
+    return { store, time: timeIn(content) };
   } catch (error) {
     throw error instanceof BoltError || error instanceof AssertionError ? cannotRestore(file, error.message) : error;
   }

@@ -1,5 +1,6 @@
 // Read-only access to a member's files: for backups of a stopped member, and for a member whose disk is full.
-import { existsSync } from "node:fs";
+import { existsSync, readFileSync } from "node:fs";
+import path from "node:path";
 import { EngineDirectory, NodeDisk } from "../../db/adapters/index.ts";
 import { CorruptionError, type Recovered, Wal } from "../../db/wal/index.ts";
 import type { DataLayout, MemberIdentity } from "../identity/index.ts";
@@ -26,4 +27,11 @@ export function readLog(
 
 export function readStores({ store }: DataLayout, identity: MemberIdentity): EngineDirectory {
   return new EngineDirectory(store, { identity, isReadOnly: true, onFailure: () => undefined });
+}
+
+/** See NoteFiles. */
+export function readNotes({ member }: DataLayout): { read(name: string): string | undefined } {
+  return {
+    read: (name) => (existsSync(path.join(member, name)) ? readFileSync(path.join(member, name), "utf8") : undefined),
+  };
 }
