@@ -1,5 +1,6 @@
 // The process as the host of a member: it opens the ports, finds the member's identity, opens its files, and passes
 // them to startMember.
+
 import { randomBytes } from "node:crypto";
 import { existsSync } from "node:fs";
 import type { Socket } from "node:net";
@@ -22,6 +23,7 @@ import { explainTooLarge, memoryBudget } from "./process/memory-limit.ts";
 import { notifyServiceManager } from "./process/service-manager.ts";
 import { type OpenedMember, openMember, type StartEvents } from "./start/index.ts";
 import { firstStartWarnings, type RecordedCluster, recordedCluster, restartWarnings } from "./start-warnings.ts";
+import { bootFileIn } from "./storage/boot-file.ts";
 import type { DataFiles } from "./storage/data-files.ts";
 import { nodeStorage } from "./storage/node-storage.ts";
 
@@ -97,9 +99,11 @@ export async function startServer(config: ServerConfig, options: StartOptions): 
       if (bootstrapped.start === "restart" && bootstrapped.identity.isRelocating !== true)
         events.recovered?.(recordedCluster(bootstrapped.identity, replica.members()));
     };
+    const isOnlyMember = files.recorded().members.every(({ id }) => id === bootstrapped.identity.memberId);
+    const bootFile = config.carriesLeases && isOnlyMember ? bootFileIn(dataLayout(config)) : undefined;
     const running = startMember(
       { ...config, memory: memoryBudget() },
-      processAsHost({ ...options, ...clientSide, files, peers, onAssembled }),
+      processAsHost({ ...options, ...clientSide, storage: { ...files.storage, bootFile }, peers, onAssembled }),
     );
     events.serving?.(running.member);
     events.started(idText(running.member.memberId), api.ports);
@@ -155,16 +159,16 @@ function startEvents(config: ServerConfig, { monitoring, api, log, events }: Ope
 }
 
 interface HostParts extends StartOptions, ClientSide {
-  readonly files: DataFiles;
+  readonly storage: MemberHost["storage"];
   readonly peers: Peers;
   readonly onAssembled: (replica: Replica) => void;
 }
 
-function processAsHost({ files, peers, api, monitoring, log, events, onAssembled }: HostParts): MemberHost {
+function processAsHost({ storage, peers, api, monitoring, log, events, onAssembled }: HostParts): MemberHost {
   return {
     clock: systemClock,
     random: { uint32: () => randomBytes(4).readUInt32LE() },
-    storage: files.storage,
+    storage,
     peers,
     api: {
       serve(member) {

@@ -5,6 +5,7 @@ export { backupTimeOf, CLOCK_NOTE, notedClock, restoredClockNote } from "./dutie
 export { type FoundPlace, findCluster } from "./find-cluster.ts";
 export { deriveClusterId, deriveMemberId, idText } from "./ids.ts";
 export type {
+  BootFile,
   EventLog,
   LogDisk,
   LogDiskEvents,

@@ -20,10 +20,7 @@ export class Note<Value> {
   read(): Value | undefined {
     try {
       const text = this.files.read(this.name);
-      if (text === undefined) return undefined;
-      const json = text.slice(text.indexOf(" ") + 1, -1);
-      if (text !== lineOf(json)) throw new Error("its checksum is wrong");
-      return JSON.parse(json);
+      return text === undefined ? undefined : parseNote(text);
     } catch (error) {
       this.log.warn({ file: this.name, error: messageOf(error) }, "cannot read a note of the last run; ignoring it");
       return undefined;
@@ -48,6 +45,13 @@ export class Note<Value> {
 /** The content of the file of a note. */
 export function noteText(value: unknown): string {
   return lineOf(JSON.stringify(value));
+}
+
+/** The value in the file of a note. Throws if that is damaged. */
+export function parseNote<Value>(text: string): Value {
+  const json = text.slice(text.indexOf(" ") + 1, -1);
+  if (text !== lineOf(json)) throw new Error("its checksum is wrong");
+  return JSON.parse(json);
 }
 
 function lineOf(json: string): string {

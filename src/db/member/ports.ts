@@ -46,6 +46,8 @@ export interface MemberStorage extends ReplicaStorage {
    */
   takeStore?(): RecoveredStore | undefined;
   readonly notes: NoteFiles;
+  /** Only for a member without peers and ports. See duties/lease-note.ts. */
+  readonly bootFile?: BootFile | undefined;
   openDisk(events: LogDiskEvents): LogDisk;
   /** Durably resets `needsCatchUp`. */
   markCaughtUp(): void;
@@ -63,6 +65,18 @@ export interface NoteFiles {
   read(name: string): string | undefined;
   /** Replaces the text atomically and durably, in the background. Rejects with a system error. */
   write(name: string, text: string): Promise<void>;
+}
+
+/** A small text that outlasts the process, but perhaps not a reboot, and the clock of the machine's current boot. */
+export interface BootFile {
+  /** Equal for two processes only if `bootMs` is the same clock for both. Undefined: it isn't known. */
+  readonly boot: string | undefined;
+  /** It never runs faster than the clocks of the member's clients. */
+  bootMs(): number;
+  /** Undefined: there is none. */
+  read(): string | undefined;
+  /** When it returns, no later process of this boot reads the former text. It doesn't sync. Throws a system error. */
+  write(text: string): void;
 }
 
 export interface EngineMaintenance {

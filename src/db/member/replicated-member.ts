@@ -22,6 +22,7 @@ import type { MemberConfig } from "./config.ts";
 import { backupTimeOf } from "./duties/clock-note.ts";
 import type { DiskWatch } from "./duties/disk-watch.ts";
 import type { FirstCatchUp } from "./duties/first-catch-up.ts";
+import type { LeaseNote } from "./duties/lease-note.ts";
 import {
   clusterRefusalError,
   diskFull,
@@ -102,6 +103,7 @@ export class ReplicatedMember implements Member {
   readonly replica: Replica;
   /** Set by the member's owner, before the first request. */
   gate: WriteGate | undefined;
+  leaseNote: Pick<LeaseNote, "proposing" | "touch"> | undefined;
   private readonly clock: Clock;
   private readonly loop: Pick<ReplicaLoop, "handle">;
   private readonly settings: MemberSettings;
@@ -243,7 +245,10 @@ export class ReplicatedMember implements Member {
 
   private propose(command: MemberCommand): Promise<MemberCommandResult> {
     if (this.stopped) return Promise.reject(stopped());
-    const proposed = this.loop.handle((now) => ({ now, answer: this.replica.propose(command, now) }));
+    const proposed = this.loop.handle((now) => {
+      this.leaseNote?.proposing(command);
+      return { now, answer: this.replica.propose(command, now) };
+    });
     if (proposed === undefined) return Promise.reject(this.refusal());
     const { now, answer } = proposed;
     if (answer.accepted) return this.proposals.wait(answer.id, now);
@@ -368,7 +373,10 @@ export class ReplicatedMember implements Member {
   }
 
   private async keepAlive(id: LeaseId): Promise<number> {
-    const outcome = await this.askLease((now) => this.replica.leaseKeepAlive(id, now));
+    const outcome = await this.askLease((now) => {
+      this.leaseNote?.touch(id);
+      return this.replica.leaseKeepAlive(id, now);
+    });
     return outcome.time?.remainingSeconds ?? 0;
   }
 

@@ -20,6 +20,7 @@ import { startDuties } from "./duties/duties.ts";
 import { FirstCatchUp } from "./duties/first-catch-up.ts";
 import { hastenFirstElection } from "./duties/first-election.ts";
 import { handOver } from "./duties/hand-over.ts";
+import { LeaseNote } from "./duties/lease-note.ts";
 import { Note } from "./note.ts";
 import type { EventLog, MemberObserver, MemberPeers, MemberStorage, PeerListener } from "./ports.ts";
 import { raftLogger } from "./raft-logger.ts";
@@ -77,11 +78,14 @@ export function startMember(configured: MemberConfig, host: MemberHost): Running
   const { clock, storage, peers, api, log, observer = {}, createNode } = host;
   const { clusterId, memberId, engines } = storage;
   const clockNote = new ClockNote(new Note(CLOCK_NOTE, storage.notes, log), clock);
+  const lastTerm = storage.recovered.hardState?.currentTerm ?? 0;
+  const leaseNote = storage.bootFile && new LeaseNote({ file: storage.bootFile, clock, log }, lastTerm);
   const replica = new Replica(
     {
       ...replicaOptions(config, storage, host.random),
       logger: raftLogger(log, clock),
       clock: clockNote.restored,
+      knownExpiry: leaseNote?.knownExpiry,
       observer: observer.replica,
       ...(createNode && { createNode }),
     },
@@ -96,6 +100,7 @@ export function startMember(configured: MemberConfig, host: MemberHost): Running
   const loop: ReplicaLoop = new ReplicaLoop(
     replica,
     loopPorts(parts, (effects) => {
+      leaseNote?.keep(replica);
       member.deliver(effects);
       disk.observe();
       clockNote.keep(replica.clockState);
@@ -110,6 +115,7 @@ export function startMember(configured: MemberConfig, host: MemberHost): Running
   );
   const space = SpaceKeeper.start({ ...parts, member });
   member.gate = space;
+  member.leaseNote = leaseNote;
   const stopping = new AbortController();
   api.serve(member);
   peers.connect(peerListener(parts, loop, { member, signal: stopping.signal }));
@@ -128,6 +134,7 @@ export function startMember(configured: MemberConfig, host: MemberHost): Running
       member.stop();
       loop.handle((now) => replica.flush(now));
       await loop.idle();
+      loop.handle(() => leaseNote?.stopped(replica));
       loop.end();
       peers.close();
     },

@@ -1,4 +1,5 @@
 // The settings of a replica, and the storage that it starts from.
+
 import type { MemberAttributes, MemberId } from "../../base/index.ts";
 import {
   type Logger,
@@ -14,6 +15,7 @@ import { EVENTS_MAX, STEP_UNITS } from "../mvcc/index.ts";
 import type { Recovered, Wal } from "../wal/index.ts";
 import type { Engines } from "./engines.ts";
 import type { ClockState } from "./leases/cluster-clock.ts";
+import type { KnownExpiry } from "./leases/lease-clock.ts";
 import type { ReplicaObserver } from "./observer.ts";
 
 /** The limits beyond which a member refuses writes that take space. */
@@ -113,6 +115,11 @@ export interface ReplicaOptions {
   readonly isAlone?: boolean | undefined;
   /** The last `clockState` before a restart, for the new monotonic clock. Without it, TTLs pause during the downtime. */
   readonly clock?: ClockState | undefined;
+  /**
+   * A time by which the holder of an ordinary lease from before this start certainly considers it expired, by the new
+   * monotonic clock. Only a member that has answered every renewal itself can know one.
+   */
+  readonly knownExpiry?: KnownExpiry | undefined;
   readonly observer?: ReplicaObserver | undefined;
   /** Receives the log lines of the Raft node. */
   readonly logger?: Logger;

@@ -126,7 +126,7 @@ export class Replica {
     };
     this.writes = new Writes(this.context);
     this.reads = new Reads(this.context);
-    this.leases = new Leases(this.context, this.writes.proposals);
+    this.leases = new Leases(this.context, this.writes.proposals, options.knownExpiry);
     this.leases.storeOpened(lastAppliedTermOf(opened.initial), now);
     this.snapshots = new Snapshots(this.context, {
       wal,

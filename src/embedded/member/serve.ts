@@ -61,6 +61,9 @@ function embeddedConfig(loaded: ServerConfig, { secrets }: Launch, { clientSocke
     advertiseClientUrls: loaded.advertiseClientUrls.map((url) => (url === SOCKET_URL ? socketUrl : url)),
     security: { ...loaded.security, inMemory },
     isAlone: loaded.listenPeerUrls.every(({ socketFile }) => socketFile !== undefined),
+    carriesLeases: [...loaded.listenPeerUrls, ...loaded.listenClientUrls].every(
+      ({ socketFile }) => socketFile !== undefined,
+    ),
     endsSpaceAlarm: true,
     growsFromOne: true,
   };

@@ -30,6 +30,8 @@ export interface ServerConfig extends Omit<MemberConfig, "memory" | "replicaLimi
   readonly initialClusterState: "new" | "existing" | "auto";
   /** --initial-cluster-token was given. */
   readonly isTokenExplicit?: boolean;
+  /** Leases run on while the member is down. Only for an embedded member without ports. */
+  readonly carriesLeases?: boolean;
   /** --max-moved-aside. Undefined: all are kept. */
   readonly movedAsideMax?: number | undefined;
   readonly forceNewCluster: boolean;

@@ -25,7 +25,7 @@ import type { MemberCommand, MemberCommandResult } from "../commands/member-comm
 import type { ReplicaObserver } from "../observer.ts";
 import type { LeaseAnswer, LeaseRequest } from "../peer-message.ts";
 import type { ClusterClock } from "./cluster-clock.ts";
-import { LeaseClock } from "./lease-clock.ts";
+import { type KnownExpiry, LeaseClock } from "./lease-clock.ts";
 import { reusedIds } from "./reused-ids.ts";
 
 /** The leases that one tick considers for a checkpoint. */
@@ -57,6 +57,8 @@ export interface LeaseSettings {
   readonly graceMs: number;
   /** The shortest TTL of an ordinary lease. One that was a key lease may have a shorter one in the store. */
   readonly secondsMin: number;
+  /** It applies only to the first term in which this process leads. */
+  readonly knownExpiry?: KnownExpiry | undefined;
 }
 
 /** The parts of the replica that LeaderLeases acts on. */
@@ -82,6 +84,8 @@ export class LeaderLeases {
   private lastProofAt = Number.NEGATIVE_INFINITY;
   /** Expired, but not yet revoked through the log. */
   private expired: LeaseId[] = [];
+  /** Leases had expired at the takeover, and there were revocations in flight ever since. */
+  private wereAnyOverdue = false;
   /** Expired, but refused under the alarm CORRUPT: revoked when an alarm is disarmed. */
   private refused: LeaseId[] = [];
   /** The indexes of the revocations that may not be applied yet. */
@@ -110,12 +114,23 @@ export class LeaderLeases {
    */
   takeOver(term: Term, now: number): boolean {
     if (this.node.role !== "leader" || this.node.term !== term) return false;
+    const knownExpiry = this.term === 0 ? this.settings.knownExpiry : undefined;
     this.term = term;
-    this.clock = new LeaseClock(this.ordinaryLeases(), { now, graceMs: this.settings.graceMs });
+    this.clock = new LeaseClock(this.ordinaryLeases(), {
+      now,
+      graceMs: this.settings.graceMs,
+      knownExpiry,
+    });
+    this.wereAnyOverdue = this.clock.hasDeadlineBy(now);
     this.revocations = [];
     this.lastSeenAt = now;
     this.nextCheckpointAt = now + this.settings.checkpointMs;
     return true;
+  }
+
+  /** Whether leases that had expired before this replica took over are still to be revoked. */
+  get hasOverdue(): boolean {
+    return this.clock !== undefined && this.wereAnyOverdue;
   }
 
   /** When each lease expires; undefined while inactive. */
@@ -221,9 +236,9 @@ export class LeaderLeases {
     this.checkpoint(this.clock, { now, appliedIndex });
   }
 
-  /** After a full batch of revocations, the next one doesn't wait for a tick. Call it after `answerRequests`. */
+  /** After a full batch of revocations, or with overdue leases, the next one doesn't wait for a tick. Call it after `answerRequests`. */
   continueRevoking(now: number, appliedIndex: LogIndex): void {
-    if (this.clock === undefined || this.revocations.length < this.settings.revokesMax) return;
+    if (this.clock === undefined || (this.revocations.length < this.settings.revokesMax && !this.hasOverdue)) return;
     if ((this.revocations[0] ?? 0) <= appliedIndex) this.revokeExpired(this.clock, { now, appliedIndex });
   }
 
@@ -328,7 +343,10 @@ export class LeaderLeases {
     this.revocations = this.revocations.filter((index) => index > appliedIndex);
     const room = this.settings.revokesMax - this.revocations.length;
     this.expired.push(...clock.takeExpired(now, Math.max(0, room - this.expired.length)));
-    if (this.expired.length === 0) return;
+    if (this.expired.length === 0) {
+      if (this.revocations.length === 0) this.wereAnyOverdue = false;
+      return;
+    }
     const reused = reusedIds(this.node, appliedIndex);
     // These wait behind the others: the revocation that is already in the log may still be refused.
     this.expired.sort((one, other) => Number(reused.has(one)) - Number(reused.has(other)));

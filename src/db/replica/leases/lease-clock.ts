@@ -9,6 +9,9 @@ interface Deadline {
   readonly at: number;
 }
 
+/** See ReplicaOptions.knownExpiry. */
+export type KnownExpiry = (lease: Pick<Lease, "id" | "ttlSeconds">) => number;
+
 const isEarlier = (one: Deadline, other: Deadline): boolean => one.at < other.at;
 
 /** Used only while the replica leads. */
@@ -17,10 +20,15 @@ export class LeaseClock {
   /** Renewing doesn't touch the heap: a renewed lease is pushed again when its old deadline comes up. */
   private deadlines = new Heap(isEarlier);
 
-  /** Each lease starts with its TTL, or with what the last checkpoint left of it, plus `graceMs`. */
-  constructor(leases: Iterable<Lease>, { now, graceMs }: { readonly now: number; readonly graceMs: number }) {
-    for (const { id, ttlSeconds, remainingSeconds } of leases) {
-      this.grant(id, now + graceMs + 1000 * (remainingSeconds > 0 ? remainingSeconds : ttlSeconds));
+  /** Each lease starts with its TTL, or with what the last checkpoint left of it, plus `graceMs`; or with less. */
+  constructor(
+    leases: Iterable<Lease>,
+    { now, graceMs, knownExpiry }: { now: number; graceMs: number; knownExpiry?: KnownExpiry | undefined },
+  ) {
+    for (const lease of leases) {
+      const { id, ttlSeconds, remainingSeconds } = lease;
+      const expiresAt = now + graceMs + 1000 * (remainingSeconds > 0 ? remainingSeconds : ttlSeconds);
+      this.grant(id, Math.min(expiresAt, knownExpiry?.(lease) ?? expiresAt));
     }
   }
 
@@ -47,6 +55,11 @@ export class LeaseClock {
     if (this.deadlines.size <= 2 * this.expiresAt.size) return;
     this.deadlines = new Heap(isEarlier);
     for (const [id, at] of this.expiresAt) this.deadlines.push({ lease: id, at });
+  }
+
+  /** False: no lease has expired by `now`. */
+  hasDeadlineBy(now: number): boolean {
+    return (this.deadlines.first?.at ?? Number.POSITIVE_INFINITY) <= now;
   }
 
   /** Removes and returns at most `countMax` expired leases, the earliest first. They can't be renewed any more. */

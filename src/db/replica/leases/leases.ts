@@ -1,11 +1,13 @@
 // Lease renewals and time-to-live queries. Only the leader tracks time, so every member sends them to the leader, which
 // may be itself.
+
 import type { LogIndex, Term } from "../../../raft/index.ts";
 import type { ReplicaContext } from "../context.ts";
 import type { Proposals } from "../writes/proposals.ts";
 import type { ClockReading } from "./cluster-clock.ts";
 import { KeyExpiry } from "./key-expiry.ts";
 import { LeaderLeases } from "./leader-leases.ts";
+import type { KnownExpiry } from "./lease-clock.ts";
 import { LeaseRequests } from "./lease-requests.ts";
 import { OverdueKeys } from "./overdue-keys.ts";
 
@@ -20,7 +22,7 @@ export class Leases {
   readonly secondsMin: number;
   private readonly context: ReplicaContext;
 
-  constructor(context: ReplicaContext, proposals: Proposals) {
+  constructor(context: ReplicaContext, proposals: Proposals, knownExpiry?: KnownExpiry) {
     const { self, node, outbox, watchable, config, limits, observer } = context;
     const electionTimeoutMs = config.electionTimeoutTicks * config.tickMs;
     this.secondsMin = Math.ceil((1.5 * electionTimeoutMs) / 1000);
@@ -29,6 +31,7 @@ export class Leases {
       checkpointMs: limits.leaseCheckpointMs,
       graceMs: electionTimeoutMs,
       secondsMin: this.secondsMin,
+      knownExpiry,
     };
     this.leader = new LeaderLeases(node, settings, {
       observer,
@@ -43,7 +46,7 @@ export class Leases {
     });
     this.requests = new LeaseRequests(context, this.leader);
     this.keys = new KeyExpiry(context, proposals);
-    this.overdueKeys = new OverdueKeys(context);
+    this.overdueKeys = new OverdueKeys(context, knownExpiry && this.leader);
     this.context = context;
   }
 

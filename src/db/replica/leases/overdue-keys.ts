@@ -2,23 +2,31 @@
 //
 // A new leader needs a commit to delete them. Before that, a read would find a token that expired hours ago, and a
 // transaction would act on it. So this member's writes and linearizable reads wait. Both need a leader in any case.
+
 import type { Term } from "../../../raft/index.ts";
 import { timeOfEntry } from "../commands/command-codec.ts";
 import type { ReplicaContext } from "../context.ts";
+import type { LeaderLeases } from "./leader-leases.ts";
 
 export class OverdueKeys {
   private readonly context: ReplicaContext;
+  private readonly leases: Pick<LeaderLeases, "hasOverdue"> | undefined;
   private isOver: boolean;
   private appliedTerm: Term = 0;
   /** When this member had reached its leader's term. Keys that expire later aren't waited for. */
   private reachedAt: number | undefined;
 
-  constructor(context: ReplicaContext) {
+  /** With `leases`, it also waits for the ordinary leases that are known to have expired. */
+  constructor(context: ReplicaContext, leases: OverdueKeys["leases"]) {
     const { node, watchable } = context;
     const { keyLeases, appliedIndex } = watchable.store;
     const unapplied = appliedIndex < node.lastIndex ? node.entries({ from: appliedIndex + 1, to: node.lastIndex }) : [];
     this.context = context;
-    this.isOver = keyLeases.size === 0 && unapplied?.some((entry) => timeOfEntry(entry) !== undefined) !== true;
+    this.leases = leases;
+    this.isOver =
+      leases === undefined &&
+      keyLeases.size === 0 &&
+      unapplied?.some((entry) => timeOfEntry(entry) !== undefined) !== true;
   }
 
   /** The store has all entries of the terms before this one. */
@@ -34,7 +42,8 @@ export class OverdueKeys {
     if (node.leader !== undefined && this.appliedTerm === node.term) this.reachedAt ??= now;
     if (this.reachedAt === undefined || isApplying || isReplaced) return false;
     // Nothing expires under CORRUPT, and disarming it is a write.
-    this.isOver = cluster().hasAlarm("corrupt") || keyLeases.overdueAt(clock.timeAt(this.reachedAt), 1).length === 0;
+    if (cluster().hasAlarm("corrupt")) this.isOver = true;
+    else this.isOver = !this.leases?.hasOverdue && keyLeases.overdueAt(clock.timeAt(this.reachedAt), 1).length === 0;
     return this.isOver;
   }
 }
