@@ -44,6 +44,8 @@ export interface ServerEvents {
   leader(member: string, term: number): void;
   /** The cluster has a leader, and knows this member. */
   ready(): void;
+  /** Instead of `ready`: the disk is full, and the member only serves reads. */
+  readOnly?(): void;
 }
 
 export interface StartOptions extends ClientSideOptions {

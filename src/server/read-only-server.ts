@@ -20,6 +20,7 @@ export async function startReadOnlyServer(config: ServerConfig, options: StartOp
   const resources = new AsyncDisposableStack();
   try {
     const { api, monitoring } = await openClientSide(config, options, resources);
+    events.starting?.((socket) => api.adopt(socket));
     const layout = dataLayout(config);
     api.delayHandshakes(); // reading the data may take long
     resources.adopt(await lockData(layout), (lock) => lock.release());
@@ -49,6 +50,7 @@ export async function startReadOnlyServer(config: ServerConfig, options: StartOp
     );
     events.started(idText(identity.memberId), api.ports);
     notifyServiceManager(process.env, log);
+    events.readOnly?.();
     const stopping = new AbortController();
     return {
       exited: running.exited,

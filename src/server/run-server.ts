@@ -15,6 +15,7 @@ import { configureV8 } from "./process/v8-settings.ts";
 import { startReadOnlyServer } from "./read-only-server.ts";
 import { runAndRejoin } from "./start/index.ts";
 import { isDiskFull, startError } from "./storage/errors.ts";
+import { winRoom } from "./storage/win-room.ts";
 
 export interface RunOptions {
   /** Ignored settings, for the log. */
@@ -61,22 +62,33 @@ export async function runServer(
 }
 
 async function startOwnServer(config: ServerConfig, options: StartOptions): Promise<MemberServer> {
-  try {
-    return await startServer(config, options);
-  } catch (error) {
-    if (isDiskFull(error)) return startReadOnlyServer(config, options);
-    throw error;
-  }
+  const hasRoom = config.compactionUnderPressure === "off" || (await winRoom(dataLayout(config), options.log));
+  return await startOrRead(config, options, { hasRoom });
 }
 
 /**
  * A program that is restarted right after `kill -9` may find its previous member still shutting down, so the start
- * waits for that. A full disk is an error: a member that only serves reads never becomes ready, and its program would
- * wait forever.
+ * waits for that. In a cluster, a full disk is an error: a member that only serves reads never becomes ready there, and
+ * its program would wait forever.
  */
 async function startEmbeddedServer(config: ServerConfig, options: StartOptions): Promise<MemberServer> {
-  await awaitUnlocked(dataLayout(config), { waitMs: PREDECESSOR_MS });
-  return await startServer(config, options);
+  const layout = dataLayout(config);
+  await awaitUnlocked(layout, { waitMs: PREDECESSOR_MS });
+  const hasRoom = await winRoom(layout, options.log);
+  return await (config.isAlone ? startOrRead(config, options, { hasRoom }) : startServer(config, options));
+}
+
+async function startOrRead(
+  config: ServerConfig,
+  options: StartOptions,
+  { hasRoom }: { readonly hasRoom: boolean },
+): Promise<MemberServer> {
+  try {
+    if (hasRoom) return await startServer(config, options);
+  } catch (error) {
+    if (!isDiskFull(error)) throw error;
+  }
+  return await startReadOnlyServer(config, options);
 }
 
 interface Life {

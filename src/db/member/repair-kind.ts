@@ -8,7 +8,7 @@ export const REPAIR_KINDS = [
   "leader-disk",
   // This member only served reads because its disk was full, and started normally when there was room.
   "disk-freed",
-  // This member compacted the oldest history, because the quota or the memory was filling up.
+  // This member compacted the oldest history, because the quota, the memory or the disk was filling up.
   "compaction",
   // This member returned the unused part of its store's file to the file system.
   "defragmentation",

@@ -10,6 +10,9 @@ import type { LogCompactor, StoreInUse } from "./snapshots/log-compactor.ts";
  */
 const MARK_INTERVAL_MS = 1000;
 
+/** A spare segment must leave this much for the store. */
+const COMMIT_BYTES = 4 * 1024 * 1024;
+
 export class Background {
   private readonly wal: Wal;
   private readonly compactor: LogCompactor;
@@ -25,13 +28,16 @@ export class Background {
   /** The next piece of work, if none is in flight. `idle`: the disk has nothing more urgent to do. */
   start(state: StoreInUse, { idle, now }: { readonly idle: boolean; readonly now: number }): Work | undefined {
     if (this.inFlight !== undefined) return undefined;
-    this.inFlight = this.compactor.start(state) ?? this.maintainLog(idle, now);
+    this.inFlight = this.compactor.start(state) ?? this.maintainLog(state, { idle, now });
     return this.inFlight?.work;
   }
 
-  private maintainLog(idle: boolean, now: number): { readonly work: Work } | undefined {
+  private maintainLog(
+    { freeBytes }: StoreInUse,
+    { idle, now }: { idle: boolean; now: number },
+  ): { readonly work: Work } | undefined {
     const isMarkDue = idle || now - this.markedAt >= MARK_INTERVAL_MS;
-    const work = this.wal.background({ isMarkDue });
+    const work = this.wal.background({ isMarkDue, hasRoom: freeBytes > this.wal.nextSegmentBytes + COMMIT_BYTES });
     if (isMarkDue) this.markedAt = now;
     return work && { work };
   }

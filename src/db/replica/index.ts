@@ -60,6 +60,7 @@ export { openingStore, StoreTooLargeError } from "./recovery/open-store.ts";
 export { type RecordedMembership, recordedMembership } from "./recovery/recorded-membership.ts";
 export { type RecoveredStore, recoveringStore } from "./recovery/recover-store.ts";
 export { beginRestoredLog, RESTORED } from "./recovery/restored-log.ts";
+export { trimmingLog } from "./recovery/trim-log.ts";
 export { Replica } from "./replica.ts";
 export { FIRST_ENGINE } from "./snapshots/snapshot-ref.ts";
 export type { StateHash } from "./state-hashes.ts";

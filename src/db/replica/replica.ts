@@ -78,6 +78,7 @@ export class Replica {
   private now: number;
   private released: Message[] = [];
   private isFlushDue = false;
+  private freeBytes = Number.POSITIVE_INFINITY;
   private alarmListener: (command: AlarmCommand) => void = () => undefined;
   /** Set at each tick, and when background work has ended. */
   private isBackgroundDue = false;
@@ -334,6 +335,20 @@ export class Replica {
     this.node.setReluctant(isReluctant);
   }
 
+  /**
+   * The shell has measured the disk. The log stays short enough for `freeBytes`, and a write that needs more than
+   * `roomBytes` is refused like one beyond the quota.
+   */
+  setDiskSpace({ freeBytes, roomBytes }: { readonly freeBytes: number; readonly roomBytes: number }): void {
+    this.freeBytes = freeBytes;
+    this.writes.quota.diskRoomBytes = roomBytes;
+  }
+
+  /** Commits the store at the next maintenance, if it has changes. */
+  commitSoon(): void {
+    if (this.watchable.store.pendingWrites > 0) this.maintenance.commitSoon();
+  }
+
   /** Returns the effects of all events since the last call. */
   takeEffects(now: number): Effects {
     this.now = now;
@@ -477,6 +492,14 @@ export class Replica {
   get space(): Pick<Writes["quota"], "used" | "hasRoom" | "expectsRoom"> {
     return this.writes.quota;
   }
+  /** See Wal.reserveBytes. */
+  get logReserveBytes(): number {
+    return this.wal.reserveBytes;
+  }
+  /** The bytes of this member's proposals and of applied writes that the store's file doesn't have yet. */
+  get unstoredBytes(): number {
+    return this.writes.proposals.bytes + this.watchable.store.unflushedBytes;
+  }
   /** Raft has accepted the leader's snapshot, and its store is about to replace this member's. */
   get isInstallingSnapshot(): boolean {
     return this.snapshots.receiver.hasReserved;
@@ -610,7 +633,7 @@ export class Replica {
     // A new store is at revision 1, and no entry adds more than one revision.
     const beganFull = revision > this.appliedIndex + 1;
     const isStreaming = this.node.isSendingSnapshot;
-    const state = { engine: this.state.engine, durableIndex, isStreaming, beganFull };
+    const state = { engine: this.state.engine, durableIndex, isStreaming, beganFull, freeBytes: this.freeBytes };
     return this.background.start(state, { idle: this.pipeline.isIdle, now: this.now });
   }
 }

@@ -184,6 +184,20 @@ export class Wal {
     return this._appendedBytes;
   }
 
+  /**
+   * The free bytes that even the shortest log may need beyond its present files. It can span two segments, and has a
+   * spare one.
+   */
+  get reserveBytes(): number {
+    const files = this.segments.length + Number(this.spare === "ready");
+    return this.segmentBytes * Math.max(3 - files, Number(this.spare !== "ready"));
+  }
+
+  /** The free bytes that the next segment takes. */
+  get nextSegmentBytes(): number {
+    return this.spare === "ready" ? 0 : this.segmentBytes;
+  }
+
   /** Makes a snapshot of this log durable. The next append then records it, and the log before it may be deleted. */
   saveSnapshot(snapshot: Snapshot): Work {
     const { lastIncludedIndex: index, lastIncludedTerm: term } = snapshot;
@@ -204,12 +218,18 @@ export class Wal {
 
   /**
    * Work that can be done concurrently with appends: raising the synced mark, if `isMarkDue`; deleting what a snapshot
-   * replaces; preparing the next segment. Undefined: there is none, or some is in flight.
+   * replaces; preparing the next segment, if the disk `hasRoom`. Undefined: there is none, or some is in flight.
    */
-  background({ isMarkDue }: { readonly isMarkDue: boolean }): Work | undefined {
+  background({
+    isMarkDue,
+    hasRoom = true,
+  }: {
+    readonly isMarkDue: boolean;
+    readonly hasRoom?: boolean;
+  }): Work | undefined {
     this.requireAlive();
     if (this.inBackground) return undefined;
-    return (isMarkDue ? this.raiseMark() : undefined) ?? this.prune() ?? this.prepareSpare();
+    return (isMarkDue ? this.raiseMark() : undefined) ?? this.prune() ?? (hasRoom ? this.prepareSpare() : undefined);
   }
 
   /**

@@ -134,6 +134,10 @@ function eventsOf(config: ServerConfig, { owner, sockets, holders, watch }: Part
       watch.pin([config.dataDir, layout.wal, layout.store]);
     },
     started: () => void owner.report({ type: "listening" }),
+    readOnly() {
+      Object.assign(state, { wasReady: true, hasLeader: true });
+      reportReadiness();
+    },
     leader(member) {
       state.hasLeader = member !== "0";
       reportReadiness();

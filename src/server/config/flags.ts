@@ -163,7 +163,7 @@ export const FLAGS = {
       "limits",
       onOffOrIfNew(),
       "false",
-      "compact the oldest history before it fills the quota or the memory; if-new: only in a cluster created with this flag",
+      "compact the oldest history before it fills the quota, the memory or the disk; if-new: only in a cluster created with this flag",
     ),
     kind: "switch",
   },

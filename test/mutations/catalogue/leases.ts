@@ -39,7 +39,7 @@ export const leaseBugs: readonly PlantedBug[] = [
       kind: "S",
       ceiling: 100,
     },
-    ["db/replica/leases/leader-leases.ts", "graceMs: this.settings.graceMs }", "graceMs: -3000 }"],
+    ["db/replica/leases/leader-leases.ts", "graceMs: this.settings.graceMs,", "graceMs: -3000,"],
   ),
   memberBug(
     {
@@ -91,7 +91,7 @@ export const leaseBugs: readonly PlantedBug[] = [
       kind: "L",
       ceiling: 100,
     },
-    ["db/replica/leases/leader-leases.ts", "graceMs: this.settings.graceMs }", "graceMs: 2 * this.settings.graceMs }"],
+    ["db/replica/leases/leader-leases.ts", "graceMs: this.settings.graceMs,", "graceMs: 2 * this.settings.graceMs,"],
   ),
   memberBug(
     {

@@ -2,13 +2,13 @@
 // crash the process.
 //
 // The offsets are those of mdb.c in lmdb-js, on a little-endian machine of 64 bits.
-import { closeSync, existsSync, fstatSync, openSync, readSync } from "node:fs";
+import { closeSync, existsSync, fstatSync, openSync, readSync, truncateSync } from "node:fs";
 import { CorruptionError } from "../../wal/index.ts";
 
 /** MDB_page_header. The offsets of the page's nodes follow it, and count from its end. */
 const PAGE = { flags: 18, offsetsLength: 20, headerBytes: 24, branchFlag: 0x01 } as const;
 /** MDB_meta, from the start of its page. */
-const META = { magic: 24, version: 28, pageSize: 48, freeTree: 48, mainTree: 96, bytes: 168 } as const;
+const META = { magic: 24, version: 28, pageSize: 48, freeTree: 48, mainTree: 96, lastPage: 144, bytes: 168 } as const;
 /** MDB_node. In a branch, its first 6 bytes are the number of a child. */
 const NODE = { flags: 4, keyLength: 6, key: 8, overflowFlag: 0x01, treeFlag: 0x02 } as const;
 /** MDB_db. */
@@ -67,6 +67,20 @@ export function requireWhole(path: string, state: OpenedState): void {
     const roots = [...rootOf(meta, META.freeTree), ...rootOf(meta, META.mainTree)];
     if (!areWithin(roots, { pages: Math.floor(size / pageSize), readPage }))
       throw new CorruptionError(path, `it has ${size} bytes, but should have ${fullSize}`);
+  });
+}
+
+/**
+ * Cuts off the pages that a failed transaction has written behind the last one that a meta page counts. The file must be
+ * closed. Throws CorruptionError, or a system error.
+ */
+export function truncateUnused(path: string): void {
+  requireLmdb(path);
+  inspect(path, (descriptor, size) => {
+    const pageSize = readAt(descriptor, 0, META.bytes).readUInt32LE(META.pageSize);
+    const lastPages = [0, pageSize].map((at) => numberAt(readAt(descriptor, at, META.bytes), META.lastPage));
+    const usedBytes = (Math.max(...lastPages) + 1) * pageSize;
+    if (usedBytes < size) truncateSync(path, usedBytes);
   });
 }
 

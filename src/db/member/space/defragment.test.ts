@@ -20,15 +20,18 @@ test("members whose files are all due defragment one after the other, and leave 
       bytesOnDisk = 0;
       steps.push("end");
     });
-    void defragmentWhenDue({
-      member,
-      clock,
-      config: { ...SERVE_DEFAULTS, name, advertiseClientUrls: [] },
-      storage: { notes: NO_NOTES, engines: { sizes: () => ({ bytesOnDisk, bytesInUse: 0 }) } },
-      log: { info: t.mock.fn(), warn: t.mock.fn() },
-      observer: {},
-      signal: stopping.signal,
-    });
+    void defragmentWhenDue(
+      {
+        member,
+        clock,
+        config: { ...SERVE_DEFAULTS, name, advertiseClientUrls: [] },
+        storage: { notes: NO_NOTES, engines: { sizes: () => ({ bytesOnDisk, bytesInUse: 0 }) } },
+        log: { info: t.mock.fn(), warn: t.mock.fn() },
+        observer: {},
+        signal: stopping.signal,
+      },
+      { isShort: false, freeBytes: Number.POSITIVE_INFINITY },
+    );
   }
   const { store } = cluster.at(0).member.watchable;
   await eventually("all have finished", () => steps.length === 6 && store.leases().length === 0);

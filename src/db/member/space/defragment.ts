@@ -3,8 +3,10 @@
 // A member that copies its store answers more slowly, and needs room for the copy on a disk that others may share. So
 // it first takes a lease with a fixed id. The cluster grants an id only once at a time, in every release, and the lease
 // of a member that crashed expires.
+
 import { messageOf } from "../../../base/index.ts";
 import { sleep } from "../sleep.ts";
+import type { DiskSpace } from "./disk-space.ts";
 import { type SpaceParts, usedShare } from "./parts.ts";
 import { isDefragmentationDue } from "./pressure.ts";
 
@@ -20,18 +22,35 @@ const FAILED_PAUSE_MS = 60_000;
 const USED_SHARE_MAX = 0.9;
 
 /** Runs until the member stops. */
-export async function defragmentWhenDue(parts: SpaceParts): Promise<void> {
+export async function defragmentWhenDue(
+  parts: SpaceParts,
+  disk: Pick<DiskSpace, "isShort" | "freeBytes">,
+): Promise<void> {
   const { clock, log, signal } = parts;
   for (let pauseMs = LOOK_MS; ; ) {
     await sleep(clock, pauseMs, signal);
     if (signal.aborted) return;
     try {
-      pauseMs = isDue(parts) && (await defragmentInTurn(parts)) ? PAUSE_MS : LOOK_MS;
+      pauseMs = (isDue(parts) || winsRoom(parts, disk)) && (await defragmentInTurn(parts)) ? PAUSE_MS : LOOK_MS;
     } catch (error) {
       if (!signal.aborted) log.warn({ error: messageOf(error) }, "cannot defragment the store");
       pauseMs = FAILED_PAUSE_MS;
     }
   }
+}
+
+/** Whether a defragmentation gives a lone member room to write again. */
+export function winsRoom(
+  { member, config, storage: { engines } }: SpaceParts,
+  disk: Pick<DiskSpace, "isShort" | "freeBytes">,
+): boolean {
+  if (!disk.isShort || member.isCatchingUp || member.watchable.store.isCompacting) return false;
+  return isDefragmentationDue({
+    ...engines.sizes(),
+    freeBytes: disk.freeBytes,
+    quotaBytes: config.quotaBytes,
+    isShort: true,
+  });
 }
 
 function isDue({ member, config, storage: { engines } }: SpaceParts): boolean {

@@ -1,10 +1,13 @@
-// --auto-compaction-under-pressure: a member compacts the oldest history before it fills the quota or the memory, and
-// holds back the writes that are faster than that. pressure.ts has the rules.
+// --auto-compaction-under-pressure: a member compacts the oldest history before it fills the quota, the memory or the disk,
+// and holds back the writes that are faster than that. pressure.ts has the rules.
 //
 // Any member may propose the compaction, because their limits may differ.
+
 import { messageOf } from "../../../base/index.ts";
 import { noLeader, tooManyRequests } from "../errors.ts";
 import { nextTurn, sleep } from "../sleep.ts";
+import { winsRoom } from "./defragment.ts";
+import type { DiskSpace } from "./disk-space.ts";
 import { RETRY_MS, type SpaceParts, usedShare } from "./parts.ts";
 import { isCompactionDue, revisionToCompact } from "./pressure.ts";
 
@@ -18,6 +21,7 @@ interface HeldWrite extends PromiseWithResolvers<void> {
 
 export class PressureCompaction {
   private readonly parts: SpaceParts;
+  private readonly disk: DiskSpace;
   private held: HeldWrite[] = [];
   private heldBytes = 0;
   private isProposing = false;
@@ -27,7 +31,8 @@ export class PressureCompaction {
   private openedRevision = Number.POSITIVE_INFINITY;
   private hasWriters = false;
 
-  constructor(parts: SpaceParts) {
+  constructor(parts: SpaceParts, disk: DiskSpace) {
+    this.disk = disk;
     this.parts = parts;
     parts.signal.addEventListener("abort", () => {
       for (const write of this.held.splice(0)) write.reject(noLeader());
@@ -41,7 +46,7 @@ export class PressureCompaction {
   roomFor(bytes: number): Promise<void> | undefined {
     const { config, clock, signal } = this.parts;
     this.hasWriters = true;
-    if (!this.mustWait(bytes) || signal.aborted) return undefined;
+    if (signal.aborted || this.admits(bytes)) return undefined;
     if (this.heldBytes >= config.memory.writeBytes) return Promise.reject(tooManyRequests());
     const write = { ...Promise.withResolvers<void>(), bytes, deadline: clock.now() + WAIT_MS_MAX };
     this.held.push(write);
@@ -53,9 +58,10 @@ export class PressureCompaction {
   check({ isAlarmed }: { readonly isAlarmed: boolean }): void {
     const { member } = this.parts;
     const { store } = member.watchable;
+    this.disk.check({ isAlarmed, isHolding: this.held.length > 0 });
     if (this.held.length > 0) this.release();
     if (member.isCatchingUp || store.isCompacting || store.isReplaced) return;
-    const used = usedShare(member);
+    const used = Math.max(usedShare(member), this.disk.used);
     this.openedRevision = Math.min(this.openedRevision, store.revision);
     if (this.base?.compactRevision !== store.compactRevision)
       this.base = { lowest: used, compactRevision: store.compactRevision };
@@ -63,20 +69,28 @@ export class PressureCompaction {
     if (this.isProposing || member.leader === 0n || !member.replica.space.expectsRoom) return;
     // Under the alarm the store can't grow, but deletions can turn live keys into history.
     const isInUse = this.hasWriters || store.revision > this.openedRevision;
-    const isNeeded = this.held.length > 0 || (isAlarmed && isInUse);
+    const isNeeded =
+      this.held.some(({ bytes }) => !member.replica.space.hasRoom(bytes) && !this.disk.isBusy(bytes)) ||
+      (isAlarmed && isInUse);
     if (isNeeded || isCompactionDue({ used, lowest: this.base.lowest, isLeader: member.leader === member.memberId }))
-      void this.compact(revisionToCompact(store, used), used);
+      void this.compact(revisionToCompact(store, isNeeded && this.disk.isShort ? 1 : used), used);
   }
 
-  private mustWait(bytes: number): boolean {
+  /** False: the write must wait. Otherwise it fits, or will be refused. */
+  private admits(bytes: number): boolean {
     const { space } = this.parts.member.replica;
-    return !space.hasRoom(bytes) && space.expectsRoom && bytes < this.parts.config.quotaBytes;
+    if (this.disk.isBusy(bytes)) return false;
+    if (space.hasRoom(bytes)) {
+      this.disk.admitted(bytes);
+      return true;
+    }
+    return bytes >= this.parts.config.quotaBytes || !(space.expectsRoom || winsRoom(this.parts, this.disk));
   }
 
   private release(): void {
     const now = this.parts.clock.now();
     this.held = this.held.filter((write) => {
-      if (!this.mustWait(write.bytes)) write.resolve();
+      if (this.admits(write.bytes)) write.resolve();
       else if (now >= write.deadline) write.reject(this.parts.member.leader === 0n ? noLeader() : tooManyRequests());
       else return true;
       this.heldBytes -= write.bytes;
@@ -94,7 +108,7 @@ export class PressureCompaction {
       const usedPercent = Math.round(100 * used);
       log.info(
         { revision, usedPercent },
-        "compacted the oldest history, because the quota or the memory was filling up",
+        "compacted the oldest history, because the quota, the memory or the disk was filling up",
       );
       observer.repaired?.("compaction");
     } catch (error) {

@@ -1,4 +1,4 @@
-// The rules of compaction under pressure. Sizes are shares of the tighter limit, quota or memory: writes stop at 1.
+// The rules of compaction under pressure. Sizes are shares of the tightest limit, quota, memory or disk: writes stop at 1.
 //
 // Problem: the store doesn't know how much of it is history, and finding out means reading every row. A fixed threshold
 // would drop all history at every write once the live keys alone exceed it.
@@ -23,6 +23,9 @@ const UNUSED_BYTES_MIN = 64 * 1024 * 1024;
 /** Between two compactions half of the file is unused, and will be used again. */
 const UNUSED_SHARE_MIN = 2 / 3;
 
+/** On a disk that is short of room, this much is worth it, and must stay free beside the copy. */
+const SHORT_BYTES_MIN = 4 * 1024 * 1024;
+
 interface Pressure {
   readonly used: number;
   /** The lowest `used` since the last compaction ended, or the store was opened. */
@@ -38,6 +41,17 @@ export function isCompactionDue({ used, lowest, isLeader }: Pressure): boolean {
 
 function intoRoom(used: number): number {
   return used + ROOM_SHARE * (1 - used);
+}
+
+/** The used share of a disk, scaled so that half of it counts as the threshold of a compaction. */
+export function diskPressure({
+  bytesInUse,
+  roomBytes,
+}: {
+  readonly bytesInUse: number;
+  readonly roomBytes: number;
+}): number {
+  return 1 - (roomBytes / (bytesInUse + roomBytes)) ** 2;
 }
 
 /** Keeps the newer half of the revisions, and fewer as the room ends. Above `compactRevision` if `revision` is. */
@@ -56,10 +70,13 @@ interface FileSizes {
   readonly freeBytes: number;
   /** Infinity: no quota. */
   readonly quotaBytes: number;
+  /** The member refuses writes for lack of room, so the log needs none meanwhile. */
+  readonly isShort?: boolean;
 }
 
 /** Whether most of the file is unused, and its copy leaves room for the log: a full disk would stop the member. */
-export function isDefragmentationDue({ bytesOnDisk, bytesInUse, freeBytes, quotaBytes }: FileSizes): boolean {
+export function isDefragmentationDue({ bytesOnDisk, bytesInUse, freeBytes, quotaBytes, isShort }: FileSizes): boolean {
+  if (isShort) return bytesOnDisk - bytesInUse >= SHORT_BYTES_MIN && freeBytes >= 1.25 * bytesInUse + SHORT_BYTES_MIN;
   const unusedBytesMin = Math.max(UNUSED_SHARE_MIN * bytesOnDisk, Math.min(UNUSED_BYTES_MIN, quotaBytes / 4));
   return bytesOnDisk - bytesInUse >= unusedBytesMin && freeBytes >= 2 * bytesInUse + UNUSED_BYTES_MIN;
 }

@@ -1,8 +1,10 @@
 // The duties that keep a store writable without an operator: compaction under pressure, defragmentation, and the end of
 // the NOSPACE alarm.
+
 import { type Effects, type MemberCommand, spaceFor } from "../../replica/index.ts";
 import type { WriteGate } from "../replicated-member.ts";
 import { defragmentWhenDue } from "./defragment.ts";
+import { DiskSpace } from "./disk-space.ts";
 import type { SpaceParts } from "./parts.ts";
 import { PressureCompaction } from "./pressure-compaction.ts";
 import { SpaceAlarm } from "./space-alarm.ts";
@@ -22,8 +24,9 @@ export class SpaceKeeper implements WriteGate {
     const parts = { ...given, signal: this.stopping.signal };
     this.alarm = new SpaceAlarm(parts);
     if (parts.config.compactionUnderPressure !== "on") return;
-    this.compaction = new PressureCompaction(parts);
-    void defragmentWhenDue(parts);
+    const disk = new DiskSpace(parts);
+    this.compaction = new PressureCompaction(parts, disk);
+    void defragmentWhenDue(parts, disk);
   }
 
   roomFor(command: MemberCommand): Promise<void> | undefined {

@@ -33,7 +33,7 @@ function joined(applied: number): LogCompactor {
   });
 }
 
-const store = { engine: "a", isStreaming: false, beganFull: false };
+const store = { engine: "a", isStreaming: false, beganFull: false, freeBytes: Number.POSITIVE_INFINITY };
 
 test("a member that joined later keeps its log until it knows the voters", () => {
   assert.equal(joined(ADDED_AT - 1).start({ ...store, durableIndex: ADDED_AT - 1 }), undefined);

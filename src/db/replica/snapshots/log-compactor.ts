@@ -5,6 +5,10 @@ import type { Wal, Work } from "../../wal/index.ts";
 import type { ReplicaObserver } from "../observer.ts";
 import { encodeSnapshotRef } from "./snapshot-ref.ts";
 
+/** The log on disk goes back two snapshots, so it grows to one and a half times this share of the free space. */
+const FREE_SHARE = 1 / 4;
+const LOG_BYTES_MIN = 64 * 1024;
+
 export interface CompactionLimits {
   /** The log is compacted when it has this many entries beyond `keepEntries`. */
   readonly snapshotCount: number;
@@ -22,6 +26,8 @@ export interface StoreInUse {
   readonly isStreaming: boolean;
   /** The store had data before the first entry of the log, as backups restored by release 0.1.0 do. */
   readonly beganFull: boolean;
+  /** The free bytes of the disk, if it is watched. */
+  readonly freeBytes: number;
 }
 
 export class LogCompactor {
@@ -55,14 +61,15 @@ export class LogCompactor {
     return { work, done };
   }
 
-  private target({ durableIndex, isStreaming, beganFull }: StoreInUse): LogIndex | undefined {
+  private target({ durableIndex, isStreaming, beganFull, freeBytes }: StoreInUse): LogIndex | undefined {
     const { firstIndex, lastApplied, logBytes } = this.node;
     const { snapshotCount, keepEntries, logBytesMax } = this.limits;
     const forgettable = Math.min(durableIndex, lastApplied);
     // If the log began at entry 1, an empty member would replay it and miss the restored data. Force a snapshot.
     if (beganFull && firstIndex === 1 && forgettable >= 1) return 1;
     const isLong = lastApplied - firstIndex + 1 >= snapshotCount + keepEntries && !isStreaming;
-    const isLarge = logBytes > logBytesMax;
+    const isLarge =
+      logBytes > Math.min(logBytesMax, Math.max(LOG_BYTES_MIN, FREE_SHARE * (freeBytes - this.wal.reserveBytes)));
     if (!isLong && !isLarge) return undefined;
     const kept = isLarge ? Math.min(keepEntries, Math.floor((lastApplied - firstIndex) / 2)) : keepEntries;
     const index = Math.min(forgettable, lastApplied - kept);

@@ -120,6 +120,11 @@ export class Proposals {
     else if (leader !== undefined) this.forwardToLeader(leader);
   }
 
+  /** Of the pending proposals. */
+  get bytes(): number {
+    return this.pendingBytes;
+  }
+
   tick(): void {
     this.isHeldBack = false;
   }

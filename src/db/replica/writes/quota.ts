@@ -37,6 +37,8 @@ const RETRY_TICKS = 10;
  * fit, and when commands of other members use up its memory: it can't refuse what is committed.
  */
 export class Quota {
+  /** See Replica.setDiskSpace. */
+  diskRoomBytes = Number.POSITIVE_INFINITY;
   private readonly context: ReplicaContext;
   private readonly proposals: Proposals;
   private ticksUntilRetry = 0;
@@ -54,12 +56,13 @@ export class Quota {
     if (!this.expectsRoom || ++this.overdrawnTicks > OVERDRAWN_TICKS) this.raiseAlarm();
   }
 
-  /** Whether the store stays below both limits with `bytes` more, and `spareShare` of each limit remains free. */
+  /** Whether the store stays below both limits and fits its disk with `bytes` more, and `spareShare` of each remains free. */
   hasRoom(bytes: number, spareShare = 0): boolean {
     const { quotaBytes, memoryBytesMax } = this.context.limits;
     const isQuotaReached =
       quotaBytes > 0 && this.context.watchable.store.sizeBytes + bytes >= (1 - spareShare) * quotaBytes;
-    return !isQuotaReached && this.spareBytes > spareShare * STORE_SHARE * memoryBytesMax;
+    const isDiskFull = bytes + spareShare * this.context.watchable.store.sizeBytes >= this.diskRoomBytes;
+    return !isQuotaReached && !isDiskFull && this.spareBytes > spareShare * STORE_SHARE * memoryBytesMax;
   }
 
   /** Whether a compaction under pressure is running, or may still free something. CORRUPT refuses compactions. */

@@ -1,0 +1,108 @@
+// The room on a member's disk, as a third limit beside the quota and the memory.
+//
+// Problem: a volume of 400 MiB is full long before a quota of 2 GiB, and a member that can't write stops for good.
+//
+// Idea: the disk counts as under pressure when the store has taken half of what it could, so that the other half is
+// left for the log and for a defragmentation. A lone member also refuses writes before the disk is full. In a cluster
+// that would stop all members for one disk, while the others can continue without this one.
+import { isSystemError } from "../../../base/index.ts";
+import type { SpaceParts } from "./parts.ts";
+import { diskPressure } from "./pressure.ts";
+
+const MIB = 1024 * 1024;
+/** For the pages that a deletion or a compaction copies, and for the small files. */
+const MARGIN_BYTES = 8 * MIB;
+/** A write takes its bytes once in the log, and up to twice in the store's pages. */
+const WRITE_FACTOR = 3;
+const MEASURE_MS = 1000;
+/** It is measured earlier when the store has grown by this share of the room. */
+const GROWTH_SHARE = 1 / 32;
+
+type Parts = Pick<SpaceParts, "member" | "clock" | "storage">;
+
+export class DiskSpace {
+  /** On the scale of the other limits: see `diskPressure`. */
+  used = 0;
+  freeBytes = Number.POSITIVE_INFINITY;
+  private readonly parts: Parts;
+  /** What the store could still take. */
+  private roomBytes = Number.POSITIVE_INFINITY;
+  /** The writes that the last measurement doesn't show: those in flight then, and those admitted since. */
+  private unmeasuredBytes = 0;
+  /** The last measurement has seen every change of the store, also the pages that a compaction frees. */
+  private wasSettled = true;
+  private measured = { atMs: Number.NEGATIVE_INFINITY, sizeBytes: 0, appliedIndex: -1 };
+
+  constructor(parts: Parts) {
+    this.parts = parts;
+  }
+
+  /** Whether a lone member is at the end of its disk. */
+  get isShort(): boolean {
+    return this.roomBytes <= MARGIN_BYTES && this.isAlone;
+  }
+
+  /** Call it after each turn. An idle member measures nothing, unless an alarm or a write waits for room. */
+  check({ isAlarmed, isHolding }: { readonly isAlarmed: boolean; readonly isHolding: boolean }): void {
+    const { member, clock } = this.parts;
+    const { measured } = this;
+    const isOld = clock.now() - measured.atMs >= MEASURE_MS;
+    const hasGrown =
+      member.watchable.store.sizeBytes - measured.sizeBytes > GROWTH_SHARE * Math.max(this.roomBytes, MIB);
+    const mayHaveChanged = isAlarmed || member.replica.appliedIndex !== measured.appliedIndex;
+    if (isHolding || hasGrown || (isOld && mayHaveChanged)) this.measure();
+    if (isHolding && this.isAlone && Number.isFinite(this.roomBytes)) member.replica.commitSoon();
+  }
+
+  /** Whether a write of `bytes` must wait until earlier changes have reached the disk, which shows what they take. */
+  isBusy(bytes: number): boolean {
+    if (this.parts.clock.now() - this.measured.atMs >= MEASURE_MS) this.measure();
+    const isPending = this.unmeasuredBytes > 0 || !this.wasSettled;
+    return isPending && WRITE_FACTOR * (this.unmeasuredBytes + bytes) >= this.roomBytes && this.isAlone;
+  }
+
+  admitted(bytes: number): void {
+    this.unmeasuredBytes += bytes;
+  }
+
+  private get isAlone(): boolean {
+    return this.parts.member.replica.members().length <= 1;
+  }
+
+  private measure(): void {
+    const { member, clock, storage } = this.parts;
+    const { replica } = member;
+    this.measured = {
+      atMs: clock.now(),
+      sizeBytes: member.watchable.store.sizeBytes,
+      appliedIndex: replica.appliedIndex,
+    };
+    const freeBytes = this.askFileSystem();
+    if (freeBytes === undefined) return;
+    const { bytesOnDisk, bytesInUse } = storage.engines.sizes();
+    const unusedBytes = bytesOnDisk - bytesInUse;
+    // Only the store can use the free pages of its file.
+    const beyondLog = freeBytes - replica.logReserveBytes;
+    this.roomBytes = beyondLog < MARGIN_BYTES / 4 ? 0 : beyondLog + unusedBytes - MARGIN_BYTES;
+    this.freeBytes = freeBytes;
+    this.used = diskPressure({ bytesInUse, roomBytes: Math.max(0, beyondLog) + unusedBytes });
+    this.unmeasuredBytes = replica.unstoredBytes;
+    const { pendingWrites, unflushedCommits, isCompacting } = member.watchable.store;
+    this.wasSettled = pendingWrites === 0 && unflushedCommits === 0 && !isCompacting;
+    replica.setDiskSpace({
+      freeBytes,
+      roomBytes: this.isAlone ? this.roomBytes / WRITE_FACTOR : Number.POSITIVE_INFINITY,
+    });
+  }
+
+  /** Undefined if the disk has no limit, or the directory is gone, which the member's next write reports. */
+  private askFileSystem(): number | undefined {
+    try {
+      const bytes = this.parts.storage.engines.freeBytes?.();
+      return Number.isFinite(bytes) ? bytes : undefined;
+    } catch (error) {
+      if (isSystemError(error)) return undefined;
+      throw error;
+    }
+  }
+}

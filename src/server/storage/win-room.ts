@@ -1,0 +1,67 @@
+// The room that a stopped member can win on its full disk without losing data: the pages of a commit that failed, the
+// spare segment of its log, and the entries that its store already has.
+import { randomBytes } from "node:crypto";
+import { existsSync, globSync, rmSync } from "node:fs";
+import path from "node:path";
+import { finish, isSystemError } from "../../base/index.ts";
+import { freeBytes, NodeDisk, truncateUnused } from "../../db/adapters/index.ts";
+import type { EventLog } from "../../db/member/index.ts";
+import { nodeIdOf, recoveringStore, StoreTooLargeError, trimmingLog } from "../../db/replica/index.ts";
+import { CorruptionError, IncompatibleError, StorageError, Wal } from "../../db/wal/index.ts";
+import { ServerConfigError } from "../config/config-error.ts";
+import { type DataLayout, lockData, type MemberIdentity, readIdentity } from "../identity/index.ts";
+import { memoryBudget } from "../process/memory-limit.ts";
+import { readStores } from "./read-only-files.ts";
+import { ROOM_MIB } from "./room.ts";
+
+const MIB = 1024 * 1024;
+const SEGMENT_ROOM_BYTES = 17 * MIB;
+const TIGHT_SEGMENT_BYTES = 64 * 1024;
+/** An entry usually takes up to this much more in the store. */
+const STORED_FACTOR = 1.2;
+
+/**
+ * Does nothing unless the disk is short of room. False: the store still can't take the rest of the log, so the member
+ * would fail. Errors of the files are left for the start to report.
+ */
+export async function winRoom(layout: DataLayout, log: Pick<EventLog, "warn">): Promise<boolean> {
+  if (!existsSync(layout.store) || freeBytes(layout.store) >= ROOM_MIB * MIB) return true;
+  const bytesBefore = freeBytes(layout.store);
+  await using resources = new AsyncDisposableStack();
+  try {
+    resources.adopt(await lockData(layout), (lock) => lock.release());
+    const identity = readIdentity(layout.identity);
+    if (identity === undefined || !identity.logCreated || identity.forked) return true;
+    const unstoredBytes = await trim(layout, identity, resources);
+    const bytes = freeBytes(layout.store);
+    if (bytes > bytesBefore) log.warn({ bytesBefore, bytes }, "the disk is nearly full; shortened the log to win room");
+    return bytes >= STORED_FACTOR * unstoredBytes;
+  } catch (error) {
+    const kinds = [StorageError, CorruptionError, IncompatibleError, StoreTooLargeError, ServerConfigError];
+    if (isSystemError(error) || kinds.some((kind) => error instanceof kind)) return true;
+    throw error;
+  }
+}
+
+/** Returns the bytes of the entries that the store lacks. */
+async function trim(layout: DataLayout, identity: MemberIdentity, resources: AsyncDisposableStack): Promise<number> {
+  for (const file of globSync("*.new", { cwd: layout.wal })) rmSync(path.join(layout.wal, file));
+  for (const file of globSync("*/*.mdb", { cwd: layout.store })) truncateUnused(path.join(layout.store, file));
+  const disk = resources.adopt(new NodeDisk(layout.wal), (opened) => opened.close());
+  // After a crash, the last segment is copied. Without room for a whole one, the copy gets no padding.
+  const isTight = freeBytes(layout.wal) < SEGMENT_ROOM_BYTES;
+  const options = {
+    identity,
+    nonce: randomBytes(4).readUInt32LE(),
+    ...(isTight && { segmentBytes: TIGHT_SEGMENT_BYTES }),
+  };
+  const { wal, recovered, repairs } = Wal.open(disk, options);
+  if (recovered.created) return 0;
+  const engines = resources.adopt(readStores(layout, identity), (stores) => stores.close());
+  const { capacityBytes } = memoryBudget();
+  const opened = finish(recoveringStore({ recovered, engines, firstMembers: identity.firstMembers, capacityBytes }));
+  await disk.perform(repairs);
+  for (const work of trimmingLog(nodeIdOf(identity.memberId), wal, opened)) await disk.perform(work);
+  const unstored = recovered.entries.filter(({ index }) => index > opened.store.appliedIndex);
+  return unstored.reduce((sum, entry) => sum + (entry.type === "command" ? entry.command.length : 0), 0);
+}

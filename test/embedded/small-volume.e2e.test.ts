@@ -1,0 +1,79 @@
+// A lone embedded member on a volume that is far smaller than its quota. The volume is a real mount.
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { runInNamespaces, withoutNamespaces } from "../support/namespaces.ts";
+import { temporaryDirectory } from "../support/temporary-directory.ts";
+import { project } from "./project.ts";
+
+const PRELUDE = `
+import assert from "node:assert/strict";
+import fs from "node:fs";
+import { setTimeout as delay } from "node:timers/promises";
+import { open } from "keelson/embedded";
+const [dir, elsewhere] = process.argv.slice(1);
+const value = "v".repeat(50_000);
+const putAll = (db, prefix) => Promise.all(Array.from({ length: 20 }, (_, at) => db.put(prefix + at, value)));
+const untilError = async (round) => { for (let at = 0; ; at++) try { await round(at) } catch (error) { return { at, error } } };
+const putAgain = async (db) => { while (!(await db.put("again", "1").catch(() => false))) await delay(100) };
+`;
+
+/** Runs a program with `dir` on a volume of 128 MiB, and returns what it has logged. */
+function onSmallVolume(code: string): string {
+  const script = 'mount -t tmpfs -o size=128m tmpfs "$1" && "$3" --input-type=module -e "$4" "$1" "$2"';
+  const args = [temporaryDirectory(), temporaryDirectory(), process.execPath, PRELUDE + code];
+  const { status, stderr } = runInNamespaces(script, { args, cwd: project });
+  assert.equal(status, 0, stderr);
+  return stderr;
+}
+
+const options = { skip: withoutNamespaces };
+
+test("1 MB of live data is overwritten for twice the size of the volume, and no write fails", options, () => {
+  onSmallVolume(`
+    await using db = await open({ dir });
+    for (let megabytes = 0; megabytes < 256; megabytes++) await putAll(db, "cart/");`);
+});
+
+test(
+  "live data that fills the volume is refused; the member runs on, and writes again after a deletion",
+  options,
+  () => {
+    onSmallVolume(`
+    await using db = await open({ dir });
+    const { at, error } = await untilError((round) => putAll(db, round + "/"));
+    assert.match(error.message, /database space exceeded/);
+    assert.ok(at > 50, "only " + at + " MB fit");
+    assert.equal((await db.getKey("0/0")).text, value);
+    await db.delete("", { prefix: true });
+    await putAgain(db);`);
+  },
+);
+
+test("a volume that history has filled opens with all acknowledged writes, and recovers", options, () => {
+  const log = onSmallVolume(`
+    const filling = await open({ dir, flags: { "auto-compaction-retention": "1h" } });
+    const { at } = await untilError(async (round) => { await putAll(filling, "cart/"); await filling.put("round", "" + round) });
+    await filling.stop();
+    await using db = await open({ dir });
+    assert.ok(Number((await db.getKey("round")).text) >= at - 1);
+    await putAgain(db);
+    for (let megabytes = 0; megabytes < 64; megabytes++) await putAll(db, "cart/");`);
+  assert.match(log, /shortened the log to win room/);
+});
+
+test(
+  "a volume that another program has filled opens for reads and a backup, and for writes when it has room",
+  options,
+  () => {
+    const log = onSmallVolume(`
+    { await using db = await open({ dir }); await db.put("key", "1"); }
+    assert.throws(() => fs.writeFileSync(dir + "/other", Buffer.alloc(128 << 20)), /ENOSPC/);
+    await using db = await open({ dir });
+    assert.equal((await db.getKey("key")).text, "1");
+    await db.backup(elsewhere + "/backup.db");
+    await assert.rejects(db.put("key", "2"), /only serves reads/);
+    fs.rmSync(dir + "/other");
+    await putAgain(db);`);
+    assert.match(log, /only serves reads/);
+  },
+);
