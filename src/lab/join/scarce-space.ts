@@ -71,7 +71,8 @@ class ScarceSpace {
     if (watchable.store.compactRevision > 0) counts["runs with a compaction"] = 1;
     if (!alarms.list().some(({ type }) => type === "nospace")) return;
     counts["runs with a full quota"] = 1;
-    if (mustFit)
+    // CORRUPT refuses compactions, too. The alarm that follows must still end by itself.
+    if (mustFit && counts["incidents: a CORRUPT alarm"] === 0)
       throw new RuleBroken(
         "liveness",
         "history never fills the quota",

@@ -70,7 +70,8 @@ export const JOIN_RULES = {
       "A member of a forced or restored cluster turns unready while the first cluster has a leader and lists it.",
   },
   "history never fills the quota": {
-    meaning: "With compaction under pressure, no member raises NOSPACE while the live keys fit.",
+    meaning:
+      "With compaction under pressure, no member raises NOSPACE while the live keys fit, unless a CORRUPT alarm has prevented compactions.",
   },
   "a member can be replaced by hand": {
     meaning: "Without auto, a member that has lost its disk refuses to start, and can be removed and added again.",
