@@ -230,6 +230,8 @@ const TESTS: Readonly<Record<string, Readonly<Record<string, string>>>> = {
     "first-deletion-grants-lock": "a waiter doesn't get the lock when only one of the contenders before it has left",
     "waiter-ignores-own-deletion": "a waiter whose key was deleted doesn't get the lock",
     "late-watch-starts-now": "a holder notices a deletion of its key from before its watch began",
+    "put-grants-barred-id": "a copy of a contender's put that arrives within a minute is refused",
+    "lease-of-put-never-expires": "the lock of a closed client is free after its TTL",
     "renewal-counted-from-answer": "the time of a lease counts from the request to renew it, not from a late answer",
     "cancelled-job-not-recorded":
       "a job that finishes after its call was cancelled is recorded, even through a short outage",

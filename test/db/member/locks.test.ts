@@ -62,22 +62,23 @@ function delayFirstWrite(client: Client, run: SeedRun, isRepeated: boolean): () 
   return () => arrive();
 }
 
-for (const end of ["its release", "a cancellation", "the client's close"]) {
-  scenario(`a late copy of a contender's put doesn't create its key after ${end}`, async (run, other) => {
+scenario("a copy of a contender's put that arrives within a minute is refused", async (run, other) => {
+  const copies: (() => Promise<unknown>)[] = [];
+  for (const end of ["release", "cancellation", "close"]) {
     const [client, cancel] = [run.client(), new AbortController()];
     await client.leases();
-    const arrive = delayFirstWrite(client, run, end === "its release");
-    const lock = client.lock("job", { signal: cancel.signal }, () => undefined);
-    if (end === "a cancellation") cancel.abort();
-    if (end === "the client's close") client.close();
+    copies.push(delayFirstWrite(client, run, end === "release"));
+    const lock = client.lock(end, { signal: cancel.signal }, () => undefined);
+    if (end === "cancellation") cancel.abort();
+    if (end === "close") client.close();
     await Promise.allSettled([lock]);
-    await run.sleep(1000);
-    for (const target of run.members) run.inflict({ kind: "crash", target, ms: 1000 });
-    await run.sleep(55_000);
-    await assert.rejects(arrive(), { code: "not-found" });
-    assert.deepEqual([await other.lockHolder("job"), await other.leases()], [undefined, []]);
-  });
-}
+  }
+  await run.sleep(1000);
+  for (const target of run.members) run.inflict({ kind: "crash", target, ms: 1000 });
+  await run.sleep(55_000);
+  for (const arrive of copies) await assert.rejects(arrive(), { code: "not-found" });
+  assert.deepEqual([(await other.get("", { prefix: true })).count, await other.leases()], [0, []]);
+});
 
 scenario("a copy that arrives after its bar has gone blocks the lock for one TTL", async (run, client) => {
   const lockInDoubt = async (): Promise<() => Promise<unknown>> => {
@@ -92,6 +93,31 @@ scenario("a copy that arrives after its bar has gone blocks the lock for one TTL
   const arrivedMs = run.nowMs;
   await client.lock("job", () => undefined);
   assert.equal(Math.round((run.nowMs - arrivedMs) / 1000), 5);
+});
+
+scenario(
+  "a repeated put succeeds if its first attempt has granted the lease, and its key is gone",
+  async (run, other) => {
+    const client = run.client();
+    const request = client.connection.request.bind(client.connection);
+    client.connection.request = async (path, message, call) => {
+      client.connection.request = request;
+      await request(path, message, call);
+      call.onUnknown?.();
+      await other.delete("job/", { prefix: true });
+      return await request(path, message, call);
+    };
+    const lock = await client.lock("job");
+    assert.equal((await other.lockHolder("job"))?.revision, lock.revision);
+  },
+);
+
+scenario("the lock of a closed client is free after its TTL", async (run, client) => {
+  const holder = run.client();
+  await holder.lock("job", { ttlSeconds: 3 });
+  holder.close();
+  await run.sleep(3500);
+  assert.equal(await client.lockHolder("job"), undefined);
 });
 
 scenario("a lock with a short TTL has the cluster's minimum, also as its holder counts", async (run, client) => {

@@ -123,6 +123,19 @@ export const txnRequest = fc.oneof(txn, overlappingTxn).filter((request) => chec
 
 const leaseId = fc.constantFrom(1n, 2n, 3n, 0x7fffffffffffffffn);
 
+/** Its puts may name the same lease. */
+const grantingTxn: fc.Arbitrary<Command> = fc
+  .array(fc.tuple(leaseId, fc.constantFrom({ grantSeconds: 2 }, { ttlSeconds: 1, replacesLease: true })), {
+    minLength: 1,
+    maxLength: 2,
+  })
+  .map((grants) => {
+    const success = grants.map(([lease, grant], at): RequestOp => {
+      return { type: "put", request: { key: bytes("ab".charAt(at)), value: bytes(""), lease, ...grant } };
+    });
+    return { type: "txn", request: { compare: [], success, failure: [] }, timeMs: 1000 };
+  });
+
 export const command: fc.Arbitrary<Command> = fc.oneof(
   { weight: 6, arbitrary: fc.record({ type: fc.constant("put" as const), request: putRequest }) },
   { weight: 2, arbitrary: fc.record({ type: fc.constant("delete-range" as const), request: deleteRequest }) },
@@ -156,6 +169,16 @@ export const command: fc.Arbitrary<Command> = fc.oneof(
     arbitrary: fc.record({ type: fc.constant("lease-grant" as const), id: leaseId, ttlSeconds: fc.nat(100) }),
   },
   { weight: 1, arbitrary: fc.record({ type: fc.constant("lease-revoke" as const), id: leaseId }) },
+  {
+    weight: 1,
+    arbitrary: fc.record({
+      type: fc.constant("lease-revoke" as const),
+      id: leaseId,
+      barMs: fc.constantFrom(0, 1000),
+      timeMs: fc.constantFrom(0, 1000, 1001),
+    }),
+  },
+  { weight: 2, arbitrary: grantingTxn },
   {
     weight: 1,
     arbitrary: fc.record({
