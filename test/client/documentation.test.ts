@@ -85,7 +85,7 @@ test("the reference has a signature and an example of every method", () => {
 });
 
 test("the reference names the members of the objects that methods return", () => {
-  const internal = ["lease.lose", "lease.revokeAtClose", "lease.detach"];
+  const internal = ["lease.granted", "lease.lose", "lease.revokeAtClose"];
   const classes = { lease: KeptLease, leadership: Leadership, lock: Lock, txn: Txn, watcher: Watcher };
   const members = Object.entries(classes).flatMap(([name, type]) => membersOf(type).map((one) => `${name}.${one}`));
   assert.deepEqual(

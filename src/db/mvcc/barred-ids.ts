@@ -28,6 +28,11 @@ interface Bar {
   readonly untilMs: number;
 }
 
+/** Whether a row of "meta" is a bar. */
+export function isBar([key]: Row): boolean {
+  return textOf(key).startsWith(PREFIX);
+}
+
 export class BarredIds {
   private readonly buffer: WriteBuffer;
   private readonly byId = sortedBy<LeaseId, Bar>((a, b) => Number(a - b));
@@ -46,9 +51,9 @@ export class BarredIds {
   }
 
   /** Takes a row of "meta" from a store that is being opened. Ignores those that aren't bars. */
-  restore([key, value]: Row): void {
-    const name = textOf(key);
-    if (name.startsWith(PREFIX)) this.set({ id: BigInt(name.slice(PREFIX.length)), untilMs: Number(textOf(value)) });
+  restore(row: Row): void {
+    const [key, value] = row;
+    if (isBar(row)) this.set({ id: BigInt(textOf(key).slice(PREFIX.length)), untilMs: Number(textOf(value)) });
   }
 
   /** Bars `id` for at least `barMs` after the cluster's time `timeMs`. */

@@ -32,7 +32,7 @@ interface HeldLease {
 /** Memory, estimated. */
 export const LEASE_BYTES = 400;
 export const KEY_LEASE_BYTES = 150;
-const BAR_BYTES = 150;
+export const BAR_BYTES = 150;
 export const ATTACHED_KEY_BYTES = 100;
 
 /** All leases. Invariant: a key is attached to at most one, and that one exists. */

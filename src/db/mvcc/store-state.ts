@@ -1,12 +1,14 @@
 // The parts of a store, their recovery from the engine, and the store's numbers in the table "meta".
+
 import { assert, MessageReader, MessageWriter, type Steps, unshared } from "../../base/index.ts";
+import { isBar } from "./barred-ids.ts";
 import { bytesOf, type KeyText, NO_BYTES, textOf } from "./bytes.ts";
 import { IndexLoader } from "./index-loader.ts";
 import type { Dropped, Version } from "./key-history.ts";
 import { HISTORY_BYTES, type KeyIndex } from "./key-index.ts";
 import { decodeKeyValue, type StoredKeyValue } from "./key-value.ts";
 import { decodeLease } from "./lease-record.ts";
-import { ATTACHED_KEY_BYTES, KEY_LEASE_BYTES, LEASE_BYTES, Lessor } from "./lessor.ts";
+import { ATTACHED_KEY_BYTES, BAR_BYTES, KEY_LEASE_BYTES, LEASE_BYTES, Lessor } from "./lessor.ts";
 import { RangeCounts } from "./range-counts.ts";
 import { isTombstone, revisionKey, revisionOf } from "./revision.ts";
 import { StepBudget } from "./step-budget.ts";
@@ -158,7 +160,11 @@ export function* measuringState(engine: Engine): Steps<number> {
   let bytes = 0;
   const view = engine.view();
   try {
-    for (const row of view.range("meta", {})) buffer.restored("meta", row);
+    for (const row of view.range("meta", {})) {
+      buffer.restored("meta", row);
+      if (isBar(row)) bytes += BAR_BYTES;
+      if (budget.spend(1)) yield;
+    }
     for (const row of view.range("lease", {})) {
       buffer.restored("lease", row);
       bytes += decodeLease(row[1]).deadlineMs === undefined ? LEASE_BYTES : KEY_LEASE_BYTES;

@@ -14,7 +14,7 @@ const everything = { key: Buffer.of(0), rangeEnd: Buffer.of(0) };
 /** All that a client can read, without touching the store. */
 function readable(store: Store) {
   const { revision, compactRevision } = store;
-  const leases = new Map(store.leases().map(({ id }) => [id, store.leaseKeys(id)]));
+  const leases = new Map(Array.from(store.leaseIds(), (id) => [id, store.leaseKeys(id)]));
   const past = Array.from({ length: Math.min(revision, 4) }, (_, back) =>
     store.range({ ...everything, revision: revision - back }),
   );
