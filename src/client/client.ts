@@ -40,11 +40,11 @@ import {
 } from "./lease.ts";
 import { MaintenanceCalls } from "./maintenance.ts";
 import { requireNode } from "./node-version.ts";
-import { KeyedMutex } from "./recipes/conflict.ts";
 import type { Duty } from "./recipes/duty.ts";
 import { elect } from "./recipes/elect.ts";
 import { Leadership, observeLeader } from "./recipes/election.ts";
-import { type IncrementOptions, increment } from "./recipes/increment.ts";
+import { type Counter, Counters, type IncrementOptions } from "./recipes/increment.ts";
+import { KeyQueues } from "./recipes/key-queues.ts";
 import { type Live, LiveMap, type LiveOptions } from "./recipes/live.ts";
 import {
   LOCK_OPTIONS,
@@ -82,12 +82,15 @@ export class Client implements AsyncDisposable {
   readonly cluster: ClusterCalls;
   readonly auth: AuthCalls;
   readonly maintenance: MaintenanceCalls;
-  readonly #updates = new KeyedMutex();
+  readonly #updates: KeyQueues;
+  readonly #counters: Counters;
 
   /** Connects with the first call. Throws EndpointError, TlsOptionsError, and an Error if Node.js is too old. */
   constructor(options: ClientOptions | ClientOptions["endpoints"]) {
     requireNode(process.versions.node);
     this.connection = new Connection(options);
+    this.#updates = new KeyQueues(this.connection);
+    this.#counters = new Counters(this.#withoutOverrides(), this.#updates);
     this.cluster = new ClusterCalls(this.connection);
     this.auth = new AuthCalls(this.connection);
     this.maintenance = new MaintenanceCalls(this.connection);
@@ -144,15 +147,21 @@ export class Client implements AsyncDisposable {
     checkLeniently("client.update", options, { ttlSeconds: is.anything, signal: is.signal });
     const ttlSeconds = ttlOf("client.update", { ttlSeconds: options.ttlSeconds });
     const { signal } = options;
-    return await update(this.#withoutOverrides(), { key, change, mutex: this.#updates, ttlSeconds, signal });
+    return await update(this.#withoutOverrides(), this.#updates, { key, change, ttlSeconds, signal });
   }
 
+  /** With `withExpiry: true`, also resolves with the time at which the key expires. Rejects as the plain form does. */
+  increment<WithExpiry extends boolean>(
+    key: Bytes,
+    options: IncrementOptions & { readonly withExpiry: WithExpiry },
+  ): Promise<WithExpiry extends true ? Counter : number>;
   /**
    * Adds to a counter atomically, and resolves with its new value. A missing key counts as 0. Rejects with TypeError if
    * the value is no whole number, and with RangeError beyond the safe integers.
    */
-  async increment(key: Bytes, options: IncrementOptions = {}): Promise<number> {
-    return await increment(this.#withoutOverrides(), { key, mutex: this.#updates }, options);
+  increment(key: Bytes, options?: IncrementOptions): Promise<number>;
+  async increment(key: Bytes, options: IncrementOptions = {}): Promise<number | Counter> {
+    return await this.#counters.increment(key, options);
   }
 
   /**

@@ -34,7 +34,7 @@ export { KeptLease, type LeaseOptions, type LeaseTime, renewals, renewLease } fr
 export { type EndpointStatus, MaintenanceCalls } from "./maintenance.ts";
 export type { Duty, Turn } from "./recipes/duty.ts";
 export { Leadership, observeLeader } from "./recipes/election.ts";
-export type { IncrementOptions } from "./recipes/increment.ts";
+export type { Counter, IncrementOptions } from "./recipes/increment.ts";
 export type { Live, LiveOptions } from "./recipes/live.ts";
 export { Lock, type LockedAction, type LockHolder, type LockOptions } from "./recipes/lock.ts";
 export type { OnceOptions, OnceResult } from "./recipes/once.ts";

@@ -3,7 +3,7 @@
 import { AssertionError, MessageReader } from "../../base/index.ts";
 import { RpcError } from "../../protocol/etcd/index.ts";
 import { type Header, KeyValue, ResultHeader } from "./key-value.ts";
-import type { DeleteResult, GetResult, OperationResult, PutResult, TxnResult } from "./results.ts";
+import type { DeleteResult, GetResult, IncrementResult, OperationResult, PutResult, TxnResult } from "./results.ts";
 
 /** Wraps a decoder. A malformed response is an error of the call, not a broken invariant. */
 function reading<T>(read: (reader: MessageReader) => T): (bytes: Uint8Array) => T {
@@ -28,6 +28,19 @@ export const decodePutResponse = reading<PutResult>((reader) => {
     else reader.skip();
   }
   return grantedTtlSeconds === 0 ? { header, prevKv } : { header, prevKv, grantedTtlSeconds };
+});
+
+export const decodeIncrementResponse = reading<IncrementResult>((reader) => {
+  let value = 0;
+  let lease = 0n;
+  let remainingMs: number | undefined;
+  for (let field = reader.next(); field !== 0; field = reader.next()) {
+    if (field === 2) value = Number(reader.int64());
+    else if (field === 3) lease = reader.int64();
+    else if (field === 4) remainingMs = reader.number();
+    else reader.skip();
+  }
+  return { value, lease, remainingMs };
 });
 
 export const decodeRangeResponse = reading<GetResult>((reader) => {

@@ -5,6 +5,7 @@ import { MessageWriter } from "../../base/index.ts";
 import type {
   CompareSchema,
   DeleteRangeRequestSchema,
+  IncrementRequestSchema,
   PutRequestSchema,
   RangeRequestSchema,
   RequestOpSchema,
@@ -31,6 +32,16 @@ export function encodePutRequest(request: MessageInitShape<typeof PutRequestSche
   if (request.ttlSeconds !== undefined) writer.explicitInt64(1000, request.ttlSeconds);
   if (request.grantTtlSeconds !== undefined) writer.explicitInt64(1010, request.grantTtlSeconds);
   if (request.barrableTtlSeconds !== undefined) writer.explicitInt64(1011, request.barrableTtlSeconds);
+  return writer.written();
+}
+
+export function encodeIncrementRequest(request: MessageInitShape<typeof IncrementRequestSchema>): Uint8Array {
+  const { key = NO_BYTES } = request;
+  const writer = writerFor(key);
+  writer.bytes(1, key);
+  writer.int64(2, request.delta ?? 0n);
+  writer.int64(3, request.ttlSeconds ?? 0n);
+  writer.int64(4, request.lease ?? 0n);
   return writer.written();
 }
 

@@ -1,7 +1,8 @@
-// The calls of the KV service, with hand-written encoding and decoding.
+// The calls of the services KV and Counters, with hand-written encoding and decoding.
 import type { MessageInitShape } from "@bufbuild/protobuf";
 import {
   type DeleteRangeRequestSchema,
+  type IncrementRequestSchema,
   KV,
   type PutRequestSchema,
   type RangeRequestSchema,
@@ -10,10 +11,22 @@ import {
 } from "../../protocol/etcd/proto/index.ts";
 import type { CallOptions, Connection, RequestOptions } from "../connection/connection.ts";
 import { responsesOf } from "../connection/server-stream.ts";
-import { decodeDeleteResponse, decodePutResponse, decodeRangeResponse, decodeTxnResponse } from "./decode.ts";
-import { encodeDeleteRequest, encodePutRequest, encodeRangeRequest, encodeTxnRequest } from "./encode.ts";
+import {
+  decodeDeleteResponse,
+  decodeIncrementResponse,
+  decodePutResponse,
+  decodeRangeResponse,
+  decodeTxnResponse,
+} from "./decode.ts";
+import {
+  encodeDeleteRequest,
+  encodeIncrementRequest,
+  encodePutRequest,
+  encodeRangeRequest,
+  encodeTxnRequest,
+} from "./encode.ts";
 import { explainLimit } from "./limits.ts";
-import type { DeleteResult, GetResult, PutResult, TxnResult } from "./results.ts";
+import type { DeleteResult, GetResult, IncrementResult, PutResult, TxnResult } from "./results.ts";
 
 type Call = Pick<CallOptions, "signal" | "timeoutMs">;
 
@@ -26,6 +39,20 @@ export async function put(
   const message = encodePutRequest(request);
   try {
     return decodePutResponse(await connection.request("/etcdserverpb.KV/Put", message, options));
+  } catch (error) {
+    throw explainLimit(error, message.length);
+  }
+}
+
+export async function increment(
+  connection: Connection,
+  request: MessageInitShape<typeof IncrementRequestSchema>,
+  call: Call,
+): Promise<IncrementResult> {
+  const options = { ...call, kind: "write", key: request.key } as const;
+  const message = encodeIncrementRequest(request);
+  try {
+    return decodeIncrementResponse(await connection.request("/keelsonpb.Counters/Increment", message, options));
   } catch (error) {
     throw explainLimit(error, message.length);
   }

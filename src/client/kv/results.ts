@@ -37,3 +37,10 @@ export interface TxnResult {
   /** One for each operation of the branch that was taken. */
   readonly responses: readonly OperationResult[];
 }
+
+export interface IncrementResult {
+  readonly value: number;
+  readonly lease: bigint;
+  /** The time until the key expires. Undefined without a lease, and for an ordinary one. */
+  readonly remainingMs: number | undefined;
+}

@@ -1,4 +1,4 @@
-// Contention control for `update` and `transaction`: backoff between clients, and a mutex within one.
+// The backoff of `update` and `transaction` after a conflict.
 //
 // Without it, each success makes all other writers fail and retry immediately: 20 workers needed nine attempts per
 // change.
@@ -22,25 +22,4 @@ export async function backOff(
   const timeMs = nowMs + Math.random() * atMostMs;
   await within(undefined, { timeMs, signals: [signal, client.connection.ended] });
   if (signal?.aborted === true) throw new RpcError("cancelled", "the program gave up while others were faster");
-}
-
-/** Runs actions with the same name one after another, in order of arrival. */
-export class KeyedMutex {
-  /** By name: settles when all queued actions have ended. Never rejects. */
-  readonly #last = new Map<string, Promise<unknown>>();
-
-  /**
-   * Runs `action` after the earlier ones, or as soon as one of the signals is aborted. In that case `action` must
-   * notice the abort itself.
-   */
-  run<T>(name: string, action: () => Promise<T>, signals: readonly (AbortSignal | undefined)[]): Promise<T> {
-    const before = this.#last.get(name);
-    const result =
-      before === undefined ? action() : within(before, { timeMs: Number.POSITIVE_INFINITY, signals }).then(action);
-    const last = Promise.allSettled([before, result]).then(() => {
-      if (this.#last.get(name) === last) this.#last.delete(name);
-    });
-    this.#last.set(name, last);
-    return result;
-  }
 }

@@ -1,11 +1,23 @@
-// A counter: a key whose value is a whole number in decimal.
-import { checkOptions, is, type OptionRules, rule } from "../arguments.ts";
+// Counters: keys whose values are whole numbers in decimal.
+//
+// From cluster version 6 on, an increment is one command, and any number of them may be in flight. etcd, a proxy or an
+// older cluster refuses that command unapplied, and the increment becomes an `update`. Until a cluster has accepted the
+// command, increments take their turns in the key's queue, so a refusal doesn't change their order.
+import { addToCounter, type CounterRefusal } from "../../base/index.ts";
+import { COUNTER_OVERFLOW, NOT_A_COUNTER, RpcError, UNSUPPORTED_BY_MEMBERS } from "../../protocol/etcd/index.ts";
+import { Lease } from "../../protocol/etcd/proto/index.ts";
+import { checkOptions, is, isOn, type OptionRules, rule } from "../arguments.ts";
 import type { Cancellable } from "../connection/connection.ts";
-import { ttlOf } from "../expiring-put.ts";
-import type { Bytes, KeyValue } from "../kv/key-value.ts";
-import type { KeyedMutex } from "./conflict.ts";
+import { FeatureSupport } from "../connection/feature-support.ts";
+import { IndeterminateError } from "../errors.ts";
+import { newKeyLease, ttlOf } from "../expiring-put.ts";
+import { increment as sendIncrement } from "../kv/index.ts";
+import { type Bytes, type KeyValue, toBytes, toMapKey, toText } from "../kv/key-value.ts";
+import type { IncrementResult } from "../kv/results.ts";
+import { RealDate } from "../real-time.ts";
+import type { KeyQueues, QueueTurn } from "./key-queues.ts";
 import type { KvClient } from "./recipe-client.ts";
-import { update } from "./update.ts";
+import { updateInTurn } from "./update.ts";
 
 export interface IncrementOptions extends Cancellable {
   /** A whole number, which may be negative. Default: 1. */
@@ -14,32 +26,118 @@ export interface IncrementOptions extends Cancellable {
   readonly ttlSeconds?: number | undefined;
 }
 
+/** The result of `client.increment` with `withExpiry`. */
+export interface Counter {
+  readonly value: number;
+  /** When the key expires, by this machine's clock: the end of a rate limiter's window. Undefined: it has no lease. */
+  readonly expiresAt: Date | undefined;
+}
+
+interface ExpiryOption {
+  readonly withExpiry?: boolean | undefined;
+}
+
+interface Increment extends Cancellable {
+  readonly key: Uint8Array;
+  readonly delta: number;
+  readonly ttlSeconds: number | undefined;
+}
+
 const METHOD = "client.increment";
-const RULES: OptionRules<IncrementOptions> = {
+const RULES: OptionRules<IncrementOptions & ExpiryOption> = {
   by: rule("a safe integer", (value) => is.integer.accepts(value) && Number.isSafeInteger(Number(value))),
   ttlSeconds: is.anything, // see `ttlOf`
+  withExpiry: is.flag,
   signal: is.signal,
 };
 
-/** See `Client.increment`. */
-export async function increment(
-  client: KvClient,
-  { key, mutex }: { readonly key: Bytes; readonly mutex: KeyedMutex },
-  options: IncrementOptions,
-): Promise<number> {
-  checkOptions(METHOD, options, RULES);
-  const by = Number(options.by ?? 1);
-  const ttlSeconds = ttlOf(METHOD, { ttlSeconds: options.ttlSeconds });
-  const change = (kv: KeyValue | undefined): string => String(kv === undefined ? by : sumOf(kv, by));
-  const written = await update(client, { key, change, mutex, ttlSeconds, keepsDeadline: true, signal: options.signal });
-  return Number(written?.text);
+/** The increments of one client. */
+export class Counters {
+  readonly #client: KvClient;
+  readonly #queues: KeyQueues;
+  readonly #support = new FeatureSupport();
+  /** The cluster has applied the command, and hasn't refused it as unknown since. */
+  #hasCommand = false;
+
+  constructor(client: KvClient, queues: KeyQueues) {
+    this.#client = client;
+    this.#queues = queues;
+  }
+
+  /** See `Client.increment`. */
+  async increment(key: Bytes, options: IncrementOptions & ExpiryOption): Promise<number | Counter> {
+    checkOptions(METHOD, options, RULES);
+    const { signal } = options;
+    const ttlSeconds = ttlOf(METHOD, { ttlSeconds: options.ttlSeconds });
+    const call = { key: toBytes(key), delta: Number(options.by ?? 1), ttlSeconds, signal };
+    const name = toMapKey(key);
+    // Increments that overtook an `update` of this client could make it conflict forever.
+    let result = this.#hasCommand && !this.#queues.has(name) ? await this.#send(call, undefined) : undefined;
+    while (result === undefined) result = await this.#queues.run(name, signal, (turn) => this.#takeTurn(call, turn));
+    const { value, lease } = result;
+    if (!isOn(options.withExpiry)) return value;
+    if (lease === 0n) return { value, expiresAt: undefined };
+    const remainingMs = result.remainingMs ?? (await this.#remainingMs(lease, signal));
+    return { value, expiresAt: new Date(RealDate.now() + remainingMs) };
+  }
+
+  /** Undefined: nothing was applied, and the call needs another turn. */
+  async #takeTurn(call: Increment, turn: QueueTurn): Promise<IncrementResult | undefined> {
+    if (this.#hasCommand) {
+      turn.end();
+      return await this.#send(call, turn.leftMs());
+    }
+    const result = this.#support.isLikely ? await turn.ask((timeoutMs) => this.#send(call, timeoutMs)) : undefined;
+    return result ?? (await this.#update(call, turn));
+  }
+
+  /** Undefined if the cluster doesn't have the command. */
+  async #send(call: Increment, timeoutMs: number | undefined): Promise<IncrementResult | undefined> {
+    const { connection } = this.#client;
+    const { key, delta, ttlSeconds, signal } = call;
+    const lease = ttlSeconds === undefined ? undefined : newKeyLease(connection, ttlSeconds);
+    const request = { key, delta: BigInt(delta), ttlSeconds: BigInt(lease?.ttlSeconds ?? 0), lease: lease?.id ?? 0n };
+    try {
+      const result = await sendIncrement(connection, request, { signal, timeoutMs });
+      this.#hasCommand = true;
+      return result;
+    } catch (error) {
+      if (!(error instanceof RpcError) || error instanceof IndeterminateError) throw error;
+      if (error.message === NOT_A_COUNTER) throw errorOf("not-a-counter", key);
+      if (error.message === COUNTER_OVERFLOW) throw errorOf("counter-overflow", key);
+      if (error.code !== "unimplemented" && !error.message.startsWith(UNSUPPORTED_BY_MEMBERS)) throw error;
+      this.#hasCommand = false;
+      this.#support.refused();
+      return undefined;
+    }
+  }
+
+  async #update({ key, delta, ttlSeconds, signal }: Increment, turn: QueueTurn): Promise<IncrementResult> {
+    const change = (kv: KeyValue | undefined): string => {
+      const sum = addToCounter(kv?.value, delta);
+      if (typeof sum === "string") throw errorOf(sum, key);
+      return String(sum);
+    };
+    const written = await updateInTurn(this.#client, turn, { key, change, ttlSeconds, keepsDeadline: true, signal });
+    return { value: Number(written?.text), lease: written?.lease ?? 0n, remainingMs: undefined };
+  }
+
+  /** The time of an ordinary lease. Members round it down to seconds; this rounds it up. */
+  async #remainingMs(ID: bigint, signal: AbortSignal | undefined): Promise<number> {
+    try {
+      const time = await this.#client.connection.unary(Lease.method.leaseTimeToLive, { ID }, { kind: "read", signal });
+      return 1000 * Math.max(0, Math.min(Number(time.TTL) + 1, Number(time.grantedTTL)));
+    } catch (error) {
+      // The increment has counted, so the error must not say that nothing was applied.
+      if (!(error instanceof RpcError)) throw error;
+      throw Object.assign(new IndeterminateError(error.code, error.message), { call: error.call });
+    }
+  }
 }
 
-function sumOf({ keyText, text }: KeyValue, by: number): number {
-  const subject = `${METHOD}: the value of ${JSON.stringify(keyText)}`;
-  if (!/^-?\d+$/.test(text)) throw new TypeError(`${subject} is not a whole number; delete it, or use another key`);
-  const sum = Number(text) + by;
-  if (!Number.isSafeInteger(Number(text)) || !Number.isSafeInteger(sum))
-    throw new RangeError(`${subject} would not be a safe integer; use client.update with a BigInt`);
-  return sum;
+function errorOf(refusal: CounterRefusal, key: Uint8Array): Error {
+  const subject = `${METHOD}: the value of ${JSON.stringify(toText(key))}`;
+  return refusal === "not-a-counter"
+    ? new TypeError(`${subject} is not a whole number; delete it, or use another key`)
+    : new RangeError(`${subject} would not be a safe integer; use client.update with a BigInt`);
 }

@@ -2,10 +2,13 @@
 
 import type { Cancellable } from "../connection/connection.ts";
 import { commitExpiring, expiringPut, newKeyLease } from "../expiring-put.ts";
+import { range } from "../kv/index.ts";
 import { type Bytes, KeyValue, toBytes, toMapKey } from "../kv/key-value.ts";
+import { toRangeRequest } from "../kv/options.ts";
 import { compare, op } from "../kv/txn.ts";
 import { performance } from "../real-time.ts";
-import { backOff, type KeyedMutex } from "./conflict.ts";
+import { backOff } from "./conflict.ts";
+import type { KeyQueues, QueueTurn } from "./key-queues.ts";
 import type { KvClient } from "./recipe-client.ts";
 
 /** Computes the new value from the key's current state. Undefined leaves the key unchanged. */
@@ -19,7 +22,6 @@ export interface UpdateOptions extends Cancellable {
 interface Update extends UpdateOptions {
   readonly key: Bytes;
   readonly change: Change;
-  readonly mutex: KeyedMutex;
   /** `ttlSeconds` only applies if the write creates the key. */
   readonly keepsDeadline?: boolean;
 }
@@ -29,31 +31,37 @@ interface Update extends UpdateOptions {
  * concurrently. Without `ttlSeconds`, the key keeps its lease. If the outcome of the write is unknown, rejects with
  * IndeterminateError and doesn't retry.
  */
-export function update(
+export function update(client: KvClient, queues: KeyQueues, request: Update): Promise<KeyValue | undefined> {
+  return queues.run(toMapKey(request.key), request.signal, (turn) => updateInTurn(client, turn, request));
+}
+
+/** `update`, for a call that is at the head of its key's queue. */
+export async function updateInTurn(
   client: KvClient,
-  { key, change, mutex, ttlSeconds, keepsDeadline = false, signal }: Update,
+  turn: QueueTurn,
+  { key, change, ttlSeconds, keepsDeadline = false, signal }: Update,
 ): Promise<KeyValue | undefined> {
-  const attempts = async (): Promise<KeyValue | undefined> => {
-    for (let conflicts = 1; ; conflicts++) {
-      const beganMs = performance.now();
-      const [kv] = (await client.get(key, { signal })).kvs;
-      const value = await change(kv);
-      if (value === undefined) return kv;
-      const txn = client.txn().when(compare.modRevision(key, "=", kv?.modRevision ?? 0));
-      const keepsLease = ttlSeconds === undefined || (keepsDeadline && kv !== undefined);
-      const asked = keepsLease ? undefined : newKeyLease(client.connection, ttlSeconds);
-      if (asked === undefined) txn.do(op.put(key, value, { lease: kv?.lease }));
-      else txn.do(expiringPut(key, value, asked), op.get(key, { keysOnly: true }));
-      const leases = asked === undefined ? [] : [asked];
-      const { succeeded, header, responses } = await commitExpiring(client.connection, txn, { leases, signal });
-      // Keelson may have kept the key's lease. etcd has granted the new one, and may omit it along with the value.
-      const read = responses.find((response) => response.type === "get")?.kvs[0];
-      const lease = read?.lease || (asked?.id ?? kv?.lease ?? 0n);
-      if (succeeded) return written({ key, value, before: kv, revision: header.revision, lease });
-      await backOff(client, { conflicts, beganMs, signal });
-    }
-  };
-  return mutex.run(toMapKey(key), attempts, [signal, client.connection.ended]);
+  const { connection } = client;
+  const read = toRangeRequest(key, {});
+  for (let conflicts = 1; ; conflicts++) {
+    const beganMs = performance.now();
+    const [kv] = (await turn.ask((timeoutMs) => range(connection, read, { signal, timeoutMs }))).kvs;
+    const value = await change(kv);
+    if (value === undefined) return kv;
+    const txn = client.txn().when(compare.modRevision(key, "=", kv?.modRevision ?? 0));
+    const keepsLease = ttlSeconds === undefined || (keepsDeadline && kv !== undefined);
+    const asked = keepsLease ? undefined : newKeyLease(connection, ttlSeconds);
+    if (asked === undefined) txn.do(op.put(key, value, { lease: kv?.lease }));
+    else txn.do(expiringPut(key, value, asked), op.get(key, { keysOnly: true }));
+    const leases = asked === undefined ? [] : [asked];
+    // The read was answered, so the write has the whole timeout.
+    const { succeeded, header, responses } = await turn.ask(() => commitExpiring(connection, txn, { leases, signal }));
+    // Keelson may have kept the key's lease. etcd has granted the new one, and may omit it along with the value.
+    const after = responses.find((response) => response.type === "get")?.kvs[0];
+    const lease = after?.lease || (asked?.id ?? kv?.lease ?? 0n);
+    if (succeeded) return written({ key, value, before: kv, revision: header.revision, lease });
+    await backOff(client, { conflicts, beganMs, signal });
+  }
 }
 
 function written(put: {

@@ -3,6 +3,7 @@ import type { DescMethod, DescService } from "@bufbuild/protobuf";
 import {
   Auth,
   Cluster,
+  Counters,
   Election,
   Health,
   KV,
@@ -27,6 +28,7 @@ export const SERVICES: readonly DescService[] = [
   Election,
   Health,
   Tokens,
+  Counters,
 ];
 
 export const METHODS: readonly Method[] = SERVICES.flatMap(({ typeName, methods }) =>

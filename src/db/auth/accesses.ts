@@ -20,6 +20,9 @@ export function* accessesOf(command: Command): Generator<Access, void, undefined
     case "put":
     case "delete-range":
       return yield* accessesOfParts([command]);
+    case "increment":
+      yield { mode: "write", keys: keyInterval(command.request.key, undefined) };
+      return yield* readOf(command.request);
     case "compact":
       return yield { mode: "write", keys: EVERY_KEY };
     case "lease-revoke":

@@ -1,6 +1,6 @@
 // A member's refusals and timeouts, with etcd's codes and texts.
 
-import { type RpcCode, RpcError } from "../../protocol/etcd/index.ts";
+import { type RpcCode, RpcError, UNSUPPORTED_BY_MEMBERS } from "../../protocol/etcd/index.ts";
 import type { EnqueueResult } from "../replica/index.ts";
 
 const TIMED_OUT = "etcdserver: request timed out";
@@ -60,7 +60,7 @@ const REFUSALS: Readonly<Record<Refusal, readonly [code: RpcCode, text: string]>
   removed: ["unavailable", "etcdserver: no leader"],
   "unsupported-by-members": [
     "failed-precondition",
-    "etcdserver: not all members are known to support this request; start those that have not connected to the leader, and upgrade those of an older version",
+    `${UNSUPPORTED_BY_MEMBERS}; start those that have not connected to the leader, and upgrade those of an older version`,
   ],
 };
 

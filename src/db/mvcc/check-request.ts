@@ -1,9 +1,10 @@
 // Stateless validation of requests, before they are proposed. The rules and their order are etcd's.
-import { END_OF_KEYS, type KeyText, textOf } from "./bytes.ts";
+import { END_OF_KEYS, type KeyText, NO_BYTES, textOf } from "./bytes.ts";
 import { inRange, type KeyInterval, keyInterval } from "./key-index.ts";
 import { TTL_SECONDS_MAX } from "./lessor.ts";
 import {
   type DeleteRangeRequest,
+  type IncrementRequest,
   needsExistingKey,
   type PutRequest,
   type RangeRequest,
@@ -37,6 +38,11 @@ export function checkPut(request: PutRequest): Refused | undefined {
   if (ignoreLease === true && lease !== 0n) return refuse("lease-provided");
   if (ttlSeconds === undefined) return undefined;
   return lease === 0n ? refuse("lease-not-found") : checkLeaseGrant({ ttlSeconds });
+}
+
+export function checkIncrement({ key, delta, expiry }: IncrementRequest): Refused | undefined {
+  if (!Number.isSafeInteger(delta)) return refuse("counter-overflow");
+  return checkPut({ key, value: NO_BYTES, ...expiry });
 }
 
 export function checkLeaseGrant({ ttlSeconds }: { readonly ttlSeconds: number }): Refused | undefined {

@@ -16,6 +16,7 @@ export type { BucketRows } from "./bolt/writer.ts";
 export { compareBytes } from "./bytes.ts";
 export {
   checkDeleteRange,
+  checkIncrement,
   checkLeaseGrant,
   checkPut,
   checkRange,

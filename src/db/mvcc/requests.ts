@@ -1,4 +1,5 @@
 // The requests and results of a store, as data. The names are etcd's; omitted fields have proto3's defaults.
+import type { CounterRefusal } from "../../base/index.ts";
 import type { LeaseId, StoredKeyValue } from "./key-value.ts";
 
 export type SortTarget = "key" | "version" | "create" | "mod" | "value";
@@ -60,6 +61,22 @@ export interface StorePutResult {
   readonly prevKv?: StoredKeyValue;
   /** The TTL of the ordinary lease that the put has granted. */
   readonly grantedSeconds?: number;
+}
+
+/** Adds to a counter (base/counter.ts). An existing key keeps its lease. */
+export interface IncrementRequest {
+  readonly key: Uint8Array;
+  readonly delta: number;
+  /** The key lease of a key that the command creates. Refused if a lease has that id. */
+  readonly expiry?: { readonly lease: LeaseId; readonly ttlSeconds: number };
+}
+
+export interface StoreIncrementResult {
+  readonly revision: number;
+  readonly value: number;
+  readonly lease: LeaseId;
+  /** If `lease` is a key lease, the time from the command until its deadline; 0 if that has passed. */
+  readonly remainingMs?: number;
 }
 
 export interface DeleteRangeRequest {
@@ -126,6 +143,7 @@ export type StoreRefusal =
   | "too-many-operations"
   | "duplicate-key"
   | "lease-ttl-too-large"
+  | CounterRefusal
   /** A transaction visits more keys than allowed. */
   | "txn-too-large"
   /** Only for transactions that just read. */
@@ -148,6 +166,7 @@ export function isRefused(answer: object): answer is Refused {
 export type Command =
   | ({ readonly type: "put"; readonly request: PutRequest } & Partial<Timed>)
   | { readonly type: "delete-range"; readonly request: DeleteRangeRequest }
+  | ({ readonly type: "increment"; readonly request: IncrementRequest } & Partial<Timed>)
   | TxnCommand
   | { readonly type: "compact"; readonly revision: number }
   | { readonly type: "lease-grant"; readonly id: LeaseId; readonly ttlSeconds: number }
@@ -193,6 +212,7 @@ export interface LeaseCheckpoint {
 /** The result of a command of the same type. */
 export type CommandResult =
   | ({ readonly type: "put" } & StorePutResult)
+  | ({ readonly type: "increment" } & StoreIncrementResult)
   | ({ readonly type: "delete-range" } & StoreDeleteResult & Cut)
   | ({ readonly type: "txn" } & StoreTxnResult & Cut)
   | { readonly type: "compact" | "lease-revoke" | "lease-checkpoint"; readonly revision: number }

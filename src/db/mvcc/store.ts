@@ -276,6 +276,8 @@ export class Store {
     switch (command.type) {
       case "put":
         return answer(command.type, run.txn.put(command.request));
+      case "increment":
+        return answer(command.type, run.txn.increment(command.request));
       case "delete-range":
         return answer(command.type, yield* run.txn.deleteRange(command.request));
       case "txn":

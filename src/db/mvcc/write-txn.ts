@@ -1,15 +1,18 @@
 // A write transaction: the changes of one revision, which become visible together.
-import { assert, type Steps } from "../../base/index.ts";
+import { addToCounter, assert, encodeText, type Steps } from "../../base/index.ts";
 import { bytesOf, type KeyText, NO_BYTES, textOf } from "./bytes.ts";
 import { keyInterval } from "./key-index.ts";
 import { ABSENT, type StoredKeyValue } from "./key-value.ts";
 import {
   type DeleteRangeRequest,
+  type IncrementRequest,
+  isRefused,
   type KeyEvent,
   type PutRequest,
   type Refused,
   refuse,
   type StoreDeleteResult,
+  type StoreIncrementResult,
   type StorePutResult,
 } from "./requests.ts";
 import type { ResponseRecords } from "./response-records.ts";
@@ -87,6 +90,25 @@ export class WriteTxn {
     const result =
       prevKv && previous !== undefined ? { revision: this.next, prevKv: previous } : { revision: this.next };
     return grants ? { ...result, grantedSeconds: grantSeconds } : result;
+  }
+
+  /** A put of the sum. Refused, without a change, if there is no exact sum. */
+  increment({ key, delta, expiry }: IncrementRequest): StoreIncrementResult | Refused {
+    const { index, lessor } = this.state;
+    const text = textOf(key);
+    const before = index.at(text, this.next);
+    const previous = before && fetch(this.state, before);
+    const value = addToCounter(previous?.value, delta);
+    if (typeof value === "string") return refuse(value);
+    // The put would attach the key to that lease, for which the user may have no permission.
+    if (previous === undefined && expiry !== undefined && lessor.lookup(expiry.lease) !== undefined)
+      return refuse("lease-exists");
+    const leasing = previous === undefined ? expiry : { lease: previous.lease };
+    const put = this.put({ key, value: encodeText(String(value)), ...leasing });
+    if (isRefused(put)) return put;
+    const result = { revision: put.revision, value, lease: lessor.leaseOf(text) };
+    const deadlineMs = lessor.keyLeases.get(result.lease)?.deadlineMs;
+    return deadlineMs === undefined ? result : { ...result, remainingMs: Math.max(0, deadlineMs - this.timeMs) };
   }
 
   *deleteRange(request: DeleteRangeRequest): Steps<StoreDeleteResult> {

@@ -161,7 +161,7 @@ export class Applier {
     this.listener.applied(command, result);
     const { observer, watchable } = this.context;
     observer.applied?.(command, result);
-    if ((command.type === "put" || command.type === "txn") && !("refused" in result))
+    if ((command.type === "put" || command.type === "txn" || command.type === "increment") && !("refused" in result))
       for (const { ttlSeconds } of watchable.store.grantedLeases) observer.leaseGrantedByPut?.(ttlSeconds);
     if (isMembershipCommand(command) && !("refused" in result)) {
       this.pendingChange = { index: index + 1, term, claim };

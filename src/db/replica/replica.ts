@@ -254,6 +254,8 @@ export class Replica {
     if (this.state.isRemoved) return { accepted: false, reason: "removed" };
     const reason = quota.refusalOf(command);
     if (reason !== undefined) return { accepted: false, reason };
+    // Even without a TTL of its own, it reports the time that its key has left.
+    if (command.type === "increment") return proposals.enqueue({ timeMs: 0, ...command });
     const time = (command.type === "put" || command.type === "txn") && hasTtl(command) ? { timeMs: 0 } : undefined;
     if (command.type === "txn") return proposals.enqueue({ visitsMax: TXN_VISITS_MAX, ...command, ...time });
     if (time !== undefined) return proposals.enqueue({ ...time, ...command });

@@ -5,6 +5,7 @@ import type { DescMethod, DescService } from "@bufbuild/protobuf";
 import {
   Auth,
   Cluster,
+  Counters,
   Election,
   Health,
   KV,
@@ -33,6 +34,7 @@ export const RPCS: readonly Rpc[] = [
     txn: ["app", "user"],
     compact: ["test", "user"],
   }),
+  ...rpcsOf(Counters, { increment: ["app", "user"] }),
   // A member refuses single watchers, not their stream.
   ...rpcsOf(Watch, { watch: ["app", "nothing"] }),
   ...rpcsOf(Lease, {

@@ -6,11 +6,12 @@ import { FrequentHistogram } from "./frequent-histogram.ts";
 
 type AuthChange = Extract<MemberCommand, { type: "auth" }>["change"]["type"];
 
-/** etcd's names. It doesn't time changes of the membership, and has no rotation of the token key. */
+/** etcd's names. It doesn't time changes of the membership, and has no rotation of the token key, and no Increment. */
 const OPS: Readonly<Partial<Record<MemberCommand["type"] | AuthChange, string>>> = {
   put: "Put",
   "delete-range": "DeleteRange",
   txn: "Txn",
+  increment: "Increment",
   compact: "Compaction",
   "lease-grant": "LeaseGrant",
   "lease-revoke": "LeaseRevoke",

@@ -201,7 +201,7 @@ function requestTypeOf({ grpc_service: service, grpc_method: name, grpc_type: ki
   if (kind !== "unary") return undefined;
   if (service === "etcdserverpb.KV") return name === "Compact" ? "Compaction" : name;
   if (service === "etcdserverpb.Auth") return /^(User|Role)/.test(name) ? `Auth${name}` : name;
-  return ["LeaseGrant", "LeaseRevoke", "Alarm"].find((type) => type === name);
+  return ["LeaseGrant", "LeaseRevoke", "Alarm", "Increment"].find((type) => type === name);
 }
 
 const MAINTENANCE = [

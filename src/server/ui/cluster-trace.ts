@@ -229,6 +229,7 @@ const NAMES: Readonly<Record<string, string>> = {
   Put: "put",
   DeleteRange: "delete",
   Txn: "txn",
+  Increment: "increment",
   Compact: "compact",
 };
 

@@ -18,6 +18,7 @@ export const COUNTED_CALLS: ReadonlyMap<string, CountedCall> = new Map([
   ["/etcdserverpb.KV/DeleteRange", WRITE],
   ["/etcdserverpb.KV/Txn", WRITE],
   ["/etcdserverpb.KV/Compact", WAITING_WRITE],
+  ["/keelsonpb.Counters/Increment", WRITE],
   ["/etcdserverpb.Lease/LeaseGrant", WRITE],
   ["/etcdserverpb.Lease/LeaseRevoke", WRITE],
   ["/etcdserverpb.Lease/LeaseTimeToLive", READ],

@@ -110,7 +110,7 @@ export class Recorder {
 
   /** A call of a client has ended. */
   called({ name, service }: Pick<Method, "name" | "service">, status: number, ms: number): void {
-    if (service !== "etcdserverpb.KV") return;
+    if (service !== "etcdserverpb.KV" && service !== "keelsonpb.Counters") return;
     const at = monotonicMs();
     const slot = Math.floor(at / SLOT_MS);
     if (slot !== this.#calls.slot) Object.assign(this.#calls, { slot, quick: 0, slow: 0 });

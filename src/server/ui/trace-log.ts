@@ -84,6 +84,8 @@ function textOf(command: MemberCommand, withKeys: boolean): string {
       return `put ${keyOf(command.request)}=…`;
     case "delete-range":
       return `delete ${keyOf(command.request)}`;
+    case "increment":
+      return `increment ${keyOf(command.request)}`;
     case "txn": {
       const put = command.request.success.find((part) => part.type === "put");
       return put === undefined ? "txn" : `txn put ${keyOf(put.request)}=…`;

@@ -1,6 +1,14 @@
 // The arguments and results of calls, in a few words.
 import { inspect, types } from "node:util";
-import type { DeleteResult, GetResult, KeyValue, Operation, TxnResult, WatchedChange } from "../../client/index.ts";
+import type {
+  Counter,
+  DeleteResult,
+  GetResult,
+  KeyValue,
+  Operation,
+  TxnResult,
+  WatchedChange,
+} from "../../client/index.ts";
 
 const VALUE_LENGTH_MAX = 64;
 const ITEMS_MAX = 3;
@@ -71,7 +79,7 @@ export const RESULT_TEXTS = {
   getKey: valueOrNothing,
   delete: ({ deleted }: DeleteResult) => `deleted ${deleted}`,
   update: valueOrNothing,
-  increment: String,
+  increment: (result: number | Counter) => String(typeof result === "number" ? result : result.value),
   transaction: okText,
   compact: okText,
   lease: okText,

@@ -123,7 +123,7 @@ export const EFFECTS: readonly Effect[] = [
     kind: "outage",
     durationMs: LONG,
     weight: 0.2,
-    fits: ({ rpc }) => rpc === "Put" || rpc === "Txn" || rpc === "DeleteRange",
+    fits: ({ rpc }) => rpc === "Put" || rpc === "Txn" || rpc === "DeleteRange" || rpc === "Increment",
     strike({ run, ms }) {
       for (const target of run.members.slice(1)) run.inflict({ kind: "partition", target, ms });
     },

@@ -35,6 +35,22 @@ export function portableEverydayTests(start: () => Promise<Backend>): void {
     assert.equal(await client.increment("hits"), 1);
   });
 
+  test("withExpiry gives the end of the window, which later increments don't move", async () => {
+    await using backend = await start();
+    const client = backend.client();
+    const beganMs = Date.now();
+    await client.put("held", "0", { lease: await client.grantLease(500) });
+    await client.increment("window", { by: 0, ttlSeconds: 500 });
+    for (const key of ["held", "window"]) {
+      const { value, expiresAt } = await client.increment(key, { ttlSeconds: 900, withExpiry: true });
+      const startMs = Number(expiresAt) - 500_000;
+      assert.equal(value, 1);
+      assert.ok(beganMs - 5 <= startMs && startMs <= Date.now() + 5, `${key}: ${startMs - beganMs}`);
+    }
+    assert.deepEqual(await client.increment("plain", { withExpiry: true }), { value: 1, expiresAt: undefined });
+    assert.equal(await client.increment("plain", { withExpiry: false }), 2);
+  });
+
   test("increment writes nothing that it can't count exactly", async () => {
     await using backend = await start();
     const client = backend.client();

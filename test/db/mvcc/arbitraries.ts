@@ -163,6 +163,21 @@ export const command: fc.Arbitrary<Command> = fc.oneof(
       orphans: fc.array(leaseId, { maxLength: 2 }),
     }),
   },
+  {
+    weight: 2,
+    arbitrary: fc.record({
+      type: fc.constant("increment" as const),
+      request: fc.record(
+        {
+          key,
+          delta: fc.constantFrom(1, -1, Number.MAX_SAFE_INTEGER, Number.MIN_SAFE_INTEGER),
+          expiry: fc.record({ lease: leaseId, ttlSeconds: fc.constantFrom(1, 2) }, { noNullPrototype: true }),
+        },
+        { requiredKeys: ["key", "delta"], noNullPrototype: true },
+      ),
+      timeMs: fc.constantFrom(0, 1500),
+    }),
+  },
   { weight: 1, arbitrary: fc.record({ type: fc.constant("compact" as const), revision }) },
   {
     weight: 2,

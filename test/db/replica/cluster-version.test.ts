@@ -82,6 +82,22 @@ test("the key for tokens can be replaced once every member supports version 4", 
   assert.deepEqual(resultOf(cluster.propose(cluster.awaitLeader(), rotate)), { refused: "not-enabled" });
 });
 
+test("an increment is a command once every member supports version 6", () => {
+  const cluster = new Cluster({ seed: 1, voters: 3 });
+  cluster.host(3n).version = 5;
+  cluster.start();
+  const { replica } = cluster.awaitLeader();
+  cluster.run(2000);
+  const increment = { type: "increment", request: { key: Buffer.from("n"), delta: 7 } } as const;
+  assert.deepEqual(replica.propose(increment, cluster.awaitLeader().now), {
+    accepted: false,
+    reason: "unsupported-by-members",
+  });
+  upgrade(cluster, cluster.host(3n));
+  const result = resultOf(cluster.propose(cluster.awaitLeader(), increment));
+  assert.deepEqual(result, { type: "increment", revision: 2, value: 7, lease: 0n });
+});
+
 test("members refuse one that restarts with an old version", () => {
   const { cluster, old } = oldCluster();
   for (const host of old) upgrade(cluster, host);

@@ -208,6 +208,8 @@ test("above its quota a member raises the alarm: puts are refused until it is di
   resultOf(cluster.propose(leader, { type: "compact", revision }));
   cluster.run(2000);
   assert.equal(tryPut(cluster, leader, "more"), "no-space", "the alarm is still on");
+  const increment = { type: "increment", request: { key: bytes("n"), delta: 1 } } as const;
+  assert.deepEqual(resultOf(cluster.propose(leader, increment)), { refused: "no-space" });
   const alarm = { memberId: leader.id, type: "nospace" } as const;
   resultOf(cluster.propose(follower, { type: "alarm", action: "deactivate", alarm }));
   assert.equal(tryPut(cluster, leader, "more"), "applied");

@@ -63,6 +63,16 @@ const extremeTxn = fc
 const extremeCommand = unionOf<MemberCommand>({
   put: { request: fc.record({ key: fc.constantFrom(...KEYS), value: key, lease: leaseId }) },
   "delete-range": { request: fc.record({ key: fc.constantFrom(...KEYS), rangeEnd: key, prevKv: fc.boolean() }) },
+  increment: {
+    request: fc.record(
+      {
+        key: fc.constantFrom(...KEYS),
+        delta: number.filter(Number.isSafeInteger),
+        expiry: fc.record({ lease: leaseId.filter((id) => id !== 0n), ttlSeconds: fc.constantFrom(1, 9e9) }),
+      },
+      { requiredKeys: ["key", "delta"] },
+    ),
+  },
   txn: { request: extremeTxn },
   compact: { revision: number },
   "lease-grant": {

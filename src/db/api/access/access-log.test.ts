@@ -3,7 +3,7 @@ import { createHash } from "node:crypto";
 import { test } from "node:test";
 import { create, type DescService } from "@bufbuild/protobuf";
 import { RpcError } from "../../../protocol/etcd/index.ts";
-import { Auth, KV, Lease, Lock } from "../../../protocol/etcd/proto/index.ts";
+import { Auth, Counters, KV, Lease, Lock } from "../../../protocol/etcd/proto/index.ts";
 import { systemClock } from "../../adapters/index.ts";
 import { bind } from "../service.ts";
 import { type AccessEvent, recorded } from "./access-log.ts";
@@ -70,8 +70,9 @@ test("a put shows its TTL, and doesn't claim that the key has the lease that it 
   assert.deepEqual(await logged({ grantTtlSeconds: 60n }), { grantTtlSeconds: "60", lease: "7" });
 });
 
-test("revocations, locks and changes of users are writes", async () => {
+test("increments, revocations, locks and changes of users are writes", async () => {
   const events = [
+    await eventOf(Counters, "increment", { key: Buffer.from("hits"), delta: 5n }),
     await eventOf(Lease, "leaseRevoke", { ID: 7n }),
     await eventOf(Lock, "lock", { name: Buffer.from("a"), lease: 7n }, new RpcError("cancelled", "context canceled")),
     await eventOf(Auth, "userAdd", { name: "ann", password: "secret", options: { noPassword: true } }),
@@ -79,6 +80,7 @@ test("revocations, locks and changes of users are writes", async () => {
   assert.deepEqual(
     events.map(({ isWrite, request }) => [isWrite, request]),
     [
+      [true, { key: "hits" }],
       [true, { ID: "7" }],
       [true, { name: "a", lease: "7" }],
       [true, { name: "ann", options: { noPassword: true } }],

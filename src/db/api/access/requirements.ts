@@ -3,6 +3,7 @@ import type { DescService } from "@bufbuild/protobuf";
 import {
   Auth,
   Cluster,
+  Counters,
   Election,
   Health,
   KV,
@@ -44,6 +45,7 @@ const TABLE: readonly Entry[] = [
     txn: "user",
     compact: "user",
   }),
+  ...entriesOf(Counters, { increment: "user" }),
   // Each watcher is checked when it is created, and a refusal is a response on the stream.
   ...entriesOf(Watch, { watch: "nothing" }),
   ...entriesOf(Lease, {

@@ -1,5 +1,5 @@
-// The HTTP paths of the JSON gateway and their methods. RangeStream and the health service are available over gRPC
-// only.
+// The HTTP paths of the JSON gateway and their methods. RangeStream, Increment and the health service are available
+// over gRPC only.
 
 const ROOT = "/v3";
 

@@ -1,6 +1,6 @@
 // The store's refusals as RpcError, with the texts that clients match.
 
-import { type RpcCode, RpcError } from "../../../protocol/etcd/index.ts";
+import { COUNTER_OVERFLOW, NOT_A_COUNTER, type RpcCode, RpcError } from "../../../protocol/etcd/index.ts";
 import type { Refused, StoreRefusal } from "../../mvcc/index.ts";
 
 const REFUSALS: Readonly<Record<StoreRefusal, readonly [code: RpcCode, text: string]>> = {
@@ -15,6 +15,8 @@ const REFUSALS: Readonly<Record<StoreRefusal, readonly [code: RpcCode, text: str
   "too-many-operations": ["invalid-argument", "etcdserver: too many operations in txn request"],
   "duplicate-key": ["invalid-argument", "etcdserver: duplicate key given in txn request"],
   "lease-ttl-too-large": ["out-of-range", "etcdserver: too large lease TTL"],
+  "not-a-counter": ["failed-precondition", NOT_A_COUNTER],
+  "counter-overflow": ["out-of-range", COUNTER_OVERFLOW],
   "txn-too-large": [
     "resource-exhausted",
     "the transaction looks at more than 10,000,000 keys: split it, or read smaller ranges",

@@ -32,6 +32,8 @@ export function commandAt(version: number, signed: MemberCommand): MemberCommand
       return version >= (command.change.type === "rotate-token-key" ? 4 : 3) ? command : undefined;
     case "cluster-version":
       return version >= 2 ? command : undefined;
+    case "increment":
+      return version >= 6 ? command : undefined;
     case "txn":
       return version >= 2 ? command : { type: command.type, request: command.request };
     default:

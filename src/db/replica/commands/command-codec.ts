@@ -17,7 +17,16 @@ import type { Entry } from "../../../raft/index.ts";
 import { readChange, readPrincipal, writeChange, writePrincipal } from "../../auth/index.ts";
 import type { LeaseCheckpoint } from "../../mvcc/index.ts";
 import type { MemberCommand } from "./member-command.ts";
-import { readDeleteRange, readPut, readTxn, writeDeleteRange, writePut, writeTxn } from "./request-codec.ts";
+import {
+  readDeleteRange,
+  readIncrement,
+  readPut,
+  readTxn,
+  writeDeleteRange,
+  writeIncrement,
+  writePut,
+  writeTxn,
+} from "./request-codec.ts";
 
 /** The first byte of every command; other formats are refused. */
 const FORMAT_VERSION = 1;
@@ -44,6 +53,7 @@ const TYPES = [
   "cluster-version",
   "auth",
   "lease-expire",
+  "increment",
 ] as const satisfies readonly MemberCommand["type"][];
 
 const TYPE_NUMBERS: ReadonlyMap<string, number> = new Map(TYPES.map((type, number) => [type, number]));
@@ -132,6 +142,8 @@ function writeCommand(writer: ByteWriter, command: MemberCommand): void {
   switch (command.type) {
     case "put":
       return writePut(writer, command.request);
+    case "increment":
+      return writeIncrement(writer, command.request);
     case "delete-range":
       return writeDeleteRange(writer, command.request);
     case "txn":
@@ -188,6 +200,8 @@ function readCommand(reader: ByteReader, type: MemberCommand["type"]): MemberCom
   switch (type) {
     case "put":
       return { type, request: readPut(reader) };
+    case "increment":
+      return { type, request: readIncrement(reader) };
     case "delete-range":
       return { type, request: readDeleteRange(reader) };
     case "txn": {

@@ -4,6 +4,7 @@ import type {
   Compare,
   CompareTarget,
   DeleteRangeRequest,
+  IncrementRequest,
   PutRequest,
   RangeRequest,
   RequestOp,
@@ -51,6 +52,20 @@ export function readPut(reader: ByteReader): PutRequest {
   if ((flags & PUT.replacesLease) !== 0) Object.assign(request, { replacesLease: true });
   if ((flags & PUT.grant) !== 0) Object.assign(request, { grantSeconds: reader.integer() });
   return request;
+}
+
+export function writeIncrement(writer: ByteWriter, { key, delta, expiry }: IncrementRequest): void {
+  writer.bytes(key);
+  writer.float64(delta);
+  writer.boolean(expiry !== undefined);
+  if (expiry === undefined) return;
+  writer.int64(expiry.lease);
+  writer.float64(expiry.ttlSeconds);
+}
+
+export function readIncrement(reader: ByteReader): IncrementRequest {
+  const request = { key: reader.bytes(), delta: reader.float64() };
+  return reader.boolean() ? { ...request, expiry: { lease: reader.int64(), ttlSeconds: reader.integer() } } : request;
 }
 
 const DELETE = { rangeEnd: 1, prevKv: 2 } as const;

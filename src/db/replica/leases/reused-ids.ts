@@ -15,11 +15,14 @@ export function reusedIds(node: RaftNode, appliedIndex: LogIndex): ReadonlySet<L
   if (appliedIndex >= node.lastIndex) return reused;
   for (const entry of node.entries({ from: appliedIndex + 1, to: node.lastIndex }) ?? []) {
     const type = typeOfEntry(entry);
-    const mayReuse = revoked.size > 0 && (type === "lease-grant" || type === "put" || type === "txn");
+    const mayReuse =
+      revoked.size > 0 && (type === "lease-grant" || type === "put" || type === "txn" || type === "increment");
     if (entry.type !== "command" || (type !== "lease-revoke" && !mayReuse)) continue;
     const command = decodeProposal(entry.command);
     if (command?.type === "lease-revoke") revoked.add(command.id);
     if (command?.type === "lease-grant" && revoked.has(command.id)) reused.add(command.id);
+    const offered = command?.type === "increment" ? command.request.expiry?.lease : undefined;
+    if (offered !== undefined && revoked.has(offered)) reused.add(offered);
     if (command?.type !== "put" && command?.type !== "txn") continue;
     for (const { lease = 0n, ttlSeconds, grantSeconds } of putsOf(command))
       if ((grantSeconds ?? ttlSeconds) !== undefined && revoked.has(lease)) reused.add(lease);

@@ -21,6 +21,8 @@ const ROWS_SHARE = 1 / 3;
 /** The overhead of a key's version and of a lease, by etcd's estimate. */
 const VERSION_BYTES = 256;
 const LEASE_BYTES = 64;
+/** The longest value of a counter. */
+const COUNTER_BYTES = String(Number.MIN_SAFE_INTEGER).length;
 
 /**
  * Under pressure, writes in flight may overfill the keys' memory until the compaction follows them. The alarm is raised
@@ -148,6 +150,7 @@ export class Quota {
  */
 export function spaceFor(command: MemberCommand): number {
   if (command.type === "lease-grant") return LEASE_BYTES;
+  if (command.type === "increment") return VERSION_BYTES + command.request.key.length + COUNTER_BYTES;
   return command.type === "put" || command.type === "txn" ? spaceForOp(command) : 0;
 }
 

@@ -9,7 +9,7 @@ const ACCOUNTS = ["a", "b", "c"].map((name) => ACCOUNT_PREFIX + name);
 /** The programs of one burst use the same keys, so that they meet. */
 const BURSTS = [
   [transfer, transfer, audit, audit, auditLiveMap],
-  [increment, increment, incrementByUpdate],
+  [increment, increment, incrementByUpdate, incrementByCommand],
 ];
 
 export async function overlapOnce(actor: Actor): Promise<void> {
@@ -61,6 +61,10 @@ function increment(actor: Actor): Promise<void> {
 
 async function incrementByUpdate({ client }: Actor): Promise<void> {
   await client.update(COUNTER_KEY, (kv) => String(Number(kv?.text ?? 0) + 1));
+}
+
+async function incrementByCommand({ client }: Actor): Promise<void> {
+  await client.increment(COUNTER_KEY);
 }
 
 /** Reads the key up to three times at once, and relies on any of the answers. The write overlaps two further reads. */

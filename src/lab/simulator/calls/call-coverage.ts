@@ -9,6 +9,7 @@ import { ALARM_TYPES, COMMANDS, QUERIES } from "./draw-calls.ts";
 import {
   COMPARE_TARGETS,
   DELETE_OPTIONS,
+  INCREMENT_OPTIONS,
   namesOf,
   OPERATIONS,
   PUT_OPTIONS,
@@ -43,6 +44,7 @@ const GROUPS = {
   "txn comparing": COMPARE_TARGETS,
   "range with": RANGE_OPTIONS,
   "put with": PUT_OPTIONS,
+  "increment with": INCREMENT_OPTIONS,
   "delete-range with": DELETE_OPTIONS,
   "watch with": WATCH_OPTIONS,
 };
@@ -71,6 +73,7 @@ function partsIn(call: MemberCommand | Query | RequestOp): readonly CallSituatio
       return among("alarm", [call.alarm.type]);
     case "range":
     case "put":
+    case "increment":
     case "delete-range":
     case "watch":
       return among(

@@ -8,6 +8,7 @@ import {
   type Drawing,
   drawDelete,
   drawFilling,
+  drawIncrement,
   drawLease,
   drawLeaseId,
   drawOverlapping,
@@ -41,6 +42,7 @@ export const COMMANDS: {
   readonly [Type in MemberCommand["type"]]: Type extends OwnCommandType ? "proposed by replicas" : Draw<Type>;
 } = {
   put: [12, (drawing) => ({ type: "put", request: drawPut(drawing) })],
+  increment: [8, (drawing) => ({ type: "increment", request: drawIncrement(drawing) })],
   "delete-range": [4, (drawing) => ({ type: "delete-range", request: drawDelete(drawing) })],
   txn: [20, (drawing) => ({ type: "txn", request: weighted(drawing.prng, TRANSACTIONS)[1](drawing) })],
   compact: [1, (drawing) => ({ type: "compact", revision: drawRevision(drawing) })],

@@ -4,6 +4,7 @@ import { decodeText, encodeText, type Prng } from "../../../base/index.ts";
 import type {
   Compare,
   DeleteRangeRequest,
+  IncrementRequest,
   PutRequest,
   RangeRequest,
   RequestOp,
@@ -69,6 +70,10 @@ export const PUT_OPTIONS: Options<PutRequest> = {
   ignoreLease: [0.1, yes],
 };
 
+export const INCREMENT_OPTIONS: Options<IncrementRequest> = {
+  expiry: [0.6, (drawing) => ({ lease: drawLeaseId(drawing), ttlSeconds: drawing.prng.integer({ from: 1, to: 4 }) })],
+};
+
 export const DELETE_OPTIONS: Options<DeleteRangeRequest> = { rangeEnd: [0.5, drawEnd], prevKv: [0.5, yes] };
 
 export const WATCH_OPTIONS: Options<WatchRequest> = {
@@ -129,6 +134,15 @@ export function drawPut(drawing: Drawing): Plain<PutRequest> {
   if (ttlSeconds !== undefined && options.ignoreLease !== true)
     return { key, value, ...options, lease: drawLeaseId(drawing), ttlSeconds, ...(replacesLease && { replacesLease }) };
   return { key, value, ...options, ...(lease !== undefined && options.ignoreLease !== true && { lease }) };
+}
+
+/** Often of a key with a lease, which it must keep. The largest deltas reach the bounds of a counter. */
+export function drawIncrement(drawing: Drawing): Plain<IncrementRequest> {
+  const { prng } = drawing;
+  const leased = WRITTEN_KEYS.filter((key) => drawVersion(drawing, key)?.lease);
+  const key = prng.pick(leased.length > 0 && prng.chance(0.4) ? leased : WRITTEN_KEYS);
+  const delta = prng.pick([1, 1, 0, -1, -12, Number.MAX_SAFE_INTEGER, Number.MIN_SAFE_INTEGER]);
+  return { key, delta, ...drawOptions(drawing, INCREMENT_OPTIONS, key) };
 }
 
 export function drawDelete(drawing: Drawing): Plain<DeleteRangeRequest> {

@@ -96,6 +96,8 @@ export function describeCommand(command: MemberCommand): string {
   switch (command.type) {
     case "put":
       return `put ${decodeText(command.request.key)}=${valueText(command.request.value)}`;
+    case "increment":
+      return `increment ${decodeText(command.request.key)} by ${command.request.delta}`;
     case "delete-range":
       return `delete ${decodeText(command.request.key)}`;
     case "txn":

@@ -57,6 +57,8 @@ export function permissionsFor(
       return [{ mode: "read", range: request.request }];
     case "put":
       return [...toChange(request.request), ...ofLease(request.request.lease)];
+    case "increment":
+      return toChange({ key: request.request.key, prevKv: true });
     case "delete-range":
       return toChange(request.request);
     case "txn": {

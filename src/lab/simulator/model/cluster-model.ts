@@ -139,6 +139,7 @@ export class ModelCluster {
 /** The cluster version that introduced a command. */
 function requiredVersion(command: MemberCommand): number {
   if ("barMs" in command || ((command.type === "put" || command.type === "txn") && hasNewGrant(command))) return 6;
+  if (command.type === "increment") return 6;
   if ("timeMs" in command) return 5;
   if (command.type === "auth") return command.change.type === "rotate-token-key" ? 4 : 3;
   if (command.by !== undefined) return 3;

@@ -138,7 +138,7 @@ export class ModelLog {
     if (refused !== undefined) return { refused };
     const { alarms } = this.#cluster.state;
     if (alarms.some(({ type }) => type === "corrupt")) return { refused: "corrupt" };
-    const needsSpace = command.type === "lease-grant" || mayPut(command);
+    const needsSpace = command.type === "lease-grant" || command.type === "increment" || mayPut(command);
     if (needsSpace && alarms.some(({ type }) => type === "nospace")) return { refused: "no-space" };
     return this.#store.apply(command).result;
   }

@@ -1,11 +1,12 @@
 // The model of the store: all changes ever made, in one array and by key. It shares only types with db/mvcc, so that a
 // bug there can't hide itself.
-import { countWhile } from "../../../base/index.ts";
+import { countWhile, encodeText } from "../../../base/index.ts";
 import type {
   Applied,
   Command,
   Compare,
   ExpireCommand,
+  IncrementRequest,
   KeyEvent,
   Lease,
   LeaseId,
@@ -141,6 +142,8 @@ export class ModelStore {
         const refused = this.#checkLease(command.request) ?? this.#checkPut(command.request);
         return refused ?? { type: "put", ...this.#put(command.request) };
       }
+      case "increment":
+        return this.#increment(command.request);
       case "delete-range":
         return { type: "delete-range", ...this.#deleteRange(command.request, this.revision) };
       case "txn":
@@ -171,6 +174,23 @@ export class ModelStore {
       case "lease-expire":
         return this.#expire(command);
     }
+  }
+
+  #increment({ key, delta, expiry }: IncrementRequest): Applied["result"] {
+    const [old] = this.seenAt(this.revision, { key });
+    const text = old === undefined ? "0" : String.fromCharCode(...old.value);
+    if (!/^-?\d+$/.test(text)) return { refused: "not-a-counter" };
+    const sum = BigInt(text) + BigInt(delta);
+    if ([BigInt(text), sum].some((number) => number ** 2n >= 2n ** 106n)) return { refused: "counter-overflow" };
+    if (old === undefined && expiry !== undefined) {
+      if (this.leases.has(expiry.lease)) return { refused: "lease-exists" };
+      if (this.#bars.has(expiry.lease)) return { refused: "lease-not-found" };
+    }
+    const { revision } = this.#put({ key, value: encodeText(`${sum}`), ...(old ? { ignoreLease: true } : expiry) });
+    const lease = old?.lease ?? expiry?.lease ?? 0n;
+    const deadlineMs = this.leases.get(lease)?.deadlineMs;
+    const time = deadlineMs === undefined ? {} : { remainingMs: Math.max(0, deadlineMs - this.#timeMs) };
+    return { type: "increment", revision, value: Number(sum), lease, ...time };
   }
 
   #expire({ timeMs, countMax, orphans }: ExpireCommand): Applied["result"] {

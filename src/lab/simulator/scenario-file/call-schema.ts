@@ -94,6 +94,13 @@ const call = z.discriminatedUnion("type", [
   put,
   deleteRange,
   typed(["txn"], { request: txn }),
+  typed(["increment"], {
+    request: z.strictObject({
+      key: writtenKey,
+      delta: z.int(),
+      expiry: z.strictObject({ lease: id, ttlSeconds: z.int().min(1) }).exactOptional(),
+    }),
+  }),
   typed(["compact"], { revision: z.int() }),
   typed(["lease-grant"], { id, ttlSeconds: z.int().max(1_000_000) }),
   typed(["lease-revoke"], { id, barMs: z.int().min(0).max(1_000_000).exactOptional() }),

@@ -2,6 +2,7 @@
 export * from "./authpb/auth_pb.ts";
 export * from "./etcdserverpb/rpc_pb.ts";
 export * from "./grpc/health/v1/health_pb.ts";
+export * from "./keelsonpb/counters_pb.ts";
 export * from "./keelsonpb/tokens_pb.ts";
 export * from "./mvccpb/kv_pb.ts";
 export * from "./v3electionpb/v3election_pb.ts";

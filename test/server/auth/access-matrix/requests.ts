@@ -54,7 +54,7 @@ export function rpcRequests(targets: Targets): readonly RpcRequest[] {
   ];
 }
 
-const { Auth, Cluster, Election, Health, KV, Lease, Lock, Maintenance, Tokens, Watch } = proto;
+const { Auth, Cluster, Counters, Election, Health, KV, Lease, Lock, Maintenance, Tokens, Watch } = proto;
 const needs = "permission";
 const CHANGE: Expectation = { needs, changes: true };
 
@@ -112,6 +112,7 @@ function writes(): readonly RpcRequest[] {
   return [
     request(KV.method.put, put, { ...CHANGE, shows: ["value"] }),
     request(KV.method.txn, { success }, { ...CHANGE, shows: ["value"] }, "write"),
+    request(Counters.method.increment, { key: Buffer.from("counter"), delta: 1n }, CHANGE),
     request(KV.method.deleteRange, { ...ALL_DATA, prevKv: true }, { ...CHANGE, shows: ["key", "value"] }),
     request(KV.method.compact, { revision: 2n }, CHANGE),
   ];

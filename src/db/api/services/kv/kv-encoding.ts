@@ -7,6 +7,7 @@ import { MessageWriter } from "../../../../base/index.ts";
 import {
   lengthOfKeyValue,
   type StoreDeleteResult,
+  type StoreIncrementResult,
   type StorePutResult,
   type StoreRangeResult,
   writeKeyValue,
@@ -16,6 +17,7 @@ import type { HeaderNumbers } from "../headers.ts";
 const { numberLength } = MessageWriter;
 /** In a PutResponse. Its tag has two bytes. */
 const GRANTED_TTL_FIELD = 1010;
+const INT64_FIELD_BYTES_MAX = 11;
 
 /** etcdserverpb.PutResponse. */
 export function encodePutResponse({ prevKv, grantedSeconds = 0 }: StorePutResult, header: HeaderNumbers): Uint8Array {
@@ -30,6 +32,16 @@ export function encodePutResponse({ prevKv, grantedSeconds = 0 }: StorePutResult
   }
   writer.number(GRANTED_TTL_FIELD, grantedSeconds);
   return writer.finish();
+}
+
+/** keelsonpb.IncrementResponse. */
+export function encodeIncrementResponse(result: StoreIncrementResult, header: HeaderNumbers): Uint8Array {
+  const writer = new MessageWriter(Buffer.allocUnsafe(headerFieldLength(header) + 3 * INT64_FIELD_BYTES_MAX));
+  writeHeaderField(writer, header);
+  writer.int64(2, BigInt(result.value));
+  writer.int64(3, result.lease);
+  if (result.remainingMs !== undefined) writer.explicitInt64(4, BigInt(result.remainingMs));
+  return writer.written();
 }
 
 /** The length of encodeRangeResponse's result. */

@@ -10,6 +10,7 @@ import {
   checkPut,
   checkRange,
   type DeleteRangeRequest,
+  type IncrementRequest,
   KEY_LEASES_VERSION,
   type PutRequest,
   type RangeRequest,
@@ -79,6 +80,11 @@ function grantOf(
   const asked = ttlSeconds ?? barrableTtlSeconds;
   // A caller that sees the previous lease may revoke it.
   return asked === undefined ? undefined : { ttlSeconds: Math.max(Number(asked), 1), replacesLease: prevKv };
+}
+
+export function incrementRequest({ key, delta, lease, ttlSeconds }: pb.IncrementRequest): IncrementRequest {
+  const request = { key, delta: Number(delta) };
+  return ttlSeconds > 0n ? { ...request, expiry: { lease, ttlSeconds: Number(ttlSeconds) } } : request;
 }
 
 export function deleteRangeRequest({ key, rangeEnd, prevKv }: pb.DeleteRangeRequest): DeleteRangeRequest {

@@ -1,11 +1,12 @@
-// etcdserverpb.KV: reading, writing, transactions, compaction.
+// etcdserverpb.KV: reading, writing, transactions, compaction. And keelsonpb.Counters, which writes keys too.
 
 import type { Steps } from "../../../../base/index.ts";
 import { RpcError } from "../../../../protocol/etcd/index.ts";
-import { KV } from "../../../../protocol/etcd/proto/index.ts";
+import { Counters, KV } from "../../../../protocol/etcd/proto/index.ts";
 import { type Access, accessesOf, readOf } from "../../../auth/index.ts";
 import {
   checkDeleteRange,
+  checkIncrement,
   checkPut,
   checkRange,
   checkTxn,
@@ -25,11 +26,12 @@ import { createHeaderAt, headerOf } from "../headers.ts";
 import { linearizeStore, readStore } from "../read-store.ts";
 import { accepted, throwIfRefused } from "../refusals.ts";
 import { encodeDeletion, encodeTxn, readRange } from "./kv-chunks.ts";
-import { encodePutResponse } from "./kv-encoding.ts";
+import { encodeIncrementResponse, encodePutResponse } from "./kv-encoding.ts";
 import {
   deleteRangeRequest,
   firstRefusal,
   type GrantRules,
+  incrementRequest,
   putRequest,
   rangeRequest,
   txnRequest,
@@ -95,7 +97,16 @@ export function kvService(
       return { header: headerOf(member, result.revision) };
     },
   };
-  return bind(KV, handlers, { repeatable: ["range"] });
+  const counters = bind(Counters, {
+    async increment(message, call) {
+      const request = incrementRequest(message);
+      throwIfRefused(checkIncrement(request));
+      checkSize(call);
+      const result = await execute(member, { type: "increment", request }, call);
+      return Encoded.whole([encodeIncrementResponse(result, headerAt(result.revision))]);
+    },
+  });
+  return [...bind(KV, handlers, { repeatable: ["range"] }), ...counters];
 }
 
 /** Converts a message to a request. If that fails, throws the refusal that etcd would report. */

@@ -1,0 +1,26 @@
+// The arithmetic of a counter: a value that is a whole number in decimal. The store and the client must agree on it.
+
+export type CounterRefusal = "not-a-counter" | "counter-overflow";
+
+const [MINUS, ZERO] = [0x2d, 0x30];
+
+/** The counter's number plus `delta`. Undefined counts as 0. All three numbers must be safe integers. */
+export function addToCounter(value: Uint8Array | undefined, delta: number): number | CounterRefusal {
+  const before = value === undefined ? 0 : parseDecimal(value);
+  if (before === undefined) return "not-a-counter";
+  const sum = before + delta;
+  return [before, delta, sum].every(Number.isSafeInteger) ? sum : "counter-overflow";
+}
+
+/** Inexact beyond the safe integers, but such a number never rounds to a safe one. */
+function parseDecimal(text: Uint8Array): number | undefined {
+  const first = text[0] === MINUS ? 1 : 0;
+  if (text.length === first) return undefined;
+  let magnitude = 0;
+  for (let at = first; at < text.length; at++) {
+    const digit = (text[at] ?? 0) - ZERO;
+    if (digit < 0 || digit > 9) return undefined;
+    magnitude = 10 * magnitude + digit;
+  }
+  return first === 0 ? magnitude : 0 - magnitude; // never -0
+}

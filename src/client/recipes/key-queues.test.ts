@@ -1,0 +1,78 @@
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import * as timers from "node:timers";
+import { RpcError } from "../../protocol/etcd/index.ts";
+import { Connection } from "../connection/connection.ts";
+import { IndeterminateError } from "../errors.ts";
+import { useClock } from "../real-time.ts";
+import { KeyQueues, type QueueTurn } from "./key-queues.ts";
+
+const TIMEOUT_MS = 2000;
+
+/** One queue, on a clock that only the requests move. The connection is never used. */
+function stage() {
+  const time = { nowMs: 0 };
+  const clock = useClock({ ...timers, performance: { now: () => time.nowMs }, RealDate: Date });
+  const queues = new KeyQueues(new Connection({ endpoints: ["127.0.0.1:1"], requestTimeoutMs: TIMEOUT_MS }));
+  const join = <T>(action: (turn: QueueTurn) => Promise<T>, signal?: AbortSignal) => queues.run("k", signal, action);
+  const pass = async (ms: number): Promise<void> => {
+    await timers.promises.setImmediate();
+    time.nowMs += ms;
+  };
+  return { time, queues, join, pass, [Symbol.dispose]: () => clock[Symbol.dispose]() };
+}
+
+test("in an outage, each call fails at its own timeout, and unsent ones as not applied", async () => {
+  using staged = stage();
+  const { time, join, pass } = staged;
+  const hang = (turn: QueueTurn) =>
+    turn.ask(async (timeoutMs = TIMEOUT_MS) => {
+      const endMs = time.nowMs + timeoutMs;
+      await pass(0);
+      await pass(0);
+      time.nowMs = endMs;
+      throw new IndeterminateError("deadline-exceeded", "context deadline exceeded");
+    });
+  const failure = () => join(hang).catch(({ name }: RpcError) => [name, time.nowMs]);
+  const early = [failure(), failure(), failure()];
+  await pass(500);
+  assert.deepEqual(await Promise.all([...early, failure()]), [
+    ["IndeterminateError", 2000],
+    ["RpcError", 2000],
+    ["RpcError", 2000],
+    ["IndeterminateError", 2500],
+  ]);
+});
+
+test("a queue completes while it gets answers, even if they are refusals", async () => {
+  using staged = stage();
+  const { queues, join, pass } = staged;
+  const slow = (at: number) => (turn: QueueTurn) =>
+    turn.ask(async (timeoutMs) => {
+      assert.equal(timeoutMs, undefined);
+      await pass(TIMEOUT_MS - 1);
+      if (at < 3) throw new RpcError("permission-denied", "denied");
+      return "done";
+    });
+  const calls = Array.from({ length: 6 }, (_, at) => join(slow(at)).catch(({ message }: Error) => message));
+  assert.deepEqual(await Promise.all(calls), ["denied", "denied", "denied", "done", "done", "done"]);
+  await pass(0);
+  assert.equal(queues.has("k"), false);
+});
+
+test("the time between an answer and the next request never counts, also if a call is cancelled meanwhile", async () => {
+  using staged = stage();
+  const { join, pass } = staged;
+  const cancel = new AbortController();
+  const ask = (turn: QueueTurn) => turn.ask(async (timeoutMs) => timeoutMs ?? "all");
+  const thinking = join(async (turn) => {
+    await ask(turn);
+    cancel.abort();
+    await pass(10 * TIMEOUT_MS);
+    return await ask(turn);
+  });
+  const cancelled = join((turn) => turn.ask(() => Promise.reject(new RpcError("cancelled", ""))), cancel.signal);
+  const waiting = join(ask);
+  await assert.rejects(cancelled, { code: "cancelled" });
+  assert.deepEqual(await Promise.all([thinking, waiting]), ["all", "all"]);
+});

@@ -1,0 +1,118 @@
+// `increment` as a command of its own, and as an `update` where the cluster lacks that command.
+import assert from "node:assert/strict";
+import { type TestContext, test } from "node:test";
+import { type Client, IndeterminateError, RpcError } from "../../../src/client/index.ts";
+import { UNSUPPORTED_BY_MEMBERS } from "../../../src/protocol/etcd/index.ts";
+import { collect } from "../../support/collect.ts";
+import { eventually } from "../../support/eventually.ts";
+import { Testbed } from "../suite/testbed.ts";
+import { inMemory } from "../suite/transports.ts";
+
+const numbersTo = (last: number): number[] => Array.from({ length: last }, (_, at) => at + 1);
+
+async function start(): Promise<Testbed> {
+  const testbed = await Testbed.start(inMemory);
+  await eventually("the cluster has the command", () => testbed.cluster.at(0).member.clusterVersion >= 6);
+  return testbed;
+}
+
+/** Lists the client's requests by name. `refusalOf` may answer one instead of the member. */
+function spyOn(t: TestContext, { connection }: Client, refusalOf?: (name: string) => RpcError | undefined): string[] {
+  const request = connection.request.bind(connection);
+  const names: string[] = [];
+  t.mock.method(connection, "request", (...call: Parameters<typeof request>) => {
+    const name = call[0].replace(/.*\//, "");
+    names.push(name);
+    const refusal = refusalOf?.(name);
+    return refusal === undefined ? request(...call) : Promise.reject(refusal);
+  });
+  return names;
+}
+
+test("each increment is one request, with its own revision and event", async (t) => {
+  await using testbed = await start();
+  const client = testbed.client();
+  const requests = spyOn(t, client);
+  assert.deepEqual(await Promise.all(numbersTo(20).map(() => client.increment("n"))), numbersTo(20));
+  assert.deepEqual(requests, Array(20).fill("Increment"));
+  const changes = await collect(client.history("n"));
+  assert.deepEqual(
+    changes.flatMap(({ events }) => events).map(({ kv }) => [kv.text, kv.modRevision]),
+    numbersTo(20).map((n) => [`${n}`, n + 1]),
+  );
+});
+
+test("increments are in flight together, but wait for the client's update of their key", async (t) => {
+  await using testbed = await start();
+  const client = testbed.client();
+  await client.increment("n");
+  const requests = spyOn(t, client);
+  const update = client.update("n", (kv) => `${kv?.text}0`);
+  const increments = numbersTo(3).map(() => client.increment("n"));
+  await increments[0];
+  assert.deepEqual(requests, ["Range", "Txn", "Increment", "Increment", "Increment"]);
+  assert.deepEqual([(await update)?.text, await Promise.all(increments)], ["10", [11, 12, 13]]);
+});
+
+test("an increment needs permission to read and to write its key", async () => {
+  await using testbed = await start();
+  const { auth } = testbed.client();
+  for (const name of ["root", "read", "write", "readwrite"] as const) {
+    await auth.addUser(name, "secret");
+    await auth.addRole(name);
+    await auth.grantRole(name, name);
+    if (name !== "root") await auth.grant(name, name, "n");
+  }
+  await auth.enable();
+  const as = (user: string) => testbed.client({ credentials: { user, password: "secret" } });
+  for (const [user, key] of [
+    ["read", "n"],
+    ["write", "n"],
+    ["readwrite", "other"],
+  ] as const)
+    await assert.rejects(as(user).increment(key), { code: "permission-denied" });
+  assert.equal(await as("readwrite").increment("n", { ttlSeconds: 60 }), 1);
+});
+
+test("an increment whose answer is lost isn't sent again", async (t) => {
+  await using testbed = await start();
+  const client = testbed.client();
+  testbed.loseNextWriteAnswer(t);
+  await assert.rejects(client.increment("n"), IndeterminateError);
+  assert.equal((await client.getKey("n"))?.text, "1");
+});
+
+test("without the command, increments are updates, in their order", async (t) => {
+  await using testbed = await start();
+  const refusals = [
+    new RpcError("unimplemented", "unknown service"),
+    new RpcError("failed-precondition", UNSUPPORTED_BY_MEMBERS),
+  ];
+  for (const refusal of refusals) {
+    const client = testbed.client();
+    spyOn(t, client, (name) => (name === "Increment" ? refusal : undefined));
+    assert.deepEqual(await Promise.all(numbersTo(5).map(() => client.increment(refusal.code))), numbersTo(5));
+  }
+});
+
+test("if an ordinary lease's time can't be read, the error doesn't deny that the increment has counted", async (t) => {
+  await using testbed = await start();
+  const client = testbed.client();
+  await client.put("n", "1", { lease: await client.grantLease(60) });
+  spyOn(t, client, (name) => (name === "LeaseTimeToLive" ? new RpcError("unavailable", "no leader") : undefined));
+  await assert.rejects(client.increment("n", { withExpiry: true }), IndeterminateError);
+  assert.equal((await client.getKey("n"))?.text, "2");
+});
+
+test("in an outage, queued calls fail without a timeout each, and are never applied", async (t) => {
+  await using testbed = await start();
+  const client = testbed.client({ requestTimeoutMs: 200 });
+  const requests = spyOn(t, client);
+  testbed.route.hold();
+  const calls = numbersTo(20).map((n) => (n % 2 ? client.update("n", () => "1") : client.increment("n")));
+  const errors = await Promise.all(calls.map((call) => call.catch((error) => error)));
+  assert.deepEqual(new Set(errors.map(({ name }) => name)), new Set(["RpcError"]));
+  assert.ok(requests.length < 10, `${requests}`);
+  testbed.route.release();
+  assert.equal(await testbed.client().getKey("n"), undefined);
+});
