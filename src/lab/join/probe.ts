@@ -1,16 +1,21 @@
 // The observer of one server process. It counts situations, feeds the judges, and reports the steps at which faults are
 // aimed.
+
 import { assert, type MemberId } from "../../base/index.ts";
 import type { EmptyReport, JoinOutcome, JoinRequest } from "../../db/join/index.ts";
 import type { FoundPlace, MemberHost, PeerListener, RepairKind } from "../../db/member/index.ts";
 import { decodeProposal, type MemberCommand, type PeerMessage } from "../../db/replica/index.ts";
 import type { OpenedMember, UndecidedCause } from "../../server/start/index.ts";
-import type { FileChange, Incarnation, ServerProbe } from "../engine/index.ts";
+import { type FileChange, type Incarnation, SERVE_DEFAULTS, type ServerProbe } from "../engine/index.ts";
+import { RuleBroken } from "../simulator/index.ts";
 import type { StoredIdentity } from "./directory.ts";
 import type { JoinJudge } from "./judge.ts";
 import type { JoinMachine } from "./machine.ts";
 import type { JoinCounts, JoinSituation, Step } from "./situations.ts";
 import { WatchedDisk } from "./watched-disk.ts";
+
+/** A restarted member that has met no leader needs the pre-vote of every voter for this long. */
+const UNANIMOUS_MS = 10 * SERVE_DEFAULTS.electionTimeoutMs;
 
 export interface ProbeContext {
   readonly counts: JoinCounts;
@@ -153,8 +158,18 @@ export class StartProbe {
       message.type === "AppendEntries" || // the only voter of its old configuration needs no vote
       message.type === "InstallSnapshotResponse" ||
       (message.type === "RequestVoteResponse" && message.voteGranted);
+    let unanimousUntilMs = this.#incarnation.now() + UNANIMOUS_MS;
     const send = (messages: readonly PeerMessage[]): void => {
       if (this.#incarnation.isDead) return;
+      if (this.#machine.server?.member?.served.replica.leader !== undefined) unanimousUntilMs = 0;
+      if (this.#incarnation.now() < unanimousUntilMs && messages.some(({ type }) => type === "RequestVote"))
+        return this.#incarnation.fail(
+          new RuleBroken(
+            "ghost",
+            "an older volume wins no election at a common start",
+            `${this.#machine.name} campaigns although a voter has a newer log`,
+          ),
+        );
       if (messages.some(isHarmful)) this.#context.discard(this.#machine);
       else host.peers.send(messages);
     };
