@@ -21,13 +21,22 @@ export class ClusterCalls {
     this.#connection = connection;
   }
 
+  /**
+   * All members, with the learners.
+   * @throws RpcError in an outage, or after a refusal.
+   */
   async members(options: Cancellable = {}): Promise<readonly ClusterMember[]> {
     const request = { linearizable: true };
     const call = { kind: "read", signal: signalOf("cluster.members", options) } as const;
     return (await this.#connection.unary(Cluster.method.memberList, request, call)).members.map(memberOf);
   }
 
-  /** Adds a member; start it afterwards. A learner has no vote until it is promoted. */
+  /**
+   * Adds a member; start it afterwards. A learner has no vote until it is promoted.
+   * @throws RpcError in an outage, or after a refusal: "failed-precondition" if a peer URL is taken, or too few members
+   * are started.
+   * @throws IndeterminateError if the write may have been applied.
+   */
   async add(
     peerUrls: string | readonly string[],
     options: { readonly isLearner?: boolean | undefined } & Cancellable = {},
@@ -43,12 +52,24 @@ export class ClusterCalls {
     return { member: memberOf(member), members: members.map(memberOf) };
   }
 
+  /**
+   * Removes a member, and resolves with the remaining ones.
+   * @throws RpcError in an outage, or after a refusal: "not-found" if the member is unknown, "failed-precondition" if
+   * too few started members would remain.
+   * @throws IndeterminateError if the write may have been applied.
+   */
   async remove(member: Identified, options: Cancellable = {}): Promise<readonly ClusterMember[]> {
     const request = { ID: idOf("cluster.remove", "the member", member) };
     const call = { kind: "write", signal: signalOf("cluster.remove", options) } as const;
     return (await this.#connection.unary(Cluster.method.memberRemove, request, call)).members.map(memberOf);
   }
 
+  /**
+   * Changes a member's peer URLs, and resolves with all members.
+   * @throws RpcError in an outage, or after a refusal: "not-found" if the member is unknown, "failed-precondition" if a
+   * peer URL is taken.
+   * @throws IndeterminateError if the write may have been applied.
+   */
   async update(
     member: Identified,
     peerUrls: string | readonly string[],
@@ -59,7 +80,12 @@ export class ClusterCalls {
     return (await this.#connection.unary(Cluster.method.memberUpdate, request, call)).members.map(memberOf);
   }
 
-  /** Makes a learner a voter. */
+  /**
+   * Makes a learner a voter, and resolves with all members.
+   * @throws RpcError in an outage, or after a refusal: "not-found" if the member is unknown, "failed-precondition" if
+   * it is no learner, or hasn't caught up.
+   * @throws IndeterminateError if the write may have been applied.
+   */
   async promote(member: Identified, options: Cancellable = {}): Promise<readonly ClusterMember[]> {
     const request = { ID: idOf("cluster.promote", "the member", member) };
     const call = { kind: "write", signal: signalOf("cluster.promote", options) } as const;

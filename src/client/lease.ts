@@ -288,7 +288,11 @@ export class KeptLease implements AsyncDisposable {
     return this.#connection.atClose(LeaseService.method.leaseRevoke, request);
   }
 
-  /** Ends the lease and deletes its keys. */
+  /**
+   * Ends the lease and deletes its keys. A lease that is gone is no error.
+   * @throws RpcError in an outage, or after a refusal.
+   * @throws IndeterminateError if it may have ended. If it has not, it expires after its TTL.
+   */
   async revoke(options: Cancellable = {}): Promise<void> {
     const signal = signalOf("lease.revoke", options);
     this.close();
@@ -297,12 +301,15 @@ export class KeptLease implements AsyncDisposable {
     await revokeLease(this.#connection, this.id, { signal, bars: this.mayBeGrantedLate }).finally(cancelCleanup);
   }
 
-  /** Stops renewing. The lease expires after its TTL. */
+  /** Stops renewing. The lease expires after its TTL. Never throws. */
   close(): void {
     this.#end.abort(UNNEEDED);
   }
 
-  /** Revokes it. */
+  /**
+   * Revokes it.
+   * @throws What `revoke` throws.
+   */
   async [Symbol.asyncDispose](): Promise<void> {
     await this.revoke();
   }

@@ -30,6 +30,10 @@ export class MaintenanceCalls {
     this.#connection = connection;
   }
 
+  /**
+   * The state of the member in use. It needs no leader.
+   * @throws RpcError in an outage, or after a refusal.
+   */
   async status(options: Cancellable = {}): Promise<EndpointStatus> {
     const signal = signalOf("maintenance.status", options);
     const status = await this.#connection.unary(Maintenance.method.status, {}, { kind: "read", signal });
@@ -47,7 +51,10 @@ export class MaintenanceCalls {
     };
   }
 
-  /** A hash of the history up to `revision` (0: the current one). It is equal on all members of a healthy cluster. */
+  /**
+   * A hash of the history up to `revision` (0: the current one). It is equal on all members of a healthy cluster.
+   * @throws RpcError in an outage, or after a refusal: "out-of-range" if `revision` is compacted or in the future.
+   */
   async hashKv(
     revision = 0,
     options: Cancellable = {},
@@ -62,7 +69,11 @@ export class MaintenanceCalls {
     return { hash, compactRevision: Number(compactRevision) };
   }
 
-  /** Returns unused space in the member's files to the file system. */
+  /**
+   * Returns unused space in the member's files to the file system. It has no timeout.
+   * @throws RpcError in an outage, or after a refusal.
+   * @throws IndeterminateError if the member may have begun.
+   */
   async defragment(options: Cancellable = {}): Promise<void> {
     const signal = signalOf("maintenance.defragment", options);
     await this.#connection.unary(
@@ -72,14 +83,22 @@ export class MaintenanceCalls {
     );
   }
 
-  /** Transfers leadership to `target`. The member in use must be the leader. */
+  /**
+   * Transfers leadership to `target`.
+   * @throws RpcError in an outage, or after a refusal: "failed-precondition" if the member in use doesn't lead, or
+   * `target` is no voter.
+   * @throws IndeterminateError if the transfer may have happened.
+   */
   async moveLeader(target: Identified, options: Cancellable = {}): Promise<void> {
     const request = { targetID: idOf("maintenance.moveLeader", "the member", target) };
     const signal = signalOf("maintenance.moveLeader", options);
     await this.#connection.unary(Maintenance.method.moveLeader, request, { kind: "write", signal });
   }
 
-  /** Yields a backup of the member's store in chunks. Throws RpcError if it is incomplete. */
+  /**
+   * Yields a backup of the member's store in chunks.
+   * @throws RpcError if the backup is refused or incomplete.
+   */
   snapshot(options: Cancellable = {}): AsyncGenerator<SnapshotResponse, void, undefined> {
     return this.#snapshot(signalOf("maintenance.snapshot", options));
   }

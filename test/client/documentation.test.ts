@@ -1,18 +1,19 @@
 // The examples of docs/use/client.md and docs/reference/client-api.md run as they stand there, with the results that their comments show.
 //
-// Each block is a module of this process, with a new member. The reference's first block precedes its others.
+// So do those of the client's docstrings. Each block is a module of this process, with a new member. The reference's first block precedes its others.
 import assert from "node:assert/strict";
 import { readFileSync, writeFileSync } from "node:fs";
 import path from "node:path";
 import { test } from "node:test";
 import { format } from "node:util";
 import { Txn } from "../../src/client/kv/txn.ts";
-import { KeptLease, Leadership, Lock, Watcher } from "../../src/index.ts";
+import { KeptLease, Leadership, Lock, RPC_CODES, Watcher } from "../../src/index.ts";
 import { createAuthority, issueCertificate, writeCredentials } from "../../src/server/certificates/index.ts";
 import { Cable } from "../support/cable.ts";
 import { serveMember } from "../support/memory-host.ts";
 import { ROOT } from "../support/repository.ts";
 import { temporaryDirectory } from "../support/temporary-directory.ts";
+import { DOCSTRINGS } from "./docstrings.ts";
 import { membersOf, PUBLIC_METHODS } from "./public-methods.ts";
 
 interface Example {
@@ -28,7 +29,11 @@ const read = (page: string): string => readFileSync(path.join(ROOT, "docs", page
 const reference = read("reference/client-api.md");
 const programs = ["start.md", "use/client.md"].map(read).flatMap(examplesOf);
 const [prelude, ...fragments] = examplesOf(reference);
-const examples = [...programs, ...fragments.map(({ heading, text }) => ({ heading, text: prelude?.text + text }))];
+const inDocstrings = DOCSTRINGS.flatMap(({ method, text }) => examplesOf(`${method}\n${text}`));
+const examples = [
+  ...programs,
+  ...[...fragments, ...inDocstrings].map(({ heading, text }) => ({ heading, text: prelude?.text + text })),
+];
 
 // The files that `keelson cert` writes. An example reads them by relative paths.
 const folder = temporaryDirectory();
@@ -82,6 +87,29 @@ test("the reference has a signature and an example of every method", () => {
       [],
     );
   }
+});
+
+test("every public method has a docstring with its purpose and its errors", () => {
+  const documented = new Set(DOCSTRINGS.map(({ method }) => method));
+  assert.deepEqual(
+    PUBLIC_METHODS.filter((method) => !documented.has(method)),
+    [],
+  );
+  for (const { method, text } of DOCSTRINGS) {
+    assert.match(text, /^[^@].*(\n@throws \w|Never\s(throws|rejects))/s, method);
+    const errors = text.match(/@throws[^@]*/g)?.join("") ?? "";
+    for (const [, code = ""] of errors.matchAll(/"(.*?)"/g)) assert.ok(code in RPC_CODES, `${method}: ${code}`);
+  }
+});
+
+test("the docstrings of the common methods have an example", () => {
+  const common = "put get getKey list delete update increment transaction txn watch lease lock tryLock once elect live";
+  const hasExample = (method: string) =>
+    inDocstrings.some(({ heading, text }) => heading === method && text.includes(`${method}(`));
+  assert.deepEqual(
+    common.split(" ").filter((name) => !hasExample(`client.${name}`)),
+    [],
+  );
 });
 
 test("the reference names the members of the objects that methods return", () => {

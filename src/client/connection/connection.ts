@@ -160,7 +160,10 @@ export class Connection {
     return this.#end.signal;
   }
 
-  /** Ends all pending calls. Writes that were sent reject with IndeterminateError, all others with "cancelled". */
+  /**
+   * Ends all pending calls. Writes that were sent reject with IndeterminateError, all others with "cancelled". Never
+   * throws.
+   */
   close(): void {
     this.#end.abort();
     this.#members.close(Array.from(this.#cleanups, (encode) => encode()));
@@ -189,8 +192,10 @@ export class Connection {
   }
 
   /**
-   * Makes a unary call. Rejects with RpcError: the member's answer, "unavailable" if no endpoint could be reached,
-   * "deadline-exceeded" or "cancelled". A write whose outcome is unknown rejects with IndeterminateError.
+   * Makes a unary call with etcd's own messages.
+   * @throws RpcError with the member's answer, "unavailable" if no endpoint could be reached, "deadline-exceeded" or
+   * "cancelled".
+   * @throws IndeterminateError if the write may have been applied.
    */
   async unary<I extends DescMessage, O extends DescMessage>(
     method: DescMethodUnary<I, O>,

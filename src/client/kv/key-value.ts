@@ -44,7 +44,10 @@ export class KeyValue {
     this.lease = fields.lease;
   }
 
-  /** For JSON.stringify, which cannot write bigints or bytes: key and value as text, the lease's id in decimal. */
+  /**
+   * For JSON.stringify, which cannot write bigints or bytes: key and value as text, the lease's id in decimal. Never
+   * throws.
+   */
   toJSON(): object {
     return { ...this, key: this.keyText, value: this.text, lease: String(this.lease) };
   }
@@ -65,7 +68,10 @@ export class KeyValue {
     return toText(this.value);
   }
 
-  /** The value, parsed as JSON. Nothing checks that it is a `T`. Throws a SyntaxError that names the key. */
+  /**
+   * The value, parsed as JSON. Nothing checks that it is a `T`.
+   * @throws SyntaxError, which names the key, if the value isn't JSON.
+   */
   json<T = unknown>(): T {
     try {
       return JSON.parse(this.text);

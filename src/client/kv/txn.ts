@@ -70,23 +70,43 @@ const OPERATION = rule("made by op", (value) => isObject(value) && "request" in 
  * on a range must hold for all its keys.
  */
 export const compare = {
+  /**
+   * Compares how often a key was put since its creation.
+   * @throws TypeError for an argument of the wrong kind.
+   */
   version: (key: Bytes, relation: Relation, version: number, keys: KeySelection = {}): Comparison =>
     comparison(key, keys, relation, Compare_CompareTarget.VERSION, {
       case: "version",
       value: counter("version", version),
     }),
+  /**
+   * Compares the revision that created a key.
+   * @throws TypeError for an argument of the wrong kind.
+   */
   createRevision: (key: Bytes, relation: Relation, revision: number, keys: KeySelection = {}): Comparison =>
     comparison(key, keys, relation, Compare_CompareTarget.CREATE, {
       case: "createRevision",
       value: counter("createRevision", revision),
     }),
+  /**
+   * Compares the revision of a key's last change.
+   * @throws TypeError for an argument of the wrong kind.
+   */
   modRevision: (key: Bytes, relation: Relation, revision: number, keys: KeySelection = {}): Comparison =>
     comparison(key, keys, relation, Compare_CompareTarget.MOD, {
       case: "modRevision",
       value: counter("modRevision", revision),
     }),
+  /**
+   * Compares a key's value, byte by byte.
+   * @throws TypeError for an argument of the wrong kind.
+   */
   value: (key: Bytes, relation: Relation, value: Bytes, keys: KeySelection = {}): Comparison =>
     comparison(key, keys, relation, Compare_CompareTarget.VALUE, { case: "value", value: toBytes(value, "value") }),
+  /**
+   * Compares the id of a key's lease.
+   * @throws TypeError for an argument of the wrong kind.
+   */
   lease: (key: Bytes, relation: Relation, lease: Identified, keys: KeySelection = {}): Comparison =>
     comparison(key, keys, relation, Compare_CompareTarget.LEASE, {
       case: "lease",
@@ -107,20 +127,35 @@ export function both(first: Comparison, second: Comparison): Comparison {
 
 /** Operations. They are applied in order, so a get sees earlier writes of its transaction. */
 export const op = {
+  /**
+   * As `client.put`.
+   * @throws TypeError for `ttlSeconds` without a lease, and for an argument of the wrong kind.
+   */
   put: (key: Bytes, value: Bytes, options: PutOperationOptions = {}): Operation => {
     refuseTtl("op.put", options);
     checkLeniently("op.put", options, PUT_RULES);
     return { request: { case: "requestPut", value: toPutRequest(key, value, options) } };
   },
+  /**
+   * As `client.get`.
+   * @throws TypeError for an argument of the wrong kind.
+   */
   get: (key: Bytes, options: GetOptions = {}): Operation => {
     checkKeyOptions("op.get", options, GET_RULES);
     return { request: { case: "requestRange", value: toRangeRequest(key, options) } };
   },
+  /**
+   * As `client.delete`.
+   * @throws TypeError for an argument of the wrong kind.
+   */
   delete: (key: Bytes, options: DeleteOptions = {}): Operation => {
     checkKeyOptions("op.delete", options, DELETE_RULES);
     return { request: { case: "requestDeleteRange", value: toDeleteRequest(key, options) } };
   },
-  /** A nested transaction. All conditions are evaluated before any operation is applied. */
+  /**
+   * A nested transaction. All conditions are evaluated before any operation is applied.
+   * @throws TypeError for an argument of the wrong kind.
+   */
   txn: (txn: TxnParts): Operation => {
     checkOptions("op.txn", txn, TXN_PARTS);
     return { request: { case: "requestTxn", value: toTxnRequest(txn) } };
@@ -160,22 +195,31 @@ export class Txn {
     return txn.#do;
   }
 
+  /** Adds conditions, which must all hold. Never throws: `commit` checks them. */
   when(...comparisons: readonly Comparison[]): this {
     this.#when.push(...comparisons);
     return this;
   }
 
+  /** Adds operations for the case that the conditions hold. Never throws: `commit` checks them. */
   do(...operations: readonly Operation[]): this {
     this.#do.push(...operations);
     return this;
   }
 
+  /** Adds operations for the case that a condition fails. Never throws: `commit` checks them. */
   otherwise(...operations: readonly Operation[]): this {
     this.#otherwise.push(...operations);
     return this;
   }
 
-  /** Sends the transaction. It is retried like a read if it has only gets, and otherwise like a write. */
+  /**
+   * Sends the transaction. It is retried like a read if it has only gets, and otherwise like a write. A failed
+   * condition is no error: check `succeeded`.
+   * @throws TypeError for a condition or an operation that `compare` or `op` hasn't made.
+   * @throws RpcError in an outage, or after a refusal: "invalid-argument" if it writes a key twice, or exceeds a limit.
+   * @throws IndeterminateError if the write may have been applied.
+   */
   async commit(options: Cancellable = {}): Promise<TxnResult> {
     const signal = signalOf("txn.commit", options);
     const request = toTxnRequest({ when: this.#when, do: this.#do, otherwise: this.#otherwise });

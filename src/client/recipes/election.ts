@@ -54,7 +54,11 @@ export class Leadership implements AsyncDisposable {
     return this.#lease.lost;
   }
 
-  /** Changes the value that observers see. Rejects with RpcError "failed-precondition" if the leadership is lost. */
+  /**
+   * Changes the value that observers see.
+   * @throws RpcError in an outage, or after a refusal: "failed-precondition" if the leadership is lost.
+   * @throws IndeterminateError if the write may have been applied.
+   */
   async proclaim(value: Bytes, options: Cancellable = {}): Promise<void> {
     const signal = signalOf("leadership.proclaim", options);
     const { key, revision } = this.#entry;
@@ -65,12 +69,21 @@ export class Leadership implements AsyncDisposable {
     if (!succeeded) throw new RpcError("failed-precondition", "election: session expired");
   }
 
+  /**
+   * Ends the leadership, so that the next candidate leads. One that is gone is no error.
+   * @throws RpcError in an outage, or after a refusal.
+   * @throws IndeterminateError if it may have ended. If it has not, it expires after its TTL.
+   */
   async resign(options: Cancellable = {}): Promise<void> {
     const signal = signalOf("leadership.resign", options);
     this.#resigned.abort(UNNEEDED);
     await this.#lease.revoke({ signal }); // deletes the key, too
   }
 
+  /**
+   * Resigns.
+   * @throws What `resign` throws.
+   */
   async [Symbol.asyncDispose](): Promise<void> {
     await this.resign();
   }

@@ -43,6 +43,7 @@ export interface Live<T = string> extends ReadonlyMap<string, T>, AsyncDisposabl
   /**
    * Calls `listener` after each change, with the keys concerned. Its errors become process warnings. Returns the
    * function that removes it.
+   * @throws TypeError if `listener` is no function.
    */
   onChange(listener: (keys: readonly string[]) => void): () => void;
 }

@@ -107,12 +107,21 @@ export class Lock implements Turn, AsyncDisposable {
     return isQueued(this.#entry);
   }
 
+  /**
+   * Releases the lock, and deletes all keys of its lease. A lock that is gone is no error.
+   * @throws RpcError in an outage, or after a refusal.
+   * @throws IndeterminateError if it may have ended. If it has not, it expires after its TTL.
+   */
   async release(options: Cancellable = {}): Promise<void> {
     const signal = signalOf("lock.release", options);
     this.#stopWatching();
     await this.#lease.revoke({ signal }); // deletes the key, too
   }
 
+  /**
+   * Releases it.
+   * @throws What `release` throws.
+   */
   async [Symbol.asyncDispose](): Promise<void> {
     await this.release();
   }

@@ -29,12 +29,24 @@ import type { KvClient } from "./recipe-client.ts";
 export interface Transaction {
   /**
    * The key's value, or undefined if it doesn't exist. All reads see one revision, plus this transaction's own writes.
+   * @throws RpcError in an outage, or after a refusal.
    */
   get(key: Bytes): Promise<Uint8Array | undefined>;
-  /** The same as text. */
+  /**
+   * The same as text.
+   * @throws RpcError in an outage, or after a refusal.
+   */
   getText(key: Bytes): Promise<string | undefined>;
-  /** Buffered until the function returns. A later write is not applied, and causes a process warning. */
+  /**
+   * Writes a key. The write is buffered until the function returns. A later one is not applied, and causes a process
+   * warning.
+   * @throws TypeError for an argument of the wrong kind.
+   */
   put(key: Bytes, value: Bytes, options?: { readonly lease?: bigint | undefined }): void;
+  /**
+   * Deletes a key. It is buffered like a put.
+   * @throws TypeError for an argument of the wrong kind.
+   */
   delete(key: Bytes): void;
 }
 
@@ -43,6 +55,10 @@ export interface Transaction {
  * implementation need not.
  */
 export interface ClientTransaction extends Transaction {
+  /**
+   * Writes a key, which may expire. The write is buffered until the function returns.
+   * @throws TypeError for an argument of the wrong kind.
+   */
   put(key: Bytes, value: Bytes, options?: WriteOptions): void;
 }
 

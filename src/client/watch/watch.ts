@@ -95,14 +95,19 @@ export class Watcher implements AsyncIterable<WatchedChange>, AsyncDisposable {
   }
 
   /**
-   * Resolves when a member has created the watcher: all later changes will be delivered. Rejects if the watch ends
-   * first.
+   * Resolves when a member has created the watcher: all later changes will be delivered.
+   * @throws RpcError "cancelled" if the watch is closed first, or the error that has ended it.
    */
   async ready(): Promise<void> {
     const { done } = await this.#created;
     if (done === true) throw new RpcError("cancelled", "the watch was closed before it began");
   }
 
+  /**
+   * Yields the changes in order. Iterate it once; leaving the loop closes the watcher.
+   * @throws CompactedError if the next revision was compacted; RestoredError after a restore.
+   * @throws RpcError after a refusal, such as "permission-denied".
+   */
   async *[Symbol.asyncIterator](): AsyncGenerator<WatchedChange, void, undefined> {
     if (this.#isIterated && !this.#end.signal.aborted) {
       warnOnce(
@@ -121,10 +126,12 @@ export class Watcher implements AsyncIterable<WatchedChange>, AsyncDisposable {
     }
   }
 
+  /** Ends the iteration. Never throws. */
   close(): void {
     this.#end.abort(UNNEEDED);
   }
 
+  /** Closes it. Never rejects. */
   async [Symbol.asyncDispose](): Promise<void> {
     this.close();
   }
