@@ -1,0 +1,21 @@
+// An app with both stores of examples/express. It is JavaScript, because Express has no types of its own.
+import express from "express";
+import { rateLimit } from "express-rate-limit";
+import session from "express-session";
+import { rateLimitStore } from "../../examples/express/rate-limit-store.js";
+import { sessionStore } from "../../examples/express/session-store.js";
+
+/** `/slow` waits for `pause()` after it has read the session. */
+export function createApp(client, { limits = {}, cookie = {}, pause = async () => {} } = {}) {
+  const limiter = rateLimit({ store: rateLimitStore(client), keyGenerator: () => "ada", limit: 3, ...limits });
+  const app = express().set("env", "test");
+  app.get("/limited/:status", limiter, (request, response) => response.sendStatus(Number(request.params.status)));
+  app.get("/reset", (_, response) => limiter.resetKey("ada").then(() => response.end()));
+  app.use(session({ store: sessionStore(client), secret: "test", resave: false, saveUninitialized: false, cookie }));
+  app.get("/login", (request, response) => response.send(Object.assign(request.session, { user: "ada" }).user));
+  app.get("/user", (request, response) => response.send(request.session.user ?? "none"));
+  app.get("/slow", (_, response) => pause().then(() => response.end()));
+  app.get("/logout", (request, response) => request.session.destroy(() => response.end()));
+  app.get("/logout-unawaited", (request, response) => request.session.destroy() && response.end());
+  return app;
+}
