@@ -3,7 +3,14 @@ import { readdirSync } from "node:fs";
 import path from "node:path";
 import { cruise, type IConfiguration, type ICruiseResult } from "dependency-cruiser";
 
-const PLATFORM = ["platform/input", "platform/dns", "platform/pki", "platform/package", "platform/terminal"];
+const PLATFORM = [
+  "platform/files",
+  "platform/input",
+  "platform/dns",
+  "platform/pki",
+  "platform/package",
+  "platform/terminal",
+];
 const STORAGE = ["db/mvcc", "db/wal", "db/auth"];
 const TRACES = ["lab/checker", "lab/trace"];
 
@@ -12,6 +19,7 @@ const MAY_IMPORT: Readonly<Record<string, readonly string[]>> = {
   base: [],
   raft: ["base"],
 
+  "platform/files": ["base"],
   "platform/input": ["base"],
   "platform/dns": ["base"],
   "platform/pki": ["base"],
@@ -26,7 +34,7 @@ const MAY_IMPORT: Readonly<Record<string, readonly string[]>> = {
   "db/auth": ["base", "db/mvcc"],
   "db/replica": ["base", "raft", ...STORAGE],
   "db/join": ["base", "db/replica"],
-  "db/adapters": ["base", "platform/dns", "raft", "db/mvcc", "db/wal", "db/replica"],
+  "db/adapters": ["base", "platform/files", "platform/dns", "raft", "db/mvcc", "db/wal", "db/replica"],
   "db/api": ["base", "protocol/etcd", "protocol/http2", "db/mvcc", "db/auth"],
   "db/member": ["base", "protocol/etcd", ...STORAGE, "db/replica", "db/join", "db/api"],
 
@@ -43,7 +51,7 @@ const MAY_IMPORT: Readonly<Record<string, readonly string[]>> = {
     "db/member",
   ],
   client: ["base", "platform/input", "platform/dns", "platform/pki", "protocol/etcd", "protocol/http2"],
-  embedded: ["base", "platform/package", "db/adapters", "db/member", "client", "server"],
+  embedded: ["base", "platform/files", "platform/package", "db/adapters", "db/member", "client", "server"],
 
   "lab/checker": ["base"],
   "lab/trace": ["base"],

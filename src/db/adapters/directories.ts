@@ -1,8 +1,9 @@
 // Durable directories. A file's name survives a crash only after its directory has been synced.
 import { closeSync, existsSync, fsync, fsyncSync, mkdirSync, openSync, statfsSync } from "node:fs";
-import { open, rename, writeFile } from "node:fs/promises";
+import { open, rename } from "node:fs/promises";
 import path from "node:path";
 import { promisify } from "node:util";
+import { inheritOwner, inheritOwnerNow } from "../../platform/files/index.ts";
 
 /** Only the owner may read the data. */
 const DIRECTORY_MODE = 0o700;
@@ -18,6 +19,7 @@ export function makeDirectory(directory: string): void {
     } catch (error) {
       if (!existsSync(each)) throw error; // otherwise another process was faster
     }
+    inheritOwnerNow(each);
     syncNow(path.dirname(each));
   }
 }
@@ -60,7 +62,14 @@ export async function sync(file: string): Promise<void> {
 /** Replaces a small file atomically and durably. Only its owner can read it. Rejects with system errors. */
 export async function replaceFile(file: string, text: string): Promise<void> {
   const temporary = `${file}.new`;
-  await writeFile(temporary, text, { mode: 0o600, flush: true });
+  const handle = await open(temporary, "w", 0o600);
+  try {
+    await inheritOwner(temporary);
+    await handle.writeFile(text);
+    await promisify(fsync)(handle.fd);
+  } finally {
+    await handle.close();
+  }
   await rename(temporary, file);
   await sync(path.dirname(file));
 }

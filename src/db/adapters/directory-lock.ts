@@ -7,6 +7,7 @@ import { closeSync, existsSync, openSync, readFileSync, writeFileSync } from "no
 import { hostname } from "node:os";
 import path from "node:path";
 import type { DatabaseSync } from "node:sqlite";
+import { inheritOwnerNow } from "../../platform/files/index.ts";
 import { StorageError } from "../wal/index.ts";
 import { makeDirectory } from "./directories.ts";
 import { type LegacyLock, takeLegacyLock } from "./legacy-lock.ts";
@@ -46,6 +47,7 @@ export async function lockDirectory(directory: string): Promise<DirectoryLock> {
   try {
     makeDirectory(directory);
     closeSync(openSync(holderFile, "a", FILE_MODE));
+    inheritOwnerNow(holderFile);
   } catch (error) {
     throw storageError(`lock ${directory}`, error);
   }
@@ -126,6 +128,7 @@ function tryLockDatabase(directory: string, mode: "exclusive" | "shared"): Datab
   try {
     const readOnly = mode === "shared";
     database = new sqlite.DatabaseSync(path.join(directory, LOCK_FILE), { timeout: 0, readOnly });
+    if (!readOnly) inheritOwnerNow(path.join(directory, LOCK_FILE));
     // The journal stays in memory: nothing is ever written.
     if (mode === "exclusive") database.exec("PRAGMA journal_mode = MEMORY; BEGIN EXCLUSIVE");
     else database.exec("BEGIN; SELECT * FROM sqlite_schema");

@@ -15,6 +15,7 @@ import {
 import { type FileHandle, open, rename, rm } from "node:fs/promises";
 import path from "node:path";
 import { promisify } from "node:util";
+import { inheritOwner } from "../../platform/files/index.ts";
 import type { DiskOperation, DiskReader, Work } from "../wal/index.ts";
 import { makeDirectory, sync } from "./directories.ts";
 import { storageError, withStorageError } from "./storage-errors.ts";
@@ -139,6 +140,7 @@ export class NodeDisk implements DiskReader {
     const handle = await open(this.path(name), "w+", FILE_MODE);
     this.files.set(name, { handle, isDurable: false });
     this.unsynced.add(name);
+    await inheritOwner(this.path(name));
     // Zeros instead of a hole: later writes then change no metadata, and the space is reserved.
     for (let at = 0; at < length; at += CHUNK_BYTES) {
       await writeWhole(handle, { at, bytes: ZEROS.subarray(0, Math.min(CHUNK_BYTES, length - at)) });

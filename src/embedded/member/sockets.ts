@@ -7,6 +7,7 @@ import { access } from "node:fs/promises";
 import { createServer, type Server, type Socket } from "node:net";
 import { setTimeout as delay } from "node:timers/promises";
 import { type DirectoryLock, makeDirectory, tryLockDirectory } from "../../db/adapters/files/index.ts";
+import { inheritOwnerNow } from "../../platform/files/index.ts";
 import {
   newTemporaryPath,
   recordSocketDirectory,
@@ -51,6 +52,7 @@ export class MemberSockets implements Disposable {
     await this.#listenIn(run).catch(() => {
       const directory = newTemporaryPath();
       mkdirSync(directory, { mode: 0o700 });
+      inheritOwnerNow(directory, run);
       return this.#listenIn(directory);
     });
     return true;
@@ -96,6 +98,7 @@ export class MemberSockets implements Disposable {
       const server = createServer(accept).on("error", () => undefined);
       await once(server.listen({ path: socketIn(directory, name) }), "listening");
       this.#servers.push(server);
+      inheritOwnerNow(socketIn(directory, name));
     }
     recordSocketDirectory({ run: this.run, directory });
   }

@@ -16,6 +16,7 @@ import {
 import { connect, type Socket } from "node:net";
 import { tmpdir } from "node:os";
 import path from "node:path";
+import { inheritOwnerNow } from "../../platform/files/index.ts";
 
 /** "client" serves etcd's API. Only a shared member has "control" (../protocol.ts). */
 export type SocketName = "client" | "control";
@@ -65,7 +66,9 @@ export function socketDirectoryOf(run: string): string {
 export function recordSocketDirectory({ run, directory }: Record<"run" | "directory", string>): void {
   const pointer = path.join(run, POINTER_FILE);
   rmSync(pointer, { force: true });
-  if (directory !== run) writeFileSync(pointer, `${inodeOf(run)}\n${directory}\n`);
+  if (directory === run) return;
+  writeFileSync(pointer, `${inodeOf(run)}\n${directory}\n`);
+  inheritOwnerNow(pointer);
 }
 
 export function socketIn(directory: string, name: SocketName): string {

@@ -1,20 +1,11 @@
 // The restore of a backup, or of a stopped etcd member, into the data directory of an initial member of a new cluster.
 
 import { createHash, randomBytes } from "node:crypto";
-import {
-  closeSync,
-  existsSync,
-  fstatSync,
-  openSync,
-  readdirSync,
-  readFileSync,
-  rmSync,
-  statSync,
-  writeFileSync,
-} from "node:fs";
+import { closeSync, existsSync, fstatSync, openSync, readdirSync, readFileSync, rmSync, statSync } from "node:fs";
 import path from "node:path";
 import { pino } from "pino";
 import { AssertionError, finish, messageOf } from "../../base/index.ts";
+import { NODE_FILES } from "../../db/adapters/files/index.ts";
 import { EngineDirectory, type LmdbEngine, NodeDisk, replaceFile } from "../../db/adapters/index.ts";
 import { restoreUsers } from "../../db/auth/index.ts";
 import { CLOCK_NOTE, restoredClockNote } from "../../db/member/index.ts";
@@ -129,7 +120,7 @@ async function restore(backup: HashedBackup, config: ServerConfig, options: Rest
     const identity = { ...first, restoreToken: config.initialClusterToken, logCreated: true };
     await requireNoPast(identity, config);
     try {
-      writeFileSync(mark, layout.wal);
+      NODE_FILES.write(mark, layout.wal);
       const { revision, keys } = await fillDirectory(layout, { identity, backup, options });
       if (backup.etcd !== undefined) {
         backup.etcd.requireUnchanged();

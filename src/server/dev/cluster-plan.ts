@@ -1,8 +1,10 @@
 // The plan of the cluster that `keelson dev` runs: the names, ports, directories and flags of its three members.
-import { existsSync, mkdirSync, readFileSync, writeFileSync } from "node:fs";
+import { existsSync, readFileSync, writeFileSync } from "node:fs";
 import path from "node:path";
 import * as z from "zod";
 import { messageOf } from "../../base/index.ts";
+import { makeDirectory } from "../../db/adapters/files/index.ts";
+import { inheritOwnerNow } from "../../platform/files/index.ts";
 import { ServerConfigError } from "../config/config-error.ts";
 import { listenError } from "../ports/listen-error.ts";
 import { certificateFiles } from "./dev-certificates.ts";
@@ -71,8 +73,9 @@ export function savePlan({ directory, members, hasTls }: ClusterPlan): void {
   const clientPorts = members.map(({ clientPort }) => clientPort);
   const content: PlanFile = { version: 1, clientPorts, tls: hasTls, process: process.pid };
   try {
-    mkdirSync(directory, { recursive: true, mode: 0o700 });
+    makeDirectory(directory);
     writeFileSync(planFile(directory), `${JSON.stringify(content)}\n`);
+    inheritOwnerNow(planFile(directory));
   } catch (error) {
     throw new ServerConfigError(`cannot write to --data-dir ${directory}: ${messageOf(error)}`);
   }

@@ -5,6 +5,7 @@ import path from "node:path";
 import { messageOf } from "../../base/index.ts";
 import type { FileSystem } from "../../db/adapters/files/index.ts";
 import { StorageError } from "../../db/wal/index.ts";
+import { inheritOwnerNow } from "../../platform/files/index.ts";
 import type { DataLayout } from "./layout.ts";
 
 const MARK_FILE = "reading";
@@ -43,6 +44,8 @@ export function beginReading({ member }: Pick<DataLayout, "member">): ReadingMar
     throw new StorageError(`cannot write ${mark}: ${messageOf(error)}`, {
       cause: error,
     });
+  } finally {
+    inheritOwnerNow(mark);
   }
   const end = (): void => {
     process.off("exit", end);

@@ -12,6 +12,7 @@ import { constants, fstatSync, mkdirSync, openSync, statSync, write, writeSync }
 import path from "node:path";
 import { isatty } from "node:tty";
 import type { DestinationStream } from "pino";
+import { inheritOwnerNow } from "../../platform/files/index.ts";
 
 /** A line is accepted while the queue is shorter than this, however long the line is. */
 const QUEUED_BYTES_MAX = 1024 * 1024;
@@ -180,6 +181,7 @@ function openFile({ file, mode }: Exclude<OutputPlace, string>): Target {
   // A named pipe can be opened for writing alone only while it has a reader; with O_RDWR the lines wait for one.
   const access = kind?.isFIFO() === true ? O_RDWR : O_WRONLY;
   const fd = openSync(file, access | O_APPEND | O_CREAT | O_NOCTTY | O_NONBLOCK, mode);
+  if (kind === undefined) inheritOwnerNow(file);
   return { fd, isNonBlocking: kind !== undefined && !kind.isFile() };
 }
 

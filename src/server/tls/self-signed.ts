@@ -5,6 +5,7 @@ import { mkdir, readFile, rename, writeFile } from "node:fs/promises";
 import path from "node:path";
 import { messageOf } from "../../base/index.ts";
 import type { EventLog } from "../../db/member/index.ts";
+import { inheritOwner } from "../../platform/files/index.ts";
 import { type CertifiedKey, DAY_MS, hostsOf, isHost, selfSigned } from "../certificates/index.ts";
 import type { ServerConfig } from "../config/server-config.ts";
 import type { KeyPairFiles, TlsSettings } from "../config/tls-flags.ts";
@@ -75,9 +76,12 @@ async function needOf(pair: KeyPairFiles): Promise<Need | undefined> {
  * leaves a key that doesn't fit the certificate, which counts as damage.
  */
 async function replaceKeyPair({ certFile, keyFile }: KeyPairFiles, { cert, key }: CertifiedKey): Promise<void> {
-  await mkdir(path.dirname(certFile), { recursive: true });
+  const directory = path.dirname(certFile);
+  for (const each of [path.dirname(directory), directory])
+    if ((await mkdir(each, { recursive: true })) !== undefined) await inheritOwner(each);
   await writeFile(`${keyFile}.new`, key, { mode: 0o600, flush: true });
   await writeFile(`${certFile}.new`, cert, { mode: 0o644, flush: true });
+  for (const file of [keyFile, certFile]) await inheritOwner(`${file}.new`);
   for (const file of [keyFile, certFile]) await rename(`${file}.new`, file);
 }
 

@@ -4,6 +4,7 @@ import { readdirSync, readFileSync, renameSync, rmSync, statSync, writeFileSync 
 import { cp, lstat, readdir, rename, rm } from "node:fs/promises";
 import { join } from "node:path";
 import { isSystemError } from "../../../base/index.ts";
+import { inheritOwner, inheritOwnerNow } from "../../../platform/files/index.ts";
 import { freeBytes, makeDirectory, syncNow } from "../directories.ts";
 
 /**
@@ -45,7 +46,13 @@ export const NODE_FILES: FileSystem = {
   exists: (path) => statSync(path, { throwIfNoEntry: false }) !== undefined,
   list: (directory) => readdirSync(directory),
   read: (file) => readFileSync(file, "utf8"),
-  write: (file, text) => writeFileSync(file, text, { mode: OWNER_ONLY }),
+  write(file, text) {
+    try {
+      writeFileSync(file, text, { mode: OWNER_ONLY });
+    } finally {
+      inheritOwnerNow(file); // a full disk leaves an empty one
+    }
+  },
   sync: syncNow,
   rename: (from, to) => renameSync(from, to),
   async move(from, to) {
@@ -54,6 +61,7 @@ export const NODE_FILES: FileSystem = {
     } catch (error) {
       if (!isSystemError(error) || error.code !== "EXDEV") throw error;
       await cp(from, to, { recursive: true });
+      await inheritOwners(to);
       await rm(from, { recursive: true });
     }
   },
@@ -68,6 +76,11 @@ export const NODE_FILES: FileSystem = {
   },
   modifiedMs: (file) => statSync(file).mtimeMs,
 };
+
+async function inheritOwners(path: string): Promise<void> {
+  await inheritOwner(path);
+  if ((await lstat(path)).isDirectory()) for (const name of await readdir(path)) await inheritOwners(join(path, name));
+}
 
 /** A file may be deleted meanwhile. */
 async function sizeOf(path: string): Promise<number> {

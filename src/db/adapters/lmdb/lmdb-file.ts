@@ -6,6 +6,7 @@ import { getSystemErrorMap } from "node:util";
 import type * as Lmdb from "lmdb";
 import type { Database, DatabaseOptions, RootDatabase } from "lmdb";
 import { assert } from "../../../base/index.ts";
+import { inheritOwnerNow } from "../../../platform/files/index.ts";
 import { type Bounds, type Row, TABLES, type Table, type Write } from "../../mvcc/index.ts";
 import { StorageError } from "../../wal/index.ts";
 import { diskFullMessage } from "../directories.ts";
@@ -95,6 +96,8 @@ export class LmdbFile {
       };
     } catch (error) {
       throw storageError(`open ${path}`, pageError(path, error));
+    } finally {
+      for (const file of [path, `${path}-lock`]) inheritOwnerNow(file);
     }
     listenToFailures(this.root, (status) => onFailure(new StorageError(describeFailure(path, status))));
   }

@@ -3,6 +3,7 @@
 import { closeSync, existsSync, fsyncSync, openSync, readFileSync, renameSync, writeSync } from "node:fs";
 import path from "node:path";
 import * as z from "zod";
+import { inheritOwnerNow } from "../../../platform/files/index.ts";
 import { CorruptionError, type Identity, IncompatibleError } from "../../wal/index.ts";
 import { syncNow } from "../directories.ts";
 
@@ -51,6 +52,7 @@ function writeVersion(file: string, identity: Identity): void {
   const content = { product: PRODUCT, version: FORMAT_VERSION, ...written(identity) };
   const temporary = `${file}.new`;
   const descriptor = openSync(temporary, "w", FILE_MODE);
+  inheritOwnerNow(temporary);
   try {
     writeSync(descriptor, `${JSON.stringify(content)}\n`);
     fsyncSync(descriptor);
