@@ -305,7 +305,8 @@ async function awaitDeparture(
   { key, lease }: Pick<KeyValue, "key" | "lease">,
   { startRevision, signal }: { readonly startRevision: number; readonly signal: AbortSignal },
 ): Promise<boolean> {
-  const watcher = new Watcher(connection, key, { startRevision, signal });
+  // Waiters are many, and a compaction only makes one read its key again.
+  const watcher = new Watcher(connection, key, { startRevision, signal }, { progressEveryMs: 10_000 });
   try {
     for await (const { events } of watcher) {
       if (events.some(({ type, kv }) => type === "delete" || kv.lease !== lease)) return true;

@@ -29,7 +29,7 @@ export interface WatchMessagesOptions {
   readonly signal: AbortSignal;
   /** Switch to another member if this one has no leader. */
   readonly requireLeader: boolean;
-  /** The interval of a quiet watch's progress requests. Default: 10 s. */
+  /** The interval of a quiet watch's progress requests. Default: 2 s. */
   readonly progressEveryMs?: number;
   /** Throw NoProgressError if the server's progress is missing or unreliable. */
   readonly needsProgress?: boolean;
@@ -54,7 +54,8 @@ const CODE_BY_NAME = new Map<string, RpcCode>([
   ["Unavailable", "unavailable"],
 ]);
 const PAUSE_MS = { first: 50, last: 2000 };
-const PROGRESS_EVERY_MS = 10_000;
+/** A position is up to two periods old. With a history of 10 s, that leaves 6 s for a member's restart. */
+const PROGRESS_EVERY_MS = 2000;
 /**
  * Identifies etcd's gRPC proxy, which logs an error for each progress request and answers none. A member gives a
  * watcher the id that the client chooses; the proxy numbers the watchers of a stream from 0.

@@ -20,7 +20,7 @@ import {
   keyRange,
   toHeader,
 } from "../kv/key-value.ts";
-import { watchMessages } from "./watch-messages.ts";
+import { type WatchMessagesOptions, watchMessages } from "./watch-messages.ts";
 
 export interface WatchOptions extends KeySelection {
   /** The first revision to deliver; it may be in the future. Default: the one after the watch is created. */
@@ -71,13 +71,19 @@ export class Watcher implements AsyncIterable<WatchedChange>, AsyncDisposable {
   #isIterated = false;
 
   /** @internal */
-  constructor(connection: Connection, key: Bytes, options: WatchOptions) {
+  constructor(
+    connection: Connection,
+    key: Bytes,
+    options: WatchOptions,
+    pace: Pick<WatchMessagesOptions, "progressEveryMs"> = {},
+  ) {
     this.#end = new LinkedAbort([options.signal, connection.ended]);
     const { signal } = this.#end;
     const requireLeader = isOn(options.requireLeader ?? true);
     this.#messages = watchMessages(connection, createRequest(key, options), {
       signal,
       requireLeader,
+      ...pace,
       lost: () => {
         this.#isInterrupted = true;
       },
