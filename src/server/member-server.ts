@@ -237,7 +237,9 @@ function logStart(log: Logger, { config, identity, start, files, replica }: Star
       { applied: replica.appliedIndex, revision: replica.watchable.store.revision },
       "recovered the data from disk",
     );
-  if (files.isForced) log.warn("this member is the only one of its cluster now; add the others as new members");
+  if (files.isForced && config.growsFromOne && !config.forceNewCluster)
+    log.info("this member is the only one of its cluster until the others have joined");
+  else if (files.isForced) log.warn("this member is the only one of its cluster now; add the others as new members");
   else if (config.forceNewCluster && isRestart)
     log.warn("--force-new-cluster was obeyed before and is ignored; to use it again, start once without it");
   if (recovered.tornBytes > 0)

@@ -59,6 +59,8 @@ type Searching = Pick<Newcomer, "report" | "moved" | "announced">;
 
 /** The state that changes while the member starts. */
 interface Self extends IdentitySource {
+  /** Until it runs, it answers as a first member that has cast no vote. Otherwise it is silent. */
+  isBlank: boolean;
   source: IdentitySource;
   /** Until the identity is final. */
   newcomer: PeersOptions["newcomer"];
@@ -131,6 +133,7 @@ export class Peers implements MemberPeers {
         return this.source.identity;
       },
       newcomer,
+      isBlank: isFirstStart,
       isAuto,
       processId: isAuto ? drawId(runtime) : 0n,
       token: config.initialClusterToken,
@@ -181,7 +184,7 @@ export class Peers implements MemberPeers {
         },
         onDied: (peer) => self.listener?.died(memberIdOf(peer)),
         onRoundTrip,
-        onHttp: servePeerHttp(() => reportOf(self, isFirstStart), {
+        onHttp: servePeerHttp(() => reportOf(self), {
           secret: access.secret,
           runtime,
           refused: (address, reason) => refusals.refused(address, reason),
@@ -213,6 +216,11 @@ export class Peers implements MemberPeers {
   search(newcomer: Searching & IdentitySource): void {
     this.#self.newcomer = newcomer;
     this.#self.source = newcomer;
+  }
+
+  /** Its log shows that this first member has cast no vote, so it may say that before it runs. */
+  answerAsBlank(): void {
+    this.#self.isBlank = true;
   }
 
   /** Sets the final identity, before `connect`: the answers of the peers may have changed it. */
@@ -387,7 +395,7 @@ function autoHandlers(self: Self, access: Access): GuardOptions["auto"] {
 }
 
 /** The member's report about itself; undefined: it is still starting. */
-function reportOf(self: Self, isFirstStart: boolean): RemoteMember | undefined {
+function reportOf(self: Self): RemoteMember | undefined {
   const { identity, listener, newcomer, isAuto } = self;
   const { clusterId, epoch, memberId, backup } = identity;
   if (identity.forked) return { clusterId, epoch, memberId, isBlank: false, members: [], hasForked: true };
@@ -418,7 +426,7 @@ function reportOf(self: Self, isFirstStart: boolean): RemoteMember | undefined {
     return { clusterId: moved.clusterId, epoch: moved.epoch, isBlank: false, members: [], moved };
   if (empty !== undefined) return { clusterId, memberId: empty.id, isBlank: true, members: [], seen: empty.seen };
   const members = identity.firstMembers.map((member) => ({ ...member, isLearner: false }));
-  return isFirstStart ? { clusterId, memberId, backup, isBlank: true, members } : undefined;
+  return self.isBlank ? { clusterId, memberId, backup, isBlank: true, members } : undefined;
 }
 
 /** A learner never forgets its leader, so the connection decides. */

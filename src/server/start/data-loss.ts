@@ -8,10 +8,12 @@ import type { RemoteMember } from "../peers/index.ts";
 
 type Ids = Pick<MemberIdentity, "memberId" | "clusterId">;
 
+export class DataLossError extends ServerConfigError {}
+
 /** The error explains what happened to the member, and what to do. */
 export function dataLossError({ memberId, clusterId }: Ids, state: "published" | "removed"): ServerConfigError {
   const [member, cluster] = [idText(memberId), idText(clusterId)];
-  return new ServerConfigError(
+  return new DataLossError(
     state === "removed"
       ? `member ${member} was removed from cluster ${cluster}; add it again (keelson member add), and start it with --initial-cluster-state=existing`
       : `member ${member} has already been bootstrapped in cluster ${cluster}, but its data directory is empty, so it no longer knows its votes and log. Replace it: keelson member remove ${member}, keelson member add, then start with --initial-cluster-state=existing`,

@@ -5,6 +5,9 @@
 //
 // Idea: such a member continues only when every other seed has answered that it is empty. Until then it answers as a
 // moved directory (db/join/move.ts), which is never empty. So at most one continues, and the empty ones join it.
+//
+// A backup that was restored on only one of the seeds is the same case: that member becomes the only voter once every
+// other seed has answered that it is empty.
 import type { Runtime } from "../../db/adapters/peers/index.ts";
 import { type PeerAnswer, ROUND_INTERVAL_MS } from "../../db/join/index.ts";
 import { sleep } from "../../db/member/index.ts";
@@ -51,6 +54,33 @@ export async function awaitEmptySeeds(
       peers: namesOf(others),
       message:
         "waiting to grow into a cluster: start all other members, with empty directories and the same secret or CA",
+    });
+  }
+}
+
+/**
+ * For a restored first member that has never voted. Resolves with true when all other seeds are empty, and with false
+ * when one has data, however long they are silent.
+ */
+export async function isOnlyRestoredSeed(
+  config: StartConfig,
+  identity: MemberIdentity,
+  ports: GrowthPorts,
+): Promise<boolean> {
+  const { access } = ports;
+  const { clock } = access.runtime;
+  const reporter = new WaitReporter(ports, { quietMs: QUIET_MS, clock });
+  const known = { identity, members: identity.firstMembers, access: { ...access, isNewcomer: true } };
+  for (; ; await sleep(clock, ROUND_INTERVAL_MS)) {
+    const others = (await askKnownPeers(config, known)).filter(({ report }) => report?.type !== "empty");
+    if (others.length === 0) return true;
+    if (others.some(({ report }) => report !== undefined)) return false;
+    ports.waiting?.();
+    reporter.waits({
+      step: `it was restored, and waits for ${namesOf(others)}`,
+      peers: namesOf(others),
+      message:
+        "waiting after a restore: start the other members, all with the same backup or all with empty directories",
     });
   }
 }

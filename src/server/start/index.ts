@@ -13,6 +13,7 @@ export {
 export { ANNOUNCE_PATH, JOIN_PATH, type PeerAccess, requestJoin } from "../peers/index.ts";
 export type { StorageAdapters } from "../storage/data-files.ts";
 export type { UndecidedCause } from "./auto-start.ts";
+export { DataLossError } from "./data-loss.ts";
 export { type OpenedMember, openMember } from "./open-member.ts";
 export { runAndRejoin } from "./rejoin.ts";
 export type { StartEvents } from "./start-host.ts";

@@ -5,7 +5,7 @@ import { idText } from "../../db/member/index.ts";
 import { RESTORED, type RecordedMembership } from "../../db/replica/index.ts";
 import { ForeignLogError } from "../../db/wal/index.ts";
 import type { StartConfig } from "../config/start-config.ts";
-import { dataLayout, interruptedReadings, type MemberIdentity, type MemberRecord } from "../identity/index.ts";
+import { dataLayout, drawId, interruptedReadings, type MemberIdentity, type MemberRecord } from "../identity/index.ts";
 import { areSameAddresses } from "../peers/index.ts";
 import type { Peers } from "../peers/peers.ts";
 import { recordedCluster } from "../start-warnings.ts";
@@ -14,7 +14,7 @@ import { type DataFiles, openDataFiles } from "../storage/data-files.ts";
 import { AutoStart, type Identified } from "./auto-start.ts";
 import { warnOfOverrides } from "./doubts.ts";
 import { beginForcing } from "./forcing.ts";
-import { awaitEmptySeeds } from "./growth.ts";
+import { awaitEmptySeeds, isOnlyRestoredSeed } from "./growth.ts";
 import { askKnownPeers } from "./known-peers.ts";
 import { beginMove, MOVED_WITHOUT_AUTO, recordedUrls } from "./moved.ts";
 import { awaitOwnAddress } from "./own-address.ts";
@@ -30,12 +30,15 @@ interface Opened {
   readonly data: DataFiles;
 }
 
+/** "reopen": the identity has changed, and the files must be opened again. */
+type Outcome = DataFiles | FormerData | "reopen";
+
 /** Opens the files. Under `auto`, it returns what is wrong with them instead, if the peers must decide about that. */
 export async function openData(
   config: StartConfig,
   { record, start }: Identified,
   host: ListeningHost,
-): Promise<DataFiles | FormerData> {
+): Promise<Outcome> {
   const access = { ...host.access, runtime: host.runtime };
   const isRestart = start === "restart" && standingOf(record.identity, config) === "restart";
   const mayRepair = isRestart && config.initialClusterState === "auto";
@@ -87,13 +90,17 @@ function findingIn(
   return problem === undefined ? undefined : { problem };
 }
 
-async function restart(config: StartConfig, opened: Opened, host: ListeningHost): Promise<DataFiles | FormerData> {
+async function restart(config: StartConfig, opened: Opened, host: ListeningHost): Promise<Outcome> {
   const { record, data } = opened;
   const { identity } = record;
   const recorded = data.recorded();
   const { beganAndIsAlone } = recordedCluster(identity, recorded.members);
   const standing = standingWithData(identity, config, { ownUrls: recordedUrls(identity, recorded), beganAndIsAlone });
   if (standing === "growing") return await grow(config, opened, host);
+  if (standing === "restart" && (await growsFromBackup(config, opened, host))) {
+    record.beganForcing(drawId(host.runtime), undefined);
+    return "reopen";
+  }
   const [last, now] = [identity.peerUrls ?? [], config.initialAdvertisePeerUrls];
   // Another name of the same address is no move.
   if (standing === "moved" && !(await areSameAddresses(last, now, { resolve: host.resolve }))) {
@@ -115,6 +122,17 @@ async function grow(config: StartConfig, opened: Opened, host: ListeningHost): P
   await awaitEmptySeeds(config, record.identity, { ...host.waits, access: { ...host.access, runtime } });
   const { from, to } = moved.mover;
   return from.join() === to.join() ? recordStart(config, opened, host) : { record, moved };
+}
+
+/** Empty seeds can't vote, so a member that alone was restored would never find a majority. */
+async function growsFromBackup(config: StartConfig, { record, data }: Opened, host: ListeningHost): Promise<boolean> {
+  const { identity } = record;
+  const mayGrow = config.growsFromOne === true && config.initialClusterState === "auto";
+  const isRestoredSeed = identity.backup !== undefined && identity.firstMembers.length > 1;
+  if (!mayGrow || !isRestoredSeed || identity.epoch !== undefined || !beginsCluster(identity, data)) return false;
+  host.peers.answerAsBlank(); // the other seeds may be waiting here, too
+  const access = { ...host.access, runtime: host.runtime };
+  return await isOnlyRestoredSeed(config, identity, { ...host.waits, access });
 }
 
 /** Records the settings of a member that is about to start. */

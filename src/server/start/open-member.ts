@@ -53,11 +53,12 @@ export async function openMember(config: StartConfig, host: StartHost): Promise<
     const resources = host.resources.use(new AsyncDisposableStack());
     const waiting = withWaits(config, host);
     const opened = await openData(config, found, { ...waiting, resources, peers });
-    if ("storage" in opened) {
+    if (opened !== "reopen" && "storage" in opened) {
       peers.identify(found.record);
       return { identity: found.record.identity, start: found.start, peers, data: opened };
     }
     await resources.disposeAsync();
+    if (opened === "reopen") continue;
     const newcomer = new AutoStart(config, opened, host);
     peers.search(newcomer);
     found = await search(newcomer, waiting, peers);
