@@ -1,5 +1,5 @@
 // A member as a process: configuration, ports, files, and the services over a replica.
-export { ETCD_VERSION } from "../db/api/index.ts";
+export { ETCD_VERSION, reserveBcrypt } from "../db/api/index.ts";
 export { type OfflineBackup, withOfflineBackup } from "./backup/offline-backup.ts";
 export { type Restored, readOrigin, restoreSnapshot } from "./backup/restore.ts";
 export { holdsMember, readPosition } from "./backup/stopped-member.ts";
@@ -12,4 +12,5 @@ export type { ServerEvents } from "./member-server.ts";
 export { isLoopback, unreachableUrls } from "./ports/reachability.ts";
 export { eventsToParent, ownerGone } from "./process/parent.ts";
 export { runServer } from "./run-server.ts";
+export { DataLossError } from "./start/index.ts";
 export type { RecordedCluster } from "./start-warnings.ts";

@@ -4,6 +4,7 @@
 // functions don't help: they use libuv's pool, where the log's writes would queue behind them.
 
 import { once } from "node:events";
+import { createRequire } from "node:module";
 import { availableParallelism } from "node:os";
 import { fileURLToPath } from "node:url";
 import { Worker } from "node:worker_threads";
@@ -35,6 +36,28 @@ interface IdleThread {
   readonly exit: NodeJS.Timeout;
 }
 
+/** The library in this thread, and the permit for its one task in libuv's pool. */
+let reserve: { readonly library: typeof bcrypt; readonly pool: Semaphore } | undefined;
+
+/**
+ * For a member that may outlive its package, as when a deployment deletes old releases. A new thread can't load the
+ * library then, so this one loads it now. Never throws: a member without users needs no bcrypt.
+ */
+export function reserveBcrypt(): void {
+  try {
+    reserve ??= { library: createRequire(import.meta.url)("@node-rs/bcrypt"), pool: new Semaphore({ permits: 1 }) };
+  } catch {
+    // The first hash reports it.
+  }
+}
+
+/** Rejects with `error` if there is no reserve. */
+function useReserve<Result>(error: unknown, use: (library: typeof bcrypt) => Promise<Result>): Promise<Result> {
+  if (reserve === undefined) return Promise.reject(error);
+  const { library, pool } = reserve;
+  return pool.run(() => use(library));
+}
+
 /** Threads start when they are needed. Idle ones don't keep the process alive. */
 export class BcryptThreads implements PasswordHasher {
   readonly concurrency = THREADS;
@@ -42,11 +65,16 @@ export class BcryptThreads implements PasswordHasher {
   private readonly idle: IdleThread[] = [];
 
   hash(password: string, cost: number): Promise<string> {
-    return this.call("hashSync", password, { cost, version: "2a" }); // the form that etcd writes
+    const options = { cost, version: "2a" } as const; // the form that etcd writes
+    return this.call("hashSync", password, options).catch((error: unknown) =>
+      useReserve(error, (library) => library.hash(password, options)),
+    );
   }
 
   verify(password: string, passwordHash: string): Promise<boolean> {
-    return this.call("verifySync", password, passwordHash);
+    return this.call("verifySync", password, passwordHash).catch((error: unknown) =>
+      useReserve(error, (library) => library.verify(password, passwordHash)),
+    );
   }
 
   /** If the function throws, its thread exits, and the promise rejects with the error. */
