@@ -12,8 +12,9 @@ import {
   retryThroughOutages,
   SnapshotFile,
 } from "../client/internal/index.ts";
+import { warnOfBuildDirectory } from "./build-directory.ts";
 import type { MemberProcess } from "./member-process.ts";
-import { launchOf, type OpenOptions } from "./options.ts";
+import { launchOf, type OpenOptions, pathOf } from "./options.ts";
 import { PrivateMember } from "./private-member.ts";
 import { EMBEDDED_ENDPOINT, LockLeases, runDirectoryOf } from "./run/index.ts";
 import { SharedMember } from "./shared/shared-member.ts";
@@ -23,7 +24,7 @@ type MemberHandle = Pick<MemberProcess, "socket" | "failed" | "listening" | "rea
 /** A client gives up a slow member for another one. This client has no other, so it waits as long as a call does. */
 const SLOW_MEMBER_MS = 10_000;
 
-/** One for all calls of `open`, so that a process has one file in a directory however often it opens that. */
+/** One for all calls of `open`, so that a thread records one series in a directory however often it opens that. */
 const lockLeases = new LockLeases();
 
 /**
@@ -31,16 +32,17 @@ const lockLeases = new LockLeases();
  * cluster it listens for its peers, which may start later: see `ready`. Rejects with one line if the options are invalid
  * or the member can't start.
  */
-export async function open(options: OpenOptions = {}): Promise<Embedded> {
+export async function open(options: OpenOptions<string | URL> = {}): Promise<Embedded> {
   requireNode(process.versions.node);
   const launch = launchOf(options);
   if (environment?.redirection() !== undefined) return simulated();
   const member = launch.shared ? new SharedMember(launch, launch.shared) : new PrivateMember(launch);
   try {
     await (launch.isAlone ? member.ready() : member.listening());
+    if (!launch.isTemporary) warnOfBuildDirectory(member.dir);
     const run = runDirectoryOf(member.dir);
     const db = new Embedded(member, options.credentials ?? undefined);
-    if (isOn(options.releaseOnExit ?? options.shared)) db.connection.lockLeaseId = () => lockLeases.nextIn(run);
+    if (isOn(options.releaseOnExit ?? options.shared)) db.connection.lockLeaseId = () => lockLeases.nextIn(run, member);
     return db;
   } catch (error) {
     await member.stop();
@@ -100,7 +102,8 @@ export class Embedded extends Client {
    * Saves the member's store for `restoreFrom` or `keelson snapshot restore`. An existing file is replaced only by a
    * complete, checked and synced one. Rejects with RpcError, or with an Error whose cause is the file system's.
    */
-  async backup(file: string, options: Cancellable = {}): Promise<void> {
+  async backup(target: string | URL, options: Cancellable = {}): Promise<void> {
+    const file = pathOf(target);
     checkValue("db.backup", "the file", file, is.text);
     checkOptions("db.backup", options, { signal: is.signal });
     let saved: SnapshotFile | undefined;

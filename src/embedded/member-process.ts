@@ -21,6 +21,8 @@ export abstract class MemberProcess {
   #fatalLine: string | undefined;
   /** The data directory. Once the member listens, it has no links, which a deployment may point elsewhere. */
   dir: string;
+  /** See Greeting.readsLists. */
+  readsLists = true;
 
   constructor(dir: string) {
     this.dir = dir;

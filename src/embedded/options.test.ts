@@ -43,6 +43,12 @@ test("secrets stay out of the flags, and files stay where they are", () => {
   assert.ok(flags.includes(`--peer-trusted-ca-file=${process.cwd()}/ca.crt`));
 });
 
+test("a path may be a file: URL", () => {
+  const urls = { dir: new URL("file:///srv/my%20app/data"), restoreFrom: new URL("file:///backup.db"), shared: true };
+  assert.deepEqual(launchOf(urls), launchOf({ ...urls, dir: "/srv/my app/data", restoreFrom: "/backup.db" }));
+  assert.throws(() => launchOf({ dir: new URL("https://example.org/data") }), /dir must be .* a file: URL/);
+});
+
 test("invalid and contradictory options are refused", () => {
   const cases: readonly [unknown, RegExp][] = [
     ["./data", /the options must be an object/],

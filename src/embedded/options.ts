@@ -2,20 +2,22 @@
 import { createHash } from "node:crypto";
 import { isIP } from "node:net";
 import path from "node:path";
+import { fileURLToPath } from "node:url";
 import { addressOf, type Credentials, type PemSource } from "../client/index.ts";
 import { checkOptions, checkValue, is, isOn, type OptionRules, rule, warnOnce } from "../client/internal/index.ts";
 import { type Fingerprint, type Launch, SOCKET_URL } from "./protocol.ts";
 import { newTemporaryPath } from "./run/index.ts";
 
-export interface OpenOptions {
+/** `open` also takes a `file:` URL for each `Path`. */
+export interface OpenOptions<Path = string> {
   /** The data directory. Default: a temporary one, which is removed when the member stops. */
-  readonly dir?: string | undefined;
+  readonly dir?: Path | undefined;
   /** Attaches to the member that runs in `dir`, or starts one that other programs can attach to. Default: false. */
   readonly shared?: boolean | undefined;
   /** Frees this program's locks and elections when its process has ended, instead of after their TTL. Default: `shared`. */
   readonly releaseOnExit?: boolean | undefined;
   /** A backup with which an empty `dir` begins. If `dir` has data, it is ignored with a warning. */
-  readonly restoreFrom?: string | undefined;
+  readonly restoreFrom?: Path | undefined;
   /** This member's name in `cluster`. */
   readonly name?: string | undefined;
   /** The peer addresses of all members, as `host:port` by name. Default: the member is alone, and opens no port. */
@@ -35,13 +37,14 @@ export interface OpenOptions {
 type Flags = Record<string, string>;
 
 const WORD = rule("a string that is not empty", (value) => typeof value === "string" && value !== "");
+const PATH = rule("a string that is not empty, or a file: URL", (value) => WORD.accepts(value) || isFileUrl(value));
 const RECORD = rule("a plain object", (value) => Object.prototype.toString.call(value) === "[object Object]");
 const FLAG_VALUE = rule("a string", (value) => ["string", "number", "bigint", "boolean"].includes(typeof value));
 const RULES: OptionRules<OpenOptions> = {
-  dir: WORD,
+  dir: PATH,
   shared: is.plainFlag,
   releaseOnExit: is.plainFlag,
-  restoreFrom: WORD,
+  restoreFrom: PATH,
   name: WORD,
   cluster: RECORD,
   secret: WORD,
@@ -72,7 +75,7 @@ const COMPACTION_FLAGS: Flags = { "auto-compaction-retention": "1h", "auto-compa
 const ALONE_FLAGS: Flags = { "warning-apply-duration": "24h" };
 
 /** Throws TypeError or EndpointError for options that are invalid or contradict each other. */
-export function launchOf(unchecked: OpenOptions): Launch {
+export function launchOf(unchecked: OpenOptions<string | URL>): Launch {
   const options = checked(unchecked);
   const { dir, heapMb, restoreFrom } = options;
   const { flags: security, secrets } = securityOf(options);
@@ -127,11 +130,21 @@ export function inTermsOfOptions(message: string): string {
     .replaceAll(/--([a-z-]+)/g, (text, flag) => (OPTION_OF_FLAG.has(flag) ? `\`${OPTION_OF_FLAG.get(flag)}\`` : text));
 }
 
-/** Checks the options, and drops those that are null. */
-function checked(given: OpenOptions): OpenOptions {
+/** The path of a `file:` URL. Any other value stays as it is, for its check. */
+export function pathOf(file: string | URL): string {
+  return isFileUrl(file) ? fileURLToPath(file.href) : (file as string);
+}
+
+/** Not by `instanceof`: a test runner or a bundler may have its own class. */
+function isFileUrl(value: unknown): value is URL {
+  return typeof value === "object" && value !== null && "href" in value && String(value.href).startsWith("file:");
+}
+
+/** Checks the options, drops those that are null, and replaces URLs by paths. */
+function checked(given: OpenOptions<string | URL>): OpenOptions {
   checkOptions("open", given, RULES);
-  const options: OpenOptions = withoutAbsent(given);
-  const { dir, shared, cluster, secret, tls } = options;
+  const options: OpenOptions<string | URL> = withoutAbsent(given);
+  const { dir, restoreFrom, shared, cluster, secret, tls } = options;
   if (dir === undefined && isOn(shared)) throw invalid("shared needs dir, by which the programs find their member");
   if (dir === undefined && "dir" in given)
     warnOnce(`open: dir is ${given.dir}, so the data is deleted at the end`, () => "; give a path, or leave dir out");
@@ -140,7 +153,7 @@ function checked(given: OpenOptions): OpenOptions {
     throw invalid(
       `${secret === undefined ? "tls" : "secret"} protects the connections between members, so it needs cluster`,
     );
-  return options;
+  return { ...options, dir: dir && pathOf(dir), restoreFrom: restoreFrom && pathOf(restoreFrom) };
 }
 
 function givenFlags({ flags = {} }: OpenOptions): Flags {

@@ -7,6 +7,7 @@
 // has that socket, it reports on its standard output. Programs of different releases share a member, and start each
 // other's: only add to these types, and ignore unknown messages.
 import type { Readable } from "node:stream";
+import type { ProcessIdentity } from "./run/index.ts";
 
 export interface Launch {
   /** Flags of `keelson serve`, without --data-dir. SOCKET_URL stands for the member's own socket. */
@@ -25,6 +26,8 @@ export interface Launch {
   readonly isRestart?: boolean;
   /** Undefined for a private member. */
   readonly shared: Fingerprint | undefined;
+  /** The process that starts a shared member. Version 0.3.0 doesn't name it. */
+  readonly starter?: ProcessIdentity;
 }
 
 export const SOCKET_URL = "unix://embedded";
@@ -50,6 +53,8 @@ export interface Greeting {
   readonly fingerprint: Fingerprint;
   /** Its programs have all gone, and it is about to exit. */
   readonly isIdle: boolean;
+  /** It reads the lists in run/holders.ts. Version 0.3.0 doesn't. */
+  readonly readsLists?: true;
 }
 
 export type Report =
@@ -62,6 +67,8 @@ export type Report =
   | { readonly type: "failed"; readonly problem: string }
   /** The member exits for a newer package, whose program starts the next one. */
   | { readonly type: "upgrading" }
+  /** The member exits with the service that started it, and the other programs start the next one. */
+  | { readonly type: "handing-over" }
   /** The peer port is open. */
   | { readonly type: "listening" }
   /** The member has become ready, or has lost its leader. */
@@ -69,8 +76,8 @@ export type Report =
   | { readonly type: "log"; readonly line: string; readonly stream: "stdout" | "stderr" };
 
 export type Request =
-  /** The program accepts the greeting. */
-  | { readonly type: "attach" }
+  /** The program accepts the greeting. `process` is the name of its ProcessIdentity. */
+  | { readonly type: "attach"; readonly process?: string }
   /** The program no longer needs the member. If it was the last, the connection closes only with the member's exit. */
   | { readonly type: "stop" }
   /** The program has a newer package. */

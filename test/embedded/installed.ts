@@ -35,6 +35,10 @@ export async function GET() {
   }
 }`;
 
+interface NextServer extends AsyncDisposable {
+  get(): Promise<string>;
+}
+
 const NEXT = path.join(consumers, "node_modules", "next", "dist", "bin", "next");
 const nextOptions = {
   cwd: consumers,
@@ -91,26 +95,29 @@ export function testInstalledEmbedded(tarball: string): void {
 
   test("keelson/embedded in Next.js", { skip }, async (t) => {
     await installed();
-    cpSync(path.join(project, "node_modules"), path.join(consumers, "node_modules"), {
-      recursive: true,
-      force: false,
-      filter: (file) => path.basename(file) !== ".bin",
-    });
+    copyPackagesTo(consumers);
     write("db.js", EXAMPLES.nextDatabase);
     write("app/route.js", ROUTE);
 
     await t.test("without serverExternalPackages, the error names that setting", async () => {
-      configureNext("export default {};");
-      await buildNext();
-      await using server = await startNext("start");
+      configureNext(EXAMPLES.nextConfig.replace('["keelson"]', "[]"));
+      await using server = await startNext("dev");
       assert.match(await server.get(), /serverExternalPackages: \["keelson"\] in Next\.js/);
     });
 
     configureNext(EXAMPLES.nextConfig);
-    await t.test("the server opens the database", async () => {
-      await buildNext();
-      await using server = await startNext("start");
-      assert.equal(await server.get(), "first edition, visit 1");
+    await t.test("a standalone server retries after a rejection, and keeps its data through a build", async () => {
+      {
+        await using server = await deployStandalone();
+        const hold = 'await (await import("keelson/embedded")).open({ dir: "data" }); console.log("open");';
+        const words = ["--input-type=module", "-e", `${hold} process.stdin.resume();`];
+        await using script = new RunningProgram(process.execPath, words, nextOptions);
+        await script.prints("open");
+        assert.match(await server.get(), /is in use by process/);
+        await script.stop("SIGTERM");
+        assert.equal(await server.get(), "first edition, visit 1");
+      }
+      await using server = await deployStandalone();
       assert.equal(await server.get(), "first edition, visit 2");
     });
 
@@ -134,17 +141,25 @@ function runPrograms(directory: string): void {
   }
 }
 
+function copyPackagesTo(directory: string): void {
+  cpSync(path.join(project, "node_modules"), path.join(directory, "node_modules"), {
+    recursive: true,
+    force: false,
+    filter: (file) => path.basename(file) !== ".bin",
+  });
+}
+
 function write(file: string, text: string): void {
   mkdirSync(path.dirname(path.join(consumers, file)), { recursive: true });
   writeFileSync(path.join(consumers, file), text);
 }
 
-/** Also turns off Next's check for updates. */
+/** Also asks for a standalone server, and turns off Next's check for updates. */
 function configureNext(config: string): void {
   write("given.config.js", config);
   write(
     "next.config.js",
-    'import given from "./given.config.js";\nexport default { ...given, experimental: { agentUpgrade: false } };',
+    'import given from "./given.config.js";\nexport default { ...given, output: "standalone", experimental: { agentUpgrade: false } };',
   );
 }
 
@@ -153,13 +168,24 @@ async function buildNext(): Promise<void> {
   assert.equal(status, 0, stdout + stderr);
 }
 
-async function startNext(command: string): Promise<AsyncDisposable & { get(): Promise<string> }> {
+async function deployStandalone(): Promise<NextServer> {
+  const standalone = path.join(consumers, ".next", "standalone");
+  await buildNext();
+  copyPackagesTo(standalone);
+  return await startServer([path.join(standalone, "server.js")]);
+}
+
+function startNext(command: string): Promise<NextServer> {
+  return startServer([NEXT, command, "--hostname=127.0.0.1"]);
+}
+
+async function startServer(words: readonly string[]): Promise<NextServer> {
   const [port] = await freePorts(1);
-  const server = new RunningProgram(
-    process.execPath,
-    [NEXT, command, "--hostname=127.0.0.1", `--port=${port}`],
-    nextOptions,
-  );
+  const address = { HOSTNAME: "127.0.0.1", PORT: String(port) };
+  const server = new RunningProgram(process.execPath, words, {
+    ...nextOptions,
+    env: { ...nextOptions.env, ...address },
+  });
   await server.prints("Ready");
   return {
     get: async () => (await fetch(`http://127.0.0.1:${port}/`)).text(),

@@ -1,15 +1,16 @@
 // Several programs that share one embedded member.
 import assert from "node:assert/strict";
-import { existsSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { cpSync, existsSync, readdirSync, readFileSync, rmSync, symlinkSync, writeFileSync } from "node:fs";
 import path from "node:path";
 import { test } from "node:test";
 import { eventually } from "../support/eventually.ts";
-import { runProgram } from "../support/run-program.ts";
+import { ROOT } from "../support/repository.ts";
+import { RunningProgram, runProgram } from "../support/run-program.ts";
 import { temporaryDirectory } from "../support/temporary-directory.ts";
 import { installAs } from "./install-as.ts";
 import { memberIn, processesIn } from "./processes.ts";
 import { clusterOf, IndeterminateError, linux, logOf, open, SECRET, start } from "./programs.ts";
-import { childrenOf, library, project } from "./project.ts";
+import { childrenOf, hasExited, library, project } from "./project.ts";
 
 /** Longer than any test. */
 const ttlSeconds = 900;
@@ -128,6 +129,98 @@ test("locks and elections end with their process, not with `stop`, and nothing e
   await stopped.stop("SIGKILL");
   await eventually("its lock is free", () => db.lock("stopped"));
   assert.deepEqual([await db.tryLock("opted-out"), (await db.get("leased/", { prefix: true })).count], [undefined, 3]);
+});
+
+test("a process has one file for the locks of all its threads, which end with it", linux, async () => {
+  const options = newOptions();
+  await using db = await open(options);
+  writeFileSync(
+    path.join(project, "threads.mjs"),
+    `import { once } from "node:events";
+    import { isMainThread, threadId, Worker } from "node:worker_threads";
+    import { open } from "keelson/embedded";
+    const db = await open(${JSON.stringify(options)});
+    await db.lock("of-" + threadId, { ttlSeconds: ${ttlSeconds} });
+    if (!isMainThread) process.exit();
+    await Promise.all([1, 2].map(() => once(new Worker(import.meta.filename), "exit")));
+    console.log("holds"); process.stdin.resume();`,
+  );
+  await using program = new RunningProgram(process.execPath, ["threads.mjs"], { cwd: project });
+  await program.prints("holds");
+  const files = () => readdirSync(path.join(options.dir, "run")).filter((name) => name.startsWith("holder-"));
+  const locks = async () => (await db.get("of-", { prefix: true })).count;
+  assert.deepEqual([files().length, await locks()], [1, 3]);
+  await program.stop("SIGKILL");
+  await eventually("the file is deleted", () => files().length === 0);
+  assert.equal(await locks(), 0);
+});
+
+test("after SIGTERM the member serves its starter to the end, and then hands over", linux, async (t) => {
+  const log = logOf(t);
+  const options = newOptions();
+  await using starter = start(`const db = await open(${JSON.stringify(options)}); console.log("open");
+    process.stdin.once("data", () => db.put("last", "words").then(() => db.stop()).then(() => console.log("left")));`);
+  await starter.prints("open");
+  await using db = await open(options);
+  const lock = await db.lock("held", { ttlSeconds });
+  const first = memberIn(options.dir);
+  process.kill(first, "SIGTERM");
+  await (await open(options)).stop();
+  assert.deepEqual([await db.increment("n"), memberIn(options.dir)], [1, first]);
+  starter.write("\n");
+  await starter.prints("left");
+  await eventually("it exits", () => hasExited(first));
+  assert.equal((await eventually("a successor answers", () => db.getKey("last")))?.text, "words");
+  assert.deepEqual([(await db.lockHolder("held"))?.revision, log()], [lock.revision, ""]);
+});
+
+test("a member whose starter has left continues until SIGTERM", linux, async () => {
+  const options = newOptions();
+  await using starter = start(`await open(${JSON.stringify(options)}); console.log("open"); process.stdin.resume();`);
+  await starter.prints("open");
+  await using db = await open(options);
+  const first = memberIn(options.dir);
+  await starter.stop("SIGKILL");
+  assert.deepEqual([await db.increment("n"), memberIn(options.dir)], [1, first]);
+  process.kill(first, "SIGTERM");
+  await eventually("it exits", () => hasExited(first));
+  await eventually("a successor answers", () => db.getKey("n"));
+});
+
+test("a member checks passwords after the release that started it was deleted", async () => {
+  const options = newOptions();
+  const old = await release("1.0.0");
+  const modules = path.join(old.project, "node_modules", "keelson", "node_modules");
+  rmSync(modules);
+  for (const name of ["@node-rs", "@lmdb"])
+    cpSync(path.join(ROOT, "node_modules", name), path.join(modules, name), { recursive: true });
+  symlinkSync(path.join(ROOT, "node_modules", "lmdb"), path.join(modules, "lmdb"));
+  await using db = await old.open(options);
+  rmSync(old.project, { recursive: true });
+  await db.auth.addUser("root", "password");
+  await db.auth.grantRole("root", "root");
+  await db.auth.enable();
+  await using signedIn = await open({ ...options, credentials: { user: "root", password: "password" } });
+  assert.equal(await signedIn.increment("n"), 1);
+});
+
+test("a quiet watch survives a restart after its start has left the suggested history", linux, async (t) => {
+  logOf(t);
+  const options = { ...newOptions(), flags: { "auto-compaction-retention": "10s" } };
+  await using db = await open(options);
+  const watcher = db.watch("quiet");
+  await watcher.ready();
+  const next = watcher[Symbol.asyncIterator]().next();
+  await db.put("busy", "");
+  const { revision } = (await db.put("busy", "")).header;
+  await eventually("the history is compacted", async () => {
+    await db.put("busy", "");
+    await assert.rejects(db.get("busy", { revision }), { code: "out-of-range" });
+    return true;
+  });
+  process.kill(memberIn(options.dir), "SIGKILL");
+  await eventually("a write succeeds", () => db.put("quiet", "now"));
+  assert.equal((await next).value?.events[0]?.kv.text, "now");
 });
 
 test("a newer package replaces the member, and an older one never brings its own back", linux, async (t) => {

@@ -3,16 +3,19 @@ import assert from "node:assert/strict";
 import {
   cpSync,
   existsSync,
+  mkdirSync,
   readdirSync,
   readFileSync,
   realpathSync,
   renameSync,
   rmSync,
+  symlinkSync,
   writeFileSync,
 } from "node:fs";
 import path from "node:path";
 import { test } from "node:test";
 import { setTimeout as delay } from "node:timers/promises";
+import { pathToFileURL } from "node:url";
 import { eventually } from "../support/eventually.ts";
 import { runKeelson } from "../support/run-program.ts";
 import { temporaryDirectory } from "../support/temporary-directory.ts";
@@ -129,6 +132,39 @@ test("`restoreFrom` fills an empty directory, also after a killed attempt, and n
   await using b = await open({ ...options, name: "b" });
   await Promise.all([a.ready(), b.ready()]);
   assert.equal((await b.getKey("key"))?.text, "saved");
+});
+
+test("empty copies join the one that was restored, and a lost disk gets advice on the option", async (t) => {
+  logOf(t);
+  const restoreFrom = pathToFileURL(path.join(temporaryDirectory(), "backup.db"));
+  await using original = await open();
+  await original.put("key", "saved");
+  await original.backup(restoreFrom);
+  const options = { cluster: await clusterOf("a", "b", "c"), secret: SECRET };
+  await using a = await open({ ...options, name: "a", restoreFrom });
+  await using b = await open({ ...options, name: "b" });
+  await assert.rejects(a.ready({ signal: AbortSignal.timeout(1000) }), { name: "TimeoutError" });
+  await using c = await open({ ...options, name: "c" });
+  await Promise.all([a, b, c].map((db) => db.ready()));
+  await a.stop();
+  assert.equal((await eventually("two suffice", () => c.getKey("key")))?.text, "saved");
+
+  await assert.rejects(open({ ...options, name: "a", restoreFrom }), /to get its data, remove `restoreFrom`$/);
+  await using replaced = await open({ ...options, name: "a" });
+  await replaced.ready();
+  assert.equal((await replaced.getKey("key"))?.text, "saved");
+});
+
+test("`open` warns of a directory that a build deletes, wherever a link to it is", async () => {
+  const home = temporaryDirectory();
+  mkdirSync(path.join(home, ".next"));
+  symlinkSync(path.join(home, ".next"), path.join(home, "inside"));
+  symlinkSync(home, path.join(home, ".next", "outside"));
+  await using program = start(`for (const dir of ["inside/lost", ".next/outside/kept"])
+    await (await open({ dir: "${home}/" + dir })).stop();`);
+  assert.equal(await program.ended(), 0);
+  assert.match(program.output, /open: \S+\/\.next\/lost is inside \.next, which `next build` deletes/);
+  assert.doesNotMatch(program.output, /kept/);
 });
 
 test("one copy grows to three, but only once all others are there", async (t) => {

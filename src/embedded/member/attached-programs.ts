@@ -2,8 +2,9 @@
 import type { Socket } from "node:net";
 import type { ForwardLog } from "../../server/index.ts";
 import { encode, type Fingerprint, type MemberProgram, type Report, type Request, readMessages } from "../protocol.ts";
-import { connectToMember } from "../run/index.ts";
+import { connectToMember, type ProcessIdentity } from "../run/index.ts";
 import type { Owner } from "./owner.ts";
+import { Starter } from "./starter.ts";
 
 /** A program that is restarted finds its member still running. */
 const LINGER_MS = 3000;
@@ -14,7 +15,8 @@ const BACKLOG_LINES_MAX = 100;
 export class AttachedPrograms implements Owner {
   readonly #program: MemberProgram;
   readonly #fingerprint: Fingerprint;
-  readonly #gone = Promise.withResolvers<"released">();
+  readonly #starter: Starter | undefined;
+  readonly #gone = Promise.withResolvers<"released" | "broken">();
   /** The connections that keep the member running, and those of them whose programs have accepted the greeting. */
   readonly #greeted = new Set<Socket>();
   readonly #attached = new Set<Socket>();
@@ -26,14 +28,15 @@ export class AttachedPrograms implements Owner {
   #linger = this.#leaveLater();
   #onBreak = (): void => undefined;
 
-  constructor(program: MemberProgram, fingerprint: Fingerprint) {
+  constructor(program: MemberProgram, fingerprint: Fingerprint, starter: ProcessIdentity | undefined) {
     this.#program = program;
     this.#fingerprint = fingerprint;
+    this.#starter = starter && new Starter(starter, () => this.#handOver());
     // These lead to the program that has started this process, which may end first.
     for (const stream of [process.stdout, process.stderr]) stream.on("error", () => undefined);
   }
 
-  get gone(): Promise<"released"> {
+  get gone(): Promise<"released" | "broken"> {
     return this.#gone.promise;
   }
 
@@ -43,8 +46,8 @@ export class AttachedPrograms implements Owner {
     clearTimeout(this.#linger);
     this.#greeted.add(socket);
     const isIdle = this.#phase === "used" && this.#attached.size === 0;
-    const { pid } = process;
-    socket.write(encode({ type: "greeting", pid, program: this.#program, fingerprint: this.#fingerprint, isIdle }));
+    const own = { pid: process.pid, program: this.#program, fingerprint: this.#fingerprint };
+    socket.write(encode({ type: "greeting", ...own, isIdle, readsLists: true }));
   };
 
   readonly forwardLog: ForwardLog = (line, stream) => {
@@ -63,11 +66,13 @@ export class AttachedPrograms implements Owner {
     this.#onBreak = listener;
   }
 
-  #receive(socket: Socket, { type }: Request): void {
+  #receive(socket: Socket, request: Request): void {
+    const { type } = request;
     if (this.#phase === "leaving") return;
     if (type === "attach") {
       this.#phase = "used";
       this.#attached.add(socket);
+      this.#starter?.attached(socket, request.process);
       for (const report of [...this.#backlog.splice(0), ...this.#state.values()]) socket.write(encode(report));
     } else if (type === "upgrade") {
       void this.report({ type: "upgrading" });
@@ -87,6 +92,14 @@ export class AttachedPrograms implements Owner {
   #remove(socket: Socket): void {
     this.#attached.delete(socket);
     if (this.#greeted.delete(socket) && this.#greeted.size === 0) this.#linger = this.#leaveLater();
+    this.#starter?.left(socket);
+  }
+
+  #handOver(): void {
+    if (this.#phase === "leaving") return;
+    void this.report({ type: "handing-over" });
+    // Without a successor, only this member can release the locks of a starter that has just ended.
+    this.#leave(this.#attached.size === 0 ? "broken" : "released");
   }
 
   /** After a stall of the event loop, the connections that have arrived meanwhile come first. */
@@ -94,9 +107,9 @@ export class AttachedPrograms implements Owner {
     return setTimeout(() => setImmediate(() => this.#greeted.size === 0 && this.#leave()), LINGER_MS);
   }
 
-  #leave(): void {
+  #leave(how: "released" | "broken" = "released"): void {
     this.#phase = "leaving";
-    this.#gone.resolve("released");
+    this.#gone.resolve(how);
   }
 }
 

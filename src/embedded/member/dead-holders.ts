@@ -4,7 +4,7 @@
 import { rm } from "node:fs/promises";
 import { setTimeout as delay, setImmediate as nextTurn } from "node:timers/promises";
 import type { ReplicatedMember } from "../../db/member/index.ts";
-import { holdersIn, ownIdentity, seriesOf, stateOf } from "../run/index.ts";
+import { type Holder, holdersIn, ownIdentity, readSeries, seriesOf, stateOf } from "../run/index.ts";
 
 /** A process closes its connections shortly before it has ended. */
 const EXIT = { pollMs: 10, waitMs: 500 };
@@ -27,12 +27,22 @@ export class DeadHolders {
       const holders = await holdersIn(this.#run);
       const { ended = [], unknown = [], running } = Object.groupBy(holders, (holder) => stateOf(holder, this.#own));
       if (this.member === undefined) return holders.length > 0;
-      if (ended.length > 0) await revokeAll(this.member, new Set(ended.map(({ series }) => series)));
+      if (ended.length > 0) await revokeAll(this.member, await this.#seriesOf(ended));
       await Promise.all([...ended, ...unknown].map(({ file }) => rm(file, { force: true })));
       return running !== undefined;
     } catch {
       return true; // no leader, or no directory
     }
+  }
+
+  async #seriesOf(ended: readonly Holder[]): Promise<ReadonlySet<bigint>> {
+    const all = new Set<bigint>();
+    for (const holder of ended) {
+      const recorded = await readSeries(holder);
+      // Without /proc, a new process with the same id uses the same file.
+      if (stateOf(holder, this.#own) === "ended") for (const series of recorded) all.add(series);
+    }
+    return all;
   }
 
   /** For a program that is probably ending. */

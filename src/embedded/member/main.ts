@@ -15,7 +15,7 @@ const PREDECESSOR_MS = 2000;
 const RACE_MS = 50;
 
 // A service manager and nodemon signal all processes of a service. The program still needs its member then, to release
-// locks.
+// locks. See also starter.ts.
 for (const signal of ["SIGINT", "SIGTERM", "SIGUSR2", "SIGHUP"]) process.on(signal, () => undefined);
 
 const launch: Launch = JSON.parse(readFileSync(0, "utf8"));
@@ -24,7 +24,7 @@ const program = {
   file: import.meta.filename,
   nodeOptions: process.env["NODE_OPTIONS"] ?? "",
 };
-const owner: Owner = launch.shared ? new AttachedPrograms(program, launch.shared) : parentProgram();
+const owner: Owner = launch.shared ? new AttachedPrograms(program, launch.shared, launch.starter) : parentProgram();
 const cleanups = new DisposableStack();
 process.on("exit", () => cleanups.dispose());
 void owner.gone.then(() => setTimeout(abort, STOP_MS_MAX));

@@ -2,8 +2,10 @@
 import { existsSync, realpathSync } from "node:fs";
 import { setTimeout as delay } from "node:timers/promises";
 import {
+  DataLossError,
   dataLayout,
   loadConfig,
+  reserveBcrypt,
   restoreSnapshot,
   runServer,
   type ServerConfig,
@@ -35,6 +37,7 @@ interface Parts extends Host {
 
 /** Runs the member until its owner has gone, and resolves with the exit status. */
 export async function serve(launch: Launch, host: Host): Promise<number> {
+  reserveBcrypt();
   try {
     const { config: loaded, warnings } = loadConfig([...launch.flags, `--data-dir=${realpathSync(launch.dir)}`], {});
     const config = embeddedConfig(loaded, launch, host.sockets);
@@ -70,9 +73,18 @@ function embeddedConfig(loaded: ServerConfig, { secrets }: Launch, { clientSocke
 }
 
 async function restore(file: string, config: ServerConfig, owner: Owner): Promise<void> {
-  if (!existsSync(dataLayout(config).identity)) await restoreSnapshot(file, { ...config, initialClusterState: "new" });
-  else
-    warn(owner, `\`restoreFrom\` is ignored, because ${config.dataDir} has data; to restore, choose an empty \`dir\``);
+  const { dataDir, initialClusterState } = config;
+  if (existsSync(dataLayout(config).identity))
+    return warn(owner, `\`restoreFrom\` is ignored, because ${dataDir} has data; to restore, choose an empty \`dir\``);
+  try {
+    await restoreSnapshot(file, { ...config, initialClusterState: "new" });
+  } catch (error) {
+    if (!(error instanceof DataLossError)) throw error;
+    const next = initialClusterState === "auto" ? "" : ", and replace this member with `db.cluster`";
+    throw new ServerConfigError(
+      `\`restoreFrom\` is refused, because the cluster that began with this backup is running; to get its data, remove \`restoreFrom\`${next}`,
+    );
+  }
 }
 
 async function run(config: ServerConfig, warnings: readonly string[], parts: Parts): Promise<number> {

@@ -3,59 +3,88 @@
 // Problem: a program and its member may be killed together, so the record must be in a file. But a write for each lock
 // would be slow.
 //
-// Idea: a process takes the ids of its locks' leases from a series, in which all ids have the same 43 random high bits.
-// Before the first grant, it creates an empty file whose name has the series and the process. The file isn't synced:
+// Idea: a thread takes the ids of its locks' leases from a series, in which all ids have the same 43 random high bits.
+// Before the first grant, it appends the series to a file that is named after its process. The file isn't synced:
 // without it, the locks expire after their TTL.
-import { existsSync, writeFileSync } from "node:fs";
-import { readdir } from "node:fs/promises";
+//
+// Version 0.3.0 has an empty file for each series instead, with the series in its name.
+import { appendFileSync, type BigIntStats, statSync } from "node:fs";
+import { readdir, readFile } from "node:fs/promises";
 import path from "node:path";
 import { messageOf } from "../../base/index.ts";
 import { warnOnce } from "../../client/internal/index.ts";
-import { ownIdentity, type ProcessIdentity } from "./process-identity.ts";
+import { inheritOwnerNow } from "../../platform/files/index.ts";
+import { nameOf, ownIdentity, type ProcessIdentity } from "./process-identity.ts";
 
 export interface Holder extends ProcessIdentity {
-  readonly series: bigint;
   readonly file: string;
 }
 
 const COUNTER_BITS = 20n;
-const NAME = /^holder-([0-9a-f]{1,11})-([1-9]\d{0,8})-(\d+)-([0-9a-f]+)$/;
+const NAME = /^holder-(?:([0-9a-f]{1,11})-)?([1-9]\d{0,8})-(\d+)-([0-9a-f]+)$/;
+/** A full disk may cut a line off, so each has a fixed length, and begins with its line break. */
+const SERIES_DIGITS = 11;
+const LINE = /^[0-9a-f]{11}$/gm;
 
 export function seriesOf(lease: bigint): bigint {
   return lease >> COUNTER_BITS;
 }
 
-/** The source of one process's lease ids. */
+/** The source of one thread's lease ids. */
 export class LockLeases {
   #next = 0n;
-  #name = "";
+  #series = "";
+  #process = "";
+  /** The files that have the series, by path. After a deletion, another thread may create one without it. */
+  readonly #recorded = new Map<string, string>();
 
-  /** A new id, whose series is recorded in the directory `run`. */
-  nextIn(run: string): bigint {
+  /** A new id, whose series is recorded in the directory `run`; without `readsLists`, as a member of 0.3.0 needs it. */
+  nextIn(run: string, { readsLists }: { readonly readsLists: boolean }): bigint {
     if (BigInt.asUintN(Number(COUNTER_BITS), this.#next) === 0n) this.#beginSeries();
-    const file = path.join(run, this.#name);
     try {
-      if (!existsSync(file)) writeFileSync(file, "");
+      this.#record(path.join(run, `holder-${readsLists ? "" : `${this.#series}-`}${this.#process}`));
     } catch (error) {
       warnOnce("releaseOnExit: a lock would stay until its TTL", () => `: ${messageOf(error)}`);
     }
     return this.#next++;
   }
 
+  #record(file: string): void {
+    const found = statSync(file, { bigint: true, throwIfNoEntry: false });
+    if (found !== undefined && this.#recorded.get(file) === incarnationOf(found)) return;
+    try {
+      appendFileSync(file, `\n${this.#series}`);
+    } finally {
+      inheritOwnerNow(file);
+    }
+    this.#recorded.set(file, incarnationOf(statSync(file, { bigint: true })));
+  }
+
   #beginSeries(): void {
     const [random = 0n] = crypto.getRandomValues(new BigUint64Array(1));
     const series = seriesOf(random >> 1n) || 1n;
-    const { pid, startedAt, scope } = ownIdentity();
     this.#next = series << COUNTER_BITS;
-    this.#name = `holder-${series.toString(16)}-${pid}-${startedAt}-${scope}`;
+    this.#series = series.toString(16).padStart(SERIES_DIGITS, "0");
+    this.#process = nameOf(ownIdentity());
+    this.#recorded.clear();
   }
+}
+
+function incarnationOf({ ino, birthtimeNs }: BigIntStats): string {
+  return `${ino} ${birthtimeNs}`;
 }
 
 /** Rejects with system errors. */
 export async function holdersIn(run: string): Promise<readonly Holder[]> {
   return (await readdir(run)).flatMap((name) => {
-    const [, series, pid, startedAt = "", scope = ""] = NAME.exec(name) ?? [];
-    if (series === undefined) return [];
-    return { series: BigInt(`0x${series}`), pid: Number(pid), startedAt, scope, file: path.join(run, name) };
+    const [, , pid, startedAt = "", scope = ""] = NAME.exec(name) ?? [];
+    return pid === undefined ? [] : { pid: Number(pid), startedAt, scope, file: path.join(run, name) };
   });
+}
+
+/** The series that a holder has recorded. Rejects with system errors. */
+export async function readSeries({ file }: Holder): Promise<readonly bigint[]> {
+  const [, named] = NAME.exec(path.basename(file)) ?? [];
+  const texts = named === undefined ? ((await readFile(file, "latin1")).match(LINE) ?? []) : [named];
+  return texts.map((text) => BigInt(`0x${text}`)).filter((series) => series !== 0n);
 }

@@ -27,6 +27,11 @@ export function ownIdentity(): ProcessIdentity {
   return { pid, startedAt: (isOwnProc && statusOf(pid)?.[START_FIELD]) || "0", scope };
 }
 
+/** One word, which is the same in all threads of the process. */
+export function nameOf({ pid, startedAt, scope }: ProcessIdentity): string {
+  return `${pid}-${startedAt}-${scope}`;
+}
+
 /** "unknown": it ran in another container, on another machine, or before a reboot. */
 export function stateOf(
   { pid, startedAt, scope }: ProcessIdentity,

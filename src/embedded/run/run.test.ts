@@ -1,10 +1,10 @@
 // The record of lock holders, and the judgement of their processes.
 import assert from "node:assert/strict";
 import { spawnSync } from "node:child_process";
-import { chmodSync, mkdirSync } from "node:fs";
+import { chmodSync, mkdirSync, readdirSync, renameSync } from "node:fs";
 import { test } from "node:test";
 import { temporaryDirectory } from "../../../test/support/temporary-directory.ts";
-import { holdersIn, LockLeases, ownIdentity, runDirectoryOf, seriesOf, stateOf } from "./index.ts";
+import { holdersIn, LockLeases, ownIdentity, readSeries, runDirectoryOf, seriesOf, stateOf } from "./index.ts";
 
 test("a process counts as ended only in this boot and namespace", () => {
   const own = ownIdentity();
@@ -22,12 +22,36 @@ test("a program's own directory `run` is left alone", () => {
   assert.match(runDirectoryOf(dir), /\/run\.keelson$/);
 });
 
+const LISTS = { readsLists: true };
+
+async function recordedIn(run: string): Promise<Set<bigint>> {
+  return new Set((await Promise.all((await holdersIn(run)).map(readSeries))).flat());
+}
+
 test("after a million locks, a second series is recorded", async () => {
   const run = temporaryDirectory();
   const leases = new LockLeases();
   const used = new Set<bigint>();
-  for (let count = 0; count <= 2 ** 20; count++) used.add(seriesOf(leases.nextIn(run)));
-  const holders = await holdersIn(run);
-  assert.deepEqual(new Set(holders.map(({ series }) => series)), used);
-  assert.partialDeepStrictEqual(holders, [ownIdentity(), ownIdentity()]);
+  for (let count = 0; count <= 2 ** 20; count++) used.add(seriesOf(leases.nextIn(run, LISTS)));
+  assert.deepEqual([await recordedIn(run), used.size], [used, 2]);
+});
+
+test("the threads of a process have one file, which gets a series again after a deletion", async () => {
+  const run = temporaryDirectory();
+  const threads = [new LockLeases(), new LockLeases(), new LockLeases()];
+  const lockAll = () => new Set(threads.map((leases) => seriesOf(leases.nextIn(run, LISTS))));
+  const used = lockAll();
+  const [holder = assert.fail("no file"), ...others] = await holdersIn(run);
+  assert.partialDeepStrictEqual(holder, ownIdentity());
+  assert.deepEqual([await recordedIn(run), others], [used, []]);
+  renameSync(holder.file, `${run}/deleted`);
+  lockAll();
+  assert.deepEqual(await recordedIn(run), used);
+});
+
+test("a member of 0.3.0 finds the series in a file's name, and so does this one", async () => {
+  const run = temporaryDirectory();
+  const series = seriesOf(new LockLeases().nextIn(run, { readsLists: false }));
+  const [, named] = /^holder-([0-9a-f]{1,11})-[1-9]\d{0,8}-\d+-[0-9a-f]+$/.exec(readdirSync(run).join()) ?? [];
+  assert.deepEqual([BigInt(`0x${named}`), await recordedIn(run)], [series, new Set([series])]);
 });

@@ -1,7 +1,7 @@
 // A program's connection to the control socket of a shared member.
 import type { Socket } from "node:net";
 import { encode, type Greeting, type Report, type Request, readMessages } from "../protocol.ts";
-import { connectToMember } from "../run/index.ts";
+import { connectToMember, nameOf, ownIdentity } from "../run/index.ts";
 
 /** A member that reads a large store may be slow to answer. */
 const GREETING_MS_MAX = 60_000;
@@ -34,7 +34,8 @@ export class ControlConnection {
 
   /** Resolves when the connection has closed. */
   send(type: Request["type"]): Promise<void> {
-    if (this.#socket.writable) this.#socket.write(encode({ type }));
+    const request = type === "attach" ? { type, process: nameOf(ownIdentity()) } : { type };
+    if (this.#socket.writable) this.#socket.write(encode(request));
     return this.closed;
   }
 

@@ -20,7 +20,7 @@ import {
   type Report,
   STOP_MS_MAX,
 } from "../protocol.ts";
-import { hasRunningMember, PinnedDirectory, runDirectoryOf } from "../run/index.ts";
+import { hasRunningMember, ownIdentity, PinnedDirectory, runDirectoryOf } from "../run/index.ts";
 import { ownProgram } from "../spawn.ts";
 import { answerTo, isNewer, isSameFingerprint } from "./answer.ts";
 import { Candidate } from "./candidate.ts";
@@ -147,11 +147,14 @@ export class SharedMember extends MemberProcess {
       this.print(
         `the member in ${this.dir} keeps the package, \`flags\`, \`heapMb\` and \`restoreFrom\` of the program that started it; to change them, stop all its programs`,
       );
+    this.readsLists = greeting.readsLists === true;
+    const restart = { pauseMs: hasOwnOptions ? 0 : YIELD_MS };
     let hasStarted = false;
     let outcome: Outcome | undefined;
     connection.receive = (report: Report): void => {
       if (outcome !== undefined && report.type !== "log") return;
       if (report.type === "upgrading") outcome = { pauseMs: YIELD_MS };
+      if (report.type === "handing-over") outcome = restart;
       if (report.type === "refused") {
         outcome = { ...refusal(report.reason), isFinal: hasOwnOptions };
         return void connection.send("stop");
@@ -164,7 +167,7 @@ export class SharedMember extends MemberProcess {
     const exit = this.exited(hasStarted ? "has exited" : "exited during its start");
     if (outcome === undefined && hasStarted && !this.ended.aborted)
       this.print(`restarting the embedded member, which ${exit}`);
-    return outcome ?? (hasStarted ? { pauseMs: hasOwnOptions ? 0 : YIELD_MS } : { problem: exit });
+    return outcome ?? (hasStarted ? restart : { problem: exit });
   }
 
   #started(greeting: Greeting): void {
@@ -186,7 +189,8 @@ export class SharedMember extends MemberProcess {
     const last = this.#lastProgram;
     const program = last !== undefined && isNewer(last, own) && existsSync(last.file) ? last : own;
     this.#version = own.version;
-    const launch = { ...this.#launch, dir: this.dir, ...(this.#data && { isRestart: true, restoreFrom: undefined }) };
+    const restart = this.#data && { isRestart: true, restoreFrom: undefined };
+    const launch = { ...this.#launch, dir: this.dir, starter: ownIdentity(), ...restart };
     return new Candidate(launch, program, (line) => this.print(line));
   }
 }
