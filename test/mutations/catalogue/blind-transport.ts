@@ -93,7 +93,7 @@ const BUGS: readonly Pick<PlantedBug, "name" | "kind" | "does" | "patches">[] = 
     kind: "D",
     does: "a first member that is still reading its files at a restart reports that it is blank",
     patches: [
-      { file: "src/server/peers/peers.ts", find: "return isFirstStart ? {", replace: "return members.length > 0 ? {" },
+      { file: "src/server/peers/peers.ts", find: "return self.isBlank ? {", replace: "return members.length > 0 ? {" },
     ],
   },
   {
