@@ -295,10 +295,15 @@ export class KeptLease implements AsyncDisposable {
    */
   async revoke(options: Cancellable = {}): Promise<void> {
     const signal = signalOf("lease.revoke", options);
-    this.close();
-    this.#expiry.release();
+    this.detach();
     const cancelCleanup = this.revokeAtClose(); // closing the client ends the call in flight
     await revokeLease(this.#connection, this.id, { signal, bars: this.mayBeGrantedLate }).finally(cancelCleanup);
+  }
+
+  /** @internal Stops renewing, and reports no loss from now on. */
+  detach(): void {
+    this.close();
+    this.#expiry.release();
   }
 
   /** Stops renewing. The lease expires after its TTL. Never throws. */

@@ -113,7 +113,7 @@ test("the docstrings of the common methods have an example", () => {
 });
 
 test("the reference names the members of the objects that methods return", () => {
-  const internal = ["lease.granted", "lease.lose", "lease.revokeAtClose"];
+  const internal = ["lease.granted", "lease.lose", "lease.revokeAtClose", "lease.detach"];
   const classes = { lease: KeptLease, leadership: Leadership, lock: Lock, txn: Txn, watcher: Watcher };
   const members = Object.entries(classes).flatMap(([name, type]) => membersOf(type).map((one) => `${name}.${one}`));
   assert.deepEqual(

@@ -34,7 +34,8 @@ const DIFFERENCES: Readonly<Record<Release, readonly string[]>> = {
   ],
   "915ba75": [],
   "59485f49": [],
-  "756280a2": [],
+  // Internal fields of an internal method, for the reuse of leases. No program could make their values.
+  "756280a2": ["grant", "spares"].map((field) => `keelson Lock.acquire(parameter 2).${field} is gone`),
 };
 
 const today = declarationsOf(ROOT);

@@ -108,8 +108,8 @@ export class Connection {
   };
   /** @internal */
   readonly keyLeases = new KeyLeaseSupport();
-  /** @internal The same for the puts of locks and claims, which need a cluster that can bar their ids. */
-  readonly barrableLeases = new KeyLeaseSupport();
+  /** @internal Whether the cluster grants the leases of locks and claims with their puts, and can bar their ids. */
+  readonly barrableLeases = new FeatureSupport();
   /** @internal Chooses the id of the lease of each lock and election. Default: a random one. */
   lockLeaseId: (() => bigint) | undefined;
   readonly #streamFailures = new SpreadQueue();
