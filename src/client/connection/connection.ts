@@ -27,6 +27,7 @@ import { performance } from "../real-time.ts";
 import { TlsConnector } from "../tls/tls-connector.ts";
 import { type ClientOptions, type ConnectionOptions, connectionOptionsOf, msOf } from "./connection-options.ts";
 import { isSameTarget, type MemberLink } from "./dial.ts";
+import { FeatureSupport } from "./feature-support.ts";
 import { KeyLeaseSupport } from "./key-lease-support.ts";
 import { dialerNetwork, type Network, tcpNetwork } from "./network.ts";
 import { type CleanupRequest, PickFirst } from "./pick-first.ts";
