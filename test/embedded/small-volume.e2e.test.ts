@@ -14,7 +14,7 @@ const [dir, elsewhere] = process.argv.slice(1);
 const value = "v".repeat(50_000);
 const putAll = (db, prefix) => Promise.all(Array.from({ length: 20 }, (_, at) => db.put(prefix + at, value)));
 const untilError = async (round) => { for (let at = 0; ; at++) try { await round(at) } catch (error) { return { at, error } } };
-const putAgain = async (db) => { while (!(await db.put("again", "1").catch(() => false))) await delay(100) };
+const putAgain = async (db) => { for (let left = 600; ; left--) try { return await db.put("again", "1") } catch (error) { if (left === 0) throw error; await delay(100) } };
 `;
 
 /** Runs a program with `dir` on a volume of 128 MiB, and returns what it has logged. */
@@ -52,7 +52,8 @@ test(
 test("a volume that history has filled opens with all acknowledged writes, and recovers", options, () => {
   const log = onSmallVolume(`
     const filling = await open({ dir, flags: { "auto-compaction-retention": "1h" } });
-    const { at } = await untilError(async (round) => { await putAll(filling, "cart/"); await filling.put("round", "" + round) });
+    // At this pace the store keeps up with the log. What it lacks must fit into the room that is won.
+    const { at } = await untilError(async (round) => { await putAll(filling, "cart/"); await filling.put("round", "" + round); await delay(100) });
     await filling.stop();
     await using db = await open({ dir });
     assert.ok(Number((await db.getKey("round")).text) >= at - 1);
@@ -77,3 +78,17 @@ test(
     assert.match(log, /only serves reads/);
   },
 );
+
+test("a member that is killed on a volume without a free block wins room from the padding of its log", options, () => {
+  onSmallVolume(`
+    const withHistory = () => open({ dir, flags: { "auto-compaction-retention": "1h" } });
+    { await using db = await withHistory(); for (let megabytes = 0; megabytes < 38; megabytes++) await putAll(db, "cart/"); }
+    const filling = await withHistory();
+    await filling.put("last", "1");
+    process.kill(Number(fs.readFileSync(dir + "/member/lock", "utf8").split(" ")[0]), "SIGKILL");
+    await filling.stop();
+    assert.throws(() => fs.writeFileSync(dir + "/other", Buffer.alloc(128 << 20)), /ENOSPC/);
+    await using db = await open({ dir });
+    assert.equal((await db.getKey("last")).text, "1");
+    await putAgain(db);`);
+});

@@ -494,9 +494,9 @@ export class Replica {
   get space(): Pick<Writes["quota"], "used" | "hasRoom" | "expectsRoom"> {
     return this.writes.quota;
   }
-  /** See Wal.reserveBytes. */
-  get logReserveBytes(): number {
-    return this.wal.reserveBytes;
+  /** The free bytes that the log needs. */
+  get logNeeds(): Pick<Wal, "reserveBytes" | "nextSegmentBytes"> {
+    return this.wal;
   }
   /** The bytes of this member's proposals and of applied writes that the store's file doesn't have yet. */
   get unstoredBytes(): number {

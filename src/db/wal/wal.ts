@@ -184,13 +184,9 @@ export class Wal {
     return this._appendedBytes;
   }
 
-  /**
-   * The free bytes that even the shortest log may need beyond its present files. It can span two segments, and has a
-   * spare one.
-   */
+  /** The free bytes that even the shortest log needs soon: it spans two segments whenever it begins a new one. */
   get reserveBytes(): number {
-    const files = this.segments.length + Number(this.spare === "ready");
-    return this.segmentBytes * Math.max(3 - files, Number(this.spare !== "ready"));
+    return this.segments.length < 2 || this.isHalfFull ? this.nextSegmentBytes : 0;
   }
 
   /** The free bytes that the next segment takes. */
@@ -304,6 +300,10 @@ export class Wal {
     yield* operations;
   }
 
+  private get isHalfFull(): boolean {
+    return this.end.at * 2 >= this.segmentBytes;
+  }
+
   private get lastSegment(): number {
     return this.segments[this.segments.length - 1]?.number ?? 0;
   }
@@ -342,7 +342,7 @@ export class Wal {
 
   /** Fills the next segment with zeros, once the current one is half full. */
   private prepareSpare(): Work | undefined {
-    if (this.spare !== "none" || this.end.at * 2 < this.segmentBytes) return undefined;
+    if (this.spare !== "none" || !this.isHalfFull) return undefined;
     this.spare = "preparing";
     const operations: DiskOperation[] = [
       { type: "create", name: SPARE_FILE, length: this.segmentBytes },

@@ -1,13 +1,13 @@
 // The room that a stopped member can win on its full disk without losing data: the pages of a commit that failed, the
 // spare segment of its log, and the entries that its store already has.
 import { randomBytes } from "node:crypto";
-import { existsSync, globSync, rmSync } from "node:fs";
+import { existsSync, globSync, rmSync, truncateSync } from "node:fs";
 import path from "node:path";
-import { finish, isSystemError } from "../../base/index.ts";
+import { finish, isSystemError, messageOf } from "../../base/index.ts";
 import { freeBytes, NodeDisk, truncateUnused } from "../../db/adapters/index.ts";
 import type { EventLog } from "../../db/member/index.ts";
 import { nodeIdOf, recoveringStore, StoreTooLargeError, trimmingLog } from "../../db/replica/index.ts";
-import { CorruptionError, IncompatibleError, StorageError, Wal } from "../../db/wal/index.ts";
+import { CorruptionError, IncompatibleError, StorageError, Wal, type Work } from "../../db/wal/index.ts";
 import { ServerConfigError } from "../config/config-error.ts";
 import { type DataLayout, lockData, type MemberIdentity, readIdentity } from "../identity/index.ts";
 import { memoryBudget } from "../process/memory-limit.ts";
@@ -17,8 +17,8 @@ import { ROOM_MIB } from "./room.ts";
 const MIB = 1024 * 1024;
 const SEGMENT_ROOM_BYTES = 17 * MIB;
 const TIGHT_SEGMENT_BYTES = 64 * 1024;
-/** An entry usually takes up to this much more in the store. */
-const STORED_FACTOR = 1.2;
+/** An entry usually takes at most this multiple of its bytes in the store. */
+const STORED_FACTOR = 1.5;
 
 /**
  * Does nothing unless the disk is short of room. False: the store still can't take the rest of the log, so the member
@@ -32,20 +32,22 @@ export async function winRoom(layout: DataLayout, log: Pick<EventLog, "warn">): 
     resources.adopt(await lockData(layout), (lock) => lock.release());
     const identity = readIdentity(layout.identity);
     if (identity === undefined || !identity.logCreated || identity.forked) return true;
-    const unstoredBytes = await trim(layout, identity, resources);
+    const neededBytes = await trim(layout, identity, resources);
     const bytes = freeBytes(layout.store);
     if (bytes > bytesBefore) log.warn({ bytesBefore, bytes }, "the disk is nearly full; shortened the log to win room");
-    return bytes >= STORED_FACTOR * unstoredBytes;
+    return bytes >= neededBytes;
   } catch (error) {
     const kinds = [StorageError, CorruptionError, IncompatibleError, StoreTooLargeError, ServerConfigError];
-    if (isSystemError(error) || kinds.some((kind) => error instanceof kind)) return true;
-    throw error;
+    if (!isSystemError(error) && !kinds.some((kind) => error instanceof kind)) throw error;
+    log.warn({ error: messageOf(error) }, "the disk is nearly full, and no room could be won");
+    return true;
   }
 }
 
-/** Returns the bytes of the entries that the store lacks. */
+/** Returns the free bytes that the store needs for the entries that it lacks. */
 async function trim(layout: DataLayout, identity: MemberIdentity, resources: AsyncDisposableStack): Promise<number> {
   for (const file of globSync("*.new", { cwd: layout.wal })) rmSync(path.join(layout.wal, file));
+  for (const file of globSync("*/*.mdb.new", { cwd: layout.store })) rmSync(path.join(layout.store, file));
   for (const file of globSync("*/*.mdb", { cwd: layout.store })) truncateUnused(path.join(layout.store, file));
   const disk = resources.adopt(new NodeDisk(layout.wal), (opened) => opened.close());
   // After a crash, the last segment is copied. Without room for a whole one, the copy gets no padding.
@@ -60,8 +62,18 @@ async function trim(layout: DataLayout, identity: MemberIdentity, resources: Asy
   const engines = resources.adopt(readStores(layout, identity), (stores) => stores.close());
   const { capacityBytes } = memoryBudget();
   const opened = finish(recoveringStore({ recovered, engines, firstMembers: identity.firstMembers, capacityBytes }));
+  if (isTight) cutPadding(layout.wal, repairs);
   await disk.perform(repairs);
   for (const work of trimmingLog(nodeIdOf(identity.memberId), wal, opened)) await disk.perform(work);
   const unstored = recovered.entries.filter(({ index }) => index > opened.store.appliedIndex);
-  return unstored.reduce((sum, entry) => sum + (entry.type === "command" ? entry.command.length : 0), 0);
+  const bytes = unstored.reduce((sum, entry) => sum + (entry.type === "command" ? entry.command.length : 0), 0);
+  const { bytesOnDisk, bytesInUse } = engines.sizes();
+  return STORED_FACTOR * bytes - (bytesOnDisk - bytesInUse);
+}
+
+/** Cuts the segment that `repairs` is about to copy down to what is copied. The rest is zeros, or a torn write. */
+function cutPadding(directory: string, repairs: Work): void {
+  for (const operation of repairs.operations)
+    if (operation.type === "write" && operation.name.endsWith(".wal.new"))
+      truncateSync(path.join(directory, path.basename(operation.name, ".new")), operation.bytes.length);
 }

@@ -21,7 +21,7 @@ import type { BootFile, EventLog } from "../ports.ts";
 /** A busy member writes the note this often, and after a kill its leases end up to this much late. */
 const AHEAD_MS = 1000;
 /** The leases that end first are listed. The others are listed by later runs, when these have ended. */
-const LISTED_MAX = 200;
+const LISTED_MAX = 1000;
 
 /** Its times are by the clock of `boot`. */
 interface Noted {

@@ -12,6 +12,11 @@ import { diskPressure } from "./pressure.ts";
 const MIB = 1024 * 1024;
 /** For the pages that a deletion or a compaction copies, and for the small files. */
 const MARGIN_BYTES = 8 * MIB;
+/** A deletion adds a row for each key, and no deletion or expiry can be refused. */
+const DELETION_BYTES = 128;
+const FREE_BYTES_MIN = 2 * MIB;
+/** The writes that fit into this room are less than half a segment of the log. */
+const ROTATION_BYTES = 12 * MIB;
 /** A write takes its bytes once in the log, and up to twice in the store's pages. */
 const WRITE_FACTOR = 3;
 const MEASURE_MS = 1000;
@@ -81,11 +86,14 @@ export class DiskSpace {
     if (freeBytes === undefined) return;
     const { bytesOnDisk, bytesInUse } = storage.engines.sizes();
     const unusedBytes = bytesOnDisk - bytesInUse;
-    // Only the store can use the free pages of its file.
-    const beyondLog = freeBytes - replica.logReserveBytes;
-    this.roomBytes = beyondLog < MARGIN_BYTES / 4 ? 0 : beyondLog + unusedBytes - MARGIN_BYTES;
+    const { reserveBytes, nextSegmentBytes } = replica.logNeeds;
+    const beyondLog = freeBytes - reserveBytes;
+    const marginBytes = MARGIN_BYTES + DELETION_BYTES * member.watchable.store.liveKeys;
+    // Only the store can use the free pages of its file. The log must not outrun the deletion of its old segments.
+    const roomBytesMax = freeBytes < nextSegmentBytes + FREE_BYTES_MIN ? ROTATION_BYTES : Number.POSITIVE_INFINITY;
+    this.roomBytes = beyondLog < FREE_BYTES_MIN ? 0 : Math.min(roomBytesMax, beyondLog + unusedBytes - marginBytes);
     this.freeBytes = freeBytes;
-    this.used = diskPressure({ bytesInUse, roomBytes: Math.max(0, beyondLog) + unusedBytes });
+    this.used = diskPressure({ bytesInUse, roomBytes: Math.max(freeBytes / 4, beyondLog) + unusedBytes });
     this.unmeasuredBytes = replica.unstoredBytes;
     const { pendingWrites, unflushedCommits, isCompacting } = member.watchable.store;
     this.wasSettled = pendingWrites === 0 && unflushedCommits === 0 && !isCompacting;
