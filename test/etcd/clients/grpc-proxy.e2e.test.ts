@@ -95,6 +95,7 @@ async function keys(client: Client): Promise<void> {
   const end = new AbortController();
   const eager = { signal: end.signal, requireLeader: true, progressEveryMs: 1 };
   await watchMessages(client.connection, { key: Buffer.from("quiet") }, eager).next();
+  assert.deepEqual(await Promise.all([client.increment("counter"), client.increment("counter")]), [1, 2]);
   await client.put("k", "1");
   await client.update("k", (kv) => `${kv?.text}2`);
   await client.transaction(async (tx) => tx.put("k", `${await tx.getText("k")}3`));
