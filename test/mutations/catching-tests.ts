@@ -320,6 +320,9 @@ const TESTS: Readonly<Record<string, Readonly<Record<string, string>>>> = {
     "overlapping-reads-mix-revisions": "overlapping reads of a transaction see one revision, and no increment is lost",
     "overlapping-reads-lose-update": "overlapping reads of a transaction see one revision, and no increment is lost",
   },
+  "test/client/calls/increment.test.ts": {
+    "increment-drops-lease": "a later increment leaves its key in the first window",
+  },
   "test/client/suite/suite.test.ts": {
     "unknown-write-retried":
       "the client > over streams in memory > errors > a write whose answer is lost is indeterminate, and is applied once",

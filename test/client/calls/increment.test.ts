@@ -42,6 +42,14 @@ test("each increment is one request, with its own revision and event", async (t)
   );
 });
 
+test("a later increment leaves its key in the first window", async () => {
+  await using testbed = await start();
+  const client = testbed.client();
+  await client.increment("n", { ttlSeconds: 500 });
+  await client.increment("n", { ttlSeconds: 900 });
+  assert.equal((await client.leaseTime((await client.getKey("n"))?.lease ?? 0n)).grantedTtlSeconds, 500);
+});
+
 test("increments are in flight together, but wait for the client's update of their key", async (t) => {
   await using testbed = await start();
   const client = testbed.client();

@@ -9,7 +9,7 @@ export const commandBugs: readonly PlantedBug[] = [
       number: 780,
       does: "an increment detaches its key from its lease, so the window never ends",
       kind: "S",
-      ceiling: 200,
+      ceiling: 500,
     },
     ["db/mvcc/write-txn.ts", "expiry : { lease: previous.lease }", "expiry : {}"],
   ),
