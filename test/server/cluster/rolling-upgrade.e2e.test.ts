@@ -163,6 +163,7 @@ async function upgrade(t: TestContext, release: Release): Promise<void> {
   await using client = new Client(options);
   await using oldClient = release === RELEASES.at(-1) ? new (await clientOf(old))(options) : undefined;
   const sessions = useLocksAndTtls(client, oldClient === undefined ? [] : [oldClient]);
+  const counted = await eventually("the old members take an increment", () => client.increment("counted"));
 
   const restart = async (at: number, checkout?: string): Promise<void> => {
     const [member, writer] = [cluster.member(at), writers[at]];
@@ -194,6 +195,7 @@ async function upgrade(t: TestContext, release: Release): Promise<void> {
     return before?.lease === (await client.getKey("moved"))?.lease;
   });
   await sessions.finish();
+  assert.equal(await client.increment("counted"), counted + 1);
   const { kvs } = await client.get("load/", { prefix: true, keysOnly: true });
   const present = new Set(kvs.map(({ key }) => Buffer.from(key).toString()));
   const acknowledged = writers.flatMap((writer) => writer.acknowledged);
