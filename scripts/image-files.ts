@@ -19,6 +19,7 @@ const PACKAGE_FILES = [
   "dist/LICENSES.txt",
   "dist/keelson.cdx.json",
 ];
+/** The programs have a copy of lmdb's JavaScript, but its package leads to the binary, and has the binary's licenses. */
 const NATIVE_PACKAGES = ["lmdb", "@node-rs/bcrypt", "node-unix-socket"];
 /** The files of a dependency that run, and its license. Its C sources, types and binaries for other platforms are left out. */
 const DEPENDENCY_FILE = /\.(js|cjs|mjs|json)$|^(licen[cs]e|notice|copying|copyright)/i;

@@ -284,7 +284,7 @@ function forbidden(): NonNullable<IConfiguration["forbidden"]> {
       from: { path: "^src/", pathNot: TEST },
       to: {
         dependencyTypes: ["npm-dev", "npm-no-pkg", "npm-unknown"],
-        pathNot: "node_modules/@types/(node|ws)/",
+        pathNot: "node_modules/(@types/(node|ws)|lmdb)/", // the package has a copy of lmdb: bundle/lmdb.mjs
       },
     },
     {

@@ -12,6 +12,7 @@ import { fileURLToPath } from "node:url";
 import { build } from "esbuild";
 import { buildAndStamp } from "../build-stamp.mjs";
 import { withoutBuiltinImports } from "./builtin-imports.mjs";
+import { BUNDLED_LMDB, bundleLmdb } from "./lmdb.mjs";
 import { refuseUsing } from "./refuse-using.mjs";
 import { billOfMaterials, bundledPackages, licenseTexts } from "./third-party.mjs";
 import { withoutUnusedReexports } from "./unused-reexports.mjs";
@@ -87,9 +88,10 @@ const PROGRAM_OPTIONS = {
 };
 
 /** The command line, the course's replica, the embedded member, and the worker of `keelson simulate`. Each command loads only its own chunks. */
-async function bundlePrograms(directory) {
+async function bundlePrograms(directory, define = {}) {
   const result = await build({
     ...PROGRAM_OPTIONS,
+    define: { ...PROGRAM_OPTIONS.define, ...define },
     entryPoints: {
       keelson: "src/cli/main.ts",
       "3700kvstore": "src/course/replica/main.ts",
@@ -150,7 +152,12 @@ function firstLinesOfSources(payload) {
 
 async function bundlePackage(directory) {
   const dist = path.resolve(directory, "dist");
-  const results = [await bundleLibrary(path.join(dist, "library")), await bundlePrograms(path.join(dist, "programs"))];
+  const programs = path.join(dist, "programs");
+  const results = [
+    await bundleLibrary(path.join(dist, "library")),
+    await bundlePrograms(programs, { BUNDLED_LMDB: JSON.stringify(BUNDLED_LMDB) }),
+    await bundleLmdb(programs, { root }),
+  ];
   const packages = bundledPackages(results);
   writeFileSync(path.join(dist, "LICENSES.txt"), licenseTexts(packages));
   writeFileSync(path.join(dist, "keelson.cdx.json"), billOfMaterials(packages));

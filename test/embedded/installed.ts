@@ -76,16 +76,12 @@ export function testInstalledEmbedded(tarball: string): void {
     }
   });
 
-  test("keelson/embedded works from ESM and CommonJS, installed by pnpm", async () => {
+  test("keelson/embedded works from ESM and CommonJS, installed by pnpm with its defaults", async () => {
     await installed();
     const directory = path.join(workshop, "pnpm");
     mkdirSync(directory);
     writeFileSync(path.join(directory, "package.json"), "{}");
-    const settings = [
-      "--ignore-scripts",
-      `--store-dir=${path.join(workshop, "store")}`,
-      "--config.update-notifier=false",
-    ];
+    const settings = [`--store-dir=${path.join(workshop, "store")}`, "--config.update-notifier=false"];
     run(toolIn("@pnpm/exe.*/pnpm"), ["add", ...settings, tarball], directory);
     runPrograms(directory);
   });

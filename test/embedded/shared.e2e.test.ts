@@ -1,6 +1,6 @@
 // Several programs that share one embedded member.
 import assert from "node:assert/strict";
-import { cpSync, existsSync, readdirSync, readFileSync, rmSync, symlinkSync, writeFileSync } from "node:fs";
+import { cpSync, existsSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import path from "node:path";
 import { test } from "node:test";
 import { eventually } from "../support/eventually.ts";
@@ -194,7 +194,6 @@ test("a member checks passwords after the release that started it was deleted", 
   rmSync(modules);
   for (const name of ["@node-rs", "@lmdb"])
     cpSync(path.join(ROOT, "node_modules", name), path.join(modules, name), { recursive: true });
-  symlinkSync(path.join(ROOT, "node_modules", "lmdb"), path.join(modules, "lmdb"));
   await using db = await old.open(options);
   rmSync(old.project, { recursive: true });
   await db.auth.addUser("root", "password");

@@ -16,7 +16,7 @@ const DATAGRAM_BYTES_MAX = 9216;
 const LINUX_FILES = /^\/(proc|sys|dev\/full|dev\/shm)(\/|$)/;
 
 /** Node, the packages and their installer keep seeing Linux, because they choose native code by it. The bundles in node_modules are ours. */
-const FOREIGN_CODE = /^node:|\/node_modules\/(?!\.keelson-)|\/scripts\/setup\.mjs$/;
+const FOREIGN_CODE = /^node:|\/node_modules\/(?!\.keelson-)|\/programs\/lmdb\/|\/scripts\/setup\.mjs$/;
 
 type Method = (this: never, ...args: never[]) => unknown;
 
@@ -44,7 +44,7 @@ for (const name of ["open", "readdir", "readFile", "readlink", "stat"] as const)
 
 wrap(Module.prototype, "require", (require, self, args) => {
   const exports = Reflect.apply(require, self, args);
-  if (args[0] !== "lmdb") return exports;
+  if (args[0] !== "lmdb" && args[0] !== "./lmdb/index.cjs") return exports; // the second is the package's copy
   return { ...exports, open: (options: object) => exports.open({ pageSize: PAGE_BYTES, ...options }) };
 });
 

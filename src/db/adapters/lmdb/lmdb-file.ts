@@ -15,8 +15,11 @@ import { mapBytes, requireAddressSpace } from "./address-space.ts";
 import { pageError, requireLmdb, requireWhole } from "./page-checks.ts";
 import { RowCopies } from "./row-copies.ts";
 
+/** Defined only in the package: see scripts/bundle/lmdb.mjs. */
+declare const BUNDLED_LMDB: string | undefined;
+
 /** lmdb's CommonJS build is one file. Its ES modules take half as long again to load, and 2 MiB more. */
-const { open }: typeof Lmdb = createRequire(import.meta.url)("lmdb");
+const { open }: typeof Lmdb = createRequire(import.meta.url)(typeof BUNDLED_LMDB === "string" ? BUNDLED_LMDB : "lmdb");
 
 /** Sorts before or with every key. */
 const LOWEST_KEY = Uint8Array.of(0);
