@@ -59,6 +59,16 @@ const withoutJsonSchema: Plugin = {
       contents: `const absent = () => () => { throw new Error("this page was built without JSON Schema"); };
         export { absent as createStandardJSONSchemaMethod, absent as createToJSONSchemaMethod };`,
     }));
+    // Only those methods call the processors. One helper beside them also serves other properties of a schema.
+    onResolve({ filter: /core\/json-schema-processors\.js$/ }, ({ path: asked, importer, resolveDir }) =>
+      path.basename(importer) === "schemas.js"
+        ? { path: path.join(resolveDir, asked), namespace: "processors" }
+        : undefined,
+    );
+    onLoad({ filter: /./, namespace: "processors" }, ({ path: file }) => ({
+      contents: `export { aggregateChecks } from ${JSON.stringify(file)};`,
+      resolveDir: root,
+    }));
   },
 };
 
