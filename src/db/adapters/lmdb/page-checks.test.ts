@@ -98,8 +98,9 @@ test("a damaged page that lmdb reports is a CorruptionError", async () => {
   await writer.write([[{ table: "key", key, value: Buffer.alloc(10) }]]).flushed;
   await writer.close();
   const bytes = readFileSync(file);
-  const page = bytes.indexOf(key) - (bytes.indexOf(key) % PAGE_BYTES);
-  writeFileSync(file, bytes.fill(0, page, page + PAGE_BYTES));
+  const pageBytes = bytes.readUInt32LE(48); // as the first meta page says: a Mac's pages have 16 KiB
+  const page = bytes.indexOf(key) - (bytes.indexOf(key) % pageBytes);
+  writeFileSync(file, bytes.fill(0, page, page + pageBytes));
   const reader = open(file);
   assert.throws(() => rowsOf(reader), { name: "CorruptionError", message: /zeroed\.mdb: the store is damaged: MDB_/ });
   await reader.close();
