@@ -46,7 +46,10 @@ export function noteFault(
 
 /** The node has committed entries that the leader lacks. Its shell must stop it: see RaftNode.hasForked. */
 export function noteFork(raft: Raft, leader: NodeId): void {
-  warn(raft, `what is committed here contradicts the log of ${leader}: one of both belongs to another cluster`);
+  warn(
+    raft,
+    `what is committed here contradicts the log of ${leader}: a disk has lost entries, or belongs to another cluster`,
+  );
   raft.node.hasForked = true;
 }
 

@@ -105,7 +105,7 @@ test("a learner that was a cluster of its own is refused and told why; the voter
   assert.equal(refusal.accepted ? "" : refusal.reason, "invalid-change");
   assert.ok(
     logger.lines.includes(
-      `warning: node D: what is committed here contradicts the log of ${present.status.id}: one of both belongs to another cluster`,
+      `warning: node D: what is committed here contradicts the log of ${present.status.id}: a disk has lost entries, or belongs to another cluster`,
     ),
   );
   assert.ok(logger.lines.some((line) => line.includes("member D has committed what contradicts this log")));
