@@ -175,6 +175,8 @@ export class StepWorld<Packet> implements HostedWorld<Packet> {
   #excuseStalls({ outcome, message }: AttemptEnded): Pick<Attempt, "outcome" | "observed"> {
     const { stalledMs, now } = this.#clock;
     const dependsOnTiming = outcome === "stuck" || outcome === "not-staged";
+    if (dependsOnTiming && this.verdicts.list().some(({ code }) => code === "send-failed"))
+      return { outcome: "not-staged", observed: `The runner itself failed to send a message. ${message}` };
     if (!dependsOnTiming || stalledMs <= now * STALLED_SHARE_MAX) return { outcome, observed: message };
     const stalls = `the runner itself was stalled for ${durationText(stalledMs)} of ${durationText(now)}`;
     return { outcome: "not-staged", observed: `The machine was busy: ${stalls}. ${message}` };

@@ -65,6 +65,18 @@ for (const [gapMs, outcome, endsAfterMs] of [
   });
 }
 
+test("a lack of progress is not staged if the runner could not send a message", () => {
+  const step = scripted(function* (cluster) {
+    yield* cluster.sleep(0);
+    stuck("No progress.");
+  });
+  const world = new StepWorld(step, { seed: "1" });
+  world.remark({ severity: "warning", code: "send-failed", replica: "0001", at: 0, text: "missed a message" });
+  world.advance(0);
+  const { outcome, observed } = world.attempt();
+  assert.deepEqual([outcome, observed], ["not-staged", "The runner itself failed to send a message. No progress."]);
+});
+
 // Each word is a request to one key, sent after the previous one's answer. "ok" and "redirect" answer a put; a number
 // answers a get with the value of that put, and "-" with none.
 for (const [history, verdict] of [

@@ -186,6 +186,7 @@ export class ProcessHost<World extends HostedWorld<Buffer>> {
       listener: {
         datagram: (bytes, port) => this.#arrived(id, { bytes, port }),
         output: (stream, text) => this.#recorder.output({ replica: id, stream, text, at: this.now() }),
+        sendFailed: (error, bytes) => this.#remarkFailedSend(id, { error, bytes }),
         died: (how) => {
           this.#machine.exited(id, how, this.now());
           this.#act();
@@ -253,6 +254,11 @@ export class ProcessHost<World extends HostedWorld<Buffer>> {
       case "finish":
         return this.#finish();
     }
+  }
+
+  #remarkFailedSend(replica: CourseAddress, { error, bytes }: { error: Error; bytes: number }): void {
+    const text = `missed a message of ${bytes} bytes that the runner could not send (${error.message}); that is the runner's fault`;
+    this.world.remark({ severity: "warning", code: "send-failed", replica, at: this.now(), text });
   }
 
   /** Warns of a restart with an empty state directory: most replicas that forget their vote never wrote it. */

@@ -14,6 +14,8 @@ import { CRLF_REMEDY, showsCrlf } from "./script-file.ts";
 export interface ReplicaListener {
   datagram(bytes: Buffer, port: number): void;
   output(stream: "stdout" | "stderr", text: string): void;
+  /** The runner's socket could not send a datagram to the replica. */
+  sendFailed(error: Error, bytes: number): void;
   /** The process exited without being killed. `how` describes its exit. */
   died(how: string): void;
 }
@@ -42,6 +44,8 @@ const STDERR_TAIL_MS = 50;
 const STDERR_TAIL_CHARACTERS = 400;
 /** The kernel caps this at its own limit (net.core.rmem_max). */
 const RECEIVE_BUFFER_BYTES = 4 * 1024 * 1024;
+/** macOS refuses a datagram that exceeds the send buffer, which by default has 9,216 bytes. */
+const SEND_BUFFER_BYTES = 256 * 1024;
 
 /**
  * A shell wrapper that delays the replica's program until a line arrives on descriptor 3, so that all replicas start
@@ -64,7 +68,7 @@ export class ReplicaProcess {
     this.#options = options;
     this.#socket = socket;
     socket.on("message", (bytes, { port }) => options.listener.datagram(bytes, port));
-    // A send can fail when the replica is just going away; the world learns that from the process itself.
+    // A receive can fail when the replica is just going away; the world learns that from the process itself.
     socket.on("error", () => {});
   }
 
@@ -73,6 +77,7 @@ export class ReplicaProcess {
     const socket = createSocket({
       type: "udp4",
       recvBufferSize: RECEIVE_BUFFER_BYTES,
+      sendBufferSize: SEND_BUFFER_BYTES,
       // The default looks every address up asynchronously; ours are literal.
       lookup: (host, _options, callback) => callback(null, host, 4),
     });
@@ -120,7 +125,10 @@ export class ReplicaProcess {
 
   /** Sends a datagram; nothing happens while its port is unknown. */
   send(bytes: Buffer | string): void {
-    if (this.#port !== undefined) this.#socket.send(bytes, this.#port, "127.0.0.1", ignoreResult);
+    if (this.#port === undefined) return;
+    this.#socket.send(bytes, this.#port, "127.0.0.1", (error) => {
+      if (error && this.#termination === undefined) this.#options.listener.sendFailed(error, Buffer.byteLength(bytes));
+    });
   }
 
   pause(): void {

@@ -92,6 +92,7 @@ export type VerdictCode =
   | "no-replica-left"
   | "empty-state"
   | "datagrams-lost"
+  | "send-failed"
   | "nothing-to-kill"
   | "log-incomplete";
 

@@ -83,8 +83,9 @@ export const longCatchUp: Step = {
     "so that the leader skips many entries at once (§5.3).",
   symptoms: ["stuck", "exited"],
   advice:
-    "Limit the entries per append: a datagram holds 65,507 bytes, and your receive buffer must, too. Let a refusal " +
-    "carry the follower's last index. Send the next append when the reply comes, not with the next heartbeat.",
+    "Limit the entries per append: a datagram holds 65,507 bytes, and your receive buffer must, too. On macOS, a " +
+    "socket sends at most 9,216 bytes until you raise its send buffer (SO_SNDBUF). Let a refusal carry the " +
+    "follower's last index. Send the next append when the reply comes, not with the next heartbeat.",
   stricter: "The grader's runs have about 400 puts at most, and its partitions last a few seconds.",
   *run(cluster) {
     const [lagging] = (yield* startServing(cluster)).followers;

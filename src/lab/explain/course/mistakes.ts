@@ -194,7 +194,8 @@ export const MISTAKES = {
     mistake: "a message outgrows a datagram or the receiver's buffer",
     step: "long-catch-up",
     check: "print the size of each message",
-    advice: "Limit the entries per append, and receive with a buffer of 65,535 bytes.",
+    advice:
+      "Limit the entries per append, and receive with a buffer of 65,535 bytes. By default, macOS sends at most 9,216.",
   },
   "wrong-redirect": {
     mistake: "redirects don't name the leader",
