@@ -193,6 +193,14 @@ test("the runner's events become lines of the log; messages and operations do no
   );
 });
 
+test("a stall of the runner is logged, and its small delays are not", () => {
+  const entryFor = (longestMs: number) =>
+    logEventOf({ type: "annotation", at: 1, topic: "lateness", text: "late", lateness: { totalMs: 400, longestMs } });
+  assert.equal(entryFor(99), undefined);
+  assert.equal(entryFor(100)?.text, "late");
+  assert.equal(logEventOf({ type: "annotation", at: 1, text: "any other remark" })?.text, "any other remark");
+});
+
 test("logs of replicas that an earlier run left in the directory go", () => {
   const directory = temporaryDirectory();
   for (const file of ["0001.log", "notes.log"]) writeFileSync(join(directory, file), "earlier");

@@ -16,8 +16,12 @@ export interface LogEvent {
   readonly about?: { readonly replica: string; readonly role: LogRole };
 }
 
+/** A stall of the runner this long can cause an election, so the log shows it. Shorter ones are only in the trace. */
+const LOGGED_STALL_MS = 100;
+
 /**
- * The log's entry for an event of the trace; undefined for those that the log leaves out: messages, operations, output.
+ * The log's entry for an event of the trace; undefined for those that the log leaves out: messages, operations, output
+ * and the runner's small delays.
  */
 export function logEventOf(event: TraceEvent): LogEvent | undefined {
   const { at, type } = event;
@@ -50,6 +54,7 @@ export function logEventOf(event: TraceEvent): LogEvent | undefined {
         ? { at, type: "leader", text: "", about: { replica: event.replica, role: "leader" } }
         : undefined;
     case "annotation":
+      if (event.lateness !== undefined && event.lateness.longestMs < LOGGED_STALL_MS) return undefined;
       return { at, type: "remark", text: withReplica(event.text, event.replica) };
     case "violation":
       return { at, type, text: violationText(event) };

@@ -1,4 +1,5 @@
-// A replica's optional output: a readable log (KEELSON_REPLICA_LOG) and state lines for traces (KEELSON_TRACE).
+// A replica's output: its changes of role and term, or a full log on request (KEELSON_REPLICA_LOG), and state lines for
+// traces (KEELSON_TRACE).
 import { mkdirSync, openSync, writeSync } from "node:fs";
 import { join } from "node:path";
 import type { RaftNode } from "../../raft/index.ts";
@@ -7,14 +8,17 @@ type RaftState = Pick<RaftNode, "role" | "term" | "votedFor" | "leader" | "commi
 
 const standardOutput = 1;
 
-/** Writes lines of ASCII with the time in seconds since the process started. */
+/** Writes lines of ASCII. Those of the full log begin with the time in seconds since the process started. */
 export class DebugLog {
   readonly #descriptor: number | undefined;
   readonly #traces: boolean;
   #role = "";
   #state = "";
 
-  /** `place` is a directory, in which `id`.log is overwritten; "-" for standard output; undefined for no log. */
+  /**
+   * `place` receives the full log: a directory, in which `id`.log is overwritten, or "-" for standard output. Without
+   * it, only changes of role, term and leader go to standard output, where the simulator adds the time and the id.
+   */
   constructor({ id, place, traces }: { id: string; place: string | undefined; traces: boolean }) {
     this.#traces = traces;
     if (place === "-") this.#descriptor = standardOutput;
@@ -24,6 +28,7 @@ export class DebugLog {
     }
   }
 
+  /** Adds a line to the full log, if there is one. */
   write(event: string): void {
     if (this.#descriptor === undefined) return;
     writeSync(this.#descriptor, `${(performance.now() / 1000).toFixed(3)} ${toAscii(event)}\n`);
@@ -32,7 +37,7 @@ export class DebugLog {
   /** Logs what has changed. Call it after every event. */
   observe({ role, term, votedFor, leader, commitIndex, lastApplied }: RaftState): void {
     const line = `${role} in term ${term}, leader ${leader ?? "unknown"}`;
-    if (line !== this.#role) this.write(line);
+    if (line !== this.#role) this.#writeChange(line);
     this.#role = line;
     if (!this.#traces) return;
     const state = JSON.stringify({
@@ -46,6 +51,11 @@ export class DebugLog {
     });
     if (state !== this.#state) writeSync(standardOutput, `${state}\n`);
     this.#state = state;
+  }
+
+  #writeChange(line: string): void {
+    if (this.#descriptor === undefined) writeSync(standardOutput, `${line}\n`);
+    else this.write(line);
   }
 }
 

@@ -54,6 +54,40 @@ test("its log goes to standard output when that is asked for, and so do its stat
   assert.equal(parseReplicaLine(state, { replica: "0001", at: 0 })?.kind, "event");
 });
 
+test("without a variable, it prints each change of role and term, and no requests", async () => {
+  const simulator = createSocket("udp4").bind(0, "127.0.0.1");
+  await once(simulator, "listening");
+  const ports = new Map<string, number>();
+  let isAnswered = false;
+  simulator.on("message", (datagram, { port }) => {
+    const { src, dst, type } = JSON.parse(String(datagram));
+    ports.set(src, port);
+    isAnswered ||= type === "ok";
+    const receiver = ports.get(dst);
+    if (receiver !== undefined) simulator.send(datagram, receiver, "127.0.0.1");
+  });
+  const port = String(simulator.address().port);
+  const replicas = [start([port, "0000", "0001"], {}), start([port, "0001", "0000"], {})];
+  const outputs = replicas.map(outputOf);
+  let requests = 0;
+  try {
+    await eventually("a get is answered, and both replicas have printed a leader", () => {
+      for (const [dst, receiver] of ports) {
+        const get = { src: "0015", dst, leader: "FFFF", type: "get", MID: `M${requests++}`, key: "k" };
+        simulator.send(JSON.stringify(get), receiver, "127.0.0.1");
+      }
+      return isAnswered && outputs.every(({ text }) => /leader 000\d\n/.test(text));
+    });
+  } finally {
+    for (const replica of replicas) replica.kill("SIGTERM");
+    await Promise.all(replicas.map((replica) => once(replica, "close")));
+    simulator.close();
+  }
+  for (const { text } of outputs)
+    assert.match(text, /^follower in term 0, leader unknown\n([\w-]+ in term \d+, leader \w+\n)+$/);
+  assert.match(outputs.map(({ text }) => text).join(""), /^candidate in term (\d+),.*^leader in term \1,/ms);
+});
+
 test("it ends when its simulator is gone: each refused datagram is reported to the next one, not to who waits for messages", async () => {
   const simulator = createSocket("udp4").bind(0, "127.0.0.1");
   await once(simulator, "listening");

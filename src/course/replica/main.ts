@@ -1,5 +1,4 @@
-// 3700kvstore <port> <id> <others...>: the process around one course replica: a UDP socket, a timer, a log file on
-// request.
+// 3700kvstore <port> <id> <others...>: the process around one course replica: a UDP socket, a timer and a log.
 import { createSocket, type Socket } from "node:dgram";
 import { flushCompileCache } from "node:module";
 import { isAddress, type JsonObject } from "../protocol.ts";
