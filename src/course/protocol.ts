@@ -200,7 +200,8 @@ function firstObject(text: string): string | undefined {
   return undefined;
 }
 
-function isObject(value: JsonValue): value is JsonObject {
+/** Whether a value is an object, and no list. */
+export function isObject(value: JsonValue): value is JsonObject {
   return typeof value === "object" && value !== null && !Array.isArray(value);
 }
 

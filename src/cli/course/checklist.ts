@@ -1,6 +1,6 @@
 // The live checklist of `keelson course steps`.
 import { checklistLine, explanationLines, progressLine } from "../../course/report/index.ts";
-import type { JudgedStep, Step } from "../../course/steps/index.ts";
+import { isJudged, protocolOf, type Step, type StepResult } from "../../course/steps/index.ts";
 import { STEP_TOPICS, type TraceEvent } from "../../lab/trace/index.ts";
 import { paintFor, StatusLines, wantsColors, writeStdout } from "../../platform/terminal/index.ts";
 
@@ -8,7 +8,7 @@ import { paintFor, StatusLines, wantsColors, writeStdout } from "../../platform/
 export class Checklist {
   readonly #steps: readonly Step[];
   readonly #status = new StatusLines(process.stderr);
-  readonly #results: JudgedStep[] = [];
+  readonly #results: StepResult[] = [];
   readonly #activities = new Map<Step, string>();
 
   constructor(steps: readonly Step[]) {
@@ -19,13 +19,14 @@ export class Checklist {
   observe(event: TraceEvent, { step, attempt }: { readonly step: Step; readonly attempt: number }): void {
     const isStaged = event.type === "annotation" && event.topic === STEP_TOPICS.staged;
     if (!isStaged && event.type !== "run") return;
-    const activity = isStaged ? event.text : "Five replicas are starting.";
+    const activity = protocolOf(step).reword(isStaged ? event.text : "Five replicas are starting.");
     this.#activities.set(step, attempt === 1 ? activity : `(attempt ${attempt}) ${activity}`);
   }
 
-  add(result: JudgedStep): void {
+  add(result: StepResult): void {
     const colors = wantsColors(process.stdout, process.env);
-    const lines = [checklistLine(result, paintFor({ colors })), ...explanationLines(result, this.#results)];
+    const explanation = isJudged(result) ? explanationLines(result, this.#results) : [];
+    const lines = [checklistLine(result, paintFor({ colors })), ...explanation];
     this.#results.push(result);
     this.#status.show([]);
     writeStdout(`${lines.join("\n")}\n`, { colors });

@@ -29,7 +29,7 @@ export function courseLogCommand(): Command {
     .option(
       "--replica <ids>",
       "filter by replicas, for example 0000,0001",
-      listOf({ pattern: /^[0-9A-Fa-f]{4}$/, words: "ids of 4 hex digits" }),
+      listOf({ pattern: /^(?:[0-9A-Fa-f]{4}|n\d)$/, words: "ids of 4 hex digits, or nodes such as n0" }),
     )
     .option(
       "--type <types>",
@@ -65,7 +65,7 @@ async function printLog(path: string, options: CourseLogOptions): Promise<void> 
 }
 
 function chosenReplicas({ replicas }: RecordedRun, asked: readonly string[] | undefined): readonly string[] {
-  const chosen = asked?.map((id) => id.toUpperCase()) ?? replicas;
+  const chosen = asked?.map((id) => (replicas.includes(id) ? id : id.toUpperCase())) ?? replicas;
   const unknown = chosen.find((id) => !replicas.includes(id));
   if (unknown === undefined) return chosen;
   throw new ConfigError(`--replica ${unknown}: the run has ${replicas.join(", ") || "no replicas"}`);

@@ -1,10 +1,10 @@
 // `keelson course steps`: tests a replica one rule at a time, in the order in which one builds Raft.
 import { randomInt } from "node:crypto";
 import { writeFileSync } from "node:fs";
-import { Command } from "commander";
+import { Command, Option } from "commander";
 import { didYouMean, shellWords, similarNames } from "../../base/index.ts";
 import { STEP_REPORT_FORMATS, tally } from "../../course/report/index.ts";
-import { runSteps, STEPS, type Step, type StepResult } from "../../course/steps/index.ts";
+import { isJudged, runSteps, STEPS, type Step, type StepResult, stepsFor } from "../../course/steps/index.ts";
 import { writeStdout } from "../../platform/terminal/index.ts";
 import { ConfigError, integer } from "../flags.ts";
 import { manualPage, packageVersion, programName } from "../package.ts";
@@ -15,6 +15,7 @@ import { type ReportRequest, reportOption, requireDirectory, requireWritable } f
 
 interface StepsFlags {
   readonly replica?: string;
+  readonly protocol: "course" | "maelstrom";
   readonly continue?: boolean;
   readonly report?: readonly ReportRequest[];
   readonly view?: boolean;
@@ -32,6 +33,11 @@ export function courseStepsCommand(): Command {
     )
     .argument("[names...]", "steps to run (default: all)")
     .addOption(replicaOption())
+    .addOption(
+      new Option("--protocol <name>", "protocol of the replica; maelstrom: a lin-kv node on stdin and stdout")
+        .choices(["course", "maelstrom"])
+        .default("course"),
+    )
     .option("--continue", "run the remaining steps after a failure")
     .addOption(reportOption())
     .option("--view", "show the steps in the browser when they have ended")
@@ -50,11 +56,15 @@ A step passes only if its situation was confirmed. Otherwise it is retried, and
 then reported as "not staged", which is neither a pass nor a failure.
 
 Exit status: 0 no step failed, 1 one failed or none passed, 2 invalid flags
-What each step stages, and how to add one: ${manualPage("course/course-steps")}`;
+What each step stages, and how to add one: ${manualPage("course/course-steps")}
+The steps for Maelstrom's nodes: ${manualPage("course/maelstrom")}`;
 
 async function run(names: readonly string[], flags: StepsFlags): Promise<void> {
-  const { report: reports = [] } = flags;
-  const steps = selectSteps(names);
+  const { report: reports = [], protocol } = flags;
+  const isCourse = protocol === "course";
+  const steps = selectSteps(names, stepsFor(isCourse ? {} : { protocol }));
+  if (!isCourse && flags.replica === undefined)
+    throw new ConfigError(`--protocol ${protocol} needs your node's command, such as --replica "python3 raft.py"`);
   const { command, notice } = findReplica(flags.replica, { isGraded: reports.length > 0 });
   requireDirectory("--out", flags.out);
   for (const { file } of reports) requireWritable("--report", file);
@@ -62,6 +72,7 @@ async function run(names: readonly string[], flags: StepsFlags): Promise<void> {
   const seed = String(flags.seed ?? randomInt(1_000_000_000));
   writeStdout(`${notice ?? `Testing ${command.text}`}\n`);
   const checklist = new Checklist(steps);
+  const replayFlags = [...(isCourse ? [] : ["--protocol", protocol]), "--seed", seed, "--replica", command.text];
   const results = await runSteps(steps, {
     command,
     seed,
@@ -69,8 +80,7 @@ async function run(names: readonly string[], flags: StepsFlags): Promise<void> {
     jobs: flags.jobs,
     continues: flags.continue ?? false,
     producer: `keelson ${packageVersion()}`,
-    replayOf: ({ name }) =>
-      `${programName()} ${shellWords(["course", "steps", name, "--seed", seed, "--replica", command.text])}`,
+    replayOf: ({ name }) => `${programName()} ${shellWords(["course", "steps", name, ...replayFlags])}`,
     observe: (event, of) => checklist.observe(event, of),
     onResult: (result) => checklist.add(result),
   }).finally(() => checklist.close());
@@ -81,8 +91,8 @@ async function run(names: readonly string[], flags: StepsFlags): Promise<void> {
 }
 
 /** The named steps, in the order of the catalogue. Throws ConfigError for an unknown name. */
-function selectSteps(names: readonly string[]): readonly Step[] {
-  const known = STEPS.map(({ name }) => name);
+function selectSteps(names: readonly string[], steps: readonly Step[]): readonly Step[] {
+  const known = steps.map(({ name }) => name);
   const unknown = names.find((name) => name !== "all" && !known.includes(name));
   if (unknown !== undefined) {
     const isFile = /[./]/.test(unknown);
@@ -92,12 +102,14 @@ function selectSteps(names: readonly string[]): readonly Step[] {
     const hint = didYouMean(similarNames(unknown, known)) || otherwise;
     throw new ConfigError(`there is no step "${unknown}"${hint}`);
   }
-  return names.length === 0 || names.includes("all") ? STEPS : STEPS.filter(({ name }) => names.includes(name));
+  return names.length === 0 || names.includes("all") ? steps : steps.filter(({ name }) => names.includes(name));
 }
 
 async function concludeSteps(results: readonly StepResult[], { view = false }: StepsFlags): Promise<void> {
-  const judged = results.filter((result) => result.verdict !== "not-run");
-  writeStdout(`\n${tally(results)}${judged.length < results.length ? " With --continue, all steps run." : ""}\n`);
+  const judged = results.filter(isJudged);
+  const hasSkipped = results.some(({ verdict }) => verdict === "not-run");
+  writeStdout(`\n${tally(results)}${hasSkipped ? " With --continue, all steps run." : ""}\n`);
+  if (judged.length === 0) return;
   if (!judged.some(({ verdict }) => verdict === "passed")) process.exitCode = 1;
   const runs = judged.map(({ verdict, attempt }) => ({ passed: verdict !== "failed", directory: attempt.directory }));
   await conclude(runs, { view });

@@ -36,8 +36,8 @@ export interface PrintedLine {
   readonly at: number;
 }
 
-/** The name of one replica's log. */
-export const REPLICA_LOG = /^[0-9A-F]{4}\.log$/;
+/** The name of one replica's log, or of a Maelstrom node's. */
+export const REPLICA_LOG = /^(?:[0-9A-F]{4}|n[0-4])\.log$/;
 
 /** Lines wait in memory for at most this long. */
 const FLUSH_INTERVAL_MS = 200;

@@ -12,13 +12,13 @@ export interface StepsRun {
   readonly steps: readonly StepResult[];
 }
 
-/** The JSON report. `passed` is true only if every step passed. New fields don't change `version`. */
+/** The JSON report. `passed` is true only if every applicable step passed. New fields don't change `version`. */
 export function formatStepsJson(run: StepsRun): string {
-  const passed = run.steps.every(({ verdict }) => verdict === "passed");
+  const passed = run.steps.every(({ verdict }) => verdict === "passed" || verdict === "not-applicable");
   return `${JSON.stringify({ format: "keelson-steps-report", version: 1, passed, ...run }, null, 2)}\n`;
 }
 
-/** One suite with a case per step. A step that was not staged or not run is skipped. */
+/** One suite with a case per step. A step that was not staged, not run or not applicable is skipped. */
 export function formatStepsJUnit({ steps }: StepsRun): string {
   const total = (...verdicts: readonly string[]) =>
     String(steps.filter((step) => verdicts.includes(step.verdict)).length);
@@ -26,7 +26,7 @@ export function formatStepsJUnit({ steps }: StepsRun): string {
     tests: String(steps.length),
     failures: total("failed"),
     errors: "0",
-    skipped: total("not-staged", "not-run"),
+    skipped: total("not-staged", "not-run", "not-applicable"),
     time: (totalMs(steps) / 1000).toFixed(3),
   };
   const cases = steps.map((step) => testCase(step, steps));
@@ -34,16 +34,17 @@ export function formatStepsJUnit({ steps }: StepsRun): string {
   return junitDocument({ name: "keelson course steps", ...totals }, suite);
 }
 
-/** One point per passed step. A step that was not staged counts neither way: its maximum is 0. */
+/** One point per passed step. A step that was not staged or is not applicable counts neither way: its maximum is 0. */
 export function formatStepsGradescope({ steps }: StepsRun): string {
   const tests = steps.map((step) => {
+    const isNeutral = step.verdict === "not-staged" || step.verdict === "not-applicable";
     const test = gradescopeTest({
       name: `${step.name}: ${step.summary}`,
       points: [step.verdict === "passed" ? 1 : 0],
-      maximum: step.verdict === "not-staged" ? 0 : 1,
+      maximum: isNeutral ? 0 : 1,
       lines: [step.verdict.replace("-", " "), ...linesOf(step, steps)],
     });
-    return step.verdict === "not-staged" ? { ...test, status: undefined } : test;
+    return isNeutral ? { ...test, status: undefined } : test;
   });
   return gradescopeDocument({ output: tally(steps), durationMs: totalMs(steps), tests });
 }
@@ -63,6 +64,7 @@ function testCase(step: StepResult, all: readonly StepResult[]): string {
 
 function linesOf(step: StepResult, all: readonly StepResult[]): readonly string[] {
   if (step.verdict === "not-run") return ["An earlier step failed."];
+  if (step.verdict === "not-applicable") return [step.reason];
   return explanationLines(step, all.slice(0, all.indexOf(step)));
 }
 

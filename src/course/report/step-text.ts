@@ -3,8 +3,9 @@ import { count, listText } from "../../lab/explain/index.ts";
 import type { Paint, Style } from "../../platform/terminal/index.ts";
 import { concernsRule } from "../steps/attempt.ts";
 import { STEPS } from "../steps/catalogue/index.ts";
+import { protocolOf, stepsFor } from "../steps/protocols.ts";
 import { adviceAfter } from "../steps/step.ts";
-import { durationMsOf, type JudgedStep, type StepResult } from "../steps/step-result.ts";
+import { durationMsOf, isJudged, type JudgedStep, type StepResult } from "../steps/step-result.ts";
 import { hanging } from "./diagnosis-lines.ts";
 import { wrap } from "./tables.ts";
 
@@ -16,6 +17,7 @@ const VERDICTS: Readonly<Record<StepResult["verdict"], { label: string; words: s
   failed: { label: "FAILED", words: "failed", style: "bad" },
   "not-staged": { label: "not staged", words: "not staged", style: "fair" },
   "not-run": { label: "not run", words: "not run", style: "faint" },
+  "not-applicable": { label: "n/a", words: "not applicable", style: "faint" },
 };
 
 const VERDICT_WIDTH = 12;
@@ -26,7 +28,9 @@ const TEXT_WIDTH = 88;
 export function checklistLine(result: StepResult, paint: Paint): string {
   const { label, style } = VERDICTS[result.verdict];
   const time = `${(durationMsOf(result) / 1000).toFixed(1).padStart(5)} s`;
-  return `${paint(style, label.padEnd(VERDICT_WIDTH))}${result.name.padEnd(NAME_WIDTH)}${time}  ${result.summary}`;
+  const head = `${paint(style, label.padEnd(VERDICT_WIDTH))}${result.name.padEnd(NAME_WIDTH)}`;
+  if (result.verdict === "not-applicable") return `${head}${" ".repeat(time.length)}  not applicable: ${result.reason}`;
+  return `${head}${time}  ${result.summary}`;
 }
 
 /** The line of a step that is still running. */
@@ -38,17 +42,21 @@ export function progressLine(name: string, activity: string): string {
 export function explanationLines(result: JudgedStep, earlier: readonly StepResult[]): readonly string[] {
   const notes = notesOf(result, earlier).map((note): Section => ["note", note]);
   const sections = result.verdict === "passed" ? notes : [...account(result), ...notes, ...guidance(result, earlier)];
-  const lines = sections.map(([label, text]) => labelled(label, wrap(text, TEXT_WIDTH)));
+  const { reword } = protocolOf(result);
+  const lines = sections.map(([label, text]) => labelled(label, wrap(reword(text), TEXT_WIDTH)));
   if (result.verdict === "passed") return lines;
   return [...lines, labelled("logs", result.attempt.directory), labelled("again", result.replay)];
 }
 
-/** "7 of 23 steps passed, 1 failed, 15 not run." */
+/** "7 of 23 steps passed, 1 failed, 15 not run." Steps that are not applicable are not among the 23. */
 export function tally(results: readonly StepResult[]): string {
   const total = (verdict: StepResult["verdict"]) => results.filter((result) => result.verdict === verdict).length;
-  const others = (["failed", "not-staged", "not-run"] as const).filter((verdict) => total(verdict) > 0);
+  const others = (["failed", "not-staged", "not-run", "not-applicable"] as const).filter(
+    (verdict) => total(verdict) > 0,
+  );
   const parts = others.map((verdict) => `${total(verdict)} ${VERDICTS[verdict].words}`);
-  return `${[`${total("passed")} of ${count(results.length, "step")} passed`, ...parts].join(", ")}.`;
+  const applicable = results.length - total("not-applicable");
+  return `${[`${total("passed")} of ${count(applicable, "step")} passed`, ...parts].join(", ")}.`;
 }
 
 /** What was staged, and what came of it. */
@@ -83,10 +91,11 @@ function guidance(result: JudgedStep, earlier: readonly StepResult[]): readonly 
 }
 
 /** A step relies on the rules of earlier ones. Unless those have passed, its failure may be theirs. */
-function basisOf({ name }: JudgedStep, earlier: readonly StepResult[]): readonly Section[] {
-  const before = STEPS.slice(
+function basisOf(judged: JudgedStep, earlier: readonly StepResult[]): readonly Section[] {
+  const steps = stepsFor(judged).filter(({ notApplicable }) => notApplicable === undefined);
+  const before = steps.slice(
     0,
-    STEPS.findIndex((step) => step.name === name),
+    steps.findIndex((step) => step.name === judged.name),
   );
   const verdictOf = (step: { name: string }) => earlier.find((result) => result.name === step.name)?.verdict;
   const failed = before.filter((step) => verdictOf(step) === "failed").map((step) => step.name);
@@ -99,7 +108,7 @@ function notesOf({ verdict, attempt, otherAttempts }: JudgedStep, earlier: reado
   const stuck = verdict === "failed" ? undefined : otherAttempts.find(({ outcome }) => outcome === "stuck");
   // Notes of one kind differ only in their replicas and times.
   const kindOf = (note: string) => note.replace(/\d+/g, "");
-  const known = earlier.flatMap((result) => (result.verdict === "not-run" ? [] : result.attempt.notes.map(kindOf)));
+  const known = earlier.flatMap((result) => (isJudged(result) ? result.attempt.notes.map(kindOf) : []));
   return [
     ...(attempt.exception === undefined ? [] : [attempt.exception]),
     ...attempt.notes.filter((note) => !known.includes(kindOf(note))),

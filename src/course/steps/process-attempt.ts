@@ -8,9 +8,11 @@ import type { ReplicaCommand } from "../runner/processes/replica-command.ts";
 import { inDirectory, RESULT_FILE } from "../runner/processes/run-directory.ts";
 import { runEventOf } from "../runner/run-event.ts";
 import type { Attempt } from "./attempt.ts";
+import { protocolOf } from "./protocols.ts";
 import type { Step } from "./step.ts";
+import { STEP_REPLICAS, type StepProtocol } from "./step-protocol.ts";
 import type { RecordedAttempt } from "./step-result.ts";
-import { STEP_REPLICAS, StepWorld } from "./step-world.ts";
+import { StepWorld } from "./step-world.ts";
 
 /** The options of `attemptOnProcesses`. */
 export interface AttemptOptions {
@@ -40,19 +42,30 @@ export async function attemptOnProcesses(step: Step, options: AttemptOptions): P
     options.observe(event);
   };
   const isCancelled = () => signal.aborted;
+  const protocol = protocolOf(step);
+  const lines = protocol.newLines?.();
+  const doubt = () => lines?.doubt();
   const host = new ProcessHost(
-    { ...options, observe },
-    (observers) => new StepWorld<Buffer>(step, { seed, attempt: options.attempt, isCancelled, ...observers }),
+    { ...options, observe, lines },
+    (observers) => new StepWorld<Buffer>(step, { seed, attempt: options.attempt, isCancelled, doubt, ...observers }),
   );
   const config = { name: step.name, step: step.name, replicas: STEP_REPLICAS };
-  const durationMs = await host.run(runEventOf(config, { seed, producer, replay }));
+  const { replicas, clients } = protocol;
+  const durationMs = await host.run({ ...runEventOf(config, { seed, producer, replay }), replicas, clients });
   await host.stop();
   const attempt = host.world.attempt();
   host.close(verdictEventOf(step, attempt, { at: host.now(), endedAt: durationMs }));
   const notes = [...attempt.notes, ...hostNotes(host.world, attempt)];
-  const recorded = { ...attempt, notes, exception: firstException(exceptions, durationMs), directory, durationMs };
+  const exception = firstException(exceptions, durationMs);
+  const recorded = { ...reworded({ ...attempt, notes }, protocol), exception, directory, durationMs };
   inDirectory(() => writeFileSync(path.join(directory, RESULT_FILE), `${JSON.stringify(recorded, null, 2)}\n`));
   return recorded;
+}
+
+function reworded(attempt: Attempt, { reword }: StepProtocol): Attempt {
+  const { staged, observed, notes } = attempt;
+  const texts = { staged: staged.map(reword), notes: notes.map(reword).filter((note) => note !== "") };
+  return { ...attempt, ...texts, ...(observed !== undefined && { observed: reword(observed) }) };
 }
 
 /** An attempt that was not staged has no verdict. */

@@ -9,7 +9,7 @@ import type { ReplicaCommand } from "../runner/processes/replica-command.ts";
 import { judgeAttempts } from "./judgement.ts";
 import { attemptOnProcesses } from "./process-attempt.ts";
 import type { Step } from "./step.ts";
-import type { JudgedStep, RecordedAttempt, StepResult } from "./step-result.ts";
+import type { InapplicableStep, JudgedStep, RecordedAttempt, StepResult } from "./step-result.ts";
 
 /** The options of `runSteps`. */
 export interface StepsOptions {
@@ -29,12 +29,16 @@ export interface StepsOptions {
   /** Receives every event of every attempt. Attempts count from 1. */
   observe(event: TraceEvent, of: { readonly step: Step; readonly attempt: number }): void;
   /** Receives the results in the order of the steps. */
-  onResult(result: JudgedStep): void;
+  onResult(result: StepResult): void;
 }
 
 /** Returns a result for each step, in order. No replica outlives it. Throws RunDirectoryError. */
 export function runSteps(steps: readonly Step[], options: StepsOptions): Promise<readonly StepResult[]> {
   return new StepSequence(steps, options).run();
+}
+
+function inapplicable({ name, summary, notApplicable: reason }: Step): InapplicableStep | undefined {
+  return reason === undefined ? undefined : { name, summary, verdict: "not-applicable", reason };
 }
 
 class StepSequence {
@@ -56,7 +60,7 @@ class StepSequence {
     const results: StepResult[] = [];
     try {
       for (const step of this.#steps) {
-        const result = await this.#judge(step);
+        const result = inapplicable(step) ?? (await this.#judge(step));
         results.push(result);
         this.#options.onResult(result);
         if (result.verdict === "failed" && !this.#options.continues) break;
@@ -65,7 +69,8 @@ class StepSequence {
       await this.#discard(this.#steps.slice(results.length));
     }
     const skipped = this.#steps.slice(results.length);
-    return [...results, ...skipped.map(({ name, summary }) => ({ name, summary, verdict: "not-run" }) as const)];
+    const notRun = ({ name, summary }: Step) => ({ name, summary, verdict: "not-run" }) as const;
+    return [...results, ...skipped.map((step) => inapplicable(step) ?? notRun(step))];
   }
 
   async #judge(step: Step): Promise<JudgedStep> {
@@ -87,7 +92,7 @@ class StepSequence {
 
   #startAhead(): void {
     if (this.#inDoubt.size > 0 || this.#abort.signal.aborted) return;
-    const waiting = this.#steps.filter((step) => !this.#firstAttempts.has(step));
+    const waiting = this.#steps.filter((step) => !this.#firstAttempts.has(step) && !inapplicable(step));
     // An error is thrown when the step's turn comes.
     for (const step of waiting.slice(0, this.#options.jobs - this.#running)) this.#startFirst(step).catch(() => {});
   }

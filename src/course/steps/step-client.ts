@@ -4,8 +4,7 @@
 // may take effect at any time. A get is wrong only if no such timing explains it.
 import type { Prng } from "../../base/index.ts";
 import { seconds, valueText } from "../../lab/explain/index.ts";
-import { type AnswerDatagram, type CourseAddress, clientIds, type RequestDatagram } from "../protocol.ts";
-import { randomKey, randomMid } from "../runner/config/schedule.ts";
+import type { AnswerDatagram, CourseAddress, RequestDatagram } from "../protocol.ts";
 import {
   type AttemptState,
   answerFault,
@@ -27,6 +26,20 @@ export interface Request {
   readonly answer: AnswerDatagram | undefined;
 }
 
+/** The source of one attempt's new keys, values and ids of requests. */
+export interface RequestTexts {
+  key(): string;
+  /** A protocol may ignore `length`. */
+  value(length?: number): string;
+  mid(): string;
+}
+
+interface ClientOptions {
+  readonly random: Prng;
+  readonly now: () => number;
+  readonly protocol: { readonly clients: readonly CourseAddress[]; requestTexts(random: Prng): RequestTexts };
+}
+
 interface SentRequest extends Request {
   readonly client: CourseAddress;
   /** The position of its sending among all requests and answers. It also names the operation in the trace. */
@@ -46,14 +59,18 @@ export function isOk({ answer }: Request): boolean {
 export class StepClient<Packet> {
   readonly #link: ClientLink<Packet>;
   readonly #random: Prng;
+  readonly #texts: RequestTexts;
+  readonly #clients: readonly CourseAddress[];
   readonly #now: () => number;
   readonly #byMid = new Map<string, SentRequest>();
   readonly #putsByKey = new Map<string, readonly SentRequest[]>();
   #order = 0;
 
-  constructor(link: ClientLink<Packet>, { random, now }: { random: Prng; now: () => number }) {
+  constructor(link: ClientLink<Packet>, { random, now, protocol }: ClientOptions) {
     this.#link = link;
     this.#random = random;
+    this.#texts = protocol.requestTexts(random);
+    this.#clients = protocol.clients;
     this.#now = now;
   }
 
@@ -63,12 +80,12 @@ export class StepClient<Packet> {
   }
 
   newKey(): string {
-    return randomKey(this.#random);
+    return this.#texts.key();
   }
 
   /** Sends a put of a new value. Key and value look like those of the course, unless a `length` is given. */
   put(to: CourseAddress, { key = this.newKey(), length }: PutOptions = {}): Request {
-    const put = this.#send({ type: "put", to, key, value: randomKey(this.#random, length), checksValue: false });
+    const put = this.#send({ type: "put", to, key, value: this.#texts.value(length), checksValue: false });
     this.#putsByKey.set(key, [...(this.#putsByKey.get(key) ?? []), put]);
     return put;
   }
@@ -101,7 +118,7 @@ export class StepClient<Packet> {
     const order = ++this.#order;
     const client = this.#clientOf(key);
     const request: SentRequest = { ...fields, client, order, answer: undefined, state: "waiting", proof: undefined };
-    const envelope = { src: client, dst: to, leader: to, MID: randomMid(this.#random), key };
+    const envelope = { src: client, dst: to, leader: to, MID: this.#texts.mid(), key };
     const message: RequestDatagram = type === "get" ? { ...envelope, type } : { ...envelope, type, value };
     this.#byMid.set(envelope.MID, request);
     const at = this.#now();
@@ -113,7 +130,7 @@ export class StepClient<Packet> {
 
   /** As in the course, each key belongs to one client. */
   #clientOf(key: string): CourseAddress {
-    return this.#putsByKey.get(key)?.[0]?.client ?? this.#random.pick(clientIds(this.#link.fleet.ids.length));
+    return this.#putsByKey.get(key)?.[0]?.client ?? this.#random.pick(this.#clients);
   }
 
   #checkValue(get: SentRequest, { from, value }: { from: CourseAddress; value: string }): void {

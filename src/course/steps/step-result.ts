@@ -29,10 +29,21 @@ export interface SkippedStep extends Pick<Step, "name" | "summary"> {
   readonly verdict: "not-run";
 }
 
-export type StepResult = JudgedStep | SkippedStep;
+/** A step whose rule the replicas' protocol doesn't have. */
+export interface InapplicableStep extends Pick<Step, "name" | "summary"> {
+  readonly verdict: "not-applicable";
+  readonly reason: string;
+}
+
+export type StepResult = JudgedStep | SkippedStep | InapplicableStep;
+
+/** Whether a step has run. */
+export function isJudged(result: StepResult): result is JudgedStep {
+  return result.verdict !== "not-run" && result.verdict !== "not-applicable";
+}
 
 /** The time of all attempts at a step. */
 export function durationMsOf(result: StepResult): number {
-  if (result.verdict === "not-run") return 0;
+  if (!isJudged(result)) return 0;
   return [result.attempt, ...result.otherAttempts].reduce((sum, { durationMs }) => sum + durationMs, 0);
 }

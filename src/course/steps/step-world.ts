@@ -12,13 +12,12 @@ import { Counts } from "../runner/world/statistics.ts";
 import { type Remark, Verdicts } from "../runner/world/verdicts.ts";
 import { type Attempt, AttemptEnded, concernsRule, confirm, type Script } from "./attempt.ts";
 import { Cluster } from "./cluster.ts";
+import { protocolOf } from "./protocols.ts";
 import { adviceAfter, type Step } from "./step.ts";
 import { StepClient } from "./step-client.ts";
 import { StepClock, TICK_MS } from "./step-clock.ts";
+import type { StepProtocol } from "./step-protocol.ts";
 import { Traffic } from "./traffic.ts";
-
-/** Every step has this many replicas, as the course's configs do. */
-export const STEP_REPLICAS = 5;
 
 /** Ten times the course's limit for a whole config. It bounds the trace of replicas that answer each other forever. */
 const DATAGRAMS_MAX = 200_000;
@@ -38,15 +37,19 @@ export interface StepWorldOptions extends WorldObservers {
   readonly attempt?: number;
   /** Asked at every tick. A cancelled attempt ends as not staged. */
   readonly isCancelled?: () => boolean;
+  /** Says why a leader may have gone unnoticed, if one may have. A lack of progress is then not staged. */
+  readonly doubt?: () => string | undefined;
 }
 
 /** The world of one attempt. */
 export class StepWorld<Packet> implements HostedWorld<Packet> {
-  readonly fleet = new Fleet<Packet>(STEP_REPLICAS, (sending) => this.#holdUntilHello(sending));
+  readonly fleet: Fleet<Packet>;
   readonly counts = new Counts();
   readonly verdicts = new Verdicts();
   readonly #clock = new StepClock();
-  readonly #traffic = new Traffic(this.fleet.ids);
+  readonly #protocol: StepProtocol;
+  readonly #doubt: StepWorldOptions["doubt"];
+  readonly #traffic: Traffic;
   readonly #network: CourseNetwork<Packet>;
   readonly #client: StepClient<Packet>;
   readonly #cluster: Cluster;
@@ -58,14 +61,19 @@ export class StepWorld<Packet> implements HostedWorld<Packet> {
   #datagrams = 0;
   #end: Pick<Attempt, "outcome" | "observed"> | undefined;
 
-  constructor(step: Step, { seed, attempt = 1, isCancelled, observe, observeMessage }: StepWorldOptions) {
+  constructor(step: Step, { seed, attempt = 1, isCancelled, doubt, observe, observeMessage }: StepWorldOptions) {
+    const protocol = protocolOf(step);
+    this.#protocol = protocol;
+    this.#doubt = doubt;
+    this.fleet = new Fleet(protocol.replicas, (sending) => this.#holdUntilHello(sending));
+    this.#traffic = new Traffic(protocol.replicas);
     const { fleet, counts } = this;
     const clock = this.#clock;
     const random = new Prng(`${seed}/step`);
     let lastNumber = 0;
     const link = { fleet, counts, numbers: { next: () => ++lastNumber }, observeMessage };
     const network = new CourseNetwork({ ...link, config: RELIABLE, seed, observe });
-    const client = new StepClient(link, { random, now: () => clock.now });
+    const client = new StepClient(link, { random, now: () => clock.now, protocol });
     this.#observe = observe ?? (() => {});
     this.#network = network;
     this.#client = client;
@@ -79,6 +87,7 @@ export class StepWorld<Packet> implements HostedWorld<Packet> {
       attempt,
       observe: this.#observe,
     });
+    this.#cluster.timeoutMs = protocol.progressMs;
     this.#isCancelled = isCancelled;
     this.#step = step;
     this.#script = step.run(this.#cluster);
@@ -126,7 +135,8 @@ export class StepWorld<Packet> implements HostedWorld<Packet> {
     const { reachedTest, staged, notes } = this.#cluster;
     const { duplicates } = this.counts;
     const repeated = `The replicas sent ${duplicates} answers to requests that already had one. That is allowed, but the grader counts duplicates.`;
-    return { ...this.#end, reachedTest, staged, notes: duplicates < DUPLICATES_NOTED ? notes : [...notes, repeated] };
+    const isNoted = this.#protocol.isGraded && duplicates >= DUPLICATES_NOTED;
+    return { ...this.#end, reachedTest, staged, notes: isNoted ? [...notes, repeated] : notes };
   }
 
   /** Handles an event, and then runs the script up to its next wait. Either can end the attempt. */
@@ -145,10 +155,11 @@ export class StepWorld<Packet> implements HostedWorld<Packet> {
   }
 
   #handle(from: CourseAddress, { parsed, packet, bytes, now }: ReceivedDatagram<Packet>): void {
-    if (++this.#datagrams > DATAGRAMS_MAX)
-      breach(
-        `The replicas sent ${DATAGRAMS_MAX} datagrams in ${durationText(now)}; the course stops a run far earlier.`,
-      );
+    if (++this.#datagrams > DATAGRAMS_MAX) {
+      const flood = `The replicas sent ${DATAGRAMS_MAX} datagrams in ${durationText(now)}`;
+      confirm(this.#protocol.isGraded, `${flood}, which is more than a step records.`);
+      breach(`${flood}; the course stops a run far earlier.`);
+    }
     switch (parsed.kind) {
       case "hello":
         return this.fleet.ready(from);
@@ -177,6 +188,8 @@ export class StepWorld<Packet> implements HostedWorld<Packet> {
     const dependsOnTiming = outcome === "stuck" || outcome === "not-staged";
     if (dependsOnTiming && this.verdicts.list().some(({ code }) => code === "send-failed"))
       return { outcome: "not-staged", observed: `The runner itself failed to send a message. ${message}` };
+    const doubt = dependsOnTiming ? this.#doubt?.() : undefined;
+    if (doubt !== undefined) return { outcome: "not-staged", observed: `${doubt} ${message}` };
     if (!dependsOnTiming || stalledMs <= now * STALLED_SHARE_MAX) return { outcome, observed: message };
     const stalls = `the runner itself was stalled for ${durationText(stalledMs)} of ${durationText(now)}`;
     return { outcome: "not-staged", observed: `The machine was busy: ${stalls}. ${message}` };

@@ -20,6 +20,10 @@ export interface Step {
   readonly lesson?: string;
   /** More attempts than the usual five, for a situation that depends on the order of timeouts. */
   readonly attemptsMax?: number;
+  /** The protocol to which its texts are adapted. Default: the course's. */
+  readonly protocol?: "maelstrom";
+  /** The reason why that protocol has no such rule. The step then doesn't run. */
+  readonly notApplicable?: string;
   /** Stages the situation on five fresh replicas. The step passes if this returns, and must have called `beginTest`. */
   run(cluster: Cluster): Script;
 }

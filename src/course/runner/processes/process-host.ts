@@ -1,4 +1,4 @@
-// The host for real replica processes. It moves datagrams between sockets and the pure world, and performs the world's
+// The host for real replica processes. It moves datagrams between channels and the pure world, and performs the world's
 // effects.
 import { isUtf8 } from "node:buffer";
 import { mkdirSync, readdirSync } from "node:fs";
@@ -10,8 +10,11 @@ import { type CourseAddress, parseDatagram } from "../../protocol.ts";
 import type { Effect, HostedMachine } from "../world/effects.ts";
 import type { HostedWorld, WorldObservers } from "../world/hosted-world.ts";
 import { Arrivals } from "./arrivals.ts";
+import type { Channel, ChannelListener } from "./channel.ts";
 import { traceLateness } from "./lateness.ts";
 import { killMarked, MARK_VARIABLE, runMark } from "./leftovers.ts";
+import type { LineProtocol } from "./line-protocol.ts";
+import { PipeChannel } from "./pipe-channel.ts";
 import { ProjectCopy } from "./project-copy.ts";
 import type { ReplicaCommand } from "./replica-command.ts";
 import { type ExitReport, ReplicaProcess } from "./replica-process.ts";
@@ -25,11 +28,14 @@ import {
 } from "./run-directory.ts";
 import { RunRecorder } from "./run-recorder.ts";
 import { readSocketLosses } from "./socket-losses.ts";
+import { UdpChannel } from "./udp-channel.ts";
 
 /** The replicas of one run, and its files. */
 export interface ProcessHostOptions {
   readonly seed: string;
   readonly command: ReplicaCommand;
+  /** The replicas' protocol on stdin and stdout. Default: the course's, over UDP. */
+  readonly lines?: LineProtocol | undefined;
   /** Where log and state go, and the replicas' working directory; made if missing. */
   readonly directory: string;
   /** The directory of all runs. Default: the parent of `directory`. */
@@ -37,13 +43,13 @@ export interface ProcessHostOptions {
   readonly traceFile?: string | undefined;
   /** Receives every event, the replicas' output included. */
   readonly observe: (event: TraceEvent) => void;
-  /** Receives the events as the trace file has them. */
+  /** Receives the events as the trace file has them, but always in the course's protocol. */
   readonly traced?: (event: TraceEvent) => void;
 }
 
 interface Datagram {
   readonly bytes: Buffer;
-  readonly port: number;
+  readonly port: number | undefined;
 }
 
 /** A slower exit gets a warning, because the original simulator stalls meanwhile. */
@@ -55,6 +61,8 @@ export class ProcessHost<World extends HostedWorld<Buffer>> {
   readonly #options: ProcessHostOptions;
   readonly #recorder: RunRecorder;
   readonly #replicas = new Map<CourseAddress, ReplicaProcess>();
+  readonly #sockets = new Map<CourseAddress, UdpChannel>();
+  readonly #onDelivery = new WeakMap<Buffer, () => void>();
   readonly #terminations: Promise<void>[] = [];
   readonly #arrivals = new Arrivals<Datagram>();
   /** The mark that every process started by a replica inherits. */
@@ -70,11 +78,11 @@ export class ProcessHost<World extends HostedWorld<Buffer>> {
   /** Throws RunDirectoryError when the run's directory or its files cannot be had. */
   constructor(options: ProcessHostOptions, makeWorld: (observers: WorldObservers) => World) {
     this.#options = options;
-    const { directory, traceFile, observe: notify, traced = () => {} } = options;
+    const { directory, traceFile, lines, observe: notify, traced = () => {} } = options;
     this.#mark = runMark(path.resolve(directory));
     claimRunDirectory(directory);
     const roleOf = (id: CourseAddress): LogRole => this.#roleOf(id);
-    const recorder = inDirectory(() => new RunRecorder({ directory, traceFile, roleOf, notify, traced }));
+    const recorder = inDirectory(() => new RunRecorder({ directory, traceFile, roleOf, notify, traced, lines }));
     this.#recorder = recorder;
     this.world = makeWorld({
       observe: (event) => recorder.event(event),
@@ -169,30 +177,39 @@ export class ProcessHost<World extends HostedWorld<Buffer>> {
     replica?.release();
   }
 
-  #open(id: CourseAddress): Promise<ReplicaProcess> {
-    const { seed, directory, command } = this.#options;
-    const others = this.world.fleet.ids.filter((other) => other !== id);
+  async #open(id: CourseAddress): Promise<ReplicaProcess> {
+    const { directory, command } = this.#options;
     const environment = {
       KEELSON_STATE_DIR: this.#stateDirectory(id),
       [MARK_VARIABLE]: this.#mark,
       KEELSON_TRACE: "1",
     };
-    return ReplicaProcess.open({
-      id,
-      others: new Prng(`${seed}/arguments/${id}`).shuffle(others),
+    return new ReplicaProcess({
+      channel: await this.#openChannel(id),
       command,
       directory,
       environment,
       listener: {
-        datagram: (bytes, port) => this.#arrived(id, { bytes, port }),
         output: (stream, text) => this.#recorder.output({ replica: id, stream, text, at: this.now() }),
-        sendFailed: (error, bytes) => this.#remarkFailedSend(id, { error, bytes }),
         died: (how) => {
           this.#machine.exited(id, how, this.now());
           this.#act();
         },
       },
     });
+  }
+
+  async #openChannel(id: CourseAddress): Promise<Channel> {
+    const { seed, lines } = this.#options;
+    const listener: ChannelListener = {
+      datagram: (bytes, port) => this.#arrived(id, { bytes, port }),
+      sendFailed: (error, bytes) => this.#remarkFailedSend(id, { error, bytes }),
+    };
+    if (lines !== undefined) return new PipeChannel(lines.greeting(id), listener);
+    const others = this.world.fleet.ids.filter((other) => other !== id);
+    const socket = await UdpChannel.open([id, ...new Prng(`${seed}/arguments/${id}`).shuffle(others)], listener);
+    this.#sockets.set(id, socket);
+    return socket;
   }
 
   /** A datagram is handled once everything that has arrived with it is read. */
@@ -208,11 +225,18 @@ export class ProcessHost<World extends HostedWorld<Buffer>> {
   #receive(from: CourseAddress, { bytes, port }: Datagram): void {
     const now = this.now();
     const text = utf8Text(bytes);
+    const { lines } = this.#options;
     if (text === undefined) {
       this.#machine.receiveNotUtf8(from, now);
+    } else if (lines !== undefined) {
+      const { parsed, relay } = lines.parse(text, from) ?? {};
+      const packet = relay === undefined ? bytes : Buffer.from(relay.line);
+      if (relay !== undefined) this.#onDelivery.set(packet, relay.onDelivery);
+      if (parsed !== undefined) this.#machine.receive(from, { parsed, packet, bytes: bytes.length, now });
     } else {
+      const socket = this.#sockets.get(from);
       const parsed = parseDatagram(text, { from, replicas: this.world.fleet.ids.length });
-      if (parsed.kind === "hello") this.#replicas.get(from)?.learnPort(port);
+      if (parsed.kind === "hello" && socket !== undefined) socket.replicaPort = port;
       this.#machine.receive(from, { parsed, packet: bytes, bytes: bytes.length, now });
     }
     this.#act();
@@ -236,11 +260,13 @@ export class ProcessHost<World extends HostedWorld<Buffer>> {
   }
 
   #apply(effect: Effect<Buffer>): void {
+    const { lines } = this.#options;
     switch (effect.type) {
       case "deliver":
+        this.#onDelivery.get(effect.packet)?.();
         return this.#replicas.get(effect.to)?.send(effect.packet);
       case "request":
-        return this.#replicas.get(effect.to)?.send(JSON.stringify(effect.message));
+        return this.#replicas.get(effect.to)?.send(lines?.encode(effect.message) ?? JSON.stringify(effect.message));
       case "kill":
         return this.#end(effect.replica);
       case "pause":
@@ -257,6 +283,7 @@ export class ProcessHost<World extends HostedWorld<Buffer>> {
   }
 
   #remarkFailedSend(replica: CourseAddress, { error, bytes }: { error: Error; bytes: number }): void {
+    if (!this.world.fleet.isRunning(replica)) return;
     const text = `missed a message of ${bytes} bytes that the runner could not send (${error.message}); that is the runner's fault`;
     this.world.remark({ severity: "warning", code: "send-failed", replica, at: this.now(), text });
   }
@@ -292,7 +319,7 @@ export class ProcessHost<World extends HostedWorld<Buffer>> {
 
   #reportSocketLosses(at: number): void {
     const losses = readSocketLosses();
-    for (const [replica, { localPort, replicaPort }] of this.#replicas) {
+    for (const [replica, { localPort, replicaPort }] of this.#sockets) {
       const fromReplica = losses.get(localPort) ?? 0;
       const toReplica = replicaPort === undefined ? 0 : (losses.get(replicaPort) ?? 0);
       if (fromReplica + toReplica === 0) continue;

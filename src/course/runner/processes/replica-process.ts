@@ -1,29 +1,24 @@
-// One replica as a child process, with the runner's UDP socket for it.
+// One replica as a child process, with the runner's channel to it.
 import { type ChildProcess, spawn } from "node:child_process";
-import { createSocket, type Socket } from "node:dgram";
 import { once } from "node:events";
 import { Writable } from "node:stream";
 import { StringDecoder } from "node:string_decoder";
 import { messageOf } from "../../../base/index.ts";
-import type { CourseAddress } from "../../protocol.ts";
+import type { Channel } from "./channel.ts";
 import { addGroup, dissolveGroup, signalGroup } from "./process-groups.ts";
 import type { ReplicaCommand } from "./replica-command.ts";
 import { CRLF_REMEDY, showsCrlf } from "./script-file.ts";
 
 /** The events of a replica's process. */
 export interface ReplicaListener {
-  datagram(bytes: Buffer, port: number): void;
   output(stream: "stdout" | "stderr", text: string): void;
-  /** The runner's socket could not send a datagram to the replica. */
-  sendFailed(error: Error, bytes: number): void;
   /** The process exited without being killed. `how` describes its exit. */
   died(how: string): void;
 }
 
 /** How a replica is started. */
 export interface ReplicaProcessOptions {
-  readonly id: CourseAddress;
-  readonly others: readonly CourseAddress[];
+  readonly channel: Channel;
   readonly command: ReplicaCommand;
   readonly directory: string;
   readonly environment: Readonly<Record<string, string | undefined>>;
@@ -42,10 +37,6 @@ const SIGTERM_TIMEOUT_MS = 2000;
 /** The time allowed for an exited process's last output to arrive. */
 const STDERR_TAIL_MS = 50;
 const STDERR_TAIL_CHARACTERS = 400;
-/** The kernel caps this at its own limit (net.core.rmem_max). */
-const RECEIVE_BUFFER_BYTES = 4 * 1024 * 1024;
-/** macOS refuses a datagram that exceeds the send buffer, which by default has 9,216 bytes. */
-const SEND_BUFFER_BYTES = 256 * 1024;
 
 /**
  * A shell wrapper that delays the replica's program until a line arrives on descriptor 3, so that all replicas start
@@ -57,56 +48,19 @@ const GATE = 'read line <&3; exec "$@" 3<&-';
 /** A replica; it can be started again after it was ended. */
 export class ReplicaProcess {
   readonly #options: ReplicaProcessOptions;
-  readonly #socket: Socket;
   #child: ChildProcess | undefined;
-  #port: number | undefined;
   #stderrTail = "";
   /** Set when termination begins, and kept until the next start. */
   #termination: Promise<ExitReport> | undefined;
 
-  private constructor(options: ReplicaProcessOptions, socket: Socket) {
+  constructor(options: ReplicaProcessOptions) {
     this.#options = options;
-    this.#socket = socket;
-    socket.on("message", (bytes, { port }) => options.listener.datagram(bytes, port));
-    // A receive can fail when the replica is just going away; the world learns that from the process itself.
-    socket.on("error", () => {});
-  }
-
-  /** Binds the replica's socket and starts its process. */
-  static async open(options: ReplicaProcessOptions): Promise<ReplicaProcess> {
-    const socket = createSocket({
-      type: "udp4",
-      recvBufferSize: RECEIVE_BUFFER_BYTES,
-      sendBufferSize: SEND_BUFFER_BYTES,
-      // The default looks every address up asynchronously; ours are literal.
-      lookup: (host, _options, callback) => callback(null, host, 4),
-    });
-    const listening = once(socket, "listening");
-    socket.bind({ port: 0, address: "127.0.0.1", exclusive: true });
-    await listening;
-    return new ReplicaProcess(options, socket);
-  }
-
-  /** The port of its socket on our side. */
-  get localPort(): number {
-    return this.#socket.address().port;
-  }
-
-  /** The port that its hello came from. */
-  get replicaPort(): number | undefined {
-    return this.#port;
-  }
-
-  /** Where to send from now on. */
-  learnPort(port: number): void {
-    this.#port = port;
   }
 
   /** Spawns the process, after any pending termination. Its program begins when `release` is called. */
   async start(): Promise<void> {
     await this.#termination;
     this.#termination = undefined;
-    this.#port = undefined;
     this.#stderrTail = "";
     try {
       this.#attend(this.#spawn());
@@ -123,12 +77,8 @@ export class ReplicaProcess {
     gate.end("\n");
   }
 
-  /** Sends a datagram; nothing happens while its port is unknown. */
-  send(bytes: Buffer | string): void {
-    if (this.#port === undefined) return;
-    this.#socket.send(bytes, this.#port, "127.0.0.1", (error) => {
-      if (error && this.#termination === undefined) this.#options.listener.sendFailed(error, Buffer.byteLength(bytes));
-    });
+  send(message: Buffer | string): void {
+    this.#options.channel.send(message);
   }
 
   pause(): void {
@@ -145,19 +95,19 @@ export class ReplicaProcess {
     return this.#termination;
   }
 
-  /** Closes the socket; the process must have ended. */
+  /** Closes the channel; the process must have ended. */
   close(): void {
-    this.#socket.close();
+    this.#options.channel.close();
   }
 
   /** Some failures are thrown (arguments that are too long), others come as an event (no such program). */
   #spawn(): ChildProcess {
-    const { command, id, others, directory, environment } = this.#options;
-    const program = [command.program, ...command.args, String(this.localPort), id, ...others];
+    const { command, channel, directory, environment } = this.#options;
+    const program = [command.program, ...command.args, ...channel.args];
     return spawn("/bin/sh", ["-c", GATE, "sh", ...program], {
       cwd: directory,
       env: { ...process.env, ...environment },
-      stdio: ["ignore", "pipe", "pipe", "pipe"],
+      stdio: [channel.usesPipes ? "pipe" : "ignore", "pipe", "pipe", "pipe"],
       detached: true,
     });
   }
@@ -165,7 +115,9 @@ export class ReplicaProcess {
   #attend(child: ChildProcess): void {
     this.#child = child;
     if (child.pid !== undefined) addGroup(child.pid);
-    this.#listen(child, "stdout");
+    const { channel } = this.#options;
+    channel.attach(child);
+    if (!channel.usesPipes) this.#listen(child, "stdout");
     this.#listen(child, "stderr");
     child.on("error", (error) => this.#ended(child, `cannot be started: ${error.message}`));
     child.on("exit", (status, signal) => {

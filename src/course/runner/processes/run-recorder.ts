@@ -13,6 +13,7 @@ import {
   TraceFile,
 } from "../../log/index.ts";
 import type { CourseAddress } from "../../protocol.ts";
+import type { LineProtocol } from "./line-protocol.ts";
 import { TracedErrors } from "./traced-errors.ts";
 
 /** Without --trace, longer messages keep only their scalar fields: some replicas send their whole log each time. */
@@ -27,6 +28,7 @@ export class RunRecorder {
   readonly #keepsAllBodies: boolean;
   readonly #notify: (event: TraceEvent) => void;
   readonly #traced: (event: TraceEvent) => void;
+  readonly #lines: LineProtocol | undefined;
   readonly #errors = new Map<CourseAddress, TracedErrors>();
   readonly #roleOf: (replica: CourseAddress) => LogRole;
   /** Replicas that print their own state. The runner's belief about their roles is left out of the trace. */
@@ -35,7 +37,8 @@ export class RunRecorder {
 
   /**
    * `roleOf` returns a replica's current role. `notify` receives every event, the replicas' lines included; `traced`
-   * receives the events as the trace file has them. Without `traceFile`, the trace is written to the directory. Throws
+   * receives the events as the trace file has them. With `lines`, only the files are in that protocol's
+   * words. Without `traceFile`, the trace is written to the directory. Throws
    * the file system's error if a file can't be created.
    */
   constructor({
@@ -44,16 +47,19 @@ export class RunRecorder {
     roleOf,
     notify,
     traced,
+    lines,
   }: {
     directory: string;
     traceFile: string | undefined;
     roleOf: (replica: CourseAddress) => LogRole;
     notify: (event: TraceEvent) => void;
     traced: (event: TraceEvent) => void;
+    lines?: LineProtocol | undefined;
   }) {
     this.#roleOf = roleOf;
     this.#notify = notify;
     this.#traced = traced;
+    this.#lines = lines;
     this.#keepsAllBodies = wanted !== undefined;
     this.#log = new RunLogWriter({ directory, divert: (line) => this.#traceLine(line) });
     for (const name of [TRACE_FILE, GZIPPED_TRACE_FILE]) rmSync(path.join(directory, name), { force: true });
@@ -75,15 +81,14 @@ export class RunRecorder {
     this.#notify(event);
     if (event.type === "crash") this.#write(...this.#errorsOf(event.replica).takeLast());
     if (event.type !== "state" || !this.#selfReporting.has(event.replica)) this.#write(event);
-    const told = logEventOf(event);
+    const told = logEventOf(this.#lines?.shown(event) ?? event);
     if (told !== undefined) this.#log.event(told);
   }
 
   /** Takes a message or an operation. */
   message(event: TraceEvent): void {
     this.#notify(event);
-    const isTooLong = !this.#keepsAllBodies && event.type === "send" && (event.bytes ?? 0) > BODY_BYTES_MAX;
-    this.#write(isTooLong ? { ...event, body: plainFieldsOf(event.body ?? {}) } : event);
+    this.#write(event);
   }
 
   /** Takes a replica's output. State lines go to the trace instead of the logs. */
@@ -116,7 +121,15 @@ export class RunRecorder {
   }
 
   #write(...events: readonly TraceEvent[]): void {
-    for (const event of events) this.#traced(this.#trace.write(event));
+    for (const event of events) {
+      const written = this.#trace.write(this.#shortened(this.#lines?.shown(event) ?? event));
+      this.#traced(this.#lines === undefined ? written : this.#shortened(event));
+    }
+  }
+
+  #shortened(event: TraceEvent): TraceEvent {
+    const isTooLong = !this.#keepsAllBodies && event.type === "send" && (event.bytes ?? 0) > BODY_BYTES_MAX;
+    return isTooLong ? { ...event, body: plainFieldsOf(event.body ?? {}) } : event;
   }
 
   #errorsOf(replica: CourseAddress): TracedErrors {

@@ -1,6 +1,6 @@
 // The world's view of the replicas: running, ready or paused, and the messages held until a late hello.
 import type { DropReason } from "../../../lab/trace/index.ts";
-import { type CourseAddress, replicaIds } from "../../protocol.ts";
+import type { CourseAddress } from "../../protocol.ts";
 import type { Effect } from "./effects.ts";
 
 /** A replica's life: "starting" until its hello; "killed" by an event, "died" by itself. */
@@ -39,8 +39,8 @@ export class Fleet<Packet> {
   readonly #judgeEarly: EarlySendingRule;
   #effects: Effect<Packet>[] = [];
 
-  constructor(count: number, judgeEarly: EarlySendingRule) {
-    this.ids = replicaIds(count);
+  constructor(ids: readonly CourseAddress[], judgeEarly: EarlySendingRule) {
+    this.ids = ids;
     this.#judgeEarly = judgeEarly;
     this.#replicas = new Map(this.ids.map((id) => [id, newReplica()] as const));
   }

@@ -220,7 +220,7 @@ export class CourseNetwork<Packet> {
   }
 
   #observePartition(now: number): void {
-    const oneWay = [...this.#cuts].map((link) => ({ from: link.slice(0, 4), to: link.slice(5) }));
+    const oneWay = [...this.#cuts].map((link) => link.split("/")).map(([from = "", to = ""]) => ({ from, to }));
     this.#parts.observe?.({ type: "partition", at: now, groups: this.#sides, ...(oneWay.length > 0 && { oneWay }) });
   }
 }

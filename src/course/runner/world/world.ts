@@ -2,7 +2,7 @@
 // out. The host reads the clock and moves the bytes. All decisions about a run are made in this folder.
 import { unreachable } from "../../../base/index.ts";
 import type { TraceEvent } from "../../../lab/trace/index.ts";
-import { type CourseAddress, NO_LEADER } from "../../protocol.ts";
+import { type CourseAddress, NO_LEADER, replicaIds } from "../../protocol.ts";
 import type { CourseConfig } from "../config/config.ts";
 import { makeSchedule, type Schedule } from "../config/schedule.ts";
 import { countKeylessGets } from "../config/starved-gets.ts";
@@ -86,7 +86,7 @@ export class CourseWorld<Packet> implements Stage<Packet>, HostedWorld<Packet> {
     this.#seed = seed;
     this.#strict = strict;
     this.#schedule = makeSchedule(config, seed);
-    this.fleet = new Fleet(config.replicas, (sending) => this.#judgeEarly(sending));
+    this.fleet = new Fleet(replicaIds(config.replicas), (sending) => this.#judgeEarly(sending));
     let lastNumber = 0;
     const numbers = { next: () => ++lastNumber };
     const { fleet, counts, verdicts } = this;

@@ -140,10 +140,11 @@ export class Recording {
     return typeof fieldOf(this.#run?.config, "step") === "string";
   }
 
-  /** Whether the run follows the course's protocol: its config or its first message says so. */
+  /** Whether the run is a step, or follows the course's protocol: its config or its first message says so. */
   get isOfCourse(): boolean {
     const first = this.messages.count === 0 ? undefined : this.event(this.messages.sent.values[0] ?? 0);
-    if (first?.type !== "send") return this.isOfStep || fieldOf(this.#run?.config, "lifetimeMs") !== undefined;
+    if (this.isOfStep) return true;
+    if (first?.type !== "send") return fieldOf(this.#run?.config, "lifetimeMs") !== undefined;
     return ["src", "dst", "leader"].every((name) => fieldOf(first.body, name) !== undefined);
   }
 

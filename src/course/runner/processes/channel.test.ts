@@ -1,0 +1,47 @@
+import assert from "node:assert/strict";
+import { PassThrough, Writable } from "node:stream";
+import { test } from "node:test";
+import { PIPE_BYTES_MAX, PipeChannel } from "./pipe-channel.ts";
+import { UdpChannel } from "./udp-channel.ts";
+
+function pipes(stdin: Writable) {
+  const stdout = new PassThrough();
+  const lines: string[] = [];
+  const failures: number[] = [];
+  const channel = new PipeChannel("first", {
+    datagram: (bytes) => lines.push(bytes.toString()),
+    sendFailed: (_, bytes) => failures.push(bytes),
+  });
+  channel.attach({ stdin, stdout });
+  return { channel, stdout, lines, failures };
+}
+
+test("a datagram that the socket refuses is reported", async (t) => {
+  const { promise, resolve } = Promise.withResolvers<string>();
+  const channel = await UdpChannel.open([], {
+    datagram() {},
+    sendFailed: ({ message }, bytes) => resolve(`${bytes} ${message}`),
+  });
+  t.after(() => channel.close());
+  channel.replicaPort = channel.localPort;
+  channel.send(Buffer.alloc(70_000));
+  assert.match(await promise, /^70000 .*EMSGSIZE/);
+});
+
+test("pipes carry a message per line, wherever the chunks end", () => {
+  const stdin = new PassThrough();
+  const { channel, stdout, lines } = pipes(stdin);
+  channel.send("second");
+  assert.equal(String(stdin.read()), "first\nsecond\n");
+  const output = Buffer.from("one\ntwö\n\nrest");
+  for (const chunk of [output.subarray(0, 7), output.subarray(7)]) stdout.emit("data", chunk);
+  assert.deepEqual(lines, ["one", "twö", ""]);
+});
+
+test("input waits for a process that doesn't read, up to a limit", () => {
+  const { channel, failures } = pipes(new Writable({ write() {} }));
+  channel.send(Buffer.alloc(PIPE_BYTES_MAX));
+  assert.deepEqual(failures, []);
+  channel.send("more");
+  assert.deepEqual(failures, [4]);
+});

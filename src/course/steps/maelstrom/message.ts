@@ -1,0 +1,72 @@
+// One line of a Maelstrom node: its envelope, and the meaning of an answer to a client.
+import { parseJsonInput } from "../../../base/index.ts";
+import type { JsonValue } from "../../../lab/trace/index.ts";
+import { isObject, type JsonObject } from "../../protocol.ts";
+
+/** A message as Maelstrom's protocol defines it. A node that proxies a request may keep the client as `src`. */
+export interface Message {
+  readonly src: string;
+  readonly dest: string;
+  readonly body: JsonObject;
+  /** Maelstrom's network numbers each message. A proxied one may still have its number. */
+  readonly hasId: boolean;
+}
+
+/** The meaning of an answer. A read of a missing key succeeds with the value "". */
+export type Answer =
+  | { readonly type: "ok"; readonly value?: string }
+  | { readonly type: "fail"; readonly code: number; readonly isDefinite: boolean };
+
+const KEY_DOES_NOT_EXIST = 20;
+
+/** These codes promise that the request never takes effect. All others, such as 0 and 13, leave that open. */
+const DEFINITE_CODES: ReadonlySet<number> = new Set([1, 10, 11, 12, 14, 20, 21, 22, 30]);
+
+const EXCERPT_LENGTH = 80;
+
+/** Returns the message of a line, or the reason why it is none. */
+export function parseLine(line: string): Message | string {
+  const value = parseJson(line);
+  if (value === undefined || !isObject(value)) {
+    const what = line.trim() === "" ? "an empty line" : `the line ${excerpt(line)}`;
+    return `stdout must have one JSON object per line, but has ${what}. Print your log to stderr`;
+  }
+  const { src, dest, body, id } = value;
+  if (typeof src !== "string") return `"src" must be a string in ${excerpt(line)}`;
+  if (typeof dest !== "string") return `"dest" must be a string in ${excerpt(line)}`;
+  if (body === undefined || !isObject(body)) return `"body" must be an object in ${excerpt(line)}`;
+  return { src, dest, body, hasId: id !== undefined };
+}
+
+/** Returns the meaning of the answer to a request of this type, or the reason why it has none. */
+export function parseAnswer(body: JsonObject, request: "read" | "write"): Answer | string {
+  const { type, code, value } = body;
+  if (type === "error") {
+    if (typeof code !== "number" || !Number.isInteger(code)) return `an error needs an integer "code": ${quoted(body)}`;
+    if (request === "read" && code === KEY_DOES_NOT_EXIST) return { type: "ok", value: "" };
+    return { type: "fail", code, isDefinite: DEFINITE_CODES.has(code) };
+  }
+  if (type !== `${request}_ok`) return `a ${request} needs ${request}_ok or error as its answer: ${quoted(body)}`;
+  if (request === "write") return { type: "ok" };
+  if (value === undefined) return `read_ok needs a "value": ${quoted(body)}`;
+  // Maelstrom's checker takes null for a key that was never written.
+  return { type: "ok", value: value === null ? "" : JSON.stringify(value) };
+}
+
+/** The beginning of a value's JSON, as a quotation. */
+export function quoted(value: JsonValue): string {
+  return excerpt(JSON.stringify(value));
+}
+
+function excerpt(text: string): string {
+  const short = text.length > EXCERPT_LENGTH ? `${text.slice(0, EXCERPT_LENGTH)}...` : text;
+  return `\`${short.replaceAll("`", "'")}\``;
+}
+
+function parseJson(text: string): JsonValue | undefined {
+  try {
+    return parseJsonInput(text) as JsonValue;
+  } catch {
+    return undefined;
+  }
+}
