@@ -63,6 +63,12 @@ main.vote()
 	/home/x/kv.go:12 +0x1d`,
     "fatal error: all goroutines are asleep - deadlock! (kv.go, line 12)",
   ],
+  Rust: [
+    `thread 'main' (24944) panicked at src/raft.rs:179:26:
+attempt to subtract with overflow
+stack backtrace:`,
+    "attempt to subtract with overflow (raft.rs, line 179)",
+  ],
 } as const;
 
 for (const [name, [printed, expected]] of Object.entries(PRINTED)) {

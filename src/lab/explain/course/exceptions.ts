@@ -1,4 +1,4 @@
-// Exceptions that replicas printed, read from their standard error: those of Python, Node, Java and Go.
+// Exceptions that replicas printed, read from their standard error: those of Python, Node, Java, Go and Rust.
 import type { ReplicaOutputEvent } from "../../trace/index.ts";
 
 /** An exception, with the source location from its stack trace. */
@@ -23,13 +23,16 @@ const NEXT_PLACE =
   /^\s+(?:at )?(?:(?<name>\S.*?) ?\()?(?:.*[/\\])?(?<file>[^\s()/\\]+\.\w+):(?<line>\d+)(?::\d+)?\)?(?: \+0x\w+)?$/;
 const HEADLINE = /^(?:panic: |fatal error: |Exception in thread |[\w.$]*(?:Error|Exception)\b)/;
 
+/** Rust names the place first, and the reason in the next line. */
+const RUST_PLACE = /^thread '.* panicked at (?:.*[/\\])?(?<file>[^/\\]+):(?<line>\d+):\d+:$/;
+
 /** A replica that prints more exceptions than this is repeating itself. */
 const KEPT_MAX = 1000;
 
 /** A stack trace whose last line has not been seen yet. */
 interface OpenTrace {
   readonly at: number;
-  /** Undefined for Python's, whose exception comes last. */
+  /** Undefined for Python's and Rust's, whose exception comes last. */
   readonly text: string | undefined;
   place: string | undefined;
 }
@@ -46,6 +49,8 @@ export class Exceptions {
     // A syntax error has no "Traceback" line.
     if (text.trimStart() === PYTHON_BEGINNING || (trace === undefined && PYTHON_PLACE.test(text))) {
       this.#open.set(replica, { at, text: undefined, place: placeIn(PYTHON_PLACE, text) });
+    } else if (RUST_PLACE.test(text)) {
+      this.#open.set(replica, { at, text: undefined, place: placeIn(RUST_PLACE, text) });
     } else if (trace !== undefined && trace.text === undefined) {
       if (/^\s/.test(text)) trace.place = placeIn(PYTHON_PLACE, text) ?? trace.place;
       else if (text !== "") this.#close(replica, { ...trace, text });
