@@ -3,7 +3,7 @@
 import { readTraceHistory } from "../checker/formats/index.ts";
 import { checkRecorded } from "../checker/index.ts";
 import { TRACE_FORMAT, TRACE_VERSION } from "../trace/index.ts";
-import type { TracedOperation } from "./recording/operations.ts";
+import { courseNameOf, type TracedOperation } from "./recording/operations.ts";
 import type { Recording } from "./recording/recording.ts";
 import type { OrderSummary } from "./story-parts.ts";
 import { say } from "./text/phrase.ts";
@@ -70,13 +70,15 @@ function whyMisfit(operations: readonly TracedOperation[], misfit: TracedOperati
       each !== misfit,
   );
   const source = operations.find(
-    (each) => each.invoked.name === "put" && each.invoked.value === returned?.value && each.invoked.key === invoked.key,
+    (each) =>
+      courseNameOf(each) === "put" && each.invoked.value === returned?.value && each.invoked.key === invoked.key,
   );
   const newer = earlier
     .filter(
-      (each) => each.invoked.name === "put" && (source?.returned === undefined || each.invoked.at > source.returned.at),
+      (each) =>
+        courseNameOf(each) === "put" && (source?.returned === undefined || each.invoked.at > source.returned.at),
     )
     .at(-1);
-  if (invoked.name !== "get" || newer === undefined) return say`fits nowhere between its call and its return`;
+  if (courseNameOf(misfit) !== "get" || newer === undefined) return say`fits nowhere between its call and its return`;
   return say`fits nowhere: ${valueText(newer.invoked.value)} was written before`;
 }

@@ -57,5 +57,5 @@ const CHECKED_MAX = 5000;
 
 const TO_SEE_MORE: NonNullable<Story["toSeeMore"]> = {
   text: say`This trace has only messages. Print a line when the state changes to see logs and commit indexes, too: ${code("docs/reference/trace-format.md")}.`,
-  program: 'print(json.dumps({"keelson": "state", "role": role, "term": term}), flush=True)',
+  program: 'print(json.dumps({"keelson": "state", "role": role, "term": term}), file=sys.stderr, flush=True)',
 };

@@ -5,7 +5,7 @@
 // to the replica that answers:
 //   client → 0000 → 0001 → 0000 → ok     0000 and 0001 can have confirmed the put; 0002 cannot.
 // The bound is never too low, so "fewer than a majority" is a proof.
-import { ATTEMPTS_MAX, type RecordedAnswer, type TracedOperation } from "../recording/operations.ts";
+import { ATTEMPTS_MAX, courseNameOf, type RecordedAnswer, type TracedOperation } from "../recording/operations.ts";
 import { isAppend, mayCarry } from "../recording/peer-messages.ts";
 import { majoritySize } from "../recording/reach.ts";
 import type { Recording } from "../recording/recording.ts";
@@ -18,7 +18,7 @@ export type AnsweredOperation = TracedOperation & { readonly ok: RecordedAnswer 
 
 export function answered({ operations }: Recording, name: "get" | "put"): readonly AnsweredOperation[] {
   return operations.all.filter(
-    (each): each is AnsweredOperation => each.invoked.name === name && each.ok !== undefined,
+    (each): each is AnsweredOperation => courseNameOf(each) === name && each.ok !== undefined,
   );
 }
 
@@ -34,7 +34,7 @@ function possibleConfirmers(recording: Recording, request: TracedOperation, answ
   const heard = new Map(receivers.map((replica) => [replica, request.event]));
   for (const message of messages) {
     const { event, from, to, arrived } = message;
-    const isCarrier = request.invoked.name === "get" || mayCarry(message, request);
+    const isCarrier = courseNameOf(request) === "get" || mayCarry(message, request);
     if (isCarrier && event > (heard.get(from) ?? Infinity)) heard.set(to, Math.min(arrived, heard.get(to) ?? Infinity));
   }
   const told = new Map([[answer.from, answer.event]]);

@@ -1,5 +1,5 @@
 // Gets that returned a wrong value, and the reason for each.
-import type { TracedOperation } from "../recording/operations.ts";
+import { courseNameOf, type TracedOperation } from "../recording/operations.ts";
 import type { Recording } from "../recording/recording.ts";
 import { seconds } from "../text/words.ts";
 import { mostCommon, type RankedFinding, type RuleFinding } from "./finding.ts";
@@ -24,7 +24,7 @@ export function wrongGetsOf(recording: Recording): readonly WrongGet[] {
     recording.violations.flatMap(({ event, violation }) => (violation.rule === "correct answers" ? [event - 1] : [])),
   );
   const puts = Map.groupBy(
-    recording.operations.all.filter(({ invoked }) => invoked.name === "put"),
+    recording.operations.all.filter((each) => courseNameOf(each) === "put"),
     ({ invoked }) => invoked.key,
   );
   return answered(recording, "get").flatMap((get) => {

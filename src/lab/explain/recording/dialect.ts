@@ -10,7 +10,7 @@
 //   a yes          is the answer after which a candidate leads, or a leader acknowledges a put
 // A shape that fits none of these keeps the meaning of its name.
 import type { Steps } from "../../../base/index.ts";
-import type { TracedOperation } from "./operations.ts";
+import { courseNameOf, type TracedOperation } from "./operations.ts";
 import { isAppend, isVoteRequest, type RecordedPeerMessage } from "./peer-messages.ts";
 
 type Shape = readonly RecordedPeerMessage[];
@@ -59,7 +59,7 @@ export function* learnDialect(
   const replies = yield* classifyAppendReplies(shapes);
   discardPreVotes(shapes);
   linkAnswers(messages, { votes, replies });
-  const acknowledgements = operations.flatMap(({ invoked, ok }) => (invoked.name === "put" && ok ? [ok] : []));
+  const acknowledgements = operations.flatMap((each) => (courseNameOf(each) === "put" && each.ok ? [each.ok] : []));
   learnVerdicts(messages, "vote", firstAppendsAfterElections(messages));
   learnVerdicts(messages, "append", acknowledgements);
 }

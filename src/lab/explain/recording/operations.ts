@@ -41,6 +41,12 @@ export interface TracedOperation {
   ok?: RecordedAnswer;
 }
 
+/** The name of an operation in the course's words. Maelstrom calls a put "write", and a get "read". */
+export function courseNameOf({ invoked: { name } }: TracedOperation): string {
+  if (name === "write") return "put";
+  return name === "read" ? "get" : name;
+}
+
 export class Operations {
   readonly #all: TracedOperation[] = [];
   readonly #byNumber = new Map<number, TracedOperation>();
@@ -71,8 +77,9 @@ export class Operations {
    * request.
    */
   send({ at, from, to, message: type, body }: SendEvent, event: number): "retry" | undefined {
-    const mid = fieldOf(body, "MID");
-    if (typeof mid !== "string") return undefined;
+    const id = fieldOf(body, "MID") ?? fieldOf(body, "in_reply_to") ?? fieldOf(body, "msg_id");
+    if (id === undefined) return undefined;
+    const mid = String(id);
     const asking = this.#next.get(from);
     if (asking !== undefined) {
       const surplus = asking.attempts.length === ATTEMPTS_MAX ? asking.attempts.pop() : undefined;
@@ -95,7 +102,9 @@ export class Operations {
     if (operation === undefined) return;
     operation.returned = returned;
     operation.returnedEvent = event;
-    const ok = operation.attempts.at(-1)?.answers.findLast(({ type }) => type === "ok");
+    // Maelstrom reports a missing key as an error.
+    const isMissingKey = returned.value === null;
+    const ok = operation.attempts.at(-1)?.answers.findLast(({ type }) => type.endsWith("ok") || isMissingKey);
     if (ok !== undefined) operation.ok = ok;
   }
 }

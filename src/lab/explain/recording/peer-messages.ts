@@ -3,7 +3,7 @@ import type { Steps } from "../../../base/index.ts";
 import type { JsonValue, SendEvent, TraceEvent } from "../../trace/index.ts";
 import { classifyMessage, type MessageFields, type MessageMeaning, messageFieldsOf } from "./message-meaning.ts";
 import { type Messages, OUTCOME } from "./messages.ts";
-import type { Operations, TracedOperation } from "./operations.ts";
+import { courseNameOf, type Operations, type TracedOperation } from "./operations.ts";
 
 export interface RecordedPeerMessage extends Mutable<MessageMeaning> {
   /** The event that sent it. */
@@ -52,7 +52,7 @@ const COMPLETE_BYTES = 2000;
 /** In the order of sending, with the meanings that their names suggest. A replica's messages to itself are left out. */
 export function* peerMessagesOf(recording: Source): Steps<readonly RecordedPeerMessage[]> {
   const { messages, operations, replicas } = recording;
-  const written = operations.all.filter(({ invoked }) => invoked.name === "put");
+  const written = operations.all.filter((each) => courseNameOf(each) === "put");
   const byValue = new Map(written.map((put) => [put.invoked.value, put]));
   // By the event that sent it. A duplicated message has a row for each copy, and the first that arrived counts.
   const found = new Map<number, RecordedPeerMessage>();
@@ -118,6 +118,8 @@ function payloadOf(
     const value = pending.pop();
     if (typeof value === "object" && value !== null) for (const part of Object.values(value)) pending.push(part);
     isOpaque ||= Array.isArray(value) && value.length >= ENCODED_LENGTH && value.every(Number.isInteger);
+    const putOfNumber = typeof value === "number" ? byValue.get(value) : undefined;
+    if (putOfNumber !== undefined) puts.push(putOfNumber);
     if (typeof value !== "string") continue;
     const words = byValue.has(value) ? [value] : value.split(/[\W_]+/);
     const found = words.flatMap((word) => byValue.get(word) ?? []);
