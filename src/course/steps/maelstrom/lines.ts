@@ -40,6 +40,8 @@ const REQUEST_NAMES = { get: "read", put: "write" } as const;
 
 /** Values in a message are looked for down to this depth. */
 const DEPTH_MAX = 16;
+/** A shorter list has no room for a value. */
+const TEXT_BYTES_MIN = 9;
 
 /** The lines of five nodes. Keys, values and MIDs must be integers in decimal. */
 export class MaelstromLines implements LineProtocol {
@@ -170,7 +172,8 @@ export class MaelstromLines implements LineProtocol {
       if (typeof value === "number") return this.#writesByValue.has(String(value)) ? String(value) : value;
       if (typeof value !== "object" || value === null) return value;
       if (level >= DEPTH_MAX) return null;
-      return isObject(value) ? this.#withTextValues(value, level + 1) : value.map((part) => convert(part, level + 1));
+      if (isObject(value)) return this.#withTextValues(value, level + 1);
+      return textOfBytes(value) ?? value.map((part) => convert(part, level + 1));
     };
     return Object.fromEntries(Object.entries(object).map(([name, value = null]) => [name, convert(value, depth)]));
   }
@@ -195,6 +198,13 @@ function requestBody({
 }: Partial<Record<"type" | "MID" | "key" | "value", unknown>>): JsonObject {
   const fields = { msg_id: Number(MID), key: Number(key) };
   return type === "put" ? { type: "write", ...fields, value: Number(value) } : { type: "read", ...fields };
+}
+
+/** Nodes in Rust often keep a command as the bytes of its JSON, which travel as a list of numbers. */
+function textOfBytes(list: readonly JsonValue[]): string | undefined {
+  const isPrintable = (part: JsonValue) => typeof part === "number" && part >= 0x20 && part < 0x7f;
+  if (list.length < TEXT_BYTES_MIN || !list.every(isPrintable)) return undefined;
+  return list.map((part) => String.fromCharCode(Number(part))).join("");
 }
 
 function incorrect(reason: string): ParsedDatagram {

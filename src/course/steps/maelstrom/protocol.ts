@@ -29,6 +29,12 @@ const OWN_TEXTS: Readonly<Record<string, Partial<Omit<Step, "run">>>> = {
       "vote. The winner sends the others an append_entries with its term, which may be empty: the steps recognize a " +
       "leader by that message. Answer clients with error 11 until you can serve them.",
   },
+  "stable-leader": {
+    advice:
+      "Reset the election timer at every message of the current leader, and stop it on the leader itself. Make the " +
+      "shortest election timeout at least twice the heartbeat interval. Time the heartbeats per follower: neither " +
+      "requests nor the retries to a dead follower may postpone the heartbeats to the others.",
+  },
   redirect: { notApplicable: "A follower may proxy a request or answer error 11, and never names the leader." },
   store: {
     advice:
