@@ -77,6 +77,17 @@ test("a lack of progress is not staged if the runner could not send a message", 
   assert.deepEqual([outcome, observed], ["not-staged", "The runner itself failed to send a message. No progress."]);
 });
 
+test("a lack of progress is not staged if the leader may have gone unnoticed", () => {
+  const step = scripted(function* (cluster) {
+    yield* cluster.sleep(0);
+    stuck("No leader.");
+  });
+  const world = new StepWorld(step, { seed: "1", doubt: () => "The messages are unreadable." });
+  world.advance(0);
+  const { outcome, observed } = world.attempt();
+  assert.deepEqual([outcome, observed], ["not-staged", "The messages are unreadable. No leader."]);
+});
+
 // Each word is a request to one key, sent after the previous one's answer. "ok" and "redirect" answer a put; a number
 // answers a get with the value of that put, and "-" with none.
 for (const [history, verdict] of [
