@@ -30,7 +30,7 @@ test("members whose files are all due defragment one after the other, and leave 
         observer: {},
         signal: stopping.signal,
       },
-      { isShort: false, freeBytes: Number.POSITIVE_INFINITY },
+      { isShort: false, freeBytes: Number.POSITIVE_INFINITY, reserveFor: (work) => work() },
     );
   }
   const { store } = cluster.at(0).member.watchable;

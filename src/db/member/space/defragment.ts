@@ -24,14 +24,17 @@ const USED_SHARE_MAX = 0.9;
 /** Runs until the member stops. */
 export async function defragmentWhenDue(
   parts: SpaceParts,
-  disk: Pick<DiskSpace, "isShort" | "freeBytes">,
+  disk: Pick<DiskSpace, "isShort" | "freeBytes" | "reserveFor">,
 ): Promise<void> {
   const { clock, log, signal } = parts;
   for (let pauseMs = LOOK_MS; ; ) {
     await sleep(clock, pauseMs, signal);
     if (signal.aborted) return;
     try {
-      pauseMs = (isDue(parts) || winsRoom(parts, disk)) && (await defragmentInTurn(parts)) ? PAUSE_MS : LOOK_MS;
+      pauseMs = LOOK_MS;
+      // Writes wait for this room, so no longer pause follows.
+      if (winsRoom(parts, disk)) await disk.reserveFor(() => defragment(parts));
+      else if (isDue(parts) && (await defragmentInTurn(parts))) pauseMs = PAUSE_MS;
     } catch (error) {
       if (!signal.aborted) log.warn({ error: messageOf(error) }, "cannot defragment the store");
       pauseMs = FAILED_PAUSE_MS;

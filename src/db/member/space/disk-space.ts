@@ -20,7 +20,7 @@ const ROTATION_BYTES = 12 * MIB;
 /** A write takes its bytes once in the log, and up to twice in the store's pages. */
 const WRITE_FACTOR = 3;
 const MEASURE_MS = 1000;
-/** It is measured earlier when the store has grown by this share of the room. */
+/** It is measured earlier when the log or the store has grown by this share of the room. */
 const GROWTH_SHARE = 1 / 32;
 
 type Parts = Pick<SpaceParts, "member" | "clock" | "storage">;
@@ -28,6 +28,7 @@ type Parts = Pick<SpaceParts, "member" | "clock" | "storage">;
 export class DiskSpace {
   /** On the scale of the other limits: see `diskPressure`. */
   used = 0;
+  /** What stays free once the store has the writes that were in flight at the last measurement. */
   freeBytes = Number.POSITIVE_INFINITY;
   private readonly parts: Parts;
   /** What the store could still take. */
@@ -36,7 +37,8 @@ export class DiskSpace {
   private unmeasuredBytes = 0;
   /** The last measurement has seen every change of the store, also the pages that a compaction frees. */
   private wasSettled = true;
-  private measured = { atMs: Number.NEGATIVE_INFINITY, sizeBytes: 0, appliedIndex: -1 };
+  private isReserved = false;
+  private measured = { atMs: Number.NEGATIVE_INFINITY, sizeBytes: 0, appendedBytes: 0, appliedIndex: -1 };
 
   constructor(parts: Parts) {
     this.parts = parts;
@@ -52,8 +54,12 @@ export class DiskSpace {
     const { member, clock } = this.parts;
     const { measured } = this;
     const isOld = clock.now() - measured.atMs >= MEASURE_MS;
-    const hasGrown =
-      member.watchable.store.sizeBytes - measured.sizeBytes > GROWTH_SHARE * Math.max(this.roomBytes, MIB);
+    // A compaction can hide the growth of the store, but not that of the log.
+    const grownBytes = Math.max(
+      member.watchable.store.sizeBytes - measured.sizeBytes,
+      member.replica.appendedBytes - measured.appendedBytes,
+    );
+    const hasGrown = grownBytes > GROWTH_SHARE * Math.max(this.roomBytes, MIB);
     const mayHaveChanged = isAlarmed || member.replica.appliedIndex !== measured.appliedIndex;
     if (isHolding || hasGrown || (isOld && mayHaveChanged)) this.measure();
     if (isHolding && this.isAlone && Number.isFinite(this.roomBytes)) member.replica.commitSoon();
@@ -61,6 +67,7 @@ export class DiskSpace {
 
   /** Whether a write of `bytes` must wait until earlier changes have reached the disk, which shows what they take. */
   isBusy(bytes: number): boolean {
+    if (this.isReserved) return true;
     if (this.parts.clock.now() - this.measured.atMs >= MEASURE_MS) this.measure();
     const isPending = this.unmeasuredBytes > 0 || !this.wasSettled;
     return isPending && WRITE_FACTOR * (this.unmeasuredBytes + bytes) >= this.roomBytes && this.isAlone;
@@ -68,6 +75,17 @@ export class DiskSpace {
 
   admitted(bytes: number): void {
     this.unmeasuredBytes += bytes;
+  }
+
+  /** Holds back all writes while `work` needs the free space. */
+  async reserveFor<Result>(work: () => Promise<Result>): Promise<Result> {
+    this.isReserved = true;
+    try {
+      return await work();
+    } finally {
+      this.isReserved = false;
+      this.measured.atMs = Number.NEGATIVE_INFINITY;
+    }
   }
 
   private get isAlone(): boolean {
@@ -80,6 +98,7 @@ export class DiskSpace {
     this.measured = {
       atMs: clock.now(),
       sizeBytes: member.watchable.store.sizeBytes,
+      appendedBytes: replica.appendedBytes,
       appliedIndex: replica.appliedIndex,
     };
     const freeBytes = this.askFileSystem();
@@ -89,16 +108,19 @@ export class DiskSpace {
     const { reserveBytes, nextSegmentBytes } = replica.logNeeds;
     const beyondLog = freeBytes - reserveBytes;
     const marginBytes = MARGIN_BYTES + DELETION_BYTES * member.watchable.store.liveKeys;
-    // Only the store can use the free pages of its file. The log must not outrun the deletion of its old segments.
+    // The log must not outrun the deletion of its old segments.
     const roomBytesMax = freeBytes < nextSegmentBytes + FREE_BYTES_MIN ? ROTATION_BYTES : Number.POSITIVE_INFINITY;
-    this.roomBytes = beyondLog < FREE_BYTES_MIN ? 0 : Math.min(roomBytesMax, beyondLog + unusedBytes - marginBytes);
-    this.freeBytes = freeBytes;
+    // The free pages of the store's file count only for the margin. The log can't use them, and the store may not: a
+    // large value needs adjacent pages, and a page is reused only some commits after it was freed.
+    const keptBytes = Math.max(FREE_BYTES_MIN, marginBytes - unusedBytes);
+    this.roomBytes = Math.min(roomBytesMax, beyondLog - keptBytes);
+    this.freeBytes = freeBytes - (WRITE_FACTOR - 1) * replica.unstoredBytes;
     this.used = diskPressure({ bytesInUse, roomBytes: Math.max(freeBytes / 4, beyondLog) + unusedBytes });
     this.unmeasuredBytes = replica.unstoredBytes;
     const { pendingWrites, unflushedCommits, isCompacting } = member.watchable.store;
     this.wasSettled = pendingWrites === 0 && unflushedCommits === 0 && !isCompacting;
     replica.setDiskSpace({
-      freeBytes,
+      freeBytes: this.freeBytes,
       roomBytes: this.isAlone ? this.roomBytes / WRITE_FACTOR : Number.POSITIVE_INFINITY,
     });
   }

@@ -1,0 +1,61 @@
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { DiskSpace } from "./disk-space.ts";
+import type { SpaceParts } from "./parts.ts";
+
+const MIB = 1024 * 1024;
+const IDLE = { isAlarmed: false, isHolding: false };
+
+/** A lone member whose clock stands still, and whose log has its spare segment. */
+function lone({ freeMib = 0, unusedMib = 0, unstoredMib = 0 }) {
+  const disk = { freeBytes: freeMib * MIB };
+  const replica = {
+    appliedIndex: 1,
+    appendedBytes: 0,
+    unstoredBytes: unstoredMib * MIB,
+    logNeeds: { reserveBytes: 0, nextSegmentBytes: 0 },
+    given: { freeBytes: 0, roomBytes: 0 },
+    members: () => [1],
+    setDiskSpace(given: { freeBytes: number; roomBytes: number }) {
+      this.given = given;
+    },
+  };
+  const store = { sizeBytes: 0, liveKeys: 0, pendingWrites: 0, unflushedCommits: 0, isCompacting: false };
+  const engines = { freeBytes: () => disk.freeBytes, sizes: () => ({ bytesOnDisk: unusedMib * MIB, bytesInUse: 0 }) };
+  const parts = { member: { replica, watchable: { store } }, clock: { now: () => 0 }, storage: { engines } };
+  const space = new DiskSpace(parts as unknown as SpaceParts);
+  space.check(IDLE);
+  return { space, replica, disk };
+}
+
+test("the writes in flight fit into the free bytes, however many pages of the store are unused", () => {
+  const { space, replica } = lone({ freeMib: 11, unusedMib: 60 });
+  assert.equal(replica.given.roomBytes, 3 * MIB);
+  space.admitted(2 * MIB);
+  assert.equal(space.isBusy(0.5 * MIB), false);
+  assert.equal(space.isBusy(MIB), true);
+});
+
+test("the log isn't offered the bytes that the store is about to take", () => {
+  assert.equal(lone({ freeMib: 30, unstoredMib: 6 }).replica.given.freeBytes, 18 * MIB);
+});
+
+test("the disk is measured when the log has grown, also if a compaction keeps the store's size", () => {
+  const { space, replica, disk } = lone({ freeMib: 40 });
+  disk.freeBytes -= 16 * MIB;
+  space.check(IDLE);
+  assert.equal(replica.given.freeBytes, 40 * MIB);
+  replica.appendedBytes += 2 * MIB;
+  space.check(IDLE);
+  assert.equal(replica.given.freeBytes, 24 * MIB);
+});
+
+test("no write is admitted while the free space is reserved, and the next one sees the room that was won", async () => {
+  const { space, replica, disk } = lone({ freeMib: 14 });
+  await space.reserveFor(async () => {
+    assert.equal(space.isBusy(1), true);
+    disk.freeBytes = 50 * MIB;
+  });
+  assert.equal(space.isBusy(1), false);
+  assert.equal(replica.given.freeBytes, 50 * MIB);
+});
