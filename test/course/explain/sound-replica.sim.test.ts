@@ -38,7 +38,8 @@ function accusations(config: CourseConfig, seed: string): readonly string[] {
   runOwnReplica(config, { seed, observe: (event) => recording.add(event) });
   return diagnose(recording)
     .causes.filter(
-      ({ certainty, kind }) => certainty === "proven" && !/^(?:too-many|requests-dropped|duplicate)/.test(kind),
+      ({ certainty, kind }) =>
+        certainty === "proven" && !/^(?:too-many|requests-dropped|fail-answers|duplicate)/.test(kind),
     )
     .map(({ text }) => text);
 }

@@ -82,6 +82,17 @@ test("a cut-off leader may hold a request until the cluster serves again, and af
   assert.match(diagnosis.causes[0]?.advice?.text ?? "", /^Step down/);
 });
 
+test('answers of "fail" are named if they cost the tier for failures', () => {
+  const run = new Run();
+  run.ask(1, "put", { to: "0001", value: "v" });
+  const body = { src: "0001", dst: "0015", leader: "FFFF", type: "fail", MID: "M001" };
+  run.event({ type: "send", at: 1.5, id: 99, from: "0001", to: "0015", message: "fail", body });
+  const causesAt = (tier: "none" | "full") =>
+    diagnose(recorded(run.events, { passed: true, failed: [], scores: [{ metric: "failures", tier }] })).causes;
+  assert.match(causesAt("none")[0]?.text ?? "", /^1 request got the answer "fail"\..*at 1\.500 s.*\nTo change: Hold/);
+  assert.deepEqual(causesAt("full"), []);
+});
+
 test("a winner that redirects to itself is named, whether or not it sends appends", () => {
   for (const leads of [true, false]) {
     const run = new Run().elect(3, "0000", OTHERS, { term: 1, leads });

@@ -14,6 +14,7 @@ import { crashes, earlyMessage, isStorm, messageCount, protocolViolations } from
 import { earlyAnswers, noReplication } from "./replication.ts";
 import { lacksProgress, rankStalls, stallsOf } from "./stalls.ts";
 import { blockingReceive, needlessElections } from "./timers.ts";
+import { failAnswers } from "./unanswered.ts";
 import { explainWrongGets } from "./wrong-gets.ts";
 
 /** These offences spoil answers or keep a replica out of the run, so missing answers need no other cause. */
@@ -151,7 +152,7 @@ function lostTiers(recording: Recording): readonly (RuleFinding | undefined)[] {
   const isLost = (name: string): boolean | undefined =>
     recording.verdict?.scores?.some(({ metric, tier }) => metric === name && (tier === "partial" || tier === "none"));
   return [
-    ...(isLost("failures") ? rankStalls(recording, []) : []),
+    ...(isLost("failures") ? [failAnswers(recording), ...rankStalls(recording, [])] : []),
     isLost("total_msgs") ? messageCount(recording) : undefined,
   ];
 }

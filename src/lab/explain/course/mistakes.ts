@@ -27,13 +27,13 @@ export const MISTAKES = {
   },
   "election-quorum": {
     mistake: "a candidate leads with the votes of a minority",
-    step: "minority-loses",
+    step: "minority-loses late-vote",
     check: "print the voters when a candidate wins",
     advice: "Lead only with granted votes of this term from a majority of all replicas, each counted once (§5.2).",
   },
   "commit-quorum": {
     mistake: "the leader commits an entry that only a minority has confirmed",
-    step: "minority-waits",
+    step: "minority-waits late-reply",
     check: "print every match index when the commit index advances",
     advice: "Commit an entry only when a majority of all replicas has confirmed that very entry (§5.3).",
   },
@@ -210,6 +210,12 @@ export const MISTAKES = {
     check: "print the pending requests whenever the leader changes",
     advice:
       "Step down when no majority has answered for an election timeout. Hold each request, and answer or redirect it once a leader is known: clients never retry by themselves.",
+  },
+  "fail-answers": {
+    mistake: 'a replica answers "fail" while it knows no leader',
+    step: "no-leader",
+    check: 'print the leader at every "fail"',
+    advice: "Hold requests while no leader is known, and serve or redirect them once there is one.",
   },
   "too-many-messages": {
     mistake: "the replicas send more messages than the config allows",

@@ -39,6 +39,22 @@ export function unansweredOf({ operations }: Recording): readonly Unanswered[] {
   return unanswered.toSorted((one, other) => one.last.at - other.last.at);
 }
 
+/** Requests that got the answer "fail". The trace keeps only some attempts of each, so the answers aren't counted. */
+export function failAnswers({ operations }: Recording): RuleFinding | undefined {
+  const failed = operations.all.flatMap(
+    ({ attempts }) => attempts.flatMap(({ answers }) => answers).find(({ type }) => type === "fail") ?? [],
+  );
+  const [first] = failed;
+  if (first === undefined) return undefined;
+  const text = `${first.from} sent the first at ${seconds(first.at)}.`;
+  return {
+    kind: "fail-answers",
+    title: `${count(failed.length, "request")} got the answer "fail"`,
+    proof: `A client retries at once, and each such answer counts as a failure. ${text}`,
+    steps: [{ event: first.event, name: "Failed", text, isBroken: true }],
+  };
+}
+
 /**
  * One finding per suspected mistake, or per circumstance that suggests none. `total` counts all unanswered requests of
  * the run.
