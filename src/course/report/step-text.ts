@@ -59,11 +59,12 @@ export function tally(results: readonly StepResult[]): string {
   return `${[`${total("passed")} of ${count(applicable, "step")} passed`, ...parts].join(", ")}.`;
 }
 
-/** What was staged, and what came of it. */
-function account({ attempt: { staged, observed = "" } }: JudgedStep): readonly Section[] {
+/** What the trace proves, what was staged, and what came of it. */
+function account({ attempt: { staged, observed = "", proof } }: JudgedStep): readonly Section[] {
   return [
+    ...(proof === undefined ? [] : [["trace", proof] as const]),
     ["staged", staged.length === 0 ? "Five replicas were started." : staged.join("\n")],
-    ["saw", observed],
+    ...(observed === proof ? [] : [["saw", observed] as const]),
   ];
 }
 
@@ -76,6 +77,7 @@ function guidance(result: JudgedStep, earlier: readonly StepResult[]): readonly 
       ["check", result.advice],
     ];
   }
+  if (attempt.otherAdvice !== undefined) return [["next", attempt.otherAdvice]];
   const basis = basisOf(result, earlier);
   if (!concernsRule(attempt))
     return [["verdict", "The situation was not staged: the replicas failed before it. Fix that first."], ...basis];
@@ -90,7 +92,7 @@ function guidance(result: JudgedStep, earlier: readonly StepResult[]): readonly 
   ];
 }
 
-/** A step relies on the rules of earlier ones. Unless those have passed, its failure may be theirs. */
+/** A step relies on the rules of earlier ones. Unless those have passed, an untypical failure may be theirs. */
 function basisOf(judged: JudgedStep, earlier: readonly StepResult[]): readonly Section[] {
   const steps = stepsFor(judged).filter(({ notApplicable }) => notApplicable === undefined);
   const before = steps.slice(
@@ -100,7 +102,8 @@ function basisOf(judged: JudgedStep, earlier: readonly StepResult[]): readonly S
   const verdictOf = (step: { name: string }) => earlier.find((result) => result.name === step.name)?.verdict;
   const failed = before.filter((step) => verdictOf(step) === "failed").map((step) => step.name);
   if (failed.length > 0) return [["caution", `This may follow from the failure of ${listText(failed)}.`]];
-  if (before.every((step) => verdictOf(step) === "passed")) return [];
+  const isTypical = concernsRule(judged.attempt) && judged.symptoms.includes(judged.attempt.outcome);
+  if (isTypical || before.every((step) => verdictOf(step) === "passed")) return [];
   return [["caution", "The cause may also be the rule of an earlier step, which this run has not tested."]];
 }
 

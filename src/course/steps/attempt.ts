@@ -24,6 +24,10 @@ export interface Attempt {
   readonly staged: readonly string[];
   /** What ended an attempt that didn't pass. */
   readonly observed?: string;
+  /** What the trace proves about a failure, beyond what was observed. */
+  readonly proof?: string;
+  /** Replaces the step's rule and advice, because the trace refutes them or proves another mistake. */
+  readonly otherAdvice?: string;
   /** Observations that don't change the outcome. */
   readonly notes: readonly string[];
 }

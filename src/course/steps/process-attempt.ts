@@ -3,6 +3,7 @@ import { writeFileSync } from "node:fs";
 import path from "node:path";
 import { Exceptions, seconds } from "../../lab/explain/index.ts";
 import type { TraceEvent, VerdictEvent } from "../../lab/trace/index.ts";
+import { finishInTurns } from "../runner/processes/in-turns.ts";
 import { ProcessHost } from "../runner/processes/process-host.ts";
 import type { ReplicaCommand } from "../runner/processes/replica-command.ts";
 import { inDirectory, RESULT_FILE } from "../runner/processes/run-directory.ts";
@@ -45,15 +46,16 @@ export async function attemptOnProcesses(step: Step, options: AttemptOptions): P
   const protocol = protocolOf(step);
   const lines = protocol.newLines?.();
   const doubt = () => lines?.doubt();
+  const trace: TraceEvent[] = [];
   const host = new ProcessHost(
-    { ...options, observe, lines },
+    { ...options, observe, lines, traced: (event) => trace.push(event) },
     (observers) => new StepWorld<Buffer>(step, { seed, attempt: options.attempt, isCancelled, doubt, ...observers }),
   );
   const config = { name: step.name, step: step.name, replicas: STEP_REPLICAS };
   const { replicas, clients } = protocol;
   const durationMs = await host.run({ ...runEventOf(config, { seed, producer, replay }), replicas, clients });
   await host.stop();
-  const attempt = host.world.attempt();
+  const attempt = await finishInTurns(host.world.reviewing(trace, () => host.now()));
   host.close(verdictEventOf(step, attempt, { at: host.now(), endedAt: durationMs }));
   const notes = [...attempt.notes, ...hostNotes(host.world, attempt)];
   const exception = firstException(exceptions, durationMs);
@@ -63,9 +65,15 @@ export async function attemptOnProcesses(step: Step, options: AttemptOptions): P
 }
 
 function reworded(attempt: Attempt, { reword }: StepProtocol): Attempt {
-  const { staged, observed, notes } = attempt;
-  const texts = { staged: staged.map(reword), notes: notes.map(reword).filter((note) => note !== "") };
-  return { ...attempt, ...texts, ...(observed !== undefined && { observed: reword(observed) }) };
+  const { staged, observed, proof, otherAdvice, notes } = attempt;
+  return {
+    ...attempt,
+    staged: staged.map(reword),
+    notes: notes.map(reword).filter((note) => note !== ""),
+    ...(observed !== undefined && { observed: reword(observed) }),
+    ...(proof !== undefined && { proof: reword(proof) }),
+    ...(otherAdvice !== undefined && { otherAdvice: reword(otherAdvice) }),
+  };
 }
 
 /** An attempt that was not staged has no verdict. */

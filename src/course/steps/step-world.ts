@@ -1,6 +1,6 @@
 // One attempt at a step, as a pure state machine. It takes the place of a config's world at the same hosts, and uses
 // the same fleet and network. A script decides what happens, instead of a schedule.
-import { assert, Prng, unreachable } from "../../base/index.ts";
+import { assert, Prng, type Steps, unreachable } from "../../base/index.ts";
 import { durationText } from "../../lab/explain/index.ts";
 import { STEP_TOPICS, type TraceEvent } from "../../lab/trace/index.ts";
 import { type CourseAddress, NO_LEADER } from "../protocol.ts";
@@ -13,6 +13,7 @@ import { type Remark, Verdicts } from "../runner/world/verdicts.ts";
 import { type Attempt, AttemptEnded, concernsRule, confirm, type Script } from "./attempt.ts";
 import { Cluster } from "./cluster.ts";
 import { protocolOf } from "./protocols.ts";
+import { reviewing } from "./review.ts";
 import { adviceAfter, type Step } from "./step.ts";
 import { StepClient } from "./step-client.ts";
 import { StepClock, TICK_MS } from "./step-clock.ts";
@@ -129,7 +130,7 @@ export class StepWorld<Packet> implements HostedWorld<Packet> {
     this.verdicts.add(remark);
   }
 
-  /** The record of the attempt, which must have finished. */
+  /** The record of the attempt as its script saw it. It must have finished. */
   attempt(): Attempt {
     assert(this.#end !== undefined, "the attempt has finished");
     const { reachedTest, staged, notes } = this.#cluster;
@@ -137,6 +138,23 @@ export class StepWorld<Packet> implements HostedWorld<Packet> {
     const repeated = `The replicas sent ${duplicates} answers to requests that already had one. That is allowed, but the grader counts duplicates.`;
     const isNoted = this.#protocol.isGraded && duplicates >= DUPLICATES_NOTED;
     return { ...this.#end, reachedTest, staged, notes: isNoted ? [...notes, repeated] : notes };
+  }
+
+  /** The record of the finished attempt, judged by its trace too. The trace gets the result, at the time `now()`. */
+  *reviewing(trace: readonly TraceEvent[], now: () => number): Steps<Attempt> {
+    const unreviewed = this.attempt();
+    const attempt = yield* reviewing(this.#step, unreviewed, trace);
+    const { proof, otherAdvice } = attempt;
+    const at = now();
+    if (proof !== undefined) {
+      const hasViolation = unreviewed.outcome !== "passed" && unreviewed.outcome !== "not-staged";
+      if (!hasViolation) this.#observe({ type: "violation", at, rule: this.#step.name, detail: proof });
+      this.#observe({ type: "annotation", at, topic: STEP_TOPICS.proof, text: proof });
+    }
+    const ownAdvice = concernsRule(attempt) ? `${this.#step.rule} ${adviceAfter(this.#step, attempt)}` : undefined;
+    const text = otherAdvice ?? ownAdvice;
+    if (text !== undefined) this.#observe({ type: "annotation", at, topic: STEP_TOPICS.advice, text });
+    return attempt;
   }
 
   /** Handles an event, and then runs the script up to its next wait. Either can end the attempt. */
@@ -198,20 +216,11 @@ export class StepWorld<Packet> implements HostedWorld<Packet> {
   #finish(end: Pick<Attempt, "outcome" | "observed">): void {
     this.#end = end;
     this.fleet.emit({ type: "finish" });
-    const { name, rule } = this.#step;
     const at = this.#clock.now;
     const { outcome, observed: detail } = end;
     if (detail === undefined) return;
     if (outcome === "not-staged") return this.#observe({ type: "annotation", at, text: `Not staged: ${detail}` });
-    this.#observe({ type: "violation", at, rule: name, detail });
-    const attempt = this.attempt();
-    if (concernsRule(attempt))
-      this.#observe({
-        type: "annotation",
-        at,
-        topic: STEP_TOPICS.advice,
-        text: `${rule} ${adviceAfter(this.#step, attempt)}`,
-      });
+    this.#observe({ type: "violation", at, rule: this.#step.name, detail });
   }
 }
 

@@ -121,8 +121,8 @@ export interface ProgramStep {
   readonly isReported?: boolean;
 }
 
-/** The topics of the annotations in a step of the course: each thing that it staged, and its advice after a failure. */
-export const STEP_TOPICS = { staged: "staged", advice: "advice" } as const;
+/** The topics of a course step's annotations: each thing that it staged; after a failure, its proof and its advice. */
+export const STEP_TOPICS = { staged: "staged", proof: "proof", advice: "advice" } as const;
 
 /** A rule was broken. */
 export interface ViolationEvent {

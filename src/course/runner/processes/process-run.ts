@@ -1,11 +1,11 @@
 // One run of a config on real processes: its world, its probes, its judgement and its diagnosis.
-import { setImmediate as nextTurn } from "node:timers/promises";
 import { type Cause, diagnosing, Recording } from "../../../lab/explain/index.ts";
 import type { CourseConfig } from "../config/config.ts";
 import { judgeRun, type RunJudgement, verdictEventOf } from "../result/judgement.ts";
 import type { RunResult } from "../result/result.ts";
 import { runEventOf } from "../run-event.ts";
 import { CourseWorld, type RunProgress } from "../world/world.ts";
+import { finishInTurns } from "./in-turns.ts";
 import { ProcessHost, type ProcessHostOptions } from "./process-host.ts";
 
 /** One run to be made. */
@@ -59,11 +59,7 @@ export class ProcessRun {
 
   async #result(judgement: RunJudgement, durationMs: number): Promise<RunResult> {
     const { config, configPath, seed, command, directory, replay, logCommand } = this.#options;
-    // Other runs share the event loop, and a stall there would look like a lost heartbeat.
-    const steps = diagnosing(this.#recording);
-    let step = steps.next();
-    for (; step.done !== true; step = steps.next()) await nextTurn();
-    const { busyMachine, failures, causes } = step.value;
+    const { busyMachine, failures, causes } = await finishInTurns(diagnosing(this.#recording));
     return {
       config: config.name,
       configPath,

@@ -176,7 +176,7 @@ function newLeaderReason(recording: Recording, leadership: LeadershipSpan, { get
       : news;
     return { ...facts, kind: "entries-not-applied", evidence, candidates: CANDIDATES.slice(hasCommitted ? 1 : 0) };
   }
-  return { ...UNKNOWN, ...facts, candidates: [...CANDIDATES, "entries-not-applied"] };
+  return { ...UNKNOWN, ...facts, candidates: [...CANDIDATES.slice(hasCommitted ? 1 : 0), "entries-not-applied"] };
 }
 
 /**

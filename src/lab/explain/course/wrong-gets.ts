@@ -48,14 +48,15 @@ export function explainWrongGets(
   leaderships: readonly LeadershipSpan[],
 ): RankedFinding | undefined {
   const wrong = wrongGetsOf(recording);
-  const findings = wrong.slice(0, EXAMINED_MAX).map((each) => findingOf(recording, leaderships, each));
+  const findings = wrong.slice(0, EXAMINED_MAX).map((each) => explainWrongGet(recording, leaderships, each));
   const explained = findings.filter(({ kind }) => kind !== "unknown");
   const same = mostCommon(explained.length > 0 ? explained : findings, ({ kind }) => kind);
   const example = same.find(({ evidence }) => evidence === undefined) ?? same[0];
   return example && { ...example, failedRequests: (wrong.length * same.length) / findings.length };
 }
 
-function findingOf(
+/** One wrong get, with its reason. */
+export function explainWrongGet(
   recording: Recording,
   leaderships: readonly LeadershipSpan[],
   { get, put, source }: WrongGet,

@@ -1,0 +1,157 @@
+// The rules of the diagnosis, applied to one attempt at a step. A step sees only what clients get, but its trace may
+// prove that another rule is broken, or that the step's own rule was kept.
+import type { Steps } from "../../../base/index.ts";
+import { classifyMessage } from "../recording/message-meaning.ts";
+import { isAppend, isVoteRequest, type RecordedPeerMessage } from "../recording/peer-messages.ts";
+import type { Recording } from "../recording/recording.ts";
+import { seconds } from "../text/words.ts";
+import { doubleVote, minorityLeader, noStepDown, twoLeaders } from "./elections.ts";
+import { failingGetOf } from "./failed-step.ts";
+import type { RuleFinding } from "./finding.ts";
+import { type LeadershipSpan, leadershipsOf } from "./leadership.ts";
+import { type CauseKind, isMistake, type MistakeKind } from "./mistakes.ts";
+import { earlyAnswers, markOf } from "./replication.ts";
+import { leaderlessPeriods } from "./timers.ts";
+import { explainWrongGet, type WrongGet } from "./wrong-gets.ts";
+
+/** Facts of a trace, and the mistakes that they concern. */
+export interface Evidence {
+  /** Whole sentences. */
+  readonly text: string;
+  /** The mistakes that fit the facts, the most likely first. */
+  readonly fitting: readonly MistakeKind[];
+  /** The mistakes that the facts exclude as the cause. */
+  readonly refuted: readonly MistakeKind[];
+  /** The facts prove one of the fitting mistakes, without a guess at the meaning of the messages. */
+  readonly isCertain: boolean;
+}
+
+/** What the trace of one attempt shows. */
+export interface StepEvidence {
+  /** A rule of elections that is broken. */
+  readonly election: Evidence | undefined;
+  /** A put that was acknowledged before a majority can have stored it. */
+  readonly earlyAnswer: Evidence | undefined;
+  /** The facts behind a wrong answer to a get. */
+  readonly wrongGet: Evidence | undefined;
+  /** A connected majority without a leader, up to the end. */
+  readonly leaderless: Evidence | undefined;
+}
+
+/** A shorter time without a leader may be one of many elections in a longer stall. */
+const LEADERLESS_MS = 5000;
+
+/** A step has too few puts to distinguish these. */
+const EARLY_ANSWER: readonly MistakeKind[] = ["commit-quorum", "answer-before-commit"];
+
+/** The causes of a wrong get that the messages can prove. */
+const PROVABLE_READS: readonly CauseKind[] = ["read-at-follower", "read-at-deposed-leader"];
+
+/** Fields that differ between the copies of one request. */
+const ADDRESSING = /^(?:dst|MID|msg_id)$/;
+
+/** Examines the trace of an attempt. Call it after the last event. */
+export function* examiningStep(recording: Recording): Steps<StepEvidence> {
+  yield* recording.completing();
+  const leaderships = leadershipsOf(recording);
+  const broken = brokenElection(recording, leaderships);
+  yield;
+  const isPlain = isPlainDialect(recording);
+  yield;
+  // Unless some message shows a value, those that carry one may have gone unnoticed.
+  const early = recording.peers.some(({ puts }) => puts.length > 0) ? earlyAnswers(recording) : undefined;
+  yield;
+  return {
+    election: broken && { ...evidenceOf(broken), isCertain: isPlain },
+    earlyAnswer: early && { ...evidenceOf(early), fitting: EARLY_ANSWER, isCertain: true },
+    wrongGet: wrongGetEvidence(recording, leaderships, isPlain),
+    leaderless: isPlain ? leaderlessEvidence(recording) : undefined,
+  };
+}
+
+function brokenElection(recording: Recording, leaderships: readonly LeadershipSpan[]): RuleFinding | undefined {
+  const unelected = noStepDown(recording, leaderships);
+  return (
+    doubleVote(recording) ??
+    minorityLeader(recording, leaderships) ??
+    twoLeaders(leaderships) ??
+    (unelected?.evidence === undefined ? unelected : undefined)
+  );
+}
+
+/**
+ * Whether the names in the messages say what their behaviour shows, each vote and append names its term, and each
+ * campaign has one kind of request. A second kind may be a pre-vote, which binds no voter.
+ */
+function isPlainDialect(recording: Recording): boolean {
+  const isAsNamed = (learned: RecordedPeerMessage): boolean => {
+    const send = recording.event(learned.event);
+    const named = send.type === "send" ? classifyMessage(send) : learned;
+    if (named.kind !== "vote" && learned.kind !== "vote" && !isAppend(named) && !isAppend(learned)) return true;
+    const isSame = named.kind === learned.kind && named.isAnswer === learned.isAnswer && named.isYes === learned.isYes;
+    return isSame && named.term !== undefined;
+  };
+  const contentOf = ({ fields }: RecordedPeerMessage): string =>
+    JSON.stringify([...fields].filter(([name]) => !ADDRESSING.test(name)));
+  const campaigns = Map.groupBy(recording.peers.filter(isVoteRequest), ({ from, term }) => `${from}/${term}`);
+  return (
+    recording.peers.every(isAsNamed) &&
+    [...campaigns.values()].every((requests) => new Set(requests.map(contentOf)).size === 1)
+  );
+}
+
+function wrongGetEvidence(
+  recording: Recording,
+  leaderships: readonly LeadershipSpan[],
+  isPlain: boolean,
+): Evidence | undefined {
+  const wrong = failingGetOf(recording);
+  if (wrong === undefined) return undefined;
+  const finding = explainWrongGet(recording, leaderships, wrong);
+  const { text, fitting } = evidenceOf(finding, finding.proof);
+  const receipt = receiptOfMissedPut(recording, wrong);
+  // A leader that lacked the put may have deleted it from the reader's log.
+  const refuted = finding.kind === "vote-without-log-check" ? [] : (receipt?.refuted ?? []);
+  return {
+    text: receipt === undefined ? text : `${text} ${receipt.text}`,
+    fitting: fitting.filter((kind) => !refuted.includes(kind)),
+    refuted,
+    isCertain: isPlain && finding.evidence === undefined && PROVABLE_READS.includes(finding.kind),
+  };
+}
+
+/** The replica that missed a put in its answer had accepted that put as a follower. */
+function receiptOfMissedPut(
+  recording: Recording,
+  { get, put }: WrongGet,
+): Pick<Evidence, "text" | "refuted"> | undefined {
+  if (put === undefined) return undefined;
+  const { from: reader } = get.ok;
+  const replies = recording
+    .peersBetween(put.event, get.ok.event)
+    .filter(({ from, kind, isAnswer }) => from === reader && kind === "append" && isAnswer);
+  const receipt = replies.findLast(({ isYes, request }) => isYes === true && request?.puts.includes(put));
+  // A refusal of another leader's append may be for its term.
+  const refusal = replies.findLast(({ isYes, to }) => isYes === false && to === receipt?.to);
+  if (receipt === undefined || (refusal?.event ?? 0) > receipt.event) return undefined;
+  const confirmed = `confirmed an append with the put ${markOf(put)} at ${seconds(receipt.at)}`;
+  if (refusal === undefined) return { text: `${reader} had ${confirmed}.`, refuted: ["vote-without-log-check"] };
+  return {
+    text: `${reader} had refused an append at ${seconds(refusal.at)}, and then ${confirmed}.`,
+    refuted: ["vote-without-log-check", "no-backtracking"],
+  };
+}
+
+function leaderlessEvidence(recording: Recording): Evidence | undefined {
+  const since = (recording.violations[0]?.violation.at ?? recording.endedAt) - LEADERLESS_MS;
+  const recent = recording.operations.all.flatMap((request) =>
+    request.attempts.filter(({ at }) => at >= since).map((last) => ({ request, last })),
+  );
+  const stall = leaderlessPeriods(recording).find(({ explains }) => recent.length > 0 && recent.every(explains));
+  return stall && evidenceOf(stall);
+}
+
+function evidenceOf(finding: RuleFinding, text = `${finding.title}. ${finding.proof}`): Evidence {
+  const fitting = [finding.kind, ...(finding.candidates ?? [])].filter(isMistake);
+  return { text, fitting, refuted: [], isCertain: false };
+}

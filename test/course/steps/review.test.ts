@@ -1,0 +1,99 @@
+// The review of an attempt by its trace: a proven breach fails any step, and refuted advice is withheld.
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { explanationLines } from "../../../src/course/report/index.ts";
+import { runEventOf } from "../../../src/course/runner/index.ts";
+import { confirm } from "../../../src/course/steps/attempt.ts";
+import type { Cluster } from "../../../src/course/steps/cluster.ts";
+import type { Step } from "../../../src/course/steps/index.ts";
+import { put } from "../../../src/course/steps/staging/requests.ts";
+import { startElected } from "../../../src/course/steps/staging/start.ts";
+import { plainText, Recording, story } from "../../../src/lab/explain/index.ts";
+import { planted, type Replicas, runStep, stepNamed } from "./virtual-steps.ts";
+
+function failure(step: Step, replicas: Replicas) {
+  const recording = new Recording();
+  const config = { name: step.name, step: step.name, replicas: 5 };
+  recording.add(runEventOf(config, { seed: "1", producer: "test" }));
+  const { verdict, shown, attempts, report } = runStep(step, replicas, { seed: 1, observe: (e) => recording.add(e) });
+  assert.equal(verdict, "failed", report);
+  const attempt = { ...shown, directory: "runs/x", durationMs: 1, exception: undefined };
+  const lines = explanationLines({ ...step, verdict, attempt, otherAttempts: [], replay: "" }, []);
+  return { text: lines.join(" ").replace(/\s+/g, " ").trim(), attempts, recording };
+}
+
+/** Two followers campaign in one term, and the script notices nothing. */
+const splitVote = (isStaged: boolean): Step => ({
+  ...stepNamed("catch-up"),
+  *run(cluster) {
+    const { leader, followers } = yield* startElected(cluster);
+    const [first, second, ...voters] = followers;
+    cluster.kill(leader);
+    cluster.pause(voters);
+    cluster.connect([first, ...voters], [second, ...voters]);
+    yield* cluster.sleep(2000);
+    cluster.resume(voters);
+    yield* cluster.sleep(100);
+    cluster.beginTest();
+    confirm(isStaged, "Nothing happened.");
+  },
+});
+
+for (const isStaged of [true, false]) {
+  test(`two votes in one term fail an attempt that ${isStaged ? "would pass" : "was not staged"}`, () => {
+    const step = splitVote(isStaged);
+    assert.equal(runStep(step, planted("paper"), { seed: 1 }).verdict, isStaged ? "passed" : "not-staged");
+    const { text, attempts, recording } = failure(step, planted("paper", "votes-twice"));
+    assert.equal(attempts.length, 1);
+    assert.match(text, /^trace: \w+ voted twice in term \d+\..* staged: .* next: Remember the vote/);
+    assert.doesNotMatch(text, /rule:|saw:|Nothing happened/);
+    const told = story(recording);
+    assert.ok(told?.detail && told.toChange);
+    assert.match(plainText(told.detail), /voted twice/);
+    assert.match(plainText(told.toChange.text), /^Remember the vote/);
+  });
+}
+
+test("in a dialect whose names leave the meaning open, two votes are a note", () => {
+  const { verdict, shown } = runStep(splitVote(true), planted("terse", "votes-twice"), { seed: 1 });
+  assert.equal(verdict, "passed");
+  assert.match(shown.notes.join(), /voted twice.*That is a guess/);
+});
+
+test("a leader without a majority is named first, and the advice on logs is withheld", () => {
+  const { text } = failure(stepNamed("older-log"), planted("paper", "leads-with-minority"));
+  assert.match(text, /^trace: \w+ led without the votes of a majority\..* next: Lead only with granted votes/);
+  assert.doesNotMatch(text, /compare the terms/);
+});
+
+test("a breach of the step's own rule keeps the step's advice", () => {
+  const { text } = failure(stepNamed("one-vote"), planted("paper", "votes-twice"));
+  assert.match(text, /^trace: \w+ voted twice.* rule: .* next: Remember your vote/);
+});
+
+test("an answer without replication fails only the steps after store", () => {
+  function* run(cluster: Cluster) {
+    yield* startElected(cluster);
+    cluster.beginTest();
+    yield* put(cluster);
+    yield* cluster.sleep(100);
+  }
+  const early = planted("paper", "answers-before-commit");
+  assert.equal(runStep({ ...stepNamed("store"), run }, early, { seed: 1 }).verdict, "passed");
+  assert.match(failure({ ...stepNamed("survive"), run }, early).text, /^trace: .*before a majority had confirmed it/);
+});
+
+test("a follower that refused an append and then confirmed the put isn't told to refuse appends", () => {
+  const { text } = failure(stepNamed("catch-up"), planted("paper", "only-leader-applies"));
+  assert.match(
+    text,
+    /^trace: .*had refused an append at .*, and then confirmed.* saw: .*don't apply committed entries/,
+  );
+  assert.doesNotMatch(text, /rule: |After a refusal/);
+});
+
+test("a cluster that elects no leader gets no advice on its log", () => {
+  const { text } = failure(stepNamed("survive"), planted("paper", "never-suspects-leader"));
+  assert.match(text, /^trace: .*no lasting leader.* Possible: the election timer does not fire/);
+  assert.doesNotMatch(text, /rule: /);
+});
