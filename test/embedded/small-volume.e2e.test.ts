@@ -79,16 +79,22 @@ test(
   },
 );
 
-test("a member that is killed on a volume without a free block wins room from the padding of its log", options, () => {
-  onSmallVolume(`
+for (const how of ["killed", "stopped"]) {
+  test(
+    `a member that is ${how} on a volume without a free block wins room from the padding of its log`,
+    options,
+    () => {
+      onSmallVolume(`
     const withHistory = () => open({ dir, flags: { "auto-compaction-retention": "1h" } });
     { await using db = await withHistory(); for (let megabytes = 0; megabytes < 38; megabytes++) await putAll(db, "cart/"); }
     const filling = await withHistory();
     await filling.put("last", "1");
-    process.kill(Number(fs.readFileSync(dir + "/member/lock", "utf8").split(" ")[0]), "SIGKILL");
+    if (${how === "killed"}) process.kill(Number(fs.readFileSync(dir + "/member/lock", "utf8").split(" ")[0]), "SIGKILL");
     await filling.stop();
     assert.throws(() => fs.writeFileSync(dir + "/other", Buffer.alloc(128 << 20)), /ENOSPC/);
     await using db = await open({ dir });
     assert.equal((await db.getKey("last")).text, "1");
     await putAgain(db);`);
-});
+    },
+  );
+}

@@ -184,6 +184,11 @@ export class Wal {
     return this._appendedBytes;
   }
 
+  /** The last segment, and the bytes of it that hold records. The rest is zeros, or a torn write. */
+  get tail(): { readonly name: string; readonly bytes: number; readonly isOnlySegment: boolean } {
+    return { name: this.openSegment, bytes: this.end.at, isOnlySegment: this.segments.length === 1 };
+  }
+
   /** The free bytes that even the shortest log needs soon: it spans two segments whenever it begins a new one. */
   get reserveBytes(): number {
     return this.segments.length < 2 || this.isHalfFull ? this.nextSegmentBytes : 0;

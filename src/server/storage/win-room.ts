@@ -62,7 +62,7 @@ async function trim(layout: DataLayout, identity: MemberIdentity, resources: Asy
   const engines = resources.adopt(readStores(layout, identity), (stores) => stores.close());
   const { capacityBytes } = memoryBudget();
   const opened = finish(recoveringStore({ recovered, engines, firstMembers: identity.firstMembers, capacityBytes }));
-  if (isTight) cutPadding(layout.wal, repairs);
+  if (isTight) cutPadding(layout.wal, wal, repairs);
   await disk.perform(repairs);
   for (const work of trimmingLog(nodeIdOf(identity.memberId), wal, opened)) await disk.perform(work);
   const unstored = recovered.entries.filter(({ index }) => index > opened.store.appliedIndex);
@@ -71,9 +71,8 @@ async function trim(layout: DataLayout, identity: MemberIdentity, resources: Asy
   return STORED_FACTOR * bytes - (bytesOnDisk - bytesInUse);
 }
 
-/** Cuts the segment that `repairs` is about to copy down to what is copied. The rest is zeros, or a torn write. */
-function cutPadding(directory: string, repairs: Work): void {
-  for (const operation of repairs.operations)
-    if (operation.type === "write" && operation.name.endsWith(".wal.new"))
-      truncateSync(path.join(directory, path.basename(operation.name, ".new")), operation.bytes.length);
+/** Frees the unused end of the last segment, if its copy or the deletion of older segments needs that room. */
+function cutPadding(directory: string, { tail }: Wal, repairs: Work): void {
+  const isCopied = [...repairs.operations].some((each) => each.type === "rename" && each.to === tail.name);
+  if (isCopied || !tail.isOnlySegment) truncateSync(path.join(directory, tail.name), tail.bytes);
 }
