@@ -33,6 +33,13 @@ interface Tracked {
   readonly sentTo: Set<CourseAddress>;
 }
 
+/** A link whose messages are recorded. */
+interface Recorded {
+  readonly from: CourseAddress;
+  readonly to: CourseAddress;
+  readonly texts: string[];
+}
+
 /** A random value of this length shows in the size of a message, even if that is compressed. */
 export const LARGE_VALUE_LENGTH = 4000;
 const LARGE_MESSAGE_BYTES = 3000;
@@ -52,6 +59,7 @@ export class Traffic {
   readonly #named = new Map<CourseAddress, CourseAddress>();
   readonly #leaderTypes = new Set<string>();
   readonly #tracked: Tracked[] = [];
+  #recorded: Recorded | undefined;
   #firstRound: { readonly type: string; readonly namesSender: boolean } | undefined;
   /** The replicas that have led, the one that began last first. */
   #leaders: readonly CourseAddress[] = [];
@@ -70,6 +78,8 @@ export class Traffic {
     const peers = this.#ids.filter((id) => id !== from && (message.dst === BROADCAST || message.dst === id));
     this.#sender(from).messages += peers.length;
     this.#findValues(from, { message, bytes, peers });
+    if (this.#recorded?.from === from && peers.includes(this.#recorded.to))
+      this.#recorded.texts.push(JSON.stringify(message));
     if (this.#completesRound(from, { message, peers }, now)) this.#countRound(from, message, now);
   }
 
@@ -120,6 +130,12 @@ export class Traffic {
     const sentTo = new Set<CourseAddress>();
     this.#tracked.push({ from, value, sentTo });
     return sentTo;
+  }
+
+  /** Returns a list that grows by the text of each message on one link, until the next call. */
+  record(link: { readonly from: CourseAddress; readonly to: CourseAddress }): readonly string[] {
+    this.#recorded = { ...link, texts: [] };
+    return this.#recorded.texts;
   }
 
   #findValues(

@@ -85,4 +85,29 @@ export type RareMistake =
   | "applies-before-commit"
   | "compares-lengths"
   | "drops-held-requests"
-  | "commits-older-terms";
+  | "commits-older-terms"
+  | "times-out-only-at-datagram"
+  | "counts-older-votes"
+  | "counts-voter-twice"
+  | "cuts-at-every-append"
+  | "cuts-at-append-with-entries"
+  | "stores-entry-twice"
+  | "confirms-whole-log"
+  | "confirms-last-sent"
+  | "counts-older-replies"
+  | "drops-requests-without-leader"
+  | "winner-forgets-requests"
+  | "loser-forgets-requests";
+
+/** Mistakes that fail no step. docs/course/course-steps.md lists them. */
+export type UnseenMistake =
+  | "follower-waits-for-datagram"
+  | "keeps-earlier-votes"
+  | "confirms-log-length"
+  | "keeps-entries-after-conflict"
+  | "cuts-above-commit-index";
+
+/** Designs that are safe, although the paper's differs. */
+export type Habit = "fails-without-leader" | "applies-only-as-leader";
+
+export type Deviation = Mistake | RareMistake | UnseenMistake | Habit;

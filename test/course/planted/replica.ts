@@ -3,7 +3,7 @@ import { Prng, unreachable } from "../../../src/base/index.ts";
 import { BROADCAST, type JsonObject, NO_LEADER } from "../../../src/course/protocol.ts";
 import type { VirtualReplica } from "../../../src/course/runner/index.ts";
 import type { Codec } from "./dialects.ts";
-import type { Mistake, RareMistake } from "./mistakes.ts";
+import type { Deviation, Mistake } from "./mistakes.ts";
 import type { Append, Appended, Entry, Request, RequestVote, Rpc, Vote } from "./rpcs.ts";
 import type { Role, Truth } from "./truth.ts";
 
@@ -13,7 +13,7 @@ const ENTRIES_MAX = 50;
 const DATAGRAM_BYTES_MAX = 65_507;
 
 /** Mistakes that show only if a leader without a majority stays in office, which the paper allows. */
-const UNCHECKED_QUORUM = new Set<Mistake | RareMistake | undefined>([
+const UNCHECKED_QUORUM = new Set<Deviation | undefined>([
   "answers-before-commit",
   "commits-on-minority",
   "leads-with-minority",
@@ -34,11 +34,13 @@ export interface PlantedOptions {
   readonly id: string;
   readonly others: readonly string[];
   readonly seed: string;
-  readonly mistake: Mistake | RareMistake | undefined;
+  readonly mistake: Deviation | undefined;
   readonly codec: Codec;
   readonly disk: Disk;
   /** Records what really happens inside the replica. */
   readonly truth: Truth;
+  /** The limit of entries per append. Default: 50. */
+  readonly entriesMax?: number | undefined;
 }
 
 /** The leader's view of one follower. */
@@ -47,6 +49,8 @@ interface Progress {
   matchIndex: number;
   round: number;
   heardAt: number;
+  /** The last index of the latest append to it. Only a leader that takes a reply as confirming that one reads this. */
+  sentIndex?: number;
   /** The first index of the last append that answered a refusal. */
   retriedFrom?: number;
   /** Whether it has refused an append since the last heartbeat. Only a leader that backs up slowly notes this. */
@@ -60,10 +64,11 @@ export function emptyDisk(): Disk {
 export class PlantedReplica implements VirtualReplica {
   readonly #id: string;
   readonly #others: readonly string[];
-  readonly #mistake: Mistake | RareMistake | undefined;
+  readonly #mistake: Deviation | undefined;
   readonly #codec: Codec;
   readonly #disk: Disk;
   readonly #truth: Truth;
+  readonly #entriesMax: number;
   readonly #random: Prng;
   readonly #store = new Map<string, string>();
   #outbox: object[] = [];
@@ -74,7 +79,7 @@ export class PlantedReplica implements VirtualReplica {
   #leader: string = NO_LEADER;
   #leaderHeardAt = 0;
   #lastApplied = 0;
-  #votes = new Set<string>();
+  #votes: string[] = [];
   /** Requests that arrived while the leader was unknown or silent. */
   #queued: Request[] = [];
   #progress = new Map<string, Progress>();
@@ -88,13 +93,14 @@ export class PlantedReplica implements VirtualReplica {
   /** Gets that wait until a majority has confirmed their round. */
   #reads: { readonly request: Request; readonly round: number }[] = [];
 
-  constructor({ id, others, seed, mistake, codec, disk, truth }: PlantedOptions) {
+  constructor({ id, others, seed, mistake, codec, disk, truth, entriesMax = ENTRIES_MAX }: PlantedOptions) {
     this.#id = id;
     this.#others = others;
     this.#mistake = mistake;
     this.#codec = codec;
     this.#disk = disk;
     this.#truth = truth;
+    this.#entriesMax = entriesMax;
     this.#random = new Prng(seed);
   }
 
@@ -107,7 +113,7 @@ export class PlantedReplica implements VirtualReplica {
 
   tick(now: number): void {
     this.#now = now;
-    if (this.#mistake !== "has-no-timers") this.#checkTimer();
+    if (!this.#waitsForDatagram()) this.#checkTimer();
   }
 
   receive({ src, dst: _dst, leader: _leader, ...fields }: JsonObject, now: number): void {
@@ -115,11 +121,17 @@ export class PlantedReplica implements VirtualReplica {
     const from = String(src);
     if (this.#others.includes(from)) this.#onRpc(from, this.#codec.decode(fields));
     else if (fields["type"] !== "hello") this.#onRequest({ src: from, ...fields } as Request);
-    if (this.#mistake === "has-no-timers") this.#checkTimer();
+    if (this.#waitsForDatagram()) this.#checkTimer();
   }
 
   takeMessages(): readonly object[] {
     return this.#outbox.splice(0);
+  }
+
+  #waitsForDatagram(): boolean {
+    if (this.#mistake === "times-out-only-at-datagram") return this.#role !== "leader";
+    if (this.#mistake === "follower-waits-for-datagram") return this.#role === "follower";
+    return this.#mistake === "has-no-timers";
   }
 
   #checkTimer(): void {
@@ -156,7 +168,9 @@ export class PlantedReplica implements VirtualReplica {
     if (request.type === "get" && this.#readsLocally()) this.#answer(request);
     else if (this.#role === "leader") this.#serve(request);
     else if (this.#leader !== NO_LEADER && this.#now - this.#leaderHeardAt <= HEARTBEAT_MS) this.#redirect(request);
-    else this.#queued.push(request);
+    else if (this.#mistake === "fails-without-leader") this.#post(request.src, { type: "fail", MID: request.MID });
+    else if (this.#mistake !== "drops-requests-without-leader" || this.#leader !== NO_LEADER)
+      this.#queued.push(request);
   }
 
   #readsLocally(): boolean {
@@ -201,7 +215,7 @@ export class PlantedReplica implements VirtualReplica {
     const term = ++this.#disk.currentTerm;
     this.#disk.votedFor = this.#mistake === "forgets-own-vote" ? undefined : this.#id;
     this.#become("candidate", NO_LEADER);
-    this.#votes = new Set([this.#id]);
+    if (this.#mistake !== "keeps-earlier-votes" || this.#votes.length === 0) this.#votes = [this.#id];
     this.#truth.votes.push({ voter: this.#id, candidate: this.#id, term });
     this.#resetElectionTimer();
     const lastLogIndex = log.length - 1;
@@ -226,9 +240,11 @@ export class PlantedReplica implements VirtualReplica {
   }
 
   #onVote(voter: string, { term, granted }: Vote): void {
-    if (this.#role !== "candidate" || term !== this.#disk.currentTerm) return;
-    if (granted && this.#mistake !== "ignores-votes") this.#votes.add(voter);
-    if (this.#votes.size >= this.#quorum({ tooFew: "leads-with-minority", all: "needs-every-vote" })) this.#lead();
+    if (this.#role !== "candidate") return;
+    if (term !== this.#disk.currentTerm && this.#mistake !== "counts-older-votes") return;
+    const isNew = !this.#votes.includes(voter) || this.#mistake === "counts-voter-twice";
+    if (granted && isNew && this.#mistake !== "ignores-votes") this.#votes.push(voter);
+    if (this.#votes.length >= this.#quorum({ tooFew: "leads-with-minority", all: "needs-every-vote" })) this.#lead();
   }
 
   #lead(): void {
@@ -249,6 +265,9 @@ export class PlantedReplica implements VirtualReplica {
   }
 
   #become(role: Role, leader: string): void {
+    const forgets = role === "leader" ? "winner-forgets-requests" : "loser-forgets-requests";
+    if (this.#mistake === forgets && this.#leader === NO_LEADER && leader !== NO_LEADER) this.#queued = [];
+    if (leader !== NO_LEADER) this.#votes = [];
     this.#role = role;
     this.#leader = leader;
     if (leader !== NO_LEADER) for (const request of this.#queued.splice(0)) this.#onRequest(request);
@@ -290,11 +309,13 @@ export class PlantedReplica implements VirtualReplica {
   }
 
   /** Returns the number of entries sent. */
-  #sendAppend(to: string, nextIndex: number, entriesMax = ENTRIES_MAX): number {
+  #sendAppend(to: string, nextIndex: number, entriesMax = this.#entriesMax): number {
     const { currentTerm: term, log, commitIndex: leaderCommit } = this.#disk;
     const entries = log.slice(nextIndex, this.#mistake === "sends-all-entries" ? undefined : nextIndex + entriesMax);
     const previous = { prevLogIndex: nextIndex - 1, prevLogTerm: this.#termAt(nextIndex - 1) };
     this.#send(to, { type: "Append", term, ...previous, entries, leaderCommit, round: this.#round });
+    for (const [id, progress] of this.#progress)
+      if (to === id || to === BROADCAST) progress.sentIndex = previous.prevLogIndex + entries.length;
     return entries.length;
   }
 
@@ -317,25 +338,38 @@ export class PlantedReplica implements VirtualReplica {
     if (this.#mistake === "ignores-previous-term") {
       if (prevLogIndex >= log.length) return reply(false, log.length - 1);
     } else if (log[prevLogIndex]?.term !== prevLogTerm) return reply(false, commitIndex);
-    for (const [offset, entry] of entries.entries()) {
-      const index = prevLogIndex + 1 + offset;
-      if (this.#mistake === "never-truncates") log[index] ??= entry;
-      else if (log[index]?.term !== entry.term) log.splice(index, log.length, entry);
-    }
+    this.#storeEntries(prevLogIndex, entries);
     const matchIndex = prevLogIndex + entries.length;
     // Only a mistake can truncate committed entries; the replica then carries on with the shorter log.
     this.#disk.commitIndex = Math.min(Math.max(commitIndex, Math.min(leaderCommit, matchIndex)), log.length - 1);
     this.#apply();
-    reply(true, matchIndex);
+    reply(true, this.#mistake === "confirms-log-length" ? log.length - 1 : matchIndex);
+  }
+
+  #storeEntries(prevLogIndex: number, entries: readonly Entry[]): void {
+    const { log, commitIndex } = this.#disk;
+    const cuts =
+      this.#mistake === "cuts-at-every-append" ||
+      (this.#mistake === "cuts-at-append-with-entries" && entries.length > 0) ||
+      (this.#mistake === "cuts-above-commit-index" && prevLogIndex >= commitIndex);
+    if (cuts) log.splice(prevLogIndex + 1);
+    for (const [offset, entry] of entries.entries()) {
+      const index = prevLogIndex + 1 + offset;
+      if (this.#mistake === "never-truncates") log[index] ??= entry;
+      else if (this.#mistake === "keeps-entries-after-conflict") log[index] = entry;
+      else if (log[index]?.term !== entry.term) log.splice(index, log.length, entry);
+      else if (this.#mistake === "stores-entry-twice") log.push(entry);
+    }
   }
 
   #onAppended(follower: string, { term, success, index, round }: Appended): void {
     const progress = this.#progress.get(follower);
-    if (this.#role !== "leader" || term !== this.#disk.currentTerm || progress === undefined) return;
+    if (this.#role !== "leader" || progress === undefined) return;
+    if (term !== this.#disk.currentTerm && this.#mistake !== "counts-older-replies") return;
     progress.heardAt = this.#now;
     progress.round = Math.max(progress.round, round);
     if (success) {
-      progress.matchIndex = Math.max(progress.matchIndex, index);
+      progress.matchIndex = Math.max(progress.matchIndex, this.#confirmedBy(progress, index));
       progress.nextIndex = progress.matchIndex + 1;
       this.#commit();
     } else if (this.#mistake === "backs-up-slowly") {
@@ -346,10 +380,16 @@ export class PlantedReplica implements VirtualReplica {
     this.#answerReads();
   }
 
+  /** The index that this leader takes a successful reply to confirm. */
+  #confirmedBy({ sentIndex = 0 }: Progress, index: number): number {
+    if (this.#mistake === "confirms-whole-log") return this.#disk.log.length - 1;
+    return this.#mistake === "confirms-last-sent" ? sentIndex : index;
+  }
+
   #backUp(follower: string, progress: Progress, followerCommit: number): void {
     const nextIndex = Math.min(Math.max(followerCommit, progress.matchIndex) + 1, this.#disk.log.length);
     // After a mistake even committed entries can differ, and the same append would be refused forever.
-    progress.nextIndex = nextIndex === progress.retriedFrom ? Math.max(1, nextIndex - ENTRIES_MAX) : nextIndex;
+    progress.nextIndex = nextIndex === progress.retriedFrom ? Math.max(1, nextIndex - this.#entriesMax) : nextIndex;
     progress.retriedFrom = progress.nextIndex;
     this.#sendAppend(follower, progress.nextIndex);
   }
@@ -366,6 +406,7 @@ export class PlantedReplica implements VirtualReplica {
 
   #apply(): void {
     const isLeader = this.#role === "leader";
+    if (!isLeader && this.#mistake === "applies-only-as-leader") return;
     while (this.#lastApplied < this.#disk.commitIndex - (this.#mistake === "applies-one-late" ? 1 : 0)) {
       const request = this.#disk.log[++this.#lastApplied]?.request;
       if (request === undefined || (!isLeader && this.#mistake === "only-leader-applies")) continue;

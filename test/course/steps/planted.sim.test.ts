@@ -5,13 +5,24 @@ import { describe, test } from "node:test";
 import { STEPS } from "../../../src/course/steps/index.ts";
 import { chosenSeeds } from "../../support/seed-range.ts";
 import { DIALECTS, type DialectName } from "../planted/dialects.ts";
-import { ownReplica, planted, runStep, STEP_OF, stepNamed } from "./virtual-steps.ts";
+import type { Deviation, UnseenMistake } from "../planted/mistakes.ts";
+import { ownReplica, planted, type Replicas, runStep, STEP_OF, stepNamed } from "./virtual-steps.ts";
 
 const DIALECT_NAMES = Object.keys(DIALECTS) as DialectName[];
 const SEEDS = chosenSeeds(2).map(Number);
 
 /** Every step checks the protocol, so the first one with a redirect already shows this mistake. */
 const SHOWN_EARLIER = "answers-after-redirect";
+
+/** Any split election can prove these mistakes in the trace, which fails whichever step is running. */
+const SHOWN_BY_TRACE: readonly Deviation[] = ["votes-twice", "forgets-own-vote"];
+
+/** In some other dialects, appends overlap or are repeated without a fault, so an earlier step shows these mistakes. */
+const HIDDEN_IN: Partial<Record<Deviation, DialectName>> = {
+  "stores-entry-twice": "nested",
+  "confirms-whole-log": "nested",
+  "confirms-last-sent": "nested",
+};
 
 for (const [place, mistake] of (Object.keys(STEP_OF) as (keyof typeof STEP_OF)[]).entries()) {
   const step = stepNamed(STEP_OF[mistake]);
@@ -28,10 +39,11 @@ for (const [place, mistake] of (Object.keys(STEP_OF) as (keyof typeof STEP_OF)[]
     }
 
     if (mistake === SHOWN_EARLIER) return;
-    const dialect = DIALECT_NAMES[place % DIALECT_NAMES.length] ?? "paper";
+    const dialect = HIDDEN_IN[mistake] ?? DIALECT_NAMES[place % DIALECT_NAMES.length] ?? "paper";
     test(`${dialect}: passes every earlier step`, () => {
       for (const earlier of STEPS.slice(0, STEPS.indexOf(step))) {
-        const { verdict, report } = runStep(earlier, planted(dialect, mistake), { seed: SEEDS[0] ?? 1 });
+        const { verdict, shown, report } = runStep(earlier, planted(dialect, mistake), { seed: SEEDS[0] ?? 1 });
+        if (SHOWN_BY_TRACE.includes(mistake) && "proof" in shown) continue;
         assert.equal(verdict, "passed", report);
       }
     });
@@ -47,6 +59,55 @@ for (const [name, replicas] of CORRECT) {
         const { verdict, report } = runStep(step, replicas, { seed });
         assert.equal(verdict, "passed", report);
       }
+    }
+  });
+}
+
+/** Returns the notes of a step that passes. */
+function notesOf(name: string, replicas: Replicas): string {
+  const { verdict, shown, report } = runStep(stepNamed(name), replicas, { seed: SEEDS[0] ?? 1 });
+  assert.equal(verdict, "passed", report);
+  return shown.notes.join(" ");
+}
+
+for (const dialect of DIALECT_NAMES) {
+  test(`${dialect}: no-leader notes answers of "fail", and only those`, () => {
+    assert.match(notesOf("no-leader", planted(dialect, "fails-without-leader")), /got "fail".*cost points/);
+    assert.equal(notesOf("no-leader", planted(dialect)), "");
+  });
+
+  test(`${dialect}: survive passes followers that apply nothing until they lead`, () => {
+    assert.equal(notesOf("survive", planted(dialect, "applies-only-as-leader")), "");
+  });
+
+  test(`${dialect}: figure-8 doesn't doubt a rule that it has tested`, () => {
+    assert.doesNotMatch(notesOf("figure-8", planted(dialect)), /untested/);
+  });
+}
+
+test("figure-8 tests the rule at 300 entries per append", () => {
+  const { verdict, report } = runStep(stepNamed("figure-8"), planted("terse", "commits-older-terms", 300), { seed: 1 });
+  assert.equal(verdict, "failed", report);
+  assert.doesNotMatch(notesOf("figure-8", planted("terse", undefined, 300)), /untested/);
+});
+
+test("figure-8 notes that the rule may be untested if appends have no limit", () => {
+  assert.match(notesOf("figure-8", planted("wordy", "commits-older-terms", Number.POSITIVE_INFINITY)), /untested/);
+});
+
+const UNSEEN: readonly UnseenMistake[] = [
+  "follower-waits-for-datagram",
+  "keeps-earlier-votes",
+  "confirms-log-length",
+  "keeps-entries-after-conflict",
+  "cuts-above-commit-index",
+];
+
+for (const mistake of UNSEEN) {
+  test(`${mistake} fails no step, as the manual says`, () => {
+    for (const step of STEPS) {
+      const { verdict, report } = runStep(step, planted("paper", mistake), { seed: 1 });
+      assert.notEqual(verdict, "failed", report);
     }
   });
 }

@@ -1,6 +1,8 @@
 // Steps in virtual time, on the test replica or on Keelson's own.
 import assert from "node:assert/strict";
+import { finish } from "../../../src/base/index.ts";
 import { CourseReplica, courseSettings } from "../../../src/course/replica/index.ts";
+import { runEventOf } from "../../../src/course/runner/index.ts";
 import { VirtualHost, type VirtualHostOptions } from "../../../src/course/runner/virtual-host.ts";
 import type { Attempt } from "../../../src/course/steps/attempt.ts";
 import { STEPS, type Step } from "../../../src/course/steps/index.ts";
@@ -8,7 +10,7 @@ import { judgeAttempts } from "../../../src/course/steps/judgement.ts";
 import { StepWorld } from "../../../src/course/steps/step-world.ts";
 import type { TraceEvent } from "../../../src/lab/trace/index.ts";
 import { Codec, DIALECTS, type DialectName } from "../planted/dialects.ts";
-import type { Mistake, RareMistake } from "../planted/mistakes.ts";
+import type { Deviation, Mistake, RareMistake } from "../planted/mistakes.ts";
 import { emptyDisk, PlantedReplica } from "../planted/replica.ts";
 
 /** Gives the replicas of one attempt. */
@@ -23,12 +25,15 @@ export const STEP_OF: Readonly<Record<Exclude<Mistake, "forgets-on-restart"> | R
   "needs-every-vote": "re-elect",
   "keeps-vote-in-new-term": "re-elect",
   "never-suspects-leader": "re-elect",
+  "times-out-only-at-datagram": "follower-timer",
   "never-resets-timer": "stable-leader",
   "redirects-to-itself": "redirect",
   "answers-after-redirect": "redirect",
   "never-steps-down": "step-down",
   "accepts-older-terms": "step-down",
   "leads-with-minority": "minority-loses",
+  "counts-older-votes": "late-vote",
+  "counts-voter-twice": "late-vote",
   "keeps-first-value": "store",
   "never-answers-puts": "store",
   "applies-one-late": "store",
@@ -54,18 +59,27 @@ export const STEP_OF: Readonly<Record<Exclude<Mistake, "forgets-on-restart"> | R
   "follower-answers-gets": "read-old-leader",
   "reads-without-majority": "read-old-leader",
   "commits-older-terms": "figure-8",
+  "cuts-at-every-append": "late-append",
+  "cuts-at-append-with-entries": "late-append",
+  "stores-entry-twice": "late-append",
+  "confirms-whole-log": "late-reply",
+  "confirms-last-sent": "late-reply",
+  "counts-older-replies": "late-reply",
+  "drops-requests-without-leader": "no-leader",
+  "winner-forgets-requests": "no-leader",
+  "loser-forgets-requests": "no-leader",
 };
 
 export function stepNamed(name: string): Step {
   return STEPS.find((step) => step.name === name) ?? assert.fail(`there is no step ${name}`);
 }
 
-export function planted(dialect: DialectName, mistake?: Mistake | RareMistake): Replicas {
+export function planted(dialect: DialectName, mistake?: Deviation, entriesMax?: number): Replicas {
   return () => {
     const shared = { mistake, codec: new Codec(DIALECTS[dialect]), truth: { votes: [], elections: [], answers: [] } };
     return {
       hop: { base: 0.5, jitter: 1 },
-      makeReplica: (options) => new PlantedReplica({ ...options, ...shared, disk: emptyDisk() }),
+      makeReplica: (options) => new PlantedReplica({ ...options, ...shared, entriesMax, disk: emptyDisk() }),
     };
   };
 }
@@ -85,9 +99,15 @@ export function runStep(
   const attempts: Attempt[] = [];
   for (;;) {
     const options = { seed: `${seed}/${step.name}/${attempts.length}`, attempt: attempts.length + 1 };
-    const world = new StepWorld<string>(step, { ...options, observe, observeMessage: observe });
+    const config = { name: step.name, step: step.name, replicas: 5 };
+    const trace: TraceEvent[] = [runEventOf(config, { seed: options.seed, producer: "test" })];
+    const record = (event: TraceEvent) => {
+      trace.push(event);
+      observe?.(event);
+    };
+    const world = new StepWorld<string>(step, { ...options, observe: record, observeMessage: record });
     new VirtualHost(world, { ...replicas(), ...options }).drive(world);
-    attempts.push(world.attempt());
+    attempts.push(finish(world.reviewing(trace, () => trace.at(-1)?.at ?? 0)));
     const judgement = judgeAttempts(attempts, step.attemptsMax);
     if (judgement === undefined) continue;
     return {

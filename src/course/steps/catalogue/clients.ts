@@ -1,5 +1,5 @@
 // The steps on what clients get while the leader changes (§8).
-import { durationText } from "../../../lab/explain/index.ts";
+import { durationText, listText } from "../../../lab/explain/index.ts";
 import type { CourseAddress } from "../../protocol.ts";
 import { confirm, type Script, stuck } from "../attempt.ts";
 import type { Cluster } from "../cluster.ts";
@@ -7,15 +7,61 @@ import { crash, delayUntil, trackPut } from "../staging/entries.ts";
 import { findLeader } from "../staging/leaders.ts";
 import { put, readAfterPut } from "../staging/requests.ts";
 import { settle, startServing } from "../staging/start.ts";
-import { BATCH_MS } from "../staging/times.ts";
+import { BATCH_MS, REACTION_MS, TIMER_MS } from "../staging/times.ts";
 import type { Step } from "../step.ts";
-import { isOk } from "../step-client.ts";
+import { isOk, type Request } from "../step-client.ts";
 
 /** The time that a replica gets for a wrong answer. A correct one may stay silent. */
 const ANSWER_MS = 500;
 
 /** A leader without a majority may step down at about the time at which it is replaced, so that race is repeated. */
 const REPLACEMENTS = 3;
+
+const HOLD =
+  "The protocol allows that, but the client retries at once, and such answers cost points in the configs. Keep a " +
+  "request until you know a leader. Then serve or redirect it.";
+
+export const noLeader: Step = {
+  name: "no-leader",
+  summary: "a request during an election is answered",
+  rule:
+    "While no leader is known, a replica can neither serve nor redirect a request (§8). The course's clients never " +
+    "retry an unanswered request, so it must not be dropped.",
+  symptoms: ["stuck"],
+  advice:
+    'Keep the requests that arrive while you know no leader, instead of the "fail" that `elect` advised. Serve them ' +
+    "when you win the election, and redirect them when you hear from another leader.",
+  stricter: "A few unanswered requests cost points in the configs, but don't fail a run.",
+  *run(cluster) {
+    const { client } = cluster;
+    const { leader, followers, key } = yield* startServing(cluster);
+    cluster.kill(leader);
+    cluster.connect();
+    const campaigns = cluster.traffic.count("campaigns");
+    const hasCampaigned = (id: CourseAddress) => campaigns(id) > 0;
+    yield* cluster.until(() => followers.every(hasCampaigned), { polling: followers, pollAfterMs: TIMER_MS });
+    const candidates = followers.filter(hasCampaigned);
+    confirm(candidates.length > 0, "No follower was seen to campaign.");
+    const requests = candidates.flatMap((id) => [client.put(id), client.get(id, key)]);
+    cluster.describe(
+      `The leader ${leader} was killed, and all links were cut. ${listText(candidates)} campaigned, and were then ` +
+        "sent a put and a get each.",
+    );
+    yield* cluster.sleep(REACTION_MS);
+    const misled = requests.filter(({ answer }) => answer?.type === "redirect");
+    cluster.heal();
+    yield* put(cluster);
+    cluster.describe("The network was healed. A leader was elected, and other puts went on.");
+    cluster.beginTest();
+    yield* requireAnswers(cluster, requests);
+    const failed = requests.filter(({ answer }) => answer?.type === "fail");
+    if (failed.length > 0) cluster.notes.push(`${failed.length} of ${requests.length} requests got "fail". ${HOLD}`);
+    else if (misled.length > 0)
+      cluster.notes.push(
+        `${misled.length} of ${requests.length} requests were rejected before a leader existed. ${HOLD}`,
+      );
+  },
+};
 
 export const heldRequests: Step = {
   name: "held-requests",
@@ -40,15 +86,7 @@ export const heldRequests: Step = {
     cluster.heal();
     cluster.describe("The others elected a leader. The network was healed, and other puts went on.");
     cluster.beginTest();
-    const unanswered = () => held.find(({ answer }) => answer === undefined);
-    const elapsedMs = cluster.clock.stopwatch();
-    while (unanswered() !== undefined && elapsedMs() < cluster.timeoutMs) {
-      yield* put(cluster);
-      yield* cluster.until(() => unanswered() === undefined, { timeoutMs: ANSWER_MS / 2 });
-    }
-    const dropped = unanswered();
-    if (dropped !== undefined)
-      stuck(`After ${durationText(elapsedMs())}, the ${dropped.type} at ${leader} still had no answer.`);
+    yield* requireAnswers(cluster, held);
     // An "ok" for a put whose entry was replaced shows here.
     yield* readAfterPut(cluster, [request].filter(isOk));
   },
@@ -107,6 +145,19 @@ export const readOldLeader: Step = {
     }
   },
 };
+
+/** Sends other puts until each of the requests has an answer of any type. */
+function* requireAnswers(cluster: Cluster, requests: readonly Request[]): Script {
+  const unanswered = () => requests.find(({ answer }) => answer === undefined);
+  const elapsedMs = cluster.clock.stopwatch();
+  while (unanswered() !== undefined && elapsedMs() < cluster.timeoutMs) {
+    yield* put(cluster);
+    yield* cluster.until(() => unanswered() === undefined, { timeoutMs: ANSWER_MS / 2 });
+  }
+  const dropped = unanswered();
+  if (dropped !== undefined)
+    stuck(`After ${durationText(elapsedMs())}, the ${dropped.type} at ${dropped.to} still had no answer.`);
+}
 
 /** Cuts a replica off, overwrites `key` without it, asks it for the key, and heals the network. */
 function* readOverwritten(

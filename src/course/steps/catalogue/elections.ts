@@ -4,10 +4,10 @@ import type { CourseAddress } from "../../protocol.ts";
 import { confirm, type Script, stuck, wrong } from "../attempt.ts";
 import type { Cluster } from "../cluster.ts";
 import { type TrackedPut, track } from "../staging/entries.ts";
-import { awaitLeader } from "../staging/leaders.ts";
+import { awaitLeader, confirmAccepted } from "../staging/leaders.ts";
 import { answerText } from "../staging/requests.ts";
 import { awaitHellos, startElected } from "../staging/start.ts";
-import { REACTION_MS } from "../staging/times.ts";
+import { REACTION_MS, ROUND_TRIP_MS } from "../staging/times.ts";
 import type { Step } from "../step.ts";
 import { isOk } from "../step-client.ts";
 
@@ -44,7 +44,7 @@ export const elect: Step = {
   advice:
     "Add a term, a random election timeout, and messages to request and to grant a vote. Count the candidate's own " +
     'vote. The winner notifies the others. Name the leader in the "leader" field of every message, or FFFF while ' +
-    'you know none. Answer clients, for now with "fail".',
+    'you know none. Answer clients with "fail" for now. The step `no-leader` replaces the last of those answers.',
   lesson: "election",
   *run(cluster) {
     yield* awaitHellos(cluster);
@@ -56,7 +56,7 @@ export const elect: Step = {
 
 export const heartbeat: Step = {
   name: "heartbeat",
-  summary: "timers fire without clients",
+  summary: "an idle leader sends heartbeats",
   rule: "A leader repeats its heartbeats while idle, so that its followers don't time out (§5.2).",
   symptoms: ["stuck"],
   advice:
@@ -72,7 +72,8 @@ export const heartbeat: Step = {
       yield* cluster.sleep(REACTION_MS / 2);
       const heartbeats = cluster.traffic.count("heartbeats");
       const hasNews = yield* cluster.until(() => heartbeats(leader) >= 2 || isDeposed(), { timeoutMs: IDLE_MS });
-      if (!hasNews) return yield* requireTimers(cluster);
+      const silence = `The idle leader sent fewer than two heartbeats in ${durationText(IDLE_MS)}.`;
+      if (!hasNews) return yield* requireTimers(cluster, silence);
       if (!isDeposed()) return;
       leader = yield* awaitLeader(cluster);
     }
@@ -100,6 +101,29 @@ export const reElect: Step = {
     cluster.kill(successor);
     cluster.describe(`Its successor ${successor} was killed too, which left three of five.`);
     yield* awaitLeader(cluster);
+  },
+};
+
+export const followerTimer: Step = {
+  name: "follower-timer",
+  summary: "a follower times out when nothing arrives",
+  rule: "A follower that receives nothing for an election timeout starts an election (§5.2).",
+  symptoms: ["stuck"],
+  advice:
+    "In every role, wait for a datagram only until the next timer is due. Check the election timer after each wait, " +
+    "also if nothing has arrived.",
+  stricter: "The grader's clients send requests all the time, and those wake a follower that waits without a timeout.",
+  *run(cluster) {
+    const { leader, followers } = yield* startElected(cluster);
+    cluster.kill(leader);
+    cluster.describe(`The leader ${leader} was killed, and no client sent a request.`);
+    cluster.beginTest();
+    // The last replies to the leader may be broadcasts, which look like campaigns.
+    yield* cluster.sleep(ROUND_TRIP_MS);
+    const campaigns = cluster.traffic.count("campaigns");
+    const timeoutMs = cluster.timeoutMs / 2;
+    if (yield* cluster.until(() => campaigns(...followers) > 0, { timeoutMs })) return;
+    yield* requireTimers(cluster, `No idle follower campaigned in ${durationText(timeoutMs)}.`);
   },
 };
 
@@ -209,8 +233,8 @@ export const minorityLoses: Step = {
   rule: "A candidate wins only with the votes of a majority of the whole cluster, all in the same term (§5.2).",
   symptoms: ["wrong"],
   advice:
-    "Require three votes of five, however many replicas seem to be alive. Count only granted votes of the current " +
-    "term, and each voter once. Start every election with the candidate's own vote alone.",
+    "Require three votes of five, however many replicas seem to be alive. Count only granted votes, and start every " +
+    "election with the candidate's own vote alone.",
   stricter: "The grader notices a second leader only if a client gets a wrong answer.",
   lesson: "election",
   *run(cluster) {
@@ -227,8 +251,7 @@ export const minorityLoses: Step = {
     const leader = yield* cluster.until(winner, { timeoutMs: REACTION_MS });
     confirm(campaigns(...minority) > 0, "Neither was seen to campaign.");
     if (leader === undefined) return;
-    const isAccepted = yield* cluster.until(() => traffic.agreedLeader(minority) === leader, { polling: minority });
-    confirm(isAccepted, `${leader} named itself as the leader, but the other replica did not.`);
+    yield* confirmAccepted(cluster, leader, minority);
     wrong(`${leader} campaigned, and could get at most two votes. It then acted as the leader, and both named it.`);
   },
 };
@@ -253,8 +276,7 @@ function holdOneRound(cluster: Cluster, leader: CourseAddress): ReadonlySet<Cour
 }
 
 /** A cluster may be silent while idle, if its timers run as soon as a client waits. */
-function* requireTimers(cluster: Cluster): Script {
-  const silence = `The idle leader sent fewer than two heartbeats in ${durationText(IDLE_MS)}.`;
+function* requireTimers(cluster: Cluster, silence: string): Script {
   cluster.connect();
   for (const id of cluster.running) cluster.client.put(id);
   cluster.describe(`${silence} Then all links were cut, and each replica was sent one put.`);

@@ -1,11 +1,24 @@
 // The order of the steps. Each needs the rules of those before it, and about one more.
 import type { Step } from "../step.ts";
-import { heldRequests, readNewLeader, readOldLeader } from "./clients.ts";
-import { elect, heartbeat, hello, minorityLoses, redirect, reElect, stableLeader, stepDown } from "./elections.ts";
+import { heldRequests, noLeader, readNewLeader, readOldLeader } from "./clients.ts";
+import {
+  elect,
+  followerTimer,
+  heartbeat,
+  hello,
+  minorityLoses,
+  redirect,
+  reElect,
+  stableLeader,
+  stepDown,
+} from "./elections.ts";
+import { figure8 } from "./figure-8.ts";
+import { lateAppend, lateReply } from "./late-messages.ts";
+import { lateVote } from "./late-vote.ts";
 import { oneVote } from "./one-vote.ts";
 import { catchUp, conflict, longCatchUp, lostMessages } from "./repair.ts";
 import { majoritySuffices, minorityWaits, store, survive } from "./replication.ts";
-import { figure8, olderLog, shorterLog } from "./safety.ts";
+import { olderLog, shorterLog } from "./safety.ts";
 
 /** All steps, in the order in which a student builds a replica. */
 export const STEPS: readonly Step[] = [
@@ -13,10 +26,12 @@ export const STEPS: readonly Step[] = [
   elect,
   heartbeat,
   reElect,
+  followerTimer,
   stableLeader,
   redirect,
   stepDown,
   minorityLoses,
+  lateVote,
   store,
   minorityWaits,
   majoritySuffices,
@@ -26,10 +41,13 @@ export const STEPS: readonly Step[] = [
   catchUp,
   lostMessages,
   conflict,
+  lateAppend,
+  lateReply,
   olderLog,
   readNewLeader,
   readOldLeader,
   longCatchUp,
   figure8,
+  noLeader,
   heldRequests,
 ];

@@ -4,7 +4,8 @@ import type { CourseAddress } from "../../protocol.ts";
 import { confirm, type Script } from "../attempt.ts";
 import type { Cluster, Group } from "../cluster.ts";
 import { awaitSent, countAppended, strandPuts, trackPut } from "../staging/entries.ts";
-import { elect, findLeader } from "../staging/leaders.ts";
+import { findLeader } from "../staging/leaders.ts";
+import { repairAndElect } from "../staging/repair.ts";
 import { areServedBy, put, putSeveral, read, readAfterPut, requireAnswer } from "../staging/requests.ts";
 import { settle, startServing } from "../staging/start.ts";
 import { BATCH_MS, REACTION_MS, ROUND_TRIP_MS } from "../staging/times.ts";
@@ -153,13 +154,7 @@ function* readAt(
   cluster: Cluster,
   { replica, majority, puts }: { replica: CourseAddress; majority: Group; puts: readonly Request[] },
 ): Script {
-  yield* put(cluster, { among: majority });
-  yield* settle(cluster, majority);
-  const leader = yield* findLeader(cluster, majority);
-  if (leader !== replica) {
-    cluster.kill(leader);
-    yield* elect(cluster, replica);
-  }
+  yield* repairAndElect(cluster, replica, majority);
   cluster.describe(`Another put was acknowledged. A client then read the keys, with ${replica} as the leader.`);
   const gets = yield* readAfterPut(cluster, puts);
   confirm(areServedBy(replica, gets), `${replica} was replaced before it had answered the gets.`);

@@ -19,7 +19,9 @@ export const store: Step = {
   symptoms: ["wrong", "stuck", "protocol"],
   advice:
     'Keep a map from keys to values. On the leader, answer a put with "ok" and its "MID", and a get with "ok", its ' +
-    '"MID" and the "value". A later put of a key replaces the earlier value. An answer must not wait for the next request.',
+    '"MID" and the "value". A later put of a key replaces the earlier value. An answer must not wait for the next ' +
+    "request. For now the leader may answer at once: `minority-waits` ends that for puts, and `read-new-leader` and " +
+    "`read-old-leader` for gets.",
   stricter: "The grader tolerates a few unanswered requests at the end of a run.",
   *run(cluster) {
     yield* startElected(cluster);
@@ -80,11 +82,12 @@ export const majoritySuffices: Step = {
 export const survive: Step = {
   name: "survive",
   summary: "puts outlive their leader",
-  rule: "Followers learn the commit index from the leader, and apply the committed entries in log order (§5.3).",
+  rule: "A new leader has the committed entries of earlier leaders, and its store reflects all of them, in log order (§5.3).",
   symptoms: ["wrong", "stuck"],
   advice:
-    "Send the key and the value in each entry, and the commit index in each append. Apply committed entries on every " +
-    "replica. A new leader continues its log, and sets up its indexes for the followers again.",
+    "Send the key and the value in each entry. A new leader continues its log, and sets up its indexes for the " +
+    "followers again. It must skip no entry when it applies its log. A follower may apply entries as it learns the " +
+    "leader's commit index, or leave that until it leads.",
   *run(cluster) {
     const { key } = yield* startServing(cluster);
     const puts = [yield* put(cluster, { key }), ...(yield* putSeveral(cluster, 2))];

@@ -68,7 +68,14 @@ export function* elect(cluster: Cluster, candidate: CourseAddress, voters?: Grou
   confirm(hasWon, `${candidate} campaigned before the others, but was not seen to lead.`);
 }
 
-function* awaitCampaign(cluster: Cluster, candidate: CourseAddress, hasWon: () => boolean): Script {
+/** Waits until both of `pair` name `leader`. Its own messages prove less, because some candidates name themselves. */
+export function* confirmAccepted(cluster: Cluster, leader: CourseAddress, pair: Group): Script {
+  const isAccepted = yield* cluster.until(() => cluster.traffic.agreedLeader(pair) === leader, { polling: pair });
+  confirm(isAccepted, `${leader} named itself as the leader, but the other replica did not.`);
+}
+
+/** Waits for the candidate's next campaign, unless it wins before that. */
+export function* awaitCampaign(cluster: Cluster, candidate: CourseAddress, hasWon = () => false): Script {
   const campaigns = cluster.traffic.count("campaigns");
   const options = { polling: [candidate], pollAfterMs: TIMER_MS };
   const hasCampaigned = yield* cluster.until(() => campaigns(candidate) > 0 || hasWon(), options);

@@ -67,7 +67,8 @@ export function* settle(cluster: Cluster, among: Group = cluster.running): Scrip
   yield* cluster.sleep(ROUND_TRIP_MS);
 }
 
-function rolesUnder(cluster: Cluster, leader: CourseAddress): Roles {
+/** The roles of five running replicas. */
+export function rolesUnder(cluster: Cluster, leader: CourseAddress): Roles {
   const [a, b, c, d] = cluster.random.shuffle(cluster.except(leader));
   assert(a !== undefined && b !== undefined && c !== undefined && d !== undefined, "five replicas run");
   return { leader, followers: [a, b, c, d] };

@@ -1,0 +1,166 @@
+// The step on the commit rule (§5.4.2). The replicas are named as in Figure 8 of the paper.
+//
+// A leader without the rule shows its mistake only if an old entry reaches a majority before any entry of its own term.
+// Most leaders append an empty entry at once, so the old entries must fill more than one append. The step can't know a
+// replica's limit in advance. It strands 120 entries, and watches the appends that spread them. If one append held them
+// all, it starts again with more, before it has killed any replica. It strands no more than would fit into one
+// datagram, so a replica without a limit gets a note instead of an append that it can't send.
+import { listText } from "../../../lab/explain/index.ts";
+import type { CourseAddress } from "../../protocol.ts";
+import { confirm, type Script } from "../attempt.ts";
+import type { Cluster, Group } from "../cluster.ts";
+import { countAppended, crash, delayUntil, strandPuts, type TrackedPut } from "../staging/entries.ts";
+import { elect, findLeader } from "../staging/leaders.ts";
+import { challenge } from "../staging/repair.ts";
+import { readAfterPut } from "../staging/requests.ts";
+import { type Roles, rolesUnder, settle, startServing } from "../staging/start.ts";
+import type { Step } from "../step.ts";
+import { isOk } from "../step-client.ts";
+import { LARGE_VALUE_LENGTH } from "../traffic.ts";
+
+/** The number of stranded entries. A replica that passes `long-catch-up` sends fewer than the maximum in one append. */
+const ENTRIES = { first: 120, max: 720 };
+
+/** The factor by which that number grows. Less than the minimum would not show in the size of an append. */
+const GROWTH = { min: 1.25, max: 3 };
+
+/** A datagram's 65,507 bytes, less a margin for indexes that get longer. */
+const APPEND_BYTES_MAX = 64_000;
+
+/** The situation after (c) of the figure: S1 has sent its old entries to S3. */
+interface Spread extends Readonly<Record<"s1" | "s2" | "s5", CourseAddress>> {
+  readonly total: number;
+  /** The stranded puts that S1 was seen to have in its log. */
+  readonly appended: readonly TrackedPut[];
+  /** Whether more puts would make its log longer. A leader with one batch in flight appends no more. */
+  readonly canGrow: boolean;
+  /** The messages of S1 to S3. */
+  readonly appends: readonly string[];
+}
+
+export const figure8: Step = {
+  name: "figure-8",
+  summary: "an older term's entry isn't committed by counting",
+  rule:
+    "A leader commits only an entry of its own term by counting replicas. Older entries are committed with it " +
+    "(§5.4.2, Figure 8).",
+  symptoms: ["wrong"],
+  advice:
+    "Advance the commit index only to an entry of the current term, and never change an entry's term. An empty entry " +
+    "after each election commits the older ones.",
+  stricter: "This takes three changes of leader at chosen moments, which no config has.",
+  lesson: "figure-8",
+  *run(cluster) {
+    const { key, ...first } = yield* startServing(cluster);
+    // Maelstrom's nodes need neither a limit nor fast backtracking, so a longer log might only stall them.
+    const entriesMax = this.protocol === "maelstrom" ? ENTRIES.first : ENTRIES.max;
+    let roles: Roles = first;
+    let earlier: Spread | undefined;
+    for (let total = ENTRIES.first; ; ) {
+      const spread = yield* stageUntilSpread(cluster, roles, { total, key });
+      const isSplit = wasSplit(cluster, spread, earlier);
+      const growth = Math.min(GROWTH.max, entriesMax / total, APPEND_BYTES_MAX / largestLength(spread));
+      if (isSplit || !spread.canGrow || growth < GROWTH.min) return yield* finish(cluster, spread, { key, isSplit });
+      cluster.describe("One append may have held them all. So the network was healed, to start again with more.");
+      cluster.stopIntercepting();
+      cluster.heal();
+      yield* readAfterPut(cluster, [{ key }]);
+      yield* settle(cluster);
+      roles = rolesUnder(cluster, yield* findLeader(cluster));
+      earlier = spread;
+      total = Math.floor(total * growth);
+    }
+  },
+};
+
+/** Stages (a) to (c) of the figure. The first stranded put has `key`. */
+function* stageUntilSpread(
+  cluster: Cluster,
+  { leader: s1, followers: [s2, ...majority] }: Roles,
+  { total, key }: { total: number; key: string },
+): Script<Spread> {
+  const stranded = yield* strandPuts(cluster, { leader: s1, follower: s2, total, key });
+
+  const s5 = yield* electWithoutReplicating(cluster, majority);
+  cluster.client.put(s5);
+  cluster.describe(`The other three elected ${s5}. It was sent a put, and none of its appends arrived.`);
+
+  const s3 = cluster.random.pick(majority.filter((id) => id !== s5));
+  const appended = stranded.slice(0, countAppended(stranded));
+  const canGrow = appended.length === stranded.length || !cluster.traffic.showsValues;
+  const appends = cluster.traffic.record({ from: s1, to: s3 });
+  cluster.stopIntercepting();
+  yield* elect(cluster, s1, [s2, s3]);
+  cluster.beginTest();
+  yield* spreadOldEntries(cluster, { leader: s1, follower: s3, stranded, key });
+  cluster.describe(`${s1} was elected again, and sent its old entries to ${s3}.`);
+  return { s1, s2, s5, total, appended, canGrow, appends: [...appends] };
+}
+
+/** Stages (d) of the figure, which a correct leader may have turned into (e). */
+function* finish(
+  cluster: Cluster,
+  { s1, s2, s5 }: Spread,
+  { key, isSplit }: { key: string; isSplit: boolean },
+): Script {
+  crash(cluster, s1);
+  cluster.kill(s2);
+  cluster.describe(`Then ${s1} and ${s2} were killed.`);
+  const hasWon = yield* challenge(cluster, s5, [{ key }]);
+  if (hasWon || isSplit) return;
+  cluster.notes.push(
+    "The rule may be untested: the old entries may have travelled in one append with a new one. The last candidate " +
+      "then loses, as in case (e) of Figure 8, with the rule or without it.",
+  );
+}
+
+/** Whether the old entries are known to have needed several appends, so that the first had no entry of the new term. */
+function wasSplit({ traffic }: Cluster, spread: Spread, earlier: Spread | undefined): boolean {
+  if (traffic.showsValues) {
+    const [first, last] = [spread.appended[0], spread.appended.at(-1)];
+    if (first === undefined || last === undefined) return false;
+    const withFirst = spread.appends.filter((text) => text.includes(first.request.value));
+    return withFirst.length > 0 && !withFirst.some((text) => text.includes(last.request.value));
+  }
+  // Encoded appends have reached their limit if they did not grow with the entries. The one large value doesn't grow.
+  if (earlier === undefined) return false;
+  const [before, now] = [largestLength(earlier), largestLength(spread)];
+  return now < Math.max(1.1 * before, (spread.total / earlier.total) * (before - 2 * LARGE_VALUE_LENGTH));
+}
+
+function largestLength({ appends }: Spread): number {
+  return appends.reduce((largest, { length }) => Math.max(largest, length), 0);
+}
+
+/** Lets `among` elect a leader, and loses everything that it sends as the leader, until `stopIntercepting`. */
+function* electWithoutReplicating(cluster: Cluster, among: Group): Script<CourseAddress> {
+  const { traffic } = cluster;
+  cluster.intercept(({ from, message }) =>
+    among.includes(from) && traffic.isFromLeader(from, message) ? "lose" : "pass",
+  );
+  const heartbeats = traffic.count("heartbeats");
+  const leader = yield* cluster.until(() => among.find((id) => heartbeats(id) > 0), { polling: among });
+  confirm(leader, `None of ${listText(among)} was seen to lead.`);
+  return leader;
+}
+
+/** Lets the leader replicate until it shows a client that the put of `key` is committed, or has declined to. */
+function* spreadOldEntries(
+  cluster: Cluster,
+  situation: { leader: CourseAddress; follower: CourseAddress; stranded: readonly TrackedPut[]; key: string },
+): Script {
+  const { leader, follower, stranded, key } = situation;
+  const resent = stranded.map(({ request }) => cluster.traffic.track(leader, request.value));
+  const isAcknowledged = () => stranded.some(({ request }) => request.key === key && isOk(request));
+  const isSent = () => resent.some((sentTo) => sentTo.has(follower));
+  const spreading = () => cluster.until(() => isAcknowledged() || isSent(), { timeoutMs: cluster.timeoutMs / 2 });
+  // Some leaders repair a log only when they have a new entry. That is case (e) of the figure.
+  if (!(yield* spreading())) cluster.client.put(leader);
+  const hasSpread = yield* spreading();
+  confirm(hasSpread, `No message of ${leader} to ${follower} was seen to carry the old entries.`);
+  const link = { leader, followers: [follower] };
+  if (yield* delayUntil(cluster, link, isAcknowledged)) return;
+  // The get comes last, because it may become an entry of the new term.
+  const get = cluster.client.get(leader, key);
+  yield* delayUntil(cluster, link, () => get.answer !== undefined);
+}

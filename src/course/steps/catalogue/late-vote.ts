@@ -1,0 +1,115 @@
+// The step on votes that arrive late, or twice (§5.2).
+//
+// A step can't read terms, and a candidate may repeat its request within a term. So a second round of requests doesn't
+// prove that the held votes are old. The candidate first has to follow another leader: its next campaign then has a
+// higher term than any vote that it was granted before.
+import { listText } from "../../../lab/explain/index.ts";
+import type { CourseAddress } from "../../protocol.ts";
+import { confirm, type Script, wrong } from "../attempt.ts";
+import type { Cluster, Group } from "../cluster.ts";
+import { awaitCampaign, awaitLeader, confirmAccepted } from "../staging/leaders.ts";
+import { startElected } from "../staging/start.ts";
+import { BATCH_MS, REACTION_MS, ROUND_TRIP_MS } from "../staging/times.ts";
+import type { Step } from "../step.ts";
+
+export const lateVote: Step = {
+  name: "late-vote",
+  summary: "an old or repeated vote doesn't count",
+  rule: "A candidate needs the votes of a majority of different replicas, all granted in its current term (§5.1, §5.2).",
+  symptoms: ["wrong"],
+  advice:
+    "Send the term with each vote, and ignore a vote whose term isn't your current one. Keep the voters' ids in a " +
+    "set instead of counting messages, and empty that set at each election.",
+  stricter: "The grader neither delays nor repeats messages.",
+  lesson: "election",
+  *run(cluster) {
+    const { leader, followers } = yield* startElected(cluster);
+    const [candidate, ...voters] = followers;
+    cluster.kill(leader);
+    yield* holdVotes(cluster, candidate, voters);
+    cluster.describe(
+      `The leader ${leader} was killed. ${candidate} campaigned, and the replies of ${listText(voters)} were delayed.`,
+    );
+    const successor = yield* electAnother(cluster, candidate, voters);
+    cluster.describe(`${successor} was elected, and ${candidate} followed it.`);
+    const partner = cluster.random.pick(voters.filter((id) => id !== successor));
+    yield* deliverOldVotes(cluster, candidate, partner);
+    // The partner must hold no votes either.
+    confirm((yield* awaitLeader(cluster, voters)) !== partner, "The leader changed before the cut.");
+    yield* repeatVotes(cluster, [candidate, partner]);
+  },
+};
+
+/** Lets the voters answer a candidate that is two terms ahead, as in `campaignFirst`, and holds their answers. */
+function* holdVotes(cluster: Cluster, candidate: CourseAddress, voters: Group): Script {
+  const heldFrom = new Set<CourseAddress>();
+  cluster.connect();
+  yield* cluster.sleep(ROUND_TRIP_MS);
+  cluster.pause(voters);
+  cluster.connect(...voters.map((voter) => [candidate, voter]));
+  cluster.intercept(({ from, to }) => {
+    if (to !== candidate) return "pass";
+    heldFrom.add(from);
+    return "hold";
+  });
+  for (let term = 0; term < 2; term++) yield* awaitCampaign(cluster, candidate);
+  cluster.resume(voters);
+  yield* cluster.until(() => heldFrom.size === voters.length, { timeoutMs: BATCH_MS });
+  confirm(heldFrom.size >= 2, `Fewer than two replicas replied to ${candidate}.`);
+  yield* cluster.sleep(ROUND_TRIP_MS);
+}
+
+/** Returns a leader among the voters that all replicas name. The held messages stay held. */
+function* electAnother(cluster: Cluster, candidate: CourseAddress, voters: Group): Script<CourseAddress> {
+  cluster.pause([candidate]);
+  cluster.cutOff(candidate);
+  cluster.intercept(() => "pass");
+  yield* awaitLeader(cluster, voters);
+  cluster.heal();
+  cluster.resume([candidate]);
+  const leader = yield* awaitLeader(cluster);
+  confirm(leader !== candidate, `${candidate} won a later election.`);
+  // New votes could rightly elect the candidate, so it must be seen to follow once more.
+  confirm((yield* awaitLeader(cluster)) === leader, "The leader changed before the cut.");
+  return leader;
+}
+
+/** Isolates the candidate, and gives it the held votes in its next campaign. */
+function* deliverOldVotes(cluster: Cluster, candidate: CourseAddress, partner: CourseAddress): Script {
+  const hasWon = () => cluster.traffic.of(candidate).ledLast;
+  cluster.intercept(({ from, to }) => (from === candidate || to === candidate ? "lose" : "pass"));
+  yield* cluster.sleep(ROUND_TRIP_MS);
+  yield* awaitCampaign(cluster, candidate);
+  confirm(!hasWon(), `${candidate} seemed to lead before the delayed replies had arrived.`);
+  cluster.release();
+  cluster.describe(`${candidate} was cut off, and campaigned again. Only the delayed replies reached it.`);
+  cluster.beginTest();
+  if (!(yield* cluster.until(hasWon, { timeoutMs: REACTION_MS }))) return;
+  cluster.cutOff(candidate, partner);
+  cluster.stopIntercepting();
+  yield* confirmAccepted(cluster, candidate, [candidate, partner]);
+  wrong(`${candidate} acted as the leader, although all votes but its own were from an earlier election.`);
+}
+
+/** Cuts two followers off, and delivers each message between them three times. */
+function* repeatVotes(cluster: Cluster, pair: Group): Script {
+  const { traffic } = cluster;
+  const campaigns = traffic.count("campaigns");
+  const winner = () => pair.find((id) => campaigns(id) > 0 && traffic.of(id).ledLast);
+  cluster.cutOff(...pair);
+  cluster.intercept(({ from }) => (pair.includes(from) ? "hold" : "pass"));
+  cluster.describe(`${listText(pair)} then reached only each other, and each of their messages arrived three times.`);
+  const deliverThrice = () => {
+    if (winner() !== undefined) return winner();
+    const released = cluster.release();
+    for (const id of [...pair, ...pair]) released.repeatFrom(id);
+    return undefined;
+  };
+  yield* cluster.until(() => deliverThrice() ?? campaigns(...pair) >= 4, { polling: pair });
+  const leader = yield* cluster.until(deliverThrice, { timeoutMs: REACTION_MS });
+  confirm(campaigns(...pair) > 0, "Neither was seen to campaign.");
+  if (leader === undefined) return;
+  cluster.stopIntercepting();
+  yield* confirmAccepted(cluster, leader, pair);
+  wrong(`${leader} acted as the leader, although only one other replica can have voted for it.`);
+}

@@ -1,0 +1,35 @@
+// Elections of a replica whose log was behind the others': after its repair, or without one.
+import type { CourseAddress } from "../../protocol.ts";
+import { confirm, type Script } from "../attempt.ts";
+import type { Cluster, Group } from "../cluster.ts";
+import { campaignFirst, elect, findLeader } from "./leaders.ts";
+import { areServedBy, put, readAfterPut } from "./requests.ts";
+import { settle } from "./start.ts";
+
+/** Commits a put with a `majority` that needs `replica`. If another replica leads, kills it, and elects `replica`. */
+export function* repairAndElect(cluster: Cluster, replica: CourseAddress, majority: Group): Script {
+  yield* put(cluster, { among: majority });
+  yield* settle(cluster, majority);
+  const leader = yield* findLeader(cluster, majority);
+  if (leader === replica) return;
+  cluster.kill(leader);
+  yield* elect(cluster, replica);
+}
+
+/**
+ * Lets a candidate that lacks some puts campaign first, and returns whether it won. Puts that a client saw must remain.
+ */
+export function* challenge(
+  cluster: Cluster,
+  candidate: CourseAddress,
+  puts: readonly { readonly key: string }[],
+): Script<boolean> {
+  cluster.describe(`The others were then connected only to ${candidate}, so that only it could win an election.`);
+  cluster.beginTest();
+  const hasWon = yield* campaignFirst(cluster, candidate);
+  cluster.describe(`${candidate} campaigned, and ${hasWon ? "won" : "did not win"}. The network was healed.`);
+  cluster.heal();
+  const gets = yield* readAfterPut(cluster, puts);
+  confirm(!hasWon || areServedBy(candidate, gets), `${candidate} won, but was replaced before it had answered a get.`);
+  return hasWon;
+}
