@@ -3,7 +3,7 @@ import { randomInt } from "node:crypto";
 import { writeFileSync } from "node:fs";
 import { Command, Option } from "commander";
 import { didYouMean, shellWords, similarNames } from "../../base/index.ts";
-import { STEP_REPORT_FORMATS, tally } from "../../course/report/index.ts";
+import { STEP_REPORT_FORMATS, tally, untestedLines } from "../../course/report/index.ts";
 import { isJudged, runSteps, STEPS, type Step, type StepResult, stepsFor } from "../../course/steps/index.ts";
 import { writeStdout } from "../../platform/terminal/index.ts";
 import { ConfigError, integer } from "../flags.ts";
@@ -109,6 +109,7 @@ async function concludeSteps(results: readonly StepResult[], { view = false }: S
   const judged = results.filter(isJudged);
   const hasSkipped = results.some(({ verdict }) => verdict === "not-run");
   writeStdout(`\n${tally(results)}${hasSkipped ? " With --continue, all steps run." : ""}\n`);
+  for (const line of untestedLines(results)) writeStdout(`${line}\n`);
   if (judged.length === 0) return;
   if (!judged.some(({ verdict }) => verdict === "passed")) process.exitCode = 1;
   const runs = judged.map(({ verdict, attempt }) => ({ passed: verdict !== "failed", directory: attempt.directory }));

@@ -6,6 +6,7 @@ import { STEPS } from "../steps/catalogue/index.ts";
 import { protocolOf, stepsFor } from "../steps/protocols.ts";
 import { adviceAfter } from "../steps/step.ts";
 import { durationMsOf, isJudged, type JudgedStep, type StepResult } from "../steps/step-result.ts";
+import { KNOWN_TO_PASS, NEVER_STAGED } from "../steps/untested.ts";
 import { hanging } from "./diagnosis-lines.ts";
 import { wrap } from "./tables.ts";
 
@@ -57,6 +58,21 @@ export function tally(results: readonly StepResult[]): string {
   const parts = others.map((verdict) => `${total(verdict)} ${VERDICTS[verdict].words}`);
   const applicable = results.length - total("not-applicable");
   return `${[`${total("passed")} of ${count(applicable, "step")} passed`, ...parts].join(", ")}.`;
+}
+
+/** What remains untested after all steps have run without a failure. After any other run it is empty. */
+export function untestedLines(results: readonly StepResult[]): readonly string[] {
+  const judged = results.filter(isJudged);
+  const [first] = judged;
+  if (first === undefined || results.length < STEPS.length || judged.some(({ verdict }) => verdict === "failed"))
+    return [];
+  const unstaged = judged.filter(({ verdict }) => verdict === "not-staged").map(({ name }) => name);
+  const texts = [
+    ...(unstaged.length === 0 ? [] : [`The rules of the steps that were not staged: ${listText(unstaged)}.`]),
+    NEVER_STAGED,
+  ];
+  const item = (text: string) => hanging("- ", wrap(protocolOf(first).reword(text), TEXT_WIDTH));
+  return ["", "Still untested:", ...texts.map(item), "These mistakes are known to pass:", ...KNOWN_TO_PASS.map(item)];
 }
 
 /** What the trace proves, what was staged, and what came of it. */

@@ -1,0 +1,37 @@
+// The end of a full pass: what remains untested.
+import assert from "node:assert/strict";
+import { readFileSync } from "node:fs";
+import { test } from "node:test";
+import { untestedLines } from "../../../src/course/report/index.ts";
+import { type JudgedStep, stepsFor } from "../../../src/course/steps/index.ts";
+import { KNOWN_TO_PASS } from "../../../src/course/steps/untested.ts";
+
+const files = { directory: "runs/x", durationMs: 1, exception: undefined };
+const attempt = { outcome: "passed", reachedTest: true, staged: [], notes: [], ...files } as const;
+
+function resultsOf(verdicts: Record<string, JudgedStep["verdict"]> = {}, options = {}): JudgedStep[] {
+  const rest = { attempt, otherAttempts: [], replay: "" };
+  return stepsFor(options).map((step) => ({ ...step, ...rest, verdict: verdicts[step.name] ?? "passed" }));
+}
+
+const textOf = (results: readonly JudgedStep[]) => untestedLines(results).join(" ").replace(/\s+/g, " ");
+
+test("a full pass ends with what no step stages, and with the mistakes that pass", () => {
+  assert.match(textOf(resultsOf()), /Still untested: - No step restarts.* configs .*known to pass: - Followers/);
+  assert.match(textOf(resultsOf({ "one-vote": "not-staged" })), /were not staged: one-vote\./);
+  assert.match(textOf(resultsOf({}, { protocol: "maelstrom" })), /restarts a node, [^.]*\. These mistakes/);
+});
+
+test("a run with a failure, or of only some steps, has no such ending", () => {
+  assert.deepEqual(untestedLines(resultsOf({ "held-requests": "failed" })), []);
+  assert.deepEqual(untestedLines(resultsOf().slice(1)), []);
+});
+
+test("the manual lists the same mistakes", () => {
+  const manual = readFileSync(new URL("../../../docs/course/course-steps.md", import.meta.url), "utf8");
+  const items = manual.split("known to pass:\n\n")[1]?.split("\n\n")[0]?.split("\n") ?? [];
+  assert.deepEqual(
+    items.map((item) => /^- (.*?\.)(?: |$)/.exec(item)?.[1]),
+    KNOWN_TO_PASS,
+  );
+});
