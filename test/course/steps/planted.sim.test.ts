@@ -34,6 +34,7 @@ for (const [place, mistake] of (Object.keys(STEP_OF) as (keyof typeof STEP_OF)[]
           assert.equal(verdict, "failed", report);
           assert.ok(shown.reachedTest || mistake === SHOWN_EARLIER, report);
           assert.ok(step.symptoms.includes(shown.outcome), report);
+          assert.equal(shown.otherAdvice, undefined, report);
         }
       });
     }
@@ -58,6 +59,7 @@ for (const [name, replicas] of CORRECT) {
       for (const seed of SEEDS) {
         const { verdict, report } = runStep(step, replicas, { seed });
         assert.equal(verdict, "passed", report);
+        assert.doesNotMatch(report, /That is a guess/);
       }
     }
   });
