@@ -9,17 +9,21 @@ import { listText } from "../../../lab/explain/index.ts";
 import type { CourseAddress } from "../../protocol.ts";
 import { confirm, type Script } from "../attempt.ts";
 import type { Cluster, Group } from "../cluster.ts";
-import { countAppended, crash, delayUntil, strandPuts, type TrackedPut } from "../staging/entries.ts";
+import { countAppended, crash, delayUntil, strandPuts, type TrackedPut, track } from "../staging/entries.ts";
 import { elect, findLeader } from "../staging/leaders.ts";
 import { challenge } from "../staging/repair.ts";
 import { readAfterPut } from "../staging/requests.ts";
 import { type Roles, rolesUnder, settle, startServing } from "../staging/start.ts";
+import { REACTION_MS, ROUND_TRIP_MS } from "../staging/times.ts";
 import type { Step } from "../step.ts";
 import { isOk } from "../step-client.ts";
 import { LARGE_VALUE_LENGTH } from "../traffic.ts";
 
 /** The number of stranded entries. A replica that passes `long-catch-up` sends fewer than the maximum in one append. */
 const ENTRIES = { first: 120, max: 720 };
+
+/** A socket's default buffer holds this many requests, even if the replica reads none meanwhile. */
+const BURST_PUTS = 120;
 
 /** The factor by which that number grows. Less than the minimum would not show in the size of an append. */
 const GROWTH = { min: 1.25, max: 3 };
@@ -34,6 +38,8 @@ interface Spread extends Readonly<Record<"s1" | "s2" | "s5", CourseAddress>> {
   readonly appended: readonly TrackedPut[];
   /** Whether more puts would make its log longer. A leader with one batch in flight appends no more. */
   readonly canGrow: boolean;
+  /** Whether those are all of them. */
+  readonly isComplete: boolean;
   /** The messages of S1 to S3. */
   readonly appends: readonly string[];
 }
@@ -79,7 +85,7 @@ function* stageUntilSpread(
   { leader: s1, followers: [s2, ...majority] }: Roles,
   { total, key }: { total: number; key: string },
 ): Script<Spread> {
-  const stranded = yield* strandPuts(cluster, { leader: s1, follower: s2, total, key });
+  const stranded = yield* strandInBursts(cluster, { leader: s1, follower: s2, total, key });
 
   const s5 = yield* electWithoutReplicating(cluster, majority);
   cluster.client.put(s5);
@@ -87,27 +93,54 @@ function* stageUntilSpread(
 
   const s3 = cluster.random.pick(majority.filter((id) => id !== s5));
   const appended = stranded.slice(0, countAppended(stranded));
-  const canGrow = appended.length === stranded.length || !cluster.traffic.showsValues;
   const appends = cluster.traffic.record({ from: s1, to: s3 });
   cluster.stopIntercepting();
   yield* elect(cluster, s1, [s2, s3]);
   cluster.beginTest();
   yield* spreadOldEntries(cluster, { leader: s1, follower: s3, stranded, key });
   cluster.describe(`${s1} was elected again, and sent its old entries to ${s3}.`);
-  return { s1, s2, s5, total, appended, canGrow, appends: [...appends] };
+  const canGrow = countAppended(stranded) === stranded.length || !cluster.traffic.showsValues;
+  const isComplete = appended.length === stranded.length;
+  return { s1, s2, s5, total, appended, isComplete, canGrow, appends: [...appends] };
+}
+
+/** As `strandPuts`, at the pace of the leader. Returns the puts of the first burst, and the last of each further one. */
+function* strandInBursts(
+  cluster: Cluster,
+  { leader, follower, total, key }: { leader: CourseAddress; follower: CourseAddress; total: number; key: string },
+): Script<TrackedPut[]> {
+  const { client, traffic } = cluster;
+  const puts = yield* strandPuts(cluster, { leader, follower, total: BURST_PUTS, key });
+  // The others must elect no leader yet.
+  cluster.connect([leader, follower]);
+  for (let sent = BURST_PUTS; ; sent += BURST_PUTS) {
+    if (!traffic.showsValues) yield* cluster.sleep(2 * ROUND_TRIP_MS);
+    else yield* cluster.until(() => countAppended(puts) === puts.length, { timeoutMs: 2 * REACTION_MS });
+    if (sent >= total) break;
+    for (let at = sent + 1; at < Math.min(total, sent + BURST_PUTS); at++) client.put(leader);
+    puts.push(track(cluster, client.put(leader)));
+  }
+  if (total > BURST_PUTS) cluster.describe(`It was sent ${total - BURST_PUTS} more.`);
+  cluster.cutOff(leader, follower);
+  return puts;
 }
 
 /** Stages (d) of the figure, which a correct leader may have turned into (e). */
 function* finish(
   cluster: Cluster,
-  { s1, s2, s5 }: Spread,
+  { s1, s2, s5, total, isComplete }: Spread,
   { key, isSplit }: { key: string; isSplit: boolean },
 ): Script {
   crash(cluster, s1);
   cluster.kill(s2);
   cluster.describe(`Then ${s1} and ${s2} were killed.`);
+  // A successor may hold a get for a long time, while it is unsure whether the dead leader has answered its key's put.
+  cluster.timeoutMs *= 2;
   const hasWon = yield* challenge(cluster, s5, [{ key }]);
   if (hasWon || isSplit) return;
+  // On a busy machine, a leader may step down in the middle of a long burst.
+  const isWorthRetry = total > ENTRIES.first && !isComplete && cluster.attempt < 3;
+  confirm(!isWorthRetry, `${s1} was not seen to append all ${total} puts.`);
   cluster.notes.push(
     "The rule may be untested: the old entries may have travelled in one append with a new one. The last candidate " +
       "then loses, as in case (e) of Figure 8, with the rule or without it.",

@@ -26,9 +26,6 @@ export function* awaitSent(cluster: Cluster, { request, sentTo }: TrackedPut): S
   confirm(isSent, `No message of ${request.to} was seen to carry the put.`);
 }
 
-/** A socket's default buffer holds this many requests, even if the replica reads none meanwhile. */
-const BURST_PUTS = 120;
-
 /** The options of `strandPuts`. */
 interface Stranding {
   readonly leader: CourseAddress;
@@ -45,8 +42,6 @@ interface Stranding {
  * The puts arrive right after an earlier one has committed, so the leader has a lease and no batch in flight. Some
  * leaders then send the first put alone, and wait for its commit. So in every second attempt, the puts arrive just
  * before the earlier one's confirmations, and leave as one batch. That order is harder to hit on a busy machine.
- *
- * Returns the puts of the first burst, and the last put of each further burst.
  */
 export function* strandPuts(cluster: Cluster, { leader, follower, total, key }: Stranding): Script<TrackedPut[]> {
   const { client } = cluster;
@@ -57,18 +52,13 @@ export function* strandPuts(cluster: Cluster, { leader, follower, total, key }: 
     cluster.intercept(({ to }) => (to === leader ? "hold" : "pass"));
     yield* cluster.sleep(ROUND_TRIP_MS);
   }
-  const keys = Array.from({ length: Math.min(total, BURST_PUTS) - 1 }, (_, at) => (at === 0 ? key : undefined));
+  const keys = Array.from({ length: total - 1 }, (_, at) => (at === 0 ? key : undefined));
   const puts = [...keys.map((one) => track(cluster, client.put(leader, { key: one }))), trackPut(cluster, leader)];
   cluster.stopIntercepting();
   cluster.cutOff(leader, follower);
   cluster.describe(
     `The leader ${leader} could reach only ${follower}, and got ${count(total, "put")} that it could not commit.`,
   );
-  for (let sent = BURST_PUTS; sent < total; sent += BURST_PUTS) {
-    yield* cluster.until(() => countAppended(puts) === puts.length, { timeoutMs: ROUND_TRIP_MS });
-    for (let at = sent + 1; at < Math.min(total, sent + BURST_PUTS); at++) client.put(leader);
-    puts.push(track(cluster, client.put(leader)));
-  }
   return puts;
 }
 
