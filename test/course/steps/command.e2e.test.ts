@@ -75,7 +75,9 @@ describe("keelson course steps", { concurrency: 2, timeout: 1_200_000 }, () => {
       "--replica",
       python("raft.py", "early-answer"),
     ]);
-    assert.deepEqual([status, verdicts], [1, ["failed", "passed"]]);
+    assert.deepEqual([status, verdicts], [1, ["failed", "failed"]]);
+    // The script of majority-suffices sees nothing wrong.
+    assert.match(results[1]?.attempt.proof ?? "", /acknowledged a put before a majority had confirmed it/);
     const why = await runKeelson(["trace", "why", results[0]?.attempt.directory ?? ""], { cwd });
     assert.match(why.stdout, /The step minority-waits failed.*could reach only/s);
   });

@@ -60,6 +60,13 @@ test("in a dialect whose names leave the meaning open, two votes are a note", ()
   assert.match(shown.notes.join(), /voted twice.*That is a guess/);
 });
 
+test("a refusal that happens to be the last answer before a victory isn't learned as a vote", () => {
+  for (let seed = 10; seed < 20; seed++) {
+    const { shown, report } = runStep(stepNamed("no-leader"), planted("terse"), { seed });
+    assert.deepEqual(shown.notes, [], report);
+  }
+});
+
 test("a leader without a majority is named first, and the advice on logs is withheld", () => {
   const { text } = failure(stepNamed("older-log"), planted("paper", "leads-with-minority"));
   assert.match(text, /^trace: \w+ led without the votes of a majority\..* next: Lead only with granted votes/);

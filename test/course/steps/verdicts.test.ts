@@ -119,12 +119,13 @@ test("a failure says what was staged, what a client saw, the rule, what to write
     text,
     /staged: .*campaigned, and won.* saw: .*the older value.* rule: .*§5\.4\.1.* next: Before you vote/,
   );
-  assert.match(text, /caution: .*earlier step.* grader: This step is stricter/);
+  assert.match(text, /grader: This step is stricter/);
+  assert.doesNotMatch(text, /caution:/);
 });
 
 test("a failure before the situation gets no advice on the step's rule", () => {
   const text = explained(resultOf(stepNamed("older-log"), planted("paper", "ignores-votes")));
-  assert.match(text, /did not agree on a leader.*The situation was not staged/);
+  assert.match(text, /did not agree on a leader.*The situation was not staged.* caution: .*earlier step/);
   assert.doesNotMatch(text, /rule:|next:/);
 });
 

@@ -306,6 +306,8 @@ function learnVerdicts(
     .flatMap(({ from, event }) => answers.findLast(({ to, arrived }) => to === from && arrived < event) ?? []);
   const [yes] = [...Map.groupBy(decisive, wordingOf).values()].find((same) => same.length > decisive.length / 2) ?? [];
   if (yes === undefined || yes.isYes === false) return;
+  // After a split vote, the last answer may be a refusal. A few elections count only if the run's first answer agrees.
+  if (kind === "vote" && decisive.length < ELECTIONS_MIN && wordingOf(answers[0] ?? yes) !== wordingOf(yes)) return;
   const isAlike = (answer: RecordedPeerMessage): boolean =>
     answer.label === yes.label && flags.get(answer)?.length === 1;
   // Logs are empty at first, so the first append succeeds. If its answer differs, the flag means something else.
@@ -332,6 +334,7 @@ function firstAppendsAfterElections(peers: readonly RecordedPeerMessage[]): read
 
 /** This many elections and puts are enough to learn from. */
 const OUTCOMES_MAX = 200;
+const ELECTIONS_MIN = 5;
 
 /**
  * The fields of each answer that can be its verdict: booleans, null, numbers that are only ever 0 or 1, and the
