@@ -29,11 +29,19 @@ function lone({ freeMib = 0, unusedMib = 0, unstoredMib = 0 }) {
 }
 
 test("the writes in flight fit into the free bytes, however many pages of the store are unused", () => {
-  const { space, replica } = lone({ freeMib: 11, unusedMib: 60 });
-  assert.equal(replica.given.roomBytes, 3 * MIB);
+  const { space } = lone({ freeMib: 15, unusedMib: 60 });
   space.admitted(2 * MIB);
   assert.equal(space.isBusy(0.5 * MIB), false);
   assert.equal(space.isBusy(MIB), true);
+});
+
+test("after a deletion, a large write is admitted alone, although the file hasn't shrunk", () => {
+  assert.equal(lone({ freeMib: 8 }).replica.given.roomBytes, 0);
+  const { space, replica } = lone({ freeMib: 8, unusedMib: 60 });
+  assert.equal(replica.given.roomBytes, 20 * MIB);
+  assert.equal(space.isBusy(1.5 * MIB), false);
+  space.admitted(1.5 * MIB);
+  assert.equal(space.isBusy(1), true);
 });
 
 test("the log isn't offered the bytes that the store is about to take", () => {

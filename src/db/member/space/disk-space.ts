@@ -14,7 +14,8 @@ const MIB = 1024 * 1024;
 const MARGIN_BYTES = 8 * MIB;
 /** A deletion adds a row for each key, and no deletion or expiry can be refused. */
 const DELETION_BYTES = 128;
-const FREE_BYTES_MIN = 2 * MIB;
+/** Enough for the largest write, or for the defragmentation of a store that has been emptied. */
+const FREE_BYTES_MIN = 6 * MIB;
 /** The writes that fit into this room are less than half a segment of the log. */
 const ROTATION_BYTES = 12 * MIB;
 /** A write takes its bytes once in the log, and up to twice in the store's pages. */
@@ -33,6 +34,11 @@ export class DiskSpace {
   private readonly parts: Parts;
   /** What the store could still take. */
   private roomBytes = Number.POSITIVE_INFINITY;
+  /**
+   * The part of it that writes in flight can rely on. The log can't use the free pages of the store's file, and the
+   * store may not: a large value needs adjacent pages, and a page is reused only some commits after it was freed.
+   */
+  private certainBytes = Number.POSITIVE_INFINITY;
   /** The writes that the last measurement doesn't show: those in flight then, and those admitted since. */
   private unmeasuredBytes = 0;
   /** The last measurement has seen every change of the store, also the pages that a compaction frees. */
@@ -46,7 +52,7 @@ export class DiskSpace {
 
   /** Whether a lone member is at the end of its disk. */
   get isShort(): boolean {
-    return this.roomBytes <= MARGIN_BYTES && this.isAlone;
+    return this.certainBytes <= MARGIN_BYTES && this.isAlone;
   }
 
   /** Call it after each turn. An idle member measures nothing, unless an alarm or a write waits for room. */
@@ -59,7 +65,7 @@ export class DiskSpace {
       member.watchable.store.sizeBytes - measured.sizeBytes,
       member.replica.appendedBytes - measured.appendedBytes,
     );
-    const hasGrown = grownBytes > GROWTH_SHARE * Math.max(this.roomBytes, MIB);
+    const hasGrown = grownBytes > GROWTH_SHARE * Math.max(this.certainBytes, MIB);
     const mayHaveChanged = isAlarmed || member.replica.appliedIndex !== measured.appliedIndex;
     if (isHolding || hasGrown || (isOld && mayHaveChanged)) this.measure();
     if (isHolding && this.isAlone && Number.isFinite(this.roomBytes)) member.replica.commitSoon();
@@ -70,7 +76,7 @@ export class DiskSpace {
     if (this.isReserved) return true;
     if (this.parts.clock.now() - this.measured.atMs >= MEASURE_MS) this.measure();
     const isPending = this.unmeasuredBytes > 0 || !this.wasSettled;
-    return isPending && WRITE_FACTOR * (this.unmeasuredBytes + bytes) >= this.roomBytes && this.isAlone;
+    return isPending && WRITE_FACTOR * (this.unmeasuredBytes + bytes) >= this.certainBytes && this.isAlone;
   }
 
   admitted(bytes: number): void {
@@ -110,10 +116,8 @@ export class DiskSpace {
     const marginBytes = MARGIN_BYTES + DELETION_BYTES * member.watchable.store.liveKeys;
     // The log must not outrun the deletion of its old segments.
     const roomBytesMax = freeBytes < nextSegmentBytes + FREE_BYTES_MIN ? ROTATION_BYTES : Number.POSITIVE_INFINITY;
-    // The free pages of the store's file count only for the margin. The log can't use them, and the store may not: a
-    // large value needs adjacent pages, and a page is reused only some commits after it was freed.
-    const keptBytes = Math.max(FREE_BYTES_MIN, marginBytes - unusedBytes);
-    this.roomBytes = Math.min(roomBytesMax, beyondLog - keptBytes);
+    this.roomBytes = beyondLog < FREE_BYTES_MIN ? 0 : Math.min(roomBytesMax, beyondLog + unusedBytes - marginBytes);
+    this.certainBytes = Math.min(this.roomBytes, beyondLog - FREE_BYTES_MIN);
     this.freeBytes = freeBytes - (WRITE_FACTOR - 1) * replica.unstoredBytes;
     this.used = diskPressure({ bytesInUse, roomBytes: Math.max(freeBytes / 4, beyondLog) + unusedBytes });
     this.unmeasuredBytes = replica.unstoredBytes;
