@@ -47,8 +47,8 @@ const EARLY_ANSWER: readonly MistakeKind[] = ["commit-quorum", "answer-before-co
 /** The causes of a wrong get that the messages can prove. */
 const PROVABLE_READS: readonly CauseKind[] = ["read-at-follower", "read-at-deposed-leader"];
 
-/** Fields that differ between the copies of one request. */
-const ADDRESSING = /^(?:dst|MID|msg_id)$/;
+/** Fields that may differ between two messages of one meaning. */
+const INCIDENTAL = /^(?:leader|MID|msg_id|in_reply_to)$|term/i;
 
 /** Examines the trace of an attempt. Call it after the last event. */
 export function* examiningStep(recording: Recording): Steps<StepEvidence> {
@@ -58,8 +58,9 @@ export function* examiningStep(recording: Recording): Steps<StepEvidence> {
   yield;
   const isPlain = isPlainDialect(recording);
   yield;
-  // Unless some message shows a value, those that carry one may have gone unnoticed.
-  const early = recording.peers.some(({ puts }) => puts.length > 0) ? earlyAnswers(recording) : undefined;
+  // Unless appends show their values, those that carry one may have gone unnoticed.
+  const showsValues = recording.peers.some((message) => isAppend(message) && message.puts.length > 0);
+  const early = showsValues ? earlyAnswers(recording) : undefined;
   yield;
   return {
     election: broken && { ...evidenceOf(broken), isCertain: isPlain },
@@ -80,8 +81,9 @@ function brokenElection(recording: Recording, leaderships: readonly LeadershipSp
 }
 
 /**
- * Whether the names in the messages say what their behaviour shows, each vote and append names its term, and each
- * campaign has one kind of request. A second kind may be a pre-vote, which binds no voter.
+ * Whether the names in the messages say what their behaviour shows, and each vote and append names its term. A campaign
+ * must also have one kind of request, and all granted votes one form: a second kind may be a pre-vote, which binds no
+ * voter, and a second form may be a refusal, such as `success: true, granted: 0`.
  */
 function isPlainDialect(recording: Recording): boolean {
   const isAsNamed = (learned: RecordedPeerMessage): boolean => {
@@ -91,13 +93,19 @@ function isPlainDialect(recording: Recording): boolean {
     const isSame = named.kind === learned.kind && named.isAnswer === learned.isAnswer && named.isYes === learned.isYes;
     return isSame && named.term !== undefined;
   };
-  const contentOf = ({ fields }: RecordedPeerMessage): string =>
-    JSON.stringify([...fields].filter(([name]) => !ADDRESSING.test(name)));
   const campaigns = Map.groupBy(recording.peers.filter(isVoteRequest), ({ from, term }) => `${from}/${term}`);
-  return (
-    recording.peers.every(isAsNamed) &&
-    [...campaigns.values()].every((requests) => new Set(requests.map(contentOf)).size === 1)
-  );
+  const votes = recording.peers.filter(({ kind, isYes }) => kind === "vote" && isYes === true);
+  return recording.peers.every(isAsNamed) && [...campaigns.values(), votes].every(areAlike);
+}
+
+function areAlike(messages: readonly RecordedPeerMessage[]): boolean {
+  const formOf = ({ fields, from, to }: RecordedPeerMessage): string => {
+    const telling = [...fields].filter(([name]) => !INCIDENTAL.test(name));
+    return JSON.stringify(
+      telling.map(([name, value]) => [name, value === from || value === to ? value === to : value]),
+    );
+  };
+  return new Set(messages.map(formOf)).size <= 1;
 }
 
 function wrongGetEvidence(

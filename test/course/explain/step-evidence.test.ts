@@ -1,0 +1,39 @@
+// Findings that may fail a step must not rest on a guess at what the messages mean.
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { finish } from "../../../src/base/index.ts";
+import { examiningStep } from "../../../src/lab/explain/index.ts";
+import { led, Run, recorded } from "./events.ts";
+
+const evidenceOf = (run: Run) => finish(examiningStep(recorded(run.events)));
+
+for (const [first, second, isCertain] of [
+  [{ granted: true }, { granted: true }, true],
+  [{ success: true, votedFor: "0000" }, { success: true, votedFor: "0001" }, true],
+  [{ success: true, votedFor: "0000" }, { success: true, votedFor: "0000" }, false],
+  [{ status: "ok", granted: 1 }, { status: "ok", granted: 0 }, false],
+] as const) {
+  test(`the replies ${JSON.stringify([first, second])} ${isCertain ? "are" : "may not be"} two votes`, () => {
+    const run = new Run();
+    const answers = { "0000": first, "0001": second };
+    for (const [candidate, more] of Object.entries(answers)) {
+      run.peer(1, candidate, "0002", { type: "RequestVote", leader: "FFFF" });
+      run.peer(1, "0002", candidate, { type: "RequestVoteReply", leader: "FFFF", more });
+    }
+    assert.equal(evidenceOf(run).election?.isCertain, isCertain);
+  });
+}
+
+for (const [value, isEarly] of [
+  ["700000001", true],
+  ["NzAwMDAwMDAx", false],
+] as const) {
+  test(`a forwarded put that is appended as ${value} on two of five ${isEarly ? "is" : "may not be"} early`, () => {
+    const run = led();
+    const answer = run.ask(4, "put", { to: "0001", value: "700000001" });
+    run.peer(4, "0001", "0000", { type: "forward", leader: "0000", more: { value: "700000001" } });
+    run.replicate(4.001, "0000", ["0001"], { value });
+    answer(4.002, { from: "0000" });
+    assert.equal(evidenceOf(run).earlyAnswer !== undefined, isEarly);
+  });
+}
