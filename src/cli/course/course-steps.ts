@@ -110,8 +110,8 @@ async function concludeSteps(results: readonly StepResult[], { view = false }: S
   const hasSkipped = results.some(({ verdict }) => verdict === "not-run");
   writeStdout(`\n${tally(results)}${hasSkipped ? " With --continue, all steps run." : ""}\n`);
   for (const line of untestedLines(results)) writeStdout(`${line}\n`);
-  if (judged.length === 0) return;
   if (!judged.some(({ verdict }) => verdict === "passed")) process.exitCode = 1;
+  if (judged.length === 0) return;
   const runs = judged.map(({ verdict, attempt }) => ({ passed: verdict !== "failed", directory: attempt.directory }));
   await conclude(runs, { view });
 }

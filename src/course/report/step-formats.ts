@@ -12,9 +12,10 @@ export interface StepsRun {
   readonly steps: readonly StepResult[];
 }
 
-/** The JSON report. `passed` is true only if every applicable step passed. New fields don't change `version`. */
+/** The JSON report. `passed` is true if steps ran, and all applicable ones passed. New fields keep `version`. */
 export function formatStepsJson(run: StepsRun): string {
-  const passed = run.steps.every(({ verdict }) => verdict === "passed" || verdict === "not-applicable");
+  const applicable = run.steps.filter(({ verdict }) => verdict !== "not-applicable");
+  const passed = applicable.length > 0 && applicable.every(({ verdict }) => verdict === "passed");
   return `${JSON.stringify({ format: "keelson-steps-report", version: 1, passed, ...run }, null, 2)}\n`;
 }
 

@@ -53,6 +53,11 @@ describe("keelson course steps --protocol maelstrom", { concurrency: 2, timeout:
     assert.deepEqual([score, max_score, mark], [0, 0, undefined]);
   });
 
+  test("a run in which no step is applicable doesn't pass", async () => {
+    const { status, report } = await steps(["held-requests"]);
+    assert.deepEqual([status, report.passed], [1, false]);
+  });
+
   test("a log on stdout fails the first step", async () => {
     const { status, text } = await steps(["init"], "logs-to-stdout");
     assert.match(
