@@ -33,6 +33,13 @@ TypeError: no entry
 Node.js v24.21.0`,
     "TypeError: no entry (kv.js, line 12, in put)",
   ],
+  "Node, without a frame of the program": [
+    `Error: send EMSGSIZE 127.0.0.1:52902
+    at doSend (node:dgram:727:16)
+
+Node.js v24.21.0`,
+    "Error: send EMSGSIZE 127.0.0.1:52902 (undefined)",
+  ],
   "Node, at the top level of a module": [
     `ReferenceError: x is not defined
     at file:///home/x/kv.mjs:3:1`,

@@ -58,7 +58,9 @@ export class Exceptions {
       this.#open.set(replica, { at, text, place: undefined });
     } else if (trace?.text !== undefined) {
       const place = placeIn(NEXT_PLACE, text);
-      if (place !== undefined) this.#close(replica, { ...trace, text: trace.text, place });
+      // A stack that has only Node's own frames ends with Node's version.
+      if (place !== undefined || text.startsWith("Node.js v"))
+        this.#close(replica, { ...trace, text: trace.text, place });
     }
   }
 
