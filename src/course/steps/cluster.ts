@@ -34,6 +34,8 @@ export interface WaitOptions {
   readonly polling?: Group;
   /** The time before the first of these requests. */
   readonly pollAfterMs?: number;
+  /** The time between them. */
+  readonly pollMs?: number;
 }
 
 /** About the interval between the requests of the course's configs. */
@@ -153,14 +155,14 @@ export class Cluster {
 
   /** Waits until `condition` gives a truthy value, and returns that. Returns undefined after the timeout. */
   *until<T>(condition: () => T | false | undefined, options: WaitOptions = {}): Script<T | undefined> {
-    const { timeoutMs = this.timeoutMs, polling = [], pollAfterMs = POLL_MS } = options;
+    const { timeoutMs = this.timeoutMs, polling = [], pollAfterMs = POLL_MS, pollMs = POLL_MS } = options;
     const elapsedMs = this.clock.stopwatch();
     for (let pollAt = pollAfterMs; ; yield) {
       const result = condition();
       if (result) return result;
       if (elapsedMs() >= timeoutMs) return undefined;
       if (elapsedMs() < pollAt) continue;
-      pollAt = elapsedMs() + POLL_MS;
+      pollAt = elapsedMs() + pollMs;
       this.#poll(polling);
     }
   }

@@ -8,12 +8,20 @@ import { REACTION_MS, TIMER_MS } from "./times.ts";
 /** Voters that refuse need not answer, so the wait for their answers has this limit. */
 const VOTES_MS = 1000;
 
+/** Some leaders send a heartbeat only after a pause in the requests, so polls slow down after this time. */
+const EAGER_MS = 2000;
+const PATIENT_POLL_MS = 300;
+
 /** Waits until new messages of all of `among` name the same one of them, and returns that leader. */
 export function* awaitLeader(cluster: Cluster, among: Group = cluster.running): Script<CourseAddress> {
   const { traffic } = cluster;
   const messages = traffic.count("messages");
   traffic.forgetNames();
-  const leader = yield* cluster.until(() => traffic.agreedLeader(among), { polling: among });
+  const agreed = () => traffic.agreedLeader(among);
+  const patiently = { polling: among, timeoutMs: cluster.timeoutMs - EAGER_MS, pollMs: PATIENT_POLL_MS };
+  const leader =
+    (yield* cluster.until(agreed, { polling: among, timeoutMs: EAGER_MS })) ??
+    (yield* cluster.until(agreed, patiently));
   if (leader !== undefined) return leader;
   const names = [
     ...Map.groupBy(among, (id) => (traffic.namedBy(id) ? `last named ${traffic.namedBy(id)}` : "named none")),
