@@ -22,6 +22,8 @@ import type { Step } from "./step.ts";
 /** The steps up to this one let a leader answer from its own map, without a log. */
 const LAST_WITHOUT_LOG = "store";
 
+const GUESS = "That is a guess, because the names and fields of the messages leave their meaning open.";
+
 const EVENTS_PER_TURN = 2000;
 
 /** Returns the attempt with what its trace adds. The trace must begin with its run event. */
@@ -34,33 +36,49 @@ export function* reviewing(step: Step, attempt: Attempt, trace: readonly TraceEv
   return reviewed(step, attempt, yield* examiningStep(recording));
 }
 
-function reviewed(step: Step, attempt: Attempt, evidence: StepEvidence): Attempt {
+function reviewed(step: Step, seen: Attempt, evidence: StepEvidence): Attempt {
   const { election, earlyAnswer, wrongGet } = evidence;
+  const doubts = election?.isCertain === false ? [`${election.text} ${GUESS}`] : [];
+  const attempt = { ...seen, notes: [...seen.notes, ...doubts] };
   const breach = [election, ...(needsLog(step) ? [earlyAnswer, wrongGet] : [])].find((each) => each?.isCertain);
-  if (breach !== undefined) return withBreach(step, attempt, breach);
-  const doubt = election && `${election.text} That is a guess, because the messages' names leave their meaning open.`;
-  const noted = doubt === undefined ? attempt : { ...attempt, notes: [...attempt.notes, doubt] };
+  if (breach !== undefined) {
+    const otherAdvice = adviceAfterBreach(step, attempt, { breach, evidence });
+    return { ...failedBy(breach, attempt), ...(otherAdvice !== undefined && { otherAdvice }) };
+  }
   const facts = concernsRule(attempt) ? refutation(step, attempt, evidence) : undefined;
-  if (facts === undefined) return noted;
+  if (facts === undefined) return attempt;
   const suspects = facts.fitting
     .map(mistakeOf)
     .map(({ mistake, check }) => `Possible: ${mistake}. To check, ${check}.`);
   const otherAdvice = ["This step's rule doesn't explain these facts.", ...suspects].join("\n");
-  return { ...noted, proof: facts.text, otherAdvice };
+  return { ...attempt, proof: facts.text, otherAdvice };
 }
 
-/** The facts that exclude the step's rule as the cause of a failure. No rule of the log applies without a leader. */
+function failedBy({ text: proof }: Evidence, attempt: Attempt): Attempt {
+  const { outcome } = attempt;
+  if (outcome === "passed" || outcome === "not-staged") return { ...attempt, outcome: "wrong", observed: proof, proof };
+  return { ...attempt, outcome: outcome === "stuck" ? "wrong" : outcome, proof };
+}
+
+/** Undefined: the script has seen this very mistake, so the step's own advice fits. */
+function adviceAfterBreach(
+  step: Step,
+  attempt: Attempt,
+  { breach: { fitting }, evidence }: { readonly breach: Evidence; readonly evidence: StepEvidence },
+): string | undefined {
+  const advice = fitting.map((kind) => mistakeOf(kind).advice).join(" ");
+  if (!concernsRule(attempt) || !step.symptoms.includes(attempt.outcome)) return advice;
+  if (attempt.outcome === "wrong" && fitting.some((kind) => isTestedBy(step, kind))) return undefined;
+  const isExplained = fitting.some((kind) => kind === evidence.wrongGet?.fitting[0]);
+  if (isExplained || refutation(step, attempt, evidence) !== undefined) return advice;
+  return `${advice}\nWhat the step saw may be a second mistake. ${step.rule} ${step.advice}`;
+}
+
+/** The facts that exclude the step's rule as the cause of a failure. */
 function refutation(step: Step, { outcome }: Attempt, { wrongGet, leaderless }: StepEvidence): Evidence | undefined {
-  if (outcome === "stuck") return needsLog(step) ? leaderless : undefined;
-  return wrongGet?.refuted.some((kind) => isTestedBy(step, kind)) ? wrongGet : undefined;
-}
-
-function withBreach(step: Step, attempt: Attempt, { text: proof, fitting }: Evidence): Attempt {
-  const hasFailed = attempt.outcome !== "passed" && attempt.outcome !== "not-staged";
-  const outcome = hasFailed && attempt.outcome !== "stuck" ? attempt.outcome : "wrong";
-  const failed = { ...attempt, outcome, observed: hasFailed ? (attempt.observed ?? proof) : proof, proof };
-  const isOwnRule = attempt.reachedTest && outcome === "wrong" && fitting.some((kind) => isTestedBy(step, kind));
-  return isOwnRule ? failed : { ...failed, otherAdvice: fitting.map((kind) => mistakeOf(kind).advice).join(" ") };
+  if (outcome !== "stuck") return wrongGet?.refuted.some((kind) => isTestedBy(step, kind)) ? wrongGet : undefined;
+  // Of the rules of the log, only the voters' check applies without a leader.
+  return needsLog(step) && !isTestedBy(step, "vote-without-log-check") ? leaderless : undefined;
 }
 
 function isTestedBy({ name }: Step, kind: MistakeKind): boolean {

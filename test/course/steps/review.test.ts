@@ -3,7 +3,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { explanationLines } from "../../../src/course/report/index.ts";
 import { runEventOf } from "../../../src/course/runner/index.ts";
-import { confirm } from "../../../src/course/steps/attempt.ts";
+import { confirm, stuck } from "../../../src/course/steps/attempt.ts";
 import type { Cluster } from "../../../src/course/steps/cluster.ts";
 import type { Step } from "../../../src/course/steps/index.ts";
 import { put } from "../../../src/course/steps/staging/requests.ts";
@@ -71,6 +71,15 @@ test("a leader without a majority is named first, and the advice on logs is with
   const { text } = failure(stepNamed("older-log"), planted("paper", "leads-with-minority"));
   assert.match(text, /^trace: \w+ led without the votes of a majority\..* next: Lead only with granted votes/);
   assert.doesNotMatch(text, /compare the terms/);
+});
+
+test("a breach that doesn't explain the step's own failure is followed by the step's advice", () => {
+  function* run(cluster: Cluster) {
+    yield* splitVote(true).run(cluster);
+    stuck("Nothing caught up.");
+  }
+  const { text } = failure({ ...stepNamed("catch-up"), run }, planted("paper", "votes-twice"));
+  assert.match(text, /saw: Nothing caught up\. next: Remember the vote.* a second mistake\..* After a refusal/);
 });
 
 test("a breach of the step's own rule keeps the step's advice", () => {

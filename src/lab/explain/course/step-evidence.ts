@@ -10,7 +10,7 @@ import { failingGetOf } from "./failed-step.ts";
 import type { RuleFinding } from "./finding.ts";
 import { type LeadershipSpan, leadershipsOf } from "./leadership.ts";
 import { type CauseKind, isMistake, type MistakeKind } from "./mistakes.ts";
-import { earlyAnswers, markOf } from "./replication.ts";
+import { answered, earlyAnswers, isUnconfirmed, markOf } from "./replication.ts";
 import { leaderlessPeriods } from "./timers.ts";
 import { explainWrongGet, type WrongGet } from "./wrong-gets.ts";
 
@@ -60,11 +60,11 @@ export function* examiningStep(recording: Recording): Steps<StepEvidence> {
   yield;
   // Unless appends show their values, those that carry one may have gone unnoticed.
   const showsValues = recording.peers.some((message) => isAppend(message) && message.puts.length > 0);
-  const early = showsValues ? earlyAnswers(recording) : undefined;
+  const earlyAnswer = showsValues ? earlyAnswerEvidence(recording) : undefined;
   yield;
   return {
     election: broken && { ...evidenceOf(broken), isCertain: isPlain },
-    earlyAnswer: early && { ...evidenceOf(early), fitting: EARLY_ANSWER, isCertain: true },
+    earlyAnswer,
     wrongGet: wrongGetEvidence(recording, leaderships, isPlain),
     leaderless: isPlain ? leaderlessEvidence(recording) : undefined,
   };
@@ -106,6 +106,15 @@ function areAlike(messages: readonly RecordedPeerMessage[]): boolean {
     );
   };
   return new Set(messages.map(formOf)).size <= 1;
+}
+
+function earlyAnswerEvidence(recording: Recording): Evidence | undefined {
+  const finding = earlyAnswers(recording);
+  if (finding === undefined) return undefined;
+  const early = answered(recording, "put").map((put) => isUnconfirmed(recording, put, put.ok));
+  const isOnlyFirst = early.length > 1 && early.lastIndexOf(true) === 0;
+  const hint = isOnlyFirst ? " It was the first put, so check the match indexes with which a leader begins." : "";
+  return { text: evidenceOf(finding).text + hint, fitting: EARLY_ANSWER, refuted: [], isCertain: true };
 }
 
 function wrongGetEvidence(
