@@ -1,5 +1,6 @@
 import assert from "node:assert/strict";
 import { PassThrough, Writable } from "node:stream";
+import { text } from "node:stream/consumers";
 import { test } from "node:test";
 import { PIPE_BYTES_MAX, PipeChannel } from "./pipe-channel.ts";
 import { UdpChannel } from "./udp-channel.ts";
@@ -28,11 +29,11 @@ test("a datagram that the socket refuses is reported", async (t) => {
   assert.match(await promise, /^70000 .*EMSGSIZE/);
 });
 
-test("pipes carry a message per line, wherever the chunks end", () => {
+test("pipes carry a message per line, wherever the chunks end", async () => {
   const stdin = new PassThrough();
   const { channel, stdout, lines } = pipes(stdin);
   channel.send("second");
-  assert.equal(String(stdin.read()), "first\nsecond\n");
+  assert.equal(await text(stdin.end()), "first\nsecond\n");
   const output = Buffer.from("one\ntwö\n\nrest");
   for (const chunk of [output.subarray(0, 7), output.subarray(7)]) stdout.emit("data", chunk);
   assert.deepEqual(lines, ["one", "twö", ""]);
