@@ -173,7 +173,8 @@ function textOf(value: JsonValue): string {
   return typeof value === "string" ? value : JSON.stringify(value);
 }
 
-function parseJson(text: string): JsonValue | undefined {
+/** The value of a JSON text, or undefined if it is none. */
+export function parseJson(text: string): JsonValue | undefined {
   try {
     return parseJsonInput(text) as JsonValue;
   } catch {

@@ -1,7 +1,6 @@
 // One line of a Maelstrom node: its envelope, and the meaning of an answer to a client.
-import { parseJsonInput } from "../../../base/index.ts";
 import type { JsonValue } from "../../../lab/trace/index.ts";
-import { isObject, type JsonObject } from "../../protocol.ts";
+import { isObject, type JsonObject, parseJson } from "../../protocol.ts";
 
 /** A message as Maelstrom's protocol defines it. A node that proxies a request may keep the client as `src`. */
 export interface Message {
@@ -61,12 +60,4 @@ export function quoted(value: JsonValue): string {
 function excerpt(text: string): string {
   const short = text.length > EXCERPT_LENGTH ? `${text.slice(0, EXCERPT_LENGTH)}...` : text;
   return `\`${short.replaceAll("`", "'")}\``;
-}
-
-function parseJson(text: string): JsonValue | undefined {
-  try {
-    return parseJsonInput(text) as JsonValue;
-  } catch {
-    return undefined;
-  }
 }
