@@ -18,8 +18,8 @@ const ANSWER_MS = 500;
 const REPLACEMENTS = 3;
 
 const HOLD =
-  "The protocol allows that, but the client retries at once, and such answers cost points in the configs. Keep a " +
-  "request until you know a leader. Then serve or redirect it.";
+  "The protocol allows that, but the client retries at once. Keep a request until you know a leader. Then serve or " +
+  "redirect it.";
 
 export const noLeader: Step = {
   name: "no-leader",
@@ -55,7 +55,10 @@ export const noLeader: Step = {
     cluster.beginTest();
     yield* requireAnswers(cluster, requests);
     const failed = requests.filter(({ answer }) => answer?.type === "fail");
-    if (failed.length > 0) cluster.notes.push(`${failed.length} of ${requests.length} requests got "fail". ${HOLD}`);
+    if (failed.length > 0)
+      cluster.notes.push(
+        `${failed.length} of ${requests.length} requests got "fail", and such answers cost points in the configs. ${HOLD}`,
+      );
     else if (misled.length > 0)
       cluster.notes.push(
         `${misled.length} of ${requests.length} requests were rejected before a leader existed. ${HOLD}`,

@@ -44,7 +44,7 @@ export const elect: Step = {
   advice:
     "Add a term, a random election timeout, and messages to request and to grant a vote. Count the candidate's own " +
     'vote. The winner notifies the others. Name the leader in the "leader" field of every message, or FFFF while ' +
-    'you know none. Answer clients with "fail" for now. The step `no-leader` replaces the last of those answers.',
+    'you know none. Answer clients with "fail" for now. The step `no-leader` says what to do instead.',
   lesson: "election",
   *run(cluster) {
     yield* awaitHellos(cluster);

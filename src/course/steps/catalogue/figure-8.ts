@@ -38,7 +38,7 @@ interface Spread extends Readonly<Record<"s1" | "s2" | "s5", CourseAddress>> {
   readonly appended: readonly TrackedPut[];
   /** Whether more puts would make its log longer. A leader with one batch in flight appends no more. */
   readonly canGrow: boolean;
-  /** Whether those are all of them. */
+  /** Whether `appended` has every stranded put. */
   readonly isComplete: boolean;
   /** The messages of S1 to S3. */
   readonly appends: readonly string[];
