@@ -72,11 +72,10 @@ describe("keelson course steps --protocol maelstrom", { concurrency: 2, timeout:
     ["no-log-check", "shorter-log"],
     ["local-reads", "read-old-leader"],
   ] as const) {
-    test(`${mistake} fails ${name}, with a trace that shows terms, votes, appends and operations`, async (t) => {
+    test(`${mistake} fails ${name}, with a trace that shows terms, votes, appends and operations`, async () => {
       const { stdout, judged, read } = await steps([name], mistake);
       const [result] = judged;
       assert.ok(result !== undefined);
-      if (result.verdict === "not-staged") return t.skip(stdout);
       assert.equal(result.verdict, "failed", stdout);
       const recording = new Recording();
       for (const line of read(result.attempt.directory, "trace.jsonl").trimEnd().split("\n"))
