@@ -79,7 +79,7 @@ test(
   },
 );
 
-for (const how of ["killed", "stopped"]) {
+for (const how of ["killed", "killed while idle", "stopped"]) {
   test(
     `a member that is ${how} on a volume without a free block wins room from the padding of its log`,
     options,
@@ -89,7 +89,9 @@ for (const how of ["killed", "stopped"]) {
     { await using db = await withHistory(); for (let megabytes = 0; megabytes < 38; megabytes++) await putAll(db, "cart/"); }
     const filling = await withHistory();
     await filling.put("last", "1");
-    if (${how === "killed"}) process.kill(Number(fs.readFileSync(dir + "/member/lock", "utf8").split(" ")[0]), "SIGKILL");
+    // An idle member marks its last record as synced, and then no start copies that segment.
+    if (${how === "killed while idle"}) await delay(2500);
+    if (${how !== "stopped"}) process.kill(Number(fs.readFileSync(dir + "/member/lock", "utf8").split(" ")[0]), "SIGKILL");
     await filling.stop();
     assert.throws(() => fs.writeFileSync(dir + "/other", Buffer.alloc(128 << 20)), /ENOSPC/);
     await using db = await open({ dir });
