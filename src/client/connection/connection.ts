@@ -17,7 +17,7 @@ import type { ResponseListener } from "../../protocol/http2/index.ts";
 import { checkLeniently, checkValue, is, isObject, isOn, type OptionRules, rule } from "../arguments.ts";
 import { CONCURRENCY_LIMITS, ConcurrencyLimiter } from "../concurrency-limiter.ts";
 import { type Endpoint, endpointOf } from "../endpoint.ts";
-import { environment } from "../environment.ts";
+import { type Environment, environment } from "../environment.ts";
 import { type IndeterminateError, rpcErrorOf } from "../errors.ts";
 import { CallStream } from "../grpc/call-stream.ts";
 import type { Channel } from "../grpc/channel.ts";
@@ -30,6 +30,7 @@ import { isSameTarget, type MemberLink } from "./dial.ts";
 import { FeatureSupport } from "./feature-support.ts";
 import { KeyLeaseSupport } from "./key-lease-support.ts";
 import { dialerNetwork, type Network, tcpNetwork } from "./network.ts";
+import { PAGE_SIZES, type PageSizes } from "./page-sizes.ts";
 import { type CleanupRequest, PickFirst } from "./pick-first.ts";
 import { openStream, type Request, sendWithRetries } from "./request.ts";
 import { headersOf } from "./request-headers.ts";
@@ -102,6 +103,8 @@ export class Connection {
   readonly lateAfterMs: number;
   /** @internal The option of that name. */
   readonly holderName: string | undefined;
+  /** @internal The simulation whose cluster it reaches. Undefined: it reaches its own endpoints. */
+  readonly simulatedIn: Environment | undefined;
   /** @internal Shared by all leases and watchers of this connection. */
   readonly limiters = {
     renewals: new ConcurrencyLimiter(CONCURRENCY_LIMITS),
@@ -113,6 +116,8 @@ export class Connection {
   readonly barrableLeases = new FeatureSupport();
   /** @internal Chooses the id of the lease of each lock and election. Default: a random one. */
   lockLeaseId: (() => bigint) | undefined;
+  /** @internal */
+  pageSizes: PageSizes = PAGE_SIZES;
   readonly #streamFailures = new SpreadQueue();
   readonly #signIn: SignIn | undefined;
   readonly #end = new AbortController();
@@ -124,7 +129,9 @@ export class Connection {
    * first call.
    */
   constructor(given: ClientOptions | ClientOptions["endpoints"]) {
-    const options = redirected(connectionOptionsOf(given));
+    const own = connectionOptionsOf(given);
+    const options = redirected(own);
+    this.simulatedIn = options === own ? undefined : environment;
     const endpoints = options.endpoints.map((text) => endpointOf(text, { hasTls: options.tls !== undefined }));
     this.#dialTimeoutMs = options.dialTimeoutMs ?? DIAL_TIMEOUT_MS;
     this.requestTimeoutMs = options.requestTimeoutMs ?? REQUEST_TIMEOUT_MS;

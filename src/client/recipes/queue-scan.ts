@@ -13,7 +13,7 @@ import { compare, op, Txn } from "../kv/txn.ts";
 import type { QueueKeys } from "./queue-keys.ts";
 
 /** Pages begin short, because the rest of a long one can often be skipped. */
-export const PAGE_KEYS = { first: 32, growth: 8, max: 8192 };
+const PAGE_GROWTH = 8;
 
 /** A queue, and the means to read it. */
 export interface QueueSource extends Cancellable {
@@ -51,7 +51,8 @@ export async function scanQueue(source: QueueSource): Promise<ScannedQueue> {
 /** Undefined if the cluster was restored from a backup meanwhile. */
 async function scanOnce(source: QueueSource): Promise<ScannedQueue | undefined> {
   const { keys } = source;
-  let limit = PAGE_KEYS.first;
+  const { first, keysMax } = source.connection.pageSizes;
+  let limit = first;
   let page = await readQueue(source, { limit, keysOnly: true });
   const { header } = page;
   const { revision } = header;
@@ -62,7 +63,7 @@ async function scanOnce(source: QueueSource): Promise<ScannedQueue | undefined> 
     const last = page.kvs.at(-1);
     if (!page.more || last === undefined)
       return { contenders: contenders.sort((one, other) => one.createRevision - other.createRevision), header };
-    limit = Math.min(PAGE_KEYS.max, limit * PAGE_KEYS.growth);
+    limit = Math.min(keysMax, limit * PAGE_GROWTH);
     page = await readQueue(source, { start: keys.after(last.key), limit, revision, keysOnly: true });
   }
   return undefined;

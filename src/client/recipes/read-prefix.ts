@@ -6,13 +6,10 @@ import { type Bytes, type KeyValue, keyRange } from "../kv/key-value.ts";
 import type { GetResult } from "../kv/results.ts";
 import type { RecipeClient } from "./recipe-client.ts";
 
-/**
- * A request can only limit the number of keys. So the first page is short, and the largest pair of each page sizes the
- * next.
- */
-const PAGE = { firstKeys: 32, keysMax: 1000, bytes: 4 * 1024 * 1024 };
+/** A request can only limit the number of keys, so the largest pair of each page sizes the next. */
+const PAGE_BYTES = 4 * 1024 * 1024;
 
-type Reader = Pick<RecipeClient, "get">;
+type Reader = Pick<RecipeClient, "connection" | "get">;
 
 /** See `Client.list`. */
 export async function* list(
@@ -52,12 +49,13 @@ async function* pagesOf(
   { signal }: Cancellable,
 ): AsyncGenerator<GetResult, void, undefined> {
   const { key, rangeEnd } = keyRange(prefix, { prefix: true });
-  let page = await client.get(key, { rangeEnd, limit: PAGE.firstKeys, signal });
+  const { first, pairsMax } = client.connection.pageSizes;
+  let page = await client.get(key, { rangeEnd, limit: first, signal });
   const { revision, clusterId } = page.header;
   yield page;
   for (let last = page.kvs.at(-1); page.more && last !== undefined; last = page.kvs.at(-1)) {
     const largest = Math.max(...page.kvs.map((kv) => kv.key.length + kv.value.length));
-    const limit = Math.min(PAGE.keysMax, Math.ceil(PAGE.bytes / largest));
+    const limit = Math.min(pairsMax, Math.ceil(PAGE_BYTES / largest));
     page = await client.get(Buffer.concat([last.key, Uint8Array.of(0)]), { rangeEnd, limit, revision, signal });
     if (page.header.clusterId !== clusterId)
       throw new RpcError(

@@ -24,7 +24,7 @@ import type { KeptLease } from "../lease.ts";
 import { Watcher } from "../watch/watch.ts";
 import { putContender } from "./contender-put.ts";
 import { QueueKeys } from "./queue-keys.ts";
-import { PAGE_KEYS, type QueueSource, readQueue, scanQueue } from "./queue-scan.ts";
+import { type QueueSource, readQueue, scanQueue } from "./queue-scan.ts";
 
 /** A contender's key under the queue's prefix. */
 export interface QueueEntry {
@@ -110,7 +110,7 @@ type Search = keyof typeof NEWEST | "scan";
 const SHORT_QUEUE = 8;
 
 const NEWEST = {
-  "newest keys": { limit: PAGE_KEYS.first, keysOnly: true, sortBy: "create", order: "descend" },
+  "newest keys": { keysOnly: true, sortBy: "create", order: "descend" },
   /** For a member that omits the leases along with the values (queue-scan.ts). */
   "newest pairs": { limit: 2, sortBy: "create", order: "descend" },
 } as const;
@@ -127,7 +127,7 @@ async function enqueue(
   const key = keys.keyOf(lease.id);
   const reads = [
     op.get(key, { keysOnly: true }),
-    op.get(keys.start, { rangeEnd: keys.rangeEnd, limit: PAGE_KEYS.first, keysOnly: true }),
+    op.get(keys.start, { rangeEnd: keys.rangeEnd, limit: connection.pageSizes.first, keysOnly: true }),
   ];
   const { header, responses } = await putContender(connection, { key, value, lease, reads, signal });
   const [read, page] = responses.filter((response) => response.type === "get");
@@ -225,9 +225,12 @@ type Listing = Omit<GetResult, "count">;
 /** One read that is likely to show the entry's place. Undefined if there is none. */
 async function readNewest(wait: Wait, remaining: Place["remaining"]): Promise<Listing | undefined> {
   const { connection, entry, search, signal } = wait;
-  if (remaining === undefined)
-    return search === "scan" ? undefined : readQueue(wait, { ...NEWEST[search], maxCreateRevision: entry.revision });
-  const reads = remaining.slice(-PAGE_KEYS.first).map(({ key }) => op.get(key));
+  const limit = connection.pageSizes.first;
+  if (remaining === undefined) {
+    if (search === "scan") return undefined;
+    return readQueue(wait, { limit, ...NEWEST[search], maxCreateRevision: entry.revision });
+  }
+  const reads = remaining.slice(-limit).map(({ key }) => op.get(key));
   const { responses, header } = await commitTxn(connection, toTxnRequest({ do: reads }), { kind: "read", signal });
   const kvs = responses.flatMap((response) => (response.type === "get" ? response.kvs : []));
   return { kvs, more: remaining.length > reads.length, header };
