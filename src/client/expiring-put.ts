@@ -125,7 +125,8 @@ async function grantAndWrite<Result extends PutResult | TxnResult>(
 ): Promise<Result> {
   const revokeAll = () => Promise.allSettled(leases.map(({ id }) => revokeLease(connection, id, {})));
   try {
-    await Promise.all(leases.map((lease) => requestLease(connection, { ...lease, signal }))).catch(notWritten);
+    const grants = leases.map(({ id, ttlSeconds }) => requestLease(connection, { id, ttlSeconds, signal }));
+    await Promise.all(grants).catch(notWritten);
     const result = await send();
     if (!hasWritten(result)) void revokeAll();
     return result;

@@ -1,0 +1,480 @@
+// The promises of locks, elections and leases: how long they last, when their holders learn of a loss, and their cost.
+import assert from "node:assert/strict";
+import { describe } from "node:test";
+import { type Client, IndeterminateError, type LockOptions, RpcError } from "../../../src/client/index.ts";
+import { collect } from "../../support/collect.ts";
+import { abortOf, assertTime, EXPIRY_SLACK_MS, gapsOf, type Program, testOnStage } from "./stage.ts";
+
+/** Something that a program holds by a renewed lease, with a key under "name/". */
+interface Held {
+  readonly lost: AbortSignal;
+  end(): Promise<unknown>;
+}
+
+interface Holder {
+  readonly defaultTtlSeconds: number;
+  /** The name of its queue. */
+  readonly queue: string;
+  take(client: Client, options: LockOptions): Promise<Held>;
+}
+
+const HOLDERS: Readonly<Record<string, Holder>> = {
+  lock: {
+    defaultTtlSeconds: 60,
+    queue: "name",
+    take: async (client, options) => {
+      const lock = await client.lock("name", options);
+      return { lost: lock.lost, end: () => lock[Symbol.asyncDispose]() };
+    },
+  },
+  "lock around a function": {
+    defaultTtlSeconds: 60,
+    queue: "name",
+    take: (client, options) => during((action) => client.lock("name", options, action)),
+  },
+  tryLock: {
+    defaultTtlSeconds: 60,
+    queue: "name",
+    take: (client, options) => during((action) => client.tryLock("name", action, options)),
+  },
+  campaign: {
+    defaultTtlSeconds: 60,
+    queue: "name",
+    take: async (client, options) => {
+      const leadership = await client.campaign("name", "value", options);
+      return { lost: leadership.lost, end: () => leadership[Symbol.asyncDispose]() };
+    },
+  },
+  elect: {
+    defaultTtlSeconds: 15,
+    queue: "name",
+    take: (client, options) => during((duty) => client.elect("name", duty, options)),
+  },
+  "once with rerun": {
+    defaultTtlSeconds: 15,
+    queue: "name#once",
+    take: (client, options) =>
+      during((job) =>
+        client.once("name", job, { ...options, ifInterrupted: "rerun" }).then(() => client.delete("name")),
+      ),
+  },
+};
+
+for (const [name, { defaultTtlSeconds, queue, take }] of Object.entries(HOLDERS)) {
+  describe(name, () => {
+    testOnStage(
+      `the TTL is ${defaultTtlSeconds} s unless this call has one, rounded up to at least 2 s`,
+      async (stage) => {
+        const { client } = stage.program();
+        const granted: unknown[] = [];
+        for (const ttlSeconds of [undefined, 7.1, 1, 90, undefined]) {
+          const held = await take(client, { ttlSeconds });
+          granted.push(await stage.ttlOf(`${queue}/`));
+          await held.end();
+        }
+        assert.deepEqual(granted, [defaultTtlSeconds, 8, 2, 90, defaultTtlSeconds]);
+      },
+    );
+
+    testOnStage("it is renewed after each third of its TTL, and its end leaves nothing behind", async (stage) => {
+      const program = stage.program();
+      const held = await take(program.client, { ttlSeconds: 6 });
+      const successor = stage.other.lock(queue, () => stage.nowMs);
+      await stage.sleep(21_000);
+      const [askedMs = 0] = program.timesOf("Txn");
+      assert.deepEqual(gapsOf([askedMs, ...program.timesOf("LeaseKeepAlive")], 100), Array(10).fill(2000));
+      const endedMs = stage.nowMs;
+      await held.end();
+      assertTime((await successor) - endedMs, 0);
+      program.takeRequests();
+      program.disconnect(); // a watch that remained would resume
+      await stage.sleep(20_000);
+      assert.deepEqual([program.takeRequests(), held.lost.aborted], [[], false]);
+      assert.deepEqual((await stage.other.get("", { prefix: true })).kvs, []);
+    });
+
+    testOnStage("closing the client reports the loss at once, and frees it after its TTL", async (stage) => {
+      const { client } = stage.program();
+      const lost = abortOf((await take(client, { ttlSeconds: 5 })).lost);
+      client.close();
+      assertTime(await stage.timeOf(lost), 0, 0);
+      assertTime(await stage.timeOf(stage.other.lock(queue)), 4850, EXPIRY_SLACK_MS);
+    });
+
+    testOnStage(
+      "a holder that is cut off learns of the loss a TTL after its last renewal, before it has a successor",
+      async (stage) => {
+        const program = stage.program();
+        const { lost } = await take(program.client, { ttlSeconds: 6 });
+        await stage.sleep(3000);
+        const [renewedMs = 0] = program.timesOf("LeaseKeepAlive");
+        program.cutOff();
+        const successor = stage.other.lock(queue, () => stage.nowMs);
+        assert.equal(codeOf(await abortOf(lost)), "not-found");
+        const lostMs = stage.nowMs;
+        assertTime(lostMs - renewedMs, 6000, 5);
+        assertTime((await successor) - lostMs, 0, EXPIRY_SLACK_MS);
+      },
+    );
+
+    testOnStage(
+      "after the machine has slept for the TTL, the first look at the signal shows the loss",
+      async (stage) => {
+        const { lost } = await take(stage.program().client, { ttlSeconds: 6 });
+        stage.shiftWallClock(5500);
+        assert.equal(lost.aborted, false);
+        stage.shiftWallClock(500);
+        assert.throws(() => lost.throwIfAborted(), { code: "not-found" });
+      },
+    );
+
+    testOnStage("the deletion of its key is a loss, also long after other changes of that key", async (stage) => {
+      const program = stage.program();
+      const { lost } = await take(program.client, {});
+      const { key } = (await stage.other.getKey(`${queue}/`, { prefix: true })) ?? assert.fail("no key");
+      await stage.other.put(key, "changed", { ignoreLease: true });
+      await stage.sleep(30_000);
+      assert.equal(lost.aborted, false);
+      assertTime(await stage.timeOf(Promise.all([abortOf(lost), stage.other.delete(key)])), 0);
+      program.takeRequests();
+      await stage.sleep(60_000);
+      assert.deepEqual([program.takeRequests(), await stage.other.leases()], [[], []]);
+    });
+  });
+}
+
+describe("the TTL counts from the request, however late the answer is", () => {
+  const cases = [
+    { name: "of a lease", method: "LeaseGrant", version: 6, take: (client: Client) => client.lease(6) },
+    { name: "of a lock", method: "Txn", version: 6, take: (client: Client) => client.lock("name", { ttlSeconds: 6 }) },
+    {
+      name: "of a lock in an older cluster",
+      method: "LeaseGrant",
+      version: 5,
+      take: (client: Client) => client.lock("name", { ttlSeconds: 6 }),
+    },
+  ];
+  for (const { name, method, version, take } of cases) {
+    testOnStage(name, async (stage) => {
+      stage.downgrade(version);
+      const program = stage.program();
+      program.afterNext(method, () => stage.sleep(1500));
+      const beganMs = stage.nowMs;
+      const { lost } = await take(program.client);
+      program.cutOff();
+      await abortOf(lost);
+      assertTime(stage.nowMs - beganMs, 6000, 5);
+    });
+  }
+
+  testOnStage("of a renewal", async (stage) => {
+    const program = stage.program({ dialKeepAliveTimeMs: 5000 });
+    const { lost } = await program.client.lease(9);
+    stage.run.inflict({ kind: "pause", target: "m1", ms: 4500 });
+    await stage.sleep(5000);
+    const [renewedMs = 0] = program.timesOf("LeaseKeepAlive");
+    program.cutOff();
+    await abortOf(lost);
+    assertTime(stage.nowMs - renewedMs, 9000, 5);
+  });
+
+  testOnStage("a lock whose answer arrives after its TTL isn't returned", async (stage) => {
+    const program = stage.program();
+    program.afterNext("Txn", () => stage.sleep(3000));
+    await assert.rejects(program.client.lock("name", { ttlSeconds: 2 }), { code: "not-found" });
+  });
+});
+
+describe("a lease", () => {
+  testOnStage("outlasts an outage that ends shortly before its TTL, and a restart of the member", async (stage) => {
+    const program = stage.program();
+    const lease = await program.client.lease(9);
+    await program.client.put("k", "v", { lease });
+    const reconnect = program.cutOff();
+    await stage.sleep(8000);
+    reconnect();
+    await stage.sleep(2000);
+    stage.run.inflict({ kind: "crash", target: "m1", ms: 3000 });
+    await stage.sleep(30_000);
+    assert.deepEqual([lease.lost.aborted, await stage.ttlOf("k")], [false, 9]);
+  });
+
+  testOnStage("is lost after its TTL, though the wall clock was set back", async (stage) => {
+    const program = stage.program();
+    const beganMs = stage.nowMs;
+    const lease = await program.client.lease(6);
+    lease.close();
+    stage.shiftWallClock(-3_600_000);
+    await abortOf(lease.lost);
+    assertTime(stage.nowMs - beganMs, 6000, 5);
+  });
+
+  testOnStage("that another client revokes is lost at its next renewal", async (stage) => {
+    const lease = await stage.program().client.lease(30);
+    await stage.other.revokeLease(lease);
+    assertTime(await stage.timeOf(abortOf(lease.lost)), 9850);
+    assert.equal(codeOf(lease.lost.reason), "not-found");
+    await lease.revoke();
+    await assert.rejects(stage.other.revokeLease(lease), { code: "not-found" });
+    assert.equal((await stage.other.leaseTime(lease)).ttlSeconds, -1);
+  });
+
+  testOnStage("expires after its TTL if it is closed, or comes from grantLease", async (stage) => {
+    const { client } = stage.program();
+    const closed = await client.lease(5);
+    closed.close();
+    const granted = await client.grantLease(7.5);
+    await client.put("k/closed", "v", { lease: closed });
+    await client.put("k/granted", "v", { lease: granted });
+    const { keys, ...time } = await client.leaseTime(granted);
+    assert.deepEqual([keys, time], [[], { ttlSeconds: 7, grantedTtlSeconds: 8 }]);
+    const [first, second] = await Promise.all([1, 0].map((count) => stage.timeOf(stage.untilKeys("k/", count))));
+    assertTime(first ?? 0, 4850, EXPIRY_SLACK_MS);
+    assertTime(second ?? 0, 7850, EXPIRY_SLACK_MS);
+  });
+
+  testOnStage("has the TTL that the cluster has granted, and is renewed by that", async (stage) => {
+    const program = stage.program();
+    const lease = await program.client.lease(1);
+    assert.deepEqual([lease.ttlSeconds, (await program.client.grantLease(1)).ttlSeconds], [2, 2]);
+    await stage.sleep(2100);
+    assert.deepEqual(gapsOf(program.timesOf("LeaseKeepAlive"), 50), [650, 650]);
+  });
+
+  testOnStage("can't have an id that is taken, unless the refusal is lost", async (stage) => {
+    const program = stage.program();
+    await stage.other.grantLease(60, { id: 7n });
+    const taken = { name: "RpcError", code: "failed-precondition" };
+    await assert.rejects(program.client.lease(60, { id: 7n }), taken);
+    await assert.rejects(program.client.grantLease(60, { id: 7n }), taken);
+    stage.loseNextAnswer(program);
+    assert.equal((await program.client.grantLease(60, { id: 7n })).id, 7n);
+  });
+
+  testOnStage("whose grant has no answer is indeterminate", async (stage) => {
+    const program = stage.program();
+    stage.onNextWrite((apply) => apply().finally(() => program.cutOff()));
+    await assert.rejects(program.client.lease(60), IndeterminateError);
+  });
+});
+
+describe("the wait for a lock", () => {
+  testOnStage("is all that the signal cancels", async (stage) => {
+    const { client } = stage.program();
+    const cancel = new AbortController();
+    const options = { ttlSeconds: 3, signal: cancel.signal };
+    const held = [
+      await client.lock("held/lock", options),
+      await client.tryLock("held/try", options),
+      await client.campaign("held/campaign", "v", options),
+      await client.lease(3, { signal: cancel.signal }),
+    ];
+    const waits = [client.lock("held/lock", options), client.campaign("held/campaign", "v", options)];
+    await stage.untilKeys("held/", 5);
+    const reason = new Error("enough");
+    cancel.abort(reason);
+    assertTime(await stage.timeOf(Promise.all(waits.map((wait) => assert.rejects(wait, reason)))), 0, 0);
+    assertTime(await stage.timeOf(stage.untilKeys("held/", 3)), 0);
+    await stage.sleep(10_000);
+    assert.deepEqual(
+      held.map((one) => one?.lost.aborted),
+      [false, false, false, false],
+    );
+    assert.equal((await client.leases()).length, 4);
+  });
+
+  testOnStage("has no time limit, also for the holder itself", async (stage) => {
+    const { client } = stage.program();
+    const first = await client.lock("name", { ttlSeconds: 10 });
+    const second = stage.timeOf(client.lock("name", { ttlSeconds: 10 }));
+    await stage.sleep(70_000);
+    await first.release();
+    assertTime(await second, 70_000);
+  });
+
+  testOnStage('rejects with "not-found" when an outage outlasts the TTL', async (stage) => {
+    const program = stage.program();
+    await stage.other.lock("name");
+    const waits = [
+      program.client.lock("name", { ttlSeconds: 20 }),
+      program.client.campaign("name", "v", { ttlSeconds: 20 }),
+    ];
+    const rejected = stage.timeOf(Promise.all(waits.map((wait) => assert.rejects(wait, { code: "not-found" }))));
+    await stage.untilKeys("name/", 3);
+    program.cutOff();
+    assertTime(await rejected, 20_000, 5);
+  });
+
+  // A short queue is followed by one watch. A longer one is read again, and the longest exceeds a page.
+  for (const length of [3, 12, 40]) {
+    testOnStage(`ends in order for ${length} waiters, of which one gives up and one loses its key`, async (stage) => {
+      const { client } = stage.program();
+      const first = await stage.other.lock("name");
+      const cancel = new AbortController();
+      const log: string[] = [];
+      const waits: Promise<unknown>[] = [];
+      for (let at = 0; at < length; at++) {
+        const action = async (): Promise<void> => {
+          log.push(`${at} begins`);
+          await stage.sleep(100);
+          log.push(`${at} ends`);
+        };
+        waits.push(
+          client.lock("name", { signal: at === length - 3 ? cancel.signal : undefined }, action).catch(codeOf),
+        );
+        await stage.untilKeys("name/", at + 2);
+      }
+      const { kvs } = await stage.other.get("name/", { prefix: true, sortBy: "create" });
+      cancel.abort(new RpcError("cancelled", "enough"));
+      await stage.other.delete(kvs.at(-2)?.key ?? "");
+      await stage.sleep(1000);
+      assert.deepEqual([...log], []);
+      await first.release();
+      assert.deepEqual((await Promise.all(waits)).slice(-3), ["cancelled", "not-found", undefined]);
+      const served = [...Array(length - 3).keys(), length - 1];
+      assert.deepEqual(
+        log,
+        served.flatMap((at) => [`${at} begins`, `${at} ends`]),
+      );
+      assertTime(await stage.timeOf(stage.until(async () => (await client.leases()).length === 0)), 0);
+    });
+  }
+
+  testOnStage("notices a release in the revision after its own entry", async (stage) => {
+    const program = stage.program();
+    for (const data of [false, true]) {
+      if (data) await stage.other.put("name/data", "");
+      const first = await stage.other.lock("name");
+      program.afterNext("Txn", () => first.release());
+      assertTime(await stage.timeOf(program.client.lock("name", () => {})), 0);
+    }
+  });
+
+  testOnStage("leaves no entry if tryLock is overtaken after its read", async (stage) => {
+    const program = stage.program();
+    program.afterNext("Range", () => stage.other.lock("name"));
+    assert.equal(await program.client.tryLock("name", () => assert.fail("the lock isn't free")), undefined);
+    assertTime(await stage.timeOf(stage.untilKeys("name/", 1)), 0);
+  });
+
+  for (const ending of ["release", "cancellation"]) {
+    testOnStage(`leaves no entry if its first request arrives 59 s after the ${ending}`, async (stage) => {
+      const program = stage.program();
+      const cancel = new AbortController();
+      const late = Promise.withResolvers<() => Promise<unknown>>();
+      stage.onNextWrite((apply) => {
+        late.resolve(apply);
+        if (ending === "release") program.disconnect();
+        else cancel.abort();
+        return new Promise(() => {});
+      });
+      await Promise.allSettled([program.client.lock("name", { signal: cancel.signal }, () => {})]);
+      await stage.sleep(59_000);
+      await (await late.promise)();
+      assert.equal(await stage.other.lockHolder("name"), undefined);
+    });
+  }
+});
+
+describe("the requests of a lock", () => {
+  testOnStage("a free lock costs two writes, a busy tryLock none, and a watch begins after 20 ms", async (stage) => {
+    const program = stage.program();
+    const { client } = program;
+    await client.lock("name", () => stage.sleep(19));
+    await stage.sleep(100);
+    assert.deepEqual(program.takeRequests(), ["Txn", "LeaseRevoke"]);
+    await client.lock("name");
+    await stage.sleep(21);
+    assert.deepEqual(program.takeRequests(), ["Txn", "Watch"]);
+    await client.tryLock("name");
+    assert.deepEqual(program.takeRequests(), ["Range"]);
+  });
+
+  testOnStage("the holder notices a deletion from before its watch began", async (stage) => {
+    const program = stage.program();
+    program.afterNext("Txn", () => stage.other.delete("name/", { prefix: true }));
+    const { signal } = await program.client.lock("name");
+    assertTime(await stage.timeOf(abortOf(signal)), 20);
+  });
+
+  testOnStage("an older cluster is tried again after 1 s, and at last once per minute", async (stage) => {
+    const upgrade = stage.downgrade(5);
+    const program = stage.program();
+    assert.deepEqual(await requestsOfLock(program), ["Txn", "LeaseGrant", "Txn", "LeaseRevoke"]);
+    for (const pauseMs of [1000, 2000, 4000, 8000, 16_000, 32_000, 60_000, 60_000]) {
+      await stage.sleep(pauseMs - 400);
+      assert.deepEqual(await requestsOfLock(program), ["LeaseGrant", "Txn", "LeaseRevoke"], `before ${pauseMs} ms`);
+      await stage.sleep(400);
+      assert.equal((await requestsOfLock(program)).length, 4, `after ${pauseMs} ms`);
+    }
+    upgrade();
+    await stage.sleep(60_000);
+    assert.deepEqual(await requestsOfLock(program), ["Txn", "LeaseRevoke"]);
+  });
+
+  testOnStage("a release whose answer is lost is retried; after one that fails, the lock expires", async (stage) => {
+    const program = stage.program({ requestTimeoutMs: 1000 });
+    const lock = await program.client.lock("name");
+    stage.loseNextAnswer(program);
+    await lock.release();
+    const beganMs = stage.nowMs;
+    const reconnect = await program.client.lock("name", { ttlSeconds: 6 }, () => program.cutOff());
+    assertTime(stage.nowMs - beganMs, 1000);
+    for (const socket of program.sockets) socket.peer?.destroy(); // the release never arrives
+    reconnect();
+    await stage.other.lock("name");
+    assertTime(stage.nowMs - beganMs, 6000, EXPIRY_SLACK_MS);
+  });
+});
+
+describe("an election", () => {
+  testOnStage("an observer gets each value of the leader once, and never a candidate's", async (stage) => {
+    const program = stage.program();
+    const seen = collect(program.client.observe("name"));
+    const step = async <T>(promise: Promise<T>): Promise<T> => (await Promise.all([promise, stage.sleep(500)]))[0];
+    await stage.sleep(500);
+    const first = await step(stage.other.campaign("name", "first"));
+    const second = stage.other.campaign("name", "second");
+    await step(first.proclaim("first, again"));
+    await stage.compactBehind(program);
+    await stage.sleep(3000);
+    assert.equal((await stage.other.leader("name"))?.text, "first, again");
+    await step(first.resign());
+    assert.ok((await second).revision > first.revision);
+    await step((await second).resign());
+    await step(stage.other.campaign("name", "third"));
+    program.client.close();
+    assert.deepEqual(
+      (await seen).map(({ text }) => text),
+      ["first", "first, again", "second", "third"],
+    );
+  });
+
+  testOnStage("an observer's first read isn't retried through an outage", async (stage) => {
+    const program = stage.program();
+    program.cutOff();
+    await assert.rejects(program.client.observe("name").next(), { code: "unavailable" });
+  });
+});
+
+/** Starts a call whose function waits until `end` is called. */
+function during(call: (action: (turn: { readonly signal: AbortSignal }) => Promise<void>) => Promise<unknown>) {
+  return new Promise<Held>((resolve, reject) => {
+    const ended = Promise.withResolvers<void>();
+    const settled = call(({ signal }) => {
+      resolve({ lost: signal, end: () => Promise.all([ended.resolve(), settled]) });
+      return ended.promise;
+    });
+    settled.catch(reject);
+  });
+}
+
+function codeOf(error: unknown): string {
+  assert.ok(error instanceof RpcError, String(error));
+  return error.code;
+}
+
+async function requestsOfLock(program: Program): Promise<string[]> {
+  await program.client.lock("name", () => {});
+  return program.takeRequests();
+}

@@ -1,0 +1,320 @@
+// The promises of `once`, `elect` and `live` about time, outages and cancellation. locks.test.ts has those of their locks.
+import assert from "node:assert/strict";
+import { describe } from "node:test";
+import type { Turn } from "../../../src/client/index.ts";
+import { holds } from "../suite/once.ts";
+import { abortOf, assertTime, EXPIRY_SLACK_MS, testOnStage } from "./stage.ts";
+
+const RAN = { ran: true, value: "result" };
+const NOT_RUN = { ran: false };
+const RERUN = { ifInterrupted: "rerun" } as const;
+
+const job = (): string => "result";
+const never = (): never => assert.fail("it must not run");
+
+for (const ifInterrupted of ["skip", "rerun"] as const) {
+  describe(`once, ${ifInterrupted}`, () => {
+    for (const version of [6, 5, 4]) {
+      testOnStage(`the key lasts for this call's keepSeconds, in cluster version ${version}`, async (stage) => {
+        stage.downgrade(version);
+        const { client } = stage.program();
+        for (const signal of [undefined, new AbortController().signal]) {
+          const options = { ifInterrupted, keepSeconds: 4.5, signal };
+          assert.deepEqual(await client.once("k", job, options), RAN);
+          await stage.sleep(4800);
+          assert.deepEqual(await client.once("k", never, options), NOT_RUN);
+          assertTime(await stage.timeOf(stage.untilKeys("k", 0)), 0, EXPIRY_SLACK_MS);
+        }
+        await client.once("k", job, { ifInterrupted });
+        assert.equal(await stage.ttlOf("k"), 86_400);
+      });
+    }
+
+    for (const method of ["Range", "Txn"]) {
+      testOnStage(
+        `it waits through an outage after its first ${method}, which doesn't shorten keepSeconds`,
+        async (stage) => {
+          const program = stage.program();
+          program.afterNext(method, () => void stage.sleep(40_000).then(program.cutOff()));
+          assert.deepEqual(await program.client.once("k", job, { ifInterrupted, keepSeconds: 100 }), RAN);
+          const { ttlSeconds } = await stage.other.leaseTime((await stage.other.getKey("k"))?.lease ?? 0n);
+          assert.ok(ttlSeconds >= 97, `${ttlSeconds} s are left`);
+        },
+      );
+    }
+
+    testOnStage("it waits for an unreachable cluster, until its signal aborts or the client closes", async (stage) => {
+      const program = stage.program();
+      program.cutOff();
+      const [cancel, reason] = [new AbortController(), new Error("enough")];
+      const cancelled = assert.rejects(
+        program.client.once("k", never, { ifInterrupted, signal: cancel.signal }),
+        reason,
+      );
+      const closed = assert.rejects(program.client.once("k", never, { ifInterrupted }), { code: "cancelled" });
+      await stage.sleep(60_000);
+      cancel.abort(reason);
+      assertTime(await stage.timeOf(cancelled), 0, 0);
+      program.client.close();
+      assertTime(await stage.timeOf(closed), 0, 0);
+    });
+
+    testOnStage("a caller that is overtaken after its first read doesn't run the job", async (stage) => {
+      const program = stage.program();
+      program.afterNext("Range", () => stage.other.once("k", job, { ifInterrupted, keepSeconds: 50 }));
+      assert.deepEqual(await program.client.once("k", never, { ifInterrupted }), NOT_RUN);
+      assert.equal(await stage.ttlOf("k"), 50);
+      program.takeRequests();
+      await program.client.once("k", never, { ifInterrupted });
+      assert.deepEqual(program.takeRequests(), ["Range"]);
+    });
+  });
+}
+
+describe("once, skip", () => {
+  testOnStage("a cancellation waits at most 1 s for the cluster, and the claim is withdrawn later", async (stage) => {
+    for (const keepSeconds of [60, Number.POSITIVE_INFINITY]) {
+      const program = stage.program();
+      const [cancel, reason] = [new AbortController(), new Error("enough")];
+      const reconnect = Promise.withResolvers<() => void>();
+      stage.onNextWrite((apply) => apply().finally(() => reconnect.resolve(program.cutOff())));
+      const rejected = assert.rejects(program.client.once("k", never, { keepSeconds, signal: cancel.signal }), reason);
+      await reconnect.promise;
+      cancel.abort(reason);
+      assertTime(await stage.timeOf(rejected), 1000, 5);
+      assert.equal((await stage.other.get("k")).count, 1);
+      (await reconnect.promise)();
+      assertTime(await stage.timeOf(stage.untilKeys("k", 0)), 0, 1000);
+    }
+  });
+
+  testOnStage("a cancelled caller doesn't withdraw another's claim", async (stage) => {
+    const program = stage.program();
+    const cancel = new AbortController();
+    program.afterNext("Range", () => stage.other.once("k", job));
+    program.afterNext("Txn", () => cancel.abort(new Error("enough")));
+    await assert.rejects(program.client.once("k", never, { signal: cancel.signal }), /enough/);
+    program.client.close();
+    await stage.sleep(1000);
+    assert.deepEqual(await stage.other.once("k", never), NOT_RUN);
+  });
+
+  for (const version of [6, 5]) {
+    testOnStage(
+      `a claim that arrives 59 s after its cancellation is refused, in cluster version ${version}`,
+      async (stage) => {
+        stage.downgrade(version);
+        const program = stage.program();
+        const cancel = new AbortController();
+        const late = Promise.withResolvers<() => Promise<unknown>>();
+        const delayClaim = (): void =>
+          stage.onNextWrite((apply) => {
+            late.resolve(apply);
+            cancel.abort(new Error("enough"));
+            return new Promise(() => {});
+          });
+        program.afterNext(version === 6 ? "Range" : "LeaseGrant", delayClaim);
+        await assert.rejects(program.client.once("k", never, { signal: cancel.signal }), /enough/);
+        await stage.sleep(59_000);
+        await (await late.promise)();
+        assert.deepEqual(await stage.other.once("k", job), RAN);
+      },
+    );
+  }
+
+  testOnStage("the job's signal outlasts an outage and the key, with which `held` ends", async (stage) => {
+    const program = stage.program();
+    const outlast = async ({ signal, held }: Turn): Promise<boolean[]> => {
+      program.cutOff();
+      await stage.sleep(19_000);
+      const before = await holds(stage.other, held);
+      await stage.sleep(2000);
+      return [before, await holds(stage.other, held), signal.aborted];
+    };
+    const result = await program.client.once("k", outlast, { keepSeconds: 20, ttlSeconds: 2 });
+    assert.deepEqual(result, { ran: true, value: [true, false, false] });
+  });
+
+  testOnStage("closing the client leaves the key of a job that has begun", async (stage) => {
+    const { client } = stage.program();
+    await client.once("k", () => client.close());
+    await stage.sleep(1000);
+    assert.deepEqual(await stage.other.once("k", never), NOT_RUN);
+  });
+});
+
+describe("once, rerun", () => {
+  testOnStage("keepSeconds counts from the end of the job, and others wait for that", async (stage) => {
+    const options = { ...RERUN, keepSeconds: 10 };
+    const first = stage.program().client.once("k", () => stage.sleep(40_000), options);
+    await stage.sleep(1000);
+    const second = stage.other.once("k", never, options);
+    assertTime(await stage.timeOf(second), 39_000);
+    assert.deepEqual([(await first).ran, await second], [true, NOT_RUN]);
+    assertTime(await stage.timeOf(stage.untilKeys("k", 0)), 9850, EXPIRY_SLACK_MS);
+  });
+
+  testOnStage(
+    "a job that returns in an outage beyond the TTL is recorded afterwards, and not repeated",
+    async (stage) => {
+      const program = stage.program();
+      let runs = 0;
+      const cutOff = (): number => {
+        void stage.sleep(40_000).then(program.cutOff());
+        return ++runs;
+      };
+      assert.deepEqual(await program.client.once("k", cutOff, RERUN), { ran: true, value: 1 });
+      assert.deepEqual([runs, await stage.other.once("k", never, RERUN)], [1, NOT_RUN]);
+    },
+  );
+
+  testOnStage(
+    "a job that throws after the loss of its lock runs again, unless another has finished it",
+    async (stage) => {
+      const { client } = stage.program();
+      let runs = 0;
+      const deposed = async ({ signal }: Turn): Promise<void> => {
+        await Promise.all([abortOf(signal), stage.other.delete("k#once/", { prefix: true })]);
+        if (++runs === 2) await stage.other.once("k", job, RERUN);
+        throw new Error("stopped");
+      };
+      assert.deepEqual([await client.once("k", deposed, RERUN), runs], [NOT_RUN, 2]);
+    },
+  );
+
+  testOnStage("the job doesn't begin if the lock expires during the check of the key", async (stage) => {
+    const program = stage.program();
+    program.afterNext("Txn", () => program.afterNext("Range", () => stage.shiftWallClock(15_000)));
+    const result = await program.client.once("k", ({ signal }) => signal.aborted, RERUN);
+    assert.deepEqual(result, { ran: true, value: false });
+  });
+
+  testOnStage("after a cancellation, the record of a finished job is tried for one request timeout", async (stage) => {
+    for (const [key, outageMs] of Object.entries({ recorded: 3000, abandoned: 60_000 })) {
+      const program = stage.program({ requestTimeoutMs: 5000 });
+      const [cancel, reason] = [new AbortController(), new Error("enough")];
+      const cancelInOutage = (): void => {
+        void stage.sleep(outageMs).then(program.cutOff());
+        cancel.abort(reason);
+      };
+      const beganMs = stage.nowMs;
+      await assert.rejects(program.client.once(key, cancelInOutage, { ...RERUN, signal: cancel.signal }), reason);
+      if (key === "recorded") assert.deepEqual(await stage.other.once(key, never, RERUN), NOT_RUN);
+      else assertTime((program.timesOf("LeaseRevoke")[0] ?? 0) - beganMs, 5000);
+    }
+  });
+});
+
+describe("elect", () => {
+  testOnStage("it keeps waiting while no endpoint can be reached, and then leads", async (stage) => {
+    const program = stage.program();
+    void stage.sleep(100_000).then(program.cutOff());
+    assertTime(await stage.timeOf(program.client.elect("name", job)), 100_000, 2500);
+  });
+
+  testOnStage(
+    "each turn has the call's TTL and a greater revision, and begins after the last has settled",
+    async (stage) => {
+      const program = stage.program();
+      const log: unknown[] = [];
+      let lastRevision = 0;
+      const duty = async ({ signal, revision }: Turn): Promise<void> => {
+        log.push([await stage.ttlOf("name/"), revision > lastRevision, signal.aborted]);
+        lastRevision = revision;
+        if (log.length > 1) return;
+        await stage.sleep(20_000).then(program.cutOff());
+        await stage.sleep(20_000);
+        log.push("the first ends");
+        signal.throwIfAborted();
+      };
+      await program.client.elect("name", duty, { ttlSeconds: 4 });
+      assert.deepEqual(log, [[4, true, false], "the first ends", [4, true, false]]);
+    },
+  );
+
+  testOnStage(
+    "a cancelled duty keeps the lock beyond the TTL, and its own error gives way to the reason",
+    async (stage) => {
+      const [cancel, reason] = [new AbortController(), new Error("enough")];
+      const stubborn = async (): Promise<void> => {
+        cancel.abort(reason);
+        await stage.sleep(40_000);
+        throw new Error("own");
+      };
+      const rejected = assert.rejects(
+        stage.program().client.elect("name", stubborn, { signal: cancel.signal }),
+        reason,
+      );
+      await abortOf(cancel.signal);
+      assertTime(await stage.timeOf(stage.other.elect("name", job)), 40_000);
+      await rejected;
+    },
+  );
+
+  testOnStage("it resolves with the duty's result even if the release fails", async (stage) => {
+    const program = stage.program();
+    assert.equal(await program.client.elect("name", () => program.cutOff() && "result"), "result");
+  });
+});
+
+describe("live", () => {
+  testOnStage("it shows a change between its read and its watch, and nothing outside its prefix", async (stage) => {
+    const program = stage.program();
+    await stage.other.put("é/a", "1");
+    program.afterNext("Range", () => stage.other.put("é/b", "2"));
+    const map = await program.client.live("é/");
+    const calls: unknown[] = [];
+    const remove = map.onChange((keys) => calls.push([keys, map.revision]));
+    for (const key of ["é0", "é", "é/a"]) await stage.other.put(key, "1");
+    await stage.sleep(500);
+    remove();
+    await stage.other.delete("é/a");
+    await stage.sleep(500);
+    assert.deepEqual(calls, [
+      [["b"], 3],
+      [["a"], 6],
+    ]);
+    assert.deepEqual([[...map], map.revision], [[["b", "2"]], 7]);
+  });
+
+  testOnStage("it keeps its content through a long outage, and then reports each revision", async (stage) => {
+    const program = stage.program();
+    await stage.other.put("p/a", "1");
+    const map = await program.client.live("p/");
+    const states: string[] = [];
+    map.onChange(() => states.push([...map].join(" ")));
+    await stage.sleep(500);
+    const reconnect = program.cutOff();
+    for (const key of ["p/b", "p/a"]) await stage.other.put(key, "2");
+    assertTime(await stage.timeOf(stage.until(() => !map.isConnected)), 0, 8000);
+    await stage.sleep(60_000);
+    assert.deepEqual([[...map], map.failed.aborted], [[["a", "1"]], false]);
+    reconnect();
+    assertTime(await stage.timeOf(stage.until(() => map.isConnected)), 0, 4000);
+    await stage.sleep(500);
+    assert.deepEqual(states, ["a,1 b,2", "a,2 b,2"]);
+  });
+
+  testOnStage("it catches up if an outage prevents its watch, and its next read", async (stage) => {
+    const program = stage.program();
+    await stage.other.put("p/gone", "{");
+    program.afterNext("Range", () => void stage.sleep(40_000).then(program.cutOff()));
+    const map = await program.client.live("p/", { parse: JSON.parse });
+    await stage.other.put("p/a", "1");
+    await stage.other.delete("p/gone");
+    await stage.sleep(39_000);
+    assert.deepEqual([map.isConnected, [...map.invalid.keys()]], [false, ["gone"]]);
+    await stage.until(() => map.get("a") === 1);
+    assert.deepEqual([map.isConnected, map.invalid.size, map.revision], [true, 0, 4]);
+  });
+
+  testOnStage("its first read isn't retried through an outage, and a disposed map sends nothing", async (stage) => {
+    const program = stage.program();
+    await (await program.client.live("p/"))[Symbol.asyncDispose]();
+    program.cutOff();
+    await assert.rejects(program.client.live("p/"), { name: "RpcError" });
+    program.takeRequests();
+    await stage.sleep(30_000);
+    assert.deepEqual(program.takeRequests(), []);
+  });
+});

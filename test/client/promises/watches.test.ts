@@ -1,0 +1,179 @@
+// The promises of watchers: their options, their end, and how soon they resume.
+import assert from "node:assert/strict";
+import { describe } from "node:test";
+import type { WatchedChange, WatchOptions } from "../../../src/client/index.ts";
+import { collect } from "../../support/collect.ts";
+import { assertTime, type Stage, testOnStage } from "./stage.ts";
+
+describe("a watcher", () => {
+  for (const isBroken of [false, true]) {
+    testOnStage(
+      `each option applies to its own watcher${isBroken ? ", also after it has resumed" : ""}`,
+      async (stage) => {
+        const program = stage.program();
+        await stage.other.put("a", "1");
+        const cases: readonly (readonly [WatchOptions, string[]])[] = [
+          [{ prevKv: true }, ["put a=2 after 1", "delete a= after 2", "put a=3"]],
+          [{ without: "puts" }, ["delete a="]],
+          [{ without: "deletes" }, ["put a=2", "put a=3"]],
+          [{ startRevision: 2 }, ["put a=1", "put a=2", "delete a=", "put a=3"]],
+          [{ startRevision: 7 }, ["put a=3"]],
+          [{ prefix: true, without: "deletes" }, ["put a=2", "put ab=1", "put a=3"]],
+          [{ fromKey: true, without: "deletes" }, ["put a=2", "put ab=1", "put b=1", "put a=3"]],
+          [{ rangeEnd: "ab" }, ["put a=2", "delete a=", "put a=3"]],
+          [{}, ["put a=2", "delete a=", "put a=3"]],
+        ];
+        const watchers = cases.map(([options]) => program.client.watch("a", options));
+        await Promise.all(watchers.map((watcher) => watcher.ready()));
+        const changes = Promise.all(watchers.map(collect));
+        if (isBroken) program.disconnect();
+        await stage.other.put("a", "2");
+        await stage.other.delete("a");
+        for (const key of ["ab", "b"]) await stage.other.put(key, "1");
+        await stage.sleep(1000);
+        if (isBroken) program.disconnect();
+        await stage.other.put("a", "3");
+        await stage.sleep(10_000);
+        program.client.close();
+        assert.deepEqual(
+          (await changes).map(eventsOf),
+          cases.map(([, expected]) => expected),
+        );
+        assert.ok((await changes).flat().every(({ events }) => events.length > 0));
+      },
+    );
+  }
+
+  testOnStage("while nothing happens, it learns the current revision every 4 s", async (stage) => {
+    const timesMs: number[] = [];
+    for await (const { header, events } of stage.program().client.watch("quiet", { progressNotify: true })) {
+      assert.deepEqual([events, header.revision], [[], 1 + timesMs.length]);
+      if (timesMs.push(stage.nowMs) === 3) break;
+      await stage.other.put("busy", "");
+    }
+    assertTime((timesMs[2] ?? 0) - (timesMs[0] ?? 0), 7900, 200);
+  });
+
+  testOnStage("a quiet one resumes if the history covers the last 4 s", async (stage) => {
+    const program = stage.program();
+    const watcher = program.client.watch("quiet");
+    const first = watcher[Symbol.asyncIterator]().next();
+    await stage.sleep(5000);
+    await stage.other.put("busy", "1");
+    const { header } = await stage.other.put("busy", "2");
+    await stage.sleep(4200);
+    await stage.other.compact(header.revision);
+    program.disconnect();
+    await stage.other.put("quiet", "now");
+    assert.equal((await first).value?.events[0]?.kv.text, "now");
+  });
+
+  testOnStage(
+    "it throws CompactedError instead of missing an event, with the revision at which to go on",
+    async (stage) => {
+      const program = stage.program();
+      const watcher = program.client.watch("k");
+      await watcher.ready();
+      const rejected = assert.rejects(collect(watcher), {
+        name: "CompactedError",
+        code: "out-of-range",
+        compactRevision: 4,
+      });
+      await stage.compactBehind(program, () => stage.other.put("k", "missed"));
+      await rejected;
+    },
+  );
+
+  testOnStage("it is interrupted within 8 s of silence, and resumes within 4 s after a long outage", async (stage) => {
+    const program = stage.program();
+    const watcher = program.client.watch("k");
+    const first = watcher[Symbol.asyncIterator]().next();
+    await stage.sleep(20_000);
+    assert.equal(watcher.isInterrupted, false);
+    const reconnect = program.cutOff();
+    assertTime(await stage.timeOf(stage.until(() => watcher.isInterrupted)), 0, 8000);
+    await stage.other.put("k", "v");
+    await stage.sleep(120_000);
+    reconnect();
+    assertTime(await stage.timeOf(first), 0, 4000);
+    assert.equal(watcher.isInterrupted, false);
+  });
+
+  testOnStage("it fails to begin if no endpoint can be reached", async (stage) => {
+    const program = stage.program();
+    program.cutOff();
+    assertTime(await stage.timeOf(assert.rejects(program.client.watch("k").ready(), { code: "unavailable" })), 2000);
+  });
+
+  testOnStage("its signal, close, disposal and leaving the loop each end it, and no other", async (stage) => {
+    const program = stage.program();
+    const cancel = new AbortController();
+    const watch = (signal?: AbortSignal) => program.client.watch("k", { startRevision: 2, signal });
+    const [cancelled, closed, disposed, left, staying] = [watch(cancel.signal), watch(), watch(), watch(), watch()];
+    const ended = Promise.all([cancelled, closed, disposed].map(collect));
+    const stayed = collect(staying);
+    await stage.other.put("k", "1");
+    for await (const _ of left) break;
+    await stage.sleep(500);
+    cancel.abort();
+    closed.close();
+    await disposed[Symbol.asyncDispose]();
+    assertTime(await stage.timeOf(ended), 0, 1);
+    program.takeRequests();
+    program.disconnect();
+    await stage.other.put("k", "2");
+    await stage.sleep(5000);
+    assert.deepEqual(program.takeRequests(), ["Watch"]);
+    program.client.close();
+    assert.deepEqual(eventsOf(await stayed), ["put k=1", "put k=2"]);
+  });
+
+  testOnStage(
+    "it leaves a member without a leader, unless requireLeader is false",
+    async (stage) => {
+      const watch = async (options: WatchOptions) => {
+        const watcher = stage.program().client.watch("k", options);
+        await watcher.ready();
+        return { watcher, changes: collect(watcher) };
+      };
+      const watches = [await watch({}), await watch({ requireLeader: false })];
+      isolateFirstMember(stage);
+      await stage.sleep(10_000);
+      await stage.other.put("k", "v");
+      await stage.sleep(1000);
+      for (const { watcher } of watches) watcher.close();
+      assert.deepEqual((await Promise.all(watches.map(({ changes }) => changes))).map(eventsOf), [["put k=v"], []]);
+    },
+    { size: 3 },
+  );
+});
+
+describe("a history", () => {
+  testOnStage("has the previous states, and ends at the revision of its start", async (stage) => {
+    const program = stage.program();
+    for (const value of ["1", "2"]) await stage.other.put("k", value);
+    await stage.other.put("other", "");
+    program.afterNext("Range", () => stage.other.put("k", "later"));
+    assert.deepEqual(eventsOf(await collect(program.client.history("k"))), ["put k=1", "put k=2 after 1"]);
+  });
+
+  testOnStage("ends early, without an error, when its signal aborts or the client closes", async (stage) => {
+    await stage.other.put("k", "1");
+    for (const how of ["signal", "close"]) {
+      const program = stage.program();
+      const cancel = new AbortController();
+      program.afterNext("Range", () => (how === "signal" ? cancel.abort() : program.client.close()));
+      assert.deepEqual(await collect(program.client.history("k", { signal: cancel.signal })), []);
+    }
+  });
+});
+
+function isolateFirstMember({ run }: Stage): void {
+  run.network.cut((from, to) => [from, to].includes("m1") && [from, to].every((name) => run.members.includes(name)));
+}
+
+function eventsOf(changes: readonly WatchedChange[]): string[] {
+  return changes
+    .flatMap(({ events }) => events)
+    .map(({ type, kv, prevKv }) => `${type} ${kv.keyText}=${kv.text}${prevKv ? ` after ${prevKv.text}` : ""}`);
+}
