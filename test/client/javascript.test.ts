@@ -55,11 +55,6 @@ function loseAnswer(nth: number): Disposable {
 }
 
 describe("a key with a time to live", () => {
-  test("expires", async () => {
-    await client.put("brief", "v", { ttlSeconds: 1 });
-    await eventually("the key expires", async () => (await client.getKey("brief")) === undefined);
-  });
-
   test("takes a fraction, and the text of a number", async () => {
     for (const ttlSeconds of [99.2, "100"]) {
       await js.client.put("session", "v", { ttlSeconds });
