@@ -1,7 +1,7 @@
 // The faults that `chaos` aims at calls: each outcome really happens, and the body and reliable services are spared.
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { type Client, IndeterminateError } from "../../src/index.ts";
+import { type Client, IndeterminateError, Lease } from "../../src/index.ts";
 import { type ExtendedSimulation, type SimulationOptions, simulate } from "../../src/testing/index.ts";
 import { searchSeeds } from "../support/seed-range.ts";
 import { ignoreOutage, retry, sleep } from "./programs/common.ts";
@@ -158,3 +158,34 @@ test("a key outlives a chaos that is shorter than its TTL", () =>
     repeatInApp(sim, (client) => client.put("alive", "yes", { ttlSeconds: 60 }));
     await sim.chaos(10_000, ["outage"]);
   }));
+
+const WRITES_WITH_TTL: Readonly<Record<string, (client: Client) => Promise<unknown>>> = {
+  put: (client) => client.put("k", "v", { ttlSeconds: 20 }),
+  "tx.put": (client) => client.transaction((tx) => tx.put("k", "v", { ttlSeconds: 20 })),
+  update: (client) => client.update("k", () => "v", { ttlSeconds: 20 }),
+  increment: (client) => client.increment("k", { ttlSeconds: 20 }),
+  once: (client) => client.once("k", () => undefined, { keepSeconds: 20, signal: new AbortController().signal }),
+  grantLease: (client) => client.grantLease(20),
+  "a raw grant": (client) => client.connection.unary(Lease.method.leaseGrant, { TTL: 20n }),
+};
+
+for (const [name, write] of Object.entries(WRITES_WITH_TTL)) {
+  test(`an outage outlasts a TTL that is given to ${name}`, async () => {
+    let longestMs = 0;
+    await simulateUntil(
+      () => longestMs > 20_000,
+      async (sim) => {
+        sim.app("w", async ({ client }) => {
+          await write(client).catch(ignoreOutage);
+          for (;;) {
+            const beganMs = performance.now();
+            await sleep(500);
+            longestMs = Math.max(longestMs, performance.now() - beganMs);
+          }
+        });
+        await sim.chaos(30_000, ["outage"]);
+        await sim.sleep(1000);
+      },
+    );
+  });
+}

@@ -53,13 +53,18 @@ export class CallLog {
     this.#reached = reached;
   }
 
+  /** The call that the calling code works for. */
+  get current(): Step | undefined {
+    return currentCall.getStore();
+  }
+
   locksOf(app: Incarnation): HeldLock[] {
     return [...this.held.values()].filter(({ holder }) => holder === app);
   }
 
   /** Records a step of a process, unless that has crashed. Its default site is that of the current call. */
   add(process: Incarnation, fields: Omit<Step, "atMs" | "process">): Step {
-    const step = { atMs: process.now(), process: process.name, site: currentCall.getStore()?.site, ...fields };
+    const step = { atMs: process.now(), process: process.name, site: this.current?.site, ...fields };
     if (!process.isDead) this.steps.push(step);
     return step;
   }
@@ -98,7 +103,7 @@ export class CallLog {
   /** The calling code is about to send a request. */
   sending(wire: Wire, rpc?: string): void {
     const app = currentIncarnation();
-    if (app?.kind === "app") this.#reached({ app, phase: "request", call: currentCall.getStore(), wire, rpc });
+    if (app?.kind === "app") this.#reached({ app, phase: "request", call: this.current, wire, rpc });
   }
 
   /** Resolves when the caller may have its result: now, after its pause, or never if it crashes. */

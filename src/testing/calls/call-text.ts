@@ -1,14 +1,21 @@
 // The arguments and results of calls, in a few words.
 import { inspect, types } from "node:util";
-import type {
-  Counter,
-  DeleteResult,
-  GetResult,
-  KeyValue,
-  Operation,
-  TxnResult,
-  WatchedChange,
-} from "../../client/index.ts";
+import type { Client, Counter, KeyValue, Operation, TxnResult, WatchedChange } from "../../client/index.ts";
+
+type Results = {
+  [Name in keyof Client as Client[Name] extends (...args: never[]) => unknown ? Name : never]: Client[Name] extends (
+    ...args: never[]
+  ) => infer Result
+    ? Awaited<Result>
+    : never;
+};
+type Stream = { [Name in keyof Results]: Results[Name] extends AsyncIterable<unknown> ? Name : never }[keyof Results];
+/** The methods without a line in a report. That of `txn` comes from its `commit`. */
+type Unreported = "txn" | "close" | typeof Symbol.asyncDispose;
+
+/** With these two types, a new method of the client doesn't compile without its words. */
+type ResultTexts = { [Name in Exclude<keyof Results, Stream | Unreported>]: (result: Results[Name]) => string };
+type ItemTexts = { [Name in Stream]: (item: Results[Name] extends AsyncIterable<infer Item> ? Item : never) => string };
 
 const VALUE_LENGTH_MAX = 64;
 const ITEMS_MAX = 3;
@@ -49,22 +56,22 @@ export function optionsIn(args: readonly unknown[]): Readonly<Record<string, unk
   return Object(args.slice(1).findLast((arg) => typeof arg === "object" && !types.isUint8Array(arg)));
 }
 
-/** The operations haven't been checked yet. */
-export function txnText(operations: readonly (Operation | undefined)[]): string {
+/** `[put "a" = "1", delete "b"]`. The operations haven't been checked yet. */
+export function operationsText(operations: readonly (Operation | undefined)[]): string {
   const names = { requestPut: "put", requestRange: "get", requestDeleteRange: "delete" };
   const textOf = ({ request }: Operation): string => {
     if (request?.case === undefined || request.case === "requestTxn") return "txn";
     const { key, value } = Object(request.value);
     return clientCallText(names[request.case], [key, value]);
   };
-  return `txn [${listText(operations.flat(), (operation) => textOf(operation ?? {}))}]`;
+  return `[${listText(operations.flat(), (operation) => textOf(operation ?? {}))}]`;
 }
 
-export function kvText({ key, value }: KeyValue): string {
+function kvText({ key, value }: KeyValue): string {
   return `${valueText(key)} = ${valueText(value)}`;
 }
 
-export function changeText({ events }: WatchedChange): string {
+function changeText({ events }: WatchedChange): string {
   const text = listText(events, ({ type, kv }) => (type === "put" ? kvText(kv) : `${valueText(kv.key)} deleted`));
   return text || "progress";
 }
@@ -75,9 +82,9 @@ export const okText = (): string => "ok";
 /** The client's methods that return a promise, each with the words for its result. */
 export const RESULT_TEXTS = {
   put: okText,
-  get: ({ kvs: [first], count }: GetResult) => (count === 1 && first ? kvText(first) : `${count} keys`),
+  get: ({ kvs: [first], count }) => (count === 1 && first ? kvText(first) : `${count} keys`),
   getKey: valueOrNothing,
-  delete: ({ deleted }: DeleteResult) => `deleted ${deleted}`,
+  delete: ({ deleted }) => `deleted ${deleted}`,
   update: valueOrNothing,
   increment: (result: number | Counter) => String(typeof result === "number" ? result : result.value),
   transaction: okText,
@@ -85,17 +92,20 @@ export const RESULT_TEXTS = {
   lease: okText,
   grantLease: okText,
   revokeLease: okText,
-  leaseTime: ({ ttlSeconds }: { readonly ttlSeconds: number }) => `${ttlSeconds} s`,
-  leases: ({ length }: readonly bigint[]) => `${length} leases`,
+  leaseTime: ({ ttlSeconds }) => `${ttlSeconds} s`,
+  leases: ({ length }) => `${length} leases`,
   lock: okText,
-  tryLock: (result: unknown) => (result === undefined ? "undefined" : "ok"),
-  lockHolder: (found?: { readonly holder?: string }) => (found === undefined ? "nobody" : valueText(found.holder)),
+  tryLock: (result) => (result === undefined ? "undefined" : "ok"),
+  lockHolder: (found) => (found === undefined ? "nobody" : valueText(found.holder)),
   campaign: okText,
   leader: valueOrNothing,
-  once: ({ ran }: { readonly ran: boolean }) => (ran ? "ran" : "skipped"),
+  once: ({ ran }) => (ran ? "ran" : "skipped"),
   elect: okText,
-  live: ({ size }: { readonly size: number }) => `${size} keys`,
-} as const;
+  live: ({ size }) => `${size} keys`,
+} satisfies ResultTexts;
+
+/** The client's methods that return a stream, each with the words for an item. */
+export const ITEM_TEXTS = { list: kvText, observe: kvText, history: changeText, watch: changeText } satisfies ItemTexts;
 
 export function txnResultText({ succeeded }: TxnResult): string {
   return succeeded ? "succeeded" : "a condition failed";

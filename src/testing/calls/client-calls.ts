@@ -7,17 +7,17 @@ import { fileOf, framesBelow, isOwnFile, siteIn } from "../frames.ts";
 import type { Connections } from "../process/connections.ts";
 import type { CallLog, NewCall } from "./call-log.ts";
 import {
-  changeText,
   clientCallText,
-  kvText,
+  ITEM_TEXTS,
   listText,
   okText,
+  operationsText,
   optionsIn,
   RESULT_TEXTS,
   txnResultText,
-  txnText,
   valueText,
 } from "./call-text.ts";
+import { observeRequests } from "./requests.ts";
 import type { Step } from "./step.ts";
 
 /** A call that the program makes, rather than the client itself. */
@@ -37,6 +37,7 @@ export function observeClients(patches: Patches, log: CallLog, connections: Conn
   observeMethods(patches, log, connections);
   observeStreams(patches, log);
   observeHandles(patches, log);
+  observeRequests(patches, log);
 }
 
 function intercept<Owner extends object>(
@@ -71,9 +72,7 @@ function observeMethods(patches: Patches, log: CallLog, connections: Connections
   for (const [method, textOf] of Object.entries(RESULT_TEXTS)) {
     intercept(patches, [Client.prototype, method as keyof typeof RESULT_TEXTS], (invocation) => {
       const { caller, args } = invocation;
-      const { ttlSeconds, keepSeconds, serializable } = optionsIn(args);
-      for (const seconds of [ttlSeconds, keepSeconds, (method === "lease" || method === "grantLease") && args[0]])
-        if (Number(seconds) > 0) log.ttlsMs.add(1000 * Number(seconds));
+      const { serializable } = optionsIn(args);
       if (serializable) log.hasSerializableReads = true;
       const [, duty] = args;
       // `elect` ignores the error of a duty that has lost its lock.
@@ -91,7 +90,7 @@ function observeMethods(patches: Patches, log: CallLog, connections: Connections
   intercept(patches, [Txn.prototype, "commit"], ({ caller, site, receiver, invoke }) =>
     log.call(
       caller,
-      { method: "txn", site, text: txnText(Txn.operationsOf(receiver)) },
+      { method: "txn", site, text: `txn ${operationsText(Txn.operationsOf(receiver))}` },
       { invoke, textOf: txnResultText },
     ),
   );
@@ -102,9 +101,8 @@ function observeMethods(patches: Patches, log: CallLog, connections: Connections
 }
 
 function observeStreams(patches: Patches, log: CallLog): void {
-  const itemTexts = { list: kvText, observe: kvText, history: changeText, watch: changeText };
-  for (const [method, textOf] of Object.entries(itemTexts)) {
-    intercept(patches, [Client.prototype, method as keyof typeof itemTexts], (invocation) => {
+  for (const [method, textOf] of Object.entries(ITEM_TEXTS)) {
+    intercept(patches, [Client.prototype, method as keyof typeof ITEM_TEXTS], (invocation) => {
       const { caller } = invocation;
       if (method === "history" && caller.kind !== "app") log.bodyNeedsHistory = true;
       const call = Object.assign(log.begin(caller, callOf(method, invocation)), { result: "started" });
@@ -197,7 +195,7 @@ function acquired(
   const { handle } = session;
   const name = valueText(session.name);
   const ttlMs = 1000 * session.lease.ttlSeconds;
-  log.ttlsMs.add(ttlMs);
+  log.ttlsMs.add(ttlMs); // the cluster may have raised it
   log.renewedTtlsMs.add(ttlMs);
   log.held.set(handle, { holder, name, ttlMs, sinceMs: holder.now() });
   log.add(holder, { kind: "acquire", lock: name, text: `holds ${name}` });

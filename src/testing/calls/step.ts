@@ -5,18 +5,27 @@ export interface Step extends Pick<ProgramStep, "kind"> {
   readonly atMs: number;
   readonly process: string;
   /** Continues the name of the process: `put "a" = "1"`, `crashes for 2.1 s`. */
-  readonly text: string;
+  text: string;
   readonly site?: string | undefined;
   readonly lock?: string | undefined;
   /** Of a call: its name, and its first argument in words. */
   readonly method?: string;
   readonly key?: string | undefined;
+  /** Of a call of the client: the keys in its requests so far. */
+  accesses?: Access[];
   /** Of a fault: the call that it was aimed at. */
   readonly target?: Step | undefined;
   /** Set when a call returns. A fault has its end from the start. */
   endMs?: number;
   result?: string;
   isFailed?: boolean;
+}
+
+export interface Access {
+  readonly kind: "read" | "write";
+  readonly key: string;
+  /** As in etcd. Empty: only `key`. "\0": all keys from there on. */
+  readonly rangeEnd: string;
 }
 
 /** The process that compacts the history. No app can have this name. */

@@ -1,0 +1,108 @@
+// What the requests of clients show: the TTLs of a program, and the keys of each call. Arguments wouldn't do: a call such
+// as `transaction` has neither among them.
+import { fromBinary } from "@bufbuild/protobuf";
+import { MessageReader } from "../../base/index.ts";
+import { Connection, KV, Lease, type Operation } from "../../client/index.ts";
+import { currentIncarnation, type Patches } from "../../lab/engine/index.ts";
+import type { CallLog } from "./call-log.ts";
+import { operationsText } from "./call-text.ts";
+import type { Access } from "./step.ts";
+
+interface Contents {
+  readonly accesses?: readonly Access[];
+  /** Absent or 0: no TTL. */
+  readonly ttlsSeconds?: readonly (bigint | undefined)[];
+  /** Of a transaction: its operations if its conditions hold. */
+  readonly operations?: readonly Operation[];
+}
+
+/** Only a member may refuse a deeply nested transaction. */
+const ANY_DEPTH = { recursionLimit: Number.POSITIVE_INFINITY };
+/** The fields of keelsonpb.IncrementRequest, whose schema the client doesn't export. */
+const INCREMENT_FIELDS = { key: 1, ttlSeconds: 3 };
+
+const { put, range, deleteRange, txn } = KV.method;
+
+export function observeRequests(patches: Patches, log: CallLog): void {
+  patches.wrap(
+    Connection.prototype,
+    "request",
+    (original) =>
+      function (...args) {
+        const [path, message] = args as Parameters<Connection["request"]>;
+        if (currentIncarnation() !== undefined) record(log, contentsOf(path, message));
+        return original.apply(this, args);
+      },
+  );
+}
+
+function record(log: CallLog, { accesses = [], ttlsSeconds = [], operations }: Contents): void {
+  for (const seconds of ttlsSeconds) if (seconds !== undefined && seconds > 0n) log.ttlsMs.add(1000 * Number(seconds));
+  const { current: call } = log;
+  if (call === undefined) return;
+  call.accesses ??= [];
+  for (const access of accesses) call.accesses.push(access);
+  if (call.method === "transaction" && operations) call.text = `transaction ${operationsText(operations)}`;
+}
+
+function contentsOf(path: string, message: Uint8Array): Contents {
+  switch (path) {
+    case "/etcdserverpb.KV/Put":
+      return ofOperation({ request: { case: "requestPut", value: fromBinary(put.input, message) } });
+    case "/etcdserverpb.KV/Range":
+      return ofOperation({ request: { case: "requestRange", value: fromBinary(range.input, message) } });
+    case "/etcdserverpb.KV/DeleteRange":
+      return ofOperation({ request: { case: "requestDeleteRange", value: fromBinary(deleteRange.input, message) } });
+    case "/etcdserverpb.KV/Txn":
+      return ofOperation({ request: { case: "requestTxn", value: fromBinary(txn.input, message, ANY_DEPTH) } });
+    case "/etcdserverpb.Lease/LeaseGrant":
+      return { ttlsSeconds: [fromBinary(Lease.method.leaseGrant.input, message).TTL] };
+    case "/keelsonpb.Counters/Increment":
+      return ofIncrement(new MessageReader(message));
+    default:
+      return {};
+  }
+}
+
+function ofOperation({ request }: Operation): Contents {
+  switch (request?.case) {
+    case undefined:
+      return {};
+    case "requestPut": {
+      const { key, ttlSeconds, grantTtlSeconds, barrableTtlSeconds } = request.value;
+      return { accesses: [accessOf("write", { key })], ttlsSeconds: [ttlSeconds, grantTtlSeconds, barrableTtlSeconds] };
+    }
+    case "requestRange":
+      return { accesses: [accessOf("read", request.value)] };
+    case "requestDeleteRange":
+      return { accesses: [accessOf("write", request.value)] };
+    case "requestTxn": {
+      const { compare = [], success = [], failure = [] } = request.value;
+      const parts = [...success, ...failure].map(ofOperation);
+      return {
+        accesses: [...compare.map((each) => accessOf("read", each)), ...parts.flatMap(({ accesses = [] }) => accesses)],
+        ttlsSeconds: parts.flatMap(({ ttlsSeconds = [] }) => ttlsSeconds),
+        operations: success,
+      };
+    }
+  }
+}
+
+function ofIncrement(reader: MessageReader): Contents {
+  const accesses: Access[] = [];
+  const ttlsSeconds: bigint[] = [];
+  for (let field = reader.next(); field !== 0; field = reader.next()) {
+    if (field === INCREMENT_FIELDS.key) accesses.push(accessOf("write", { key: reader.bytes() }));
+    else if (field === INCREMENT_FIELDS.ttlSeconds) ttlsSeconds.push(reader.int64());
+    else reader.skip();
+  }
+  return { accesses, ttlsSeconds };
+}
+
+function accessOf(
+  kind: Access["kind"],
+  { key, rangeEnd }: { readonly key?: Uint8Array | undefined; readonly rangeEnd?: Uint8Array | undefined },
+): Access {
+  const textOf = (bytes: Uint8Array = new Uint8Array()): string => Buffer.from(bytes).toString();
+  return { kind, key: textOf(key), rangeEnd: textOf(rangeEnd) };
+}
