@@ -3,7 +3,7 @@
 import { inspect } from "node:util";
 import { didYouMean, similarNames } from "../base/index.ts";
 import { FAULT_KINDS } from "../lab/engine/index.ts";
-import type { ExtendedSimulation, SimulationOptions } from "../lab/engine/simulation/index.ts";
+import type { CompleteSimulation, SimulationOptions } from "../lab/engine/simulation/index.ts";
 import { CHAOS_KINDS } from "./chaos/chaos.ts";
 
 /** A step that the body has begun and must wait for. */
@@ -33,8 +33,8 @@ export function seedToReplay(text: string | undefined): number | undefined {
  * must not pass.
  */
 export async function runChecked(
-  run: ExtendedSimulation,
-  body: (sim: ExtendedSimulation) => Promise<void> | void,
+  run: CompleteSimulation,
+  body: (sim: CompleteSimulation) => Promise<void> | void,
 ): Promise<void> {
   const unfinished = new Set<Unfinished>();
   await body(checkedSimulation(run, unfinished));
@@ -42,7 +42,7 @@ export async function runChecked(
 }
 
 /** The public part of a run, with checked arguments. Its methods also work when they are destructured. */
-function checkedSimulation(run: ExtendedSimulation, unfinished: Set<Unfinished>): ExtendedSimulation {
+function checkedSimulation(run: CompleteSimulation, unfinished: Set<Unfinished>): CompleteSimulation {
   return {
     app(name, main, options = {}) {
       checkName("an app", name);
@@ -70,10 +70,11 @@ function checkedSimulation(run: ExtendedSimulation, unfinished: Set<Unfinished>)
       checkDuration("the time of sim.sleep", ms);
       return run.sleep(ms);
     },
-    chaos(ms, kinds = CHAOS_KINDS) {
+    chaos(ms, kinds) {
       checkDuration("the time of sim.chaos", ms);
-      check(Array.isArray(kinds) && kinds.length > 0, "the kinds of sim.chaos", "an array that isn't empty", kinds);
-      for (const kind of kinds) checkKnown("kind of fault", kind, CHAOS_KINDS);
+      const isList = kinds === undefined || (Array.isArray(kinds) && kinds.length > 0);
+      check(isList, "the kinds of sim.chaos", "an array that isn't empty", kinds);
+      for (const kind of kinds ?? []) checkKnown("kind of fault", kind, CHAOS_KINDS);
       const start = { complaint: "sim.chaos() began; await it" };
       unfinished.add(start);
       void run.sleep(0).then(() => unfinished.delete(start));
@@ -82,7 +83,7 @@ function checkedSimulation(run: ExtendedSimulation, unfinished: Set<Unfinished>)
     inflict(fault) {
       checkFields("a fault", fault, ["kind", "target", "ms"]);
       const { kind, target, ms } = fault;
-      checkKnown("kind of fault", kind, FAULT_KINDS);
+      checkKnown("kind of fault", kind, [...FAULT_KINDS, "stop"]);
       checkDuration("the ms of a fault", kind === "clock" && typeof ms === "number" ? Math.abs(ms) : ms);
       run.inflict({ kind, target, ms });
     },

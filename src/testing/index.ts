@@ -6,6 +6,7 @@ export type {
   AppContext,
   AppOptions,
   ChaosKind,
+  CompleteSimulation,
   ExtendedSimulation,
   Fault,
   FaultKind,
@@ -15,5 +16,6 @@ export type {
   Simulation,
   SimulationOptions,
   SimulationResult,
+  Stop,
 } from "../lab/engine/simulation/index.ts";
 export { simulate } from "./simulate.ts";

@@ -12,13 +12,13 @@ import {
   type SeedResult,
   type SeedRun,
 } from "../lab/engine/index.ts";
-import type { ChaosKind, ExtendedSimulation, Fault, Remote, ServiceOptions } from "../lab/engine/simulation/index.ts";
+import type { CompleteSimulation, Fault, Remote, ServiceOptions, Stop } from "../lab/engine/simulation/index.ts";
 import { runChecked } from "./arguments.ts";
 import { CallLog } from "./calls/call-log.ts";
 import { valueText } from "./calls/call-text.ts";
 import { observeClients } from "./calls/client-calls.ts";
 import type { Step } from "./calls/step.ts";
-import { type AimedFaults, CHAOS_KINDS, Chaos, type ChaosPlan } from "./chaos/chaos.ts";
+import { type AimedFaults, Chaos, type ChaosPlan } from "./chaos/chaos.ts";
 import { framesBelow, siteIn } from "./frames.ts";
 import { refuseRealNetwork } from "./guards/real-network.ts";
 import { guardAgainstRealWork } from "./guards/real-work.ts";
@@ -31,7 +31,7 @@ import { VirtualHttp } from "./process/http.ts";
 import { traceOutput, writeOutputAtOnce } from "./process/output.ts";
 
 export interface Test {
-  readonly body: (sim: ExtendedSimulation) => Promise<void> | void;
+  readonly body: (sim: CompleteSimulation) => Promise<void> | void;
   readonly limitMs: number | undefined;
   readonly files: ModuleFiles;
 }
@@ -73,7 +73,7 @@ export async function runProgram(
   return { ...result, plan, ...program.findings(result) };
 }
 
-class ProgramRun implements ExtendedSimulation {
+class ProgramRun implements CompleteSimulation {
   readonly #run: SeedRun;
   readonly #log = new CallLog((point) => this.#chaos.reached(point));
   readonly #connections: Connections;
@@ -84,8 +84,8 @@ class ProgramRun implements ExtendedSimulation {
   constructor(run: SeedRun, plan: Plan, files: ModuleFiles) {
     this.#run = run;
     this.#connections = new Connections(run, this.#log);
-    this.#chaos = new Chaos(run, { log: this.#log, connections: this.#connections, plan });
     this.#apps = new Apps(run, this.#log, files);
+    this.#chaos = new Chaos(run, { log: this.#log, connections: this.#connections, apps: this.#apps, plan });
     this.#http = new VirtualHttp(run, this.#log);
   }
 
@@ -145,7 +145,7 @@ class ProgramRun implements ExtendedSimulation {
     return this.#run.leader;
   }
 
-  app(...args: Parameters<ExtendedSimulation["app"]>): void {
+  app(...args: Parameters<CompleteSimulation["app"]>): void {
     this.#apps.start(...args);
   }
 
@@ -170,12 +170,13 @@ class ProgramRun implements ExtendedSimulation {
     return this.#run.sleep(ms);
   }
 
-  chaos(ms: number, kinds: readonly ChaosKind[] = CHAOS_KINDS): Promise<void> {
-    return this.#chaos.during(ms, kinds);
+  chaos(...args: Parameters<CompleteSimulation["chaos"]>): Promise<void> {
+    return this.#chaos.during(...args);
   }
 
-  inflict(fault: Fault): void {
-    this.#run.inflict(fault);
+  inflict(fault: Fault | Stop): void {
+    if (fault.kind === "stop") this.#chaos.stop(fault.target, fault.ms);
+    else this.#run.inflict(fault);
   }
 
   #recorded(method: string, send: (...args: unknown[]) => unknown): typeof send {

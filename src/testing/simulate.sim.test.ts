@@ -199,7 +199,7 @@ test("invalid calls of a simulation are refused", () =>
       [inflict({ target: "w1" }), /unknown target "w1" of a fault; the targets are m1, m2, m3, books$/],
       [inflict({ target: "test" }), /unknown target "test"/],
       [inflict({ target: undefined }), /unknown target undefined/],
-      [inflict({ kind: "partition" }), /unknown kind of fault: 'partition'; use pause, crash, isolate, clock$/],
+      [inflict({ kind: "partition" }), /unknown kind of fault: 'partition'; use pause, crash, isolate, clock, stop$/],
       [inflict({ kind: "crash", target: "books" }), /the service books can't crash/],
       [inflict({ ms: -1 }), /the ms of a fault must be a finite number from 0, but is -1/],
       [inflict({ at: 5 }), /unknown field of a fault: 'at'/],

@@ -4,13 +4,14 @@
 // repeat some of a run's faults without the others, although that changes all times.
 import { RpcError } from "../../client/index.ts";
 import { FAULT_KINDS, type Incarnation, type RunFault, type SeedRun } from "../../lab/engine/index.ts";
-import type { ChaosKind } from "../../lab/engine/simulation/index.ts";
 import { type CallLog, callSiteOf, type Point } from "../calls/call-log.ts";
-import { durationText, OPERATOR } from "../calls/step.ts";
+import { durationText, OPERATOR, type Step } from "../calls/step.ts";
+import type { Apps } from "../process/apps.ts";
 import type { Connections } from "../process/connections.ts";
 import { type Drawn, Draws } from "./draws.ts";
+import type { AnyKind } from "./effects.ts";
 
-export const CHAOS_KINDS: readonly ChaosKind[] = [...FAULT_KINDS, "loss", "delay", "outage", "lag", "compact"];
+export const CHAOS_KINDS: readonly AnyKind[] = [...FAULT_KINDS, "loss", "delay", "outage", "lag", "compact", "stop"];
 
 /** Faults by their identity. */
 export type AimedFaults = ReadonlyMap<string, Drawn>;
@@ -20,11 +21,18 @@ export interface ChaosPlan {
   /** Only these strike. Default: the seed draws them. */
   readonly aimed?: AimedFaults;
   /** Limits the faults that are drawn at points. */
-  readonly onlyKind?: ChaosKind;
+  readonly onlyKind?: AnyKind;
   readonly withoutTimedFaults?: boolean;
   readonly withoutCompaction?: boolean;
   /** An outage beyond the time of `chaos` is not drawn ("never"), or only makes `chaos` wait ("idle"). */
   readonly overrun?: "never" | "idle";
+}
+
+interface Parts {
+  readonly log: CallLog;
+  readonly connections: Connections;
+  readonly apps: Apps;
+  readonly plan: ChaosPlan;
 }
 
 /** One call of `chaos`. */
@@ -51,6 +59,7 @@ export class Chaos {
   readonly #run: SeedRun;
   readonly #log: CallLog;
   readonly #connections: Connections;
+  readonly #apps: Apps;
   readonly #plan: ChaosPlan;
   readonly #open = new Set<Period>();
   readonly #visits = new Map<string, number>();
@@ -60,16 +69,18 @@ export class Chaos {
   #point: Point | undefined;
   #operator: Incarnation | undefined;
 
-  constructor(run: SeedRun, { log, connections, plan }: { log: CallLog; connections: Connections; plan: ChaosPlan }) {
+  constructor(run: SeedRun, { log, connections, apps, plan }: Parts) {
     this.#run = run;
     this.#log = log;
     this.#connections = connections;
+    this.#apps = apps;
     this.#plan = plan;
     run.faults.observer = (fault) =>
       this.#record(fault.target, processFaultText(fault, this.#point), Math.abs(fault.ms));
   }
 
-  async during(ms: number, kinds: readonly ChaosKind[]): Promise<void> {
+  async during(ms: number, listed?: readonly AnyKind[]): Promise<void> {
+    const kinds = listed ?? CHAOS_KINDS;
     const run = this.#run;
     const { seed, overrun, onlyKind, withoutTimedFaults, withoutCompaction } = this.#plan;
     const apps = run.processes.filter(({ kind }) => kind === "app");
@@ -81,6 +92,7 @@ export class Chaos {
         kinds: kinds.filter((kind) => kind === (onlyKind ?? kind)),
         ms,
         mayOverrun: overrun !== "never",
+        mayStop: (app) => !this.#apps.isStopping(app) && (listed !== undefined || this.#apps.invitesStop(app)),
       }),
       mayCompact: kinds.includes("compact") && !withoutCompaction,
       untilMs: run.nowMs + ms - 1,
@@ -118,6 +130,13 @@ export class Chaos {
     }
   }
 
+  /** The fault "stop". It is over when the app starts again. */
+  stop(name: string, graceMs: number): void {
+    const app = this.#apps.named(name);
+    const fault = this.#record(name, `gets SIGTERM, and has ${durationText(graceMs)} to exit`, graceMs);
+    this.#apps.stop(app, { graceMs, onRestart: () => (fault.endMs = this.#run.nowMs) });
+  }
+
   #strike({ effect, mayOverrun, ms: drawnMs }: Drawn, point: Point, period: Period): void {
     const run = this.#run;
     const { app, call } = point;
@@ -138,7 +157,8 @@ export class Chaos {
     };
     this.#point = point;
     if (effect.text !== undefined) this.#record(app.name, effect.text(requestText(point), durationText(ms)), ms);
-    effect.strike({ ...point, ms, run, connections: this.#connections, compactLate, after: this.#after });
+    const stop = (): void => this.stop(app.name, ms);
+    effect.strike({ ...point, ms, run, connections: this.#connections, compactLate, stop, after: this.#after });
     this.#point = undefined;
   }
 
@@ -159,10 +179,12 @@ export class Chaos {
     });
   }
 
-  #record(process: string, text: string, ms: number): void {
+  #record(process: string, text: string, ms: number): Step {
     const atMs = this.#run.nowMs;
     const target = this.#point?.app.name === process ? this.#point.call : undefined;
-    this.#log.steps.push({ kind: "fault", atMs, endMs: atMs + ms, process, text, target, site: target?.site });
+    const step: Step = { kind: "fault", atMs, endMs: atMs + ms, process, text, target, site: target?.site };
+    this.#log.steps.push(step);
+    return step;
   }
 
   readonly #after = (ms: number, act: () => void): void => void this.#run.network.timeline.queue.after(ms, act);

@@ -8,10 +8,9 @@
 // So a seed uses only some kinds (swarm testing), and consecutive seeds take turns through them. No seed depends on an
 // earlier one, so each can be replayed alone.
 import type { Prng } from "../../base/index.ts";
-import { drawDuration } from "../../lab/engine/index.ts";
-import type { ChaosKind } from "../../lab/engine/simulation/index.ts";
+import { drawDuration, type Incarnation } from "../../lab/engine/index.ts";
 import type { CallLog, Point } from "../calls/call-log.ts";
-import { EFFECTS, type Effect } from "./effects.ts";
+import { type AnyKind, EFFECTS, type Effect, GRACE_MS } from "./effects.ts";
 
 export interface Drawn {
   readonly effect: Effect;
@@ -22,9 +21,10 @@ export interface Drawn {
 
 interface DrawOptions {
   readonly seed: number;
-  readonly kinds: readonly ChaosKind[];
+  readonly kinds: readonly AnyKind[];
   readonly ms: number;
   readonly mayOverrun: boolean;
+  mayStop(app: Incarnation): boolean;
 }
 
 interface Visits {
@@ -34,7 +34,7 @@ interface Visits {
 }
 
 /** Kinds with several effects get more seeds. */
-const ROTATION: readonly ChaosKind[] = [
+const ROTATION: readonly AnyKind[] = [
   "outage",
   "loss",
   "crash",
@@ -62,7 +62,7 @@ export class Draws {
   readonly #random: Prng;
   readonly #log: CallLog;
   readonly #options: DrawOptions;
-  readonly #enabled: Set<ChaosKind>;
+  readonly #enabled: Set<AnyKind>;
   readonly #gapMs: number;
   readonly #visits = new Map<string, Visits>();
   /** Outages follow each other. The next one may begin when so much time is left. */
@@ -93,10 +93,11 @@ export class Draws {
 
     const timesOf = (effect: Effect): number => visits.struck.get(effect) ?? 0;
     const fitting = EFFECTS.filter(
-      (effect) => (isDue || effect.kind === "outage") && this.#isEnabled(effect.kind, visits) && effect.fits(point),
+      (effect) =>
+        (isDue || effect.kind === "outage") && this.#isEnabled(effect.kind, point, visits) && effect.fits(point),
     );
     for (const effect of this.#random.shuffle(fitting).sort((one, other) => timesOf(one) - timesOf(other))) {
-      const drawn = effect.kind === "outage" ? this.#outage(effect, point, leftMs) : this.#plain(effect);
+      const drawn = this.#draw(effect, point, leftMs);
       if (drawn === undefined) continue;
       visits.struck.set(effect, timesOf(effect) + 1);
       return drawn;
@@ -105,8 +106,9 @@ export class Draws {
   }
 
   /** Beside the seed's own kinds, half of the seeds have those that the program invites. */
-  #isEnabled(kind: ChaosKind, { count }: Visits): boolean {
-    const { seed, kinds } = this.#options;
+  #isEnabled(kind: AnyKind, { app }: Point, { count }: Visits): boolean {
+    const { seed, kinds, mayStop } = this.#options;
+    if (kind === "stop") return kinds.includes(kind) && (seed % 2 === 0 || this.#enabled.size === 0) && mayStop(app);
     // The lock of a crashed app may stop the others for most of the run.
     if (kind === "crash" && this.#log.hasLocks) return this.#enabled.has(kind) && !this.#enabled.has("outage");
     if (this.#enabled.has(kind)) return true;
@@ -119,6 +121,14 @@ export class Draws {
   /** Whether the holder of a lock begins a call, after it has had time to read something. */
   #isAtWork({ app, phase, call }: Point): boolean {
     return phase === "request" && this.#log.locksOf(app).some(({ sinceMs }) => sinceMs < (call?.atMs ?? 0));
+  }
+
+  #draw(effect: Effect, point: Point, leftMs: number): Drawn | undefined {
+    if (effect.kind === "outage") return this.#outage(effect, point, leftMs);
+    if (effect.kind !== "stop") return this.#plain(effect);
+    // A program may count on its grace period, so the end of `chaos` never cuts that short.
+    const ms = Math.min(GRACE_MS, Math.floor(this.#options.ms / 2));
+    return ms <= leftMs ? { effect, ms, mayOverrun: false } : undefined;
   }
 
   #plain(effect: Effect): Drawn {

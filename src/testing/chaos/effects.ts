@@ -5,6 +5,8 @@ import type { ChaosKind } from "../../lab/engine/simulation/index.ts";
 import type { Point } from "../calls/call-log.ts";
 import type { Connections } from "../process/connections.ts";
 
+export type AnyKind = ChaosKind | "stop";
+
 /** The means of a fault at one point. */
 export interface Strike extends Point {
   readonly ms: number;
@@ -13,10 +15,12 @@ export interface Strike extends Point {
   after(ms: number, act: () => void): void;
   /** Compacts the history shortly before the fault ends, unless the kinds of `chaos` exclude that. */
   compactLate(): void;
+  /** Sends SIGTERM to the app, with `ms` as its grace period. */
+  stop(): void;
 }
 
 export interface Effect {
-  readonly kind: ChaosKind;
+  readonly kind: AnyKind;
   readonly durationMs: { readonly from: number; readonly to: number };
   /** Its duration follows a TTL of the program, if there is one. */
   readonly outlastsTtl?: boolean;
@@ -34,6 +38,9 @@ const LONG = { from: 3000, to: 15_000 };
 const LATE = { from: 250, to: 12_000 };
 /** Long enough for a request to be written, and shorter than the client's patience with a silent member. */
 const RESET = { from: 20, to: 400 };
+
+/** The default of Docker. */
+export const GRACE_MS = 10_000;
 
 const always = (): boolean => true;
 const inCall = ({ phase }: Point): boolean => phase !== "tick";
@@ -157,4 +164,5 @@ export const EFFECTS: readonly Effect[] = [
     text: disconnectionText,
     strike: disconnect,
   },
+  { kind: "stop", durationMs: { from: GRACE_MS, to: GRACE_MS }, fits: always, strike: ({ stop }) => stop() },
 ];

@@ -1,5 +1,7 @@
-// Apps as processes: each life has its own modules, environment and listeners, and may have a supervisor.
+// Apps as processes: each life has its own modules, environment and listeners, may have a supervisor, and can be stopped.
 import { realpathSync } from "node:fs";
+import { constants } from "node:os";
+import path from "node:path";
 import { fileURLToPath } from "node:url";
 import { assert } from "../../base/index.ts";
 import { RpcError } from "../../client/index.ts";
@@ -11,22 +13,31 @@ import {
   type Incarnation,
   type Patches,
   type SeedRun,
+  type VirtualProcess,
 } from "../../lab/engine/index.ts";
 import type { AppContext, AppOptions, ExtendedSimulation } from "../../lab/engine/simulation/index.ts";
 import type { CallLog } from "../calls/call-log.ts";
-import { framesBelow, siteIn } from "../frames.ts";
+import type { Step } from "../calls/step.ts";
+import { callerIn, fileOf, framesBelow, siteIn } from "../frames.ts";
+import { RealWorkError } from "../guards/real-work.ts";
 import type { ModuleFiles } from "../modules/module-files.ts";
 import { ModuleRegistry } from "../modules/module-registry.ts";
 import { warnOfSharedImports } from "../modules/redirect-imports.ts";
+import { routeListeners, Signals } from "./signals.ts";
 
 interface Life {
   readonly modules: ModuleRegistry;
   /** Undefined: those of the test. */
   readonly env: NodeJS.ProcessEnv | undefined;
   readonly argv: string[] | undefined;
-  /** Ends the life, and starts the next one later. Undefined: the app has no supervisor. */
-  readonly exit: ((text: string, site?: string) => void) | undefined;
+  readonly signals: Signals;
+  /** Ends the life, and starts the next one later. Undefined: the app has no supervisor, and isn't stopping. */
+  exit: Exit | undefined;
+  /** The reasons of the aborts since it got SIGTERM. Undefined: it hasn't. */
+  abortReasons?: Set<unknown>;
 }
+
+type Exit = (step: Pick<Step, "text" | "site" | "isFailed">) => void;
 
 const RESTART_MS = 500;
 
@@ -53,19 +64,19 @@ export class Apps {
   start(name: string, main: Parameters<ExtendedSimulation["app"]>[1], { restart, env }: AppOptions = {}): void {
     if (typeof main === "function") warnOfSharedImports(main);
     const entry = typeof main === "function" ? "" : entryFile(name, main);
+    const testFile = fileOf(callerIn(framesBelow(this.start)) ?? "");
     const app = this.#run.app(name, (context) => {
       const { incarnation } = app;
-      const exit = (text: string, site?: string): void => {
+      const exit: Exit = ({ text, site }) => {
         if (!this.#log.steps.some(({ kind }) => kind === "fault"))
           warnOnce(`keelson/testing: the app ${name} ${text} before any fault`, () => "; check that it works at all");
         this.#log.add(incarnation, { kind: "event", text, site, isFailed: true });
         this.#run.network.timeline.queue.after(RESTART_MS, app.holdDown(text));
       };
-      incarnation.supervise = (error) => {
-        if (restart && isOfCall(error)) exit(`exits with ${errorText(error)}`);
-      };
+      incarnation.supervise = (error) => this.#supervise(incarnation, error);
       const modules = new ModuleRegistry(this.#files, entry);
       this.#lives.set(incarnation, {
+        signals: new Signals({ isVirtual: entry !== "", isOwn: (file) => file === testFile || modules.has(file) }),
         modules,
         env: env || entry ? { ...process.env, ...env } : undefined,
         argv: entry ? [process.execPath, entry] : undefined,
@@ -77,6 +88,60 @@ export class Apps {
     this.unstarted.add(name);
   }
 
+  /** The target of a stop. */
+  named(name: string): VirtualProcess {
+    const apps = this.#run.processes.filter(({ kind }) => kind === "app");
+    const app = apps.find((each) => each.name === name);
+    if (app !== undefined) return app;
+    const names = apps.map((each) => each.name).join(", ") || "none";
+    throw new RangeError(`cannot stop ${JSON.stringify(name)}: only apps can be stopped, and the apps are: ${names}`);
+  }
+
+  isStopping(app: Incarnation): boolean {
+    return this.#lives.get(app)?.abortReasons !== undefined;
+  }
+
+  /**
+   * Whether `chaos` stops an app unasked. Without a handler, a stop is one more crash. A handler in a shared module may
+   * set a variable there, and so stop all other apps, lives and seeds.
+   */
+  invitesStop(app: Incarnation): boolean {
+    const signals = this.#lives.get(app)?.signals;
+    if (signals?.handles("SIGTERM") !== true) return false;
+    const { sharedFile } = signals;
+    if (sharedFile !== undefined)
+      warnOnce(
+        `keelson/testing: chaos doesn't stop apps that handle SIGTERM in ${path.relative("", sharedFile)}`,
+        () => ', whose variables all apps share; give sim.app an entry file, or list "stop" among the kinds of chaos',
+      );
+    return sharedFile === undefined;
+  }
+
+  /** Sends SIGTERM, and kills the app after `graceMs`. The next life has begun by then. */
+  stop(app: VirtualProcess, { graceMs, onRestart }: { readonly graceMs: number; onRestart(): void }): void {
+    const { incarnation } = app;
+    const { queue } = this.#run.network.timeline;
+    const deadlineMs = queue.now + graceMs;
+    const exit: Exit = (step) => {
+      if (incarnation.isDead) return;
+      this.#log.add(incarnation, { kind: "event", ...step });
+      const restart = app.holdDown(step.text);
+      queue.after(Math.max(0, Math.min(RESTART_MS, deadlineMs - queue.now)), () => {
+        restart();
+        onRestart();
+      });
+    };
+    queue.after(graceMs, () => exit({ text: "hasn't called process.exit in its grace period, and is killed" }));
+    // A signal is an event of its own, so it never interrupts the code that has reached a point.
+    incarnation.after(0, () => {
+      const life = this.#lives.get(incarnation);
+      if (life === undefined) return exit({ text: "is killed by SIGTERM while it starts" });
+      life.exit = exit;
+      life.abortReasons ??= new Set();
+      raise(life, "SIGTERM");
+    });
+  }
+
   /** Gives each app its own view of `process`. */
   replaceProcess(patches: Patches): void {
     for (const name of ["env", "argv"] as const) {
@@ -86,20 +151,40 @@ export class Apps {
     patches.wrap(process, "exit", (original) => {
       const exit = (code: unknown): unknown => {
         if (currentIncarnation()?.isDead) return undefined; // a loop that catches the error would never end
-        this.life?.exit?.(`exits with status ${code ?? 0}`, siteIn(framesBelow(exit)));
+        this.life?.exit?.({ text: `exits with status ${code ?? 0}`, site: siteIn(framesBelow(exit)) });
         return original(code); // throws, so that the caller doesn't go on
       };
       return exit;
     });
-    // Listeners end with their app. An entry file's listener for SIGINT would keep Ctrl-C from ending the test.
-    for (const method of ["on", "addListener", "prependListener"] as const)
-      patches.wrap(process, method, (original) => (event, listener) => {
-        const app = currentIncarnation();
-        if (app?.kind !== "app") return original.call(process, event, listener);
-        if (app.isDead || (this.life?.argv !== undefined && String(event).startsWith("SIG"))) return process;
-        app.atDeath(() => process.off(event as string, listener as () => void));
-        return original.call(process, event, listener);
-      });
+    // Many handlers end by sending the signal to their own process, which is the test's.
+    patches.wrap(process, "kill", (original) => (pid, signal = "SIGTERM") => {
+      const { life } = this;
+      if (life?.abortReasons === undefined || pid !== process.pid || signal === 0)
+        return original.call(process, pid, signal);
+      currentIncarnation()?.after(0, () => raise(life, signalName(signal)));
+      return true;
+    });
+    const noteAbort = (reason: unknown): unknown => this.life?.abortReasons?.add(reason);
+    patches.wrap(
+      AbortController.prototype,
+      "abort",
+      (original) =>
+        function (...args) {
+          original.apply(this, args);
+          noteAbort((this as AbortController).signal.reason);
+        },
+    );
+    routeListeners(patches, () => this.life?.signals);
+  }
+
+  /** Ends a life at an error that a correct program may leave uncaught. Any other error fails the seed. */
+  #supervise(app: Incarnation, error: unknown): void {
+    const { exit, abortReasons } = this.#lives.get(app) ?? {};
+    const isRealShutdown = abortReasons !== undefined && error instanceof RealWorkError;
+    if (isRealShutdown)
+      warnOnce(`keelson/testing: the rest of the shutdown of ${app.name} isn't tested`, () => `: ${error.message}`);
+    if (isRealShutdown || isExpected(error, abortReasons))
+      exit?.({ text: `exits with ${errorText(error)}`, isFailed: true });
   }
 
   async #runEntry(file: string, context: AppContext): Promise<void> {
@@ -125,11 +210,21 @@ function entryFile(app: string, given: string | URL): string {
   }
 }
 
-/** Whether an error is a call's, or the AbortError or "fetch failed" that Node makes of one. */
-function isOfCall(error: unknown): boolean {
+/** As in Node, a signal without a handler kills. */
+function raise({ signals, exit }: Life, signal: string): void {
+  if (!signals.deliver(signal)) exit?.({ text: `is killed by ${signal}, for which it has no handler` });
+}
+
+function signalName(signal: unknown): string {
+  return Object.entries(constants.signals).find(([, number]) => number === signal)?.[0] ?? String(signal);
+}
+
+/** Whether an error is a call's or one of `abortReasons`, or the AbortError or "fetch failed" that Node makes of one. */
+function isExpected(error: unknown, abortReasons: ReadonlySet<unknown> | undefined): boolean {
+  if (abortReasons?.has(error)) return true;
   const { name, message, cause, error: ofDisposal, suppressed } = Object(error);
-  if (name === "SuppressedError") return isOfCall(ofDisposal) && isOfCall(suppressed);
-  if (name === "AbortError") return isOfCall(cause);
+  if (name === "SuppressedError") return isExpected(ofDisposal, abortReasons) && isExpected(suppressed, abortReasons);
+  if (name === "AbortError") return isExpected(cause, abortReasons);
   return (
     error instanceof RpcError ||
     error instanceof ConnectionError ||

@@ -56,7 +56,7 @@ export interface Simulation {
   readonly leader: string | undefined;
 }
 
-/** The simulation that a body receives. `Simulation` stays narrower, because programs implement it in their wrappers. */
+/** A simulation with entry files, and with faults at calls. */
 export interface ExtendedSimulation extends Simulation {
   /**
    * See `Simulation.app`.
@@ -67,6 +67,17 @@ export interface ExtendedSimulation extends Simulation {
   app(name: string, main: ((context: AppContext) => unknown) | string | URL, options?: AppOptions): void;
   /** See `Simulation.chaos`. */
   chaos(ms: number, kinds?: readonly ChaosKind[]): Promise<void>;
+}
+
+/** The simulation that a body receives. The other two stay narrower, because programs implement them in their wrappers. */
+export interface CompleteSimulation extends ExtendedSimulation {
+  /**
+   * See `Simulation.chaos`. Without `kinds`, only apps that handle SIGTERM are stopped. The grace period is 10 s, or half
+   * of `ms` if that is less.
+   */
+  chaos(ms: number, kinds?: readonly (ChaosKind | "stop")[]): Promise<void>;
+  /** See `Simulation.inflict`. */
+  inflict(fault: Fault | Stop): void;
 }
 
 export interface AppOptions {
@@ -125,5 +136,14 @@ export interface Fault {
   /** The name of an app, a member or a service. Services can't crash. */
   readonly target: string;
   /** The duration. A clock is also ahead by this much, or behind if it is negative. */
+  readonly ms: number;
+}
+
+/** An app gets SIGTERM, as in a deployment. It starts again after its exit, also without the option `restart`. */
+export interface Stop {
+  readonly kind: "stop";
+  /** The name of an app. */
+  readonly target: string;
+  /** The grace period. An app that hasn't called `process.exit` by then is killed. */
   readonly ms: number;
 }

@@ -1,0 +1,74 @@
+// The listeners of apps on `process`. They end with their app, and a stop reaches only those of its target.
+import { EventEmitter } from "node:events";
+import { constants } from "node:os";
+import { currentIncarnation, type Patches } from "../../lab/engine/index.ts";
+import { callerIn, fileOf, framesBelow } from "../frames.ts";
+
+interface SignalOptions {
+  /**
+   * The real process doesn't get the handlers: one for SIGINT would keep Ctrl-C from ending the test. It does get those of
+   * an app that is a function, so that the body can call them with `process.emit`.
+   */
+  readonly isVirtual: boolean;
+  /** Whether the variables of a file last no longer than the run. */
+  isOwn(file: string): boolean;
+}
+
+const ADDING = ["on", "addListener", "prependListener"] as const;
+const REMOVING = ["off", "removeListener", "removeAllListeners"] as const;
+const QUERIES = ["listeners", "rawListeners", "listenerCount"] as const;
+
+/** The signal handlers of one life. */
+export class Signals {
+  readonly handlers = new EventEmitter().setMaxListeners(0);
+  readonly options: SignalOptions;
+  /** A module that has added a handler for SIGTERM, and that the app shares with the test. */
+  sharedFile: string | undefined;
+
+  constructor(options: SignalOptions) {
+    this.options = options;
+  }
+
+  handles(signal: string): boolean {
+    return this.handlers.listenerCount(signal) > 0;
+  }
+
+  /** False if there is no handler. */
+  deliver(signal: string): boolean {
+    return this.handlers.emit(signal, signal, Reflect.get(constants.signals, signal));
+  }
+}
+
+/** `current` returns the handlers of the calling app. `once` needs no wrapper: it calls `on` and `removeListener`. */
+export function routeListeners(patches: Patches, current: () => Signals | undefined): void {
+  const signalsFor = (event: unknown): Signals | undefined => (String(event).startsWith("SIG") ? current() : undefined);
+  for (const method of ADDING)
+    patches.wrap(process, method, (original) => {
+      const add = (event: unknown, listener: unknown): unknown => {
+        const app = currentIncarnation();
+        if (app?.kind !== "app") return original.call(process, event, listener);
+        if (app.isDead) return process;
+        const signals = signalsFor(event);
+        signals?.handlers[method](String(event), listener as () => void);
+        if (signals?.options.isVirtual) return process;
+        if (signals !== undefined && event === "SIGTERM") {
+          const file = fileOf(callerIn(framesBelow(add)) ?? "");
+          if (file !== undefined && !signals.options.isOwn(file)) signals.sharedFile = file;
+        }
+        app.atDeath(() => process.off(event as string, listener as () => void));
+        return original.call(process, event, listener);
+      };
+      return add;
+    });
+  for (const method of REMOVING)
+    patches.wrap(process, method, (original) => (...args) => {
+      const signals = signalsFor(args[0]);
+      if (signals !== undefined) Reflect.apply(signals.handlers[method], signals.handlers, args);
+      return signals?.options.isVirtual ? process : original.apply(process, args);
+    });
+  for (const method of QUERIES)
+    patches.wrap(process, method, (original) => (...args) => {
+      const handlers = signalsFor(args[0])?.handlers;
+      return handlers ? Reflect.apply(handlers[method], handlers, args) : original.apply(process, args);
+    });
+}
