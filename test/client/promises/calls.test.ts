@@ -241,6 +241,65 @@ describe("retries", () => {
     },
     { size: 3 },
   );
+
+  testOnStage('a write that meets "no leader" is sent again at least every 500 ms', async (stage) => {
+    const timesMs: number[] = [];
+    const refuse = async (): Promise<never> => {
+      if (timesMs.push(stage.nowMs) < 12) stage.onNextWrite(refuse);
+      throw new RpcError("unavailable", "etcdserver: no leader");
+    };
+    stage.onNextWrite(refuse);
+    assert.equal((await stage.program().client.put("k", "v")).header.revision, 2);
+    assertTime(Math.max(...gapsOf(timesMs, 1)), 490);
+  });
+
+  testOnStage("a call that has reached a member is retried beyond the dial timeout", async (stage) => {
+    const program = stage.program();
+    await program.client.get("k");
+    void stage.sleep(6000).then(program.cutOff());
+    setTimeout(() => program.disconnect(), 100);
+    assertTime(await stage.timeOf(program.client.get("k")), 6000, 1000);
+  });
+
+  testOnStage("after 1 s without traffic, a write isn't sent on a connection that may be dead", async (stage) => {
+    for (const [quietMs, name] of [
+      [900, "IndeterminateError"],
+      [1100, "RpcError"],
+    ] as const) {
+      const program = await connectedAndCutOff(stage);
+      await stage.sleep(quietMs);
+      await assert.rejects(program.client.put("k", "v"), { name });
+    }
+  });
+
+  testOnStage(
+    "the next endpoint is tried after 250 ms of silence",
+    async (stage) => {
+      stage.run.network.cut((from, to) => to === "m1" && !stage.run.members.includes(from));
+      assertTime(await stage.timeOf(stage.program().client.get("k")), 250);
+    },
+    { size: 3 },
+  );
+
+  testOnStage(
+    "a read leaves a member that answers only pings after half of its timeout",
+    async (stage) => {
+      stage.member.linearize = () => new Promise(() => {});
+      assertTime(await stage.timeOf(stage.program().client.get("k")), 5000);
+    },
+    { size: 3 },
+  );
+
+  testOnStage(
+    "a watch that no member with a leader creates fails after the request timeout",
+    async (stage) => {
+      stage.partition("m1");
+      await stage.sleep(10_000);
+      const watcher = stage.program({ endpoints: ["m1:2379"] }).client.watch("k");
+      assertTime(await stage.timeOf(assert.rejects(watcher.ready(), { code: "unavailable" })), 10_000, 2100);
+    },
+    { size: 3 },
+  );
 });
 
 /** A program that has just had an answer, so that it sends writes without a ping. */

@@ -10,7 +10,7 @@ import {
   type Relation,
 } from "../../../src/client/index.ts";
 import { collect } from "../../support/collect.ts";
-import { assertTime, EXPIRY_SLACK_MS, type Stage, testOnStage } from "./stage.ts";
+import { assertTime, EXPIRY_SLACK_MS, gapsOf, type Stage, testOnStage } from "./stage.ts";
 
 /** The newest, one without the command `increment`, and one that grants no lease with a put, like etcd. */
 const VERSIONS = [6, 5, 4];
@@ -189,7 +189,9 @@ describe("a key with a TTL", () => {
     "a transaction that names a missing lease leaves no lease, and no doubt about the cluster",
     async (stage) => {
       const program = stage.program();
-      const refused = program.client.transaction((tx) => {
+      program.afterNext("LeaseGrant", () => stage.other.put("guard", "a conflict"));
+      const refused = program.client.transaction(async (tx) => {
+        await tx.get("guard");
         tx.put("a", "v", { ttlSeconds: 50 });
         tx.put("b", "v", { lease: 7n });
       });
@@ -214,6 +216,57 @@ describe("a key with a TTL", () => {
     await stage.sleep(60_000);
     assert.deepEqual(await write(), ["Put", "Increment"]);
   });
+
+  testOnStage(
+    "in an older cluster, a put whose grant has no answer ends in time, and is certainly not applied",
+    async (stage) => {
+      stage.downgrade(4);
+      for (const [afterMs, hasSignal] of [
+        [10_000, false],
+        [100, true],
+      ] as const) {
+        const program = stage.program();
+        await program.client.put("first", "v", { ttlSeconds: 50 });
+        program.cutOff();
+        const put = program.client.put("k", "v", {
+          ttlSeconds: 50,
+          signal: hasSignal ? AbortSignal.timeout(afterMs) : undefined,
+        });
+        assertTime(await stage.timeOf(assert.rejects(put, { name: "RpcError" })), afterMs, 5);
+      }
+    },
+  );
+
+  testOnStage(
+    "in cluster version 5, it stays one write after a lock and a cancellable once have needed more",
+    async (stage) => {
+      stage.downgrade(5);
+      const program = stage.program();
+      await program.client.once("job", () => {}, { signal: new AbortController().signal });
+      await program.client.lock("name", () => {});
+      program.takeRequests();
+      await program.client.put("k", "v", { ttlSeconds: 50 });
+      assert.deepEqual(program.takeRequests(), ["Put"]);
+    },
+  );
+
+  testOnStage("increments go on when the command is refused after it was accepted", async (stage) => {
+    const { client } = stage.program();
+    await client.increment("n");
+    stage.downgrade(5);
+    assert.equal(await client.increment("n"), 2);
+  });
+
+  testOnStage(
+    "a signal ends the request for an ordinary lease's time, and the increment has counted",
+    async (stage) => {
+      const program = stage.program();
+      await stage.other.put("n", "1", { lease: await stage.other.grantLease(60) });
+      program.afterNext("Increment", () => program.cutOff());
+      const counted = program.client.increment("n", { withExpiry: true, signal: AbortSignal.timeout(500) });
+      assertTime(await stage.timeOf(assert.rejects(counted, IndeterminateError)), 500, 5);
+    },
+  );
 });
 
 describe("update and transaction", () => {
@@ -245,18 +298,22 @@ describe("update and transaction", () => {
       },
     );
 
-    testOnStage(`${name} pauses at most 2 s after a conflict, until its signal ends the attempts`, async (stage) => {
-      const cancel = new AbortController();
-      const timesMs: number[] = [];
-      const change = async (): Promise<string> => {
-        await stage.other.put("k", "other");
-        if (timesMs.push(stage.nowMs) === 30) setTimeout(() => cancel.abort(), 100);
-        return "own";
-      };
-      await assert.rejects(run(stage.program().client, change, cancel.signal), { code: "cancelled" });
-      assertTime(stage.nowMs - (timesMs[29] ?? 0), 100, 0);
-      assertTime(Math.max(...timesMs.slice(1).map((ms, at) => ms - (timesMs[at] ?? 0))), 1000, 1150);
-    });
+    for (const ending of ["its signal aborts", "the client closes"]) {
+      testOnStage(`${name} pauses at most 2 s after each conflict, until ${ending}`, async (stage) => {
+        const { client } = stage.program();
+        const cancel = new AbortController();
+        const end = (): void => (ending === "the client closes" ? client.close() : cancel.abort());
+        const timesMs: number[] = [];
+        const change = async (): Promise<string> => {
+          await stage.other.put("k", "other");
+          if (timesMs.push(stage.nowMs) === 30) setTimeout(end, 100);
+          return "own";
+        };
+        await assert.rejects(run(client, change, cancel.signal), { code: "cancelled" });
+        assertTime(stage.nowMs - (timesMs[29] ?? 0), 100, 0);
+        assertTime(Math.max(...gapsOf(timesMs, 1)), 1000, 1150);
+      });
+    }
 
     testOnStage(`${name} writes nothing if its function throws, or its signal aborts meanwhile`, async (stage) => {
       const { client } = stage.program();

@@ -1,9 +1,9 @@
 // The promises of locks, elections and leases: how long they last, when their holders learn of a loss, and their cost.
 import assert from "node:assert/strict";
 import { describe } from "node:test";
-import { type Client, IndeterminateError, type LockOptions, RpcError } from "../../../src/client/index.ts";
+import { type Client, IndeterminateError, type LockOptions, op, RpcError } from "../../../src/client/index.ts";
 import { collect } from "../../support/collect.ts";
-import { abortOf, assertTime, EXPIRY_SLACK_MS, gapsOf, type Program, testOnStage } from "./stage.ts";
+import { abortOf, assertTime, EXPIRY_SLACK_MS, gapsOf, type Program, type Stage, testOnStage } from "./stage.ts";
 
 /** Something that a program holds by a renewed lease, with a key under "name/". */
 interface Held {
@@ -125,6 +125,8 @@ for (const [name, { defaultTtlSeconds, queue, take }] of Object.entries(HOLDERS)
         assert.equal(lost.aborted, false);
         stage.shiftWallClock(500);
         assert.throws(() => lost.throwIfAborted(), { code: "not-found" });
+        // The holder has been told, so renewals must not keep the lock from others.
+        assertTime(await stage.timeOf(stage.other.lock(queue)), 5850, 2000 + EXPIRY_SLACK_MS);
       },
     );
 
@@ -182,6 +184,14 @@ describe("the TTL counts from the request, however late the answer is", () => {
     const program = stage.program();
     program.afterNext("Txn", () => stage.sleep(3000));
     await assert.rejects(program.client.lock("name", { ttlSeconds: 2 }), { code: "not-found" });
+  });
+
+  testOnStage("by the wall clock, too", async (stage) => {
+    const program = stage.program();
+    program.afterNext("LeaseGrant", () => stage.sleep(1500));
+    const { lost } = await program.client.lease(6);
+    stage.shiftWallClock(4500);
+    assert.equal(lost.aborted, true);
   });
 });
 
@@ -255,6 +265,37 @@ describe("a lease", () => {
     const program = stage.program();
     stage.onNextWrite((apply) => apply().finally(() => program.cutOff()));
     await assert.rejects(program.client.lease(60), IndeterminateError);
+  });
+
+  testOnStage("whose grant's answer is lost learns its TTL from the first renewal", async (stage) => {
+    const program = stage.program();
+    stage.loseNextAnswer(program);
+    await program.client.lease(1);
+    await stage.sleep(2100);
+    assert.deepEqual(gapsOf(program.timesOf("LeaseKeepAlive"), 50), [650, 650]);
+  });
+
+  testOnStage(
+    "is renewed on a second connection if the answer is 300 ms late, and closing ends both",
+    async (stage) => {
+      const program = stage.program({ dialKeepAliveTimeoutMs: 60_000 });
+      await program.client.lease(30);
+      await stage.sleep(9000);
+      program.sockets[0]?.outbound.delay(3000);
+      await stage.sleep(3500);
+      assert.deepEqual([gapsOf(program.timesOf("LeaseKeepAlive"), 10), program.sockets.length], [[300], 2]);
+      program.client.close();
+      await stage.sleep(1000);
+      assert.ok(program.sockets.every(({ destroyed }) => destroyed));
+    },
+  );
+
+  testOnStage("outlasts the token with which it was granted", async (stage) => {
+    const { client } = await stage.enableAuthentication();
+    const lease = await client.lease(3);
+    await client.auth.rotateTokenKey();
+    await stage.sleep(10_000);
+    assert.equal(lease.lost.aborted, false);
   });
 });
 
@@ -357,7 +398,7 @@ describe("the wait for a lock", () => {
     assertTime(await stage.timeOf(stage.untilKeys("name/", 1)), 0);
   });
 
-  for (const ending of ["release", "cancellation"]) {
+  for (const ending of ["release", "cancellation", "client's end"]) {
     testOnStage(`leaves no entry if its first request arrives 59 s after the ${ending}`, async (stage) => {
       const program = stage.program();
       const cancel = new AbortController();
@@ -365,7 +406,8 @@ describe("the wait for a lock", () => {
       stage.onNextWrite((apply) => {
         late.resolve(apply);
         if (ending === "release") program.disconnect();
-        else cancel.abort();
+        else if (ending === "cancellation") cancel.abort();
+        else program.client.close();
         return new Promise(() => {});
       });
       await Promise.allSettled([program.client.lock("name", { signal: cancel.signal }, () => {})]);
@@ -374,6 +416,38 @@ describe("the wait for a lock", () => {
       assert.equal(await stage.other.lockHolder("name"), undefined);
     });
   }
+
+  testOnStage("doesn't end with a lock that has expired while the machine slept", async (stage) => {
+    const first = await stage.other.lock("name");
+    const waiting = stage.program().client.lock("name", { ttlSeconds: 6 });
+    await stage.untilKeys("name/", 2);
+    stage.shiftWallClock(6000);
+    await Promise.all([assert.rejects(waiting, { code: "not-found" }), first.release()]);
+  });
+
+  testOnStage("goes on among data when a whole page of waiters before it has given up", async (stage) => {
+    const { other } = stage;
+    await fillWithData(stage);
+    const first = await other.lock("name");
+    const cancels = [new AbortController(), new AbortController()];
+    const waitFor = (cancel?: AbortController) => void other.lock("name", { signal: cancel?.signal }).catch(() => {});
+    for (let at = 0; at < 33; at++) waitFor(cancels[0]);
+    await stage.sleep(500);
+    waitFor(cancels[1]);
+    await stage.sleep(500);
+    const last = stage.timeOf(stage.program().client.lock("name"));
+    for (const cancel of cancels) await stage.sleep(500).then(() => cancel.abort());
+    await stage.sleep(1000);
+    await first.release();
+    assertTime(await last, 2000);
+  });
+
+  testOnStage("isn't part of tryLock, even if an outage hides its place", async (stage) => {
+    const program = stage.program();
+    await fillWithData(stage);
+    program.afterNext("Txn", () => program.cutOff());
+    assertTime(await stage.timeOf(assert.rejects(program.client.tryLock("name"), RpcError)), 10_000);
+  });
 });
 
 describe("the requests of a lock", () => {
@@ -425,6 +499,27 @@ describe("the requests of a lock", () => {
     await stage.other.lock("name");
     assertTime(stage.nowMs - beganMs, 6000, EXPIRY_SLACK_MS);
   });
+
+  testOnStage(
+    "after a compaction, a holder reads once whether its key is unchanged, detached or recreated",
+    async (stage) => {
+      const { other } = stage;
+      const changes = {
+        unchanged: async () => {},
+        detached: (key: string) => other.put(key, ""),
+        recreated: (key: string, lease?: bigint) => other.delete(key).then(() => other.put(key, "", { lease })),
+      };
+      for (const [name, change] of Object.entries(changes)) {
+        const program = stage.program();
+        const { key, lost } = await program.client.lock(name);
+        const lease = (await other.getKey(key))?.lease;
+        await stage.sleep(100);
+        await stage.compactBehind(program, () => change(key, lease));
+        await stage.sleep(3000);
+        assert.deepEqual([lost.aborted, program.timesOf("Range").length], [name !== "unchanged", 1], name);
+      }
+    },
+  );
 });
 
 describe("an election", () => {
@@ -455,6 +550,42 @@ describe("an election", () => {
     program.cutOff();
     await assert.rejects(program.client.observe("name").next(), { code: "unavailable" });
   });
+
+  testOnStage(
+    "an observer misses neither a value right after its read, nor the last one of an outage",
+    async (stage) => {
+      const program = stage.program();
+      const leadership = await stage.other.campaign("name", "1");
+      program.afterNext("Range", () => leadership.proclaim("2"));
+      const seen = collect(program.client.observe("name"));
+      await stage.sleep(500);
+      const reconnect = program.cutOff();
+      program.disconnect();
+      for (const value of ["3", "4"]) await leadership.proclaim(value);
+      reconnect();
+      await stage.sleep(3000);
+      program.client.close();
+      assert.match((await seen).map(({ text }) => text).join(""), /^123?4$/);
+    },
+  );
+
+  testOnStage("`leader` finds one among data, though leadership passes on during its search", async (stage) => {
+    const program = stage.program();
+    await stage.other.put("name/0", "data");
+    const first = await stage.other.campaign("name", "first");
+    const second = stage.other.campaign("name", "second");
+    await stage.untilKeys("name/", 3);
+    program.afterNext("Range", () => program.afterNext("Range", () => first.resign().then(() => second)));
+    assert.match((await program.client.leader("name"))?.text ?? "none", /^(first|second)$/);
+  });
+
+  testOnStage("a deposed leader can't proclaim, even if its key is put again with its lease", async (stage) => {
+    const { other } = stage;
+    const leadership = await stage.program().client.campaign("name", "v");
+    const { prevKvs } = await other.delete(leadership.key, { prevKv: true });
+    await other.put(leadership.key, "v", { lease: prevKvs[0]?.lease });
+    await assert.rejects(leadership.proclaim("late"), { code: "failed-precondition" });
+  });
 });
 
 /** Starts a call whose function waits until `end` is called. */
@@ -477,4 +608,9 @@ function codeOf(error: unknown): string {
 async function requestsOfLock(program: Program): Promise<string[]> {
   await program.client.lock("name", () => {});
   return program.takeRequests();
+}
+
+/** Fills the first page of the queue "name" with data, so that its contenders must scan. */
+async function fillWithData({ other }: Stage): Promise<void> {
+  await other.txn({ do: Array.from({ length: 40 }, (_, at) => op.put(`name/0/${at}`, "")) }).commit();
 }

@@ -1,7 +1,7 @@
 // The promises of `once`, `elect` and `live` about time, outages and cancellation. locks.test.ts has those of their locks.
 import assert from "node:assert/strict";
 import { describe } from "node:test";
-import type { Turn } from "../../../src/client/index.ts";
+import { RpcError, type Turn } from "../../../src/client/index.ts";
 import { holds } from "../suite/once.ts";
 import { abortOf, assertTime, EXPIRY_SLACK_MS, testOnStage } from "./stage.ts";
 
@@ -59,6 +59,21 @@ for (const ifInterrupted of ["skip", "rerun"] as const) {
       assertTime(await stage.timeOf(closed), 0, 0);
     });
 
+    testOnStage(
+      "the key stays if the answer to its creation is lost, and closing doesn't bring it back",
+      async (stage) => {
+        const program = stage.program();
+        const loseAnswer = (): void => stage.loseNextAnswer(program);
+        if (ifInterrupted === "skip") program.afterNext("Range", loseAnswer);
+        await program.client.once("k", () => ifInterrupted === "rerun" && loseAnswer(), { ifInterrupted });
+        await stage.sleep(2000);
+        assert.deepEqual([program.sockets.length, (await stage.other.delete("k")).deleted], [2, 1]);
+        program.client.close();
+        await stage.sleep(1000);
+        assert.equal(await stage.other.getKey("k"), undefined);
+      },
+    );
+
     testOnStage("a caller that is overtaken after its first read doesn't run the job", async (stage) => {
       const program = stage.program();
       program.afterNext("Range", () => stage.other.once("k", job, { ifInterrupted, keepSeconds: 50 }));
@@ -88,16 +103,17 @@ describe("once, skip", () => {
     }
   });
 
-  testOnStage("a cancelled caller doesn't withdraw another's claim", async (stage) => {
-    const program = stage.program();
-    const cancel = new AbortController();
-    program.afterNext("Range", () => stage.other.once("k", job));
-    program.afterNext("Txn", () => cancel.abort(new Error("enough")));
-    await assert.rejects(program.client.once("k", never, { signal: cancel.signal }), /enough/);
-    program.client.close();
-    await stage.sleep(1000);
-    assert.deepEqual(await stage.other.once("k", never), NOT_RUN);
-  });
+  for (const how of ["cancelled", "closed"]) {
+    testOnStage(`a ${how} caller doesn't withdraw another's claim`, async (stage) => {
+      const program = stage.program();
+      const cancel = new AbortController();
+      program.afterNext("Range", () => stage.other.once("k", job));
+      program.afterNext("Txn", () => (how === "closed" ? program.client.close() : cancel.abort()));
+      await assert.rejects(program.client.once("k", never, { signal: cancel.signal }), /aborted|closed/);
+      await stage.sleep(1000);
+      assert.deepEqual(await stage.other.once("k", never), NOT_RUN);
+    });
+  }
 
   for (const version of [6, 5]) {
     testOnStage(
@@ -203,6 +219,18 @@ describe("once, rerun", () => {
       else assertTime((program.timesOf("LeaseRevoke")[0] ?? 0) - beganMs, 5000);
     }
   });
+
+  testOnStage("a job that has returned isn't repeated if its lock is lost and its record is refused", async (stage) => {
+    let runs = 0;
+    const deposed = async ({ signal }: Turn): Promise<number> => {
+      if (++runs > 1) return runs;
+      await Promise.all([abortOf(signal), stage.other.delete("k#once/", { prefix: true })]);
+      stage.onNextWrite(() => Promise.reject(new RpcError("resource-exhausted", "etcdserver: too many requests")));
+      return runs;
+    };
+    assert.deepEqual(await stage.program().client.once("k", deposed, RERUN), { ran: true, value: 1 });
+    assert.deepEqual(await stage.other.once("k", never, RERUN), NOT_RUN);
+  });
 });
 
 describe("elect", () => {
@@ -282,7 +310,7 @@ describe("live", () => {
     await stage.other.put("p/a", "1");
     const map = await program.client.live("p/");
     const states: string[] = [];
-    map.onChange(() => states.push([...map].join(" ")));
+    map.onChange(() => states.push(`${map.revision}: ${[...map].join(" ")}`));
     await stage.sleep(500);
     const reconnect = program.cutOff();
     for (const key of ["p/b", "p/a"]) await stage.other.put(key, "2");
@@ -292,7 +320,7 @@ describe("live", () => {
     reconnect();
     assertTime(await stage.timeOf(stage.until(() => map.isConnected)), 0, 4000);
     await stage.sleep(500);
-    assert.deepEqual(states, ["a,1 b,2", "a,2 b,2"]);
+    assert.deepEqual(states, ["3: a,1 b,2", "4: a,2 b,2"]);
   });
 
   testOnStage("it catches up if an outage prevents its watch, and its next read", async (stage) => {
@@ -316,5 +344,25 @@ describe("live", () => {
     program.takeRequests();
     await stage.sleep(30_000);
     assert.deepEqual(program.takeRequests(), []);
+  });
+
+  testOnStage("it isn't connected while it reads again, and reports nothing if no key differs", async (stage) => {
+    const program = stage.program();
+    const map = await program.client.live("p/");
+    const seen: unknown[] = [];
+    map.onChange((keys) => seen.push(keys));
+    await stage.sleep(500);
+    program.afterNext("Range", () => seen.push(map.isConnected));
+    await stage.compactBehind(program);
+    await stage.sleep(3000);
+    assert.deepEqual([seen, map.isConnected, map.revision], [[false], true, 3]);
+  });
+
+  testOnStage("a listener that an earlier one removes isn't called for the same revision", async (stage) => {
+    const map = await stage.other.live("p/");
+    map.onChange(() => remove());
+    const remove = map.onChange(never);
+    await stage.other.put("p/a", "1");
+    await stage.until(() => map.has("a"));
   });
 });

@@ -75,6 +75,15 @@ export class Stage {
     return new Program(this.run, options);
   }
 
+  /** Resolves with a program that signs in as root. */
+  async enableAuthentication(): Promise<Program> {
+    const { auth } = this.other;
+    await auth.addUser("root", "secret");
+    await auth.grantRole("root", "root");
+    await auth.enable();
+    return this.program({ credentials: { user: "root", password: "secret" } });
+  }
+
   sleep(ms: number): Promise<void> {
     return this.run.sleep(ms);
   }
@@ -109,6 +118,12 @@ export class Stage {
     await this.other.put("busy", "1");
     await this.other.compact((await this.other.put("busy", "2")).header.revision);
     reconnect();
+  }
+
+  /** Cuts a member off from the others, but not from clients, until the result is called. */
+  partition(member: string): () => void {
+    const { network, members } = this.run;
+    return network.cut((...ends) => ends.includes(member) && ends.every((name) => members.includes(name)));
   }
 
   /** Sets the wall clocks of all clients ahead. */

@@ -3,7 +3,7 @@ import assert from "node:assert/strict";
 import { describe } from "node:test";
 import type { WatchedChange, WatchOptions } from "../../../src/client/index.ts";
 import { collect } from "../../support/collect.ts";
-import { assertTime, type Stage, testOnStage } from "./stage.ts";
+import { assertTime, testOnStage } from "./stage.ts";
 
 describe("a watcher", () => {
   for (const isBroken of [false, true]) {
@@ -26,6 +26,7 @@ describe("a watcher", () => {
         const watchers = cases.map(([options]) => program.client.watch("a", options));
         await Promise.all(watchers.map((watcher) => watcher.ready()));
         const changes = Promise.all(watchers.map(collect));
+        await stage.sleep(5000); // each learns the current revision, which is before one's start
         if (isBroken) program.disconnect();
         await stage.other.put("a", "2");
         await stage.other.delete("a");
@@ -84,20 +85,27 @@ describe("a watcher", () => {
     },
   );
 
-  testOnStage("it is interrupted within 8 s of silence, and resumes within 4 s after a long outage", async (stage) => {
-    const program = stage.program();
-    const watcher = program.client.watch("k");
-    const first = watcher[Symbol.asyncIterator]().next();
-    await stage.sleep(20_000);
-    assert.equal(watcher.isInterrupted, false);
-    const reconnect = program.cutOff();
-    assertTime(await stage.timeOf(stage.until(() => watcher.isInterrupted)), 0, 8000);
-    await stage.other.put("k", "v");
-    await stage.sleep(120_000);
-    reconnect();
-    assertTime(await stage.timeOf(first), 0, 4000);
-    assert.equal(watcher.isInterrupted, false);
-  });
+  testOnStage(
+    "it is interrupted within 8 s of silence, resumes within 4 s after a long outage, and at once after a short one",
+    async (stage) => {
+      const program = stage.program();
+      const watcher = program.client.watch("k");
+      const changes = watcher[Symbol.asyncIterator]();
+      const first = changes.next();
+      await stage.sleep(20_000);
+      assert.equal(watcher.isInterrupted, false);
+      const reconnect = program.cutOff();
+      assertTime(await stage.timeOf(stage.until(() => watcher.isInterrupted)), 0, 8000);
+      await stage.other.put("k", "v");
+      await stage.sleep(120_000);
+      reconnect();
+      assertTime(await stage.timeOf(first), 0, 4000);
+      program.disconnect();
+      await stage.other.put("k", "again");
+      assertTime(await stage.timeOf(changes.next()), 0, 200);
+      assert.equal(watcher.isInterrupted, false);
+    },
+  );
 
   testOnStage("it fails to begin if no endpoint can be reached", async (stage) => {
     const program = stage.program();
@@ -137,7 +145,7 @@ describe("a watcher", () => {
         return { watcher, changes: collect(watcher) };
       };
       const watches = [await watch({}), await watch({ requireLeader: false })];
-      isolateFirstMember(stage);
+      stage.partition("m1");
       await stage.sleep(10_000);
       await stage.other.put("k", "v");
       await stage.sleep(1000);
@@ -167,10 +175,6 @@ describe("a history", () => {
     }
   });
 });
-
-function isolateFirstMember({ run }: Stage): void {
-  run.network.cut((from, to) => [from, to].includes("m1") && [from, to].every((name) => run.members.includes(name)));
-}
 
 function eventsOf(changes: readonly WatchedChange[]): string[] {
   return changes
