@@ -123,8 +123,8 @@ export class ProcessFaults {
       case "partition":
         return this.cut((one, other) => around(target)(one, other) && this.#isMember(one) && this.#isMember(other));
       case "clock":
-        this.#shiftClock(target, ms);
-        return () => this.#shiftClock(target, -ms);
+        this.shiftClock(target, ms);
+        return () => this.shiftClock(target, -ms);
       default:
         return unreachable(kind);
     }
@@ -164,7 +164,8 @@ export class ProcessFaults {
     });
   }
 
-  #shiftClock(target: VirtualProcess, jumpMs: number): void {
+  /** Sets a wall clock ahead for good, or back if `jumpMs` is negative. */
+  shiftClock(target: VirtualProcess, jumpMs: number): void {
     target.wallOffsetMs += jumpMs;
     this.#network.timeline.emit((at) => ({ type: "clock", at, replica: target.name, jumpMs }));
   }

@@ -180,7 +180,44 @@ export interface JobCall {
   owesRecord: boolean;
 }
 
+/** A write of a key that may get a TTL. Its `value`, or the `delta` of an increment, is that of no other write. */
+export interface ExpiringWrite {
+  readonly method: string;
+  readonly key: string;
+  readonly value?: string;
+  readonly delta?: number;
+  readonly ttlSeconds: number | undefined;
+  /** If the key exists, its lease and its deadline stay. */
+  readonly keepsDeadline: boolean;
+  readonly invokedAt: number;
+  /** Undefined: it is unknown. */
+  outcome: ExpiringAnswer | "refused" | undefined;
+}
+
+export interface ExpiringAnswer {
+  readonly at: number;
+  /** Only the fields that the answer has are judged. */
+  readonly value?: string | undefined;
+  readonly lease?: bigint | undefined;
+  /** The deadline that the answer names. Infinity: none. */
+  readonly expiresAt?: number | undefined;
+}
+
+/** A linearizable read that has found a key. */
+export interface KeySighting {
+  readonly key: string;
+  readonly modRevision: number;
+  readonly invokedAt: number;
+}
+
 export class RunEvidence {
+  readonly expiringWrites: ExpiringWrite[] = [];
+  readonly sightings: KeySighting[] = [];
+  /**
+   * How far the cluster's time may be ahead of the true time, or behind it, by the documented limits of TTLs. Infinity:
+   * faults have held up messages.
+   */
+  readonly clockErrorMs = { ahead: 0, behind: 0 };
   /** The store's whole history, as the witness received it. The judges check it against all other evidence. */
   readonly log: (SeenEvent & { readonly lease?: bigint })[] = [];
   /** When the witness received each revision. */

@@ -1,6 +1,8 @@
 // The plan of a run, drawn from its seed: the cluster, its limits, and the apps. Each feature is on in a part of the
 // seeds (swarm testing).
 import { Prng } from "../../base/index.ts";
+import type { ClientOptions } from "../../client/index.ts";
+import { PAGE_SIZES, type PageSizes } from "../../client/internal/index.ts";
 import { type ApiOptions, TokenExpiry } from "../../db/api/index.ts";
 import type { SeedOptions } from "../engine/index.ts";
 import type { RunUser } from "./users.ts";
@@ -18,7 +20,12 @@ const CHANCES = {
   overlap: 0.2,
   job: 0.2,
   observe: 0.4,
+  list: 0.15,
+  expiry: 0.25,
+  recipes: 0.12,
 };
+/** Their rules are strictest without faults, so every calm seed has them. */
+const CALM_ACTIVITIES: readonly SideActivity[] = ["expiry", "recipes"];
 /** Most apps share the activities of their seed, so that they contend. */
 const PARTICIPATION = 0.75;
 export type SideActivity = keyof typeof CHANCES;
@@ -45,6 +52,9 @@ export interface AppPlan {
   readonly requestTimeoutMs: number;
   /** Key-value calls are cancelled after this time. Undefined: never. */
   readonly cancelAfterMs: number | undefined;
+  readonly pageSizes: PageSizes;
+  /** Undefined: the client's defaults. */
+  readonly dialing: Pick<ClientOptions, "dialTimeoutMs" | "dialKeepAliveTimeMs" | "dialKeepAliveTimeoutMs"> | undefined;
 }
 
 export interface RunPlan {
@@ -54,6 +64,10 @@ export interface RunPlan {
    * be lost.
    */
   readonly isCalm: boolean;
+  /** The only faults are restarts of members, and jumps of their clocks. No message is held up, so TTLs keep time. */
+  readonly hasOnlyRestarts: boolean;
+  /** The wall clocks of members differ, and jump. */
+  readonly hasClockJumps: boolean;
   readonly hasAuth: boolean;
   /** Undefined: tokens don't expire. */
   readonly tokenTtlMs: number | undefined;
@@ -107,6 +121,9 @@ const SMALL_LIMITS: readonly ReplicaLimits[] = [
   { leaseCheckpointMs: 1500 },
 ];
 
+const IMPATIENT = { dialTimeoutMs: 1000, dialKeepAliveTimeMs: 150, dialKeepAliveTimeoutMs: 300 };
+const PATIENT = { dialTimeoutMs: 3000, dialKeepAliveTimeMs: 500, dialKeepAliveTimeoutMs: 700 };
+
 /** `size` overrides the number of members that the seed draws. */
 export function drawPlan(seed: string, size: number | undefined): RunPlan {
   const random = new Prng(`${seed}/plan`);
@@ -119,13 +136,16 @@ export function drawPlan(seed: string, size: number | undefined): RunPlan {
   const shortage = !isCalm && !isLarge && random.chance(0.16) ? random.pick(SHORTAGES) : undefined;
   // Most seeds are short: a new seed finds more than a further round. Only a long round outlasts a member's timeout.
   const isLong = !isCalm && random.chance(0.1);
+  const hasOnlyRestarts = !isCalm && !isLong && !replaces && shortage === undefined && random.chance(0.1);
   const activities = SIDE_ACTIVITIES.filter((activity) => {
+    if ((isCalm && CALM_ACTIVITIES.includes(activity)) || (hasOnlyRestarts && activity === "expiry")) return true;
     if (activity === "batch" && (isLarge || shortage !== undefined)) return isLarge;
     return random.chance(CHANCES[activity] * (isLong ? 0.5 : 1));
   });
   // A lease can't expire within a brief round.
   const holdsLeases = activities.includes("lock") || activities.includes("campaign");
   let faultsMs = random.chance(holdsLeases ? 0.2 : 0.7) ? ROUND_MS.brief : ROUND_MS.short;
+  if (hasOnlyRestarts) faultsMs = ROUND_MS.short;
   if (isLong) faultsMs = ROUND_MS.long * (replaces ? 2 : 1);
   const users: readonly RunUser[] = ["ann", "bob", random.pick(["root", "ann", "bob"] as const)];
   return {
@@ -148,12 +168,15 @@ export function drawPlan(seed: string, size: number | undefined): RunPlan {
       },
     },
     isCalm,
+    hasOnlyRestarts,
+    // A token with a TTL carries the wall time of the member that issued it.
+    hasClockJumps: tokenTtlMs === undefined && random.chance(hasOnlyRestarts ? 0.8 : 0.25),
     hasAuth,
     tokenTtlMs,
     compacts: random.chance(0.5),
     hasAdmin: random.chance(isCalm ? 0.6 : 0.12),
     hasFreshReads: random.chance(0.15),
-    hasFailingLink: !isCalm && random.chance(0.12),
+    hasFailingLink: !isCalm && !hasOnlyRestarts && random.chance(0.12),
     hasWideBatch: shortage === undefined && random.chance(0.025),
     // 40 keys exceed the first page that a contender reads.
     dataUnderNames: random.pick([0, 0, 0, 1, 3, 40]),
@@ -162,7 +185,7 @@ export function drawPlan(seed: string, size: number | undefined): RunPlan {
     hasVolleys: isLong || shortage === "proposals" || random.chance(0.5),
     shortage,
     register: drawRegister(random, { hasAuth, replaces }),
-    hasHang: !isCalm && random.chance(0.12),
+    hasHang: !isCalm && !hasOnlyRestarts && random.chance(0.12),
     largeBatches: isLarge ? 2 : 0,
     replacements: replaces ? Math.min(size ?? drawnSize, isLong ? 2 : 1) : 0,
     faultsMs,
@@ -212,5 +235,12 @@ function drawApp(random: Prng, identity: Pick<AppPlan, "name" | "user">, activit
     activities: activities.filter(() => random.chance(PARTICIPATION)),
     requestTimeoutMs: random.pick([2000, 10_000]),
     cancelAfterMs: random.chance(0.25) ? random.pick([250, 1000]) : undefined,
+    pageSizes: random.chance(0.5) ? PAGE_SIZES : drawSmallPages(random),
+    dialing: random.chance(0.4) ? random.pick([IMPATIENT, PATIENT]) : undefined,
   };
+}
+
+function drawSmallPages(random: Prng): PageSizes {
+  const first = random.integer({ from: 1, to: 4 });
+  return { first, pairsMax: random.pick([first, 5, 50]), keysMax: random.pick([8, 16]) };
 }

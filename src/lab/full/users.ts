@@ -9,6 +9,8 @@ export type Area = (typeof AREAS)[number];
 export const LOCK_NAME = "leased/lock";
 export const ELECTION_NAME = "leased/election";
 export const LEASED_PREFIX = "leased/";
+/** A write of the key with this suffix accompanies each deletion of a key that may expire, in the same revision. */
+export const DELETION_SUFFIX = "/deleted";
 /** Each key below it is changed by one caller only. */
 export const PRIVATE_PREFIX = "private/";
 /** The keys of transactions and jobs, which all apps change. */

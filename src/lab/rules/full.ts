@@ -46,6 +46,17 @@ export const FULL_RULES = {
     meaning: "`once` repeats a job only after a run that didn't complete.",
   },
 
+  // Keys that expire.
+  "a write with a TTL does what it reports": {
+    meaning: "Its value, its lease and its deadline are those in the history, which has it once, unless it was refused.",
+  },
+  "a key lasts until its deadline": {
+    meaning: "A key never expires before the TTL of the last write that set one, and a permanent key never expires.",
+  },
+  "a key ends at its deadline": {
+    meaning: "Unless faults hold up messages, no linearizable read finds an overdue key, even after restarts.",
+  },
+
   // Watches.
   "the history has every revision once": {
     meaning: "The events of the whole store have neither gaps nor duplicates.",

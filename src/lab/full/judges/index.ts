@@ -12,6 +12,7 @@ import {
   wrongPredictions,
 } from "./calls.ts";
 import { lateFailures, misreportedFailures } from "./endings.ts";
+import { earlyExpiries, lateExpiries, wrongExpiringWrites } from "./expiry.ts";
 import { fencesOutOfOrder } from "./fences.ts";
 import { earlyDeletions, isQueued, writesWithoutLock } from "./leases.ts";
 import { deniedDespitePermission, servedWithoutPermission } from "./permissions.ts";
@@ -34,6 +35,9 @@ const JUDGES = {
   "an error has its code and class": misreportedFailures,
   "a call fails by its deadline": lateFailures,
   "no update is lost": lostUpdates,
+  "a write with a TTL does what it reports": wrongExpiringWrites,
+  "a key lasts until its deadline": earlyExpiries,
+  "a key ends at its deadline": lateExpiries,
   "overlapping reads see one revision": sumsThatNeverExisted,
   "a job runs once unless it is interrupted": wrongJobRuns,
   "a caller finds the state that it made": wrongPredictions,

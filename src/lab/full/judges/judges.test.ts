@@ -2,7 +2,13 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import type { TransactionStep } from "../../checker/index.ts";
-import { type RangeReading, type RecordedCall, type RecordedWatch, RunEvidence } from "../evidence.ts";
+import {
+  type ExpiringWrite,
+  type RangeReading,
+  type RecordedCall,
+  type RecordedWatch,
+  RunEvidence,
+} from "../evidence.ts";
 import type { SeenEvent } from "./events.ts";
 import { CLIENT_RULES, type ClientRule, judgeEvidence } from "./index.ts";
 
@@ -109,6 +115,42 @@ function read(fields: Partial<RangeReading>): (evidence: RunEvidence) => unknown
   return ({ readings }) => readings.push({ reader: "r", query: AREA, revision: 3, kvs: [{ value: "v2" }], ...fields });
 }
 
+const PUT_WITH_TTL: ExpiringWrite = {
+  method: "put",
+  key: "ttl",
+  value: "10",
+  ttlSeconds: 1.5,
+  keepsDeadline: false,
+  invokedAt: 1000,
+  outcome: { at: 1100 },
+};
+const INCREMENT = { method: "increment", key: "ttl", delta: 1, ttlSeconds: 9, keepsDeadline: true, invokedAt: 1200 };
+
+interface Expiry {
+  readonly put?: Partial<ExpiringWrite>;
+  readonly increment?: Partial<ExpiringWrite>;
+  readonly leases?: readonly [bigint, bigint];
+  readonly readAt?: number;
+  readonly endAt?: number;
+}
+
+/** By default, a correct life of a key: it gets a deadline between 3.0 s and 3.1 s, which an increment keeps. */
+function expire({
+  leases = [1n, 1n],
+  readAt = 3400,
+  endAt = 3000,
+  ...writes
+}: Expiry): (evidence: RunEvidence) => void {
+  return ({ log, seenAt, expiringWrites, sightings }) => {
+    const outcome = { at: 1300, value: "11", expiresAt: 3150 };
+    expiringWrites.push({ ...PUT_WITH_TTL, ...writes.put }, { ...INCREMENT, outcome, ...writes.increment });
+    log.push({ ...put(8, "ttl", "10"), lease: leases[0] }, { ...put(9, "ttl", "11"), lease: leases[1] });
+    log.push({ revision: 10, type: "delete", key: "ttl", value: "" });
+    seenAt.set(10, endAt);
+    sightings.push({ key: "ttl", modRevision: 9, invokedAt: readAt });
+  };
+}
+
 type Mistake = readonly [detail: RegExp, plant: (evidence: RunEvidence) => unknown];
 
 const MISTAKES: Readonly<Record<ClientRule, readonly Mistake[]>> = {
@@ -156,6 +198,25 @@ const MISTAKES: Readonly<Record<ClientRule, readonly Mistake[]>> = {
       ({ log }) => log.push(put(8, "shared/account/a", "5"), put(8, "shared/account/b", "-4")),
     ],
   ],
+  "a write with a TTL does what it reports": [
+    [/no call explains that ttl became 10/, expire({ put: { value: "20", outcome: undefined } })],
+    [/was answered, and isn't in the history/, expire({ increment: { delta: 2 } })],
+    [/was refused, and applied/, expire({ put: { outcome: "refused" } })],
+    [/left its key without a lease/, expire({ leases: [0n, 0n] })],
+    [/left its key with a lease/, expire({ put: { ttlSeconds: undefined } })],
+    [/replaced the key's lease/, expire({ leases: [1n, 2n] })],
+    [/reported 12 with lease 1/, expire({ increment: { outcome: { at: 1300, value: "12" } } })],
+    [/reported the deadline 2.900 s/, expire({ increment: { outcome: { at: 1300, expiresAt: 2900 } } })],
+    [/reported the deadline 3.300 s/, expire({ increment: { outcome: { at: 1300, expiresAt: 3300 } } })],
+  ],
+  "a key lasts until its deadline": [
+    [/ttl ended 0.100 s before/, expire({ endAt: 2900 })],
+    [
+      /the permanent ttl ended/,
+      expire({ put: { ttlSeconds: undefined }, increment: { outcome: undefined }, leases: [0n, 0n] }),
+    ],
+  ],
+  "a key ends at its deadline": [[/found ttl 0.500 s after/, expire({ readAt: 3600 })]],
   "overlapping reads see one revision": [
     [/balances 5, 0 /, ({ audits }) => audits.push({ reader: "r", balances: [5, 0], at: 0 })],
   ],
@@ -221,6 +282,19 @@ const MISTAKES: Readonly<Record<ClientRule, readonly Mistake[]>> = {
 
 test("sound evidence breaks no rule", () => {
   assert.equal(judgeEvidence(soundEvidence()), undefined);
+});
+
+test("a key may end within its window, or beyond it by as much as a jump of a clock explains", () => {
+  for (const [expiry, clockErrorMs] of [
+    [{}, {}],
+    [{ endAt: 2900 }, { ahead: 100 }],
+    [{ readAt: 3600 }, { behind: 100 }],
+  ] as const) {
+    const evidence = soundEvidence();
+    expire(expiry)(evidence);
+    Object.assign(evidence.clockErrorMs, clockErrorMs);
+    assert.equal(judgeEvidence(evidence), undefined);
+  }
 });
 
 for (const rule of CLIENT_RULES) {

@@ -33,6 +33,19 @@ export async function recordedGet(
   return result;
 }
 
+/** A linearizable `getKey` whose answer is recorded. */
+export async function recordedGetKey(
+  { stage, name, client }: RangeReader,
+  query: RangeQuery,
+  options: Cancellable = {},
+): Promise<KeyValue | undefined> {
+  const notBefore = stage.evidence.known;
+  const { key, ...selection } = query;
+  const kv = await client.getKey(key, { ...selection, ...options });
+  noteKeys(stage, { reader: name, query: { ...query, limit: 1 }, revision: undefined, notBefore }, [kv]);
+  return kv;
+}
+
 export function noteRange(stage: RunStage, question: Question, { kvs, count, more }: GetResult): void {
   noteKeys(stage, { ...question, count, more }, kvs);
 }

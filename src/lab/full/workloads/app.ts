@@ -5,11 +5,14 @@ import { ELECTION_NAME, LOCK_NAME } from "../users.ts";
 import { type Actor, repeat } from "./actor.ts";
 import { batchOnce } from "./batches.ts";
 import { evictOnce } from "./evictions.ts";
+import { writeExpiringOnce } from "./expiring-keys.ts";
 import { jobOnce } from "./jobs.ts";
 import { callOnce } from "./key-values.ts";
 import { campaignOnce, leaseOnce, lockOnce, observeOnce } from "./leases.ts";
+import { listOnce } from "./listings.ts";
 import { overlapOnce } from "./overlaps.ts";
 import { queueOnce } from "./queue-services.ts";
+import { tourRecipeOnce } from "./recipe-tours.ts";
 import { shareStreamOnce } from "./watch-streams.ts";
 import { watchOnce } from "./watches.ts";
 
@@ -30,6 +33,9 @@ const ACTIVITIES: Readonly<Record<SideActivity | "calls", Activity>> = {
   batch: { step: batchOnce, writes: true, servedAs: () => undefined },
   overlap: { step: overlapOnce, writes: true, servedAs: () => undefined },
   job: { step: jobOnce, writes: true, servedAs: () => undefined },
+  list: { step: listOnce, writes: true, servedAs: () => undefined },
+  expiry: { step: writeExpiringOnce, writes: true, servedAs: () => undefined },
+  recipes: { step: tourRecipeOnce, writes: true, servedAs: () => undefined },
   lease: { step: leaseOnce, writes: true, servedAs: (name) => name },
   lock: { step: lockOnce, writes: true, servedAs: () => LOCK_NAME },
   campaign: { step: campaignOnce, writes: true, servedAs: () => ELECTION_NAME },
@@ -46,7 +52,8 @@ export function startApp(stage: RunStage, app: AppPlan): void {
   stage.run.app(app.name, () => {
     const life = stage.run.random(`${app.name}/life ${++lives}`);
     const members = life.shuffle([...stage.founders, ...stage.joiners]);
-    const client = stage.connect(app.user, { members, requestTimeoutMs: app.requestTimeoutMs });
+    const client = stage.connect(app.user, { members, requestTimeoutMs: app.requestTimeoutMs, ...app.dialing });
+    client.connection.pageSizes = app.pageSizes;
     const loops = kinds.map((kind, at) => {
       const { step, writes, servedAs } = ACTIVITIES[kind];
       const name = `${app.name} ${kind}`;

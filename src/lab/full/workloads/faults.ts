@@ -7,6 +7,7 @@ import { ROUND_MS } from "../plan.ts";
 import type { RunStage } from "../stage.ts";
 import type { ClientLink, LeavingRequest } from "../traffic.ts";
 import { ELECTION_NAME, LOCK_NAME } from "../users.ts";
+import { skewClocks } from "./clocks.ts";
 import { transferLeadership } from "./operator.ts";
 import { watchAt } from "./stranded.ts";
 import { sendVolleys } from "./volleys.ts";
@@ -36,12 +37,18 @@ const CONNECTION_FAULTS = [
 const PENDING_MS = 8;
 /** A fault that finds no request in this time begins anyway. */
 const AIM_MS_MAX = 500;
+/** The time that a member notes for its next start may lag by this much. */
+const RESTART_LAG_MS = 500;
 
 /** Resolves when all faults have ended. */
 export async function inflictFaults(stage: RunStage): Promise<void> {
   const { run, plan } = stage;
+  if (plan.hasClockJumps) skewClocks(stage);
   if (plan.isCalm) return run.sleep(plan.faultsMs);
   const random = run.random("faults");
+  if (plan.hasOnlyRestarts)
+    return restartMembers({ stage, random, endsAt: run.nowMs + plan.faultsMs, stopped: new Set() });
+  stage.evidence.clockErrorMs.behind = Number.POSITIVE_INFINITY;
   const roundMs = Math.min(plan.faultsMs, ROUND_MS.long);
   if (plan.hasPeerFaults)
     run.cluster.connectionFaults.schedule(run.random("peer faults"), plan.faultsMs, (fault) => stage.counts[fault]++);
@@ -121,6 +128,24 @@ async function strandRequests(round: Round): Promise<void> {
   if (random.chance(0.75)) return;
   await run.sleep(drawMs(round, ms / 3));
   await restartCleanly(round, member);
+}
+
+/** Crashes or stops all members at once, or only some, when keys have had time to get a TTL. */
+async function restartMembers(round: Round): Promise<void> {
+  const { stage, random } = round;
+  const { run } = stage;
+  await run.sleep(1000 + drawMs(round, remainingMs(round) / 3));
+  const hitsAll = random.chance(0.7);
+  if (hitsAll) stage.counts["restarts of all members"]++;
+  const targets = run.members.filter((name) => hitsAll || name === run.leader || random.chance(0.3));
+  stage.evidence.clockErrorMs.behind += RESTART_LAG_MS;
+  await Promise.all(
+    targets.map(async (target) => {
+      if (random.chance(0.3)) await restartCleanly(round, target);
+      else run.inflict({ kind: "crash", target, ms: drawMs(round) });
+    }),
+  );
+  await run.sleep(remainingMs(round));
 }
 
 async function restartCleanly(round: Round, name: string): Promise<void> {

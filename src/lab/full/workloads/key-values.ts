@@ -5,8 +5,9 @@ import type { RecordedCall } from "../evidence.ts";
 import type { ExpectedError } from "../stage.ts";
 import { AREAS, type Area, keysOfArea, LEASED_PREFIX, whenPermitted } from "../users.ts";
 import { type Actor, homeArea } from "./actor.ts";
-import { noteKeys, noteRange, recordedGet } from "./answers.ts";
+import { noteKeys, noteRange, recordedGet, recordedGetKey } from "./answers.ts";
 import { drawComparison } from "./comparisons.ts";
+import { drawKeyTtl } from "./expiring-keys.ts";
 import { INVALID_REQUESTS } from "./invalid-requests.ts";
 
 /** The arguments of a call. */
@@ -54,8 +55,6 @@ const METHODS: Readonly<Record<string, Method>> = {
 };
 /** Gets find stale answers, so they are drawn more often. */
 const DRAWN = Object.entries(METHODS).flatMap((entry) => (entry[0] === "get" ? [entry, entry, entry] : [entry]));
-
-const PUT_TTL_SECONDS = 2;
 
 /** Makes one call of a drawn method. */
 export function callOnce(actor: Actor): Promise<void> {
@@ -179,7 +178,7 @@ async function getWithOptions({ actor, area, key, signal }: Request): Promise<An
     ...(random.chance(0.3) && { [filter]: recent() }),
     ...random.pick([{}, {}, {}, { keysOnly: true }, { countOnly: true }]),
   };
-  await recordedGet(actor, query, { signal });
+  await (random.chance(0.75) ? recordedGet(actor, query, { signal }) : recordedGetKey(actor, query, { signal }));
   return { revision: undefined };
 }
 
@@ -218,12 +217,14 @@ async function put({ actor, client, key, mark, signal, does }: Request): Promise
 async function putWithTtl(request: Request): Promise<Answer> {
   const { actor, client, mark, signal, does, expected } = request;
   const { run, plan, evidence } = actor.stage;
-  if (run.nowMs + PUT_TTL_SECONDS * 1000 > plan.faultsMs) return put(request);
+  const ttlSeconds = drawKeyTtl(actor);
+  if (run.nowMs + ttlSeconds * 1000 > plan.faultsMs) return put(request);
   const key = `${LEASED_PREFIX}expiring/${mark}`;
-  evidence.leasedKeys.push({ key, lastsUntil: run.nowMs + PUT_TTL_SECONDS * 1000 });
+  const write = { method: "put", key, value: mark, ttlSeconds, keepsDeadline: false };
+  evidence.expiringWrites.push({ ...write, invokedAt: run.nowMs, outcome: undefined });
   if (!plan.isCalm) expected.push("lease not found");
   does({ kind: "write", key, value: mark });
-  const { header } = await client.put(key, mark, { ttlSeconds: PUT_TTL_SECONDS, signal });
+  const { header } = await client.put(key, mark, { ttlSeconds, signal });
   return { revision: header.revision };
 }
 

@@ -2,6 +2,7 @@
 // never see how the member itself ends a request.
 
 import { renewLease } from "../../../client/index.ts";
+import { PAGE_SIZES } from "../../../client/internal/index.ts";
 import { type AppPlan, PENDING_PROPOSALS_MAX } from "../plan.ts";
 import { LONG_TTL_SECONDS, type RunStage } from "../stage.ts";
 import { type Actor, overlapping } from "./actor.ts";
@@ -25,6 +26,8 @@ export async function sendVolleys(stage: RunStage, member: string, onBegin: () =
     activities: [],
     requestTimeoutMs: random.pick([700, PATIENT_MS, PATIENT_MS, PATIENT_MS]),
     cancelAfterMs: undefined,
+    pageSizes: PAGE_SIZES,
+    dialing: undefined,
   };
   await using client = stage.connect(app.user, {
     members: [member],

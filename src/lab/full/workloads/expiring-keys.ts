@@ -1,0 +1,136 @@
+// Keys that expire. Every method that can set, keep or remove a TTL writes the same few keys, with drawn TTLs. So what
+// one call leaves in a client or in a key's lease meets calls with other options.
+//
+// The values are numbers, so that increments can take part. Write n stores n millions, or adds n or -n.
+import { IndeterminateError, RpcError } from "../../../client/index.ts";
+import type { ExpiringAnswer, ExpiringWrite } from "../evidence.ts";
+import { DELETION_SUFFIX, LEASED_PREFIX } from "../users.ts";
+import { type Actor, overlapping, stagger } from "./actor.ts";
+import { recordedGetKey } from "./answers.ts";
+
+/** None is above DRAWN_TTL_SECONDS_MAX, for which the end of a run waits. */
+const TTL_SECONDS = [0.4, 1, 1, 1.2, 2, 2, 3];
+const READ_EVERY_MS = 300;
+/** After the faults, an app reads a key until it has expired, or for this long. */
+const READING_MS_MAX = 4000;
+
+interface Arguments {
+  readonly key: string;
+  readonly ttlSeconds: number | undefined;
+  /** No other write has it. */
+  readonly number: number;
+}
+
+/** A write's effect, and the call that makes it. */
+interface Call extends Pick<ExpiringWrite, "value" | "delta" | "keepsDeadline"> {
+  readonly send: () => Promise<Omit<ExpiringAnswer, "at">>;
+}
+
+const METHODS = { put, update, increment, transaction };
+const DRAWN = ["put", "put", "update", "update", "increment", "increment", "increment", "transaction"] as const;
+
+/** Members round it up to whole seconds. */
+export function drawKeyTtl({ random }: Actor): number {
+  return random.pick(TTL_SECONDS);
+}
+
+export async function writeExpiringOnce(actor: Actor): Promise<void> {
+  const { stage, app, random } = actor;
+  // One name is a prefix of the next. The last key is rarely written, so it lives to see its deadline.
+  const own = `${LEASED_PREFIX}ttl/${app.name}`;
+  const keys = [`${LEASED_PREFIX}ttl/shared`, own, `${own}+`, `${own}/${Math.floor(stage.run.nowMs / 700)}`];
+  if (stage.phase !== "faults") return;
+  const key = random.pick(keys);
+  if (random.chance(0.1)) return await stage.unlessFailed(remove(actor, key));
+  await overlapping(actor, { from: 1, to: 3 }, async () => {
+    await stagger(actor);
+    await write(actor, key);
+  });
+  if (random.chance(0.5)) stage.start(`${actor.name}, reading`, () => readUntilGone(actor, key));
+}
+
+async function write(actor: Actor, key: string): Promise<void> {
+  const { stage, random } = actor;
+  const { run, evidence, counts } = stage;
+  const method = random.pick(DRAWN);
+  const ttlSeconds = random.chance(0.75) ? drawKeyTtl(actor) : undefined;
+  const { send, ...effect } = METHODS[method](actor, { key, ttlSeconds, number: evidence.expiringWrites.length + 1 });
+  const recorded: ExpiringWrite = { method, key, ttlSeconds, ...effect, invokedAt: run.nowMs, outcome: undefined };
+  evidence.expiringWrites.push(recorded);
+  try {
+    recorded.outcome = { ...(await send()), at: run.nowMs };
+    counts["writes of keys that expire"]++;
+  } catch (error) {
+    stage.noteError(error);
+    if (error instanceof RpcError && !(error instanceof IndeterminateError)) recorded.outcome = "refused";
+  }
+}
+
+function put({ stage, client, random }: Actor, { key, ttlSeconds, number }: Arguments): Call {
+  const value = millions(number);
+  const send = async () => {
+    const { prevKv } = await client.put(key, value, { ttlSeconds, prevKv: random.chance(0.4) });
+    // The key has left that lease, so this deletes nothing.
+    if (prevKv?.lease) await stage.unlessFailed(client.revokeLease(prevKv.lease), "lease not found");
+    return {};
+  };
+  return { value, keepsDeadline: false, send };
+}
+
+function update({ client }: Actor, { key, ttlSeconds, number }: Arguments): Call {
+  const value = millions(number);
+  const send = async () => {
+    const kv = await client.update(key, () => value, { ttlSeconds });
+    return { value: String(kv?.text), lease: kv?.lease };
+  };
+  return { value, keepsDeadline: ttlSeconds === undefined, send };
+}
+
+function increment({ stage, client, random }: Actor, { key, ttlSeconds, number }: Arguments): Call {
+  const by = number * random.pick([1, -1]);
+  const send = async () => {
+    if (random.chance(0.5)) return { value: String(await client.increment(key, { by, ttlSeconds })) };
+    const { value, expiresAt } = await client.increment(key, { by, ttlSeconds, withExpiry: true });
+    const leftMs = expiresAt === undefined ? Number.POSITIVE_INFINITY : Number(expiresAt) - Date.now();
+    return { value: String(value), expiresAt: stage.run.nowMs + leftMs };
+  };
+  return { delta: by, keepsDeadline: true, send };
+}
+
+function transaction({ client, random }: Actor, { key, ttlSeconds, number }: Arguments): Call {
+  const value = millions(number);
+  const send = () =>
+    client.transaction(async (tx) => {
+      if (random.chance(0.5)) await tx.get(key);
+      // Only the last write of a key counts, also for its TTL.
+      if (random.chance(0.3)) tx.put(key, "overwritten", { ttlSeconds: random.pick(TTL_SECONDS) });
+      tx.put(key, value, { ttlSeconds });
+      return {};
+    });
+  return { value, keepsDeadline: false, send };
+}
+
+function remove({ client }: Actor, key: string): Promise<void> {
+  return client.transaction((tx) => {
+    tx.delete(key);
+    tx.put(key + DELETION_SUFFIX, "");
+  });
+}
+
+/** Only where reads can show that a key is overdue. A crash may end it at any time. */
+async function readUntilGone(actor: Actor, key: string): Promise<void> {
+  const { stage } = actor;
+  const { run, evidence, plan } = stage;
+  if (!plan.isCalm && !plan.hasOnlyRestarts) return;
+  for (const endsAt = run.nowMs + READING_MS_MAX; run.nowMs < endsAt; await run.sleep(READ_EVERY_MS)) {
+    const invokedAt = run.nowMs;
+    const found = await stage.unlessFailed(recordedGetKey(actor, { key }).then((kv) => ({ kv })));
+    if (found === undefined) continue;
+    if (!found.kv?.lease) return;
+    evidence.sightings.push({ key, modRevision: found.kv.modRevision, invokedAt });
+  }
+}
+
+function millions(number: number): string {
+  return String(number * 1_000_000);
+}
