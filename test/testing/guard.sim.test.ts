@@ -4,14 +4,18 @@ import { execFile } from "node:child_process";
 import { generateKeyPairSync, pbkdf2, pbkdf2Sync, randomBytes, randomInt, sign } from "node:crypto";
 import { lookup } from "node:dns/promises";
 import { once } from "node:events";
-import { createReadStream, readFileSync } from "node:fs";
-import { readFile } from "node:fs/promises";
+import { createWriteStream, readFileSync } from "node:fs";
+import { open, readFile, writeFile } from "node:fs/promises";
 import { createServer, get } from "node:http";
-import { type AddressInfo, connect } from "node:net";
+import { type AddressInfo, connect, Server } from "node:net";
+import path from "node:path";
 import { after, test } from "node:test";
 import { setTimeout as sleep } from "node:timers/promises";
-import { gzip, gzipSync } from "node:zlib";
+import { createGzip, gzipSync } from "node:zlib";
+import { Etcd3 } from "etcd3";
+import { Client } from "../../src/client/index.ts";
 import { type PassedSeed, simulate } from "../../src/testing/index.ts";
+import { temporaryDirectory } from "../support/temporary-directory.ts";
 
 const server = createServer((_, response) => response.setHeader("connection", "close").end());
 await once(server.listen(0, "127.0.0.1"), "listening");
@@ -19,7 +23,10 @@ after(() => server.close());
 const { port } = server.address() as AddressInfo;
 const url = `http://127.0.0.1:${port}/`;
 
-const copies = { sleep, setTimeout, randomBytes };
+const copies = { sleep, setTimeout, randomBytes, readFile, pbkdf2 };
+const scratch = path.join(temporaryDirectory(), "scratch");
+const early = { gzip: createGzip(), client: new Client({ endpoints: [url] }) };
+const AES = { name: "AES-GCM", length: 128 };
 const ignore = (): void => undefined;
 const lines = readFileSync(import.meta.filename, "utf8").split("\n");
 
@@ -31,7 +38,9 @@ function runApp(main: () => unknown): Promise<void> {
 }
 
 const REAL: readonly (readonly [call: string, deed: string, main: () => unknown])[] = [
-  ["readFile", "used the real file system", () => readFile(import.meta.filename)],
+  ["writeFile", "used the real file system", () => writeFile(scratch, "")],
+  ["a FileHandle", "used the real file system", async () => (await open(import.meta.filename)).close()],
+  ["a copy of readFile", "used the real file system", () => copies.readFile(import.meta.filename)],
   ["connect", "used a real socket", () => connect(port, "127.0.0.1").end().resume()],
   ["http.get", "used a real socket", () => get(url, (response) => response.resume())],
   ["fetch", "used a real socket", () => fetch(url)],
@@ -42,9 +51,10 @@ const REAL: readonly (readonly [call: string, deed: string, main: () => unknown]
   ["a copy of timers/promises", "started a real timer", () => copies.sleep(1)],
   ["a copy of randomBytes", "drew real random bytes", () => copies.randomBytes(8, ignore)],
   ["generateKeyPairSync", "drew real random bytes", () => generateKeyPairSync("ed25519")],
-  ["crypto.subtle", "used Node's thread pool", () => crypto.subtle.digest("SHA-256", new Uint8Array(1))],
-  ["pbkdf2", "used Node's thread pool", () => pbkdf2("password", "salt", 1, 8, "sha256", ignore)],
-  ["gzip", "used Node's thread pool", () => gzip("text", ignore)],
+  ["subtle.generateKey", "drew real random bytes", () => crypto.subtle.generateKey(AES, false, ["encrypt"])],
+  ["a copy of pbkdf2", "used Node's thread pool", () => copies.pbkdf2("password", "salt", 1, 8, "sha256", ignore)],
+  ["an early gzip", "used a stream of zlib from before the run", () => early.gzip.write("text")],
+  ["an early client", "used a client that was created before the run,", () => early.client.put("a", "b").catch(ignore)],
 ];
 
 for (const [call, deed, main] of REAL) {
@@ -57,8 +67,35 @@ for (const [call, deed, main] of REAL) {
   });
 }
 
+const ADVICE: readonly (readonly [call: string, advice: RegExp, main: () => unknown])[] = [
+  ["http.get", /Only the global fetch .* adapter: "fetch"/, () => get(url)],
+  [
+    "etcd3",
+    /etcd3 can't reach .* use the Client of keelson/,
+    () => new Etcd3({ hosts: new URL(url).host }).get("key").string(),
+  ],
+  ["a socket", /Replace the code or library/, () => connect(port, "127.0.0.1")],
+  ["a server", /Only a server of node:http/, () => new Server().listen(0, "127.0.0.1")],
+  ["a write", /Use a synchronous function/, () => writeFile(scratch, "")],
+  ["a copy", /copied before the run .* entry file/, () => copies.pbkdf2("password", "salt", 1, 8, "sha256", ignore)],
+  ["an early client's update", /created during a run .* entry file/, () => early.client.increment("visits")],
+  ["an early client's watch", /created during a run .* entry file/, () => early.client.watch("key")],
+];
+
+for (const [call, advice, main] of ADVICE)
+  test(`the advice for ${call} fits`, () => assert.rejects(runApp(main), advice));
+
+test("a client that a shared module keeps from an earlier run is named", async () => {
+  let client: Client | undefined;
+  const failure = runApp(() => {
+    client ??= new Client({ endpoints: [url] });
+    return client.put("key", "value");
+  });
+  await assert.rejects(failure, /the app w used a client that was created in an earlier run, at /);
+});
+
 test("no line is named if Node starts the work in a later turn", async () => {
-  const failure = runApp(() => createReadStream(import.meta.filename).resume());
+  const failure = runApp(() => createWriteStream(scratch).end());
   await assert.rejects(failure, /the app w used the real file system in a callback of Node, whose caller is unknown/);
 });
 

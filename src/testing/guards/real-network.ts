@@ -7,13 +7,42 @@ import http from "node:http";
 import net from "node:net";
 import { currentIncarnation, type Incarnation, type Patches } from "../../lab/engine/index.ts";
 import { framesBelow } from "../frames.ts";
-import { realWorkError, USE_A_FAKE } from "./real-work.ts";
+import { simulatePoolWork } from "../thread-pool/pool-work.ts";
+import { refuseForeignClients } from "./foreign-clients.ts";
+import { refuseWork, USE_A_FAKE } from "./real-work.ts";
+
+interface Guard {
+  readonly deed: string;
+  /** Default: the one for the library that makes the call. */
+  readonly remedy?: string;
+  readonly isReal?: (receiver: never) => boolean;
+}
 
 const SOCKET = "used a real socket";
 const LOOKUP = "looked up a real host";
 
+/** The first row that matches a frame of the call decides. */
+const REMEDIES: readonly { readonly frame: RegExp; readonly remedy: string }[] = [
+  {
+    frame: /node_modules[\\/](etcd3|@grpc[\\/]grpc-js)[\\/]/,
+    remedy:
+      "gRPC libraries aren't simulated, so etcd3 can't reach the simulated members. For etcd's API, use the Client of " +
+      "keelson. Replace the client of any other service with a fake from sim.service().",
+  },
+  {
+    frame: /node:(_http_(agent|client)|https?):/,
+    remedy:
+      'Only the global fetch is simulated as an HTTP client; axios uses it with the option adapter: "fetch". Answer it ' +
+      "with sim.service(host, { fetch }). If a library can't use fetch, replace the library with a fake from sim.service().",
+  },
+];
+const OF_SOCKETS =
+  "Sockets aren't simulated. Replace the code or library that uses them with a fake from sim.service().";
+const OF_SERVERS = "Only a server of node:http can listen in a simulation, without TLS or HTTP/2.";
+
+/** Also simulates the work that needn't be refused. */
 export function refuseRealNetwork(patches: Patches): void {
-  const guard = (owner: object, names: readonly string[], deed: string, isReal = (_receiver: never) => true): void => {
+  const guard = (owner: object, names: readonly string[], { deed, remedy, isReal }: Guard): void => {
     for (const name of names)
       patches.wrap(
         owner as Record<string, unknown>,
@@ -21,32 +50,40 @@ export function refuseRealNetwork(patches: Patches): void {
         (original) =>
           function guarded(...args) {
             const caller = currentIncarnation();
-            if (caller !== undefined && isReal(this as never)) refuse(caller, framesBelow(guarded), USE_A_FAKE, deed);
-            return original.apply(this, args);
+            if (caller === undefined || isReal?.(this as never) === false) return original.apply(this, args);
+            const frames = framesBelow(guarded);
+            return refuseWork(caller, { deed, remedy: remedy ?? remedyFor(frames) }, frames);
           },
       );
   };
-  guard(net.Socket.prototype, ["connect"], SOCKET);
-  guard(net.Server.prototype, ["listen"], SOCKET);
-  guard(dgram.Socket.prototype, ["bind", "connect", "send"], SOCKET);
+  guard(net.Socket.prototype, ["connect"], { deed: SOCKET });
+  guard(net.Server.prototype, ["listen"], { deed: SOCKET, remedy: OF_SERVERS });
+  guard(dgram.Socket.prototype, ["bind", "connect", "send"], { deed: SOCKET });
   // Connections from before the run. Standard output may be a socket, too, but has no port.
-  guard(net.Socket.prototype, ["write", "end"], SOCKET, (socket: net.Socket) => socket.remotePort !== undefined);
-  guard(http.Agent.prototype, ["reuseSocket"], SOCKET);
-  guard(ChildProcess.prototype, ["spawn"], "started a real process or thread");
+  guard(net.Socket.prototype, ["write", "end"], {
+    deed: SOCKET,
+    isReal: (socket: net.Socket) => socket.remotePort !== undefined,
+  });
+  guard(http.Agent.prototype, ["reuseSocket"], { deed: SOCKET });
+  guard(ChildProcess.prototype, ["spawn"], { deed: "started a real process or thread", remedy: USE_A_FAKE });
   for (const owner of [dns, dns.promises, dns.Resolver.prototype, dns.promises.Resolver.prototype])
     guard(
       owner,
       Object.getOwnPropertyNames(owner).filter((name) => /^(lookup|resolve|reverse)/.test(name)),
-      LOOKUP,
+      { deed: LOOKUP },
     );
   answerLocalhost(patches);
+  refuseForeignClients(patches);
+  simulatePoolWork(patches);
 }
 
-/** Fails the seed, even if the caller catches the error. */
-export function refuse(caller: Incarnation, frames: readonly string[], remedy: string, deed = SOCKET): never {
-  const error = realWorkError(caller, { deed, remedy }, frames);
-  caller.fail(error);
-  throw error;
+/** Refuses a socket. */
+export function refuse(caller: Incarnation, frames: readonly string[], remedy: string): never {
+  refuseWork(caller, { deed: SOCKET, remedy }, frames);
+}
+
+function remedyFor(frames: readonly string[]): string {
+  return REMEDIES.find(({ frame }) => frames.some((each) => frame.test(each)))?.remedy ?? OF_SOCKETS;
 }
 
 /** False for a URL such as `data:`, and if the test has mocked `fetch` or its dispatcher. */

@@ -1,4 +1,5 @@
-// The guard against real work in simulated code: files, real timers, and random bytes that don't come from the seed.
+// The guard against real work in simulated code: writes to files, real timers, and random bytes that don't come from the
+// seed. thread-pool/pool-work.ts has the work that is simulated instead.
 //
 // Such work ends at a virtual time that depends on the machine, so the seed can't repeat the run. Node creates an
 // asynchronous resource for it, usually within the call that starts it. The guard observes these resources and fails
@@ -15,24 +16,33 @@ export class RealWorkError extends Error {
   override readonly name = "RealWorkError";
 }
 
-interface RealWork {
-  /** Node's names of its resources. */
-  readonly types: RegExp;
-  /** The resource doesn't count if one of Node's frames between it and the caller matches. */
-  readonly except?: RegExp;
+export interface Refusal {
   readonly deed: string;
   readonly remedy: string;
 }
 
+interface RealWork extends Refusal {
+  /** Node's names of its resources. */
+  readonly types: RegExp;
+  /** The resource doesn't count if one of Node's frames between it and the caller matches. */
+  readonly except?: RegExp;
+}
+
 export const USE_A_FAKE = "Replace it with a fake from sim.service().";
+const COPIES_STAY_REAL =
+  "A function that was copied before the run stays real, as with promisify() at the top of a module that the test " +
+  "imports, and under Jest so does a named import. Give sim.app an entry file, so that the app loads that module itself.";
 
 /** The first match of a type decides. Pipes, terminals and writes are missing on purpose: `console.log` uses them. */
 const REAL_WORK: readonly RealWork[] = [
   {
-    types: /^(FSREQ\w+|FSEVENTWRAP|STATWATCHER)$/,
+    types: /^FSREQ\w+$/,
     deed: "used the real file system",
-    remedy: `${USE_A_FAKE} Or read the file before simulate().`,
+    remedy:
+      "Reads such as readFile, stat and createReadStream are simulated, but writes, FileHandle and Dir aren't. Use a " +
+      `synchronous function, or a fake from sim.service().\n${COPIES_STAY_REAL}`,
   },
+  { types: /^(FSEVENTWRAP|STATWATCHER)$/, deed: "used the real file system", remedy: USE_A_FAKE },
   { types: /^(GET\w+INFOREQWRAP|QUERYWRAP)$/, deed: "looked up a real host", remedy: USE_A_FAKE },
   { types: /^WORKER$/, deed: "started a real process or thread", remedy: USE_A_FAKE },
   {
@@ -47,12 +57,12 @@ const REAL_WORK: readonly RealWork[] = [
     remedy: "Use Math.random or the global crypto.getRandomValues, and generate keys before simulate().",
   },
   {
-    types: /^(ZLIB|(?!HTTP)[A-Z\d]+REQUEST)$/,
+    types: /^(?!HTTP)[A-Z\d]+REQUEST$/,
     // Synchronous calls are repeatable, and have the same resources. The last three functions have both forms under one
     // name.
-    except: /Sync\b|\bsyncBufferWrapper|OneShot|diffieHellman|capsulate/,
+    except: /Sync\b|OneShot|diffieHellman|capsulate/,
     deed: "used Node's thread pool",
-    remedy: "Call the synchronous function of node:crypto or node:zlib.",
+    remedy: COPIES_STAY_REAL,
   },
 ];
 
@@ -91,10 +101,17 @@ function isExcepted({ except }: RealWork, frames: readonly string[]): boolean {
   return frames.slice(0, caller === -1 ? undefined : caller).some((frame) => except?.test(frame));
 }
 
+/** Fails the seed, even if the caller catches the error. */
+export function refuseWork(caller: Incarnation, refusal: Refusal, frames: readonly string[]): never {
+  const error = realWorkError(caller, refusal, frames);
+  caller.fail(error);
+  throw error;
+}
+
 /** Names the innermost line of the program's own code, or else of a library. */
-export function realWorkError(
+function realWorkError(
   { name, kind }: Incarnation,
-  { deed, remedy }: Pick<RealWork, "deed" | "remedy">,
+  { deed, remedy }: Refusal,
   frames: readonly string[],
 ): RealWorkError {
   const callers = frames.filter(isOfProgram);

@@ -1,0 +1,56 @@
+// `crypto.subtle` as synchronous calls. Node has none, so a worker thread makes the call while this thread blocks.
+import { MessageChannel, type MessagePort, receiveMessageOnPort, Worker } from "node:worker_threads";
+import { outsideSimulation } from "../../lab/engine/index.ts";
+
+interface Thread {
+  readonly port: MessagePort;
+  /** Becomes 1 when the port has the answer. */
+  readonly isAnswered: Int32Array;
+}
+
+/** An error loses its `code` on the way, so that travels beside it. */
+type Answer = { readonly result: unknown } | { readonly error: Error; readonly code: unknown };
+
+const ANSWER_MS_MAX = 60_000;
+const PROGRAM = `
+  const { port, isAnswered } = process.getBuiltinModule("node:worker_threads").workerData;
+  port.on("message", async ({ method, args }) => {
+    try {
+      port.postMessage({ result: await crypto.subtle[method](...args) });
+    } catch (error) {
+      port.postMessage({ error, code: error.code });
+    }
+    Atomics.store(isAnswered, 0, 1);
+    Atomics.notify(isAnswered, 0);
+  });`;
+
+/** One for the process. It starts with the first call, and doesn't keep the process alive. */
+let thread: Thread | undefined;
+
+export function callSubtle(method: string, args: readonly unknown[]): unknown {
+  thread ??= outsideSimulation(startThread);
+  const { port, isAnswered } = thread;
+  Atomics.store(isAnswered, 0, 0);
+  port.postMessage({ method, args });
+  const untilMs = outsideSimulation(() => performance.now()) + ANSWER_MS_MAX;
+  // The notification of the previous answer may come only now.
+  while (Atomics.load(isAnswered, 0) === 0 && outsideSimulation(() => performance.now()) < untilMs)
+    Atomics.wait(isAnswered, 0, 0, ANSWER_MS_MAX);
+  const answer: Answer | undefined = receiveMessageOnPort(port)?.message;
+  if (answer === undefined) {
+    thread = undefined; // a late answer must not reach the next call
+    port.close();
+    throw new Error(`crypto.subtle.${method} hasn't ended after ${ANSWER_MS_MAX} ms of real time`);
+  }
+  if ("result" in answer) return answer.result;
+  throw typeof answer.code === "string" ? Object.assign(answer.error, { code: answer.code }) : answer.error;
+}
+
+function startThread(): Thread {
+  const { port1, port2 } = new MessageChannel();
+  const isAnswered = new Int32Array(new SharedArrayBuffer(Int32Array.BYTES_PER_ELEMENT));
+  // Without the flags and the environment, the thread loads none of the test's loaders.
+  const options = { eval: true, execArgv: [], env: {}, transferList: [port2] };
+  new Worker(PROGRAM, { ...options, workerData: { port: port2, isAnswered } }).unref();
+  return { port: port1, isAnswered };
+}
