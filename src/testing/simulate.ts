@@ -5,6 +5,7 @@ import type { ExtendedSimulation, SimulationOptions, SimulationResult } from "..
 import { checkSimulateArguments, seedToReplay } from "./arguments.ts";
 import { RealWorkError } from "./guards/real-work.ts";
 import { sharedLibraries } from "./guards/shared-libraries.ts";
+import { mentioningCopies, warnOfCopies } from "./modules/copies.ts";
 import { ModuleFiles } from "./modules/module-files.ts";
 import { type Observers, type Outcome, type Plan, runProgram, type Test } from "./program-run.ts";
 import {
@@ -49,6 +50,7 @@ export async function simulate(
     hasChaos ||= outcome.hasChaos;
     onSeed?.({ seed, hash: outcome.hash, virtualMs: outcome.virtualMs });
   }
+  await warnOfCopies(test.files);
   const sitesWithoutFaults = [...sites].flatMap(([site, isStruck]) => (isStruck ? [] : site));
   if (hasChaos && sitesWithoutFaults.length > 0) process.stderr.write(coverageNote(count, sitesWithoutFaults));
   return { seeds: count, sitesWithoutFaults } as SimulationResult as Passed;
@@ -64,7 +66,7 @@ async function passSeed(
   if (isFirst || first.failure !== undefined) first = await checkRepeats(test, first);
   const shrunk = first.failure && (await shrink(first, (plan) => runProgram(test, plan)));
   const traceFile = isTraced ? await writeTrace(test, shrunk ?? first) : undefined;
-  if (shrunk !== undefined) throw failureReport(seed, { first, shrunk, traceFile });
+  if (shrunk !== undefined) throw mentioningCopies(failureReport(seed, { first, shrunk, traceFile }), test.files);
   if (traceFile !== undefined) process.stderr.write(`seed ${seed} passes\n${traceAdvice(traceFile)}\n`);
   return first;
 }

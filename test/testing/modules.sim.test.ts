@@ -1,11 +1,13 @@
 // The modules of apps: each life has its own, they are collected with it, and they behave as under Node's loader.
 import assert from "node:assert/strict";
-import { writeFileSync } from "node:fs";
+import { execFileSync } from "node:child_process";
+import { mkdirSync, symlinkSync, writeFileSync } from "node:fs";
 import { createRequire } from "node:module";
 import path from "node:path";
-import { test } from "node:test";
+import { type TestContext, test } from "node:test";
 import { simulate } from "../../src/testing/index.ts";
 import { heapBytes } from "../support/heap.ts";
+import { ROOT } from "../support/repository.ts";
 import { temporaryDirectory } from "../support/temporary-directory.ts";
 
 /** Returns the path of the first file. */
@@ -127,4 +129,178 @@ test("the main of an entry file runs, however the file declares it", async () =>
     });
     await assert.rejects(simulation, /fails: it ran/, name);
   }
+});
+
+/** Collects the warnings of the test from now on. */
+function warningsOf(t: TestContext): () => string[] {
+  const { mock } = t.mock.method(process, "emitWarning", () => undefined);
+  return () => mock.calls.map((call) => String(call.arguments[0]));
+}
+
+/** Runs the first file in a process of its own, where `simulate` is a global. Returns its output. */
+function outputOf(files: Record<string, string>, flags: readonly string[]): string {
+  const library = JSON.stringify(path.join(ROOT, "src", "testing", "index.ts"));
+  const file = write({ ...files, "global.mjs": `globalThis.simulate = (await import(${library})).simulate;` });
+  const { NODE_TEST_CONTEXT: _, ...env } = process.env;
+  const options = { cwd: path.dirname(file), env, encoding: "utf8" } as const;
+  return execFileSync(process.execPath, ["--import=./global.mjs", ...flags, file], options);
+}
+
+const MAILERS = {
+  "mailer.mjs": "export const sent = [];",
+  "mailer.cjs": "exports.sent = [];",
+  "mailer.mts": "export const sent: string[] = [];",
+  "mailer.json": "[]",
+};
+
+for (const [name, text] of Object.entries(MAILERS)) {
+  test(`a copy of ${name} causes one warning, and only if the test has loaded the file`, async (t) => {
+    const file = write({ [name]: text });
+    const load = () => (name.endsWith(".json") ? import(file, { with: { type: "json" } }) : import(file));
+    const warnings = warningsOf(t);
+    await inApp(load, 2);
+    assert.deepEqual(warnings(), []);
+    await load();
+    await inApp(load, 2);
+    await inApp(load);
+    assert.equal(warnings().length, 1);
+    assert.ok(warnings()[0]?.includes(`the test has loaded ${path.relative("", file)}, but each app`), warnings()[0]);
+  });
+}
+
+test("a copy of a package causes no warning", async (t) => {
+  await import("yaml");
+  const warnings = warningsOf(t);
+  await inApp(() => import("yaml"));
+  assert.deepEqual(warnings(), []);
+});
+
+test("a failure mentions copies only if the test has loaded their file", async () => {
+  const file = write({ "mailer.mjs": "export const sent = [];" });
+  const fail = () => inApp(() => import(file).then(() => assert.fail("no mail")));
+  await assert.rejects(fail(), ({ message }: Error) => !message.includes("its own copy"));
+  await import(file);
+  await assert.rejects(
+    fail(),
+    /fails: no mail.*\nnote: the test has loaded \S+mailer\.mjs, but each app loads its own/s,
+  );
+});
+
+test("the warning is printed even if the test exits at once", () => {
+  const files = {
+    "test.mjs": `import "./both.mjs"; process.on("warning", ({ message }) => console.log(message));
+      await simulate({ seeds: 1 }, (sim) => { sim.app("w", "both.mjs"); return sim.sleep(100); });
+      process.exit();`,
+    "both.mjs": "",
+  };
+  assert.match(outputOf(files, ["--no-warnings"]), /the test has loaded both\.mjs/);
+});
+
+test("the search for such files keeps the test's coverage, and doesn't stop at a debugger statement", () => {
+  const files = {
+    "a.test.mjs": `import { sign } from "./sign.mjs"; import "./both.mjs"; sign(1);
+      await simulate({ seeds: 1 }, (sim) => { sim.app("w", "both.mjs"); return sim.sleep(100); });
+      gc(); await new Promise(setImmediate); debugger;`,
+    "both.mjs": "",
+    "sign.mjs": "export function sign(n) {\n  if (n < 0) {\n    return -1;\n  }\n  return 1;\n}\n",
+  };
+  const flags = [
+    "--expose-gc",
+    "--test",
+    "--test-reporter=tap",
+    "--experimental-test-coverage",
+    "--test-coverage-include=sign.mjs",
+  ];
+  assert.match(outputOf(files, flags), /the test has loaded both\.mjs.*sign\.mjs[ |\d.]+\| 3-4/s);
+});
+
+/** Each `line()` must return the number that is written beside it. */
+const UNERASABLE = `// A comment.
+import type { Unused } from "./nowhere.ts";
+
+enum Kind {
+  Plain,
+
+  Urgent = "urgent",
+}
+interface Erased {
+  field: Unused;
+}
+const line = (): number => Number(/mts:(\\d+)/.exec(String(new Error().stack?.split("\\n")[2]))?.[1]);
+class Visits {
+  early(): number {
+    return (
+      line());
+  }
+  constructor(
+    private readonly kind: Kind,
+    readonly late = [line(), 20],
+  ) {}
+
+  text(): string {
+    return (
+      \`\${this.kind}
+\${/\`/.source}\`
+    );
+  }
+}
+const visits = new Visits(Kind.Urgent);
+const chained = [0]
+  .map(() => 0)
+
+  .map(() => [line(), 34]);
+export const text = visits.text();
+export const lines = [[visits.early(), 16], visits.late, ...chained, [line(), 36]];
+`;
+
+/** Makes a new directory with these packages the working directory of the test. */
+function workWith(t: TestContext, packages: Record<string, string>): void {
+  const [before, folder] = [process.cwd(), temporaryDirectory()];
+  mkdirSync(path.join(folder, "node_modules"));
+  for (const [name, installed] of Object.entries(packages))
+    symlinkSync(path.join(ROOT, "node_modules", installed), path.join(folder, "node_modules", name));
+  process.chdir(folder);
+  t.after(() => process.chdir(before));
+}
+
+const COMPILERS = {
+  typescript: { typescript: "typescript" },
+  "esbuild beside TypeScript 7": { typescript: "typescript-7", esbuild: "esbuild" },
+};
+
+for (const [name, packages] of Object.entries(COMPILERS)) {
+  test(`enums and parameter properties run on their own lines with ${name}`, async (t) => {
+    workWith(t, packages);
+    const file = write({ "visits.mts": UNERASABLE });
+    const { text, lines } = Object(await inApp(() => import(file)));
+    assert.equal(text, "urgent\n`");
+    assert.equal(lines.length, 4);
+    for (const [actual, expected] of lines) assert.equal(actual, expected);
+  });
+}
+
+test("without a compiler, the error names the file and what to install", async (t) => {
+  workWith(t, {});
+  const file = write({ "visits.mts": UNERASABLE });
+  const simulation = simulate({ seeds: 1 }, (sim) => {
+    sim.app("w", file);
+    return sim.sleep(100);
+  });
+  await assert.rejects(simulation, /cannot load \S+visits\.mts without a compiler: .*enum.* Install esbuild/);
+});
+
+test("the source map of the test's loader doesn't move the lines of a copy", () => {
+  const files = {
+    // Like tsx, the loader drops the empty lines, and adds a source map.
+    "test.mjs": `import { registerHooks } from "node:module";
+      const map = btoa(JSON.stringify({ version: 3, sources: ["put.mjs"], names: [], mappings: "AAAA" }));
+      const source = "export default () => {};\\n//# sourceMapping" + "URL=data:application/json;base64," + map;
+      const load = (url, context, next) => ({ ...next(url, context), ...(url.endsWith("put.mjs") && { source }) });
+      registerHooks({ load });
+      await import("./put.mjs");
+      const body = (sim) => { sim.app("w", "put.mjs"); return sim.sleep(1000); };
+      await simulate({ seeds: 1 }, body).catch(({ message }) => console.log(message));`,
+    "put.mjs": '\n\nexport default () => { throw new Error("planted") };',
+  };
+  assert.match(outputOf(files, ["--enable-source-maps"]), /throws Error: planted +put\.mjs:3\n/);
 });

@@ -10,8 +10,8 @@ import { readFileSync } from "node:fs";
 import { pathToFileURL } from "node:url";
 import { type AnyNode, type Identifier, type Literal, type Program, parse } from "acorn";
 import { ancestor } from "acorn-walk";
-import { Patches } from "../../lab/engine/index.ts";
 import { NodeModule, realProcess } from "./node-module.ts";
+import { javaScriptOf } from "./typescript.ts";
 
 /** What the code of a module calls instead of its module syntax. */
 export interface ModuleHost {
@@ -48,13 +48,13 @@ interface Edit {
 const HOST = "$keelsonModule";
 const DEFAULT = "$keelsonDefault";
 
-/** Throws SyntaxError if the file is neither JavaScript, JSON, nor TypeScript whose types can be erased. */
+/** Throws SyntaxError if the file is neither JavaScript, JSON nor TypeScript, and NoCompilerError. */
 export function compile(file: string): CompiledScript | CompiledModule {
   const text = readFileSync(file, "utf8")
     .replace(/^\uFEFF/, "")
     .replace(/^#!/, "//");
   if (file.endsWith(".json")) return compileScript(`module.exports = JSON.parse(${JSON.stringify(text)});`, file);
-  const source = /\.[cm]?ts$/.test(file) ? withoutTypes(text) : text;
+  const source = /\.[cm]?ts$/.test(file) ? javaScriptOf(text, file) : text;
   if (isDeclaredModule(file)) return compileModule(source, file);
   try {
     return compileScript(source, file);
@@ -67,17 +67,6 @@ function isDeclaredModule(file: string): boolean {
   if (/\.[cm][jt]s$/.test(file)) return /\.m.s$/.test(file);
   const manifest = NodeModule.findPackageJSON(pathToFileURL(file).href);
   return manifest?.endsWith("package.json") === true && NodeModule.createRequire(file)(manifest).type === "module";
-}
-
-/** Node strips types silently when it loads a file, but warns when it is asked to. */
-function withoutTypes(source: string): string {
-  const patches = new Patches();
-  patches.wrap(realProcess, "emitWarning", () => () => undefined);
-  try {
-    return NodeModule.stripTypeScriptTypes(source);
-  } finally {
-    patches[Symbol.dispose]();
-  }
 }
 
 function compileScript(source: string, file: string): CompiledScript {
@@ -100,7 +89,17 @@ function compileModule(source: string, file: string): CompiledModule {
 /** Unlike `node:vm`, `eval` compiles in the calling context, which under Jest has the simulated globals. */
 function evaluate(expression: string, file: string): never {
   // biome-ignore lint/security/noGlobalEval: this is the code that the app has asked to load
-  return globalThis.eval(`(${expression})\n//# sourceURL=${pathToFileURL(file).href.replaceAll("'", "%27")}`) as never;
+  return globalThis.eval(`(${expression})\n//# sourceURL=${urlInStacks(expression, file)}`) as never;
+}
+
+/**
+ * A loader such as tsx registers the source map of its own translation under the file's URL, and Node would apply that
+ * map to the copy. So the copy gets another spelling of the URL, unless the file names a source map itself.
+ */
+function urlInStacks(code: string, file: string): string {
+  const url = pathToFileURL(file).href.replaceAll("'", "%27");
+  const mayBeMapped = realProcess.sourceMapsEnabled && !/^\/\/# sourceMappingURL=/m.test(code);
+  return mayBeMapped ? url.replace("file:///", "file://localhost/") : url;
 }
 
 /** Finds `import()`, `import.meta`, and `await` outside functions. */

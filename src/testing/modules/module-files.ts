@@ -9,6 +9,7 @@ import { outsideSimulation } from "../../lab/engine/index.ts";
 import { isOwnFile } from "../frames.ts";
 import { type CompiledModule, type CompiledScript, compile } from "./compile.ts";
 import { NodeModule } from "./node-module.ts";
+import { NoCompilerError } from "./typescript.ts";
 
 /** A module that all apps share: Node's, Keelson's, or a native addon. */
 interface Shared {
@@ -28,6 +29,11 @@ const CONDITIONS = new Set(["node", "import", "module-sync", "node-addons"]);
 export class ModuleFiles {
   readonly #resolved = new Map<string, string>();
   readonly #loaded = new Map<string, Loaded>();
+
+  /** The files of which apps get copies. */
+  get copied(): string[] {
+    return [...this.#loaded].flatMap(([id, { format }]) => (format === "shared" ? [] : id));
+  }
 
   /** The path of a module, or the name of a built-in one. Throws as Node does if there is none. */
   resolve(specifier: string, { parent, by }: { readonly parent: string; readonly by: "import" | "require" }): string {
@@ -65,18 +71,30 @@ function resolveImport(specifier: string, parent: string): string {
 }
 
 function load(id: string): Loaded {
-  const shared = (): Shared => ({ format: "shared", exports: NodeModule.createRequire(id)(id) });
   const exports = OWN_ENTRIES.get(id) ?? (NodeModule.isBuiltin(id) ? process.getBuiltinModule(id) : undefined);
   if (exports !== undefined) return { format: "shared", exports };
-  if (isOwnFile(id) || id.endsWith(".node")) return shared();
+  if (isOwnFile(id) || id.endsWith(".node")) return shared(id);
   try {
     return compile(id);
   } catch (error) {
-    const loaded = shared(); // throws, unless a loader of the test understands the file
+    const loaded = sharedInstead(id, error);
     warnOnce(
       `keelson/testing: all apps share ${id} and its imports`,
       () => `, because it can't be copied: ${messageOf(error)}`,
     );
     return loaded;
+  }
+}
+
+function shared(file: string): Shared {
+  return { format: "shared", exports: NodeModule.createRequire(file)(file) };
+}
+
+/** Throws, unless a loader of the test understands the file. */
+function sharedInstead(file: string, ofCompile: unknown): Shared {
+  try {
+    return shared(file);
+  } catch (error) {
+    throw ofCompile instanceof NoCompilerError ? ofCompile : error;
   }
 }

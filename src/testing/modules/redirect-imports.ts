@@ -43,7 +43,7 @@ export function redirectImports(patches: Patches, current: () => ModuleRegistry 
       return { url: resolved.url.replace(/(#.*)?$/, STUB), format: "module", importAttributes: {} };
     },
     load(url, context, next) {
-      if (!url.endsWith(STUB)) return next(url, context);
+      if (!isStub(url)) return next(url, context);
       const file = JSON.stringify(url.slice(0, -STUB.length));
       const imported = `globalThis[Symbol.for("${IMPORT}")]?.(${file}) ?? import(${file})`;
       return {
@@ -54,6 +54,11 @@ export function redirectImports(patches: Patches, current: () => ModuleRegistry 
     },
   });
   return { [Symbol.dispose]: () => hooks.deregister() };
+}
+
+/** Whether a URL is that of a stub, and not of the file that it replaces. */
+export function isStub(url: string): boolean {
+  return url.endsWith(STUB);
 }
 
 /** Vitest and Jest load the imports of a test file themselves. */

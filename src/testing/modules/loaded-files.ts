@@ -1,0 +1,45 @@
+// The modules that Node or a test runner has loaded. Node has no list of its ES modules, and each runner has a registry
+// of its own. But V8 compiles them all, and lists its scripts to a debugger in the same process.
+import type { Debugger, Session } from "node:inspector";
+import { fileURLToPath } from "node:url";
+import { NodeModule, realProcess } from "./node-module.ts";
+import { isStub } from "./redirect-imports.ts";
+
+/** `embedderName` is the file. Unlike `url`, it is empty for the result of `eval`, such as an app's copy. */
+type Script = Debugger.ScriptParsedEventDataType & { readonly embedderName?: string };
+
+/** One session stays connected, because V8 discards the test's coverage counters when its last debugger leaves. */
+let hasLastingSession = false;
+
+/** Throws if Node has no inspector, or denies its use. */
+export function loadedFiles(): ReadonlySet<string> {
+  const scripts = compiledScripts();
+  const context = scripts.at(-1)?.executionContextId; // Jest runs each test file in a context of its own
+  const files = scripts.flatMap(({ embedderName: name = "", executionContextId }) => {
+    if (executionContextId !== context || isStub(name)) return [];
+    return name.startsWith("file:///") ? fileURLToPath(name) : name;
+  });
+  const required = Object.keys(NodeModule.createRequire(import.meta.url).cache);
+  return new Set([...files, ...required.filter((file) => file.endsWith(".json"))]);
+}
+
+/** The last one belongs to the calling context. */
+function compiledScripts(): readonly Script[] {
+  const scripts: Script[] = [];
+  if (!hasLastingSession) debug(undefined);
+  hasLastingSession = true;
+  const session = debug((script) => scripts.push(script));
+  new Function();
+  session.disconnect();
+  return scripts;
+}
+
+/** A session in the same thread reports all scripts before `post` returns. */
+function debug(onScript: ((script: Script) => void) | undefined): Session {
+  const session = new (realProcess.getBuiltinModule("node:inspector").Session)();
+  session.connect();
+  if (onScript !== undefined) session.on("Debugger.scriptParsed", ({ params }) => onScript(params));
+  session.post("Debugger.enable");
+  session.post("Debugger.setSkipAllPauses", { skip: true });
+  return session;
+}

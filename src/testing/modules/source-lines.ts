@@ -1,0 +1,103 @@
+// A compiler's output, with each token moved to the line that the source map names. Stacks then have the lines of the
+// source under every test runner, whichever source maps that runner knows.
+import { type ClassBody, type Node, parse, type Token } from "acorn";
+import { simple } from "acorn-walk";
+import { countWhile } from "../../base/index.ts";
+import { NodeModule } from "./node-module.ts";
+
+export interface Output {
+  readonly code: string;
+  readonly map: string;
+}
+
+/** A token of the output. */
+interface Piece extends Pick<Token, "start" | "end"> {
+  text: string;
+  /** Its line in the source, from 0. */
+  readonly line: number;
+  readonly followsSpace: boolean;
+  readonly isTemplateText: boolean;
+}
+
+/** A line break after these words, or before these operators, changes the meaning or is an error. */
+const NO_BREAK_AFTER = /^(return|throw|yield|break|continue|async|await|using)$/;
+const NO_BREAK_BEFORE = /^(=>|\+\+|--)$/;
+
+/** Compilers write all semicolons, so the output's own line breaks can go. */
+export function onSourceLines(output: Output): string {
+  const pieces = piecesOf(output);
+  const inOrder = longestAscent(pieces.map(({ line }) => line));
+  let [result, line] = ["", 0];
+  for (const [at, piece] of pieces.entries()) {
+    const breaks = inOrder.has(at) && mayBreak(pieces[at - 1], piece) ? Math.max(0, piece.line - line) : 0;
+    result += ("\n".repeat(breaks) || (piece.followsSpace ? " " : "")) + piece.text;
+    line += breaks + piece.text.split("\n").length - 1;
+  }
+  return result;
+}
+
+function mayBreak(before: Piece | undefined, after: Piece): boolean {
+  if (before?.isTemplateText || after.isTemplateText) return false;
+  return !NO_BREAK_AFTER.test(before?.text ?? "") && !NO_BREAK_BEFORE.test(after.text);
+}
+
+function piecesOf({ code, map }: Output): Piece[] {
+  const tokens: Token[] = [];
+  const program = parse(code, { ecmaVersion: "latest", sourceType: "module", locations: true, onToken: tokens });
+  const sourceMap = new NodeModule.SourceMap(JSON.parse(map));
+  const lineOf = ({ loc }: Node | Token): number => {
+    const entry = loc && sourceMap.findEntry(loc.start.line - 1, loc.start.column);
+    return entry && "originalLine" in entry ? entry.originalLine : 0;
+  };
+  const pieces = tokens.map((token, at) => ({
+    start: token.start,
+    end: token.end,
+    text: code.slice(token.start, token.end),
+    line: lineOf(token),
+    followsSpace: token.start !== tokens[at - 1]?.end,
+    isTemplateText: /template/i.test(token.type.label),
+  }));
+  simple(program, {
+    ClassBody: (node) => putConstructorBack(pieces, node, lineOf),
+    ReturnStatement: (node) => node.argument && lineOf(node.argument) > lineOf(node) && parenthesize(pieces, node),
+  });
+  return pieces;
+}
+
+/** esbuild moves a constructor with parameter properties to the top of its class. */
+function putConstructorBack(
+  pieces: Piece[],
+  { body: [first, ...others] }: ClassBody,
+  lineOf: (node: Node) => number,
+): void {
+  if (first?.type !== "MethodDefinition" || first.kind !== "constructor") return;
+  const before = others.findLast((member) => lineOf(member) < lineOf(first));
+  if (before === undefined) return;
+  const from = pieces.findIndex(({ start }) => start === first.start);
+  const moved = pieces.splice(from, pieces.findIndex(({ end }) => end === first.end) + 1 - from);
+  pieces.splice(pieces.findIndex(({ end }) => end === before.end) + 1, 0, ...moved);
+}
+
+/** esbuild drops the parentheses that let a value begin on the line after its `return`. */
+function parenthesize(pieces: readonly Piece[], statement: Node): void {
+  for (const piece of pieces) {
+    if (piece.start === statement.start) piece.text = "return (";
+    if (piece.end === statement.end) piece.text = ");";
+  }
+}
+
+/**
+ * The indexes of a longest subsequence that never falls. A compiler moves some code, such as the field of a parameter
+ * property to the top of its class. In the lines [1, 9, 2, 3, 9], the first 9 is such code, and must not take 2 and 3 along.
+ */
+function longestAscent(lines: readonly number[]): Set<number> {
+  type Ascent = { readonly at: number; readonly line: number; readonly before: Ascent | undefined };
+  const byLength: Ascent[] = [];
+  for (const [at, line] of lines.entries()) {
+    const length = countWhile(byLength, (ascent) => ascent.line <= line);
+    byLength[length] = { at, line, before: byLength[length - 1] };
+  }
+  const indexes = new Set<number>();
+  for (let ascent = byLength.at(-1); ascent !== undefined; ascent = ascent.before) indexes.add(ascent.at);
+  return indexes;
+}
