@@ -221,6 +221,8 @@ const TESTS: Readonly<Record<string, Readonly<Record<string, string>>>> = {
       "a member announces itself to silent members and seeds, one request at a time",
   },
   "test/db/member/key-expiry.test.ts": {
+    "clock-jump-not-noted": "after a crash of all members, overdue keys are gone before any request is served",
+    "downtime-not-counted": "after a crash of all members, overdue keys are gone before any request is served",
     "old-deadline-stays": "put, update, transaction and once are one entry each, and a key keeps its lease",
     "keys-expire-a-second-late": "put, update, transaction and once are one entry each, and a key keeps its lease",
     "orphan-ends-at-once": "the lease of a deleted key ends a minute later, unless another key takes it",

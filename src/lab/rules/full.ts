@@ -48,7 +48,8 @@ export const FULL_RULES = {
 
   // Keys that expire.
   "a write with a TTL does what it reports": {
-    meaning: "Its value, its lease and its deadline are those in the history, which has it once, unless it was refused.",
+    meaning:
+      "Its value, its lease and its deadline are those in the history, which has it once, unless it was refused.",
   },
   "a key lasts until its deadline": {
     meaning: "A key never expires before the TTL of the last write that set one, and a permanent key never expires.",

@@ -22,6 +22,7 @@ import { leaseBugs } from "./leases.ts";
 import { logBugs } from "./logs.ts";
 import { wholeMemberBugs } from "./members.ts";
 import { membershipBugs } from "./memberships.ts";
+import { promiseBugs } from "./promises.ts";
 import { bugsReadAfresh } from "./read-afresh.ts";
 import { readBugs } from "./reads.ts";
 import { repairBugs } from "./repairs.ts";
@@ -64,6 +65,7 @@ export const plantedBugs: readonly PlantedBug[] = [
   ...repairBugs,
   ...diskBugs,
   ...shortCutBugs,
+  ...promiseBugs,
 ].sort((one, other) => one.number - other.number);
 
 /** Whom faults and oracles may be tuned on. */

@@ -1,0 +1,42 @@
+// Planted bugs in the promises of the client's recipes, and in the clock on which keys expire.
+import type { Patch, PlantedBug } from "../planted-bug.ts";
+
+const PAGES = "src/client/recipes/read-prefix.ts";
+const NOTE = "src/db/member/duties/clock-note.ts";
+
+function bug(number: number, name: string, does: string, patch: Patch): PlantedBug {
+  return { system: "full", number, name, does, patches: [patch], kind: "S", ceiling: 1000 };
+}
+
+export const promiseBugs: readonly PlantedBug[] = [
+  bug(740, "later-pages-are-current", "a list reads each page at the current revision", {
+    file: PAGES,
+    find: "{ rangeEnd, limit, revision, signal }",
+    replace: "{ rangeEnd, limit, signal }",
+  }),
+  bug(741, "page-skips-next-key", "a page doesn't begin at the very next key", {
+    file: PAGES,
+    find: "Uint8Array.of(0)",
+    replace: "Uint8Array.of(1)",
+  }),
+  bug(742, "update-drops-lease", "an update without a TTL makes its key permanent", {
+    file: "src/client/recipes/update.ts",
+    find: "op.put(key, value, { lease: kv?.lease })",
+    replace: "op.put(key, value)",
+  }),
+  bug(743, "ttl-rounded-to-nearest", "a key's TTL of 1.2 s becomes 1 s", {
+    file: "src/client/expiring-put.ts",
+    find: "return Math.ceil(Number(ttlSeconds));",
+    replace: "return Math.max(1, Math.round(Number(ttlSeconds)));",
+  }),
+  bug(744, "clock-jump-not-noted", "a member takes an earlier jump of its wall clock for downtime", {
+    file: NOTE,
+    find: "lagMs >= LAG_MS.min && ",
+    replace: "",
+  }),
+  bug(745, "downtime-not-counted", "the cluster's time stands still while all members are down", {
+    file: NOTE,
+    find: "this.restored = this.noted && {",
+    replace: "this.restored = undefined && {",
+  }),
+];
