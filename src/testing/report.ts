@@ -25,11 +25,12 @@ export function failureReport(seed: number, { first, shrunk, traceFile }: Failed
   const [headline, ...details] = String(Object(error).message || errorText(error))
     .trimEnd()
     .split("\n");
-  const { steps, otherFaults } = storyOf(shrunk);
+  const { steps, otherFaults, caveat } = storyOf(shrunk);
   const lines = [
     `seed ${seed} fails: ${headline}`,
     ...table(steps),
     ...details,
+    ...(caveat === undefined ? [] : [caveat]),
     ...faultCount(first, shrunk),
     ...(otherFaults.length > 0 ? ["Further faults, which may only have shifted the timing:"] : []),
     ...shortened(table(otherFaults)),

@@ -1,66 +1,103 @@
 // The few steps of a failed run that its report shows. Nothing here knows the program's rules, so they are a selection
 // and no proof: the steps that mention what the error names, and the faults with what followed from them.
 import { OPERATOR, type Step, stepText } from "./calls/step.ts";
+import { type Named, namedSteps, wordsOf } from "./named-steps.ts";
 
 export interface Story {
   /** In order of time. The last one is the error. */
   readonly steps: readonly Step[];
   /** Faults that have no visible connection with the error. */
   readonly otherFaults: readonly Step[];
+  /** Says that the steps are a guess, or that there are none. Undefined: they concern the error. */
+  readonly caveat: string | undefined;
+}
+
+interface Run {
+  /** Without the faults and the error. */
+  readonly steps: readonly Step[];
+  readonly faults: readonly Step[];
+  /** The last steps of the app or service that threw. */
+  readonly last: readonly Step[];
+}
+
+interface Choice extends Pick<Story, "caveat"> {
+  /** The most telling first. */
+  readonly chosen: readonly Step[];
 }
 
 const STEPS_MAX = 16;
-/** A word that more steps mention doesn't point at any of them. */
-const MENTIONS_MAX = 8;
+const NO_NAME = "The error names no key or id of a call.";
+const NO_STORY = "So no steps are shown; name one in its message, or read the trace.";
 /** The time after a fault in which a failed call counts as its consequence. */
 const AFTERMATH_MS = 2000;
 
 export function storyOf({ steps: all }: { readonly steps: readonly Step[] }): Story {
   const error = all.find(({ kind }) => kind === "error");
-  if (error === undefined) return { steps: [], otherFaults: [] };
+  if (error === undefined) return { steps: [], otherFaults: [], caveat: undefined };
   const faults = all.filter(({ kind }) => kind === "fault");
   const steps = all.filter(({ kind }) => kind !== "fault" && kind !== "error");
-  const words: string[] = error.text.match(/\w([\w/.:-]*\w)?/g) ?? [];
-  const apps = words.filter((word) => word !== "test" && steps.some(({ process }) => process === word));
-  const named = mentions(
-    steps,
-    words.filter((word) => !apps.includes(word)),
-  );
-  const race = named.length === 0 ? lostUpdate(steps) : [];
-  const isConnected = (fault: Step): boolean => {
-    if (consequences(steps, fault).length > 0 || [...named, ...race].some((step) => meets(step, fault))) return true;
-    return named.length === 0 && race.length === 0 && fault.process !== OPERATOR && !/^m\d$/.test(fault.process);
-  };
-  const causes = faults.filter(isConnected);
-  const chosen = [
-    ...causes.flatMap((fault) => [fault, ...(fault.target ? [fault.target] : [])]),
-    ...named,
-    ...race,
-    ...(error.process === "test" ? [] : leadingTo(steps, error)),
-    ...causes.flatMap((fault) => consequences(steps, fault)),
-    ...causes.flatMap((fault) => lockChanges(steps, fault)),
-    ...(apps.length > 1 && named.length === 0
-      ? apps.flatMap((app) => steps.findLast(({ process }) => process === app) ?? [])
-      : []),
-    ...(named.length > 1 ? named.flatMap((step) => readBefore(steps, step)) : []),
-    ...(named.length > 1 ? [] : causes.flatMap((fault) => surroundings(steps, fault))),
-  ];
-  const shown = new Set([...new Set(chosen.length > 0 ? chosen : steps.slice(-6))].slice(0, STEPS_MAX));
+  const message = error.text.replace(/^throws (\w*Error: )?/, "");
+  const named = namedSteps(steps, message);
+  const last = error.process === "test" ? [] : leadingTo(steps, error);
+  const { chosen, caveat } = named
+    ? aroundNamed({ steps, faults, last }, named)
+    : withoutName({ steps, faults, last }, message);
+  const shown = new Set([...new Set(chosen)].slice(0, STEPS_MAX));
   return {
     steps: [...all.filter((step) => shown.has(step)), error],
     otherFaults: faults.filter((fault) => !shown.has(fault) && fault.process !== OPERATOR),
+    caveat,
   };
 }
 
-/** The steps of apps that mention a key, an id or a number of the error. The longest such word decides. */
-function mentions(steps: readonly Step[], all: readonly string[]): Step[] {
-  const words = all.filter((word) => /[\d/]/.test(word));
-  for (const word of words.sort((one, other) => other.length - one.length)) {
-    const pattern = new RegExp(`(?<![\\w.-])${word.replaceAll(".", "\\.")}(?![\\w.-]| keys| more)`);
-    const found = steps.filter(({ process, text, result }) => process !== "test" && pattern.test(`${text} ${result}`));
-    if (found.length > 0 && found.length <= MENTIONS_MAX) return found;
-  }
-  return [];
+function aroundNamed({ steps, faults, last }: Run, { steps: named, number }: Named): Choice {
+  const causes = faults.filter(
+    (fault) => consequences(steps, fault).length > 0 || named.some((step) => meets(step, fault)),
+  );
+  const chosen = [
+    ...named,
+    ...causes.flatMap(withTarget),
+    ...last.slice(-1).filter(({ result, isFailed }) => result === undefined || isFailed),
+    ...causes.flatMap((fault) => consequences(steps, fault)),
+    ...causes.flatMap((fault) => lockChanges(steps, fault)),
+    ...named.flatMap((step) => readBefore(steps, step)),
+  ];
+  return {
+    chosen,
+    caveat: number && `The error names no key, so these are the calls that mention its number ${number}.`,
+  };
+}
+
+function withoutName({ steps, faults, last }: Run, message: string): Choice {
+  const race = lostUpdate(steps);
+  const causes = faults.filter((fault) => {
+    if (consequences(steps, fault).length > 0 || race.some((step) => meets(step, fault))) return true;
+    return race.length === 0 && fault.process !== OPERATOR && !/^m\d$/.test(fault.process);
+  });
+  const lastOfApps = wordsOf(message).flatMap(
+    (word) => steps.findLast(({ process }) => process === word && word !== "test") ?? [],
+  );
+  const guesses = [
+    { words: "the faults with the calls around them", steps: causes.flatMap(withTarget) },
+    { words: "a put that overwrites another app's", steps: race },
+    { words: "the last steps of the apps that the error names", steps: lastOfApps.length > 1 ? lastOfApps : [] },
+  ].filter((guess) => guess.steps.length > 0);
+  const chosen = [
+    ...last,
+    ...guesses.flatMap((guess) => guess.steps),
+    ...[consequences, lockChanges, surroundings].flatMap((near) => causes.flatMap((fault) => near(steps, fault))),
+  ];
+  if (guesses.length > 0)
+    return {
+      chosen,
+      caveat: `${NO_NAME} These steps may be unrelated: ${guesses.map(({ words }) => words).join("; ")}.`,
+    };
+  // The steps of the process that threw need no excuse.
+  return { chosen, caveat: last.length > 0 || steps.length === 0 ? undefined : `${NO_NAME} ${NO_STORY}` };
+}
+
+function withTarget(fault: Step): Step[] {
+  return fault.target ? [fault, fault.target] : [fault];
 }
 
 /** The first plain put of a key that another process has put since it was read. */
@@ -113,12 +150,14 @@ function lockChanges(steps: readonly Step[], fault: Step): Step[] {
   return next && isDuring(next, fault) ? [last, next] : [last];
 }
 
-/** The call on whose result a step may rest. */
+/** The call on whose result a step may rest: one of the same key, or of the same service. */
 function readBefore(steps: readonly Step[], step: Step): Step[] {
   const before = steps.findLast(
     ({ process, kind, atMs }) => process === step.process && kind === "call" && atMs < step.atMs,
   );
-  return before?.result !== undefined && !/^(ok|succeeded|deleted)/.test(before.result) ? [before] : [];
+  if (before?.result === undefined || /^(ok|succeeded|deleted)/.test(before.result)) return [];
+  const subjectOf = ({ method = "", key }: Step): string | undefined => /^.+(?=\.)/.exec(method)?.[0] ?? key;
+  return subjectOf(step) !== undefined && subjectOf(before) === subjectOf(step) ? [before] : [];
 }
 
 /** What the target did just before and after a fault, and what the others did meanwhile. */

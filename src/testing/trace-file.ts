@@ -1,7 +1,7 @@
 // The trace of a replayed seed: the engine's events, and the program's steps as annotations.
 import { writeFile } from "node:fs/promises";
 import path from "node:path";
-import { type TraceEvent, TraceWriter } from "../lab/trace/index.ts";
+import { STEP_TOPICS, type TraceEvent, TraceWriter } from "../lab/trace/index.ts";
 import type { Step } from "./calls/step.ts";
 import { type Outcome, runProgram, type Test } from "./program-run.ts";
 import { commandForSeed } from "./report.ts";
@@ -14,8 +14,11 @@ export async function writeTrace(test: Test, { plan, hash }: Outcome): Promise<s
     replay: commandForSeed(plan.seed),
     trace: (event) => events.push(event),
   });
-  const reported = new Set(storyOf(traced).steps);
+  const story = storyOf(traced);
+  const reported = new Set(story.steps);
   const steps = traced.steps.map((step) => annotationOf(step, reported.has(step)));
+  if (story.caveat !== undefined)
+    steps.push({ type: "annotation", at: steps.at(-1)?.at ?? 0, topic: STEP_TOPICS.advice, text: story.caveat });
   const lines: string[] = [];
   const writer = new TraceWriter((line) => lines.push(`${line}\n`));
   for (const event of [...steps, ...events].sort((one, other) => one.at - other.at)) writer.write(event);

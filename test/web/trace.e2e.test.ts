@@ -492,6 +492,31 @@ test("`keelson trace view` prints an address that shows the file", { skip }, asy
   await title(page, WHOLE);
 });
 
+/** Opens the trace of a script that uses `keelson/testing`. */
+function openReplay(script: string, seed = 1): ReturnType<typeof open> {
+  const cwd = temporaryDirectory();
+  spawnSync(process.execPath, ["-e", script], { cwd, env: { KEELSON_SEED: String(seed) } });
+  return open(readdirSync(cwd).map((file) => path.join(cwd, file)));
+}
+
+test("a program opens on the key that its error names, or says that it names none", { skip }, async () => {
+  const failingWith = (message: string): string => `
+    const { simulate } = await import("${import.meta.resolve("../../src/testing/index.ts")}");
+    await simulate({}, async (sim) => {
+      sim.app("web", ({ client }) => setInterval(() => client.put("sessions/7", "ada"), 100));
+      sim.app("logout", ({ client }) => setTimeout(() => client.delete("sessions/7"), 550));
+      sim.app("monitor", ({ client }) => setInterval(() => client.getKey("health"), 100));
+      await sim.sleep(3000);
+      throw new Error("${message}");
+    });`;
+  const { page: named } = await openReplay(failingWith("sessions/7 exists"));
+  await named.getByText('delete "sessions/7"').waitFor();
+  assert.deepEqual(await named.locator("thead th").allTextContents(), ["time", "logout", "web", "test and cluster"]);
+  const { page: unnamed } = await openReplay(failingWith("it is wrong"));
+  await unnamed.getByText("The error names no key").waitFor();
+  assert.equal(await unnamed.locator("[data-reported]").count(), 1);
+});
+
 for (const [name, ...shown] of [
   ["lost-job", /delete "queued\/.*deleted 1.*lost-job\.ts:24/s, /crashes/],
   ["check-then-act", /put "(addresses[^"]+)".*put "\1"/s],
@@ -503,9 +528,7 @@ for (const [name, ...shown] of [
     const script = `const { simulate } = await import("${import.meta.resolve("../../src/testing/index.ts")}");
       const { scenario } = await import("${import.meta.resolve(`../testing/programs/${name}.ts`)}");
       await simulate({}, (sim) => scenario(sim, false));`;
-    const cwd = temporaryDirectory();
-    spawnSync(process.execPath, ["-e", script], { cwd, env: { KEELSON_SEED: String(seed) } });
-    const { page, errors } = await open(readdirSync(cwd).map((file) => path.join(cwd, file)));
+    const { page, errors } = await openReplay(script, seed);
     const table = page.locator(".program-steps");
     for (const pattern of shown) assert.match(String(await table.textContent()), pattern);
     const { y = 0, height = Infinity } = (await table.boundingBox()) ?? {};

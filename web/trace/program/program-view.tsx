@@ -5,7 +5,7 @@ import { useMemo, useState } from "preact/hooks";
 import { seconds } from "../../../src/lab/explain/index.ts";
 import type { Reading } from "../use-reading.ts";
 import { VerdictBadge } from "../verdict-badge.tsx";
-import { type Gap, OTHERS, type Row, rowsOf, withGaps } from "./rows.ts";
+import { caveatOf, type Gap, OTHERS, type Row, rowsOf, withGaps } from "./rows.ts";
 
 interface ProgramViewProps {
   readonly reading: Reading;
@@ -29,6 +29,7 @@ export function ProgramView({
 }: ProgramViewProps): JSX.Element {
   const isWhole = progress.state !== "reading" && progress.state !== "stopped" && progress.damage === undefined;
   const rows = useMemo(() => (isWhole ? rowsOf(recording) : []), [recording, isWhole]);
+  const caveat = useMemo(() => (isWhole ? caveatOf(recording) : undefined), [recording, isWhole]);
   const [showsMembers, setShowsMembers] = useState(location.hash !== "");
   if (rows.length === 0) return children(runs);
   const controls = (
@@ -51,6 +52,7 @@ export function ProgramView({
             </p>
           )}
           <h1>{error?.text.replace(/^.*?throws /, "") ?? "The calls of the program"}</h1>
+          {caveat !== undefined && <p class="second">{caveat}</p>}
           <p class="second">A bar shows that an app believes it holds a lock. Hatching shows that a fault lasts.</p>
         </div>
         <div class="verdict">{controls}</div>

@@ -1,6 +1,6 @@
 // The steps of a program under `keelson/testing`, as the rows of a table with a column for each app.
 import type { Recording } from "../../../src/lab/explain/index.ts";
-import type { ProgramStep } from "../../../src/lab/trace/index.ts";
+import { type ProgramStep, STEP_TOPICS } from "../../../src/lab/trace/index.ts";
 
 export interface Row extends Omit<ProgramStep, "kind"> {
   readonly kind: ProgramStep["kind"] | "output";
@@ -47,6 +47,12 @@ export function rowsOf({ events, run }: Recording): readonly Row[] {
     rows.push({ kind: "output", ...step, place: rows.length, at, column, text, locks, faultEnds });
   }
   return rows.some(({ kind }) => kind !== "output") ? rows : [];
+}
+
+/** The report's sentence that its steps are a guess, or that it has none. */
+export function caveatOf({ events }: Recording): string | undefined {
+  const annotations = events.filter((event) => event.type === "annotation");
+  return annotations.find(({ topic }) => topic === STEP_TOPICS.advice)?.text;
 }
 
 export function withGaps(rows: readonly Row[], isShown: (row: Row) => boolean): readonly (Row | Gap)[] {

@@ -1,0 +1,204 @@
+// The steps that concern what an error names: a key, an id or a number.
+//
+// Problem: "sessions/7 exists after its logout" names a key with hundreds of steps. The deletion may be far from the end,
+// because an app revived the key, and all apps kept writing it.
+//
+// Idea: keep the last write, the last one that overwrote another unseen, the last one that failed, and the last of each
+// app and method. Each comes with the write after it, and with the reads before both.
+import type { Access, Step } from "./calls/step.ts";
+
+export interface Named {
+  /** The most telling first. */
+  readonly steps: readonly Step[];
+  /** Set if they have only this number in common with the error. */
+  readonly number: string | undefined;
+}
+
+/** More steps than this are thinned out. */
+const NAMED_MAX = 10;
+/** The keys or ids of one error that share these steps. */
+const SUBJECTS_MAX = 2;
+/** A number that more steps mention doesn't point at any of them. */
+const NUMBER_MENTIONS_MAX = 8;
+/** Shorter numbers are mostly counts. */
+const ID_DIGITS_MIN = 3;
+/** The results of writes that had no effect. */
+const UNCHANGED = /^(a condition failed|deleted 0|skipped)$/;
+/** The numbers that are the report's own words: counts of keys, and options. */
+const OWN_NUMBERS = /\bdeleted \d+$|\b\d+ (keys|leases|more)\b| \(\w+( [\d.]+)?(, \w+( [\d.]+)?)*\) →/g;
+
+/** The steps that mention a key or a word, and their meaning for it. */
+interface Subject {
+  readonly mentions: readonly Step[];
+  readonly number?: string;
+  /** Also reads of a range around the key. */
+  isRead(step: Step): boolean;
+  isWrite(step: Step): boolean;
+}
+
+/** The most specific name decides: a key such as "jobs/7", an id, a key that is a plain word, and then a number. */
+export function namedSteps(steps: readonly Step[], message: string): Named | undefined {
+  const keys = longestFirst(keysOf(steps)).filter((key) => /\p{L}/u.test(key) && standsIn(key, message));
+  const processes = new Set(steps.map(({ process }) => process));
+  const words = longestFirst(new Set(wordsOf(message))).filter((word) => /[\d/]/.test(word) && !processes.has(word));
+  const isPlain = (key: string): boolean => /^\p{L}+$/u.test(key);
+  const numbers = words.filter(isNumber).flatMap((number) => subjectsOfNumber(steps, { number, message }));
+  const ranks = [
+    keys.filter((key) => !isPlain(key)).map((key) => subjectOfKey(steps, key)),
+    words.filter((word) => !isNumber(word)).map((word) => subjectOfWord(steps, word)),
+    keys.filter(isPlain).map((key) => subjectOfKey(steps, key)),
+    numbers.filter(({ mentions }) => mentions.length > 0).slice(0, 1),
+  ];
+  for (const rank of ranks) {
+    const subjects = rank.filter(({ mentions }) => mentions.length > 0).slice(0, SUBJECTS_MAX);
+    const chosen = subjects.flatMap((subject) => thinned(steps, subject, NAMED_MAX / subjects.length));
+    if (chosen.length > 0) return { steps: chosen, number: subjects[0]?.number };
+  }
+  return undefined;
+}
+
+export function wordsOf(message: string): readonly string[] {
+  return message.match(/\w([\w/.:-]*\w)?/g) ?? [];
+}
+
+/** The keys that calls have used one by one, and the names of locks. */
+function keysOf(steps: readonly Step[]): Set<string> {
+  return new Set(
+    steps.flatMap(({ accesses = [], lock }) => [
+      ...accesses.flatMap(({ key, rangeEnd }) => (rangeEnd === "" ? key : [])),
+      ...(lock === undefined ? [] : [lock.slice(1, -1)]),
+    ]),
+  );
+}
+
+function longestFirst(names: Iterable<string>): string[] {
+  return [...names].sort((one, other) => other.length - one.length);
+}
+
+function isNumber(word: string): boolean {
+  return /^[\d.]+$/.test(word);
+}
+
+/** Only a whole key counts: "jobs/7" stands neither in "jobs/70" nor in "jobs/7/owner". */
+function standsIn(key: string, message: string): boolean {
+  return message.includes(key) && new RegExp(`(?<![\\w-]|\\w[./:])${escaped(key)}(?![\\w-]|[./:]\\w)`).test(message);
+}
+
+function escaped(text: string): string {
+  return text.replaceAll(/[\\^$.*+?()[\]{}|]/g, "\\$&");
+}
+
+function subjectOfKey(steps: readonly Step[], key: string): Subject {
+  const has = (step: Step, kind: Access["kind"]): boolean =>
+    step.accesses?.some((access) => access.kind === kind && covers(access, key)) === true;
+  const quoted = JSON.stringify(key);
+  const isWrite = (step: Step): boolean =>
+    (step.accesses ? has(step, "write") : changesElsewhere(step)) && hasEffect(step);
+  const isMention = (step: Step): boolean =>
+    `${step.text} ${step.result}`.includes(quoted) ||
+    has(step, "write") ||
+    step.accesses?.some((access) => access.key === key && access.rangeEnd === "") === true;
+  const mentions = steps.filter(isMention);
+  // The body's reads only find the damage.
+  const causes = mentions.filter((step) => step.process !== "test" || isWrite(step));
+  return {
+    mentions: causes.length > 0 ? causes : mentions,
+    isRead: (step) => !isWrite(step) && (has(step, "read") || isMention(step)),
+    isWrite,
+  };
+}
+
+function subjectOfWord(steps: readonly Step[], word: string): Subject {
+  // The id "a1" is in "job-a1", but the number 4 isn't in "w-4".
+  const pattern = new RegExp(`(?<![\\w.${isNumber(word) ? "-" : ""}])${escaped(word)}(?![\\w.-])`);
+  const isMention = (step: Step): boolean => {
+    const words = `${step.text} → ${step.isFailed ? "" : (step.result ?? "")}`.replaceAll(OWN_NUMBERS, "");
+    return step.process !== "test" && pattern.test(words);
+  };
+  const isWrite = (step: Step): boolean =>
+    (step.accesses?.some(({ kind }) => kind === "write") ?? changesElsewhere(step)) && hasEffect(step);
+  return { mentions: steps.filter(isMention), isRead: (step) => !isWrite(step) && isMention(step), isWrite };
+}
+
+/** A frequent number counts only as the end of a key: "session 180069", or "seat 7" for "seats/7". */
+function subjectsOfNumber(
+  steps: readonly Step[],
+  { number, message }: { readonly number: string; readonly message: string },
+): Subject[] {
+  const subject = subjectOfWord(steps, number);
+  if (subject.mentions.length <= NUMBER_MENTIONS_MAX) return [{ ...subject, number }];
+  const words = wordsOf(message);
+  const noun = words[words.indexOf(number) - 1]?.toLowerCase();
+  const ending = new RegExp(`\\W${escaped(number)}$`);
+  const isMeant = (key: string): boolean =>
+    number.length >= ID_DIGITS_MIN || (noun !== undefined && key.toLowerCase().startsWith(noun));
+  return [...keysOf(steps)].filter((key) => ending.test(key) && isMeant(key)).map((key) => subjectOfKey(steps, key));
+}
+
+function covers({ key: from, rangeEnd }: Access, key: string): boolean {
+  return rangeEnd === "" ? key === from : key >= from && (rangeEnd === "\0" || key < rangeEnd);
+}
+
+/** Whether a step without requests may change something. Nothing tells which methods of a service only read. */
+function changesElsewhere({ kind, method = "", text }: Step): boolean {
+  return kind === "acquire" || method.includes(".") || (method === "fetch" && !text.startsWith("GET "));
+}
+
+function hasEffect({ result = "" }: Step): boolean {
+  return !UNCHANGED.test(result);
+}
+
+function thinned(steps: readonly Step[], subject: Subject, countMax: number): readonly Step[] {
+  const { mentions } = subject;
+  const writes = mentions.filter(subject.isWrite);
+  const reads = readsBefore(steps, subject);
+  const withRead = (write: Step | undefined): Step[] => [write, write && reads.get(write)].filter((step) => !!step);
+  const withNext = (at = -1): Step[] => (at < 0 ? [] : [...withRead(writes[at]), ...withRead(writes[at + 1])]);
+  const [rarest, ...others] = lastOfEachKind(writes);
+  const groups =
+    mentions.length <= countMax
+      ? [mentions, ...writes.toReversed().map(withRead)]
+      : [
+          withRead(writes.at(-1)),
+          withNext(rarest),
+          withNext(writes.findLastIndex((write, at) => overwrites(write, reads.get(write), writes[at - 1])) - 1),
+          withNext(writes.findLastIndex(({ result, isFailed }) => result === undefined || isFailed)),
+          mentions.slice(-1),
+          ...others.map(withNext),
+        ];
+  const kept = new Set<Step>();
+  for (const group of groups)
+    if (new Set([...kept, ...group]).size <= countMax) for (const step of group) kept.add(step);
+  return [...kept];
+}
+
+/** The place of the last write of each process and method. A rare method tells more than a loop, so it comes first. */
+function lastOfEachKind(writes: readonly Step[]): number[] {
+  const places = new Map(writes.map(({ process, method }, at) => [`${process} ${method}`, at]));
+  const byMethod = Map.groupBy(writes, ({ method }) => method);
+  const countAt = (at: number): number => byMethod.get(writes[at]?.method)?.length ?? 0;
+  return [...places.values()].sort((one, other) => countAt(one) - countAt(other) || other - one);
+}
+
+/** For each write: the last read of its process since that one's previous write. */
+function readsBefore(steps: readonly Step[], { mentions, isRead, isWrite }: Subject): Map<Step, Step> {
+  const writes = new Set(mentions.filter(isWrite));
+  const latest = new Map<string, Step>();
+  const reads = new Map<Step, Step>();
+  for (const step of steps) {
+    const read = latest.get(step.process);
+    if (!writes.has(step)) {
+      if (isRead(step)) latest.set(step.process, step);
+    } else if (read !== undefined) {
+      reads.set(step, read);
+      latest.delete(step.process);
+    }
+  }
+  return reads;
+}
+
+/** Whether `write` rests on a read that may have missed the write before it. */
+function overwrites(write: Step, read: Step | undefined, before: Step | undefined): boolean {
+  if (read === undefined || before === undefined || before.process === write.process) return false;
+  return read.atMs < (before.endMs ?? Number.POSITIVE_INFINITY);
+}

@@ -1,0 +1,104 @@
+// The steps that a report shows, and what it says when it has none.
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import type { Client } from "../../src/index.ts";
+import { type Simulation, simulate } from "../../src/testing/index.ts";
+import { sleep } from "./programs/common.ts";
+
+type Main = (client: Client) => Promise<unknown>;
+
+/** The report of apps that run for 20 s beside a health check, after which the body throws `message`. */
+function reportOf(message: string, apps: Readonly<Record<string, Main>>): Promise<string> {
+  const body = async (sim: Simulation): Promise<void> => {
+    for (const [name, main] of Object.entries(apps)) sim.app(name, ({ client }) => main(client));
+    sim.app("monitor", ({ client }) => setInterval(() => client.getKey("health"), 500));
+    await sim.sleep(20_000);
+    throw new Error(message);
+  };
+  return simulate({ seeds: 1 }, body).then(() => "it passes", String);
+}
+
+function refreshing(key: string): Main {
+  return async (client) => {
+    await client.put(key, "ada");
+    for (let request = 0; request < 40; request++) {
+      const session = await client.getKey(key);
+      await sleep(200);
+      if (session !== undefined) await client.put(key, session.value);
+    }
+  };
+}
+
+for (const [key, message] of [
+  ["sessions/7", "sessions/7 exists after its logout"],
+  ["sessions/7", "session 7 exists after its logout"],
+  ["s:180069", "180069 exists after its logout"],
+  ["session", "the session exists after its logout"],
+  ["users/ada@example.org", "found users/ada@example.org."],
+] as const) {
+  test(`"${message}" shows the early deletion of a busy key, and the put that undid it`, async () => {
+    const logout: Main = (client) => sleep(1100).then(() => client.delete(key));
+    const report = await reportOf(message, { web1: refreshing(key), web2: refreshing(key), logout });
+    assert.match(report, /(web\d) +getKey .* → "ada".*\n(.*\n)*.* logout +delete .*\n.* \1 +put /);
+    assert.doesNotMatch(report, /health|The error names no/);
+  });
+}
+
+test("a busy key keeps its one lost update", async () => {
+  const counting =
+    (startMs: number, times: number): Main =>
+    async (client) => {
+      await sleep(startMs);
+      for (let time = 0; time < times; time++) {
+        const count = Number((await client.getKey("visits"))?.text ?? 0);
+        await sleep(100);
+        await client.put("visits", `${count + 1}`);
+      }
+    };
+  const twice =
+    (first: Main, second: Main): Main =>
+    (client) =>
+      first(client).then(() => second(client));
+  const report = await reportOf("visits is too low", {
+    a: twice(counting(0, 1), counting(1000, 20)),
+    b: twice(counting(50, 1), counting(6000, 20)),
+  });
+  assert.match(report, /a +put "visits" = "1".*\n.* b +put "visits" = "1"/);
+});
+
+test("a key is found in a transaction, and in a deleted prefix", async () => {
+  const report = await reportOf("orders/7 is gone", {
+    shop: async (client) => {
+      await client.transaction((tx) => tx.put("orders/7", "paid"));
+      await client.put("orders/70", "paid");
+    },
+    cleaner: (client) => sleep(1000).then(() => client.delete("orders/", { prefix: true })),
+  });
+  assert.match(
+    report,
+    /shop +transaction \[put "orders\/7" = "paid"\].*\n.* delete "orders\/" \(prefix\).*\n.* throws/,
+  );
+});
+
+test("a report without a story says so, and shows no steps", async () => {
+  const web: Main = (client) => client.put("k", "v", { ttlSeconds: 60 });
+  for (const message of ["something is wrong", "orders/7 is missing", "60 are missing"])
+    assert.match(await reportOf(message, { web }), /fails: .*\n.* throws .*\nThe error names no .* no steps are shown/);
+});
+
+test("steps that are a guess are called one", async () => {
+  const racing: Main = (client) => client.getKey("k").then(() => sleep(100).then(() => client.put("k", "17")));
+  const apps = { a: racing, b: racing };
+  assert.match(await reportOf("it is wrong", apps), /put "k".* may be unrelated: a put that overwrites/s);
+  assert.match(await reportOf("17 is wrong", apps), /put "k".* the calls that mention its number 17\./s);
+});
+
+test("a number is found as the only argument of a service's method", async () => {
+  const failure = simulate({ seeds: 1 }, async (sim) => {
+    const books = sim.service("books", { issue: (_: number) => undefined });
+    for (const name of ["a", "b"]) sim.app(name, () => books.issue(4));
+    await sim.sleep(1000);
+    throw new Error("invoice 4 was issued twice");
+  });
+  await assert.rejects(failure, /books\.issue\(4\).*\n.*books\.issue\(4\)/);
+});
