@@ -20,6 +20,7 @@ import { observeClients } from "./calls/client-calls.ts";
 import type { Step } from "./calls/step.ts";
 import { type AimedFaults, Chaos, type ChaosPlan } from "./chaos/chaos.ts";
 import { framesBelow, siteIn } from "./frames.ts";
+import { refuseForeignClients } from "./guards/foreign-clients.ts";
 import { refuseRealNetwork } from "./guards/real-network.ts";
 import { guardAgainstRealWork } from "./guards/real-work.ts";
 import { observeSharedLibraries } from "./guards/shared-libraries.ts";
@@ -29,6 +30,7 @@ import { Apps } from "./process/apps.ts";
 import { Connections } from "./process/connections.ts";
 import { VirtualHttp } from "./process/http.ts";
 import { traceOutput, writeOutputAtOnce } from "./process/output.ts";
+import { simulatePoolWork } from "./thread-pool/pool-work.ts";
 
 export interface Test {
   readonly body: (sim: CompleteSimulation) => Promise<void> | void;
@@ -98,6 +100,8 @@ class ProgramRun implements CompleteSimulation {
     observeClients(patches, this.#log, this.#connections);
     observeSharedLibraries(patches, (file) => this.#apps.life?.modules.has(file) === true);
     refuseRealNetwork(patches);
+    refuseForeignClients(patches);
+    simulatePoolWork(patches);
     this.#http.replaceGlobals(patches);
     this.#apps.replaceProcess(patches);
     writeOutputAtOnce(patches);

@@ -1,6 +1,6 @@
 // The words of `simulate`: the errors with which it rejects, and its notes.
 import path from "node:path";
-import { shellWords } from "../base/index.ts";
+import { printableLines, shellWords } from "../base/index.ts";
 import { errorText } from "../lab/engine/index.ts";
 import { type Step, stepText } from "./calls/step.ts";
 import type { Outcome } from "./program-run.ts";
@@ -37,7 +37,7 @@ export function failureReport(seed: number, { first, shrunk, traceFile }: Failed
     `hash: ${shrunk.hash}`,
     traceFile === undefined ? `replay, with a trace: ${commandForSeed(seed)}` : traceAdvice(traceFile),
   ];
-  return new Error(lines.join("\n"), { cause: error });
+  return new Error(textOf(lines), { cause: error });
 }
 
 export function nondeterminismReport(seed: number, first: Outcome, second: Outcome): Error {
@@ -53,7 +53,7 @@ export function nondeterminismReport(seed: number, first: Outcome, second: Outco
     "A module that an app imports itself starts afresh in each run.",
   ];
   const failure = first.failure ?? second.failure;
-  return new Error(lines.join("\n"), failure && { cause: failure.error });
+  return new Error(textOf(lines), failure && { cause: failure.error });
 }
 
 /** A line for the step of each run. A call that began earlier may end differently as a result, so beginnings go first. */
@@ -76,6 +76,11 @@ export function coverageNote(seeds: number, sites: readonly string[]): string {
   return [head, ...shortened(sites.map((site) => `  ${site}`)), ""].join("\n");
 }
 
+/** Keys and errors are the program's text, which must not control a terminal. The colors of a diff are dropped. */
+function textOf(lines: readonly string[]): string {
+  return printableLines(lines.join("\n")).replaceAll(/\\u001b\[[\d;]*m/g, "");
+}
+
 function shortened(lines: readonly string[]): readonly string[] {
   return lines.length <= LISTED_MAX
     ? lines
@@ -83,8 +88,8 @@ function shortened(lines: readonly string[]): readonly string[] {
 }
 
 function table(steps: readonly Step[]): string[] {
-  const widthOf = (textOf: (step: Step) => string): number =>
-    Math.max(0, ...steps.map((step) => textOf(step).length).filter((length) => length <= TEXT_WIDTH_MAX));
+  const widthOf = (cellOf: (step: Step) => string): number =>
+    Math.max(0, ...steps.map((step) => cellOf(step).length).filter((length) => length <= TEXT_WIDTH_MAX));
   const [time, name, text] = [
     widthOf(({ atMs }) => timeText(atMs)),
     widthOf(({ process }) => process),

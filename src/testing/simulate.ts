@@ -1,7 +1,7 @@
 // `simulate`: runs a body with many seeds, checks that they repeat, and shrinks the first failure.
 import { warnOnce } from "../client/internal/index.ts";
 import { isSameFailure } from "../lab/engine/index.ts";
-import type { ExtendedSimulation, SimulationOptions, SimulationResult } from "../lab/engine/simulation/index.ts";
+import type { CompleteSimulation, SimulationOptions, SimulationResult } from "../lab/engine/simulation/index.ts";
 import { checkSimulateArguments, seedToReplay } from "./arguments.ts";
 import { RealWorkError } from "./guards/real-work.ts";
 import { sharedLibraries } from "./guards/shared-libraries.ts";
@@ -35,7 +35,7 @@ const SEEDS = 20;
  */
 export async function simulate(
   options: SimulationOptions,
-  body: (sim: ExtendedSimulation) => Promise<void> | void,
+  body: (sim: CompleteSimulation) => Promise<void> | void,
 ): Promise<Passed> {
   checkSimulateArguments(options, body);
   const replayed = seedToReplay(process.env["KEELSON_SEED"]);

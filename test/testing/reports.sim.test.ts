@@ -102,3 +102,17 @@ test("a number is found as the only argument of a service's method", async () =>
   });
   await assert.rejects(failure, /books\.issue\(4\).*\n.*books\.issue\(4\)/);
 });
+
+test("control characters in a key or an error reach the report as text", async () => {
+  const failing = simulate({ seeds: 1 }, async (sim) => {
+    sim.app("writer", ({ client }) => client.put("key\u009b", "1"));
+    await sim.sleep(1000);
+    throw new Error("key\u009b is \u001b[31mwrong\u001b[39m\u001b[2J");
+  });
+  const { message } = await failing.then(
+    () => assert.fail("it passes"),
+    (error: Error) => error,
+  );
+  assert.match(message, /^seed 1 fails: key\\u009b is wrong\\u001b\[2J\n.*put "key\\u009b"/);
+  assert.doesNotMatch(message.replaceAll("\n", ""), /\p{Cc}/u);
+});

@@ -7,8 +7,6 @@ import http from "node:http";
 import net from "node:net";
 import { currentIncarnation, type Incarnation, type Patches } from "../../lab/engine/index.ts";
 import { framesBelow } from "../frames.ts";
-import { simulatePoolWork } from "../thread-pool/pool-work.ts";
-import { refuseForeignClients } from "./foreign-clients.ts";
 import { refuseWork, USE_A_FAKE } from "./real-work.ts";
 
 interface Guard {
@@ -40,7 +38,6 @@ const OF_SOCKETS =
   "Sockets aren't simulated. Replace the code or library that uses them with a fake from sim.service().";
 const OF_SERVERS = "Only a server of node:http can listen in a simulation, without TLS or HTTP/2.";
 
-/** Also simulates the work that needn't be refused. */
 export function refuseRealNetwork(patches: Patches): void {
   const guard = (owner: object, names: readonly string[], { deed, remedy, isReal }: Guard): void => {
     for (const name of names)
@@ -73,8 +70,6 @@ export function refuseRealNetwork(patches: Patches): void {
       { deed: LOOKUP },
     );
   answerLocalhost(patches);
-  refuseForeignClients(patches);
-  simulatePoolWork(patches);
 }
 
 /** Refuses a socket. */

@@ -1,7 +1,7 @@
 // A user's tests of keelson/testing, the same under each runner. test/package.e2e.test.ts runs them with the installed package.
 import assert from "node:assert/strict";
 import { readFileSync, writeFileSync } from "node:fs";
-import { readFile } from "node:fs/promises";
+import { writeFile } from "node:fs/promises";
 import { Client, RpcError } from "keelson";
 import { simulate } from "keelson/testing";
 
@@ -47,9 +47,9 @@ export function defineTests({ runner, test, useFakeTimers, useRealTimers }) {
     }));
 
   test("real I/O is named with its line", async () => {
-    const error = await simulate({ seeds: 1 }, () => readFile("package.json")).catch((error) => error);
+    const error = await simulate({ seeds: 1 }, () => writeFile("scratch", "")).catch((error) => error);
     const line = /used the real file system at .*suite\.js:(\d+)/.exec(error.message)?.[1];
-    assert.match(readFileSync("suite.js", "utf8").split("\n")[line - 1] ?? error.message, /readFile\("package/);
+    assert.match(readFileSync("suite.js", "utf8").split("\n")[line - 1] ?? error.message, /writeFile\("scratch/);
   });
 
   test("each life of an entry file has its own modules, and simulated libraries", () =>
