@@ -2,7 +2,7 @@
 // rows about lost, moved and damaged disks.
 import assert from "node:assert/strict";
 import { IndeterminateError } from "../../../src/client/index.ts";
-import { assertTime, EXPIRY_SLACK_MS, type Stage, testOnStage } from "./stage.ts";
+import { assertTime, EXPIRY_SLACK_MS, gapsOf, type Stage, testOnStage } from "./stage.ts";
 
 const THREE = { size: 3 };
 
@@ -68,6 +68,26 @@ testOnStage(
     await assert.rejects(stranded.put("k", "refused"), { name: "RpcError", message: "etcdserver: no leader" });
     await stage.sleep(20_000);
     assert.deepEqual([lock.lost.aborted, (await client.getKey("k"))?.text], [false, "old"]);
+  },
+  THREE,
+);
+
+testOnStage(
+  "a renewal leaves a partitioned follower at once, and one that doesn't answer after a third of the TTL",
+  async (stage) => {
+    const { leader, followers } = rolesOf(stage);
+    const [partitioned = "", hung = ""] = followers;
+    const holders = [partitioned, hung].map((name) => stage.program({ endpoints: [name, leader].map(endpointOf) }));
+    const leases = await Promise.all(holders.map(({ client }) => client.lease(12)));
+    stage.partition(partitioned);
+    const member = stage.run.cluster.member(hung).running ?? assert.fail(`${hung} doesn't run`);
+    member.leases.keepAlive = () => new Promise(() => {});
+    await stage.sleep(8500);
+    const [moved = [], timedOut = []] = holders.map((holder) => holder.timesOf("LeaseKeepAlive"));
+    assert.deepEqual(gapsOf(moved, 500), [0, 4000]);
+    assertTime((timedOut.at(-1) ?? 0) - (timedOut[0] ?? 0), 4100);
+    await stage.sleep(6000);
+    assert.ok(leases.every(({ lost }) => !lost.aborted));
   },
   THREE,
 );

@@ -253,12 +253,12 @@ describe("a lease", () => {
 
   testOnStage("can't have an id that is taken, unless the refusal is lost", async (stage) => {
     const program = stage.program();
-    await stage.other.grantLease(60, { id: 7n });
+    await stage.other.grantLease(30, { id: 7n });
     const taken = { name: "RpcError", code: "failed-precondition" };
     await assert.rejects(program.client.lease(60, { id: 7n }), taken);
     await assert.rejects(program.client.grantLease(60, { id: 7n }), taken);
     stage.loseNextAnswer(program);
-    assert.equal((await program.client.grantLease(60, { id: 7n })).id, 7n);
+    assert.deepEqual(await program.client.grantLease(60, { id: 7n }), { id: 7n, ttlSeconds: 60 });
   });
 
   testOnStage("whose grant has no answer is indeterminate", async (stage) => {
@@ -544,6 +544,21 @@ describe("an election", () => {
       ["first", "first, again", "second", "third"],
     );
   });
+
+  testOnStage(
+    "an observer with a signal ends with that signal, and throws if the client is closed first",
+    async (stage) => {
+      const { client } = stage.program();
+      const cancel = new AbortController();
+      const cancelled = collect(client.observe("name", { signal: cancel.signal }));
+      const closed = collect(client.observe("name", { signal: new AbortController().signal }));
+      await stage.sleep(500);
+      cancel.abort();
+      assert.deepEqual(await cancelled, []);
+      client.close();
+      await assert.rejects(closed, { code: "cancelled" });
+    },
+  );
 
   testOnStage("an observer's first read isn't retried through an outage", async (stage) => {
     const program = stage.program();

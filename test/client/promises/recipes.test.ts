@@ -1,9 +1,9 @@
 // The promises of `once`, `elect` and `live` about time, outages and cancellation. locks.test.ts has those of their locks.
 import assert from "node:assert/strict";
 import { describe } from "node:test";
-import { RpcError, type Turn } from "../../../src/client/index.ts";
+import { type LockOptions, RpcError, type Turn } from "../../../src/client/index.ts";
 import { holds } from "../suite/once.ts";
-import { abortOf, assertTime, EXPIRY_SLACK_MS, testOnStage } from "./stage.ts";
+import { abortOf, assertTime, EXPIRY_SLACK_MS, gapsOf, testOnStage } from "./stage.ts";
 
 const RAN = { ran: true, value: "result" };
 const NOT_RUN = { ran: false };
@@ -205,20 +205,23 @@ describe("once, rerun", () => {
     assert.deepEqual(result, { ran: true, value: false });
   });
 
-  testOnStage("after a cancellation, the record of a finished job is tried for one request timeout", async (stage) => {
-    for (const [key, outageMs] of Object.entries({ recorded: 3000, abandoned: 60_000 })) {
-      const program = stage.program({ requestTimeoutMs: 5000 });
-      const [cancel, reason] = [new AbortController(), new Error("enough")];
-      const cancelInOutage = (): void => {
-        void stage.sleep(outageMs).then(program.cutOff());
-        cancel.abort(reason);
-      };
-      const beganMs = stage.nowMs;
-      await assert.rejects(program.client.once(key, cancelInOutage, { ...RERUN, signal: cancel.signal }), reason);
-      if (key === "recorded") assert.deepEqual(await stage.other.once(key, never, RERUN), NOT_RUN);
-      else assertTime((program.timesOf("LeaseRevoke")[0] ?? 0) - beganMs, 5000);
-    }
-  });
+  testOnStage(
+    "after a cancellation, a finished job's record and the release each take at most a request timeout",
+    async (stage) => {
+      for (const [key, outageMs] of Object.entries({ recorded: 3000, abandoned: 60_000 })) {
+        const program = stage.program({ requestTimeoutMs: 5000, dialTimeoutMs: 60_000 });
+        const [cancel, reason] = [new AbortController(), new Error("enough")];
+        const cancelInOutage = (): void => {
+          void stage.sleep(outageMs).then(program.cutOff());
+          cancel.abort(reason);
+        };
+        const beganMs = stage.nowMs;
+        await assert.rejects(program.client.once(key, cancelInOutage, { ...RERUN, signal: cancel.signal }), reason);
+        if (key === "recorded") assert.deepEqual(await stage.other.once(key, never, RERUN), NOT_RUN);
+        else assert.deepEqual(gapsOf([beganMs, ...program.timesOf("LeaseRevoke"), stage.nowMs], 500), [5000, 5000]);
+      }
+    },
+  );
 
   testOnStage("a job that has returned isn't repeated if its lock is lost and its record is refused", async (stage) => {
     let runs = 0;
@@ -282,6 +285,21 @@ describe("elect", () => {
   testOnStage("it resolves with the duty's result even if the release fails", async (stage) => {
     const program = stage.program();
     assert.equal(await program.client.elect("name", () => program.cutOff() && "result"), "result");
+  });
+
+  testOnStage("no duty begins under a lock that has just expired, or after a cancellation", async (stage) => {
+    const { client } = stage.program();
+    const cancel = new AbortController();
+    const lock = client.lock.bind(client);
+    const interruptions = [() => stage.shiftWallClock(15_000), () => cancel.abort(new Error("enough"))];
+    const interrupted = (name: string, options: LockOptions) => lock(name, options).finally(interruptions.shift());
+    Object.assign(client, { lock: interrupted });
+    let turns = 0;
+    await assert.rejects(
+      client.elect("name", () => turns++, { signal: cancel.signal }),
+      /enough/,
+    );
+    assert.deepEqual([turns, await client.lockHolder("name")], [0, undefined]);
   });
 });
 
