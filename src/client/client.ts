@@ -480,7 +480,7 @@ export class Client implements AsyncDisposable {
   }
 
   /**
-   * Yields the leader of the election `name`, now and after every change.
+   * Yields the leader of the election `name`, now and after changes. It may skip a value that is already replaced.
    * @throws RpcError if the first read fails, or after a refusal. Later outages are retried.
    */
   observe(name: Bytes, options: Cancellable = {}): AsyncGenerator<KeyValue, void, undefined> {
