@@ -136,6 +136,26 @@ test("events that a member repeats are dropped", async () => {
   assert.deepEqual(await revisions(client.watch("k"), 4), [[11, 12], [13], [14]]);
 });
 
+test("neither repeated events nor a lagging member's progress move the position back", async () => {
+  const { member, starts } = await memberPlaying(
+    (stream) => {
+      stream.send({ created: true, header: { revision: 10n } });
+      stream.send({ header: { revision: 12n }, events: [at(11n), at(12n)] });
+      stream.send({ header: { revision: 12n }, events: [at(12n)] });
+      stream.send({ header: { revision: 10n } });
+      stream.fail(status.UNAVAILABLE, "etcdserver: no leader");
+    },
+    (stream) => {
+      stream.send({ created: true, header: { revision: 13n } });
+      stream.send({ header: { revision: 13n }, events: [at(13n)] });
+    },
+  );
+  await using _member = member;
+  await using client = new Client({ endpoints: [member.endpoint] });
+  assert.deepEqual(await revisions(client.watch("k"), 3), [[11, 12], [13]]);
+  assert.deepEqual(starts, [0n, 13n]);
+});
+
 test("fragments are delivered together; an incomplete message is requested again", async () => {
   const { member, starts } = await memberPlaying(
     (stream) => {
