@@ -30,6 +30,8 @@ export interface Summary {
 export interface Walk {
   readonly from: KeyText;
   readonly to: KeyText;
+  /** From the highest key to the lowest. */
+  readonly isDescending?: boolean;
   /** How many histories it may still visit. */
   left: number;
   /** Receives keys that all lie in the range. True: their summary suffices, so they aren't visited. */
@@ -130,7 +132,7 @@ export class HistoryTree {
       this.root = this.root.children[0];
   }
 
-  /** Returns the key to continue from, or undefined at the end. */
+  /** Returns the `from` of the remaining keys (their `to`, if it descends), or undefined at the end. */
   walk(walk: Walk): KeyText | undefined {
     return walk.from < walk.to ? walkBelow(this.root, walk, false) : undefined;
   }
@@ -195,13 +197,15 @@ function walkBelow(node: TreeNode, walk: Walk, endsInRange: boolean): KeyText | 
   if (beginsInRange && endsInRange && walk.skips(node)) return undefined;
   const first = beginsInRange ? 0 : node.positionOf(walk.from);
   const last = endsInRange ? keys.length - 1 : node.positionOf(walk.to);
-  for (let at = first; at <= last && at < children.length; at++) {
+  const { isDescending = false } = walk;
+  for (let step = 0; first + step <= last && step < children.length; step++) {
+    const at = isDescending ? last - step : first + step;
     const child = children[at] as Child;
     if (child instanceof TreeNode) {
       const next = walkBelow(child, walk, endsInRange || at < last);
       if (next !== undefined) return next;
     } else if ((at > first || child.key >= walk.from) && (at < last || child.key < walk.to)) {
-      if (walk.left-- <= 0) return child.key;
+      if (walk.left-- <= 0) return isDescending ? `${child.key}\0` : child.key;
       walk.visit(child);
     }
   }

@@ -43,6 +43,11 @@ for (const seed of [1, 2, 3]) {
         for (let next: string | undefined = from; next !== undefined; )
           next = index.visit({ from: next, to }, { at, keysMax: 50 }, ({ key }) => seen.push(key));
         assert.equal(seen.join(), expected.join());
+        const descending: string[] = [];
+        const chunk = { at, keysMax: 50, isDescending: true };
+        for (let end: string | undefined = to; end !== undefined; )
+          end = index.visit({ from, to: end }, chunk, ({ key }) => descending.push(key));
+        assert.equal(descending.join(), expected.toReversed().join());
         assert.equal(finish(counts.countingPage({ from, to, at }, new StepBudget())), expected.length);
         const tombstones = [...deletedAt].flatMap(([key, when]) => (when >= compacted && !live.has(key) ? key : []));
         const whole = { at: compacted, keysMax: Number.POSITIVE_INFINITY };

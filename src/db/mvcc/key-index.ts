@@ -93,16 +93,20 @@ export class KeyIndex {
 
   /**
    * Calls `act` with the next versions that a reader sees in a range, in order. Returns the key to continue from, or
-   * undefined at the end. The index may change between calls.
+   * undefined at the end. In descending order, it returns the new end of the range. The index may change between calls.
    */
-  visit({ from, to }: KeyInterval, { at, keysMax }: Chunk, act: (version: Version) => void): KeyText | undefined {
+  visit(
+    { from, to }: KeyInterval,
+    { at, keysMax, isDescending = false }: Chunk & { readonly isDescending?: boolean },
+    act: (version: Version) => void,
+  ): KeyText | undefined {
     const visit = (history: KeyHistory | undefined): undefined => {
       const version = history?.at(at);
       if (version !== undefined) act(version);
     };
     if (to === undefined) return visit(this.find(from));
     const skips = ({ liveKeys, stableSince }: Summary): boolean => liveKeys === 0 && stableSince <= at;
-    return this.histories.walk({ from, to, left: keysMax, skips, visit });
+    return this.histories.walk({ from, to, isDescending, left: keysMax, skips, visit });
   }
 
   /** Counts the next keys that a reader sees in a range. At the newest revision, it only visits keys near the ends. */

@@ -28,7 +28,10 @@ const VISITED_MAX = 500;
 /** How much `executeRange` reads at once. */
 const CHUNK = { keysMax: 100, bytesMax: 131_072 };
 
-const START = { found: [], from: undefined };
+const START = { found: [], rest: undefined };
+
+/** A version, or its record if that was read for sorting. */
+type Found = Version | StoredKeyValue;
 
 /** The size of a chunk: at most `keysMax` keys, and no further key after `bytesMax` bytes. */
 export interface ChunkLimits {
@@ -56,13 +59,13 @@ export class RangeCursor {
   private readonly state: StoreState;
   private readonly request: RangeRequest;
   private readonly range: KeyInterval;
-  /** The result of `prepare`: the beginning of the answer, and the key to continue from. */
-  private start: { readonly found: readonly (Version | StoredKeyValue)[]; readonly from: KeyText | undefined } = START;
+  /** The result of `prepare`: the beginning of the answer, and the keys that follow it. */
+  private start: { readonly found: readonly Found[]; readonly rest: KeyInterval | undefined } = START;
   /** The next part of the result; `given` of its elements were returned. */
-  private found: readonly (Version | StoredKeyValue)[] = [];
+  private found: readonly Found[] = [];
   private given = 0;
-  /** The key to continue from. */
-  private from: KeyText | undefined;
+  /** The keys that weren't visited yet. */
+  private rest: KeyInterval | undefined;
   /** Records that the limit still allows. */
   private left = Number.POSITIVE_INFINITY;
 
@@ -107,7 +110,7 @@ export class RangeCursor {
       const isPage = limit > 0 && this.at < revision;
       this.count = yield* isPage ? counts.countingPage(counted, budget) : counts.counting(counted, budget);
       this.more = limit > 0 && !countOnly && this.count > limit;
-      if (!countOnly) this.start = { found: [], from };
+      if (!countOnly) this.start = { found: [], rest: this.range };
       return this.rewind();
     }
     const wanted = countOnly ? 0 : limit > 0 && !sortsAll(this.request) ? limit + 1 : Number.POSITIVE_INFINITY;
@@ -121,7 +124,7 @@ export class RangeCursor {
       if (next !== undefined && budget.spend(VISITED_MAX * COST.visitKey)) yield;
     }
     this.more = limit > 0 && noted.length > limit;
-    this.start = { found: noted.length > 1 ? yield* this.sorted(noted, budget) : noted, from: undefined };
+    this.start = { found: noted.length > 1 ? yield* this.sorted(noted, budget) : noted, rest: undefined };
     this.rewind();
   }
 
@@ -129,14 +132,14 @@ export class RangeCursor {
   rewind(): void {
     const { limit = 0 } = this.request;
     this.found = this.start.found;
-    this.from = this.start.from;
+    this.rest = this.start.rest;
     this.given = 0;
     this.left = limit > 0 ? Math.min(limit, this.count) : this.count;
   }
 
   /** Whether `next` has returned everything. */
   get isDone(): boolean {
-    return this.left === 0 || (this.given === this.found.length && this.from === undefined);
+    return this.left === 0 || (this.given === this.found.length && this.rest === undefined);
   }
 
   /** The next records. There may be none before the end, if it finds only deleted keys. */
@@ -159,7 +162,7 @@ export class RangeCursor {
   }
 
   /** The versions in the requested order. Records are read only to sort by value. */
-  private *sorted(versions: readonly Version[], budget: StepBudget): Steps<readonly (Version | StoredKeyValue)[]> {
+  private *sorted(versions: readonly Version[], budget: StepBudget): Steps<readonly Found[]> {
     const { sortOrder = "none", sortTarget = "key" } = this.request;
     if (sortTarget === "key") return sortOrder === "descend" ? versions.toReversed() : versions;
     const sign = sortOrder === "descend" ? -1 : 1;
@@ -175,10 +178,14 @@ export class RangeCursor {
   }
 
   private findMore(): void {
-    if (this.from === undefined || this.left === 0) return;
+    if (this.rest === undefined || this.left === 0) return;
+    const { from, to } = this.rest;
+    const isDescending = this.request.sortOrder === "descend";
     const found: Version[] = [];
-    const chunk = { at: this.at, keysMax: VISITED_MAX };
-    this.from = this.state.index.visit({ from: this.from, to: this.range.to }, chunk, (version) => found.push(version));
+    const chunk = { at: this.at, keysMax: VISITED_MAX, isDescending };
+    const next = this.state.index.visit(this.rest, chunk, (version) => found.push(version));
+    if (next === undefined) this.rest = undefined;
+    else this.rest = isDescending ? { from, to: next } : { from: next, to };
     this.found = found;
     this.given = 0;
   }
@@ -218,8 +225,9 @@ export function* executeRange(
   }
 }
 
+/** In either direction. */
 function isInOrderOfKeys(request: RangeRequest): boolean {
-  return (request.sortTarget ?? "key") === "key" && request.sortOrder !== "descend" && !hasFilter(request);
+  return (request.sortTarget ?? "key") === "key" && !hasFilter(request);
 }
 
 /** As in etcd, a target without an order also sorts, but only the keys within the limit. */

@@ -55,6 +55,34 @@ test("ranges, counts, comparisons and deletions skip deleted keys, also after a 
   }
 });
 
+test("the last key of a range costs as much as the first", (t) => {
+  const store = filled();
+  const counter = countVisits(t);
+  const [first = 0, last = 0] = (["ascend", "descend"] as const).map((sortOrder) => {
+    counter.visits = 0;
+    const kvs = [{ key: keyOf(sortOrder === "ascend" ? 0 : KEYS - 1) }];
+    assert.partialDeepStrictEqual(store.range({ ...ALL, sortOrder, limit: 1 }), { kvs, more: true, count: KEYS });
+    return counter.visits;
+  });
+  assert.ok(last <= first, `${last} visits, against ${first}`);
+});
+
+test("a descending range of many chunks is the reverse of the ascending one, also at an old revision", () => {
+  const store = filled();
+  const { revision } = store;
+  store.apply({ type: "delete-range", request: { key: keyOf(1000), rangeEnd: keyOf(3000) } });
+  for (let at = 0; at < KEYS; at += 7) put(store, keyOf(at, "\0"));
+  for (const at of [revision, 0]) {
+    const request = { key: keyOf(10), rangeEnd: keyOf(KEYS - 10), revision: at };
+    const ascending = store.range(request);
+    assert.ok(!isRefused(ascending));
+    const kvs = ascending.kvs.toReversed();
+    assert.deepEqual(store.range({ ...request, sortOrder: "descend" }), { ...ascending, kvs });
+    const page = { ...ascending, kvs: kvs.slice(0, 1234), more: true };
+    assert.deepEqual(store.range({ ...request, sortOrder: "descend", limit: 1234 }), page);
+  }
+});
+
 for (const isPinned of [true, false]) {
   test(`a paged list is linear under writes, ${isPinned ? "at one revision" : "at the newest revision"}`, (t) => {
     const store = filled();
