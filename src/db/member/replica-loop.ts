@@ -79,6 +79,11 @@ export class ReplicaLoop {
     this.schedule();
   }
 
+  /** The replica has stopped or failed, and its state must not be served. */
+  get isEnded(): boolean {
+    return this.ended;
+  }
+
   /**
    * Passes an event to the replica; its effects follow at the end of the turn. Returns undefined once the loop has
    * ended.

@@ -44,7 +44,7 @@ interface MemberParts {
   readonly clusterId: bigint;
   readonly memberId: bigint;
   readonly replica: Replica;
-  readonly loop: Pick<ReplicaLoop, "handle">;
+  readonly loop: Pick<ReplicaLoop, "handle" | "isEnded">;
   readonly clock: Clock;
   readonly engines: EngineMaintenance;
   readonly peers: PeerLinks;
@@ -105,7 +105,7 @@ export class ReplicatedMember implements Member {
   gate: WriteGate | undefined;
   leaseNote: Pick<LeaseNote, "proposing" | "touch"> | undefined;
   private readonly clock: Clock;
-  private readonly loop: Pick<ReplicaLoop, "handle">;
+  private readonly loop: Pick<ReplicaLoop, "handle" | "isEnded">;
   private readonly settings: MemberSettings;
   private readonly engines: EngineMaintenance;
   private readonly peers: PeerLinks;
@@ -272,6 +272,7 @@ export class ReplicatedMember implements Member {
     if (this.stopped) return Promise.reject(stopped());
     const { readOnly } = this.settings;
     if (readOnly !== undefined) return readOnly.isAlone ? Promise.resolve() : Promise.reject(onlySerializable());
+    if (!this.loop.isEnded && this.replica.isCurrent(this.clock.now())) return Promise.resolve();
     const asked = this.loop.handle((now) => ({ now, id: this.replica.readIndex(now) }));
     if (asked === undefined) return Promise.reject(stopped());
     const { now, id } = asked;

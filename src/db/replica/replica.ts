@@ -282,6 +282,17 @@ export class Replica {
     return this.reads.join(now);
   }
 
+  /**
+   * Whether the store may be read linearizably now, without `readIndex`. That holds for a leader that is its cluster's
+   * only voter, and has applied its whole log: no other member can commit, and its own term's first entry is applied.
+   */
+  isCurrent(now: number): boolean {
+    const { role, membership, lastIndex } = this.node;
+    const isAlone = membership.voters.length === 1 && membership.votersOutgoing.length === 0;
+    if (role !== "leader" || !isAlone || membership.voters[0] !== this.context.self.node) return false;
+    return this.appliedIndex === lastIndex && this.servesReads(now);
+  }
+
   /** When reads that wait for their round can be sent. Without a turn at that time, they wait for the next event. */
   get readsDueAt(): number | undefined {
     return this.reads.dueAt;
@@ -533,7 +544,7 @@ export class Replica {
 
   /** Does everything that is possible without waiting for the disk or the peers. */
   private drive(): Work | undefined {
-    const { self, outbox } = this.context;
+    const { outbox } = this.context;
     const now = this.now;
     let append: Work | undefined;
     do {
@@ -546,10 +557,13 @@ export class Replica {
     if (append !== undefined || this.pipeline.isIdle) this.isFlushDue = false;
     for (const message of this.released) outbox.messages.push(message);
     this.released = [];
-    if (!this.leases.overdueKeys.areGone(now)) return append;
-    if (this.state.cluster.hasFinalRole(self.node) && !this.watchable.store.isReplaced)
-      this.reads.serve(this.appliedIndex);
+    if (this.servesReads(now)) this.reads.serve(this.appliedIndex);
     return append;
+  }
+
+  private servesReads(now: number): boolean {
+    if (!this.leases.overdueKeys.areGone(now)) return false;
+    return this.state.cluster.hasFinalRole(this.context.self.node) && !this.watchable.store.isReplaced;
   }
 
   private takeReadys(): void {

@@ -1,0 +1,66 @@
+// A cluster's only voter reads without a round of Raft, but only where that round couldn't change the answer.
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import type { ReplicatedMember } from "../../../src/db/member/index.ts";
+import { type Stage, testOnStage } from "../../client/promises/stage.ts";
+import { MemoryCluster } from "../../support/memory-host.ts";
+
+const memberOf = ({ run }: Stage, name = "m1"): ReplicatedMember =>
+  run.cluster.member(name).running ?? assert.fail(`${name} doesn't run`);
+
+/** The number of read-index rounds that a member asks for during `act`. */
+async function roundsOf({ replica }: ReplicatedMember, act: () => Promise<unknown>): Promise<number> {
+  const readIndex = replica.readIndex.bind(replica);
+  let rounds = 0;
+  replica.readIndex = (now) => {
+    rounds++;
+    return readIndex(now);
+  };
+  await act();
+  return rounds;
+}
+
+testOnStage("a lone voter's get needs no round, also beside a learner", async (stage) => {
+  const { other: client, run } = stage;
+  await client.cluster.add([run.cluster.peerUrlOf("m2")], { isLearner: true });
+  await client.put("k", "v");
+  assert.equal(await roundsOf(memberOf(stage), async () => assert.equal((await client.getKey("k"))?.text, "v")), 0);
+});
+
+testOnStage(
+  "a leader of three needs a round",
+  async (stage) => {
+    const leader = stage.run.leader ?? assert.fail("no member leads");
+    const { client } = stage.program({ endpoints: [`${leader}:2379`] });
+    await client.put("k", "v");
+    assert.equal(await roundsOf(memberOf(stage, leader), () => client.get("k")), 1);
+  },
+  { size: 3 },
+);
+
+testOnStage(
+  "after a crash, a lone voter isn't current before its writes are back and overdue keys gone",
+  async (stage) => {
+    const { other: client, run } = stage;
+    await client.put("overdue", "", { ttlSeconds: 2 });
+    const { header } = await client.put("last", "");
+    run.inflict({ kind: "crash", target: "m1", ms: 5000 });
+    await stage.sleep(4999);
+    const current = () => {
+      const replica = run.cluster.member("m1").running?.replica;
+      return replica?.isCurrent(run.nowMs) === true ? replica : undefined;
+    };
+    while (current() === undefined) await stage.sleep(0.05);
+    assert.equal(current()?.watchable.store.revision, header.revision + 1);
+  },
+);
+
+test("a lone voter that has failed serves no linearizable read", async (t) => {
+  const cluster = await MemoryCluster.start({ size: 1 });
+  const { member } = cluster.at(0);
+  await member.linearize();
+  t.mock.method(member.replica, "propose", () => assert.fail("a broken invariant"));
+  const calls = [member.execute({ type: "compact", revision: 1 }), member.linearize()];
+  await Promise.all(calls.map((call) => assert.rejects(call, { message: /server stopped/ })));
+  await assert.rejects(cluster[Symbol.asyncDispose](), /m1 has failed/);
+});
