@@ -27,10 +27,10 @@ export class HeaderDecoder {
   private bytes: Uint8Array = new Uint8Array(0);
   private at = 0;
   /**
-   * The last block, unless it changed the table. Clients that don't use the table send the same one for call after
-   * call.
+   * The last blocks since the table has changed. A peer that doesn't use the table sends the same ones for call after
+   * call, such as the headers and the trailers of a response.
    */
-  private last: { readonly block: Uint8Array; readonly fields: readonly ReceivedField[] } | undefined;
+  private recent: { readonly block: Uint8Array; readonly fields: readonly ReceivedField[] }[] = [];
   private isTableChanged = false;
 
   constructor({ listBytesMax }: { readonly listBytesMax: number }) {
@@ -42,11 +42,11 @@ export class HeaderDecoder {
    * since it changes the table. Throws HeaderBlockError.
    */
   decode(block: Uint8Array): readonly ReceivedField[] | undefined {
-    if (this.last !== undefined && isSameBytes(this.last.block, block)) return this.last.fields;
-    this.last = undefined;
+    for (const known of this.recent) if (isSameBytes(known.block, block)) return known.fields;
     this.isTableChanged = false;
     const fields = this.fieldsOf(block);
-    if (fields !== undefined && !this.isTableChanged) this.last = { block: new Uint8Array(block), fields };
+    if (this.isTableChanged) this.recent = [];
+    else if (fields !== undefined) this.recent = [{ block: new Uint8Array(block), fields }, ...this.recent.slice(0, 1)];
     return fields;
   }
 
