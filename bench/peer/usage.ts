@@ -1,12 +1,19 @@
 // The resource use of processes, from Linux's /proc.
 import { execFileSync } from "node:child_process";
-import { readFileSync } from "node:fs";
+import { readdirSync, readFileSync } from "node:fs";
 
 const TICKS_PER_SECOND = Number(execFileSync("getconf", ["CLK_TCK"], { encoding: "utf8" }));
 
 /** The total CPU time of these processes so far, in seconds. */
 export function cpuSeconds(pids: readonly (number | undefined)[]): number {
   return pids.reduce((sum: number, pid) => sum + (pid === undefined ? 0 : readCpuTicks(pid)), 0) / TICKS_PER_SECOND;
+}
+
+/** The CPU time of the living threads of a process so far, in µs. Unlike `cpuSeconds`, it resolves single calls. */
+export function threadMicroseconds(pid: number): number {
+  const threads = readdirSync(`/proc/${pid}/task`);
+  const nanosecondsOf = (id: string) => Number.parseInt(readFileSync(`/proc/${pid}/task/${id}/schedstat`, "utf8"), 10);
+  return threads.reduce((sum, id) => sum + nanosecondsOf(id), 0) / 1000;
 }
 
 /** The resident memory of a process, in bytes. */
