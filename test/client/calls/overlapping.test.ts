@@ -68,6 +68,19 @@ test("a compacted read repeats the function whatever that does with the error; a
   );
 });
 
+test("a compacted read also repeats a function that catches the error and writes nothing", async () => {
+  await using testbed = await Testbed.start(inMemory);
+  const client = testbed.client();
+  await client.put("n", "10");
+  let attempts = 0;
+  const read = await client.transaction(async (tx) => {
+    await tx.get("first");
+    if (++attempts === 1) await client.compact((await client.put("other", "")).header.revision);
+    return await tx.getText("n").catch(() => "the fallback");
+  });
+  assert.equal(read, "10");
+});
+
 test("each transaction with late writes causes one warning, and they aren't applied", async (t) => {
   await using testbed = await Testbed.start(inMemory);
   const client = testbed.client();

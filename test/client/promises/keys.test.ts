@@ -237,6 +237,22 @@ describe("a key with a TTL", () => {
     },
   );
 
+  testOnStage("in an older cluster, a put of unknown outcome keeps its lease, however it has ended", async (stage) => {
+    stage.downgrade(4);
+    const program = stage.program();
+    await program.client.put("first", "v", { ttlSeconds: 50 });
+    const cancel = new AbortController();
+    for (const [key, end] of [
+      ["lost", () => program.disconnect()],
+      ["cancelled", () => cancel.abort()],
+    ] as const) {
+      program.afterNext("LeaseGrant", () => stage.onNextWrite((apply) => apply().finally(end)));
+      await assert.rejects(program.client.put(key, "v", { ttlSeconds: 50, signal: cancel.signal }), IndeterminateError);
+      await stage.sleep(1000);
+      assert.equal(await stage.ttlOf(key), 50);
+    }
+  });
+
   testOnStage(
     "in cluster version 5, it stays one write after a lock and a cancellable once have needed more",
     async (stage) => {
