@@ -36,9 +36,9 @@ for (const [order, keyAt] of Object.entries(ORDERS)) {
     for (let main = 1; main <= last; main++) {
       const [key, revision] = [keyAt(main), { main, sub: 0 }];
       if (main % 3 === 0 && written.at(key, main) !== undefined) written.tombstone(key, revision);
-      else written.put(key, revision);
+      else written.put(key, revision, main % 100);
       const put = written.at(key, main);
-      loader.restore(key, revision, put ? { created: put.createRevision, version: put.version } : "tombstone");
+      loader.restore(key, revision, put ? { ...put, created: put.createRevision } : "tombstone");
       if (loader.splitIfFull()) splits++;
     }
     assert.ok(splits >= 4, `${splits} splits`);
@@ -47,7 +47,7 @@ for (const [order, keyAt] of Object.entries(ORDERS)) {
     assert.deepEqual(contentOf(loaded, [KEYS, last]), contentOf(written, [KEYS, last]));
 
     for (const index of [written, loaded]) {
-      for (let sub = 0; sub < KEYS; sub += 7) index.put(`${keyOf(sub)}+`, { main: last + 1, sub });
+      for (let sub = 0; sub < KEYS; sub += 7) index.put(`${keyOf(sub)}+`, { main: last + 1, sub }, 1);
       index.compact(last + 1, { from: "", chunkSize: Number.POSITIVE_INFINITY });
     }
     assert.deepEqual(contentOf(loaded, [last + 1]), contentOf(written, [last + 1]));

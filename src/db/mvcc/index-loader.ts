@@ -9,7 +9,7 @@
 import { assert, countWhile, type Steps } from "../../base/index.ts";
 import { END_OF_KEYS, type KeyText } from "./bytes.ts";
 import { HistoryTree } from "./history-tree.ts";
-import { KeyHistory } from "./key-history.ts";
+import { KeyHistory, type PutNumbers } from "./key-history.ts";
 import { HISTORY_BYTES, KeyIndex } from "./key-index.ts";
 import type { Revision } from "./revision.ts";
 
@@ -34,17 +34,13 @@ export class IndexLoader {
   }
 
   /** Adds the next record. Returns the index's own copy of the key, as KeyIndex.put does. */
-  restore(
-    key: KeyText,
-    revision: Revision,
-    record: "tombstone" | { readonly created: number; readonly version: number },
-  ): KeyText {
+  restore(key: KeyText, revision: Revision, record: "tombstone" | PutNumbers): KeyText {
     const history = this.historyOf(key);
     if (record === "tombstone") {
       if (history.isLive) history.tombstone(revision);
       else history.restoreTombstone(revision);
     } else if (history.isLive) {
-      history.put(revision);
+      history.put(revision, record.recordBytes);
     } else {
       history.restore(revision, record);
     }

@@ -14,6 +14,15 @@ export interface Version {
   readonly sub: number;
   readonly createRevision: number;
   readonly version: number;
+  /** The length of its record (lengthOfKeyValue). 0: not known, as for every version but the newest. */
+  readonly recordBytes: number;
+}
+
+/** The numbers of a put that the index keeps, besides its revision. */
+export interface PutNumbers {
+  readonly created: number;
+  readonly version: number;
+  readonly recordBytes: number;
 }
 
 /** A revision that compaction took out of the index; its record must be deleted, too. */
@@ -29,6 +38,7 @@ const VERSION = 3;
 const WIDTH = 4;
 /** The version of a deletion. */
 const TOMBSTONE = 0;
+const DELETION: PutNumbers = { created: 0, version: TOMBSTONE, recordBytes: 0 };
 /**
  * Up to this length an array is replaced when it grows: `push` reserves room for 16 more numbers, as much as a key
  * takes.
@@ -43,6 +53,7 @@ export class KeyHistory {
   private sub = 0;
   private created = 0;
   private version = TOMBSTONE;
+  private recordBytes = 0;
   /** Oldest first. */
   private older: number[] | undefined;
 
@@ -73,24 +84,24 @@ export class KeyHistory {
     return this.isLive || (!this.isEmpty && this.main >= at);
   }
 
-  put(revision: Revision): void {
-    this.add(revision, { created: this.isLive ? this.created : revision.main, version: this.version + 1 });
+  put(revision: Revision, recordBytes: number): void {
+    this.add(revision, { created: this.isLive ? this.created : revision.main, version: this.version + 1, recordBytes });
   }
 
   tombstone(revision: Revision): void {
     assert(this.isLive, "only a live key is deleted");
-    this.add(revision, { created: 0, version: TOMBSTONE });
+    this.add(revision, DELETION);
   }
 
   /** Adds the oldest remaining put of a key; those before it may have been compacted. */
-  restore(revision: Revision, record: { readonly created: number; readonly version: number }): void {
+  restore(revision: Revision, record: PutNumbers): void {
     assert(!this.isLive, "the beginning of a key is restored once");
     this.add(revision, record);
   }
 
   /** Adds a tombstone whose puts were compacted. */
   restoreTombstone(revision: Revision): void {
-    this.add(revision, { created: 0, version: TOMBSTONE });
+    this.add(revision, DELETION);
   }
 
   existsAt(at: number): boolean {
@@ -102,13 +113,15 @@ export class KeyHistory {
     const { key } = this;
     if (this.main <= at) {
       if (!this.isLive) return undefined;
-      return { key, main: this.main, sub: this.sub, createRevision: this.created, version: this.version };
+      const { main, sub, created: createRevision, version, recordBytes } = this;
+      return { key, main, sub, createRevision, version, recordBytes };
     }
     const older = this.older ?? [];
     const change = endOfRevision(older, at) - WIDTH;
     const field = (place: number): number => older[change + place] ?? 0;
     if (change < 0 || field(VERSION) === TOMBSTONE) return undefined;
-    return { key, main: field(MAIN), sub: field(SUB), createRevision: field(CREATED), version: field(VERSION) };
+    const [main, sub] = [field(MAIN), field(SUB)];
+    return { key, main, sub, createRevision: field(CREATED), version: field(VERSION), recordBytes: 0 };
   }
 
   /**
@@ -128,16 +141,14 @@ export class KeyHistory {
     if (kept > 0) this.older = kept + WIDTH < changes.length ? changes.slice(kept, -WIDTH) : undefined;
   }
 
-  private add(
-    { main, sub }: Revision,
-    { created, version }: { readonly created: number; readonly version: number },
-  ): void {
+  private add({ main, sub }: Revision, { created, version, recordBytes }: PutNumbers): void {
     assert(this.main < main || (this.main === main && this.sub < sub), "the revisions of a key only grow");
     if (!this.isEmpty) this.keepAsOlder();
     this.main = main;
     this.sub = sub;
     this.created = created;
     this.version = version;
+    this.recordBytes = recordBytes;
   }
 
   private keepAsOlder(): void {

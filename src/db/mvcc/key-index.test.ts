@@ -23,7 +23,7 @@ for (const seed of [1, 2, 3]) {
       for (let sub = 0, length = random.pick([1, 40, 1500]); sub < length; sub++) {
         const key = keyOf((5001 + first + sub * stride) % 5001);
         if (!deletes) {
-          live.add(index.put(key, { main, sub }));
+          live.add(index.put(key, { main, sub }, 1));
         } else if (live.delete(key)) {
           index.tombstone(key, { main, sub });
           deletedAt.set(key, main);

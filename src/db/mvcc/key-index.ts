@@ -129,11 +129,11 @@ export class KeyIndex {
   }
 
   /** Returns the index's own copy of the key. Keep that one: an equal string takes the memory again. */
-  put(key: KeyText, revision: Revision): KeyText {
+  put(key: KeyText, revision: Revision, recordBytes: number): KeyText {
     const known = this.find(key);
     const history = known ?? new KeyHistory(key);
     const wasLive = history.isLive;
-    history.put(revision);
+    history.put(revision, recordBytes);
     if (known === undefined) {
       this.histories.add(history);
       this.keyBytes += key.length;

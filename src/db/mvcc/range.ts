@@ -9,7 +9,7 @@ import type { Steps } from "../../base/index.ts";
 import { compareBytes, type KeyText, NO_BYTES } from "./bytes.ts";
 import type { Version } from "./key-history.ts";
 import { type KeyInterval, keyInterval } from "./key-index.ts";
-import type { StoredKeyValue } from "./key-value.ts";
+import { lengthOfKeyValue, type StoredKeyValue } from "./key-value.ts";
 import {
   isRefused,
   type RangeRequest,
@@ -21,10 +21,15 @@ import {
 import type { ResponseRecords } from "./response-records.ts";
 import { sortInSteps } from "./sort-in-steps.ts";
 import { COST, type StepBudget } from "./step-budget.ts";
-import { fetch, newestKey, type StoreState } from "./store-state.ts";
+import { fetch, fetchUncached, newestKey, type StoreState } from "./store-state.ts";
 
 /** Keys visited at once to find the next versions. */
 const VISITED_MAX = 500;
+/**
+ * A range of more keys, or a page of it, is read past the cache. Its records would displace each other there, after
+ * they have lived long enough to reach V8's old space. Only a full collection frees that.
+ */
+const CACHED_KEYS_MAX = 32_768;
 /** How much `executeRange` reads at once. */
 const CHUNK = { keysMax: 100, bytesMax: 131_072 };
 
@@ -143,22 +148,52 @@ export class RangeCursor {
   }
 
   /** The next records. There may be none before the end, if it finds only deleted keys. */
-  next({ keysMax, bytesMax }: ChunkLimits): readonly StoredKeyValue[] | Refused {
+  next(limits: ChunkLimits): readonly StoredKeyValue[] | Refused {
+    return this.advance(
+      limits,
+      (found) => this.recordOf(found),
+      ({ key, value }) => key.length + value.length,
+    );
+  }
+
+  /** Like `next`, but returns the `lengthOfKeyValue` of each record. It reads only those of overwritten versions. */
+  nextLengths(limits: ChunkLimits): readonly number[] | Refused {
+    const lengthOf = (found: Found): number => {
+      const known = "value" in found || this.request.keysOnly === true ? 0 : found.recordBytes;
+      return known > 0 ? known : lengthOfKeyValue(this.recordOf(found));
+    };
+    return this.advance(limits, lengthOf, (length) => length);
+  }
+
+  private advance<Item>(
+    { keysMax, bytesMax }: ChunkLimits,
+    itemOf: (found: Found) => Item,
+    bytesOf: (item: Item) => number,
+  ): readonly Item[] | Refused {
     const { isReplaced, compactRevision, openReads } = this.state;
     if (isReplaced) return refuse("store-replaced");
     if (this.at < compactRevision && !openReads.has(this)) return refuse("compacted");
     if (this.given === this.found.length) this.findMore();
-    const kvs: StoredKeyValue[] = [];
-    for (let bytes = 0; kvs.length < keysMax && bytes < bytesMax && this.left > 0; this.left--) {
+    const items: Item[] = [];
+    for (let bytes = 0; items.length < keysMax && bytes < bytesMax && this.left > 0; this.left--) {
       const found = this.found[this.given];
       if (found === undefined) break;
       this.given++;
-      const known = this.request.keysOnly === true && !("value" in found) ? newestKey(this.state, found) : undefined;
-      const kv = known ?? ("value" in found ? found : fetch(this.state, found));
-      bytes += kv.key.length + kv.value.length;
-      kvs.push(known ?? (this.request.keysOnly === true ? withoutValue(kv) : kv));
+      const item = itemOf(found);
+      bytes += bytesOf(item);
+      items.push(item);
     }
-    return kvs;
+    return items;
+  }
+
+  private recordOf(found: Found): StoredKeyValue {
+    const { keysOnly = false } = this.request;
+    if ("value" in found) return keysOnly ? withoutValue(found) : found;
+    return keysOnly ? (newestKey(this.state, found) ?? withoutValue(this.read(found))) : this.read(found);
+  }
+
+  private read(version: Version): StoredKeyValue {
+    return this.count > CACHED_KEYS_MAX ? fetchUncached(this.state, version) : fetch(this.state, version);
   }
 
   /** The versions in the requested order. Records are read only to sort by value. */
@@ -171,7 +206,7 @@ export class RangeCursor {
     const kvs: StoredKeyValue[] = [];
     for (const version of versions) {
       if (this.state.isReplaced) return [];
-      kvs.push(fetch(this.state, version));
+      kvs.push(this.read(version));
       if (budget.spend(COST.readRecord)) yield;
     }
     return yield* sortInSteps(kvs, (a, b) => sign * compareBytes(a.value, b.value), budget);

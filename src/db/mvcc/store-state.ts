@@ -6,7 +6,7 @@ import { bytesOf, type KeyText, NO_BYTES, textOf } from "./bytes.ts";
 import { IndexLoader } from "./index-loader.ts";
 import type { Dropped, Version } from "./key-history.ts";
 import { HISTORY_BYTES, type KeyIndex } from "./key-index.ts";
-import { decodeKeyValue, type StoredKeyValue } from "./key-value.ts";
+import { decodeKeyValue, lengthOfKeyValue, type StoredKeyValue } from "./key-value.ts";
 import { decodeLease } from "./lease-record.ts";
 import { ATTACHED_KEY_BYTES, BAR_BYTES, KEY_LEASE_BYTES, LEASE_BYTES, Lessor } from "./lessor.ts";
 import { RangeCounts } from "./range-counts.ts";
@@ -100,8 +100,8 @@ export function* openingState(engine: Engine, memoryBytesMax: number): Steps<Sto
       buffer.restored("key", row);
       const kv = decodeKeyValue(row[1]);
       const tombstone = isTombstone(row[0]);
-      const record = tombstone ? "tombstone" : { created: kv.createRevision, version: kv.version };
-      const key = loader.restore(textOf(kv.key), at, record);
+      const put = { created: kv.createRevision, version: kv.version, recordBytes: lengthOfKeyValue(kv) };
+      const key = loader.restore(textOf(kv.key), at, tombstone ? "tombstone" : put);
       if (tombstone || kv.lease === 0n) leaseOf.delete(key);
       else leaseOf.set(key, kv.lease);
       revision = at.main;
@@ -201,11 +201,20 @@ function requireChecksum(buffer: WriteBuffer): void {
 export function fetch({ buffer, records }: StoreState, version: Version): StoredKeyValue {
   const cached = records.get(version);
   if (cached !== undefined) return cached;
-  const record = buffer.get("key", revisionKey(version));
-  assert(record !== undefined, "every revision in the index has its record");
-  const kv = decodeKeyValue(unshared(record));
+  const kv = decodeKeyValue(unshared(recordOf(buffer, version)));
   records.set(version, kv);
   return kv;
+}
+
+/** The same past the cache. The record shares its memory with others, so it must not be kept for long. */
+export function fetchUncached({ buffer }: StoreState, version: Version): StoredKeyValue {
+  return decodeKeyValue(recordOf(buffer, version));
+}
+
+function recordOf(buffer: WriteBuffer, version: Version): Uint8Array {
+  const record = buffer.get("key", revisionKey(version));
+  assert(record !== undefined, "every revision in the index has its record");
+  return record;
 }
 
 /** The same without the value, from memory. Undefined for an older version, whose lease only its record has. */

@@ -2,7 +2,7 @@
 import { addToCounter, assert, encodeText, type Steps } from "../../base/index.ts";
 import { bytesOf, type KeyText, NO_BYTES, textOf } from "./bytes.ts";
 import { keyInterval } from "./key-index.ts";
-import { ABSENT, type StoredKeyValue } from "./key-value.ts";
+import { ABSENT, lengthOfKeyValue, type StoredKeyValue } from "./key-value.ts";
 import {
   type DeleteRangeRequest,
   type IncrementRequest,
@@ -156,7 +156,7 @@ export class WriteTxn {
     const revision = { main: this.next, sub: this.changes };
     buffer.append(revisionKey(revision, type === "put" ? "put" : "tombstone"), kv);
     if (type === "delete") index.tombstone(key, revision);
-    lessor.attach(type === "put" ? index.put(key, revision) : key, kv.lease);
+    lessor.attach(type === "put" ? index.put(key, revision, lengthOfKeyValue(kv)) : key, kv.lease);
     if (type === "put") this.puts++;
     else this.deletes++;
     if (this.changes <= EVENTS_MAX)

@@ -117,6 +117,21 @@ test("a list of keys reads only the records of versions that were overwritten si
   assert.equal(reads.mock.callCount(), 1);
 });
 
+test("a range over many keys, or a page of it, leaves the cache to other reads", (t) => {
+  const engine = new MemoryEngine();
+  const store = filled(engine);
+  for (let at = KEYS; at < 5 * KEYS; at++) put(store, keyOf(at));
+  store.commit(1);
+  store.range({ key: keyOf(0) });
+  store.range({ ...ALL, limit: 100 });
+  store.range(ALL);
+  const reads = t.mock.method(engine, "get");
+  store.range({ key: keyOf(0) });
+  assert.equal(reads.mock.callCount(), 0);
+  store.range({ key: keyOf(1) });
+  assert.equal(reads.mock.callCount(), 1);
+});
+
 test("a compaction reads no large value, also after a restart, and keeps the totals right", (t) => {
   const engine = new MemoryEngine();
   const putLarge = (store: Store, index: number) => {

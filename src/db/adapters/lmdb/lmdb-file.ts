@@ -105,10 +105,12 @@ export class LmdbFile {
     listenToFailures(this.root, (status) => onFailure(new StorageError(describeFailure(path, status))));
   }
 
+  /** Records of the table "key" share their memory, because a range reads many of them. */
   get(table: Table, key: Uint8Array, transaction?: ReadTransaction): Uint8Array | undefined {
     const { [table]: rows } = this.tables;
+    const read = () => (transaction === undefined ? rows.get(key) : rows.get(key, { transaction }));
     try {
-      return transaction === undefined ? rows.get(key) : rows.get(key, { transaction });
+      return table === "key" ? this.copies.together(read) : read();
     } catch (error) {
       throw pageError(this.path, error);
     }

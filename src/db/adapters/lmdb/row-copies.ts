@@ -1,13 +1,16 @@
 // Copies of the keys and values that lmdb returns in temporary buffers. The rows of a range share one allocation.
 import { Slab } from "../../../base/index.ts";
 
+/** Up to this length, a loop is faster than creating a view of the source. */
+const LOOP_BYTES_MAX = 32;
+
 /**
  * A codec for lmdb-js. An allocation per key and per value costs more than reading them, and would make ranges three
  * times as slow.
  */
 export class RowCopies {
   private readonly slab = new Slab();
-  private isRange = false;
+  private isShared = false;
 
   readonly values = {
     encode: (value: Uint8Array): Uint8Array => value,
@@ -28,17 +31,18 @@ export class RowCopies {
    * block alive.
    */
   together<Result>(read: () => Result): Result {
-    this.isRange = true;
+    this.isShared = true;
     try {
       return read();
     } finally {
-      this.isRange = false;
+      this.isShared = false;
     }
   }
 
   private copy(source: Uint8Array, start: number, end: number): Uint8Array {
-    const copy = this.isRange ? this.slab.allocate(end - start) : new Uint8Array(end - start);
-    copy.set(source.subarray(start, end));
+    const copy = this.isShared ? this.slab.allocate(end - start) : new Uint8Array(end - start);
+    if (end - start <= LOOP_BYTES_MAX) for (let at = start; at < end; at++) copy[at - start] = source[at] as number;
+    else copy.set(new Uint8Array(source.buffer, source.byteOffset + start, end - start));
     return copy;
   }
 }

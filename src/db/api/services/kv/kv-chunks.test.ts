@@ -143,11 +143,41 @@ test("a large range is read and encoded in steps of few records", () => {
     before = engine.reads;
     store.apply({ type: "put", request: { key: Buffer.from(`k${before}`), value: Buffer.from("meanwhile") } });
   }
-  assert.ok(longest <= 2000, `${longest} records in one step`);
+  assert.ok(longest <= 500, `${longest} records in one step`);
   assert.ok(step.value instanceof Encoded);
   const kvs = whole.kvs.map(keyValueMessage);
   assertEncodes(RangeResponseSchema, step.value, { header: headerMessage(numbers), kvs, count: BigInt(count) });
 });
+
+for (const options of [{}, { keysOnly: true }, { sortOrder: "descend", limit: 5500 }] as const) {
+  test(`the length of a large range comes from the index, also after a restart: ${JSON.stringify(options)}`, () => {
+    const engine = new CountingEngine();
+    const written = new Store(engine);
+    const [count, overwritten, lease] = [6000, 60, 2n ** 40n];
+    const put = (at: number): void => {
+      const request = { key: Buffer.from(`k${at}`.padEnd(2000)), value: Buffer.alloc(at % 200) };
+      written.apply({ type: "put", request: at % 3 === 0 ? { ...request, lease } : request });
+    };
+    written.apply({ type: "lease-grant", id: lease, ttlSeconds: 60 });
+    for (let at = 0; at < count; at++) put(at);
+    const request = { key: Buffer.of(0), rangeEnd: Buffer.of(0), revision: written.revision, ...options };
+    for (let at = 0; at < count; at += count / overwritten) put(at);
+    written.commit(1);
+    for (const store of [written, new Store(engine)]) {
+      const numbers = { ...IDS, idFields: encodeIds(IDS), revision: store.revision, raftTerm: 3 };
+      engine.reads = 0;
+      const answer = finish(readRange(store, request, () => numbers));
+      assert.ok(answer instanceof Encoded);
+      assert.ok(engine.reads < count / 2, `${engine.reads} records were read for the length`);
+      const whole = store.range(request);
+      assert.ok(!isRefused(whole));
+      const message = { header: headerMessage(numbers), kvs: whole.kvs.map(keyValueMessage), more: whole.more };
+      const expected = toBinary(RangeResponseSchema, create(RangeResponseSchema, { ...message, count: BigInt(count) }));
+      assert.ok(Buffer.concat([...answer.chunks]).equals(expected));
+      assert.equal(answer.length, expected.length);
+    }
+  });
+}
 
 test("a range that is too large for the memory is made while it is sent, all of one revision", () => {
   const store = new Store(new MemoryEngine());

@@ -35,31 +35,34 @@ const JOINED_BYTES_MAX = 16_384;
 const NO_IDS = new Uint8Array(0);
 
 /**
- * Reads a range from the store as etcdserverpb.RangeResponse. gRPC sends the length first, so a large answer is read
- * twice: to count its bytes, and again while it is sent. Until then, compaction keeps its records.
+ * Reads a range from the store as etcdserverpb.RangeResponse. gRPC sends the length first, so the bytes of a large answer
+ * are counted in the index, and its records are read while it is sent. Until then, compaction keeps them.
  */
 export function* readRange(store: Store, request: RangeRequest, headerAt: HeaderAt): Steps<Encoded | Refused> {
   const reading = store.openRange(request);
   if (isRefused(reading)) return reading;
-  const budget = new StepBudget();
   let isKept = false;
   try {
-    yield* reading.prepare(budget);
+    yield* reading.prepare(new StepBudget());
     const header = headerAt(reading.revision);
     const chunks: Uint8Array[] = [];
     let length = 0;
     do {
       const part = nextOf(reading);
       if (isRefused(part)) return part;
-      if (length > WHOLE_BYTES_MAX) length += lengthOfRangeResponse(part);
-      else {
-        const chunk = encodeRangeResponse(part, length === 0 ? header : undefined);
-        chunks.push(chunk);
-        length += chunk.length;
-      }
-      if (budget.spend(costOf(part.kvs))) yield;
-    } while (!reading.isDone);
+      const chunk = encodeRangeResponse(part, length === 0 ? header : undefined);
+      chunks.push(chunk);
+      length += chunk.length;
+      // One part per step: each record may cost a page fault.
+      if (!reading.isDone) yield;
+    } while (!reading.isDone && length <= WHOLE_BYTES_MAX);
     if (length <= WHOLE_BYTES_MAX) return Encoded.whole(chunks);
+    while (!reading.isDone) {
+      const kvBytes = reading.nextLengths(CHUNK);
+      if (isRefused(kvBytes)) return kvBytes;
+      length += lengthOfRangeResponse(kvBytes, endOf(reading));
+      yield;
+    }
     isKept = true;
     return new Encoded(readAgain(reading, header), { length, release: () => reading.release() });
   } finally {
@@ -74,12 +77,16 @@ function* readAgain(reading: RangeCursor, header: HeaderNumbers): Generator<Uint
   while (!reading.isDone) yield encodeRangeResponse(accepted(nextOf(reading)));
 }
 
-/** The next part of the response. The last one has `more` and `count`. */
+/** The next part of the response. */
 function nextOf(reading: RangeCursor): StoreRangeResult | Refused {
   const kvs = reading.next(CHUNK);
   if (isRefused(kvs)) return kvs;
-  const { revision, more, count } = reading;
-  return reading.isDone ? { revision, kvs, more, count } : { revision, kvs, more: false, count: 0 };
+  return { revision: reading.revision, kvs, ...endOf(reading) };
+}
+
+/** Only the last part has `more` and `count`. */
+function endOf({ isDone, more, count }: RangeCursor): Pick<StoreRangeResult, "more" | "count"> {
+  return isDone ? { more, count } : { more: false, count: 0 };
 }
 
 /** etcdserverpb.DeleteRangeResponse. */

@@ -44,19 +44,20 @@ export function encodeIncrementResponse(result: StoreIncrementResult, header: He
   return writer.written();
 }
 
-/** The length of encodeRangeResponse's result. */
-export function lengthOfRangeResponse({ kvs, more, count }: StoreRangeResult, header?: HeaderNumbers): number {
-  const records = kvs.reduce((sum, kv) => sum + nestedLength(lengthOfKeyValue(kv)), 0);
-  return headerFieldLength(header) + records + (more ? 2 : 0) + numberLength(count);
+/** The length of encodeRangeResponse's result without a header. `kvBytes`: the length of each record. */
+export function lengthOfRangeResponse(
+  kvBytes: readonly number[],
+  { more, count }: Pick<StoreRangeResult, "more" | "count">,
+): number {
+  const records = kvBytes.reduce((sum, bytes) => sum + nestedLength(bytes), 0);
+  return records + (more ? 2 : 0) + numberLength(count);
 }
 
 /** etcdserverpb.RangeResponse. */
 export function encodeRangeResponse({ kvs, more, count }: StoreRangeResult, header?: HeaderNumbers): Uint8Array {
   const kvBytes = kvs.map(lengthOfKeyValue);
-  const records = kvBytes.reduce((sum, bytes) => sum + nestedLength(bytes), 0);
-  const writer = new MessageWriter(
-    Buffer.allocUnsafe(headerFieldLength(header) + records + (more ? 2 : 0) + numberLength(count)),
-  );
+  const length = headerFieldLength(header) + lengthOfRangeResponse(kvBytes, { more, count });
+  const writer = new MessageWriter(Buffer.allocUnsafe(length));
   writeHeaderField(writer, header);
   for (const [at, kv] of kvs.entries()) {
     writer.message(2, kvBytes[at] ?? 0);
