@@ -5,10 +5,12 @@ import { finish, MessageWriter } from "../../base/index.ts";
 import { backupOf, restoreBackup } from "./backup.ts";
 import { PAGE_BYTES } from "./bolt/pages.ts";
 import { BoltError, BoltFile } from "./bolt/reader.ts";
+import { boltPages, writeBolt } from "./bolt/writer.ts";
 import { bytesOf } from "./bytes.ts";
 import { ABSENT, lengthOfKeyValue, writeKeyValue } from "./key-value.ts";
 import { decodeLease } from "./lease-record.ts";
 import { RESTORED_REVISION_MAX, revisionKey } from "./revision.ts";
+import type { Row } from "./storage/engine.ts";
 import { MemoryEngine } from "./storage/memory-engine.ts";
 import { Store } from "./store.ts";
 
@@ -43,6 +45,31 @@ test("a store comes back from its backup: keys, revisions, leases and what was c
   assert.equal(copy.compactRevision, store.compactRevision);
   assert.deepEqual(finish(copy.hashKv(0)), finish(store.hashKv(0)));
   assert.deepEqual(copy.leaseKeys(77n), store.leaseKeys(77n));
+});
+
+test("the writer keeps no row of a page that it has written", () => {
+  const [rows, value] = [1000, new Uint8Array(500)];
+  const pages = boltPages({ buckets: 1, rows, sizeBytes: rows * (value.length + 17) });
+  const write = (afterPage: (keys: readonly Uint8Array[]) => void): Buffer => {
+    const keys: Uint8Array[] = [];
+    function* generate(): Generator<Row, void, undefined> {
+      for (let main = 1; main <= rows; main++) {
+        const key = revisionKey({ main, sub: 0 });
+        keys.push(key);
+        yield [key, value];
+      }
+    }
+    const written: Uint8Array[] = [];
+    for (const page of writeBolt([{ name: "key", rows: generate() }], { pages })) {
+      written.push(page);
+      afterPage(keys);
+    }
+    return Buffer.concat(written);
+  };
+  const erased = write((keys) => {
+    for (const key of keys) key.fill(0);
+  });
+  assert.ok(erased.equals(write(() => undefined)));
 });
 
 test("key leases come back with their deadlines, and other readers find ordinary leases", () => {

@@ -79,7 +79,8 @@ function* writeTree(
 ): Generator<Uint8Array, { readonly root: number; readonly next: number }, undefined> {
   let [level, free] = [[] as Child[], next];
   for (const leaf of runs(rows, rowBytes, isLeafFull)) {
-    level.push({ key: leaf[0]?.[0] ?? new Uint8Array(0), page: free });
+    // A copy: the row's key would keep the memory of its neighbours alive until the end, half of the store in all.
+    level.push({ key: new Uint8Array(leaf[0]?.[0] ?? []), page: free });
     const page = leafPage(free, leaf);
     free += page.length / PAGE_BYTES;
     yield page;
