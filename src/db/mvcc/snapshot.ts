@@ -1,7 +1,7 @@
 // A store as a stream of bytes, for members that need compacted entries. Format: docs/internals/storage-format.md.
 
 import { concatBytes, crc32c, viewOf } from "../../base/index.ts";
-import { bytesOf, compareBytes } from "./bytes.ts";
+import { bytesOf, compareBytes, NO_BYTES } from "./bytes.ts";
 import { type Engine, type EngineView, TABLES, type Write } from "./storage/engine.ts";
 
 const MAGIC = bytesOf("KEELSNAP");
@@ -45,22 +45,40 @@ function* chunks(
   const header = new Uint8Array(HEADER_BYTES);
   header.set(MAGIC);
   new DataView(header.buffer).setUint32(MAGIC.length, FORMAT_VERSION);
-  let [parts, length] = [[header] as Uint8Array[], HEADER_BYTES];
+  let chunk: Chunk = { start: header, rows: [], length: HEADER_BYTES };
   for (const [number, table] of TABLES.entries()) {
     for (const [key, value] of view.range(table, table === "key" ? { to: keysTo } : {})) {
-      const head = new Uint8Array(ROW_HEAD_BYTES);
-      const fields = new DataView(head.buffer);
-      fields.setUint8(0, number);
-      fields.setUint32(1, key.length);
-      fields.setUint32(5, value.length);
-      parts.push(head, key, value);
-      length += ROW_HEAD_BYTES + key.length + value.length;
-      if (length < chunkBytes) continue;
-      yield concatBytes(parts);
-      [parts, length] = [[], 0];
+      chunk.rows.push({ table: number, key, value });
+      chunk.length += ROW_HEAD_BYTES + key.length + value.length;
+      if (chunk.length < chunkBytes) continue;
+      yield encodeChunk(chunk);
+      chunk = { start: NO_BYTES, rows: [], length: 0 };
     }
   }
-  if (length > 0) yield concatBytes(parts);
+  if (chunk.length > 0) yield encodeChunk(chunk);
+}
+
+/** The rows of a chunk, after the bytes of `start`. */
+interface Chunk {
+  readonly start: Uint8Array;
+  readonly rows: { readonly table: number; readonly key: Uint8Array; readonly value: Uint8Array }[];
+  length: number;
+}
+
+function encodeChunk({ start, rows, length }: Chunk): Uint8Array {
+  const bytes = new Uint8Array(length);
+  const fields = viewOf(bytes);
+  bytes.set(start);
+  let at = start.length;
+  for (const { table, key, value } of rows) {
+    fields.setUint8(at, table);
+    fields.setUint32(at + 1, key.length);
+    fields.setUint32(at + 5, value.length);
+    bytes.set(key, at + ROW_HEAD_BYTES);
+    bytes.set(value, at + ROW_HEAD_BYTES + key.length);
+    at += ROW_HEAD_BYTES + key.length + value.length;
+  }
+  return bytes;
 }
 
 /** The fault of an invalid snapshot. The rows loaded so far must be discarded. */
@@ -102,13 +120,13 @@ export class SnapshotLoader {
     return this.fault;
   }
 
-  /** Parses the next header, row or trailer. Returns its length; 0 if it is incomplete or invalid. */
+  /** Parses the next header, rows or trailer. Returns their length; 0 if the first is incomplete or invalid. */
   private take(): number {
     const fields = viewOf(this.rest);
     if (this.state === "complete") return this.rest.length === 0 ? 0 : this.fail("damaged");
     if (this.state === "header") return this.rest.length < HEADER_BYTES ? 0 : this.takeHeader(fields);
     if (this.rest[0] === END_OF_ROWS) return this.rest.length < TRAILER_BYTES ? 0 : this.takeTrailer(fields);
-    return this.rest.length < ROW_HEAD_BYTES ? 0 : this.takeRow(fields);
+    return this.takeRows(fields);
   }
 
   private takeHeader(fields: DataView): number {
@@ -118,16 +136,22 @@ export class SnapshotLoader {
     return this.counted(HEADER_BYTES);
   }
 
-  private takeRow(fields: DataView): number {
-    const table = TABLES[fields.getUint8(0)];
-    if (table === undefined) return this.fail("damaged");
-    const valueAt = ROW_HEAD_BYTES + fields.getUint32(1);
-    const end = valueAt + fields.getUint32(5);
-    if (this.rest.length < end) return 0;
-    this.writes.push({ table, key: this.rest.slice(ROW_HEAD_BYTES, valueAt), value: this.rest.slice(valueAt, end) });
-    this.writesBytes += end;
-    if (this.writes.length >= COMMIT_ROWS || this.writesBytes >= COMMIT_BYTES) this.commit();
-    return this.counted(end);
+  /** The rows are views of the loader's copy of their chunk: memory of their own would cost more than all the rest. */
+  private takeRows(fields: DataView): number {
+    const { rest } = this;
+    let at = 0;
+    while (at + ROW_HEAD_BYTES <= rest.length && rest[at] !== END_OF_ROWS) {
+      const table = TABLES[fields.getUint8(at)];
+      if (table === undefined) return this.fail("damaged");
+      const valueAt = at + ROW_HEAD_BYTES + fields.getUint32(at + 1);
+      const end = valueAt + fields.getUint32(at + 5);
+      if (rest.length < end) break;
+      this.writes.push({ table, key: rest.subarray(at + ROW_HEAD_BYTES, valueAt), value: rest.subarray(valueAt, end) });
+      this.writesBytes += end - at;
+      if (this.writes.length >= COMMIT_ROWS || this.writesBytes >= COMMIT_BYTES) this.commit();
+      at = end;
+    }
+    return this.counted(at);
   }
 
   private takeTrailer(fields: DataView): number {
