@@ -119,7 +119,8 @@ export class ReplicatedMember implements Member {
   /** The activation of the alarm NOSPACE that refused writes wait for. */
   private spaceAlarm: Promise<void> | undefined;
   private readonly _leader: LeaderTracker;
-  private readonly sweep: Timer;
+  /** Runs only while requests are pending, so that an idle member sleeps. */
+  private sweep: Timer | undefined;
   private compactionWaiters: (() => void)[] = [];
   private readonly usersListeners = new Set<() => void>();
   /** The revision of users and permissions that the listeners know, negative while authentication is off. */
@@ -148,7 +149,6 @@ export class ReplicatedMember implements Member {
     this.reads = new Waiters(this.requestTimeoutMs);
     this.leaseRequests = new Waiters(this.requestTimeoutMs);
     this._leader = new LeaderTracker({ electionTimeoutMs: settings.electionTimeoutMs });
-    this.sweep = parts.clock.every(SWEEP_INTERVAL_MS, () => this.expire());
     this.leases = { keepAlive: (id) => this.keepAlive(id), timeToLive: (id) => this.timeToLive(id) };
     this.cluster = new ClusterRequests((command) => this.administer(command), {
       ...parts,
@@ -251,7 +251,7 @@ export class ReplicatedMember implements Member {
     });
     if (proposed === undefined) return Promise.reject(this.refusal());
     const { now, answer } = proposed;
-    if (answer.accepted) return this.proposals.wait(answer.id, now);
+    if (answer.accepted) return this.waitIn(this.proposals, answer.id, now);
     this.counts.proposalsFailed++;
     const error = clusterRefusalError(answer.reason);
     if (answer.reason !== "no-space") return Promise.reject(error);
@@ -277,7 +277,7 @@ export class ReplicatedMember implements Member {
     if (asked === undefined) return Promise.reject(stopped());
     const { now, id } = asked;
     if (id === undefined) return Promise.reject(tooManyRequests());
-    if (this.readBatch?.id !== id) this.readBatch = { id, done: this.reads.wait(id, now) };
+    if (this.readBatch?.id !== id) this.readBatch = { id, done: this.waitIn(this.reads, id, now) };
     return this.readBatch.done;
   }
 
@@ -324,7 +324,7 @@ export class ReplicatedMember implements Member {
   /** Rejects all pending and future requests. */
   stop(): void {
     this.stopped = true;
-    this.sweep.cancel();
+    this.sweep?.cancel();
     this.proposals.rejectAll(stopped());
     this.reads.rejectAll(stopped());
     this.leaseRequests.rejectAll(stopped());
@@ -391,7 +391,7 @@ export class ReplicatedMember implements Member {
     const asked = this.loop.handle((now) => ({ now, id: ask(now) }));
     if (asked === undefined) return Promise.reject(this.refusal());
     const { now, id } = asked;
-    return id === undefined ? Promise.reject(tooManyRequests()) : this.leaseRequests.wait(id, now);
+    return id === undefined ? Promise.reject(tooManyRequests()) : this.waitIn(this.leaseRequests, id, now);
   }
 
   /**
@@ -413,6 +413,11 @@ export class ReplicatedMember implements Member {
     this.loop.handle((now) => this.replica.flush(now));
   }
 
+  private waitIn<Value>(waiters: Waiters<Value>, id: number, now: number): Promise<Value> {
+    this.sweep ??= this.clock.every(SWEEP_INTERVAL_MS, () => this.expire());
+    return waiters.wait(id, now);
+  }
+
   private expire(): void {
     const now = this.clock.now();
     this.proposals.expire(now, (id, startedAt) => {
@@ -429,6 +434,9 @@ export class ReplicatedMember implements Member {
       this.replica.abandonLease(id);
       return this.timeout(startedAt);
     });
+    if (this.proposals.size + this.reads.size + this.leaseRequests.size > 0) return;
+    this.sweep?.cancel();
+    this.sweep = undefined;
   }
 
   /** As in etcd, guesses the cause: an election meanwhile, or no connection. */

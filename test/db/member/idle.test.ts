@@ -1,0 +1,29 @@
+// The timers of a member without requests.
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { eventually } from "../../support/eventually.ts";
+import { memberInMemory } from "../../support/memory-host.ts";
+
+test("the timer for the timeouts of requests stops when none is pending, and starts again", async (t) => {
+  await using hosted = await memberInMemory();
+  const { member, clock } = hosted;
+  const timers = { started: 0, cancelled: 0 };
+  const every = clock.every.bind(clock);
+  t.mock.method(clock, "every", (ms: number, act: () => void) => {
+    const timer = every(ms, act);
+    timers.started++;
+    return {
+      cancel() {
+        timers.cancelled++;
+        timer.cancel();
+      },
+    };
+  });
+  const write = () => member.execute({ type: "lease-revoke", id: 1n });
+  // The timer of the member's own first requests may still run.
+  await eventually("a request starts a timer", () => timers.started > 0 || write().then(() => false));
+  await eventually("it stops", () => timers.cancelled === timers.started);
+  const { started } = timers;
+  await Promise.all([write(), write()]);
+  assert.equal(timers.started, started + 1);
+});
