@@ -13,6 +13,16 @@ const FLAGS = [
 ];
 
 /**
+ * V8 gives a function to Maglev, its quick optimizer, after 400 calls, and 500 since a call last brought a new type. A
+ * lightly used member would run unoptimized for hours. The first flag alone changes nothing. V8 prints an error for a
+ * flag that it doesn't know, so add a version when the test finds the flags in it.
+ */
+const EARLY_OPTIMIZATION = {
+  flags: ["--invocation-count-for-maglev=30", "--minimum-invocations-after-ic-update=30"],
+  v8: /^1[34]\./,
+};
+
+/**
  * Without this flag, V8 collects its whole heap after every 64 MiB of buffers, which makes large values expensive. With
  * it, dead buffers stay longer, which a small container can't afford. Other versions of V8 may not know it.
  */
@@ -24,6 +34,8 @@ const LARGE_VALUES = { flag: "--external-memory-accounted-in-global-limit", v8: 
  */
 export function configureV8(): void {
   for (const flag of FLAGS) setFlagsFromString(flag);
+  if (EARLY_OPTIMIZATION.v8.test(process.versions.v8))
+    for (const flag of EARLY_OPTIMIZATION.flags) setFlagsFromString(flag);
   const { memory, data, addressSpace } = processLimits();
   const hasRoom = memory >= LARGE_VALUES.memoryBytesMin && !Number.isFinite(Math.min(data, addressSpace));
   if (hasRoom && process.versions.v8.startsWith(LARGE_VALUES.v8)) setFlagsFromString(LARGE_VALUES.flag);

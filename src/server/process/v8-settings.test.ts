@@ -1,0 +1,19 @@
+import assert from "node:assert/strict";
+import { spawnSync } from "node:child_process";
+import { test } from "node:test";
+
+/** Prints the flags that `configureV8` sets under this version of V8. */
+function flagsUnder(version: string): readonly string[] {
+  const program = `const v8 = require("node:v8"), set = v8.setFlagsFromString;
+    v8.setFlagsFromString = (flag) => (console.log(flag), set(flag));
+    Object.defineProperty(process.versions, "v8", { value: "${version}" });
+    import("${import.meta.resolve("./v8-settings.ts")}").then(({ configureV8 }) => configureV8());`;
+  const { status, stdout, stderr } = spawnSync(process.execPath, ["-e", program], { encoding: "utf8" });
+  assert.deepEqual({ status, stderr }, { status: 0, stderr: "" }, "V8 knows each flag");
+  return stdout.split("\n");
+}
+
+test("code is optimized early under this version of V8, but not under one that may lack the flags", () => {
+  const isEarly = (version: string): boolean => flagsUnder(version).some((flag) => flag.includes("maglev"));
+  assert.deepEqual([process.versions.v8, "99.1.2"].map(isEarly), [true, false]);
+});
