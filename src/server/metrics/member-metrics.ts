@@ -1,6 +1,6 @@
 // A member's Prometheus metrics, with the names that etcd's dashboards and alerts use. Values are read when they are
 // scraped.
-import { Counter, collectDefaultMetrics, Gauge, Histogram, Registry } from "prom-client";
+import { Counter, Gauge, Histogram, Registry } from "prom-client";
 import type { Alarm } from "../../base/index.ts";
 import type { MemberStatus } from "../../db/api/index.ts";
 import { idText } from "../../db/member/index.ts";
@@ -11,6 +11,7 @@ import { openFiles, openFilesMax } from "../process/open-files.ts";
 import { DISK_BUCKETS, ROUND_TRIP_BUCKETS } from "./buckets.ts";
 import { FrequentHistogram } from "./frequent-histogram.ts";
 import { metricsText } from "./metrics-text.ts";
+import { collectProcessMetrics } from "./process-metrics.ts";
 import type { Repairs } from "./repairs.ts";
 
 /** The current values of all metrics. Counts are since the start. */
@@ -311,7 +312,7 @@ export class MemberMetrics {
         for (const [kind, count] of repairs.counts) repaired.inc({ kind }, count);
       },
     });
-    collectDefaultMetrics({ register: this.registry });
+    collectProcessMetrics(this.registry);
   }
 
   /** Adds the metrics of the member, once it has started. */

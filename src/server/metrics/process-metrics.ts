@@ -1,0 +1,37 @@
+// prom-client's metrics of the process, with our own `nodejs_eventloop_lag_*_seconds`: how late a timer has fired since
+// the last scrape.
+//
+// prom-client's timer wakes an idle member 100 times per second. It also reports the timer's interval as lag, so a longer
+// interval would look like a busy event loop. Ours starts at the first scrape: most embedded members never have one.
+import { monitorEventLoopDelay } from "node:perf_hooks";
+import { collectDefaultMetrics, Gauge, type Registry } from "prom-client";
+
+const PROBE_MS = 100;
+/** prom-client's timer can't be turned off. */
+const NEVER_MS = 2 ** 31 - 1;
+
+export function collectProcessMetrics(registry: Registry): void {
+  collectDefaultMetrics({ register: registry, eventLoopMonitoringPrecision: NEVER_MS });
+  const intervals = monitorEventLoopDelay({ resolution: PROBE_MS });
+  const lagOf = (intervalNs: number): number => Math.max(0, intervalNs - PROBE_MS * 1e6);
+  const statistics = Object.entries({
+    min: () => lagOf(intervals.min),
+    max: () => lagOf(intervals.max),
+    mean: () => lagOf(intervals.mean),
+    stddev: () => intervals.stddev,
+    p50: () => lagOf(intervals.percentile(50)),
+    p90: () => lagOf(intervals.percentile(90)),
+    p99: () => lagOf(intervals.percentile(99)),
+  }).map(([statistic, nanoseconds], at) => {
+    const name = `nodejs_eventloop_lag_${statistic}_seconds`;
+    const help = `How late a timer has fired since the last scrape: ${statistic}.`;
+    registry.removeSingleMetric(name);
+    // A scrape takes several turns, so the first gauge sets them all.
+    return { gauge: new Gauge({ name, help, registers: [registry], ...(at === 0 && { collect }) }), nanoseconds };
+  });
+  function collect(): void {
+    for (const { gauge, nanoseconds } of statistics) gauge.set(intervals.count === 0 ? 0 : nanoseconds() / 1e9);
+    intervals.reset();
+    intervals.enable();
+  }
+}
