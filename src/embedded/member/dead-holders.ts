@@ -16,6 +16,7 @@ export class DeadHolders {
   member: ReplicatedMember | undefined;
   readonly #run: string;
   readonly #own = ownIdentity();
+  #isPolling = false;
 
   constructor(run: string) {
     this.#run = run;
@@ -24,7 +25,7 @@ export class DeadHolders {
   /** Revokes their leases, and resolves with whether a holder may be left. Never rejects: the next call retries. */
   async release(): Promise<boolean> {
     try {
-      const holders = await holdersIn(this.#run);
+      const holders = holdersIn(this.#run);
       const { ended = [], unknown = [], running } = Object.groupBy(holders, (holder) => stateOf(holder, this.#own));
       if (this.member === undefined) return holders.length > 0;
       if (ended.length > 0) await revokeAll(this.member, await this.#seriesOf(ended));
@@ -33,6 +34,14 @@ export class DeadHolders {
     } catch {
       return true; // no leader, or no directory
     }
+  }
+
+  /** For a holder that ends after it has left. Does nothing while the last call waits for a leader. */
+  async poll(): Promise<void> {
+    if (this.#isPolling) return;
+    this.#isPolling = true;
+    await this.release();
+    this.#isPolling = false;
   }
 
   async #seriesOf(ended: readonly Holder[]): Promise<ReadonlySet<bigint>> {

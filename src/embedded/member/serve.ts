@@ -19,8 +19,6 @@ import type { Owner } from "./owner.ts";
 import { compareCluster } from "./recorded-cluster.ts";
 import type { MemberSockets } from "./sockets.ts";
 
-/** For a holder that ends after it has left. */
-const HOLDERS_POLL_MS = 500;
 /** Without a leader no lock can be released, and a successor waits for the directory. */
 const LAST_RELEASE_MS = 800;
 
@@ -95,10 +93,9 @@ async function run(config: ServerConfig, warnings: readonly string[], parts: Par
     if (how === "broken") await Promise.race([holders.releaseSoon(), delay(LAST_RELEASE_MS)]);
   });
   owner.onBreak?.(() => void holders.releaseSoon());
-  void keepReleasing(holders);
   const { forwardLog } = owner;
   const options = { warnings, version, events: eventsOf(config, parts), ownerGone, isEmbedded: true, forwardLog };
-  const ending = await Promise.race([runServer(config, options), watch.run(sockets)]);
+  const ending = await Promise.race([runServer(config, options), watch.run(sockets, () => void holders.poll())]);
   if (typeof ending === "string") {
     await owner.report({ type: "failed", problem: ending });
     return 1;
@@ -107,13 +104,6 @@ async function run(config: ServerConfig, warnings: readonly string[], parts: Par
   if (ending === 0 && !isOwnerGone && owner.accept !== undefined)
     await owner.report({ type: "failed", problem: "exited with status 0" });
   return ending;
-}
-
-async function keepReleasing(holders: DeadHolders): Promise<never> {
-  for (;;) {
-    await delay(HOLDERS_POLL_MS);
-    await holders.release();
-  }
 }
 
 function eventsOf(config: ServerConfig, { owner, sockets, holders, watch }: Parts): ServerEvents {

@@ -3,7 +3,6 @@
 // They outlast a member that starts again within its process, and are opened again if a cleaner deletes them.
 import { once } from "node:events";
 import { chmodSync, existsSync, mkdirSync, rmdirSync, rmSync, statSync } from "node:fs";
-import { access } from "node:fs/promises";
 import { createServer, type Server, type Socket } from "node:net";
 import { setTimeout as delay } from "node:timers/promises";
 import { type DirectoryLock, makeDirectory, tryLockDirectory } from "../../db/adapters/files/index.ts";
@@ -59,11 +58,9 @@ export class MemberSockets implements Disposable {
   }
 
   /** Whether other processes can still find the sockets. If not, call `open` again. */
-  async areInPlace(): Promise<boolean> {
-    const checks = await Promise.allSettled(
-      [...this.#acceptors.keys()].map((name) => access(socketIn(this.#directory, name))),
-    );
-    if (this.#lock === undefined || checks.some(({ status }) => status === "rejected")) return false;
+  areInPlace(): boolean {
+    if (this.#lock === undefined) return false;
+    for (const name of this.#acceptors.keys()) if (!existsSync(socketIn(this.#directory, name))) return false;
     return this.#directory === this.run || socketDirectoryOf(this.run) === this.#directory;
   }
 

@@ -8,8 +8,8 @@
 // without it, the locks expire after their TTL.
 //
 // Version 0.3.0 has an empty file for each series instead, with the series in its name.
-import { appendFileSync, type BigIntStats, statSync } from "node:fs";
-import { readdir, readFile } from "node:fs/promises";
+import { appendFileSync, type BigIntStats, readdirSync, statSync } from "node:fs";
+import { readFile } from "node:fs/promises";
 import path from "node:path";
 import { messageOf } from "../../base/index.ts";
 import { warnOnce } from "../../client/internal/index.ts";
@@ -74,9 +74,9 @@ function incarnationOf({ ino, birthtimeNs }: BigIntStats): string {
   return `${ino} ${birthtimeNs}`;
 }
 
-/** Rejects with system errors. */
-export async function holdersIn(run: string): Promise<readonly Holder[]> {
-  return (await readdir(run)).flatMap((name) => {
+/** Throws system errors. */
+export function holdersIn(run: string): readonly Holder[] {
+  return readdirSync(run).flatMap((name) => {
     const [, , pid, startedAt = "", scope = ""] = NAME.exec(name) ?? [];
     return pid === undefined ? [] : { pid: Number(pid), startedAt, scope, file: path.join(run, name) };
   });

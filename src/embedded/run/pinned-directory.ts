@@ -1,6 +1,5 @@
 // A directory whose deletion or replacement can be noticed. It stays open, so that no new one gets its inode's number.
-import { type BigIntStats, closeSync, fstatSync, openSync } from "node:fs";
-import { stat } from "node:fs/promises";
+import { type BigIntStats, closeSync, fstatSync, openSync, statSync } from "node:fs";
 import { isSystemError } from "../../base/index.ts";
 
 export class PinnedDirectory {
@@ -15,10 +14,10 @@ export class PinnedDirectory {
     this.#pinned = fstatSync(this.#descriptor, { bigint: true });
   }
 
-  /** Whether its path certainly no longer leads to it. */
-  async isGone(): Promise<boolean> {
+  /** Whether its path certainly no longer leads to it. The kernel caches an open directory, so no disk is read. */
+  isGone(): boolean {
     try {
-      const { dev, ino } = await stat(this.path, { bigint: true });
+      const { dev, ino } = statSync(this.path, { bigint: true });
       return dev !== this.#pinned.dev || ino !== this.#pinned.ino;
     } catch (error) {
       return isSystemError(error) && (error.code === "ENOENT" || error.code === "ENOTDIR");

@@ -25,7 +25,7 @@ test("a program's own directory `run` is left alone", () => {
 const LISTS = { readsLists: true };
 
 async function recordedIn(run: string): Promise<Set<bigint>> {
-  return new Set((await Promise.all((await holdersIn(run)).map(readSeries))).flat());
+  return new Set((await Promise.all(holdersIn(run).map(readSeries))).flat());
 }
 
 test("after a million locks, a second series is recorded", async () => {
@@ -41,7 +41,7 @@ test("the threads of a process have one file, which gets a series again after a 
   const threads = [new LockLeases(), new LockLeases(), new LockLeases()];
   const lockAll = () => new Set(threads.map((leases) => seriesOf(leases.nextIn(run, LISTS))));
   const used = lockAll();
-  const [holder = assert.fail("no file"), ...others] = await holdersIn(run);
+  const [holder = assert.fail("no file"), ...others] = holdersIn(run);
   assert.partialDeepStrictEqual(holder, ownIdentity());
   assert.deepEqual([await recordedIn(run), others], [used, []]);
   renameSync(holder.file, `${run}/deleted`);

@@ -102,7 +102,7 @@ export class SharedMember extends MemberProcess {
     let startMs = firstStartMs;
     let candidate: Candidate | undefined;
     for (; ; await delay(POLL_MS, undefined, { ref: false })) {
-      if (await this.#data?.isGone()) this.receive({ type: "failed", problem: lostDirectory(this.dir) });
+      if (this.#data?.isGone()) this.receive({ type: "failed", problem: lostDirectory(this.dir) });
       // A member that this program has started would otherwise outlast its `stop`.
       if (this.ended.aborted && (candidate?.hasExited !== false || this.#isStopOverdue)) return {};
       const outcome = await this.#visit();
