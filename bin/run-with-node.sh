@@ -9,31 +9,35 @@ run_with_node() {
   shift 3
   if [ -d "$root/src" ]; then
     find_node
-    keep_compiled "$root/node_modules/.cache/compile"
+    find_cache "$root/node_modules/.cache/compile"
+    export NODE_COMPILE_CACHE="$cache"
     . "$root/bin/is-current.sh"
     is_current bundle && exec "$node" "$root/$built/$bundle.mjs" "$@"
     exec "$node" "$root/src/$source.ts" "$@"
   fi
-  [ -z "$HOME" ] || keep_compiled "${XDG_CACHE_HOME:-$HOME/.cache}/keelson"
+  cache=$NODE_COMPILE_CACHE
+  [ -z "$HOME" ] || find_cache "${XDG_CACHE_HOME:-$HOME/.cache}/keelson"
+  case $bundle in
+    keelson-*) ;; # these have a better cache in the same directory (scripts/bundle/cached-start.mjs)
+    *) [ -z "$cache" ] || export NODE_COMPILE_CACHE="$cache" ;;
+  esac
   recall_node
   exec "$node" "$root/dist/programs/$bundle.mjs" "$@"
 }
 
-# Makes Node cache compiled code in this directory, which saves a tenth of the time until a member is ready. A read-only directory is only
-# slower. The path is absolute, because child processes in other directories inherit it.
-keep_compiled() {
+# Sets $cache to the directory for compiled code: the user's choice, else this one. A read-only directory is only slower.
+# The path is absolute, because child processes in other directories inherit it.
+find_cache() {
   case $1 in
-    /*) cache=$1 ;;
-    *) cache=$PWD/$1 ;;
+    /*) cache=${NODE_COMPILE_CACHE:-$1} ;;
+    *) cache=${NODE_COMPILE_CACHE:-$PWD/$1} ;;
   esac
-  NODE_COMPILE_CACHE=${NODE_COMPILE_CACHE:-$cache}
-  export NODE_COMPILE_CACHE
 }
 
 # Like find_node, but asks the Node on PATH only once. The cache has a note with that file's time of modification, and with the path of
 # the binary that ran. A version manager's shim is another file than that binary, and may start another version next time.
 recall_node() {
-  note=$NODE_COMPILE_CACHE/node-24
+  note=$cache/node-24
   on_path=$(command -v node)
   if [ -r "$note" ] && [ -n "$on_path" ] && [ ! "$note" -nt "$on_path" ] && [ ! "$note" -ot "$on_path" ]; then
     read -r node <"$note"
@@ -41,7 +45,7 @@ recall_node() {
     return
   fi
   find_node
-  [ "$node" = node ] && [ -w "$NODE_COMPILE_CACHE" ] || return 0
+  [ "$node" = node ] && [ -w "$cache" ] || return 0
   { NODE_OPTIONS= node -p process.execPath >"$note" && touch -r "$on_path" "$note"; } 2>/dev/null
 }
 

@@ -200,10 +200,11 @@ for (const { change, how } of [
   });
 }
 
-test("get, put, del and txn run from a bundle of their own, which has them", () => {
+test("get, put, del, txn and serve run from bundles of their own, which have them", () => {
   const { clone } = bundledClone();
-  for (const command of ["get", "put", "del", "txn"]) {
-    assert.match(run(path.join(clone, "bin", "keelson"), [command]).stdout, /bundle\/keelson-keys\.mjs\n$/);
+  for (const command of ["get", "put", "del", "txn", "serve"]) {
+    const file = run(path.join(clone, "bin", "keelson"), [command]).stdout.trim();
+    assert.equal(path.basename(file), command === "serve" ? "keelson-serve.mjs" : "keelson-keys.mjs");
     const { stdout, stderr } = run(path.join(root, "bin", "keelson"), [command, "--help"]);
     assert.ok(stdout.startsWith(`Usage: keelson ${command} `), stderr);
   }

@@ -1,8 +1,8 @@
-// An optimization of the bundled programs: imports of Node's built-in modules become calls of getBuiltinModule.
+// A pass over the bundled programs: imports of Node's built-in modules become calls of getBuiltinModule.
 //
 // For an import, Node reads every export of the module, and some exports are getters that load further modules:
 // `process.stdin`, `fs.promises`. Packages such as commander import these modules, so our sources can't avoid that.
-// This saves about 15 ms of CPU per `get`. The programs are correct without it, and the library omits it.
+// This saves about 15 ms of CPU per `get`. It also lets a module run as a script (main.mjs). The library omits it.
 //
 // esbuild has no option for this. A plugin that puts a CommonJS module in between starts no faster than the imports,
 // and TypeScript's parser would add four seconds to each build. So the statements are matched as text, and the matches

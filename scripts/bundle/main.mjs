@@ -5,7 +5,7 @@
 //   node scripts/bundle/main.mjs --clone   for this clone: the programs only. bin/run-with-node.sh runs them until a source changes
 //
 // Plain JavaScript for Node 18, because npm may run it under the user's Node.
-import { mkdirSync, readdirSync, rmSync, statSync, writeFileSync } from "node:fs";
+import { copyFileSync, mkdirSync, readdirSync, rmSync, statSync, writeFileSync } from "node:fs";
 import { SourceMap } from "node:module";
 import path from "node:path";
 import { fileURLToPath } from "node:url";
@@ -77,69 +77,90 @@ async function bundleLibrary(directory) {
 
 const PROGRAM_OPTIONS = {
   ...OPTIONS,
-  // Below node_modules no package.json says that these are modules.
-  outExtension: { ".js": ".mjs" },
   // They have native code.
   external: ["lmdb", "@node-rs/bcrypt", "node-unix-socket"],
   // ws would use native code if it were there.
   define: { "process.env.WS_NO_BUFFER_UTIL": "'1'", "process.env.WS_NO_UTF_8_VALIDATE": "'1'" },
-  // CommonJS packages require Node's built-in modules, and an ES module has no `require`.
-  banner: { js: "const require = globalThis.process.getBuiltinModule;" },
+  plugins: [lazyWellKnownTypes, withoutUnusedMetricsCode],
+  sourcemap: "external",
+  sourcesContent: false,
 };
 
-/** The command line, the course's replica, the embedded member, and the worker of `keelson simulate`. Each command loads only its own chunks. */
-async function bundlePrograms(directory, define = {}) {
-  const result = await build({
-    ...PROGRAM_OPTIONS,
-    define: { ...PROGRAM_OPTIONS.define, ...define },
-    entryPoints: {
-      keelson: "src/cli/main.ts",
-      "3700kvstore": "src/course/replica/main.ts",
-      "keelson-member": "src/embedded/member/main.ts",
-      "keelson-detach": "src/embedded/member/detach.ts",
-      worker: "src/cli/lab/simulate/worker.ts",
-    },
-    outdir: directory,
-    plugins: [lazyWellKnownTypes, withoutUnusedMetricsCode],
-    sourcemap: "external",
-    sourcesContent: false,
-  });
-  const keyCommands = await buildKeyCommands(directory);
-  mkdirSync(directory, { recursive: true });
-  const outputs = { ...result.metafile.outputs, ...keyCommands.metafile.outputs };
-  const importsByFile = new Map(
-    Object.entries(outputs).map(([file, { imports }]) => [path.resolve(root, file), imports]),
-  );
-  const sources = {};
-  for (const { path: file, text } of [...result.outputFiles, ...keyCommands.outputFiles]) {
-    if (file.endsWith(".map")) sources[path.basename(file, ".map")] = firstLinesOfSources(JSON.parse(text));
-    else writeFileSync(file, withoutBuiltinImports(text, importsByFile.get(file)));
-  }
-  writeFileSync(path.join(directory, "sources.json"), JSON.stringify(sources));
-  return result;
-}
+/** Modules that share chunks. Each command loads only its own. */
+const MODULES = {
+  keelson: "src/cli/main.ts",
+  "3700kvstore": "src/course/replica/main.ts",
+  "keelson-detach": "src/embedded/member/detach.ts",
+  worker: "src/cli/lab/simulate/worker.ts",
+};
 
 /**
- * The command line once more, as one file with only the commands that scripts call in loops. Resolving and linking their chunks would take
- * about 10 ms. bin/keelson runs this file for these commands, and for no others.
+ * The programs whose start matters most. Each is one script, which cached-start.mjs runs. bin/keelson chooses among those
+ * of the command line. The path of keelson-member.mjs is fixed: after an upgrade, running programs of older releases start it.
  */
-function buildKeyCommands(directory) {
-  const withoutOtherCommands = {
-    name: "without-other-commands",
+const SCRIPTS = {
+  "keelson-keys": { entry: "src/cli/main.ts", commands: ["get", "put", "del", "txn"] },
+  "keelson-serve": { entry: "src/cli/main.ts", commands: ["serve"] },
+  "keelson-member": { entry: "src/embedded/member/main.ts", commands: [] },
+};
+
+/** Resolves with esbuild's results. */
+async function bundlePrograms(directory, define = {}) {
+  const options = { ...PROGRAM_OPTIONS, define: { ...PROGRAM_OPTIONS.define, ...define }, outdir: directory };
+  const results = await Promise.all([
+    build({
+      ...options,
+      entryPoints: MODULES,
+      // Below node_modules no package.json says that these are modules.
+      outExtension: { ".js": ".mjs" },
+      // CommonJS packages require Node's built-in modules, and an ES module has no `require`.
+      banner: { js: "const require = globalThis.process.getBuiltinModule;" },
+    }),
+    ...Object.entries(SCRIPTS).map(([name, { entry, commands }]) =>
+      build({
+        ...options,
+        entryPoints: { [name]: entry },
+        splitting: false,
+        // The module becomes the body of a function. `withoutBuiltinImports` removes its last imports.
+        banner: { js: '(async function (require, importMeta) { "use strict";' },
+        footer: { js: "})" },
+        define: { ...options.define, "import.meta": "importMeta" },
+        supported: { ...options.supported, "dynamic-import": false },
+        plugins: [...options.plugins, onlyCommands(commands), withoutUnusedReexports],
+      }),
+    ),
+  ]);
+  mkdirSync(directory, { recursive: true });
+  const sources = {};
+  for (const { outputFiles, metafile } of results) {
+    for (const { path: file, text } of outputFiles) {
+      if (file.endsWith(".map")) sources[path.basename(file, ".map")] = firstLinesOfSources(JSON.parse(text));
+      else
+        writeFileSync(file, inAscii(withoutBuiltinImports(text, metafile.outputs[path.relative(root, file)].imports)));
+    }
+  }
+  writeFileSync(path.join(directory, "sources.json"), JSON.stringify(sources));
+  for (const name of Object.keys(SCRIPTS))
+    copyFileSync(new URL("cached-start.mjs", import.meta.url), path.join(directory, `${name}.mjs`));
+  return results;
+}
+
+/** esbuild leaves other characters in comments and regular expressions. For a single one, V8 keeps the whole source with two bytes per character. */
+function inAscii(code) {
+  return code.replaceAll(/[\u0080-\uffff]/g, (one) => `\\u${one.charCodeAt(0).toString(16).padStart(4, "0")}`);
+}
+
+/** Leaves the other commands out of the command line. */
+function onlyCommands(commands) {
+  return {
+    name: "only-commands",
     setup({ onResolve }) {
       onResolve({ filter: /\.ts$/ }, ({ path: file, importer, kind }) => {
         const isCommand = kind === "dynamic-import" && /^command-(list|groups)\.ts$/.test(path.basename(importer));
-        return isCommand && !/\/(get|put|del|txn)\.ts$/.test(file) ? { external: true } : undefined;
+        return isCommand && !commands.includes(path.basename(file, ".ts")) ? { external: true } : undefined;
       });
     },
   };
-  return build({
-    ...PROGRAM_OPTIONS,
-    entryPoints: { "keelson-keys": "src/cli/main.ts" },
-    outdir: directory,
-    splitting: false,
-    plugins: [lazyWellKnownTypes, withoutOtherCommands],
-  });
 }
 
 /** The line of a chunk at which each source begins, for src/server/log/log-caller.ts. */
@@ -155,7 +176,7 @@ async function bundlePackage(directory) {
   const programs = path.join(dist, "programs");
   const results = [
     await bundleLibrary(path.join(dist, "library")),
-    await bundlePrograms(programs, { BUNDLED_LMDB: JSON.stringify(BUNDLED_LMDB) }),
+    ...(await bundlePrograms(programs, { BUNDLED_LMDB: JSON.stringify(BUNDLED_LMDB) })),
     await bundleLmdb(programs, { root }),
   ];
   const packages = bundledPackages(results);

@@ -59,12 +59,9 @@ function fileOf(name: keyof typeof FILES): string {
 
 /** The owner's environment, with the defaults that bin/keelson gives a member. */
 function environment(): NodeJS.ProcessEnv {
-  const { HOME, XDG_CACHE_HOME } = process.env;
-  const cache = XDG_CACHE_HOME || (HOME && `${HOME}/.cache`);
   return {
     MALLOC_ARENA_MAX: "1",
     MIMALLOC_ARENA_RESERVE: "0",
-    ...(cache && { NODE_COMPILE_CACHE: `${cache}/keelson` }),
     ...Object.fromEntries(Object.entries(process.env).filter(([name]) => !OWNERS_VARIABLE.test(name))),
   };
 }

@@ -120,8 +120,8 @@ async function run(
     log.info("stopped during startup");
     return "stopped";
   }
-  // Node would save compiled code only at a clean exit, and under V8's flags of that time. The next start needs it,
-  // also after a crash.
+  // Now, because cached code is valid only under V8's flags of a start, and the next start may follow a crash.
+  import.meta.saveCode?.();
   nodeModule.flushCompileCache?.(); // Deno has none
   configureV8();
   const reason = await Promise.race([stopRequested, server.exited, server.hasRoom ?? server.exited]);

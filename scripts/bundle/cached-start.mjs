@@ -1,0 +1,121 @@
+// The entry file of a program that starts from a code cache. main.mjs copies it to NAME.mjs, beside the program NAME.js.
+//
+// Problem: V8 compiles a function at its first call. Node's compile cache is made before a module runs, so it lacks
+// almost every function, and each start compiles them again.
+//
+// Idea: the program is one script, whose compiled code V8 can export at any time. The program calls
+// `import.meta.saveCode` when it has done the work that later starts will repeat.
+//
+// V8 runs cached code without checking it. So a file counts only if no other user could have written it, and if its
+// checksum is right. Any other file is replaced. Without a usable directory, a start is only slower.
+
+// Imports would load further modules: see builtin-imports.mjs.
+const fs = process.getBuiltinModule("node:fs");
+const path = process.getBuiltinModule("node:path");
+const { createRequire } = process.getBuiltinModule("node:module");
+const { Script } = process.getBuiltinModule("node:vm");
+const { crc32 } = process.getBuiltinModule("node:zlib");
+
+/** Enough for three programs of four installations. Older files are deleted. */
+const FILES_MAX = 12;
+const CHECKSUM_BYTES = 4;
+
+const program = path.basename(import.meta.filename, ".mjs");
+const filename = path.join(import.meta.dirname, `${program}.js`);
+const source = fs.readFileSync(filename);
+const user = process.geteuid?.();
+const directory = cacheDirectory();
+/** V8 refuses code that was compiled under other flags, but of the source it compares only the length. */
+const key = crc32(
+  source,
+  crc32([filename, process.version, process.arch, process.execArgv, process.env.NODE_OPTIONS].join("\n")),
+);
+const file = directory && path.join(directory, `${program}-${key.toString(16)}`);
+
+const cachedData = file && ignoringSystemErrors(readCode);
+const script = new Script(source.toString(), { filename, cachedData });
+let isSaved = cachedData !== undefined && !script.cachedDataRejected;
+import.meta.saveCode = () => {
+  if (file && !isSaved) ignoringSystemErrors(writeCode);
+  isSaved = true;
+};
+await script.runInThisContext()(createRequire(filename), import.meta);
+
+/** Undefined if there is no cache. Bun and Deno have caches of their own. */
+function cacheDirectory() {
+  const { NODE_DISABLE_COMPILE_CACHE, NODE_COMPILE_CACHE, XDG_CACHE_HOME, HOME } = process.env;
+  if (NODE_DISABLE_COMPILE_CACHE || user === undefined || process.versions.bun || process.versions.deno) return;
+  const caches = XDG_CACHE_HOME || (HOME && path.join(HOME, ".cache"));
+  const base = NODE_COMPILE_CACHE || (caches && path.join(caches, "keelson"));
+  return base ? path.resolve(base, `code-${user}`) : undefined;
+}
+
+function readCode() {
+  if (!hasPrivateDirectory()) return undefined;
+  // The open file is checked too, because the owner of a parent directory could replace ours at any moment.
+  const descriptor = fs.openSync(file, fs.constants.O_RDONLY | fs.constants.O_NOFOLLOW | fs.constants.O_NONBLOCK);
+  try {
+    const stats = fs.fstatSync(descriptor);
+    if (!stats.isFile() || !isPrivate(stats)) return undefined;
+    const bytes = fs.readFileSync(descriptor);
+    const code = bytes.subarray(0, -CHECKSUM_BYTES);
+    return checksumOf(code).equals(bytes.subarray(-CHECKSUM_BYTES)) ? code : undefined;
+  } finally {
+    fs.closeSync(descriptor);
+  }
+}
+
+/** Other starts see the whole file or none. It isn't synced: the checksum shows what a power failure has done. */
+function writeCode() {
+  fs.mkdirSync(directory, { recursive: true, mode: 0o700 });
+  if (!hasPrivateDirectory()) return;
+  // Processes of several containers may have the same id.
+  const draft = `${file}.${Math.random().toString(36).slice(2)}`;
+  const descriptor = fs.openSync(draft, "wx", 0o600);
+  try {
+    const code = script.createCachedData();
+    fs.writeFileSync(descriptor, Buffer.concat([code, checksumOf(code)]));
+    fs.renameSync(draft, file);
+  } finally {
+    fs.closeSync(descriptor);
+    fs.rmSync(draft, { force: true });
+  }
+  deleteOldFiles();
+}
+
+/** Also the drafts of processes that were killed. */
+function deleteOldFiles() {
+  const others = fs
+    .readdirSync(directory)
+    .map((name) => path.join(directory, name))
+    .filter((other) => other !== file && path.basename(other).startsWith("keelson-"))
+    .map((other) => ({ other, writtenAt: fs.lstatSync(other, { throwIfNoEntry: false })?.mtimeMs ?? 0 }))
+    .sort((a, b) => b.writtenAt - a.writtenAt);
+  for (const { other } of others.slice(FILES_MAX - 1)) fs.rmSync(other, { force: true });
+}
+
+function hasPrivateDirectory() {
+  const stats = fs.lstatSync(directory);
+  return stats.isDirectory() && isPrivate(stats);
+}
+
+function isPrivate({ uid, mode }) {
+  return uid === user && (mode & 0o022) === 0;
+}
+
+/** It covers the key, so the file of one program is invalid under the name of another. */
+function checksumOf(code) {
+  const bytes = Buffer.alloc(CHECKSUM_BYTES);
+  bytes.writeUInt32LE(crc32(code, key));
+  return bytes;
+}
+
+/** Such as a missing file, a read-only or full disk, or a refusal by Node's `--permission`. */
+function ignoringSystemErrors(work) {
+  try {
+    return work();
+  } catch (error) {
+    if (error.syscall === undefined && error.code !== "ERR_ACCESS_DENIED") throw error;
+    return undefined;
+  }
+}

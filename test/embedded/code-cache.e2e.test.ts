@@ -1,0 +1,66 @@
+// The moments at which the package's programs fill their code cache. test/scripts/cached-start.e2e.test.ts tests the cache.
+import assert from "node:assert/strict";
+import { cpSync, globSync } from "node:fs";
+import path from "node:path";
+import { test } from "node:test";
+import { freePorts } from "../support/cluster/ports.ts";
+import { ROOT } from "../support/repository.ts";
+import { RunningProgram, runProgram } from "../support/run-program.ts";
+import { temporaryDirectory } from "../support/temporary-directory.ts";
+import { project } from "./project.ts";
+
+const bin = path.join(project, "node_modules", "keelson", "bin");
+cpSync(path.join(ROOT, "bin"), bin, { recursive: true });
+const keelson = path.join(bin, "keelson");
+
+function newUser(): { readonly env: NodeJS.ProcessEnv; readonly inheritsEnv: false; readonly cwd: string } {
+  const home = temporaryDirectory();
+  return {
+    env: { HOME: home, PATH: `${path.dirname(process.execPath)}:/usr/bin:/bin` },
+    inheritsEnv: false,
+    cwd: home,
+  };
+}
+
+/** The programs in a user's cache. A directory of Node's own cache would be listed too: it trusts any file. */
+function cachedIn(home: string): readonly string[] {
+  return globSync(".cache/keelson/*/*", { cwd: home })
+    .map((file) => path.basename(file).replace(/-[0-9a-f]+$/, ""))
+    .sort();
+}
+
+test("a member saves its code once it has started, and a command once it has succeeded", async () => {
+  const user = newUser();
+  const [clients, peers] = (await freePorts(2)).map((port) => `http://127.0.0.1:${port}`);
+  const get = ["get", "a", `--endpoints=${clients}`];
+  for (const words of [
+    ["serve", "--version"],
+    ["serve", "--no-such-flag"],
+    ["get", "--help"],
+    [...get, "--command-timeout=100ms"],
+  ])
+    await runProgram(keelson, words, user);
+  assert.deepEqual(cachedIn(user.cwd), []);
+
+  const flags = [
+    `--listen-client-urls=${clients}`,
+    `--advertise-client-urls=${clients}`,
+    `--listen-peer-urls=${peers}`,
+  ];
+  for (const start of ["first", "from the cache"]) {
+    await using member = new RunningProgram(keelson, ["serve", ...flags], user);
+    await member.prints(/"caller":"duties\.ts".*ready to serve/, { on: "stderr" });
+    assert.equal((await runProgram(keelson, get, user)).status, 0, start);
+    assert.deepEqual(cachedIn(user.cwd), ["keelson-keys", "keelson-serve"], start);
+  }
+});
+
+test("so does an embedded member", async () => {
+  const user = newUser();
+  const program = `const db = await (await import("keelson/embedded")).open(); await db.put("a", "b"); await db.stop();`;
+  for (const start of ["first", "from the cache"]) {
+    const { status, stderr } = await runProgram(process.execPath, ["-e", program], { ...user, cwd: project });
+    assert.equal(status, 0, stderr);
+    assert.deepEqual(cachedIn(user.cwd), ["keelson-member"], start);
+  }
+});
