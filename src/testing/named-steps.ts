@@ -10,8 +10,8 @@ import type { Access, Step } from "./calls/step.ts";
 export interface Named {
   /** The most telling first. */
   readonly steps: readonly Step[];
-  /** Set if they have only this number in common with the error. */
-  readonly number: string | undefined;
+  /** Set if they have only a number or a short word in common with the error, which may be a coincidence. */
+  readonly caveat: string | undefined;
 }
 
 /** More steps than this are thinned out. */
@@ -22,6 +22,8 @@ const SUBJECTS_MAX = 2;
 const NUMBER_MENTIONS_MAX = 8;
 /** Shorter numbers are mostly counts. */
 const ID_DIGITS_MIN = 3;
+/** Shorter words are mostly those of the sentence. */
+const WORD_LETTERS_MIN = 4;
 /** The results of writes that had no effect. */
 const UNCHANGED = /^(a condition failed|deleted 0|skipped)$/;
 /** The numbers that are the report's own words: counts of keys, and options. */
@@ -30,7 +32,7 @@ const OWN_NUMBERS = /\bdeleted \d+$|\b\d+ (keys|leases|more)\b| \(\w+( [\d.]+)?(
 /** The steps that mention a key or a word, and their meaning for it. */
 interface Subject {
   readonly mentions: readonly Step[];
-  readonly number?: string;
+  readonly caveat?: string;
   /** Also reads of a range around the key. */
   isRead(step: Step): boolean;
   isWrite(step: Step): boolean;
@@ -46,13 +48,13 @@ export function namedSteps(steps: readonly Step[], message: string): Named | und
   const ranks = [
     keys.filter((key) => !isPlain(key)).map((key) => subjectOfKey(steps, key)),
     words.filter((word) => !isNumber(word)).map((word) => subjectOfWord(steps, word)),
-    keys.filter(isPlain).map((key) => subjectOfKey(steps, key)),
+    keys.filter(isPlain).map((key) => subjectOfPlainKey(steps, { key, message })),
     numbers.filter(({ mentions }) => mentions.length > 0).slice(0, 1),
   ];
   for (const rank of ranks) {
     const subjects = rank.filter(({ mentions }) => mentions.length > 0).slice(0, SUBJECTS_MAX);
     const chosen = subjects.flatMap((subject) => thinned(steps, subject, NAMED_MAX / subjects.length));
-    if (chosen.length > 0) return { steps: chosen, number: subjects[0]?.number };
+    if (chosen.length > 0) return { steps: chosen, caveat: subjects.find(({ caveat }) => caveat)?.caveat };
   }
   return undefined;
 }
@@ -108,6 +110,19 @@ function subjectOfKey(steps: readonly Step[], key: string): Subject {
   };
 }
 
+/** The key "a" stands in "a job ran twice". */
+function subjectOfPlainKey(
+  steps: readonly Step[],
+  { key, message }: { readonly key: string; readonly message: string },
+): Subject {
+  const subject = subjectOfKey(steps, key);
+  if (key.length >= WORD_LETTERS_MIN || new RegExp(`["'\`]${key}["'\`]`).test(message)) return subject;
+  return {
+    ...subject,
+    caveat: `These are the calls of the key "${key}", which the error may not mean; quote a key in its message.`,
+  };
+}
+
 function subjectOfWord(steps: readonly Step[], word: string): Subject {
   // The id "a1" is in "job-a1", but the number 4 isn't in "w-4".
   const pattern = new RegExp(`(?<![\\w.${isNumber(word) ? "-" : ""}])${escaped(word)}(?![\\w.-])`);
@@ -126,7 +141,8 @@ function subjectsOfNumber(
   { number, message }: { readonly number: string; readonly message: string },
 ): Subject[] {
   const subject = subjectOfWord(steps, number);
-  if (subject.mentions.length <= NUMBER_MENTIONS_MAX) return [{ ...subject, number }];
+  const caveat = `The error names no key, so these are the calls that mention its number ${number}.`;
+  if (subject.mentions.length <= NUMBER_MENTIONS_MAX) return [{ ...subject, caveat }];
   const words = wordsOf(message);
   const noun = words[words.indexOf(number) - 1]?.toLowerCase();
   const ending = new RegExp(`\\W${escaped(number)}$`);

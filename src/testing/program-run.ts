@@ -108,6 +108,14 @@ class ProgramRun implements CompleteSimulation {
     if (trace !== undefined) traceOutput(patches, this.#run);
     syncBuiltinESMExports();
     if (isGuarded) stack.use(guardAgainstRealWork());
+    // A handler of SIGTERM may run in no guarded seed. It may also set the exit status, which is the test's.
+    this.#apps.onFirstStop = () => {
+      const { exitCode } = process;
+      stack.defer(() => {
+        process.exitCode = exitCode;
+      });
+      if (!isGuarded) stack.use(guardAgainstRealWork((app) => this.#apps.isStopping(app)));
+    };
     return stack;
   }
 

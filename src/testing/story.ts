@@ -50,7 +50,7 @@ export function storyOf({ steps: all }: { readonly steps: readonly Step[] }): St
   };
 }
 
-function aroundNamed({ steps, faults, last }: Run, { steps: named, number }: Named): Choice {
+function aroundNamed({ steps, faults, last }: Run, { steps: named, caveat }: Named): Choice {
   const causes = faults.filter(
     (fault) => consequences(steps, fault).length > 0 || named.some((step) => meets(step, fault)),
   );
@@ -62,10 +62,7 @@ function aroundNamed({ steps, faults, last }: Run, { steps: named, number }: Nam
     ...causes.flatMap((fault) => lockChanges(steps, fault)),
     ...named.flatMap((step) => readBefore(steps, step)),
   ];
-  return {
-    chosen,
-    caveat: number && `The error names no key, so these are the calls that mention its number ${number}.`,
-  };
+  return { chosen, caveat };
 }
 
 function withoutName({ steps, faults, last }: Run, message: string): Choice {

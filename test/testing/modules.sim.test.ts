@@ -279,6 +279,11 @@ for (const [name, packages] of Object.entries(COMPILERS)) {
   });
 }
 
+test("a compiled field may use a parameter property", async () => {
+  const file = write({ "twice.mts": "export class Twice { twice = 2 * this.n; constructor(private n: number) {} }" });
+  assert.equal(new (Object(await inApp(() => import(file))).Twice)(4).twice, 8);
+});
+
 test("without a compiler, the error names the file and what to install", async (t) => {
   workWith(t, {});
   const file = write({ "visits.mts": UNERASABLE });

@@ -116,3 +116,9 @@ test("control characters in a key or an error reach the report as text", async (
   assert.match(message, /^seed 1 fails: key\\u009b is wrong\\u001b\[2J\n.*put "key\\u009b"/);
   assert.doesNotMatch(message.replaceAll("\n", ""), /\p{Cc}/u);
 });
+
+test("a short key that may be a word of the error's sentence is shown as a guess", async () => {
+  const apps: Record<string, Main> = { writer: (client) => client.put("a", "1") };
+  assert.match(await reportOf("a job ran twice", apps), /calls of the key "a", which the error may not mean/);
+  assert.doesNotMatch(await reportOf('"a" is wrong', apps), /may not mean/);
+});

@@ -1,6 +1,7 @@
 // The fault "stop": SIGTERM, the grace period, and the programs that were written before it existed.
 import assert from "node:assert/strict";
 import { writeFileSync } from "node:fs";
+import { writeFile } from "node:fs/promises";
 import { connect } from "node:net";
 import path from "node:path";
 import { test } from "node:test";
@@ -91,12 +92,30 @@ test("a stopping app may end with its own abort or a call's error, but with no o
   const closing = handling(({ client }) => Promise.all([client.put("k", "v"), client.close()]));
   assert.match(String(await stopped(closing)), /0 exits with \w+Error/);
   await assert.rejects(stopped(handling(() => Promise.reject(new Error("a bug")))), /a bug/);
+  const abortingWithBug = handling(() => {
+    const bug = new TypeError("a bug");
+    new AbortController().abort(bug);
+    throw bug;
+  });
+  await assert.rejects(stopped(abortingWithBug), /a bug/);
+});
+
+test("a handler's exit status doesn't become the test's", async () => {
+  const before = process.exitCode;
+  await stopped(handling(() => Object.assign(process, { exitCode: 143 })));
+  assert.equal(process.exitCode, before);
 });
 
 test("real I/O in a handler is refused, and ends the app with a warning", async (t) => {
   const warn = t.mock.method(process, "emitWarning", () => undefined);
   assert.match(String(await stopped(handling(() => connect(path.join(temporaryDirectory(), "s"))))), /^0 exits with/);
   assert.match(String(warn.mock.calls[0]?.arguments[0]), /the rest of the shutdown of w isn't tested/);
+});
+
+test("a handler's write to a file is noticed, also in a seed that isn't guarded", async (t) => {
+  t.mock.method(process, "emitWarning", () => undefined);
+  const writing = handling(() => writeFile(path.join(temporaryDirectory(), "state"), ""));
+  assert.match(String(await stopped(writing)), /^0 exits with .*used the real file system/);
 });
 
 test("the body still reaches the handlers of a function with process.emit", async () => {
@@ -136,8 +155,10 @@ test("unless it is asked to, chaos stops only apps with a handler of their own",
     sim.app("plain", () => undefined);
     return sim.chaos(kinds ? 16_000 : 30_000, kinds);
   };
-  assert.deepEqual(await stopsIn(body()), new Set(["entry 10.0 s", "inline 10.0 s"]));
-  assert.match(String(warn.mock.calls[0]?.arguments[0]), /doesn't stop apps that handle SIGTERM in .*main\.mjs/);
+  assert.deepEqual(await stopsIn(body()), new Set(["entry 10.0 s"]));
+  const warnings = warn.mock.calls.map((call) => call.arguments[0]).join("\n");
+  for (const name of ["main.mjs", "stop.sim.test.ts"])
+    assert.match(warnings, new RegExp(`doesn't stop apps that handle SIGTERM in .*${name}`));
   const all = ["entry", "inline", "shared", "plain"].map((name) => `${name} 8.0 s`);
   assert.deepEqual(await stopsIn(body(["stop"])), new Set(all));
 });

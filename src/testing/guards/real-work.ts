@@ -73,12 +73,12 @@ const SETTLE_POLL_MS = 10;
 const { setTimeout: realSleep } = timers;
 
 /** Fails the seed when simulated code starts real work, until the result is disposed. */
-export function guardAgainstRealWork(): AsyncDisposable {
+export function guardAgainstRealWork(isGuarded = (_: Incarnation): boolean => true): AsyncDisposable {
   const pending = new Set<number>();
   const init = (id: number, type: string): void => {
     const incarnation = currentIncarnation();
     const work = incarnation && REAL_WORK.find(({ types }) => types.test(type));
-    if (incarnation === undefined || work === undefined) return;
+    if (incarnation === undefined || work === undefined || !isGuarded(incarnation)) return;
     const frames = framesBelow(init);
     if (isExcepted(work, frames)) return;
     pending.add(id);

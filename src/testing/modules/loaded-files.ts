@@ -19,8 +19,8 @@ export function loadedFiles(): ReadonlySet<string> {
     if (executionContextId !== context || isStub(name)) return [];
     return name.startsWith("file:///") ? fileURLToPath(name) : name;
   });
-  const required = Object.keys(NodeModule.createRequire(import.meta.url).cache);
-  return new Set([...files, ...required.filter((file) => file.endsWith(".json"))]);
+  // JSON has no script, and V8 may have collected that of a module without functions.
+  return new Set([...files, ...Object.keys(NodeModule.createRequire(import.meta.url).cache)]);
 }
 
 /** The last one belongs to the calling context. */

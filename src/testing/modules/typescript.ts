@@ -13,6 +13,9 @@ export class NoCompilerError extends Error {
   override readonly name = "NoCompilerError";
 }
 
+/** With this, the initializer of a field may use a parameter property, as many projects allow. */
+const FIELDS = { useDefineForClassFields: false };
+
 /** As Node does, this ignores tsconfig.json. */
 export function javaScriptOf(source: string, file: string): string {
   try {
@@ -44,14 +47,19 @@ function byTypeScript(source: string): Output | undefined {
   const compiler = installed<{
     transpileModule(source: string, options: object): { outputText: string; sourceMapText: string };
   }>("typescript");
-  const compilerOptions = { target: "esnext", module: "esnext", sourceMap: true };
+  const compilerOptions = { target: "esnext", module: "preserve", sourceMap: true, ...FIELDS };
   const output = compiler?.transpileModule?.(source, { compilerOptions });
   return output && { code: output.outputText, map: output.sourceMapText };
 }
 
 function byEsbuild(source: string, file: string): Output | undefined {
   const compiler = installed<{ transformSync(source: string, options: object): Output }>("esbuild");
-  return compiler?.transformSync?.(source, { loader: "ts", sourcefile: file, sourcemap: "external" });
+  return compiler?.transformSync?.(source, {
+    loader: "ts",
+    sourcefile: file,
+    sourcemap: "external",
+    tsconfigRaw: { compilerOptions: FIELDS },
+  });
 }
 
 /** Undefined: the package isn't found from the working directory. */

@@ -18,7 +18,7 @@ import {
 import type { AppContext, AppOptions, ExtendedSimulation } from "../../lab/engine/simulation/index.ts";
 import type { CallLog } from "../calls/call-log.ts";
 import type { Step } from "../calls/step.ts";
-import { callerIn, fileOf, framesBelow, siteIn } from "../frames.ts";
+import { framesBelow, siteIn } from "../frames.ts";
 import { RealWorkError } from "../guards/real-work.ts";
 import type { ModuleFiles } from "../modules/module-files.ts";
 import { ModuleRegistry } from "../modules/module-registry.ts";
@@ -44,6 +44,8 @@ const RESTART_MS = 500;
 export class Apps {
   /** The apps whose first life hasn't begun. */
   readonly unstarted = new Set<string>();
+  /** Called before the first stop of the run. */
+  onFirstStop: (() => void) | undefined;
   readonly #run: SeedRun;
   readonly #log: CallLog;
   readonly #files: ModuleFiles;
@@ -64,7 +66,6 @@ export class Apps {
   start(name: string, main: Parameters<ExtendedSimulation["app"]>[1], { restart, env }: AppOptions = {}): void {
     if (typeof main === "function") warnOfSharedImports(main);
     const entry = typeof main === "function" ? "" : entryFile(name, main);
-    const testFile = fileOf(callerIn(framesBelow(this.start)) ?? "");
     const app = this.#run.app(name, (context) => {
       const { incarnation } = app;
       const exit: Exit = ({ text, site }) => {
@@ -76,7 +77,7 @@ export class Apps {
       incarnation.supervise = (error) => this.#supervise(incarnation, error);
       const modules = new ModuleRegistry(this.#files, entry);
       this.#lives.set(incarnation, {
-        signals: new Signals({ isVirtual: entry !== "", isOwn: (file) => file === testFile || modules.has(file) }),
+        signals: new Signals({ isVirtual: entry !== "", isOwn: (file) => modules.has(file) }),
         modules,
         env: env || entry ? { ...process.env, ...env } : undefined,
         argv: entry ? [process.execPath, entry] : undefined,
@@ -122,6 +123,8 @@ export class Apps {
     const { incarnation } = app;
     const { queue } = this.#run.network.timeline;
     const deadlineMs = queue.now + graceMs;
+    this.onFirstStop?.();
+    this.onFirstStop = undefined;
     const exit: Exit = (step) => {
       if (incarnation.isDead) return;
       this.#log.add(incarnation, { kind: "event", ...step });
@@ -221,8 +224,9 @@ function signalName(signal: unknown): string {
 
 /** Whether an error is a call's or one of `abortReasons`, or the AbortError or "fetch failed" that Node makes of one. */
 function isExpected(error: unknown, abortReasons: ReadonlySet<unknown> | undefined): boolean {
-  if (abortReasons?.has(error)) return true;
   const { name, message, cause, error: ofDisposal, suppressed } = Object(error);
+  // A program may abort its other work with the error of a bug.
+  if (abortReasons?.has(error) && !/^(Assertion|Type|Reference)Error$/.test(name)) return true;
   if (name === "SuppressedError") return isExpected(ofDisposal, abortReasons) && isExpected(suppressed, abortReasons);
   if (name === "AbortError") return isExpected(cause, abortReasons);
   return (

@@ -98,7 +98,8 @@ export function simulatePoolWork(patches: Patches): void {
           const caller = currentIncarnation();
           const real = (): unknown => original.apply(this, args);
           // A mock stays in charge. But graceful-fs replaces `close` too, which must match the simulated `open`.
-          const isMocked = original !== found && !(name === "close" && openFiles.has(args[0]));
+          const isReplaced = original !== found || Reflect.get(original, "mock") !== undefined;
+          const isMocked = isReplaced && !(name === "close" && openFiles.has(args[0]));
           if (caller === undefined || caller.kind === "member" || isMocked) return real();
           const block = (...given: unknown[]): unknown => sync.apply(this, given);
           return simulate({ caller, name, receiver: Object(this), args, block, real });
