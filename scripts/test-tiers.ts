@@ -34,7 +34,7 @@ const SHARED_PROCESSES = [
 
 /** Exceptions: these files change globals or the working directory, or measure their process. */
 const OWN_PROCESSES = [
-  "test/client/{event-loop/*,documentation}.test.ts",
+  "test/client/{event-loop/*,documentation,javascript}.test.ts",
   "test/db/mvcc/memory.test.ts",
   "src/course/runner/processes/replica-command.test.ts",
   "src/db/adapters/{lmdb/lmdb-engine,peers/tcp-transport}.test.ts",
