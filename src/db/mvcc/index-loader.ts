@@ -2,10 +2,10 @@
 //
 // Records come in the order of their revisions, so their keys may come in any order. Inserting a million keys into the
 // tree one by one misses the processor's cache at almost every comparison. So the histories are first collected in hash
-// maps, one for each range of keys. Then each map is sorted, and appended to the tree as a whole.
+// tables, one for each range of keys. Then each table is sorted, and appended to the tree as a whole.
 //
-// A map that fills up is sorted and split. A single map would block the event loop whenever it grows, and while it is
-// sorted.
+// A table that fills up is sorted and split. A single table would block the event loop whenever it grows, and while it
+// is sorted. The tables aren't Maps: those miss the cache several times per key, and leave garbage as they grow.
 import { assert, countWhile, type Steps } from "../../base/index.ts";
 import { END_OF_KEYS, type KeyText } from "./bytes.ts";
 import { HistoryTree } from "./history-tree.ts";
@@ -19,9 +19,16 @@ export const PARTITION_KEYS_MAX = 2048;
 /** A split leaves at least this many keys on each side. */
 const SPLIT_KEYS_MIN = PARTITION_KEYS_MAX / 8;
 
+/** A partition's hash table is at most half full. Invariant: a power of two, above PARTITION_KEYS_MAX. */
+const SLOTS = 2 * PARTITION_KEYS_MAX;
+/** The bits of a slot for a position; the others hold bits of the hash. */
+const POSITION_MASK = SLOTS - 1;
+
 export class IndexLoader {
   /** In the order of their keys. Every key belongs to one of them. */
   private readonly partitions = [new Partition({ from: "", to: END_OF_KEYS }, [])];
+  /** The `to` of each partition. Searching them here saves a cache miss per comparison. */
+  private readonly ends = [END_OF_KEYS];
   /** The position of the partition that received the last record. */
   private current = 0;
   private lastKey: KeyText = "";
@@ -55,7 +62,7 @@ export class IndexLoader {
    */
   splitIfFull(): boolean {
     const full = this.partitionAt(this.current);
-    if (full.byKey().size < PARTITION_KEYS_MAX) return false;
+    if (full.size < PARTITION_KEYS_MAX) return false;
     const sorted = full.takeSorted();
     const newest = countWhile(sorted, ({ key }) => key < this.lastKey);
     const cut = Math.min(Math.max(newest, SPLIT_KEYS_MIN), sorted.length - SPLIT_KEYS_MIN);
@@ -64,6 +71,7 @@ export class IndexLoader {
     const lower = new Partition({ from: full.from, to: border }, sorted.slice(0, cut));
     const upper = new Partition({ from: border, to: full.to }, sorted.slice(cut));
     this.partitions.splice(this.current, 1, lower, upper);
+    this.ends.splice(this.current, 0, border);
     return true;
   }
 
@@ -78,16 +86,14 @@ export class IndexLoader {
 
   private historyOf(key: KeyText): KeyHistory {
     const { from, to } = this.partitionAt(this.current);
-    if (key < from || key >= to) this.current = countWhile(this.partitions, (partition) => partition.to <= key);
+    if (key < from || key >= to) this.current = countWhile(this.ends, (end) => end <= key);
     this.lastKey = key;
-    const histories = this.partitionAt(this.current).byKey();
-    const known = histories.get(key);
-    if (known !== undefined) return known;
-    const created = new KeyHistory(key);
-    histories.set(key, created);
-    this.keys++;
-    this.keyBytes += key.length;
-    return created;
+    const history = this.partitionAt(this.current).historyOf(key);
+    if (history.isEmpty) {
+      this.keys++;
+      this.keyBytes += key.length;
+    }
+    return history;
   }
 
   private partitionAt(position: number): Partition {
@@ -101,8 +107,12 @@ export class IndexLoader {
 class Partition {
   readonly from: KeyText;
   readonly to: KeyText;
-  /** A sorted array, until the partition receives a record. */
-  private histories: KeyHistory[] | Map<KeyText, KeyHistory>;
+  private histories: KeyHistory[];
+  /**
+   * A hash table with linear probing. A slot holds 0, or a position in `histories` plus 1, below a few bits of the key's
+   * hash. Undefined until the partition receives a record; until then, `histories` is sorted.
+   */
+  private slots: Uint16Array | undefined;
 
   constructor({ from, to }: { readonly from: KeyText; readonly to: KeyText }, sorted: KeyHistory[]) {
     this.from = from;
@@ -110,18 +120,53 @@ class Partition {
     this.histories = sorted;
   }
 
-  byKey(): Map<KeyText, KeyHistory> {
-    if (!Array.isArray(this.histories)) return this.histories;
-    const byKey = new Map<KeyText, KeyHistory>();
-    for (const history of this.histories) byKey.set(history.key, history);
-    this.histories = byKey;
-    return byKey;
+  get size(): number {
+    return this.histories.length;
+  }
+
+  /** Adds an empty history if the key has none. */
+  historyOf(key: KeyText): KeyHistory {
+    const { histories } = this;
+    this.slots ??= this.hashAll();
+    const position = this.claim(this.slots, key, histories.length);
+    histories[position] ??= new KeyHistory(key);
+    return histories[position];
   }
 
   /** Empties the partition, and returns its histories in the order of their keys. */
   takeSorted(): KeyHistory[] {
-    const { histories } = this;
+    const { histories, slots } = this;
     this.histories = [];
-    return Array.isArray(histories) ? histories : [...histories.values()].sort((a, b) => (a.key < b.key ? -1 : 1));
+    this.slots = undefined;
+    return slots === undefined ? histories : histories.sort((a, b) => (a.key < b.key ? -1 : 1));
   }
+
+  private hashAll(): Uint16Array {
+    const slots = new Uint16Array(SLOTS);
+    for (const [position, { key }] of this.histories.entries()) this.claim(slots, key, position);
+    return slots;
+  }
+
+  /** The position of a key. One that isn't in the table gets the position `free`. */
+  private claim(slots: Uint16Array, key: KeyText, free: number): number {
+    assert(free < POSITION_MASK, "a full partition is split");
+    const hash = hashOf(key);
+    const tag = hash & ~POSITION_MASK;
+    for (let at = hash & POSITION_MASK; ; at = (at + 1) & POSITION_MASK) {
+      const slot = slots[at] as number;
+      if (slot === 0) {
+        slots[at] = tag | (free + 1);
+        return free;
+      }
+      const position = (slot & POSITION_MASK) - 1;
+      if ((slot & ~POSITION_MASK) === tag && this.histories[position]?.key === key) return position;
+    }
+  }
+}
+
+/** FNV-1a, folded to 16 bits. */
+function hashOf(key: KeyText): number {
+  let hash = 0x811c9dc5 | 0;
+  for (let at = 0; at < key.length; at++) hash = Math.imul(hash ^ key.charCodeAt(at), 0x01000193);
+  return (hash ^ (hash >>> 16)) & 0xffff;
 }
