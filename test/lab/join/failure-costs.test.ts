@@ -1,0 +1,102 @@
+// Rows of "What each failure costs" in docs/guarantees.md that random seeds of the system `join` never stage, or only
+// excuse. The system's safety rules judge these runs, too.
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { drive, inTurn, RunTimeline } from "../../../src/lab/engine/index.ts";
+import { WatchedDirectory } from "../../../src/lab/join/directory.ts";
+import { recovery } from "../../../src/lab/join/ending.ts";
+import type { JoinMachine } from "../../../src/lab/join/machine.ts";
+import type { JoinPlan } from "../../../src/lab/join/plan.ts";
+import { idOn } from "../../../src/lab/join/scene.ts";
+import { JoinStage } from "../../../src/lab/join/stage.ts";
+import { type Waiting, wait } from "../../../src/lab/join/waiting.ts";
+import { THREE_CALM_HOSTS } from "./calm-plan.ts";
+
+const LOOK_EVERY_MS = 100;
+const LIMIT_MS = 200_000;
+/** Until the cluster has its newest version, and all members have recorded it. */
+const SETTLING_MS = 2000;
+/** Longer than a seed listens, and than a restarted member delays an election. */
+const WATCHED_MS = 15_000;
+
+/** Declares a test whose script begins when three hosts have formed a cluster. A writer runs beside it. */
+function episode(name: string, script: (stage: JoinStage) => Waiting, plan: Partial<JoinPlan> = {}): void {
+  test(name, () =>
+    inTurn(async () => {
+      const timeline = new RunTimeline("1", undefined);
+      const stage = new JoinStage(timeline, { ...THREE_CALM_HOSTS, ...plan });
+      const steps = (function* (): Waiting {
+        yield* recovery(stage);
+        yield* wait(stage, SETTLING_MS);
+        yield* script(stage);
+      })();
+      let isOver = false;
+      const look = (): void => {
+        isOver = steps.next().done === true;
+        timeline.queue.after(LOOK_EVERY_MS, look);
+      };
+      timeline.queue.after(0, look);
+      await drive(timeline, { isDone: () => isOver, limitMs: LIMIT_MS, subject: "the episode" });
+      await stage.end();
+      assert.ifError(timeline.failure?.error);
+    }),
+  );
+}
+
+/** Restarts the machines together, and calls `change` for each while all are down. */
+function reboot(stage: JoinStage, machines: readonly JoinMachine[], change: (machine: JoinMachine) => void): void {
+  const starts = machines.map((machine) => machine.crash("reboot", stage.timeline.random("reboot")));
+  for (const machine of machines) change(machine);
+  for (const start of starts) start();
+}
+
+function move(machine: JoinMachine): void {
+  machine.move();
+  (machine.directory.identity ?? assert.fail(`${machine.name} has no identity`)).leavesEpoch = true;
+}
+
+function wipe(machine: JoinMachine): void {
+  machine.directory = new WatchedDirectory();
+}
+
+/** Fails if a write that begins from now on is acknowledged, or if one of the machines starts its member. */
+function* requireWaiting(stage: JoinStage, machines: readonly JoinMachine[]): Waiting {
+  const sinceMs = stage.nowMs;
+  for (const _ of wait(stage, WATCHED_MS)) {
+    assert.ok(stage.writes.lastAcknowledgedBeganMs < sinceMs, "a write is acknowledged");
+    for (const { name, member } of machines) assert.ok(member === undefined, `${name} has started its member`);
+    yield;
+  }
+}
+
+episode("a majority that has moved waits, and continues with its ids once the last voter has moved", function* (stage) {
+  const [ids, majority] = [stage.machines.map(idOn), stage.machines.slice(1)];
+  reboot(stage, majority, move);
+  yield* requireWaiting(stage, majority);
+  reboot(stage, stage.machines.slice(0, 1), move);
+  reboot(stage, majority, () => undefined); // their flags get its new address
+  yield* recovery(stage);
+  assert.equal(stage.counts["runs with an exclusion"], 0);
+  assert.deepEqual(stage.machines.map(idOn), ids);
+});
+
+episode("an empty majority begins no cluster while the only member with data is down", function* (stage) {
+  const [survivor = assert.fail(), ...majority] = stage.machines;
+  const start = survivor.crash("power failure", stage.timeline.random("crash"));
+  reboot(stage, majority, wipe);
+  yield* requireWaiting(stage, majority);
+  start();
+  yield* requireWaiting(stage, majority);
+});
+
+episode("when every disk is lost, an empty cluster begins under another id", function* (stage) {
+  reboot(stage, stage.machines, wipe);
+  yield* recovery(stage);
+  const [lost, begun = assert.fail("no cluster has begun")] = stage.judge.clusters;
+  assert.notEqual(begun.id, lost?.id);
+  assert.notDeepEqual(lost?.acknowledged, []);
+  for (const { member } of stage.machines) {
+    const { store } = member?.served.watchable ?? assert.fail("a host is no member");
+    for (const key of lost?.acknowledged ?? []) assert.equal(store.countKeys({ key: Buffer.from(key) }), 0);
+  }
+});
