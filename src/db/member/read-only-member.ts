@@ -36,7 +36,7 @@ export function startReadOnlyMember(config: MemberConfig, { clock, storage, api 
   replayLog(replica);
   // Without its peers it can never catch up.
   const firstCatchUp = storage.needsCatchUp ? { isDone: isAlone, awaited: Promise.resolve() } : undefined;
-  const loop = { handle: () => undefined };
+  const loop = { handle: () => undefined, isEnded: true };
   const member = new ReplicatedMember(
     { clusterId, memberId, replica, loop, clock, peers: NO_PEERS, engines, firstCatchUp },
     { ...config, readOnly: { isAlone } },
