@@ -115,27 +115,30 @@ testOnStage("a member that resumes after a pause extends the leases that have ex
   assertTime(await stage.timeOf(stage.untilKeys("k", 0)), 0, 5000);
 });
 
-testOnStage(
-  "a full quota stops puts, leases and locks, but no read, deletion, renewal or watch",
-  async (stage) => {
-    const { client } = stage.program();
-    const lock = await client.lock("held", { ttlSeconds: 3 });
-    const watcher = client.watch("k/0", { without: "puts" });
-    await watcher.ready();
-    const full = { name: "RpcError", code: "resource-exhausted" };
-    await assert.rejects(async () => {
-      for (let at = 0; at < 100; at++) await client.put(`k/${at}`, Buffer.alloc(50_000));
-    }, full);
-    const refused = [client.put("k", "v"), client.grantLease(60), client.lock("name"), client.increment("n")];
-    await Promise.all(refused.map((call) => assert.rejects(call, full)));
-    await stage.sleep(10_000);
-    assert.deepEqual([lock.lost.aborted, (await client.delete("k/0")).deleted], [false, 1]);
-    assert.equal((await watcher[Symbol.asyncIterator]().next()).value?.events[0]?.type, "delete");
-    await lock.release();
-    assert.equal(await client.lockHolder("held"), undefined);
-  },
-  { config: { quotaBytes: 300_000 } },
-);
+const SMALL = { quota: { quotaBytes: 300_000 }, memory: { memory: { storeBytes: 300_000, writeBytes: 2 ** 27 } } };
+
+for (const [limit, config] of Object.entries(SMALL))
+  testOnStage(
+    `a full ${limit} stops puts, leases and locks, but no read, deletion, renewal or watch`,
+    async (stage) => {
+      const { client } = stage.program();
+      const lock = await client.lock("held", { ttlSeconds: 3 });
+      const watcher = client.watch("k/0", { without: "puts" });
+      await watcher.ready();
+      const full = { name: "RpcError", code: "resource-exhausted" };
+      await assert.rejects(async () => {
+        for (let at = 0; at < 100; at++) await client.put(`k/${at}`.padEnd(at && 50_000), "");
+      }, full);
+      const refused = [client.put("k", "v"), client.grantLease(60), client.lock("name"), client.increment("n")];
+      await Promise.all(refused.map((call) => assert.rejects(call, full)));
+      await stage.sleep(10_000);
+      assert.deepEqual([lock.lost.aborted, (await client.delete("k/0")).deleted], [false, 1]);
+      assert.equal((await watcher[Symbol.asyncIterator]().next()).value?.events[0]?.type, "delete");
+      await lock.release();
+      assert.equal(await client.lockHolder("held"), undefined);
+    },
+    { config },
+  );
 
 function rolesOf({ run }: Stage): { readonly leader: string; readonly followers: readonly string[] } {
   const leader = run.leader ?? assert.fail("no member leads");

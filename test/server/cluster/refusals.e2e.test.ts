@@ -15,6 +15,7 @@ test("a request that no leader has accepted is definitely refused", async (t) =>
   const isLeaderless = async (): Promise<boolean> =>
     (await (await fetch(`${clientUrl}/health`)).text()).includes("NO LEADER");
   await eventually("it has no leader", isLeaderless); // until then, it appends writes to its log
+  assert.equal((await fetch(`${clientUrl}/health`)).status, 503);
   const channel = await Channel.connect(clientUrl);
   t.after(() => channel.close());
   const added = await callRpc(channel, "MemberAdd", { peerURLs: ["http://127.0.0.1:1"] });

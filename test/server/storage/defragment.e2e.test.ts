@@ -25,6 +25,7 @@ test("defragmenting waits for a long command and its commit, instead of doing th
       engines: { sizes: () => ({ bytesOnDisk: 0, bytesInUse: 0 }), defragment: () => Promise.resolve() },
       peers: { activeForMs: () => undefined, askToTransfer: () => Promise.resolve("not-leader") },
       loop: {
+        isEnded: false,
         // The first event is the read index, the second the flush.
         handle: () => {
           seen.push(store.isApplying || store.pendingWrites > 100);
