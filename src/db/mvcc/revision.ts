@@ -51,8 +51,14 @@ function writeUint32(bytes: Uint8Array, at: number, value: number): void {
   bytes[at + 3] = value;
 }
 
+/**
+ * V8 keeps any product with 2^32 as a float, even 0. The index would then hold each revision of each key in an object of
+ * its own.
+ */
 function readUint64(bytes: Uint8Array, at: number): number {
-  return readUint32(bytes, at) * TWO_TO_32 + readUint32(bytes, at + 4);
+  const high = readUint32(bytes, at);
+  const low = readUint32(bytes, at + 4);
+  return high === 0 ? low : high * TWO_TO_32 + low;
 }
 
 function readUint32(bytes: Uint8Array, at: number): number {
