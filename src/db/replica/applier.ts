@@ -1,7 +1,8 @@
 // The apply loop: executes committed entries in order, each exactly once, against the store or the cluster state.
 //
 // A long command, such as a range deletion, runs in steps of a few ms. Between two steps the member sends and answers
-// heartbeats, but applies, commits and installs nothing else.
+// heartbeats, but applies, commits and installs nothing else. Many short commands are divided into turns in the same way:
+// a member that lags may have seconds of them to apply.
 
 import { assert, type Steps } from "../../base/index.ts";
 import type { Entry, LogIndex, Membership, Term } from "../../raft/index.ts";
@@ -15,6 +16,11 @@ import type { ClockReading } from "./leases/cluster-clock.ts";
 import type { Claim } from "./writes/proposals.ts";
 import { spaceFor } from "./writes/quota.ts";
 import type { Writes } from "./writes/writes.ts";
+
+/** The bytes of commands after which the rest waits for the next turn: about 1,000 small puts. */
+const TURN_BYTES = 256 * 1024;
+/** The same while the log takes too much memory. It is as much as a socket delivers in a turn, so the log stops growing. */
+const HURRIED_TURN_BYTES = 2 * 1024 * 1024;
 
 /** Callbacks for the side effects of applying an entry. */
 export interface ApplyListener {
@@ -52,6 +58,7 @@ export class Applier {
   private appliedTerm: Term = 0;
   private pendingChange: PendingChange | undefined;
   private inFlight: Steps<void> | undefined;
+  private bytesSincePause = 0;
 
   constructor(context: ReplicaContext, writes: Writes, listener: ApplyListener) {
     this.context = context;
@@ -96,8 +103,9 @@ export class Applier {
     // A store received from the leader may be ahead of the log that came with it.
     if (index <= this._appliedIndex) return;
     assert(index === this._appliedIndex + 1, "entries are applied in order, each once");
-    if (entry.type === "command") this.execute(entry, timeMs);
-    else this.end(entry, undefined);
+    if (entry.type !== "command") return this.end(entry, undefined);
+    this.execute(entry, timeMs);
+    this.pauseIfDue(entry);
   }
 
   /** Starts work that must finish before the next entry is applied, and runs its first step. */
@@ -110,6 +118,14 @@ export class Applier {
   /** Takes the next step. */
   proceed(): void {
     if (this.inFlight?.next().done === true) this.inFlight = undefined;
+  }
+
+  private pauseIfDue({ command }: CommandEntry): void {
+    const { node, limits } = this.context;
+    this.bytesSincePause += command.length;
+    const isDue = this.bytesSincePause >= (node.logBytes > limits.logBytesMax ? HURRIED_TURN_BYTES : TURN_BYTES);
+    if (isDue && !this.isBusy) this.begin(pause());
+    if (this.isBusy) this.bytesSincePause = 0;
   }
 
   private execute(entry: CommandEntry, timeMs: number | undefined): void {
@@ -236,4 +252,8 @@ function isClusterCommand(command: MemberCommand): command is ClusterCommand & A
     default:
       return false;
   }
+}
+
+function* pause(): Steps<void> {
+  yield;
 }
