@@ -1,0 +1,182 @@
+// A store at its quota: fills three members with small keys in random order. Then it reads all keys in one range, takes a backup, restarts a
+// follower and adds a member. Exits with status 1 if that caused an election in this checkout's cluster.
+//
+//   node bench/full-store.ts [--keys 7000000] [--sides keelson,etcd]
+//
+// A side is `keelson`, `etcd`, or the directory of an earlier release after its `npm run setup`. The default number of keys fills 99 % of
+// the default quota. Each row shows the members that do the work of a step: their mean CPU time, and the maximum of the other figures.
+// The memory leaves out mapped files. With fewer than a million keys, a new member may receive the log instead of the store.
+import { once } from "node:events";
+import { existsSync } from "node:fs";
+import { connect } from "node:http2";
+import path from "node:path";
+import { setTimeout as delay } from "node:timers/promises";
+import { parseArgs } from "node:util";
+import { Client, op } from "../src/client/index.ts";
+import { Cluster, type ClusterOptions } from "../test/support/cluster/cluster.ts";
+import type { MemberProcess } from "../test/support/cluster/member-process.ts";
+import { eventually } from "../test/support/eventually.ts";
+import { wholeNumber } from "./command-line.ts";
+import { short } from "./peer/report.ts";
+import { encodeRange, keyOf } from "./peer/requests.ts";
+import { anonymousBytes, cpuSeconds } from "./peer/usage.ts";
+import { repeat, times } from "./repeat.ts";
+import { Turns } from "./turns.ts";
+
+const VALUE = new Uint8Array(256).fill(0x61);
+const PUTS_PER_TXN = 100;
+const WRITERS = 8;
+const SAMPLE_MS = 100;
+/** Members commit their last rows within this time. */
+const SETTLE_MS = 2000;
+const STEP_MS_MAX = 1_800_000;
+const WINDOW_BYTES = 2 ** 24;
+/** etcd's quota counts the pages of its file. And it would send its log to the new member, instead of a snapshot. */
+const ETCD_FLAGS = ["--quota-backend-bytes", "8000000000", "--snapshot-count", "2000"];
+
+/** The members that a step measures, by the name of their row. */
+type Rows = Readonly<Record<string, readonly MemberProcess[]>>;
+
+const { values: flags } = parseArgs({
+  options: { keys: { type: "string", default: "7000000" }, sides: { type: "string", default: "keelson,etcd" } },
+});
+const keys = wholeNumber("keys", flags.keys);
+const turns = new Turns();
+
+console.log(`${keys} keys of 16 bytes, values of ${VALUE.length}\n`);
+console.log(
+  "| side | step | seconds | CPU per key, µs | longest turn, ms of CPU | memory before, MiB | peak, MiB | elections |",
+);
+console.log("|---|---|---:|---:|---:|---:|---:|---:|");
+for (const side of flags.sides.split(",")) await run(side);
+
+async function run(side: string): Promise<void> {
+  const options = optionsOf(side);
+  await using cluster = await Cluster.start({ ...options, size: 3 });
+  const step = (rows: Rows, work: () => Promise<unknown>) => measure({ side, cluster, rows }, work);
+  const leader = async () => cluster.member(await cluster.leader());
+
+  await step({ load: cluster.members }, () => fill(cluster));
+  const reader = await leader();
+  await step({ range: [reader] }, () => download(reader, "KV/Range", encodeRange(2 ** 32)));
+  await step({ backup: [reader] }, () => download(reader, "Maintenance/Snapshot", new Uint8Array(5)));
+
+  const follower = cluster.member(((await cluster.leader()) + 1) % 3);
+  await follower.kill();
+  await step({ restart: [follower] }, () => start(follower));
+
+  const joiner = await cluster.createJoiner("m4");
+  joiner.checkout = options.checkout;
+  joiner.addFlags(...(options.flags ?? []));
+  const sender = await leader();
+  // Refused until the restarted member has been connected for some seconds.
+  await eventually("the member is added", () => post(sender, "cluster/member/add", { peerURLs: [joiner.peerUrl] }));
+  await step({ "a new member": [joiner], "its leader": [sender] }, () => start(joiner));
+}
+
+function optionsOf(side: string): ClusterOptions {
+  if (side === "etcd") return { product: "etcd", flags: ETCD_FLAGS };
+  return side === "keelson" ? { product: "keelson" } : { product: "keelson", checkout: path.resolve(side) };
+}
+
+async function measure(
+  { side, cluster, rows }: { readonly side: string; readonly cluster: Cluster; readonly rows: Rows },
+  work: () => Promise<unknown>,
+): Promise<void> {
+  const termBefore = await termOf(cluster);
+  const meters = await Promise.all(Object.entries(rows).map(([name, members]) => startMeter(name, members)));
+  const began = performance.now();
+  await work();
+  const seconds = short((performance.now() - began) / 1000);
+  const readings = await Promise.all(meters.map((stop) => stop()));
+  const elections = (await termOf(cluster)) - termBefore;
+  if (elections > 0 && side === "keelson") process.exitCode = 1;
+  for (const [name, ...figures] of readings)
+    console.log(`| ${[side, name, seconds, ...figures, elections].join(" | ")} |`);
+}
+
+/** Returns a function that ends the measurement, and gives the name and the figures of the row. Members may start meanwhile. */
+async function startMeter(name: string, members: readonly MemberProcess[]): Promise<() => Promise<readonly string[]>> {
+  const cpu = () => cpuSeconds(members.map(({ pid }) => pid)) / members.length;
+  const mebibytes = () =>
+    Math.max(...members.map(({ pid }) => (pid === undefined ? 0 : anonymousBytes(pid)))) / 2 ** 20;
+  const longestTurnMs = async () => {
+    const probed = members.filter(({ product, isRunning }) => product === "keelson" && isRunning);
+    return Math.max(...(await Promise.all(probed.map((member) => turns.longestMs(member)))));
+  };
+  await longestTurnMs();
+  const before = { cpu: cpu(), memory: mebibytes() };
+  let peak = before.memory;
+  const sampler = setInterval(() => {
+    peak = Math.max(peak, mebibytes());
+  }, SAMPLE_MS).unref();
+  return async () => {
+    clearInterval(sampler);
+    const microseconds = (1e6 * (cpu() - before.cpu)) / keys;
+    return [name, ...[microseconds, await longestTurnMs(), before.memory, peak].map(short)];
+  };
+}
+
+async function fill(cluster: Cluster): Promise<void> {
+  const client = new Client({ endpoints: cluster.clientUrls });
+  await repeat(WRITERS, times(keys / PUTS_PER_TXN), (txn) => {
+    const first = txn * PUTS_PER_TXN;
+    const length = Math.min(PUTS_PER_TXN, keys - first);
+    // An odd factor permutes the numbers below 2^32.
+    const puts = Array.from({ length }, (_, at) => op.put(keyOf(Math.imul(first + at, 2654435761) >>> 0), VALUE));
+    // An election may fail a transaction.
+    return eventually("the keys are put", () =>
+      client
+        .txn()
+        .do(...puts)
+        .commit(),
+    );
+  });
+  await client.close();
+  await Promise.all(cluster.members.map(serving));
+  await delay(SETTLE_MS);
+}
+
+/** Calls a method whose responses hold every value, and drops them as they arrive. */
+async function download({ clientUrl }: MemberProcess, method: string, request: Uint8Array): Promise<void> {
+  const session = connect(clientUrl, { settings: { initialWindowSize: WINDOW_BYTES } });
+  await once(session, "connect");
+  session.setLocalWindowSize(WINDOW_BYTES);
+  const headers = { ":method": "POST", "content-type": "application/grpc", te: "trailers" };
+  const call = session.request({ ...headers, ":path": `/etcdserverpb.${method}` });
+  let bytes = 0;
+  call.on("data", (chunk: Uint8Array) => {
+    bytes += chunk.length;
+  });
+  await once(call.end(request), "end");
+  session.close();
+  if (bytes < keys * VALUE.length) throw new Error(`${method} returned only ${bytes} bytes`);
+}
+
+/** The turn in which Node loads the program doesn't count. It is over when the member logs its first line. */
+async function start(member: MemberProcess): Promise<void> {
+  const logged = existsSync(member.logFile) ? member.log.length : 0;
+  member.start();
+  await eventually(`${member.name} logs a line`, () => member.log.length > logged);
+  if (member.product === "keelson") await turns.longestMs(member);
+  await serving(member);
+}
+
+/** Waits until the member has all keys, which a linearizable read proves. */
+async function serving(member: MemberProcess): Promise<void> {
+  const read = async () => !member.isRunning || post(member, "kv/range", { key: btoa("key") });
+  await eventually(`${member.name} answers a read`, read, { timeoutMs: STEP_MS_MAX });
+  if (!member.isRunning) throw new Error(`${member.name} has exited`);
+}
+
+async function termOf({ members }: Cluster): Promise<number> {
+  const running = members.filter(({ isRunning }) => isRunning);
+  const statuses = await Promise.all(running.map((member) => post(member, "maintenance/status", {})));
+  return Math.max(...statuses.map(({ raftTerm }) => Number(raftTerm)));
+}
+
+async function post({ clientUrl }: MemberProcess, route: string, request: object): Promise<Record<string, unknown>> {
+  const response = await fetch(`${clientUrl}/v3/${route}`, { method: "POST", body: JSON.stringify(request) });
+  if (!response.ok) throw new Error(`${route}: ${await response.text()}`);
+  return (await response.json()) as Record<string, unknown>;
+}
