@@ -183,16 +183,17 @@ test("NODE_COMPILE_CACHE takes precedence over XDG_CACHE_HOME, and that over the
 
 test("a start that runs while another one writes leaves one whole file", async () => {
   const program = new Installation();
-  // The first start runs the second one halfway through its write.
+  // The first start runs two others halfway through its write.
   program.install(`const fs = require("node:fs");
     if (!process.env.IS_SECOND) fs.writeFileSync = (file, bytes) => {
       fs.writeSync(file, bytes.subarray(0, 100));
       const words = [...process.execArgv, process.argv[1]];
-      require("node:child_process").execFileSync(process.execPath, words, { stdio: "inherit", env: { ...process.env, IS_SECOND: "1" } });
+      for (const _ of [1, 2])
+        require("node:child_process").execFileSync(process.execPath, words, { stdio: "inherit", env: { ...process.env, IS_SECOND: "1" } });
       fs.writeSync(file, bytes.subarray(100));
     };
     importMeta.saveCode();`);
-  assert.deepEqual([await program.run(), await program.run()], ["compiled\ncompiled\n", "cached\n"]);
+  assert.deepEqual([await program.run(), await program.run()], ["compiled\ncompiled\ncached\n", "cached\n"]);
   assert.ok(program.file);
 });
 
