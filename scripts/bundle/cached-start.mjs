@@ -22,7 +22,7 @@ const CHECKSUM_BYTES = 4;
 
 const program = path.basename(import.meta.filename, ".mjs");
 const filename = path.join(import.meta.dirname, `${program}.js`);
-const source = fs.readFileSync(filename);
+let source = fs.readFileSync(filename);
 const user = process.geteuid?.();
 const directory = cacheDirectory();
 /** V8 refuses code that was compiled under other flags, but of the source it compares only the length. */
@@ -32,9 +32,12 @@ const key = crc32(
 );
 const file = directory && path.join(directory, `${program}-${key.toString(16)}`);
 
-const cachedData = file && ignoringSystemErrors(readCode);
+let cachedData = file && ignoringSystemErrors(readCode);
 const script = new Script(source.toString(), { filename, cachedData });
 let isSaved = cachedData !== undefined && !script.cachedDataRejected;
+// V8 has copied them, and a member would keep their 6 MB for its whole life.
+source = undefined;
+cachedData = undefined;
 import.meta.saveCode = () => {
   if (file && !isSaved) ignoringSystemErrors(writeCode);
   isSaved = true;
