@@ -53,7 +53,10 @@ export const PERFORMANCE_PAGE: Page<PerformanceResults> = {
       ],
     },
     printed("embedded", ["open", "stop"]),
+    printed("calls"),
     printed("logins"),
+    printed("million"),
+    printed("quota"),
     printed("deletion", ["seconds", "elections", "longest turn of each member, ms of CPU"]),
     printed("expiry"),
     printed("bystanders"),
@@ -212,7 +215,9 @@ function readme(results: PerformanceResults): string[] {
 
 /** The table that a part printed: its first column and the named ones, by default all. */
 function printed(
-  part: "embedded" | "logins" | "deletion" | "expiry" | "bystanders" | "simulator" | "testing" | "checker",
+  part: {
+    [Name in keyof PerformanceResults]: PerformanceResults[Name] extends Tabulated ? Name : never;
+  }[keyof PerformanceResults],
   columns?: readonly string[],
 ): Block<PerformanceResults> {
   const write = ({ command, head, rows }: Tabulated): string[] => {

@@ -28,7 +28,10 @@ export interface PerformanceResults {
   readonly nats: Compare;
   readonly redlock: Tabulated & { readonly redis: string };
   readonly embedded: Tabulated;
+  readonly calls: Tabulated;
   readonly logins: Tabulated;
+  readonly million: Tabulated;
+  readonly quota: Tabulated;
   readonly deletion: Tabulated;
   readonly expiry: Tabulated;
   readonly bystanders: Tabulated;
@@ -50,7 +53,10 @@ export const PERFORMANCE_PARTS: Parts<PerformanceResults> = {
     run: async (command) => ({ ...(await tableFrom(command)), redis: redisVersion() }),
   }),
   embedded: embedded(1, "bench/embedded.ts", { real: "11", tiny: "1" }),
+  calls: embedded(2, "bench/embedded-calls/main.ts", { real: "--calls 1000", tiny: "--calls 8" }),
   logins: embedded(4, "bench/login-store.ts", { real: "100000", tiny: "100" }),
+  million: fullStore(6, "--keys 1000000 --sides keelson,etcd"),
+  quota: fullStore(20, "--sides keelson"),
   deletion: largeDeletion("node bench/large-deletion.ts"),
   expiry: largeDeletion("node bench/large-deletion.ts --only ttl"),
   bystanders: programPart({
@@ -110,6 +116,11 @@ function embedded(minutes: number, file: string, size: Record<"real" | "tiny", s
       return tableFrom(command);
     },
   });
+}
+
+function fullStore(minutes: number, real: string): Part<Tabulated> {
+  const size = { real, tiny: "--keys 1000 --sides keelson" };
+  return programPart({ minutes, command: "node bench/full-store.ts", size, run: tableFrom });
 }
 
 function largeDeletion(program: string): Part<Tabulated> {
