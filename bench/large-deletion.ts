@@ -6,19 +6,15 @@
 // With `--only ttl`, it instead puts keys with a TTL, and measures how late the last of them is deleted.
 //
 // On each member, the watchers divide the keys among themselves.
-import { existsSync, readFileSync, rmSync } from "node:fs";
-import path from "node:path";
 import { setTimeout as delay } from "node:timers/promises";
-import { pathToFileURL } from "node:url";
 import { parseArgs } from "node:util";
 import { Client, op } from "../src/client/index.ts";
 import { Cluster } from "../test/support/cluster/cluster.ts";
 import type { MemberProcess } from "../test/support/cluster/member-process.ts";
-import { temporaryDirectory } from "../test/support/temporary-directory.ts";
 import { LeanClient } from "./peer/lean-client.ts";
 import { encodeWatch, eventsIn, keyOf, METHODS } from "./peer/requests.ts";
 import { repeat, times } from "./repeat.ts";
-import { DIRECTORY_VARIABLE } from "./turn-probe.ts";
+import { Turns } from "./turns.ts";
 
 const PUTS_PER_TXN = 125;
 const WRITERS = 8;
@@ -34,10 +30,7 @@ const { values: flags } = parseArgs({
 const keys = Number(flags.keys);
 const watchers = Number(flags.watchers);
 
-const notes = temporaryDirectory();
-const probe = pathToFileURL(path.join(import.meta.dirname, "turn-probe.ts"));
-const { NODE_OPTIONS = "" } = process.env;
-Object.assign(process.env, { NODE_OPTIONS: `${NODE_OPTIONS} --import=${probe}`, [DIRECTORY_VARIABLE]: notes });
+const turns = new Turns();
 const cluster = await Cluster.start({ product: "keelson", size: 3 });
 const client = new Client({ endpoints: cluster.clientUrls });
 try {
@@ -138,26 +131,15 @@ async function watch({ clientUrl }: MemberProcess): Promise<{ readonly done: Pro
 
 async function phase(name: string, work: () => Promise<unknown>, since?: number): Promise<void> {
   const termBefore = await term();
-  await Promise.all(cluster.members.map(longestTurnMs));
+  const longestTurns = () => Promise.all(cluster.members.map((member) => turns.longestMs(member)));
+  await longestTurns();
   const began = since ?? performance.now();
   await work();
   const seconds = ((performance.now() - began) / 1000).toFixed(1);
-  const turns = await Promise.all(cluster.members.map(longestTurnMs));
+  const longestMs = await longestTurns();
   const elections = (await term()) - termBefore;
   if (elections > 0) process.exitCode = 1;
-  console.log(`| ${name} | ${seconds} | ${elections} | ${turns.join(", ")} |`);
-}
-
-/** The longest turn since the last call. */
-async function longestTurnMs(member: MemberProcess): Promise<number> {
-  const file = path.join(notes, String(member.pid));
-  rmSync(file, { force: true });
-  member.signal("SIGUSR2");
-  while (!existsSync(file)) {
-    if (!member.isRunning) throw new Error(`${member.name} has exited`);
-    await delay(POLL_MS);
-  }
-  return Math.round(Number(readFileSync(file, "utf8")));
+  console.log(`| ${name} | ${seconds} | ${elections} | ${longestMs.join(", ")} |`);
 }
 
 async function term(): Promise<number> {
