@@ -20,7 +20,7 @@ const QUERIES = ["listeners", "rawListeners", "listenerCount"] as const;
 
 /** The signal handlers of one life. */
 export class Signals {
-  readonly handlers = new EventEmitter().setMaxListeners(0);
+  readonly handlers: EventEmitter = new EventEmitter().setMaxListeners(0);
   readonly options: SignalOptions;
   /** A module that has added a handler for SIGTERM, and that the app shares with the test. */
   sharedFile: string | undefined;
