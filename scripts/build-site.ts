@@ -72,6 +72,16 @@ const withoutJsonSchema: Plugin = {
   },
 };
 
+/** The playground runs scenarios, and the systems `full` and `join` have none. So it never explains their rules. */
+const withoutOtherRules: Plugin = {
+  name: "without-other-rules",
+  setup({ onLoad }) {
+    onLoad({ filter: /[\\/]src[\\/]lab[\\/]rules[\\/](?:full|join|transport)\.ts$/ }, ({ path: file }) => ({
+      contents: `export const ${path.basename(file, ".ts").toUpperCase()}_RULES = {};`,
+    }));
+  },
+};
+
 const PLAYGROUND_WORKER = path.join(web, "playground", "worker.ts");
 
 /** `import { script } from "./file.ts?script"` gives the bundled file as text, and `import { style } from "./file.css?style"` a style sheet. */
@@ -85,7 +95,8 @@ const fileText: Plugin = {
     onLoad({ filter: /./, namespace: "script" }, (file) => textOf("script", file));
     onLoad({ filter: /./, namespace: "style" }, (file) => textOf("style", file));
     const textOf = async (name: string, { path: file }: { readonly path: string }): Promise<OnLoadResult> => {
-      const plugins = file === PLAYGROUND_WORKER ? [plantedBugs, withoutJsonSchema, withoutUnusedReexports] : [];
+      const plugins =
+        file === PLAYGROUND_WORKER ? [plantedBugs, withoutJsonSchema, withoutOtherRules, withoutUnusedReexports] : [];
       const { outputFiles, metafile } = await build({
         ...options,
         entryPoints: [file],
