@@ -95,8 +95,7 @@ const fileText: Plugin = {
     onLoad({ filter: /./, namespace: "script" }, (file) => textOf("script", file));
     onLoad({ filter: /./, namespace: "style" }, (file) => textOf("style", file));
     const textOf = async (name: string, { path: file }: { readonly path: string }): Promise<OnLoadResult> => {
-      const plugins =
-        file === PLAYGROUND_WORKER ? [plantedBugs, withoutJsonSchema, withoutOtherRules, withoutUnusedReexports] : [];
+      const plugins = file === PLAYGROUND_WORKER ? [plantedBugs, withoutJsonSchema, withoutUnusedReexports] : [];
       const { outputFiles, metafile } = await build({
         ...options,
         entryPoints: [file],
@@ -115,20 +114,16 @@ const SELF = "function keelsonPage(){";
 
 /** Builds all pages. Throws when a source is wrong; esbuild has printed where. */
 export async function buildSite({ outDirectory = site } = {}): Promise<void> {
-  const { outputFiles } = await build({
-    ...options,
-    entryPoints: {
-      playground: "playground/main.tsx",
-      trace: "trace/main.tsx",
-      cluster: "cluster/main.tsx",
-      style: "shared/theme.css",
-    },
-    outdir: outDirectory,
-    write: false,
-    plugins: [fileText, withoutUnusedReexports],
-  });
+  const bundle = async (entryPoints: Record<string, string>, ...own: Plugin[]) => {
+    const plugins = [fileText, ...own, withoutUnusedReexports];
+    return (await build({ ...options, entryPoints, outdir: outDirectory, write: false, plugins })).outputFiles;
+  };
+  const bundles = await Promise.all([
+    bundle({ playground: "playground/main.tsx" }, withoutOtherRules),
+    bundle({ trace: "trace/main.tsx", cluster: "cluster/main.tsx", style: "shared/theme.css" }),
+  ]);
   mkdirSync(outDirectory, { recursive: true });
-  for (const { path: file, text, contents } of outputFiles) {
+  for (const { path: file, text, contents } of bundles.flat()) {
     const isTrace = path.basename(file) === "trace.js";
     replaceFile(file, isTrace ? Buffer.from(`(${SELF}${text}})();\n`) : contents);
   }
