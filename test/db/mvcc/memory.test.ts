@@ -26,7 +26,7 @@ function put(store: Store, key: number, lease = 0n): void {
   store.apply({ type: "put", request: { key: bytesOf(`/registry/pods/${key}`), value: bytesOf("value"), lease } });
 }
 
-test("a store takes no more heap after a restart than before", () => {
+test("a store takes about as much heap after a restart as before", () => {
   const write = (store: Store, key: number): void => put(store, key);
   const engine = new MemoryEngine();
   const stored = new Store(engine);
@@ -37,7 +37,8 @@ test("a store takes no more heap after a restart than before", () => {
   const between = heapBytes();
   const opened = new Store(engine);
   const [writtenBytes, openedBytes] = [between - start, heapBytes() - between];
-  assert(openedBytes <= writtenBytes, `${openedBytes} bytes, against ${writtenBytes}`);
+  // Compiled code and the fill of the tree's leaves differ a little. Two boxed numbers per key would add a fifth.
+  assert(openedBytes <= 1.1 * writtenBytes, `${openedBytes} bytes, against ${writtenBytes}`);
   assert.deepEqual([stored.liveKeys, written.liveKeys, opened.liveKeys], [KEYS, KEYS, KEYS]);
 });
 
