@@ -35,7 +35,7 @@ const SHARED_PROCESSES = [
 /** Exceptions: these files change globals or the working directory, or measure their process. */
 const OWN_PROCESSES = [
   "test/client/{event-loop/*,documentation,javascript}.test.ts",
-  "test/db/mvcc/memory.test.ts",
+  "test/db/mvcc/{,reopened-}memory.test.ts",
   "src/course/runner/processes/replica-command.test.ts",
   "src/db/adapters/{lmdb/lmdb-engine,peers/tcp-transport}.test.ts",
   "src/protocol/http2/message-reader.test.ts",

@@ -26,22 +26,6 @@ function put(store: Store, key: number, lease = 0n): void {
   store.apply({ type: "put", request: { key: bytesOf(`/registry/pods/${key}`), value: bytesOf("value"), lease } });
 }
 
-test("a store takes about as much heap after a restart as before", () => {
-  const write = (store: Store, key: number): void => put(store, key);
-  const engine = new MemoryEngine();
-  const stored = new Store(engine);
-  for (let key = 0; key < KEYS; key++) write(stored, key);
-  stored.commit(1);
-  const start = heapBytes();
-  const written = filled(write);
-  const between = heapBytes();
-  const opened = new Store(engine);
-  const [writtenBytes, openedBytes] = [between - start, heapBytes() - between];
-  // Compiled code and the fill of the tree's leaves differ a little. Two boxed numbers per key would add a fifth.
-  assert(openedBytes <= 1.1 * writtenBytes, `${openedBytes} bytes, against ${writtenBytes}`);
-  assert.deepEqual([stored.liveKeys, written.liveKeys, opened.liveKeys], [KEYS, KEYS, KEYS]);
-});
-
 const cases: Readonly<Record<string, (store: Store, key: number) => void>> = {
   "keys of one version": (store, key) => put(store, key),
   "keys of four versions": (store, key) => {
