@@ -50,7 +50,7 @@ export interface Comparison {
 type Server = Pick<ClusterOptions, "product" | "checkout">;
 
 const OWN: Server = { product: "keelson" };
-const RELEASE = "59485f49";
+const RELEASE = "756280a2";
 
 export const COMPARISONS: ReadonlyMap<string, Comparison> = new Map([
   [
