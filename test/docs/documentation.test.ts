@@ -35,10 +35,10 @@ test("the messages that docs/operate/operating.md explains are those of the prog
   }
 });
 
-test("the reasons that docs/operate/joining.md explains are those of the program", () => {
+test("the reasons that docs/reference/joining-rules.md explains are those of the program", () => {
   const starts = ["auto-start", "open-data", "replacement"].map((name) => `src/server/start/${name}.ts`);
   const source = [...starts, "src/db/join/admission.ts"].map(read).join("\n");
-  const [, , ...rows] = tableAfter(read("docs/operate/joining.md"), "## When a member waits");
+  const [, , ...rows] = tableAfter(read("docs/reference/joining-rules.md"), "## Reasons to wait");
   assert.ok(rows.length > 6);
   for (const part of rows.flatMap(([reason = ""]) => reason.split(/: | X |\.\.\./)))
     assert.ok(source.includes(part.trim()), `no message has "${part.trim()}"`);

@@ -1,5 +1,5 @@
 // The rules of --initial-cluster-state=auto: what a member without a usable identity does, how the leader admits it and
-// repairs its cluster, and how two clusters stay apart. See docs/operate/joining.md.
+// repairs its cluster, and how two clusters stay apart. See docs/reference/joining-rules.md.
 export {
   addressRefusal,
   JOIN_VERSION,

@@ -60,7 +60,7 @@ export const EPISODE_KINDS = [
 
 export type EpisodeKind = (typeof EPISODE_KINDS)[number];
 
-/** The rows of the table in docs/operate/joining.md, and the starts without `auto`. */
+/** The rows of "The decision" in docs/reference/joining-rules.md, and the starts without `auto`. */
 const STARTS = [
   "starts: restart",
   "starts: new cluster",
