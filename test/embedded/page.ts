@@ -8,5 +8,5 @@ const page = readFileSync(path.join(ROOT, "docs", "use/embedded.md"), "utf8");
 const blocks = [...page.matchAll(/^```[jt]s\n(.*?)^```/gms)].map(([, code = ""]) => code);
 assert.equal(blocks.length, 5, "every block has a test");
 
-const [worker = "", alone = "", copy = "", nextConfig = "", nextDatabase = ""] = blocks;
+const [alone = "", worker = "", copy = "", nextConfig = "", nextDatabase = ""] = blocks;
 export const EXAMPLES = { worker, alone, copy, nextConfig, nextDatabase };
