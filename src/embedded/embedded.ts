@@ -14,7 +14,7 @@ import {
 } from "../client/internal/index.ts";
 import { warnOfBuildDirectory } from "./build-directory.ts";
 import type { MemberProcess } from "./member-process.ts";
-import { launchOf, type OpenOptions, pathOf } from "./options.ts";
+import { type OpenOptions, pathOf, prepareLaunch } from "./options.ts";
 import { PrivateMember } from "./private-member.ts";
 import { EMBEDDED_ENDPOINT, LockLeases, runDirectoryOf } from "./run/index.ts";
 import { SharedMember } from "./shared/shared-member.ts";
@@ -34,7 +34,7 @@ const lockLeases = new LockLeases();
  */
 export async function open(options: OpenOptions<string | URL> = {}): Promise<Embedded> {
   requireNode(process.versions.node);
-  const launch = launchOf(options);
+  const launch = prepareLaunch(options);
   if (environment?.redirection() !== undefined) return simulated();
   const member = launch.shared ? new SharedMember(launch, launch.shared) : new PrivateMember(launch);
   try {
@@ -42,7 +42,8 @@ export async function open(options: OpenOptions<string | URL> = {}): Promise<Emb
     if (!launch.isTemporary) warnOfBuildDirectory(member.dir);
     const run = runDirectoryOf(member.dir);
     const db = new Embedded(member, options.credentials ?? undefined);
-    if (isOn(options.releaseOnExit ?? options.shared)) db.connection.lockLeaseId = () => lockLeases.nextIn(run, member);
+    if (isOn(options.releaseOnExit ?? options.shared))
+      db.connection.lockLeaseId = () => lockLeases.issueId(run, member);
     return db;
   } catch (error) {
     await member.stop();

@@ -4,13 +4,13 @@ import { once } from "node:events";
 import { test } from "node:test";
 import { loadConfig, type ServerConfig } from "../server/index.ts";
 import { compareCluster } from "./member/recorded-cluster.ts";
-import { inTermsOfOptions, launchOf, type OpenOptions } from "./options.ts";
+import { inTermsOfOptions, type OpenOptions, prepareLaunch } from "./options.ts";
 import { isNewer } from "./shared/answer.ts";
 
 const cluster = { a: "10.0.0.1:2380", b: "b.internal:2381", c: "[fd00::3]:2380" };
 const tls = { ca: { file: "ca.crt" }, cert: "certificate", key: Buffer.from("key") };
 
-const configOf = (options: OpenOptions): ServerConfig => loadConfig(launchOf(options).flags, {}).config;
+const configOf = (options: OpenOptions): ServerConfig => loadConfig(prepareLaunch(options).flags, {}).config;
 const peerUrlsOf = (options: OpenOptions): string =>
   configOf(options)
     .listenPeerUrls.map(({ url }) => url)
@@ -37,7 +37,7 @@ test("a member listens on its address in the cluster, or on all addresses if tha
 });
 
 test("secrets stay out of the flags, and files stay where they are", () => {
-  const { flags, secrets } = launchOf({ name: "a", cluster, tls, secret: "hush" });
+  const { flags, secrets } = prepareLaunch({ name: "a", cluster, tls, secret: "hush" });
   assert.deepEqual(secrets, { "<secret>": "hush", "<tls.cert>": "certificate", "<tls.key>": "key" });
   assert.ok(flags.includes("--peer-secret-file=<secret>"));
   assert.ok(flags.includes(`--peer-trusted-ca-file=${process.cwd()}/ca.crt`));
@@ -45,8 +45,8 @@ test("secrets stay out of the flags, and files stay where they are", () => {
 
 test("a path may be a file: URL", () => {
   const urls = { dir: new URL("file:///srv/my%20app/data"), restoreFrom: new URL("file:///backup.db"), shared: true };
-  assert.deepEqual(launchOf(urls), launchOf({ ...urls, dir: "/srv/my app/data", restoreFrom: "/backup.db" }));
-  assert.throws(() => launchOf({ dir: new URL("https://example.org/data") }), /dir must be .* a file: URL/);
+  assert.deepEqual(prepareLaunch(urls), prepareLaunch({ ...urls, dir: "/srv/my app/data", restoreFrom: "/backup.db" }));
+  assert.throws(() => prepareLaunch({ dir: new URL("https://example.org/data") }), /dir must be .* a file: URL/);
 });
 
 test("invalid and contradictory options are refused", () => {
@@ -71,23 +71,24 @@ test("invalid and contradictory options are refused", () => {
     [{ flags: { "config-file": "member.yaml" } }, /would override config-file/],
     [{ flags: { cors: {} } }, /the flag cors must be a string/],
   ];
-  for (const [options, message] of cases) assert.throws(() => launchOf(options as OpenOptions), message);
+  for (const [options, message] of cases) assert.throws(() => prepareLaunch(options as OpenOptions), message);
 });
 
 test("an unknown option gives a warning that names the right one", async () => {
-  launchOf({ dataDir: "./data" } as OpenOptions);
+  prepareLaunch({ dataDir: "./data" } as OpenOptions);
   const [{ message }] = await once(process, "warning");
   assert.match(message, /open: the unknown option "dataDir" is ignored.*\bdir\b/);
 });
 
 test("a dir that is given but undefined gives a warning", async () => {
-  launchOf({ dir: undefined });
+  prepareLaunch({ dir: undefined });
   const [{ message }] = await once(process, "warning");
   assert.match(message, /^open: dir is undefined, so the data is deleted at the end/);
 });
 
 test("programs agree on a cluster whatever the order of its members, but not with another secret", () => {
-  const of = (options: OpenOptions) => launchOf({ dir: "data", shared: true, name: "a", cluster, ...options }).shared;
+  const of = (options: OpenOptions) =>
+    prepareLaunch({ dir: "data", shared: true, name: "a", cluster, ...options }).shared;
   assert.deepEqual(of({ cluster: Object.fromEntries(Object.entries(cluster).reverse()) }), of({}));
   assert.notEqual(of({ secret: "one" })?.cluster, of({ secret: "another" })?.cluster);
 });

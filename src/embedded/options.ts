@@ -74,9 +74,9 @@ const COMPACTION_FLAGS: Flags = { "auto-compaction-retention": "1h", "auto-compa
 /** A slow turn of a member without peers causes no election, and is normal on a busy machine. */
 const ALONE_FLAGS: Flags = { "warning-apply-duration": "24h" };
 
-/** Throws TypeError or EndpointError for options that are invalid or contradict each other. */
-export function launchOf(unchecked: OpenOptions<string | URL>): Launch {
-  const options = checked(unchecked);
+/** Warns of doubtful options. Throws TypeError or EndpointError for those that are invalid or contradict each other. */
+export function prepareLaunch(unchecked: OpenOptions<string | URL>): Launch {
+  const options = checkAndNormalize(unchecked);
   const { dir, heapMb, restoreFrom } = options;
   const { flags: security, secrets } = securityOf(options);
   const flags = flagsOf(options, security);
@@ -141,7 +141,7 @@ function isFileUrl(value: unknown): value is URL {
 }
 
 /** Checks the options, drops those that are null, and replaces URLs by paths. */
-function checked(given: OpenOptions<string | URL>): OpenOptions {
+function checkAndNormalize(given: OpenOptions<string | URL>): OpenOptions {
   checkOptions("open", given, RULES);
   const options: OpenOptions<string | URL> = withoutAbsent(given);
   const { dir, restoreFrom, shared, cluster, secret, tls } = options;

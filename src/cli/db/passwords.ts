@@ -29,13 +29,13 @@ export function splitCredentials(text: string): { readonly user: string; readonl
 
 /** Asks on the terminal; otherwise takes the next line of standard input. Throws ConfigError if there is none. */
 async function typedPassword(question: string): Promise<string> {
-  const password = process.stdin.isTTY === true ? await typedLine(question) : await pipedLine();
+  const password = process.stdin.isTTY === true ? await promptForLine(question) : await readPipedLine();
   if (password === undefined) throw new ConfigError("no password given");
   return password;
 }
 
 /** Prompts for a line without echoing it. Resolves to undefined after Ctrl-C or Ctrl-D. */
-async function typedLine(question: string): Promise<string | undefined> {
+async function promptForLine(question: string): Promise<string | undefined> {
   writeStderr(question);
   const { createInterface } = await import("node:readline"); // most commands don't need it
   const silent = new Writable({ write: (_bytes, _encoding, done) => done() });
@@ -49,7 +49,7 @@ async function typedLine(question: string): Promise<string | undefined> {
 }
 
 /** Reads one line and leaves the rest in the stream: a command may need two passwords. Throws InputError. */
-async function pipedLine(): Promise<string | undefined> {
+async function readPipedLine(): Promise<string | undefined> {
   const { stdin } = process;
   stdin.ref?.(); // files have neither ref nor unref
   try {

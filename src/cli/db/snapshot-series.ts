@@ -37,7 +37,7 @@ export async function saveInSeries(directory: string, { keep, makeRoom, save }: 
   const file = path.join(directory, `snapshot-${new Date().toISOString().replace(/[-:]|\.\d+/g, "")}.db`);
   await save({ path: file, reserve: makeRoom ? (bytes) => reserve(directory, bytes) : undefined });
   // The new file comes first even if the clock was set back.
-  const series = [file, ...seriesIn(directory).filter((other) => other !== file)].map(snapshotAt);
+  const series = [file, ...seriesIn(directory).filter((other) => other !== file)].map(inspectSnapshot);
   const superseded = new Set(expendable(series));
   for (const [position, snapshot] of series.entries()) {
     if (position === 0) continue;
@@ -53,14 +53,14 @@ function reserve(directory: string, bytes: number): void {
   const { bavail, bsize } = statfsSync(directory);
   const lackingBytes = bytes * OVERHEAD_FACTOR - bavail * bsize;
   if (lackingBytes <= 0) return;
-  const doomed = toDeleteForRoom(seriesIn(directory).map(snapshotAt), lackingBytes);
+  const doomed = toDeleteForRoom(seriesIn(directory).map(inspectSnapshot), lackingBytes);
   const outcome = doomed === undefined ? "even without the older ones" : "so fewer than --keep remain";
   writeStderr(`warning: ${directory} has no room for a snapshot of ${bytes} bytes, ${outcome}; enlarge the disk\n`);
   for (const { file } of doomed ?? []) remove(file);
 }
 
 /** A file that can't be read may be a good snapshot, and must not stop further ones. */
-function snapshotAt(file: string): Snapshot {
+function inspectSnapshot(file: string): Snapshot {
   const bytes = statSync(file, { throwIfNoEntry: false })?.size ?? 0;
   try {
     return { file, bytes, origin: readOrigin(file) };

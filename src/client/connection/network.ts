@@ -37,7 +37,7 @@ export function tcpNetwork(tls: TlsConnector | undefined): Network {
     refresh: () => tls?.refresh(),
     addressesOf: ({ host }, signal) => RESOLVER.addressesOf(host, signal),
     connect: (endpoint, address) => {
-      const stream = socketTo(endpoint, address, tls);
+      const stream = openSocket(endpoint, address, tls);
       const attempt = { isSecure: endpoint.isSecure, isEncrypted: false, hasCertificate: tls?.hasCertificate === true };
       stream.once("secureConnect", () => {
         attempt.isEncrypted = true;
@@ -59,7 +59,7 @@ export function dialerNetwork(dialer: Dialer): Network {
   };
 }
 
-function socketTo({ isSecure, host, port }: Endpoint, address: string, tls: TlsConnector | undefined): net.Socket {
+function openSocket({ isSecure, host, port }: Endpoint, address: string, tls: TlsConnector | undefined): net.Socket {
   if (!isSecure) return net.connect({ host: address, port, noDelay: true, keepAlive: true });
   assert(tls !== undefined, "a secure endpoint comes with options for TLS");
   return tls.connect({ address, port, host });

@@ -39,7 +39,7 @@ export class LockLeases {
   readonly #recorded = new Map<string, string>();
 
   /** A new id, whose series is recorded in the directory `run`; without `readsLists`, as a member of 0.3.0 needs it. */
-  nextIn(run: string, { readsLists }: { readonly readsLists: boolean }): bigint {
+  issueId(run: string, { readsLists }: { readonly readsLists: boolean }): bigint {
     if (BigInt.asUintN(Number(COUNTER_BITS), this.#next) === 0n) this.#beginSeries();
     try {
       this.#record(path.join(run, `holder-${readsLists ? "" : `${this.#series}-`}${this.#process}`));

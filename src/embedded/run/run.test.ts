@@ -32,14 +32,14 @@ test("after a million locks, a second series is recorded", async () => {
   const run = temporaryDirectory();
   const leases = new LockLeases();
   const used = new Set<bigint>();
-  for (let count = 0; count <= 2 ** 20; count++) used.add(seriesOf(leases.nextIn(run, LISTS)));
+  for (let count = 0; count <= 2 ** 20; count++) used.add(seriesOf(leases.issueId(run, LISTS)));
   assert.deepEqual([await recordedIn(run), used.size], [used, 2]);
 });
 
 test("the threads of a process have one file, which gets a series again after a deletion", async () => {
   const run = temporaryDirectory();
   const threads = [new LockLeases(), new LockLeases(), new LockLeases()];
-  const lockAll = () => new Set(threads.map((leases) => seriesOf(leases.nextIn(run, LISTS))));
+  const lockAll = () => new Set(threads.map((leases) => seriesOf(leases.issueId(run, LISTS))));
   const used = lockAll();
   const [holder = assert.fail("no file"), ...others] = holdersIn(run);
   assert.partialDeepStrictEqual(holder, ownIdentity());
@@ -51,7 +51,7 @@ test("the threads of a process have one file, which gets a series again after a 
 
 test("a member of 0.3.0 finds the series in a file's name, and so does this one", async () => {
   const run = temporaryDirectory();
-  const series = seriesOf(new LockLeases().nextIn(run, { readsLists: false }));
+  const series = seriesOf(new LockLeases().issueId(run, { readsLists: false }));
   const [, named] = /^holder-([0-9a-f]{1,11})-[1-9]\d{0,8}-\d+-[0-9a-f]+$/.exec(readdirSync(run).join()) ?? [];
   assert.deepEqual([BigInt(`0x${named}`), await recordedIn(run)], [series, new Set([series])]);
 });

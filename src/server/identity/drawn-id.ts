@@ -10,7 +10,7 @@ import type { DataLayout } from "./layout.ts";
 type Directory = Pick<DataLayout, "member">;
 
 /** Draws the id at the first call for a directory. Throws ServerConfigError if its file is damaged. */
-export function drawnId(layout: Directory, files: FileSystem, runtime: Runtime): bigint {
+export function ensureDrawnId(layout: Directory, files: FileSystem, runtime: Runtime): bigint {
   const present = readDrawnId(layout, files);
   if (present !== undefined) return present;
   const id = drawId(runtime);

@@ -2,7 +2,7 @@
 // with member-record.ts.
 export { awaitUnlocked, lockData, lockDataForReading } from "./data-lock.ts";
 export { DirectoryChangedError, watchDirectories } from "./directory-watch.ts";
-export { drawId, drawnId, forgetDrawnId, readDrawnId } from "./drawn-id.ts";
+export { drawId, ensureDrawnId, forgetDrawnId, readDrawnId } from "./drawn-id.ts";
 export {
   backupHash,
   type ClusterOrigin,

@@ -37,7 +37,7 @@ import { ServerConfigError } from "../config/config-error.ts";
 import type { StartConfig } from "../config/start-config.ts";
 import { isSecure } from "../config/values.ts";
 import { drawId, type MemberIdentity, originOf } from "../identity/index.ts";
-import { withIpv6 } from "../ports/dual-stack.ts";
+import { probeIpv6Twins } from "../ports/dual-stack.ts";
 import { removeStaleSocket } from "../ports/stale-socket.ts";
 import { RefusalLog } from "../tls/refusal-log.ts";
 import { announce, notifyUnfit } from "./join-requests.ts";
@@ -166,7 +166,7 @@ export class Peers implements MemberPeers {
         get memberId() {
           return nodeIdOf(self.identity.memberId);
         },
-        listen: (await withIpv6(config.listenPeerUrls, log)).map((endpoint) => ({
+        listen: (await probeIpv6Twins(config.listenPeerUrls, log)).map((endpoint) => ({
           host: endpoint.host === "localhost" ? "127.0.0.1" : endpoint.host,
           port: endpoint.port,
           ipv6Only: endpoint.ipv6Only,

@@ -13,7 +13,7 @@ const schema = z.object({ processId: decimalId, peerClusterId: decimalId, member
 export type RemoteProcess = z.infer<typeof schema>;
 
 /** The answers that arrive in time. Only processes with --initial-cluster-state=auto answer. */
-export async function processesAt(
+export async function askProcesses(
   peerUrls: readonly string[],
   access: PeerAccess & { readonly timeoutMs?: number },
 ): Promise<readonly RemoteProcess[]> {
@@ -26,7 +26,7 @@ export async function callBack(
   { peerUrls, processId }: JoinRequest,
   access: PeerAccess,
 ): Promise<readonly (bigint | undefined)[]> {
-  const processes = await processesAt(peerUrls, access);
+  const processes = await askProcesses(peerUrls, access);
   if (processes.length > 0 || processId !== undefined) return processes.map((process) => process.processId);
   // A newcomer of an earlier release can show only that a process like itself runs there.
   return (await askEach(peerUrls, "/version", access)).map(() => undefined);

@@ -22,7 +22,10 @@ const UNSUPPORTED = ["EAFNOSUPPORT", "EPROTONOSUPPORT", "EADDRNOTAVAIL"];
  * The URLs, followed by an IPv6 twin of each that has 0.0.0.0 and a fixed port. There is no twin if another URL names
  * an IPv6 address for that port, or if the machine has no IPv6. Any other reason is logged.
  */
-export async function withIpv6(urls: readonly ParsedUrl[], log: Pick<EventLog, "warn">): Promise<readonly ListenUrl[]> {
+export async function probeIpv6Twins(
+  urls: readonly ParsedUrl[],
+  log: Pick<EventLog, "warn">,
+): Promise<readonly ListenUrl[]> {
   const twins: ListenUrl[] = [];
   for (const wildcard of urls.filter(({ host, port }) => host === "0.0.0.0" && port !== 0)) {
     const { url, host, port } = wildcard;

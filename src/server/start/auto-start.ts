@@ -20,7 +20,7 @@ import type { StartConfig } from "../config/start-config.ts";
 import {
   type ClusterOrigin,
   dataLayout,
-  drawnId,
+  ensureDrawnId,
   forgetDrawnId,
   type MemberIdentity,
   MemberRecord,
@@ -111,7 +111,7 @@ export class AutoStart {
 
   /** The caller has locked the directory, and closed the files of `former`. */
   constructor(config: StartConfig, former: FormerData | undefined, ports: AutoStartPorts) {
-    const id = former === undefined ? drawnId(dataLayout(config), ports.files, ports.runtime) : undefined;
+    const id = former === undefined ? ensureDrawnId(dataLayout(config), ports.files, ports.runtime) : undefined;
     const { name, initialAdvertisePeerUrls: peerUrls, initialCluster: seeds, initialClusterToken: token } = config;
     const { record, moved } = former ?? {};
     const identity = record?.identity;

@@ -8,7 +8,7 @@ import { isSameEpoch, peerClusterId } from "../../db/join/index.ts";
 import { sleep } from "../../db/member/index.ts";
 import type { StartConfig } from "../config/start-config.ts";
 import type { MemberIdentity, MemberRecord } from "../identity/index.ts";
-import { askBy, type PeerAccess, processesAt } from "../peers/index.ts";
+import { askBy, askProcesses, type PeerAccess } from "../peers/index.ts";
 import { type WaitOptions, WaitReporter } from "./wait-reporter.ts";
 
 /** Short, because every restart waits this long if the member can't call itself. */
@@ -51,7 +51,7 @@ async function callOwnUrls(
   // A member that can't call itself isn't worth a warning.
   const quiet = { sockets, secret, runtime, timeoutMs: TIMEOUT_MS };
   const deadlineMs = runtime.clock.now() + TIMEOUT_MS;
-  const answers = await processesAt(urls, quiet);
+  const answers = await askProcesses(urls, quiet);
   const others = answers.filter((answer) => answer.processId !== processId);
   // An original of an earlier release, or without `auto`, has no /process. This process has no /members yet.
   const members = answers.length < urls.length && runtime.clock.now() < deadlineMs ? await askBy(quiet)(urls) : [];

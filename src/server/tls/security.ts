@@ -15,7 +15,7 @@ import { RefusalLog } from "./refusal-log.ts";
 import { Reloaded, type ReloadedOptions } from "./reloaded.ts";
 import { secretIn } from "./secret-file.ts";
 import { SecureSockets } from "./secure-sockets.ts";
-import { withSelfSigned } from "./self-signed.ts";
+import { ensureSelfSigned } from "./self-signed.ts";
 import {
   type CertificateExpiry,
   createTlsContext,
@@ -77,7 +77,7 @@ export class Security {
   static async open(config: ServerConfig, log: Logger, repaired?: () => void): Promise<Security> {
     const { clients, peers, peerSecretFile, inMemory } = config.security;
     for (const weakness of weaknessesOf(config)) log.warn(weakness);
-    const certified = (side: TlsSettings): Promise<TlsSettings> => withSelfSigned(side, config, { log, repaired });
+    const certified = (side: TlsSettings): Promise<TlsSettings> => ensureSelfSigned(side, config, { log, repaired });
     const parts = {
       renew: () => Promise.all([clients, peers].map(certified)),
       clients: await openSide(await certified(clients), log),

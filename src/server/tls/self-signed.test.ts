@@ -8,14 +8,14 @@ import { temporaryDirectory } from "../../../test/support/temporary-directory.ts
 import { DAY_MS } from "../certificates/index.ts";
 import { loadConfig } from "../config/server-config.ts";
 import { Security } from "./security.ts";
-import { withSelfSigned } from "./self-signed.ts";
+import { ensureSelfSigned } from "./self-signed.ts";
 
 test("--auto-tls creates a certificate for this member's addresses, and keeps it while it is valid", async () => {
   const dataDir = temporaryDirectory();
   const certificateOf = async (...flags: string[]): Promise<X509Certificate | undefined> => {
     const words = [`--data-dir=${dataDir}`, "--listen-client-urls=https://10.0.0.1:2379", ...flags];
     const { config } = loadConfig([...words, "--advertise-client-urls=https://db.example:2379"], {});
-    const { certificate } = await withSelfSigned(config.security.clients, config, { log: pino({ enabled: false }) });
+    const { certificate } = await ensureSelfSigned(config.security.clients, config, { log: pino({ enabled: false }) });
     if (certificate === undefined) return undefined;
     assert.equal(statSync(certificate.keyFile).mode & 0o777, 0o600);
     return new X509Certificate(readFileSync(certificate.certFile));

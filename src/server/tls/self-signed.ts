@@ -27,7 +27,7 @@ type Need = { readonly type: "missing" | "expiring" } | { readonly type: "damage
  * The settings with a certificate, which is created unless there is a sound one. Settings that don't ask for one are
  * returned as they are. Rejects with the system's error if there is no usable certificate, and none can be written.
  */
-export async function withSelfSigned(
+export async function ensureSelfSigned(
   settings: TlsSettings,
   config: ServerConfig,
   { log, repaired }: RenewalReport,

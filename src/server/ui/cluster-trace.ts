@@ -124,7 +124,7 @@ function* addStates(
     const before = last;
     const changed = Object.fromEntries(Object.entries(state).filter(([field, value]) => before[field] !== value));
     last = state;
-    const changes = followed.changesTo({ index, term: lastTerm });
+    const changes = followed.advanceTo({ index, term: lastTerm });
     events.push({
       type: "state",
       at: Math.max(0, at, bornAt),

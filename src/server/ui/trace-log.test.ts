@@ -20,7 +20,7 @@ function logAfter(entries: readonly Entry[], ends: readonly (readonly [index: nu
   const followed = new FollowedLog({ entryAt: (index) => entries[index - 1], keysUpTo: entries.length });
   const state = new RunState();
   for (const [index, term] of ends)
-    state.apply({ type: "state", at: 0, replica: "m1", log: followed.changesTo({ index, term }) });
+    state.apply({ type: "state", at: 0, replica: "m1", log: followed.advanceTo({ index, term }) });
   const { log } = state.view().replicas["m1"] ?? {};
   assert.ok(log !== undefined);
   return log;
@@ -81,5 +81,5 @@ test("keys are named only up to the given index", () => {
     { index: 1, term: 1, text: "put open=…" },
     { index: 2, term: 1, text: "put …=…" },
   ];
-  assert.deepEqual(followed.changesTo({ index: 2, term: 1 }), [{ kind: "append", entries: texts }]);
+  assert.deepEqual(followed.advanceTo({ index: 2, term: 1 }), [{ kind: "append", entries: texts }]);
 });

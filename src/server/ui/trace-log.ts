@@ -42,7 +42,7 @@ export class FollowedLog {
   }
 
   /** The changes that make the log end with (index, term). */
-  changesTo({ index: last, term: lastTerm }: { readonly index: number; readonly term: number }): readonly LogChange[] {
+  advanceTo({ index: last, term: lastTerm }: { readonly index: number; readonly term: number }): readonly LogChange[] {
     if (lastTerm === 0) return []; // empty, or compacted as a whole
     const isEqual = this.#known.entryAt(last)?.term === lastTerm;
     const from = Math.max(1, last - ENTRIES_MAX + 1);

@@ -22,14 +22,14 @@ export function putCommand(): Command {
     .addHelpText("after", HELP)
     .action(async (key: string, value: string | undefined, flags: PutFlags & DatabaseFlags) => {
       if (flags.ignoreValue === true && value !== undefined) throw new ConfigError("--ignore-value allows no value");
-      const request = putRequestOf(Buffer.from(key), await valueFrom(value, flags), flags);
+      const request = putRequestOf(Buffer.from(key), await readValue(value, flags), flags);
       await inSession(flags, async ({ connection, write, print }) => {
         print(putRendering(await put(connection, request, write)));
       });
     });
 }
 
-async function valueFrom(value: string | undefined, { ignoreValue }: PutFlags): Promise<Uint8Array> {
+async function readValue(value: string | undefined, { ignoreValue }: PutFlags): Promise<Uint8Array> {
   if (ignoreValue === true) return new Uint8Array(0);
   if (value !== undefined && value !== "-") return Buffer.from(value);
   // Without a notice, `put key=value` would seem to hang.

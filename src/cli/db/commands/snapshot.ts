@@ -213,7 +213,7 @@ async function restore(
     const flags = words.slice(1);
     const { config, warnings } = loadConfig(flags, process.env);
     for (const warning of warnings) writeStderr(`keelson: warning: ${printable(warning)}\n`);
-    const { revision, keys } = await restoreSnapshot(snapshotAt(file), config, {
+    const { revision, keys } = await restoreSnapshot(chooseSnapshot(file), config, {
       skipHashCheck,
       bumpRevision,
       progress: (doneBytes, totalBytes) => display.show({ doneBytes, totalBytes }),
@@ -229,7 +229,7 @@ async function restore(
 }
 
 /** A file itself, the newest snapshot of a directory, or the directory of a member. */
-function snapshotAt(path: string): string {
+function chooseSnapshot(path: string): string {
   if (!isDirectory(path)) return path;
   const [newest] = seriesIn(path);
   if (newest === undefined) {

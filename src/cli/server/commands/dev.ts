@@ -49,7 +49,7 @@ Clients connect to the ports 2379, 22379 and 32379. Ctrl-C stops all members; th
 Exit status: 0 stopped, 1 a member cannot start, 2 invalid flags or a port in use`;
 
 async function dev(flags: DevFlags, extra: readonly string[]): Promise<void> {
-  const plan = await preparedPlan(flags);
+  const plan = await planAndPrepareCluster(flags);
   print(`starting three members on 127.0.0.1, data and logs in ${path.relative("", plan.directory) || "."}`);
   const cluster = startCluster(plan, extra);
   const signal = nextSignal();
@@ -66,7 +66,7 @@ async function dev(flags: DevFlags, extra: readonly string[]): Promise<void> {
   print("stopped");
 }
 
-async function preparedPlan(flags: DevFlags): Promise<ClusterPlan> {
+async function planAndPrepareCluster(flags: DevFlags): Promise<ClusterPlan> {
   const plan = planCluster(path.resolve(flags.dataDir), { askedPorts: askedPorts(flags), hasTls: flags.tls });
   await prepareCluster(plan);
   return plan;
