@@ -12,6 +12,17 @@ export type GoJson =
   | readonly GoJson[]
   | { readonly [name: string]: GoJson };
 
+/** Where Go's text differs from that of JSON.stringify. */
+const GO_ESCAPES: Readonly<Record<string, string>> = {
+  "<": "\\u003c",
+  ">": "\\u003e",
+  "&": "\\u0026",
+  "\u2028": "\\u2028",
+  "\u2029": "\\u2029",
+  "\\b": "\\u0008",
+  "\\f": "\\u000c",
+};
+
 /** One line of JSON, without a trailing newline. */
 export function writeJson(value: GoJson): string {
   if (typeof value === "bigint") return value.toString();
@@ -81,10 +92,8 @@ function isList(value: object): value is readonly GoJson[] {
 
 /** JSON's text, with the characters that Go escapes for the sake of HTML and JavaScript. */
 function writeString(text: string): string {
-  return JSON.stringify(text)
-    .replaceAll(/[<>&\u2028\u2029]/g, (character) => `\\u${character.charCodeAt(0).toString(16).padStart(4, "0")}`)
-    .replaceAll("\\b", "\\u0008")
-    .replaceAll("\\f", "\\u000c");
+  // Each escape is matched as a whole, so that the "b" after an escaped backslash begins none.
+  return JSON.stringify(text).replaceAll(/\\.|[<>&\u2028\u2029]/g, (token) => GO_ESCAPES[token] ?? token);
 }
 
 function pascal(name: string): string {
