@@ -334,6 +334,10 @@ test("malformed histories are told by line", () => {
   const cases: readonly (readonly [string, RegExp])[] = [
     ["", /^1: the history is empty/],
     ["nothing here\n", /^1: no operation found/],
+    ['\nrun 7\n\n{"process":0}', /^2: "run 7" is neither JSON nor EDN; remove the text before .* in line 4$/],
+    ['// run 7\n[{"process":0}]', /^1: "\/\/ run 7" is neither JSON nor EDN/],
+    ['# run 7\n{"process":0}', /^1: "# run 7" is neither JSON nor EDN/],
+    ["; made by hand\nrun 7\n{:process 0}", /^2: "run 7" is neither JSON nor EDN/],
     [log("0 :ok :read nil"), /^1: process 0 ends read without having begun it/],
     [log("0 :invoke :read nil", "0 :invoke :read nil"), /^2: process 0 begins read while its read of line 1 is open/],
     [log("0 :invoke :read nil", "0 :ok :write 1"), /^2: process 0 ends write, but began read in line 1/],

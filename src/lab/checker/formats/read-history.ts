@@ -109,9 +109,27 @@ function formatOf(text: string): Exclude<HistoryFormat, "trace"> {
   if (isLogged(text)) return "jepsen-log";
   const [first] = contentLines(text);
   if (first === undefined) throw new HistoryFormatError(1, "the history is empty");
-  if (/^[[({#]/.test(first)) return isJson(text) ? "json-lines" : "edn";
+  // In EDN, "#" begins a tag or a set. "# words" is a comment of other languages.
+  if (/^[[({#]/.test(first) && !/^#+\s+\w/.test(first)) return isJson(text) ? "json-lines" : "edn";
   for (const line of linesOf(text)) if (isJepsenEvent(line, { bare: true })) return "jepsen-log";
-  throw new HistoryFormatError(1, "no operation found: no Jepsen log, EDN, JSON lines or trace");
+  throw unknownFormat(text);
+}
+
+/** The error for a text that doesn't begin like a history. One may follow a title, a comment or a program's output. */
+function unknownFormat(text: string): HistoryFormatError {
+  let line = 0;
+  let first: { readonly line: number; readonly content: string } | undefined;
+  for (const content of linesOf(text)) {
+    line += 1;
+    if (first === undefined && isContent(content)) first = { line, content: content.trim() };
+    if (first === undefined || !/^[\s[(]*\{\s*[":]/.test(content)) continue;
+    const problem = `${excerpt(first.content)} is neither JSON nor EDN`;
+    return new HistoryFormatError(
+      first.line,
+      `${problem}; remove the text before the first operation, in line ${line}`,
+    );
+  }
+  return new HistoryFormatError(1, "no operation found: no Jepsen log, EDN, JSON lines or trace");
 }
 
 /**
@@ -131,10 +149,11 @@ function isLogged(text: string): boolean {
 
 /** The lines that are neither blank nor a comment, without what indents them. */
 function* contentLines(text: string): Generator<string> {
-  for (const line of linesOf(text)) {
-    const content = line.trimStart();
-    if (content !== "" && !content.startsWith(";")) yield content;
-  }
+  for (const line of linesOf(text)) if (isContent(line)) yield line.trimStart();
+}
+
+function isContent(line: string): boolean {
+  return /^\s*[^\s;]/.test(line);
 }
 
 /**
