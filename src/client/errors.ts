@@ -1,6 +1,6 @@
 // The client's errors, and the classification of failed calls that decides about retries.
-import { RPC_CODES, type RpcCode, RpcError } from "../protocol/etcd/index.ts";
-import { etcdCodeOf } from "./etcd-codes.ts";
+import { RPC_CODES, type RpcCode, RpcError, WAS_APPLIED } from "../protocol/etcd/index.ts";
+import { etcdCodeOf, etcdTextOf } from "./etcd-codes.ts";
 import type { CallFailure } from "./grpc/outcome.ts";
 
 /**
@@ -19,7 +19,7 @@ export class CompactedError extends RpcError {
   /** The oldest revision that can still be watched. */
   readonly compactRevision: number;
 
-  constructor(compactRevision: number, message = "etcdserver: mvcc: required revision has been compacted") {
+  constructor(compactRevision: number, message = etcdTextOf("compacted")) {
     super("out-of-range", message);
     this.compactRevision = compactRevision;
   }
@@ -38,11 +38,25 @@ export class RestoredError extends CompactedError {
   }
 }
 
+/** Why an endpoint wasn't reached. "refused-locally": by a loopback address. "silent": a timeout, or no route. */
+export type Obstacle = "not-http2" | "unknown-host" | "refused-locally" | "refused" | "silent" | "other";
+
+export interface Unreached {
+  /** As the program gave it. */
+  readonly endpoint: string;
+  readonly reason: string;
+  readonly obstacle: Obstacle;
+}
+
 /** No endpoint could be reached in time: nothing was sent. */
 export class UnreachableError extends RpcError {
-  /** `reasons`: one per endpoint, which is named as the program gave it. */
-  constructor(reasons: readonly (readonly [endpoint: string, reason: string])[]) {
-    super("unavailable", `no endpoint can be reached; ${reasons.map((pair) => pair.join(": ")).join("; ")}`);
+  /** One per endpoint. */
+  readonly obstacles: readonly Obstacle[];
+
+  constructor(endpoints: readonly Unreached[]) {
+    const reasons = endpoints.map(({ endpoint, reason }) => `${endpoint}: ${reason}`);
+    super("unavailable", `no endpoint can be reached; ${reasons.join("; ")}`);
+    this.obstacles = endpoints.map(({ obstacle }) => obstacle);
   }
 }
 
@@ -65,15 +79,12 @@ export type FailureMeaning =
 const { cancelled, unknown, internal, unavailable, "deadline-exceeded": deadlineExceeded } = RPC_CODES;
 const ABORTED = 10;
 /** Members send these before they propose anything. "leader changed" and "request timed out" come after. */
-const LEARNER = "etcdserver: rpc not supported for learner";
-const NOT_NOW = ["etcdserver: no leader", "etcdserver: not capable", LEARNER];
+const LEARNER = etcdTextOf("learner");
+const NOT_NOW = [etcdTextOf("no-leader"), etcdTextOf("not-capable"), LEARNER];
 /** Sent by members that are cut off or about to exit. etcd may append ", possibly due to connection lost". */
-const DISCONNECTED = ["etcdserver: request timed out", "etcdserver: server stopped"];
+const DISCONNECTED = [etcdTextOf("timeout"), etcdTextOf("stopped")];
 /** etcd sends these with the code UNKNOWN, also after it has proposed the request. */
-const UNDECIDED = ["etcdserver: request timed out", "etcdserver: request cancelled"];
-
-/** Comes with the code of a refusal, but after the write was applied. */
-const APPLIED = "the request was carried out";
+const UNDECIDED = [etcdTextOf("timeout"), "etcdserver: request cancelled"];
 
 const CODE_BY_STATUS = new Map<number, RpcCode>(
   Object.entries(RPC_CODES).map(([code, number]) => [number, code as RpcCode]),
@@ -107,8 +118,8 @@ export function meaningOf(failure: CallFailure, { isOnlyOne }: { readonly isOnly
   // A learner remains one until an operator promotes it, so retrying there is pointless.
   if (isOnlyOne && details === LEARNER) return "refused";
   if (NOT_NOW.includes(details)) return "not-now"; // whatever the code: etcd 3.6 has another one for learners
-  if (code === unavailable) return details === "etcdserver: unhealthy cluster" ? "refused" : "unknown";
-  if (details.startsWith(APPLIED)) return "unknown";
+  if (code === unavailable) return details === etcdTextOf("unhealthy") ? "refused" : "unknown";
+  if (details.startsWith(WAS_APPLIED)) return "unknown";
   if (UNDECIDED.some((text) => details.startsWith(text))) return "unknown";
   if (code === unknown) return /^(etcdserver|election): /.test(details) ? "refused" : "unknown";
   return [cancelled, deadlineExceeded, internal, ABORTED].some((one) => one === code) ? "unknown" : "refused";

@@ -1,85 +1,104 @@
-// The status codes of etcd's errors, by their text.
-//
-// etcd's gRPC proxy passes on the text of every error that it knows (api/v3rpc/rpctypes in etcd), but replaces the code
-// with UNKNOWN.
-import type { RpcCode } from "../protocol/etcd/index.ts";
+// The names of the errors that members send. On the wire only its text identifies an error, because many share a status
+// code. Other files ask for the name, and compare no text.
+import {
+  COUNTER_OVERFLOW,
+  NOT_A_COUNTER,
+  type RpcCode,
+  RpcError,
+  UNSUPPORTED_BY_MEMBERS,
+  WAS_APPLIED,
+} from "../protocol/etcd/index.ts";
 
-const TEXTS: readonly (readonly [code: RpcCode, texts: readonly string[]])[] = [
-  [
-    "invalid-argument",
-    [
-      "key is not provided",
-      "key not found",
-      "value is provided",
-      "lease is provided",
-      "too many operations in txn request",
-      "duplicate key given in txn request",
-      "invalid sort option",
-      "request is too large",
-      "given member URLs are invalid",
-      "user name is empty",
-      "role name is empty",
-      "authentication failed, invalid user ID or password",
-      "invalid auth management",
-      "revision of auth store is old",
-    ],
-  ],
-  ["not-found", ["requested lease not found", "member not found"]],
-  ["permission-denied", ["permission denied"]],
-  ["resource-exhausted", ["mvcc: database space exceeded", "too many requests"]],
-  [
-    "failed-precondition",
-    [
-      "lease already exists",
-      "member ID already exist",
-      "Peer URLs already exists",
-      "re-configuration failed due to not enough started members",
-      "can only promote a learner member",
-      "can only promote a learner member which is in sync with leader",
-      "too many learner members in cluster",
-      "root user does not exist",
-      "root user does not have root role",
-      "user name already exists",
-      "user name not found",
-      "role name already exists",
-      "role name not found",
-      "role is not granted to the user",
-      "permission is not granted to the role",
-      "authentication is not enabled",
-      "not leader",
-      "bad leader transferee",
-    ],
-  ],
-  [
-    "out-of-range",
-    [
-      "mvcc: required revision has been compacted",
-      "mvcc: required revision is a future revision",
-      "too large lease TTL",
-    ],
-  ],
-  [
-    "unavailable",
-    [
-      "no leader",
-      "leader changed",
-      "not capable",
-      "server stopped",
-      "request timed out",
-      "request timed out, possibly due to previous leader failure",
-      "request timed out, possibly due to connection lost",
-      "request timed out, waiting for the applied index took too long",
-      "unhealthy cluster",
-      "rpc not supported for learner",
-    ],
-  ],
-  ["data-loss", ["corrupt cluster"]],
-  ["unauthenticated", ["invalid auth token"]],
-];
+/** The codes, and the texts after "etcdserver: ", of api/v3rpc/rpctypes in etcd. */
+const ETCD_ERRORS = {
+  "empty-key": ["invalid-argument", "key is not provided"],
+  "key-not-found": ["invalid-argument", "key not found"],
+  "value-provided": ["invalid-argument", "value is provided"],
+  "lease-provided": ["invalid-argument", "lease is provided"],
+  "too-many-operations": ["invalid-argument", "too many operations in txn request"],
+  "duplicate-key": ["invalid-argument", "duplicate key given in txn request"],
+  "invalid-sort": ["invalid-argument", "invalid sort option"],
+  "request-too-large": ["invalid-argument", "request is too large"],
+  "invalid-member-urls": ["invalid-argument", "given member URLs are invalid"],
+  "empty-user": ["invalid-argument", "user name is empty"],
+  "empty-role": ["invalid-argument", "role name is empty"],
+  "wrong-password": ["invalid-argument", "authentication failed, invalid user ID or password"],
+  "invalid-auth-management": ["invalid-argument", "invalid auth management"],
+  "old-auth-revision": ["invalid-argument", "revision of auth store is old"],
+  "lease-not-found": ["not-found", "requested lease not found"],
+  "member-not-found": ["not-found", "member not found"],
+  "permission-denied": ["permission-denied", "permission denied"],
+  "no-space": ["resource-exhausted", "mvcc: database space exceeded"],
+  "too-many-requests": ["resource-exhausted", "too many requests"],
+  "lease-exists": ["failed-precondition", "lease already exists"],
+  "member-exists": ["failed-precondition", "member ID already exist"],
+  "peer-url-exists": ["failed-precondition", "Peer URLs already exists"],
+  "too-few-started": ["failed-precondition", "re-configuration failed due to not enough started members"],
+  "not-learner": ["failed-precondition", "can only promote a learner member"],
+  "learner-not-ready": ["failed-precondition", "can only promote a learner member which is in sync with leader"],
+  "too-many-learners": ["failed-precondition", "too many learner members in cluster"],
+  "no-root-user": ["failed-precondition", "root user does not exist"],
+  "no-root-role": ["failed-precondition", "root user does not have root role"],
+  "user-exists": ["failed-precondition", "user name already exists"],
+  "user-not-found": ["failed-precondition", "user name not found"],
+  "role-exists": ["failed-precondition", "role name already exists"],
+  "role-not-found": ["failed-precondition", "role name not found"],
+  "role-not-granted": ["failed-precondition", "role is not granted to the user"],
+  "permission-not-granted": ["failed-precondition", "permission is not granted to the role"],
+  "auth-not-enabled": ["failed-precondition", "authentication is not enabled"],
+  "not-leader": ["failed-precondition", "not leader"],
+  "bad-transferee": ["failed-precondition", "bad leader transferee"],
+  compacted: ["out-of-range", "mvcc: required revision has been compacted"],
+  "future-revision": ["out-of-range", "mvcc: required revision is a future revision"],
+  "ttl-too-large": ["out-of-range", "too large lease TTL"],
+  "no-leader": ["unavailable", "no leader"],
+  "leader-changed": ["unavailable", "leader changed"],
+  "not-capable": ["unavailable", "not capable"],
+  stopped: ["unavailable", "server stopped"],
+  timeout: ["unavailable", "request timed out"],
+  "timeout-leader-failed": ["unavailable", "request timed out, possibly due to previous leader failure"],
+  "timeout-connection-lost": ["unavailable", "request timed out, possibly due to connection lost"],
+  "timeout-not-applied": ["unavailable", "request timed out, waiting for the applied index took too long"],
+  unhealthy: ["unavailable", "unhealthy cluster"],
+  learner: ["unavailable", "rpc not supported for learner"],
+  corrupt: ["data-loss", "corrupt cluster"],
+  "invalid-token": ["unauthenticated", "invalid auth token"],
+} as const satisfies Record<string, readonly [code: RpcCode, text: string]>;
 
-const CODE_BY_TEXT = new Map(TEXTS.flatMap(([code, texts]) => texts.map((text) => [`etcdserver: ${text}`, code])));
+/** Other errors, by the start of their text. */
+const PREFIXES = [
+  ["applied", WAS_APPLIED],
+  ["unsupported-by-members", UNSUPPORTED_BY_MEMBERS],
+  ["not-a-counter", NOT_A_COUNTER],
+  ["counter-overflow", COUNTER_OVERFLOW],
+  ["message-too-large", "grpc: received message larger than max"],
+] as const;
 
-/** The code with which a member sends this text; undefined: the text isn't one of etcd's. */
+/** A member of Keelson stops decoding such a request, so it hasn't applied it. */
+const TOO_DEEP = /^grpc: error unmarshalling request: .*nested too deeply$/;
+
+type EtcdErrorName = keyof typeof ETCD_ERRORS;
+export type ErrorName = EtcdErrorName | (typeof PREFIXES)[number][0] | "nested-too-deeply";
+
+const NAME_BY_TEXT = new Map((Object.keys(ETCD_ERRORS) as EtcdErrorName[]).map((name) => [etcdTextOf(name), name]));
+
+/** Undefined for any other error. */
+export function errorNameOf(error: unknown): ErrorName | undefined {
+  if (!(error instanceof RpcError)) return undefined;
+  const { message } = error;
+  if (TOO_DEEP.test(message)) return "nested-too-deeply";
+  return NAME_BY_TEXT.get(message) ?? PREFIXES.find(([, prefix]) => message.startsWith(prefix))?.[0];
+}
+
+export function etcdTextOf(name: EtcdErrorName): string {
+  return `etcdserver: ${ETCD_ERRORS[name][1]}`;
+}
+
+/**
+ * The code with which a member sends this text; undefined: the text isn't one of etcd's. etcd's gRPC proxy passes on
+ * these texts, but replaces their code with UNKNOWN.
+ */
 export function etcdCodeOf(text: string): RpcCode | undefined {
-  return CODE_BY_TEXT.get(text);
+  const name = NAME_BY_TEXT.get(text);
+  return name && ETCD_ERRORS[name][0];
 }

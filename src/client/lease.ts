@@ -11,6 +11,7 @@ import { checkLeniently, checkValue, type Identified, idOf, is, signalOf, warnOn
 import type { CallOptions, Cancellable, Connection } from "./connection/connection.ts";
 import type { Token } from "./connection/sign-in.ts";
 import { closedError, IndeterminateError, rpcErrorOf } from "./errors.ts";
+import { errorNameOf, etcdTextOf } from "./etcd-codes.ts";
 import { StreamError } from "./grpc/call-stream.ts";
 import { LeaseExpiry } from "./lease-expiry.ts";
 import { performance } from "./real-time.ts";
@@ -37,17 +38,15 @@ const RENEWAL_SHARE = 1 / 3;
 const RETRY_PAUSE_MS = 100;
 /** The codes of a refused renewal that are no reason to switch members: every member would send the same. */
 const REFUSALS: readonly RpcCode[] = ["not-found", "permission-denied", "unauthenticated"];
-const ALREADY_EXISTS = "etcdserver: lease already exists";
-const NOT_FOUND = "etcdserver: requested lease not found";
 
 /** Whether a member has refused a request because its lease doesn't exist. */
 export function isLeaseMissing(error: unknown): boolean {
-  return error instanceof RpcError && error.message === NOT_FOUND;
+  return errorNameOf(error) === "lease-not-found";
 }
 
 /** Whether a member has refused to grant a lease because its id is taken. */
 export function isLeaseTaken(error: unknown): boolean {
-  return error instanceof RpcError && error.message === ALREADY_EXISTS;
+  return errorNameOf(error) === "lease-exists";
 }
 
 /**
@@ -88,7 +87,7 @@ async function requestRenewal(
       stream.on("error", (error) => reject(error instanceof StreamError ? rpcErrorOf(error) : error));
       stream.once("end", () => reject(new RpcError("unavailable", "the stream ended without an answer")));
     });
-    if (response.TTL <= 0n) throw new RpcError("not-found", NOT_FOUND);
+    if (response.TTL <= 0n) throw new RpcError("not-found", etcdTextOf("lease-not-found"));
     return response;
   } catch (error) {
     if (!(error instanceof RpcError) || !REFUSALS.includes(error.code)) connection.moveOn(endpoint);

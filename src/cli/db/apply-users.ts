@@ -1,7 +1,8 @@
 // The changes that give a cluster the users and roles of a file. Only differences are written: setting a password again
 // would end its tokens.
 import { printable } from "../../base/index.ts";
-import { AuthCalls, keyRange, type Permission, RpcError } from "../../client/index.ts";
+import { AuthCalls, keyRange, type Permission } from "../../client/index.ts";
+import { errorNameOf } from "../../client/internal/index.ts";
 import { writeStderr, writeStdout } from "../../platform/terminal/index.ts";
 import { Auth } from "../../protocol/etcd/proto/index.ts";
 import { rangeText } from "./output/auth-renderings.ts";
@@ -81,7 +82,7 @@ async function signsIn({ connection, read }: Session, request: Login): Promise<b
     await connection.unary(Auth.method.authenticate, request, read);
     return true;
   } catch (error) {
-    if (error instanceof RpcError && error.message.includes("invalid user ID or password")) return false;
+    if (errorNameOf(error) === "wrong-password") return false;
     throw error;
   }
 }

@@ -59,6 +59,6 @@ export function reportFailedEndpoints<T>(
   });
   const [first] = answers;
   if (answered.length === 0 && first !== undefined && "error" in first)
-    writeStderr(hintLine(first.error.message, process.stderr));
+    writeStderr(hintLine(first.error, process.stderr));
   return answered;
 }

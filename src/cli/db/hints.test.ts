@@ -1,21 +1,25 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
+import { RpcError } from "../../client/index.ts";
+import { type Obstacle, UnreachableError } from "../../client/internal/index.ts";
 import { hintLine, unreachableHint } from "./hints.ts";
 
-const cureOf = (reason: string): string => unreachableHint(`no endpoint can be reached; h:1: ${reason}`) ?? "none";
+const cureOf = (...obstacles: readonly Obstacle[]): string =>
+  unreachableHint(new UnreachableError(obstacles.map((obstacle) => ({ endpoint: "h:1", reason: "", obstacle })))) ??
+  "none";
 
-test("the hint for an unreachable member depends on the reason", () => {
-  assert.match(cureOf("connect ECONNREFUSED 127.0.0.1:1"), /`npm start`/);
-  assert.match(cureOf("connect ECONNREFUSED ::1:1"), /`npm start`/);
-  assert.match(cureOf("connect ECONNREFUSED 192.0.2.1:1"), /--listen-client-urls/);
-  assert.match(cureOf("getaddrinfo ENOTFOUND h"), /host name/);
-  assert.match(cureOf("no connection in time"), /--dial-timeout/);
-  assert.equal(cureOf("the server speaks no TLS; use http://"), "none");
+test("the hint for an unreachable member depends on the obstacle", () => {
+  assert.match(cureOf("refused-locally"), /`npm start`/);
+  assert.match(cureOf("refused"), /--listen-client-urls/);
+  assert.match(cureOf("unknown-host"), /host name/);
+  assert.match(cureOf("silent"), /--dial-timeout/);
+  assert.match(cureOf("silent", "not-http2"), /peer port/);
+  assert.equal(cureOf("other"), "none");
 });
 
 test("etcd's errors get a hint on a terminal only", () => {
-  const error = "etcdserver: user name is empty";
+  const error = new RpcError("invalid-argument", "etcdserver: user name is empty");
   assert.match(hintLine(error, { isTTY: true }), /^Hint: authentication is on: sign in with --user NAME.*\n$/);
   assert.equal(hintLine(error, {}), "");
-  assert.equal(hintLine("etcdserver: key not found", { isTTY: true }), "");
+  assert.equal(hintLine(new RpcError("invalid-argument", "etcdserver: key not found"), { isTTY: true }), "");
 });

@@ -3,6 +3,7 @@
 import { Command, InvalidArgumentError, Option } from "commander";
 import { messageOf, printable } from "../../base/index.ts";
 import { addressOf, type Connection, EndpointError, IndeterminateError, RpcError } from "../../client/index.ts";
+import { errorNameOf } from "../../client/internal/index.ts";
 import { EMBEDDED_ENDPOINT, hasRunningMember } from "../../embedded/run/index.ts";
 import { writeStderr } from "../../platform/terminal/index.ts";
 import { ConfigError } from "../flags.ts";
@@ -141,10 +142,10 @@ export class CommandFailure extends Error {
 /** Prints a call's error and sets the exit status. Rethrows other errors. */
 function reportFailure(error: unknown): void {
   if (!(error instanceof RpcError) && !(error instanceof CommandFailure)) throw error;
-  const isUnknown = error instanceof IndeterminateError && !error.message.includes("was carried out");
+  const isUnknown = error instanceof IndeterminateError && errorNameOf(error) !== "applied";
   const doubt = isUnknown ? " (whether it was carried out is unknown)" : "";
-  const hint = unreachableHint(error.message);
-  const end = hint === undefined ? `\n${hintLine(error.message, process.stderr)}` : `; ${hint}\n`;
+  const hint = unreachableHint(error);
+  const end = hint === undefined ? `\n${hintLine(error, process.stderr)}` : `; ${hint}\n`;
   writeStderr(`Error: ${printable(error.message)}${doubt}${end}`);
   process.exitCode = 1;
 }

@@ -1,12 +1,11 @@
 // Retries for commands that bring the cluster into a given state, and so may start over at any point.
 import { setTimeout as delay } from "node:timers/promises";
 import { IndeterminateError, type RpcCode, RpcError } from "../../client/index.ts";
+import { errorNameOf } from "../../client/internal/index.ts";
 import { CommandFailure, type Session } from "./session.ts";
 
 const PAUSE_MS = 250;
 const TRANSIENT_CODES: readonly RpcCode[] = ["unavailable", "deadline-exceeded"];
-/** A new cluster gives this answer until all its members have connected. */
-const VERSION_UNKNOWN = "not all members are known to support this request";
 
 /** A condition that an attempt needs, and that may hold later. */
 export class NotYet extends CommandFailure {}
@@ -14,7 +13,9 @@ export class NotYet extends CommandFailure {}
 /** Whether an error may pass by itself, as during an election or a restart. */
 export function isTransient(error: unknown): error is Error {
   if (error instanceof NotYet || error instanceof IndeterminateError) return true;
-  return error instanceof RpcError && (TRANSIENT_CODES.includes(error.code) || error.message.includes(VERSION_UNKNOWN));
+  // A new cluster gives this answer until all its members have connected.
+  if (errorNameOf(error) === "unsupported-by-members") return true;
+  return error instanceof RpcError && TRANSIENT_CODES.includes(error.code);
 }
 
 /** Repeats `attempt` after transient errors. No attempt begins after --command-timeout. */

@@ -14,6 +14,7 @@ import { CallQueue, type QueuedCall } from "./call-queue.ts";
 import { dial, isSameTarget, type MemberLink } from "./dial.ts";
 import type { Network } from "./network.ts";
 import { headersOf } from "./request-headers.ts";
+import { unreached } from "./unreached.ts";
 
 export interface PickFirstOptions extends LivenessOptions {
   /** At least one, in the order in which they are tried. */
@@ -27,7 +28,6 @@ export interface PickFirstOptions extends LivenessOptions {
 const STAGGER_MS = 250;
 /** The minimum time between new connections to an address that has just failed. */
 const REDIAL_PAUSE_MS = 250;
-const NOT_IN_TIME = "no connection in time";
 const NO_STREAMS = "the server accepts no calls on a new connection";
 
 /** A request that `close` sends without waiting for its answer. */
@@ -91,7 +91,7 @@ export class PickFirst {
 
   /** The error of a call whose dial timeout passes before the search ends. */
   notInTime(): UnreachableError {
-    return new UnreachableError(this.#endpoints.map(({ text }) => [text, NOT_IN_TIME]));
+    return new UnreachableError(this.#endpoints.map(({ text }) => unreached(text)));
   }
 
   /** Ends all calls. `cleanups` are still sent if a member is connected. */
@@ -156,9 +156,10 @@ export class PickFirst {
       if (link.channel.canOpen && !this.#end.signal.aborted) return link;
       link.destroy();
       this.#demote(link);
-      return new UnreachableError([[link.endpoint.text, NO_STREAMS]]);
+      return new UnreachableError([{ endpoint: link.endpoint.text, reason: NO_STREAMS, obstacle: "other" }]);
     } catch (error) {
-      return new UnreachableError(endpoints.map((endpoint, at) => [endpoint.text, reasonOf(error, at)]));
+      const errors: readonly unknown[] = error instanceof AggregateError ? error.errors : [];
+      return new UnreachableError(endpoints.map(({ text }, at) => unreached(text, errors[at])));
     } finally {
       dialed();
       end[Symbol.dispose]();
@@ -203,10 +204,4 @@ export class PickFirst {
     this.#left = [...this.#left, ...dropped.map(({ channel }) => channel)].filter(({ isOver }) => !isOver);
     this.#links = this.#links.filter((link) => !dropped.includes(link));
   }
-}
-
-/** The reason why the endpoint at an index wasn't reached. */
-function reasonOf(error: unknown, at: number): string {
-  const one: unknown = error instanceof AggregateError ? error.errors[at] : undefined;
-  return one instanceof Error ? one.message : NOT_IN_TIME;
 }

@@ -20,6 +20,7 @@ import {
   rpcErrorOf,
   type UnreachableError,
 } from "../errors.ts";
+import { etcdTextOf } from "../etcd-codes.ts";
 import type { CallFailure } from "../grpc/outcome.ts";
 import { UNANSWERED_MS_MAX } from "../grpc/unanswered-calls.ts";
 import type { CallOutcome } from "../grpc/unary-call.ts";
@@ -137,7 +138,7 @@ function showsBadMember(
 
 /** A full sign-in queue drains when the burst has passed, so a retry may succeed. */
 function isBusySignIn({ path }: Request, failure: CallFailure): boolean {
-  return path === AUTHENTICATE && failure.type === "status" && failure.details === "etcdserver: too many requests";
+  return path === AUTHENTICATE && failure.type === "status" && failure.details === etcdTextOf("too-many-requests");
 }
 
 interface EarlierAttempts {

@@ -5,6 +5,7 @@
 // write may have been, and the retry must know that.
 import { RpcError } from "../../protocol/etcd/index.ts";
 import { IndeterminateError } from "../errors.ts";
+import { type ErrorName, errorNameOf } from "../etcd-codes.ts";
 import { within } from "../within.ts";
 
 /** A user of the cluster (`keelson user`). */
@@ -24,15 +25,8 @@ interface CallContext {
   readonly signal?: AbortSignal | undefined;
 }
 
-const NOT_ENABLED = "etcdserver: authentication is not enabled";
 /** The errors of a call without a valid token. */
-const TOKEN_REFUSALS: readonly string[] = [
-  "etcdserver: invalid auth token",
-  "etcdserver: revision of auth store is old",
-  "etcdserver: user name is empty",
-];
-/** The error of a call without a token, if the client's certificate stands for a user instead. */
-const DENIED = "etcdserver: permission denied";
+const TOKEN_REFUSALS: readonly ErrorName[] = ["invalid-token", "old-auth-revision", "empty-user"];
 
 export class SignIn {
   readonly #authenticate: () => Promise<string>;
@@ -70,9 +64,11 @@ export class SignIn {
    * Whether the error says that `token` is invalid. If so, it is dropped, unless another call has replaced it already.
    */
   refuses(error: unknown, token = this.#token): boolean {
-    if (!(error instanceof RpcError)) return false;
+    const name = errorNameOf(error);
+    if (name === undefined) return false;
+    // A call without a token is denied if the client's certificate stands for a user instead.
     const wasAbsent = token !== undefined && token === this.#absentToken;
-    if (!TOKEN_REFUSALS.includes(error.message) && !(wasAbsent && error.message === DENIED)) return false;
+    if (!TOKEN_REFUSALS.includes(name) && !(wasAbsent && name === "permission-denied")) return false;
     if (this.#token === token) this.#token = undefined;
     return true;
   }
@@ -86,7 +82,7 @@ export class SignIn {
   current(): Token {
     if (this.#token !== undefined) return this.#token;
     const token: Token = this.#authenticate().catch((error: unknown) => {
-      if (error instanceof RpcError && error.message === NOT_ENABLED) {
+      if (errorNameOf(error) === "auth-not-enabled") {
         this.#absentToken = token;
         return undefined;
       }

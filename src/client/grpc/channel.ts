@@ -5,6 +5,7 @@ import type { Duplex } from "node:stream";
 import { assert, TransientMap } from "../../base/index.ts";
 import { ClientConnection, type ClientStream, prefixOf, type ResponseListener } from "../../protocol/http2/index.ts";
 import { clearTimeout, performance, RealDate, setImmediate, setTimeout } from "../real-time.ts";
+import { NOT_HTTP2 } from "../tls/connection-problem.ts";
 import { TIMER_MS_MAX } from "../within.ts";
 import { Liveness, type LivenessOptions, type Owed } from "./liveness.ts";
 import { UnansweredCalls } from "./unanswered-calls.ts";
@@ -275,7 +276,7 @@ export class Channel {
     }
     if (!this.#connection.isClosed) return;
     const { hasSettings } = this.#connection;
-    this.#fail(new Error(hasSettings ? "the server ended the connection" : "the server does not speak HTTP/2"));
+    this.#fail(new Error(hasSettings ? "the server ended the connection" : NOT_HTTP2));
     this.#closeSoon();
   }
 

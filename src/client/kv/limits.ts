@@ -2,17 +2,12 @@
 import type { MessageInitShape } from "@bufbuild/protobuf";
 import { RpcError } from "../../protocol/etcd/index.ts";
 import type { TxnRequestSchema } from "../../protocol/etcd/proto/index.ts";
+import { errorNameOf, etcdTextOf } from "../etcd-codes.ts";
 
 type TxnRequest = MessageInitShape<typeof TxnRequestSchema>;
 
 /** The levels of `op.txn` that fit on the stack. It is far above a member's default, because etcd's can be raised. */
 const NESTING_MAX = 2000;
-
-/** etcd's text. */
-export const TOO_MANY_OPERATIONS = "etcdserver: too many operations in txn request";
-const TOO_LARGE = /^(etcdserver: request is too large|grpc: received message larger than max)/;
-/** A member of Keelson stops decoding such a request, so it hasn't applied it. */
-const TOO_DEEP = /^grpc: error unmarshalling request: .*nested too deeply$/;
 
 /** Throws RpcError "invalid-argument" if the transaction is nested deeper than NESTING_MAX. */
 export function checkNesting(request: TxnRequest): void {
@@ -23,12 +18,13 @@ export function checkNesting(request: TxnRequest): void {
 /** Adds the request's size and a remedy to a refusal that a limit has caused. Returns other errors as they are. */
 export function explainLimit(error: unknown, bytes: number, txn: TxnRequest = {}): unknown {
   if (!(error instanceof RpcError)) return error;
-  if (TOO_DEEP.test(error.message)) return nestedTooDeeply(`${measure(txn).levels} levels`);
-  if (TOO_LARGE.test(error.message)) {
+  const name = errorNameOf(error);
+  if (name === "nested-too-deeply") return nestedTooDeeply(`${measure(txn).levels} levels`);
+  if (name === "request-too-large" || name === "message-too-large") {
     const limit = "the members' --max-request-bytes (default: 1572864)";
     return withAdvice(error, `it has ${bytes} bytes; write less at once, or raise ${limit}`);
   }
-  if (error.message !== TOO_MANY_OPERATIONS) return error;
+  if (name !== "too-many-operations") return error;
   const { levels, operations } = measure(txn);
   const size =
     levels === 0
@@ -48,7 +44,7 @@ export function withAdvice(error: RpcError, addition: string): RpcError {
 
 function nestedTooDeeply(levels: string): RpcError {
   const remedy = "flatten it: each level counts towards the members' --max-txn-ops (default: 128)";
-  const error = Object.assign(new RpcError("invalid-argument", TOO_MANY_OPERATIONS), { call: "Txn" });
+  const error = Object.assign(new RpcError("invalid-argument", etcdTextOf("too-many-operations")), { call: "Txn" });
   return withAdvice(error, `op.txn is nested ${levels}; ${remedy}`);
 }
 

@@ -4,12 +4,13 @@
 // older cluster refuses that command unapplied, and the increment becomes an `update`. Until a cluster has accepted the
 // command, increments take their turns in the key's queue, so a refusal doesn't change their order.
 import { addToCounter, type CounterRefusal } from "../../base/index.ts";
-import { COUNTER_OVERFLOW, NOT_A_COUNTER, RpcError, UNSUPPORTED_BY_MEMBERS } from "../../protocol/etcd/index.ts";
+import { RpcError } from "../../protocol/etcd/index.ts";
 import { Lease } from "../../protocol/etcd/proto/index.ts";
 import { checkOptions, is, isOn, type OptionRules, rule } from "../arguments.ts";
 import type { Cancellable } from "../connection/connection.ts";
 import { FeatureSupport } from "../connection/feature-support.ts";
 import { IndeterminateError } from "../errors.ts";
+import { errorNameOf } from "../etcd-codes.ts";
 import { newKeyLease, ttlOf } from "../expiring-put.ts";
 import { increment as sendIncrement } from "../kv/index.ts";
 import { type Bytes, type KeyValue, toBytes, toMapKey, toText } from "../kv/key-value.ts";
@@ -103,9 +104,9 @@ export class Counters {
       return result;
     } catch (error) {
       if (!(error instanceof RpcError) || error instanceof IndeterminateError) throw error;
-      if (error.message === NOT_A_COUNTER) throw errorOf("not-a-counter", key);
-      if (error.message === COUNTER_OVERFLOW) throw errorOf("counter-overflow", key);
-      if (error.code !== "unimplemented" && !error.message.startsWith(UNSUPPORTED_BY_MEMBERS)) throw error;
+      const name = errorNameOf(error);
+      if (name === "not-a-counter" || name === "counter-overflow") throw errorOf(name, key);
+      if (error.code !== "unimplemented" && name !== "unsupported-by-members") throw error;
       this.#hasCommand = false;
       this.#support.refused();
       return undefined;

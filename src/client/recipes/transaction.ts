@@ -9,6 +9,7 @@ import { RpcError } from "../../protocol/etcd/index.ts";
 import { checkLeniently, is } from "../arguments.ts";
 import type { Cancellable } from "../connection/connection.ts";
 import { isOutage } from "../errors.ts";
+import { errorNameOf } from "../etcd-codes.ts";
 import {
   type ClientPutOptions,
   commitExpiring,
@@ -18,7 +19,7 @@ import {
   ttlOf,
 } from "../expiring-put.ts";
 import { type Bytes, type KeyValue, toBytes, toMapKey, toText } from "../kv/key-value.ts";
-import { TOO_MANY_OPERATIONS, withAdvice } from "../kv/limits.ts";
+import { withAdvice } from "../kv/limits.ts";
 import { checkKeyOptions, PUT_RULES } from "../kv/options.ts";
 import { compare, type Operation, op } from "../kv/txn.ts";
 import { performance } from "../real-time.ts";
@@ -171,7 +172,7 @@ class Attempt implements ClientTransaction {
     try {
       return (await commitExpiring(this.#client.connection, txn, { leases, signal: this.#signal })).succeeded;
     } catch (error) {
-      if (!(error instanceof RpcError && error.message === TOO_MANY_OPERATIONS)) throw error;
+      if (!(error instanceof RpcError && errorNameOf(error) === "too-many-operations")) throw error;
       throw withAdvice(error, `keys read by client.transaction: ${this.#reads.size}, written: ${this.#writes.size}`);
     }
   }
@@ -225,5 +226,5 @@ function throwIfShared(error: unknown): void {
 }
 
 function isCompacted(error: unknown): boolean {
-  return error instanceof RpcError && error.message === "etcdserver: mvcc: required revision has been compacted";
+  return errorNameOf(error) === "compacted";
 }

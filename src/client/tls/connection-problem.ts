@@ -13,6 +13,8 @@ export interface Attempt {
   readonly hasCertificate: boolean;
 }
 
+/** The TLS handshake may show this, or the server's first bytes. */
+export const NOT_HTTP2 = "the server does not speak HTTP/2";
 const CLIENT_CERTIFICATE = "a client certificate (tls.cert and tls.key, --cert and --key)";
 
 /** `error`: what the socket reported; undefined if the server closed the connection. */
@@ -30,7 +32,7 @@ function handshakeProblem(message: string, attempt: Attempt): string | undefined
   if (/alert protocol version|unsupported protocol/.test(message)) return "the server has no TLS 1.2 or newer";
   if (/cert not for signing/.test(message))
     return "the server's certificate lacks the key usage digitalSignature; reissue it with that usage, or allow TLS 1.3";
-  if (/no application protocol/.test(message)) return "the server does not speak HTTP/2";
+  if (/no application protocol/.test(message)) return NOT_HTTP2;
   const [, alert] =
     /alert (certificate required|handshake failure|(?:bad|unsupported) certificate|unknown ca|certificate \w+)/.exec(
       message,

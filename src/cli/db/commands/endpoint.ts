@@ -74,7 +74,7 @@ function healthCommand(): Command {
       const sick = healths.filter(({ error }) => error !== undefined);
       if (flags.writeOut === "simple") writeStderr(sick.map(healthLine).join(""));
       const healthy = healths.find(({ error }) => error === undefined);
-      if (healthy === undefined) writeStderr(hintLine(sick[0]?.error ?? "", process.stderr));
+      if (healthy === undefined) writeStderr(hintLine(sick[0]?.failure, process.stderr));
       else await warnOfAlarms(healthy.endpoint, session);
       if (sick.length > 0) throw new CommandFailure("unhealthy cluster");
     });
@@ -107,7 +107,10 @@ function hashKvCommand(): Command {
     });
 }
 
-async function checkHealth(endpoint: string, { flags, read }: Session): Promise<EndpointHealth> {
+async function checkHealth(
+  endpoint: string,
+  { flags, read }: Session,
+): Promise<EndpointHealth & { readonly failure: unknown }> {
   const startMs = performance.now();
   const [answer] = await askEach([endpoint], flags, (connection) =>
     connection.unary(KV.method.range, { key: Buffer.from("health") }, read),
@@ -115,7 +118,7 @@ async function checkHealth(endpoint: string, { flags, read }: Session): Promise<
   const failure = answer !== undefined && "error" in answer ? answer.error : undefined;
   // As in etcdctl, "permission denied" counts as healthy: the member has answered a linearizable read.
   const error = failure?.code === "permission-denied" ? undefined : failure?.message;
-  return { endpoint, tookMs: performance.now() - startMs, error };
+  return { endpoint, tookMs: performance.now() - startMs, error, failure };
 }
 
 /** A cluster with an alarm answers reads, so "healthy" alone would hide that it refuses puts. */

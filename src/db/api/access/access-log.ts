@@ -1,7 +1,7 @@
 // The access log's events: one for each call and each watcher, with its user, its keys and its outcome.
 
 import type { Clock } from "../../../base/index.ts";
-import { type RpcCode, RpcError } from "../../../protocol/etcd/index.ts";
+import { type RpcCode, RpcError, WAS_APPLIED } from "../../../protocol/etcd/index.ts";
 import type { Principal } from "../../auth/index.ts";
 import { clientOf } from "../client-socket.ts";
 import type { HttpRequest } from "../http/http-exchange.ts";
@@ -54,7 +54,7 @@ const REFUSALS: readonly AccessEvent["outcome"][] = ["invalid-argument", "unauth
 /** Prefixes of the errors that can occur after a write was proposed. */
 const OUTCOME_UNKNOWN = ["etcdserver: request timed out", "etcdserver: server stopped"];
 /** Prefixes of the errors that occur after a write was applied. */
-const APPLIED = ["the request was carried out", "the client cancelled the request"];
+const APPLIED = [WAS_APPLIED, "the client cancelled the request"];
 
 /** Maps a watcher's cancel reason to a code, by substring. Any other reason is an invalid argument. */
 const WATCHER_REFUSALS: readonly (readonly [text: string, code: RpcCode])[] = [

@@ -1,6 +1,6 @@
 // The submission of a store command to the cluster, on behalf of a caller.
 import { assert } from "../../../base/index.ts";
-import { RpcError } from "../../../protocol/etcd/index.ts";
+import { RpcError, WAS_APPLIED } from "../../../protocol/etcd/index.ts";
 import type { Command, CommandResult, Refused } from "../../mvcc/index.ts";
 import { type Caller, currentPrincipal } from "../access/caller.ts";
 import type { Member } from "../member.ts";
@@ -54,7 +54,7 @@ function resultOf<Type extends CommandResult["type"]>(
   type: Type,
 ): ResultOf<Type> | Refused {
   if ("isCut" in result) {
-    throw new RpcError("resource-exhausted", "the request was carried out, but the answer is too large");
+    throw new RpcError("resource-exhausted", `${WAS_APPLIED}, but the answer is too large`);
   }
   assert(isAnswerTo(result, type), "the answer is of the type of the command");
   return result;

@@ -1,0 +1,24 @@
+// The classification of a failed attempt to connect to an endpoint.
+import type { Obstacle, Unreached } from "../errors.ts";
+import { NOT_HTTP2 } from "../tls/connection-problem.ts";
+
+const OBSTACLE_BY_CODE: ReadonlyMap<unknown, Obstacle> = new Map([
+  ["ENOTFOUND", "unknown-host"],
+  ["EAI_AGAIN", "unknown-host"],
+  ["ECONNREFUSED", "refused"],
+  ["EHOSTUNREACH", "silent"],
+  ["ENETUNREACH", "silent"],
+]);
+
+/** `error`: from `dial`; undefined if the attempt hasn't ended in time. */
+export function unreached(endpoint: string, error?: unknown): Unreached {
+  if (!(error instanceof Error)) return { endpoint, reason: "no connection in time", obstacle: "silent" };
+  return { endpoint, reason: error.message, obstacle: obstacleOf(error) };
+}
+
+function obstacleOf(error: Error): Obstacle {
+  if (error.message === NOT_HTTP2) return "not-http2";
+  const { code, address = "" } = Object(error.cause ?? error); // the socket's error, or the resolver's
+  const obstacle = OBSTACLE_BY_CODE.get(code) ?? "other";
+  return obstacle === "refused" && /^(127\.|::1$)/.test(address) ? "refused-locally" : obstacle;
+}
