@@ -2,20 +2,16 @@
 import { EventEmitter, once } from "node:events";
 import { realpathSync } from "node:fs";
 import { inTermsOfOptions } from "./options.ts";
-import { lostDirectory, type Report } from "./protocol.ts";
+import { type Launch, type LogReport, lostDirectory, type Refusal, type Report } from "./protocol.ts";
 import { socketOf } from "./run/index.ts";
-
-/** The lines that explain an exit: the member's own, V8's when the heap is full, and an uncaught error. */
-const FATAL_LINE = /^(\S+ )?FATAL |^\{"level":"fatal"|^\w*Error\b|removed from the cluster; shutting down/;
-
-/** The warnings that other members cause by stopping. They don't concern a member that stops, too. */
-const PEER_GONE_LINE =
-  /^\S+ WARN +(lost the connection to peer|cannot connect to peer|cannot transfer leadership|no leader)/;
+import { codeOf, topicOf } from "./uncoded-texts.ts";
 
 export abstract class MemberProcess {
   readonly #failed = new AbortController();
   readonly #ended = new AbortController();
   readonly #changes = new EventEmitter().setMaxListeners(0);
+  /** The program's own texts, which the member's messages may quote. */
+  readonly #given: readonly string[];
   #hasListened = false;
   #isReady = false;
   #fatalLine: string | undefined;
@@ -24,8 +20,9 @@ export abstract class MemberProcess {
   /** See Greeting.readsLists. */
   readsLists = true;
 
-  constructor(dir: string) {
+  constructor({ dir, restoreFrom = "", flags }: Launch) {
     this.dir = dir;
+    this.#given = [dir, realPathOf(dir), restoreFrom, ...flags.map((flag) => flag.slice(flag.indexOf("=") + 1))];
   }
 
   /** The member serves until `drained` has resolved. Never rejects. */
@@ -54,23 +51,31 @@ export abstract class MemberProcess {
   }
 
   protected receive(report: Report): void {
-    if (report.type === "log" && report.stream === "stdout") process.stdout.write(`${report.line}\n`);
-    else if (report.type === "log") this.print(report.line);
+    if (report.type === "log") return this.print(report);
     if (this.ended.aborted) return;
-    if ("reason" in report) this.fail(cannotStart(report.reason));
+    if ("reason" in report) this.fail(this.problemOf(report));
     if (report.type === "failed") this.fail(this.exited(report.problem));
     if (report.type === "listening" && !this.#hasListened) this.#listens();
     if (report.type === "ready") this.#isReady = report.isReady;
     this.#changes.emit("change");
   }
 
-  /** Prints a line of the member's standard error. */
-  protected print(text: string): void {
-    if (this.ended.aborted && PEER_GONE_LINE.test(text)) return;
-    const isJson = text.startsWith("{");
-    const line = isJson ? text : inTermsOfOptions(text);
-    if (FATAL_LINE.test(line)) this.#fatalLine = line;
+  /** Prints a line of the member's log. */
+  protected print(report: LogReport): void {
+    if (report.stream === "stdout") return void process.stdout.write(`${report.line}\n`);
+    const topic = topicOf(report);
+    if (topic === "peer-gone" && this.ended.aborted) return; // that doesn't concern a member that stops, too
+    const isJson = report.line.startsWith("{");
+    const line = isJson ? report.line : inTermsOfOptions(report.line, this.#given);
+    if (topic === "exit") this.#fatalLine = line;
     console.error(isJson ? line : `keelson: ${line}`);
+  }
+
+  /** A member's refusal as a problem for `fail`. */
+  protected problemOf(refusal: Refusal): string {
+    const isInUse = codeOf(refusal) === "in-use";
+    const advice = isInUse ? "; to share a directory, every program must open it with `shared: true`" : "";
+    return cannotStart(`${inTermsOfOptions(refusal.reason, this.#given)}${advice}`);
   }
 
   /** The process has ended. Returns `how` with the line that explains it, if there was one. */
@@ -124,9 +129,15 @@ export abstract class MemberProcess {
   }
 }
 
-/** A member's refusal as a problem for `fail`. */
+/** A problem for `fail`. */
 export function cannotStart(reason: string): string {
-  const isInUse = /the data directory .* is in use by /.test(reason);
-  const advice = isInUse ? "; to share a directory, every program must open it with `shared: true`" : "";
-  return `cannot start: ${inTermsOfOptions(reason)}${advice}`;
+  return `cannot start: ${reason}`;
+}
+
+function realPathOf(file: string): string {
+  try {
+    return realpathSync(file);
+  } catch {
+    return file;
+  }
 }

@@ -104,7 +104,20 @@ test("versions have the precedence of the specification's example", () => {
 });
 
 test("a member's messages name the options, and other flags as they are", () => {
-  assert.equal(inTermsOfOptions("--initial-cluster, --initial-cluster-state"), "`cluster`, --initial-cluster-state");
+  const cases = [
+    ["--initial-cluster, --initial-cluster-state", "`cluster`, --initial-cluster-state"],
+    ["its own --initial-advertise-peer-urls and --initial-cluster", "its own `cluster`"],
+    ["Node's heap (NODE_OPTIONS=--max-old-space-size)", "Node's heap (`heapMb`)"],
+    ["--listen-peer-urls: cannot listen on a:1", "cannot listen on a:1"],
+  ] as const;
+  for (const [message, expected] of cases) assert.equal(inTermsOfOptions(message, []), expected);
+});
+
+test("a path in a member's message stays as it is, and so does its parent", () => {
+  for (const name of ["preview--name", "--name", "my --name", "copy (--data-dir)", "a --name b --name"]) {
+    const rest = `/srv/${name}/data: cannot create /srv/${name}; correct`;
+    assert.equal(inTermsOfOptions(`--data-dir ${rest} --name`, [`/srv/${name}/data`]), `\`dir\` ${rest} \`name\``);
+  }
 });
 
 test("a `cluster` that differs from the recorded one gives a warning", () => {

@@ -66,6 +66,9 @@ const OPTION_OF_FLAG: ReadonlyMap<string, string> = new Map([
   ["peer-key-file", "tls.key"],
 ]);
 
+/** A flag or the heap's limit, as a word of a message. */
+const SETTING = /(?<![^\s(])(?:--([a-z-]+)(?![\w/])|NODE_OPTIONS=--max-old-space-size)/g;
+
 /** No operator reads a log file. */
 const DEFAULT_FLAGS: Flags = { "log-level": "warn", "log-format": "console" };
 /** Nor does one compact the history. A program that names a retention gets all of that history. */
@@ -84,6 +87,7 @@ export function prepareLaunch(unchecked: OpenOptions<string | URL>): Launch {
     flags: Object.entries(flags).map(([flag, value]) => `--${flag}=${value}`),
     dir: dir === undefined ? newTemporaryPath() : path.resolve(dir),
     isTemporary: dir === undefined,
+    readsLogReports: true,
     isAlone: options.cluster === undefined,
     secrets,
     heapMb: heapMb && Number(heapMb),
@@ -122,12 +126,21 @@ function fingerprintOf(options: OpenOptions, flags: Flags): Fingerprint {
   };
 }
 
-/** Replaces the flags in a member's message by the options that stand for them. */
-export function inTermsOfOptions(message: string): string {
+/**
+ * Replaces the settings that a member's message names by the options that stand for them. The message may quote the
+ * `given` paths and values, or their parent directories. Those stay as they are, even "/srv/my --name".
+ */
+export function inTermsOfOptions(message: string, given: readonly string[]): string {
+  const names = given.flatMap((text) => text.split("/")).filter((name) => name.search(SETTING) > 0);
+  const isQuoted = (at: number): boolean =>
+    names.some((name) => message.slice(Math.max(0, at - name.length + 1), at + name.length).includes(name));
   return message
-    .replace("NODE_OPTIONS=--max-old-space-size", "`heapMb`")
-    .replace("--listen-peer-urls: cannot listen", "cannot listen")
-    .replaceAll(/--([a-z-]+)/g, (text, flag) => (OPTION_OF_FLAG.has(flag) ? `\`${OPTION_OF_FLAG.get(flag)}\`` : text));
+    .replaceAll(SETTING, (text, flag: string | undefined, at: number) => {
+      const option = flag === undefined ? "heapMb" : OPTION_OF_FLAG.get(flag);
+      return option === undefined || isQuoted(at) ? text : `\`${option}\``;
+    })
+    .replace("`cluster` and `cluster`", "`cluster`") // it stands for two flags
+    .replace(/^--listen-peer-urls: /, ""); // the program hasn't set it, as a rule
 }
 
 /** The path of a `file:` URL. Any other value stays as it is, for its check. */

@@ -7,7 +7,7 @@ import { once } from "node:events";
 import { rm } from "node:fs/promises";
 import { messageOf } from "../base/index.ts";
 import { cannotStart, MemberProcess } from "./member-process.ts";
-import { type Launch, type Report, type Request, readLines, STOP_MS_MAX } from "./protocol.ts";
+import { decodeStderr, type Launch, type Report, type Request, readLines, STOP_MS_MAX } from "./protocol.ts";
 import { ownProgram, spawnMember } from "./spawn.ts";
 
 export class PrivateMember extends MemberProcess {
@@ -17,7 +17,7 @@ export class PrivateMember extends MemberProcess {
 
   /** Starts the process. Throws if its program is missing. */
   constructor(launch: Launch) {
-    super(launch.dir);
+    super(launch);
     this.#child = spawnMember(launch, ownProgram());
     this.#child.on("message", (report: Report) => this.receive(report));
     this.#gone = this.#supervise(launch);
@@ -44,7 +44,7 @@ export class PrivateMember extends MemberProcess {
     const child = this.#child;
     // There are no pipes if the system has refused to start a process.
     child.stdout?.on("data", (bytes: Buffer) => process.stdout.write(bytes));
-    const printed = child.stderr && readLines(child.stderr, (line) => this.print(line));
+    const printed = child.stderr && readLines(child.stderr, (line) => this.print(decodeStderr(line)));
     // No report matters after `stop`, and Deno emits no "disconnect" if the member exits without reading that request.
     const reported = Promise.race([once(child, "disconnect"), once(this.ended, "abort")]);
     const [[status, signal]] = await Promise.all([once(child, "exit"), reported, printed]);

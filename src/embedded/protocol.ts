@@ -1,11 +1,12 @@
 // The protocol between programs and the process of their member, which reads a Launch from its standard input.
 //
 // A private member reports on the IPC channel, and stops when that closes. The kernel closes the channel when the
-// program ends, however it ends.
+// program ends, however it ends. The reports of its log go to its standard error instead, whose queue is bounded.
 //
 // A shared member exchanges lines of JSON with each program on its control socket, and begins with a Greeting. Until it
 // has that socket, it reports on its standard output. Programs of different releases share a member, and start each
-// other's: only add to these types, and ignore unknown messages.
+// other's: only add to these types, and ignore unknown messages. Programs of version 0.3.0 read no `code` or `topic`, so
+// the sentences in uncoded-texts.ts must stay.
 import type { Readable } from "node:stream";
 import type { ProcessIdentity } from "./run/index.ts";
 
@@ -28,6 +29,8 @@ export interface Launch {
   readonly shared: Fingerprint | undefined;
   /** The process that starts a shared member. Version 0.3.0 doesn't name it. */
   readonly starter?: ProcessIdentity;
+  /** The program of a private member reads log reports on standard error. Earlier releases print each line as it is. */
+  readonly readsLogReports?: true;
 }
 
 export const SOCKET_URL = "unix://embedded";
@@ -57,12 +60,32 @@ export interface Greeting {
   readonly readsLists?: true;
 }
 
+export interface Refusal {
+  /**
+   * "refused": the member can't start, or must not continue to. "in-use": another embedded member has locked the
+   * directory, so this one exits.
+   */
+  readonly type: "refused" | "in-use";
+  /** One line. */
+  readonly reason: string;
+  /** "in-use": any other process has the directory, such as `keelson serve`. Earlier releases send no code. */
+  readonly code?: "in-use" | "other";
+}
+
+export interface LogReport {
+  readonly type: "log";
+  readonly line: string;
+  readonly stream: "stdout" | "stderr";
+  /**
+   * "exit": the line explains the exit that follows. "peer-gone": other members cause this warning by stopping. Earlier
+   * releases send no topic.
+   */
+  readonly topic?: "exit" | "peer-gone" | "other";
+}
+
 export type Report =
   | Greeting
-  /** The member can't start, or must not continue to; `reason` is one line. */
-  | { readonly type: "refused"; readonly reason: string }
-  /** Another process has locked the directory, so this one exits. */
-  | { readonly type: "in-use"; readonly reason: string }
+  | Refusal
   /** The member exits, and must not be restarted. `problem` completes "the embedded member ...". */
   | { readonly type: "failed"; readonly problem: string }
   /** The member exits for a newer package, whose program starts the next one. */
@@ -73,7 +96,7 @@ export type Report =
   | { readonly type: "listening" }
   /** The member has become ready, or has lost its leader. */
   | { readonly type: "ready"; readonly isReady: boolean }
-  | { readonly type: "log"; readonly line: string; readonly stream: "stdout" | "stderr" };
+  | LogReport;
 
 export type Request =
   /** The program accepts the greeting. `process` is the name of its ProcessIdentity. */
@@ -112,6 +135,17 @@ export function readMessages<Message>(stream: Readable, receive: (message: Messa
     }
     receive(message);
   });
+}
+
+/** A line of a member's standard error. Node writes there too, so not every line is a report. */
+export function decodeStderr(line: string): LogReport {
+  try {
+    const report: LogReport = JSON.parse(line);
+    if (report.type === "log") return report;
+  } catch {
+    // It is plain text.
+  }
+  return { type: "log", line, stream: "stderr" };
 }
 
 /** The problem of a member whose directory is gone. */

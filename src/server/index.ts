@@ -7,7 +7,7 @@ export { ServerConfigError } from "./config/config-error.ts";
 export { flagsHelp } from "./config/help.ts";
 export { type LoadedConfig, loadConfig, type ServerConfig } from "./config/server-config.ts";
 export { dataLayout } from "./identity/index.ts";
-export type { ForwardLog } from "./log/log.ts";
+export type { LogLine, LogReader } from "./log/log.ts";
 export type { ServerEvents } from "./member-server.ts";
 export { isLoopback, unreachableUrls } from "./ports/reachability.ts";
 export { eventsToParent, ownerGone } from "./process/parent.ts";

@@ -6,7 +6,7 @@ import { NODE_FILES } from "../db/adapters/files/index.ts";
 import type { ExitReason } from "../db/member/index.ts";
 import type { ServerConfig } from "./config/server-config.ts";
 import { awaitUnlocked, dataLayout } from "./identity/index.ts";
-import { type ForwardLog, type Logger, openLog, writeLastLinesAtExit } from "./log/log.ts";
+import { type Logger, type LogReader, openLog, writeLastLinesAtExit } from "./log/log.ts";
 import { type MemberServer, type ServerEvents, type StartOptions, startServer } from "./member-server.ts";
 import { Repairs } from "./metrics/repairs.ts";
 import { collectBuffers } from "./process/collect-buffers.ts";
@@ -27,7 +27,7 @@ export interface RunOptions {
   readonly ownerGone: Promise<void>;
   /** The member is part of its owner's program, which handles the signals. See also `startEmbeddedServer`. */
   readonly isEmbedded?: boolean;
-  readonly forwardLog?: ForwardLog | undefined;
+  readonly logReader?: LogReader | undefined;
 }
 
 /** Enough for a shutdown whose transfer of leadership times out. */
@@ -41,10 +41,10 @@ const PREDECESSOR_MS = 2000;
  */
 export async function runServer(
   configured: ServerConfig,
-  { warnings, version, events, ownerGone, isEmbedded = false, forwardLog }: RunOptions,
+  { warnings, version, events, ownerGone, isEmbedded = false, logReader }: RunOptions,
 ): Promise<number> {
   const { config, warnings: ofLimits } = fitToLimits(configured);
-  const memberLog = openLog(config, forwardLog);
+  const memberLog = openLog(config, logReader);
   const log = memberLog.logger;
   for (const warning of [...warnings, ...ofLimits]) log.warn(warning);
   writeLastLinesAtExit(memberLog);

@@ -166,9 +166,11 @@ function noteHolder(file: string): void {
   }
 }
 
-/** The error for a data directory that another process has locked. */
-export function inUse(directory: string): StorageError {
-  return new StorageError(
+/** Another process has locked a data directory. */
+export class DirectoryInUseError extends StorageError {}
+
+export function inUse(directory: string): DirectoryInUseError {
+  return new DirectoryInUseError(
     `the data directory ${directory} is in use by ${holderOf(path.join(directory, HOLDER_FILE))}`,
   );
 }

@@ -9,6 +9,7 @@ export type {
   EventLog,
   LogDisk,
   LogDiskEvents,
+  LogEvent,
   MemberObserver,
   MemberPeers,
   MemberStorage,

@@ -18,6 +18,9 @@ import type { RepairKind } from "./repair-kind.ts";
 /** The member's log for operators, not Raft's. pino's Logger is one. */
 export type EventLog = Readonly<Record<"info" | "warn" | "error" | "fatal", LogMethod>>;
 
+/** The field `event` of the lines that a program acts on. The sentence beside it is for people. */
+export type LogEvent = "removed" | "no-leader" | "transfer-failed" | "peer-unreachable";
+
 interface LogMethod {
   (message: string): void;
   (fields: object, message: string): void;

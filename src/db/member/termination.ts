@@ -4,7 +4,7 @@
 // or after it learns of its removal. Neither is a failure: the cluster doesn't need the data any more.
 import { type Clock, isSystemError, type Timer } from "../../base/index.ts";
 import { StorageError } from "../wal/index.ts";
-import type { EventLog } from "./ports.ts";
+import type { EventLog, LogEvent } from "./ports.ts";
 
 /** Why a member stopped by itself. "unfit": its data has a mark that its next start deals with, see db/join/standing.ts. */
 export type ExitReason = "removed" | "unfit" | "failed";
@@ -49,7 +49,8 @@ export class MemberTermination {
     if (this.isRemoved) return;
     this.isRemoved = true;
     this.removalDeadline?.cancel();
-    this.log.warn("the member has been permanently removed from the cluster; shutting down");
+    const event: LogEvent = "removed";
+    this.log.warn({ event }, "the member has been permanently removed from the cluster; shutting down");
     this._exited.resolve("removed");
   }
 

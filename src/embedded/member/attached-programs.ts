@@ -1,8 +1,9 @@
 // The programs of a shared member. Each holds a connection to the control socket, and the member runs while one does.
 import type { Socket } from "node:net";
-import type { ForwardLog } from "../../server/index.ts";
+import type { LogReader } from "../../server/index.ts";
 import { encode, type Fingerprint, type MemberProgram, type Report, type Request, readMessages } from "../protocol.ts";
 import { connectToMember, type ProcessIdentity } from "../run/index.ts";
+import { logReportOf } from "./log-report.ts";
 import type { Owner } from "./owner.ts";
 import { Starter } from "./starter.ts";
 
@@ -50,11 +51,7 @@ export class AttachedPrograms implements Owner {
     socket.write(encode({ type: "greeting", ...own, isIdle, readsLists: true }));
   };
 
-  readonly forwardLog: ForwardLog = (line, stream) => {
-    const report = { type: "log", line, stream } as const;
-    if (this.#attached.size === 0 && this.#backlog.push(report) > BACKLOG_LINES_MAX) this.#backlog.shift();
-    for (const socket of this.#attached) if (socket.writableLength < UNREAD_BYTES_MAX) socket.write(encode(report));
-  };
+  readonly logReader: LogReader = { forward: (line) => this.#forward(logReportOf(line)) };
 
   async report(report: Report): Promise<void> {
     this.#state.set(report.type, report);
@@ -64,6 +61,11 @@ export class AttachedPrograms implements Owner {
 
   onBreak(listener: () => void): void {
     this.#onBreak = listener;
+  }
+
+  #forward(report: Report): void {
+    if (this.#attached.size === 0 && this.#backlog.push(report) > BACKLOG_LINES_MAX) this.#backlog.shift();
+    for (const socket of this.#attached) if (socket.writableLength < UNREAD_BYTES_MAX) socket.write(encode(report));
   }
 
   #receive(socket: Socket, request: Request): void {

@@ -1,6 +1,7 @@
 // The server of an embedded member, and the work that it does in the place of an operator.
 import { existsSync, realpathSync } from "node:fs";
 import { setTimeout as delay } from "node:timers/promises";
+import { DirectoryInUseError } from "../../db/adapters/files/index.ts";
 import {
   DataLossError,
   dataLayout,
@@ -47,7 +48,8 @@ export async function serve(launch: Launch, host: Host): Promise<number> {
     });
   } catch (error) {
     if (!(error instanceof ServerConfigError)) throw error;
-    await host.owner.report({ type: "refused", reason: error.message });
+    const code = error.cause instanceof DirectoryInUseError ? "in-use" : "other";
+    await host.owner.report({ type: "refused", code, reason: error.message });
     return 2;
   }
 }
@@ -93,8 +95,8 @@ async function run(config: ServerConfig, warnings: readonly string[], parts: Par
     if (how === "broken") await Promise.race([holders.releaseSoon(), delay(LAST_RELEASE_MS)]);
   });
   owner.onBreak?.(() => void holders.releaseSoon());
-  const { forwardLog } = owner;
-  const options = { warnings, version, events: eventsOf(config, parts), ownerGone, isEmbedded: true, forwardLog };
+  const { logReader } = owner;
+  const options = { warnings, version, events: eventsOf(config, parts), ownerGone, isEmbedded: true, logReader };
   const ending = await Promise.race([runServer(config, options), watch.run(sockets, () => void holders.poll())]);
   if (typeof ending === "string") {
     await owner.report({ type: "failed", problem: ending });
@@ -129,7 +131,7 @@ function eventsOf(config: ServerConfig, { owner, sockets, holders, watch }: Part
     recovered(cluster) {
       const { error, warning } = compareCluster(config, cluster);
       if (warning !== undefined) warn(owner, warning);
-      if (error !== undefined) void owner.report({ type: "refused", reason: error });
+      if (error !== undefined) void owner.report({ type: "refused", code: "other", reason: error });
     },
     serving(member) {
       holders.member = member;
@@ -154,7 +156,7 @@ function eventsOf(config: ServerConfig, { owner, sockets, holders, watch }: Part
   };
 }
 
-function warn({ forwardLog }: Owner, line: string): void {
-  if (forwardLog === undefined) console.error(line);
-  else forwardLog(line, "stderr");
+function warn({ logReader }: Owner, text: string): void {
+  if (logReader && "forward" in logReader) logReader.forward({ text, stream: "stderr" });
+  else console.error(text);
 }

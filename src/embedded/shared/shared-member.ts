@@ -17,6 +17,7 @@ import {
   type Launch,
   lostDirectory,
   type MemberProgram,
+  type Refusal,
   type Report,
   STOP_MS_MAX,
 } from "../protocol.ts";
@@ -58,7 +59,7 @@ export class SharedMember extends MemberProcess {
 
   /** Throws if the member's program is missing. */
   constructor(launch: Launch, fingerprint: Fingerprint) {
-    super(launch.dir);
+    super(launch);
     this.#version = ownProgram().version;
     this.#launch = launch;
     this.#fingerprint = fingerprint;
@@ -107,13 +108,13 @@ export class SharedMember extends MemberProcess {
       if (this.ended.aborted && (candidate?.hasExited !== false || this.#isStopOverdue)) return {};
       const outcome = await this.#visit();
       if (outcome !== undefined)
-        return candidate?.refusal?.type === "refused" ? refusal(candidate.refusal.reason) : outcome;
+        return candidate?.refusal?.type === "refused" ? this.#refusedBy(candidate.refusal) : outcome;
       if (candidate?.hasExited) {
-        const { type, reason } = candidate.refusal ?? {};
-        if (reason === undefined) return { problem: this.exited("exited during its start") };
+        const refused = candidate.refusal;
+        if (refused === undefined) return { problem: this.exited("exited during its start") };
         const waitMs = (await hasRunningMember(this.dir)) ? IN_USE.privateMs : IN_USE.silentMs;
-        if (type === "refused" || performance.now() > firstStartMs + waitMs)
-          return (await this.#visit()) ?? refusal(reason);
+        if (refused.type === "refused" || performance.now() > firstStartMs + waitMs)
+          return (await this.#visit()) ?? this.#refusedBy(refused);
         candidate = undefined;
         startMs = performance.now() + IN_USE.retryMs;
       }
@@ -144,8 +145,8 @@ export class SharedMember extends MemberProcess {
   async #attach(connection: ControlConnection, greeting: Greeting): Promise<Outcome> {
     const hasOwnOptions = isSameFingerprint(greeting.fingerprint, this.#fingerprint);
     if (!hasOwnOptions)
-      this.print(
-        `the member in ${this.dir} keeps the package, \`flags\`, \`heapMb\` and \`restoreFrom\` of the program that started it; to change them, stop all its programs`,
+      console.error(
+        `keelson: the member in ${this.dir} keeps the package, \`flags\`, \`heapMb\` and \`restoreFrom\` of the program that started it; to change them, stop all its programs`,
       );
     this.readsLists = greeting.readsLists === true;
     const restart = { pauseMs: hasOwnOptions ? 0 : YIELD_MS };
@@ -156,7 +157,7 @@ export class SharedMember extends MemberProcess {
       if (report.type === "upgrading") outcome = { pauseMs: YIELD_MS };
       if (report.type === "handing-over") outcome = restart;
       if (report.type === "refused") {
-        outcome = { ...refusal(report.reason), isFinal: hasOwnOptions };
+        outcome = { ...this.#refusedBy(report), isFinal: hasOwnOptions };
         return void connection.send("stop");
       }
       this.receive(report);
@@ -166,8 +167,12 @@ export class SharedMember extends MemberProcess {
     await connection.send("attach");
     const exit = this.exited(hasStarted ? "has exited" : "exited during its start");
     if (outcome === undefined && hasStarted && !this.ended.aborted)
-      this.print(`restarting the embedded member, which ${exit}`);
+      console.error(`keelson: restarting the embedded member, which ${exit}`);
     return outcome ?? (hasStarted ? restart : { problem: exit });
+  }
+
+  #refusedBy(report: Refusal): Outcome {
+    return { problem: this.problemOf(report), isFinal: true };
   }
 
   #started(greeting: Greeting): void {
@@ -191,7 +196,7 @@ export class SharedMember extends MemberProcess {
     this.#version = own.version;
     const restart = this.#data && { isRestart: true, restoreFrom: undefined };
     const launch = { ...this.#launch, dir: this.dir, starter: ownIdentity(), ...restart };
-    return new Candidate(launch, program, (line) => this.print(line));
+    return new Candidate(launch, program, (report) => this.print(report));
   }
 }
 

@@ -2,6 +2,7 @@
 import { type DestinationStream, type Logger, multistream, pino, type StreamEntry } from "pino";
 import { messageOf, printable } from "../../base/index.ts";
 import type { AccessEvent } from "../../db/api/index.ts";
+import type { LogEvent } from "../../db/member/index.ts";
 import { ServerConfigError } from "../config/config-error.ts";
 import type { ServerConfig } from "../config/server-config.ts";
 import { callerAt } from "./log-caller.ts";
@@ -24,10 +25,24 @@ export interface MemberLog {
   writeLast(): boolean;
 }
 
-/** Takes the lines for standard output and standard error, in a process whose own have no reader. It must not block. */
-export type ForwardLog = (line: string, stream: "stdout" | "stderr") => void;
+/** A line for standard output or standard error, with the fields that a program acts on. */
+export interface LogLine {
+  /** In the format of --log-format, without a line break. */
+  readonly text: string;
+  readonly stream: "stdout" | "stderr";
+  readonly level?: string | undefined;
+  readonly event?: LogEvent | undefined;
+}
 
-type Output = Pick<LogOutput, "write">;
+/** How the standard streams reach a program that reads them. */
+export type LogReader =
+  /** For a process whose own streams have no reader. It must not block. */
+  | { readonly forward: (line: LogLine) => void }
+  /** Returns the text to write to the stream, with its line break. */
+  | { readonly frame: (line: LogLine) => string };
+
+type Labels = Pick<LogLine, "level" | "event">;
+type Output = (text: string, about: Labels & { readonly hasPriority?: boolean }) => void;
 
 /** Opens the outputs of --log-outputs. Throws ServerConfigError. */
 export function openLog(
@@ -37,13 +52,14 @@ export function openLog(
     logFormat,
     accessLog = "",
   }: Pick<ServerConfig, "logLevel" | "logOutputs" | "logFormat"> & Partial<Pick<ServerConfig, "accessLog">>,
-  forward?: ForwardLog,
+  reader?: LogReader,
 ): MemberLog {
   const level = logLevel === "panic" ? "fatal" : logLevel;
   const outputs: LogOutput[] = [];
   const open = (name: string, flag: string, fileMode: number): Output => {
     const place = placeOf(name, fileMode);
-    if (forward !== undefined && typeof place === "string") return { write: (line) => forward(line.trimEnd(), place) };
+    if (typeof place === "string" && reader && "forward" in reader)
+      return (text, about) => reader.forward({ ...about, text, stream: place });
     const recovered = (lines: number, writes: number): void =>
       logger.warn(
         { output: name, lines, ...(writes > 0 && { writes }) },
@@ -52,7 +68,9 @@ export function openLog(
     try {
       const output = openOutput(place, { recovered });
       outputs.push(output);
-      return output;
+      if (typeof place === "string" && reader && "frame" in reader)
+        return (text, about) => output.write(reader.frame({ ...about, text, stream: place }), about);
+      return (text, about) => output.write(`${text}\n`, about);
     } catch (error) {
       throw new ServerConfigError(`--${flag}: cannot write to ${name}: ${messageOf(error)}`);
     }
@@ -60,9 +78,7 @@ export function openLog(
   const logs = logOutputs.map((name) => open(name, "log-outputs", 0o666));
   // The access log names users and keys, so only its owner may read it.
   const accesses = accessLog === "" ? undefined : open(accessLog, "access-log", 0o600);
-  const streams = logs.map(
-    (output): StreamEntry => ({ level, stream: logFormat === "json" ? asJson(output) : asConsole(output) }),
-  );
+  const streams = logs.map((output): StreamEntry => ({ level, stream: formatting(output, logFormat) }));
   const formatters = { level: (label: string) => ({ level: label }) };
   const timestamp = (): string => `,"ts":"${new Date().toISOString()}"`;
   // The stack begins with the message, this function, and two frames of pino.
@@ -91,8 +107,7 @@ export function writeLastLinesAtExit(log: Pick<MemberLog, "writeLast">): void {
 }
 
 function writeAccess(output: Output, { isWrite, ...event }: AccessEvent): void {
-  const line = printable(JSON.stringify({ ts: new Date().toISOString(), ...event }));
-  output.write(`${line}\n`, { hasPriority: isWrite });
+  output(printable(JSON.stringify({ ts: new Date().toISOString(), ...event })), { hasPriority: isWrite });
 }
 
 function placeOf(output: string, mode: number): OutputPlace {
@@ -102,21 +117,24 @@ function placeOf(output: string, mode: number): OutputPlace {
     : { file: output, mode };
 }
 
-/** JSON itself leaves some controls unescaped, such as CSI (U+009B). */
-function asJson(stream: DestinationStream): DestinationStream {
-  return { write: (line: string) => stream.write(`${printable(line.trimEnd())}\n`) };
+/** A line as pino writes it. */
+type Fields = Labels & Readonly<Record<string, unknown>>;
+
+function formatting(output: Output, format: ServerConfig["logFormat"]): DestinationStream {
+  return {
+    write(json: string) {
+      const fields: Fields = JSON.parse(json);
+      // JSON itself leaves some controls unescaped, such as CSI (U+009B).
+      const text = printable(format === "json" ? json.trimEnd() : consoleText(fields));
+      output(text, { level: fields.level, event: fields.event });
+    },
+  };
 }
 
 /** "12:00:00.000 INFO ready to serve client requests name=a". */
-function asConsole(stream: DestinationStream): DestinationStream {
-  return {
-    write(line: string) {
-      const { level, ts, msg, caller: _, ...rest }: Record<string, unknown> = JSON.parse(line);
-      const fields = Object.entries(rest).map(
-        ([name, value]) => `${name}=${typeof value === "string" ? value : JSON.stringify(value)}`,
-      );
-      const words = [String(ts).slice(11, 23), String(level).toUpperCase().padEnd(5), msg, ...fields];
-      stream.write(`${printable(words.join(" "))}\n`);
-    },
-  };
+function consoleText({ level, ts, msg, caller: _caller, event: _event, ...rest }: Fields): string {
+  const fields = Object.entries(rest).map(
+    ([name, value]) => `${name}=${typeof value === "string" ? value : JSON.stringify(value)}`,
+  );
+  return [String(ts).slice(11, 23), String(level).toUpperCase().padEnd(5), msg, ...fields].join(" ");
 }

@@ -20,6 +20,7 @@ import {
 import {
   type EventLog,
   idText,
+  type LogEvent,
   type MemberPeers,
   type PeerListener,
   startAnnouncing,
@@ -192,7 +193,11 @@ export class Peers implements MemberPeers {
           answerPost: (url) => answerToPost(url, (target) => self.listener?.transferLeadership(target)),
           auto: isAuto ? autoHandlers(self, access) : undefined,
         }),
-        log: (level, text) => log[level](level === "warn" ? withPeerName(text, self) : text),
+        log: (level, text, event: LogEvent | undefined) => {
+          const line = level === "warn" ? withPeerName(text, self) : text;
+          if (event === undefined) log[level](line);
+          else log[level]({ event }, line);
+        },
       });
       peers = new Peers(transport, { self, known, access, config, log });
       return peers;

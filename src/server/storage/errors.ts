@@ -35,6 +35,7 @@ export function isDiskFull(error: unknown): boolean {
 export function startError(error: unknown, { dataDir }: Pick<ServerConfig, "dataDir">): unknown {
   const isAboutFiles =
     error instanceof CorruptionError || error instanceof IncompatibleError || error instanceof StorageError;
-  if (isAboutFiles || isSystemError(error)) return new ServerConfigError(`--data-dir ${dataDir}: ${error.message}`);
+  if (isAboutFiles || isSystemError(error))
+    return new ServerConfigError(`--data-dir ${dataDir}: ${error.message}`, { cause: error });
   return error;
 }

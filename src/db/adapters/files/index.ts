@@ -1,6 +1,7 @@
 // The locks and small files of a data directory. This index lets a simulation load them without lmdb.
 export { makeDirectory } from "../directories.ts";
 export {
+  DirectoryInUseError,
   type DirectoryLock,
   inUse,
   isFileLocked,

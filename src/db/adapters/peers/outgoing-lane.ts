@@ -369,8 +369,8 @@ export class OutgoingLane {
     if (wasReady) this.options.onEnded?.();
     statistics.sendFailures++;
     if (wasReady && this.options.lane === "urgent") statistics.disconnects++;
-    if (problem !== undefined)
-      this.logOnce("warn", `${wasReady ? "lost the connection to" : "cannot connect to"} peer ${to}: ${problem}`);
+    const failure = wasReady ? "lost the connection to" : "cannot connect to";
+    if (problem !== undefined) this.logOnce("warn", `${failure} peer ${to}: ${problem}`, "peer-unreachable");
     if (wasSteady) this.connect();
     else this.waitAndRetry();
   }
@@ -384,11 +384,11 @@ export class OutgoingLane {
     this.queue.drop();
   }
 
-  private logOnce(level: "info" | "warn", text: string): void {
+  private logOnce(level: "info" | "warn", text: string, event?: "peer-unreachable"): void {
     const { logged, log } = this.options;
     if (logged.has(text)) return;
     logged.add(text);
-    log(level, text);
+    log(level, text, event);
   }
 
   private waitAndRetry(): void {

@@ -11,7 +11,7 @@ export interface SendQueueOptions {
   readonly statistics: PeerStatistics;
   /** Maximum of queued bytes; messages beyond it are dropped. */
   readonly queueBytesMax: number;
-  readonly log: (level: "info" | "warn", text: string) => void;
+  readonly log: (level: "info" | "warn", text: string, event?: "peer-unreachable") => void;
 }
 
 export class SendQueue {

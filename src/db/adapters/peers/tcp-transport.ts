@@ -32,7 +32,7 @@ export interface TransportOptions {
   readonly listen: readonly Address[];
   /** Receives a well-formed message from an accepted peer. If it returns a fault, the connection is closed. */
   readonly onMessage: (message: PeerMessage) => string | undefined;
-  readonly log: (level: "info" | "warn", text: string) => void;
+  readonly log: (level: "info" | "warn", text: string, event?: "peer-unreachable") => void;
   /** This member isn't ready yet: no peer is accepted. */
   readonly isStarting?: () => boolean;
   /** The reason to refuse a peer, if any. Called when it connects, and at every setPeers. */

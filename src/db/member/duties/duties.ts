@@ -4,7 +4,7 @@ import type { Clock } from "../../../base/index.ts";
 import type { MemberConfig } from "../config.ts";
 import type { DeadMembers } from "../dead-members.ts";
 import { idText } from "../ids.ts";
-import type { EventLog, MemberObserver, MemberPeers, MemberStorage } from "../ports.ts";
+import type { EventLog, LogEvent, MemberObserver, MemberPeers, MemberStorage } from "../ports.ts";
 import type { ReplicatedMember } from "../replicated-member.ts";
 import type { MemberTermination } from "../termination.ts";
 import { startAutoCompaction } from "./auto-compaction.ts";
@@ -45,7 +45,8 @@ export function startDuties(member: ReplicatedMember, parts: DutyParts): () => v
   });
   const stopReporting = member.onLeaderChange((leader) => {
     observer.leaderChanged?.(leader, member.raftTerm);
-    if (leader === 0n) log.warn("no leader: requests wait until one is elected");
+    if (leader === 0n)
+      log.warn({ event: "no-leader" satisfies LogEvent }, "no leader: requests wait until one is elected");
     else if (leader === member.memberId) log.info({ term: member.raftTerm }, `${idText(leader)} became leader`);
     else log.info({ leader: idText(leader), term: member.raftTerm }, "found the leader");
   });

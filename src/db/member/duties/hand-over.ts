@@ -1,7 +1,7 @@
 // The transfer of leadership before a leader shuts down. It spares the cluster an election timeout.
 import { type Clock, messageOf } from "../../../base/index.ts";
 import { memberIdOf, successorsOf } from "../../replica/index.ts";
-import type { EventLog, PeerLinks } from "../ports.ts";
+import type { EventLog, LogEvent, PeerLinks } from "../ports.ts";
 import { sleep } from "../sleep.ts";
 
 const POLL_MS = 20;
@@ -36,7 +36,8 @@ export async function handOver({ replica, peers, clock, moveLeader, log }: HandO
     await Promise.race([moveLeader(memberIdOf(to)), watchConnection()]);
     log.info({ to }, "transferred leadership");
   } catch (error) {
-    log.warn({ to, error: messageOf(error) }, "cannot transfer leadership; shutting down without it");
+    const event: LogEvent = "transfer-failed";
+    log.warn({ event, to, error: messageOf(error) }, "cannot transfer leadership; shutting down without it");
   } finally {
     settled.abort();
   }

@@ -212,7 +212,9 @@ export class VirtualServer {
     const write = (...line: unknown[]): void => {
       if (incarnation.isDead) return;
       timeline.emit((at) => {
-        const text = line.length === 1 ? `${line[0]}` : `${line[1]} ${inspect(line[0], { breakLength: Infinity })}`;
+        const { event: _, ...fields } = line.length === 1 ? {} : Object(line[0]); // as on a console
+        const details = Object.keys(fields).length === 0 ? "" : ` ${inspect(fields, { breakLength: Infinity })}`;
+        const text = `${line.at(-1)}${details}`;
         return { type: "replica-output", at, replica, stream: "stderr", text };
       });
     };

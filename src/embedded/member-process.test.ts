@@ -1,0 +1,75 @@
+// How a program understands its member: by codes, or by the sentences of earlier releases.
+import assert from "node:assert/strict";
+import { type TestContext, test } from "node:test";
+import { MemberProcess } from "./member-process.ts";
+import { prepareLaunch } from "./options.ts";
+import { decodeStderr, encode, type LogReport, type Report } from "./protocol.ts";
+
+class ScriptedMember extends MemberProcess {
+  async stop(): Promise<void> {
+    this.stopped();
+  }
+
+  /** Returns the message of the failure that the reports cause. */
+  play(...reports: readonly Report[]): string | undefined {
+    for (const report of reports) this.receive(report);
+    return this.failed.reason?.message;
+  }
+}
+
+const newMember = (): ScriptedMember => new ScriptedMember(prepareLaunch({}));
+const logged = (line: string, topic?: LogReport["topic"]): LogReport => ({
+  ...decodeStderr(line),
+  ...(topic && { topic }),
+});
+
+function meaningOf(t: TestContext, report: LogReport): LogReport["topic"] {
+  const { mock } = t.mock.method(console, "error", () => undefined);
+  const explainsExit = newMember().play(report, { type: "failed", problem: "exited" })?.endsWith(`: ${report.line}`);
+  const stopping = newMember();
+  void stopping.stop();
+  stopping.play(report);
+  const printed = mock.callCount();
+  mock.restore();
+  if (explainsExit) return "exit";
+  return printed === 2 ? "other" : "peer-gone";
+}
+
+test("a line's topic counts, whatever its words", (t) => {
+  for (const topic of ["exit", "peer-gone", "other"] as const)
+    for (const line of ["new words", "12:00:00.000 FATAL a", "12:00:00.000 WARN  no leader"])
+      assert.equal(meaningOf(t, logged(line, topic)), topic);
+});
+
+test("the lines of version 0.3.0, and Node's own, are understood by their words", (t) => {
+  const lines = [
+    ["exit", "12:00:00.000 FATAL fatal error, shutting down error=EIO"],
+    ["exit", '{"level":"fatal","msg":"fatal error, shutting down"}'],
+    ["exit", "12:00:00.000 WARN  the member has been permanently removed from the cluster; shutting down"],
+    ["exit", "FATAL ERROR: Reached heap limit Allocation failed - JavaScript heap out of memory"],
+    ["exit", "TypeError: a is not a function"],
+    ["peer-gone", '12:00:00.000 WARN  lost the connection to peer "b" (2): read ECONNRESET'],
+    ["peer-gone", '12:00:00.000 WARN  cannot connect to peer "b" (2): connect ECONNREFUSED 127.0.0.1:2380'],
+    ["peer-gone", "12:00:00.000 WARN  cannot transfer leadership; shutting down without it to=2"],
+    ["peer-gone", "12:00:00.000 WARN  no leader: requests wait until one is elected"],
+    ["other", "12:00:00.000 WARN  dropped log lines: the output did not accept them"],
+  ] as const;
+  for (const [topic, line] of lines) assert.equal(meaningOf(t, logged(line)), topic, line);
+});
+
+test("a directory in use gets advice by the refusal's code, or by the words of version 0.3.0", () => {
+  const reason = "--data-dir /a: the data directory /a/member is in use by process 7";
+  const hasAdvice = (report: Report) => newMember().play(report)?.endsWith("with `shared: true`");
+  assert.equal(hasAdvice({ type: "refused", code: "in-use", reason: "new words" }), true);
+  assert.equal(hasAdvice({ type: "refused", code: "other", reason }), false);
+  assert.equal(hasAdvice({ type: "refused", reason }), true);
+  assert.equal(hasAdvice({ type: "in-use", reason }), true);
+  assert.equal(hasAdvice({ type: "refused", reason: "the port is in use by another process" }), false);
+});
+
+test("a line of standard error is a report only if it was written as one", () => {
+  const report = logged("a", "exit");
+  assert.deepEqual(decodeStderr(encode(report).trimEnd()), report);
+  for (const line of ["", "null", "7", '{"level":"warn"}', '{"type":"log","li'])
+    assert.deepEqual(decodeStderr(line), { type: "log", line, stream: "stderr" });
+});
