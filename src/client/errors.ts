@@ -1,6 +1,6 @@
 // The client's errors, and the classification of failed calls that decides about retries.
 import { RPC_CODES, type RpcCode, RpcError, WAS_APPLIED } from "../protocol/etcd/index.ts";
-import { etcdCodeOf, etcdTextOf } from "./etcd-codes.ts";
+import { etcdCodeOf, etcdTextOf } from "./error-names.ts";
 import type { CallFailure } from "./grpc/outcome.ts";
 
 /**

@@ -12,6 +12,7 @@
 import { RpcError } from "../../protocol/etcd/index.ts";
 import { onAbort } from "../abort.ts";
 import { environment } from "../environment.ts";
+import { etcdTextOf } from "../error-names.ts";
 import {
   closedError,
   IndeterminateError,
@@ -20,7 +21,6 @@ import {
   rpcErrorOf,
   type UnreachableError,
 } from "../errors.ts";
-import { etcdTextOf } from "../etcd-codes.ts";
 import type { CallFailure } from "../grpc/outcome.ts";
 import { UNANSWERED_MS_MAX } from "../grpc/unanswered-calls.ts";
 import type { CallOutcome } from "../grpc/unary-call.ts";

@@ -4,8 +4,8 @@
 // in again and retries the call, which is safe: a refused attempt wasn't applied. An earlier attempt of an idempotent
 // write may have been, and the retry must know that.
 import { RpcError } from "../../protocol/etcd/index.ts";
+import { type ErrorName, errorNameOf } from "../error-names.ts";
 import { IndeterminateError } from "../errors.ts";
-import { type ErrorName, errorNameOf } from "../etcd-codes.ts";
 import { within } from "../within.ts";
 
 /** A user of the cluster (`keelson user`). */

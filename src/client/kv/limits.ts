@@ -2,7 +2,7 @@
 import type { MessageInitShape } from "@bufbuild/protobuf";
 import { RpcError } from "../../protocol/etcd/index.ts";
 import type { TxnRequestSchema } from "../../protocol/etcd/proto/index.ts";
-import { errorNameOf, etcdTextOf } from "../etcd-codes.ts";
+import { errorNameOf, etcdTextOf } from "../error-names.ts";
 
 type TxnRequest = MessageInitShape<typeof TxnRequestSchema>;
 

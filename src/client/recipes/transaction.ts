@@ -8,8 +8,8 @@
 import { RpcError } from "../../protocol/etcd/index.ts";
 import { checkLeniently, is } from "../arguments.ts";
 import type { Cancellable } from "../connection/connection.ts";
+import { errorNameOf } from "../error-names.ts";
 import { isOutage } from "../errors.ts";
-import { errorNameOf } from "../etcd-codes.ts";
 import {
   type ClientPutOptions,
   commitExpiring,
