@@ -2,6 +2,7 @@
 import { type ChildProcess, spawn } from "node:child_process";
 import { existsSync, readFileSync } from "node:fs";
 import path from "node:path";
+import { assert } from "../base/index.ts";
 import type { Launch, MemberProgram } from "./protocol.ts";
 
 /** These are meant for the owner: a debugger's port, a loader, the settings of another member, systemd's socket. */
@@ -25,6 +26,9 @@ export function ownProgram(): MemberProgram {
 
 /** The process doesn't keep its owner alive. For a shared member it exits at once, and leaves its pipes to the member. */
 export function spawnMember(launch: Launch, { file, nodeOptions }: MemberProgram): ChildProcess {
+  assert(path.isAbsolute(launch.dir), "a member's directory doesn't depend on the working directory");
+  assert(!launch.isTemporary || launch.shared === undefined, "a directory that is removed at the end isn't shared");
+  assert(!launch.isRestart || launch.restoreFrom === undefined, "a restart never goes back to a backup");
   const heap = launch.heapMb === undefined ? [] : [`--max-old-space-size=${launch.heapMb}`];
   // The last word only labels the process.
   const words = ["--max-semi-space-size=16", ...heap, file, `--data-dir=${launch.dir}`];

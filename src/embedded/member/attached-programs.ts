@@ -1,5 +1,6 @@
 // The programs of a shared member. Each holds a connection to the control socket, and the member runs while one does.
 import type { Socket } from "node:net";
+import { assert } from "../../base/index.ts";
 import type { LogReader } from "../../server/index.ts";
 import { encode, type Fingerprint, type MemberProgram, type Report, type Request, readMessages } from "../protocol.ts";
 import { connectToMember, type ProcessIdentity } from "../run/index.ts";
@@ -46,6 +47,7 @@ export class AttachedPrograms implements Owner {
     if (this.#phase === "leaving") return; // the exit closes the connection, and its program then starts a successor
     clearTimeout(this.#linger);
     this.#greeted.add(socket);
+    assert(this.#phase === "used" || this.#attached.size === 0, "a new member has no attached programs");
     const isIdle = this.#phase === "used" && this.#attached.size === 0;
     const own = { pid: process.pid, program: this.#program, fingerprint: this.#fingerprint };
     socket.write(encode({ type: "greeting", ...own, isIdle, readsLists: true }));
@@ -72,6 +74,7 @@ export class AttachedPrograms implements Owner {
     const { type } = request;
     if (this.#phase === "leaving") return;
     if (type === "attach") {
+      assert(this.#attached.size === 0 || this.#backlog.length === 0, "no line is held back from an attached program");
       this.#phase = "used";
       this.#attached.add(socket);
       this.#starter?.attached(socket, request.process);

@@ -14,10 +14,11 @@ const POLL_MS = 250;
 export class DirectoryWatch {
   #pinned: readonly PinnedDirectory[] = [];
 
-  /** Replaces the directories that must stay. */
+  /** Replaces the directories that must stay. After a system error, the earlier ones remain. */
   pin(directories: readonly string[]): void {
-    for (const directory of this.#pinned) directory.close();
+    const earlier = this.#pinned;
     this.#pinned = directories.map((directory) => new PinnedDirectory(directory));
+    for (const directory of earlier) directory.close();
   }
 
   /** Replaces deleted sockets, and resolves with the first problem that it can't repair. Calls `alsoPoll` twice per second. */

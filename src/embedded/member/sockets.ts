@@ -5,6 +5,7 @@ import { once } from "node:events";
 import { chmodSync, existsSync, mkdirSync, rmdirSync, rmSync, statSync } from "node:fs";
 import { createServer, type Server, type Socket } from "node:net";
 import { setTimeout as delay } from "node:timers/promises";
+import { assert } from "../../base/index.ts";
 import { type DirectoryLock, makeDirectory, tryLockDirectory } from "../../db/adapters/files/index.ts";
 import { inheritOwnerNow } from "../../platform/files/index.ts";
 import {
@@ -84,6 +85,7 @@ export class MemberSockets implements Disposable {
   }
 
   async #listenIn(directory: string): Promise<void> {
+    assert(this.#lock !== undefined, "only the holder of the lock opens the sockets");
     for (const server of this.#servers.splice(0)) server.close();
     this.#directory = directory;
     chmodSync(directory, 0o700);

@@ -11,7 +11,7 @@
 import { appendFileSync, type BigIntStats, readdirSync, statSync } from "node:fs";
 import { readFile } from "node:fs/promises";
 import path from "node:path";
-import { messageOf } from "../../base/index.ts";
+import { assert, messageOf } from "../../base/index.ts";
 import { warnOnce } from "../../client/internal/index.ts";
 import { inheritOwnerNow } from "../../platform/files/index.ts";
 import { nameOf, ownIdentity, type ProcessIdentity } from "./process-identity.ts";
@@ -46,6 +46,7 @@ export class LockLeases {
     } catch (error) {
       warnOnce("releaseOnExit: a lock would stay until its TTL", () => `: ${messageOf(error)}`);
     }
+    assert(seriesOf(this.#next) === BigInt(`0x${this.#series}`), "a lock's lease is of the recorded series");
     return this.#next++;
   }
 
@@ -65,6 +66,7 @@ export class LockLeases {
     const series = seriesOf(random >> 1n) || 1n;
     this.#next = series << COUNTER_BITS;
     this.#series = series.toString(16).padStart(SERIES_DIGITS, "0");
+    assert(this.#series.length === SERIES_DIGITS, "a series fits its line");
     this.#process = nameOf(ownIdentity());
     this.#recorded.clear();
   }

@@ -1,11 +1,12 @@
 // A directory whose deletion or replacement can be noticed. It stays open, so that no new one gets its inode's number.
 import { type BigIntStats, closeSync, fstatSync, openSync, statSync } from "node:fs";
-import { isSystemError } from "../../base/index.ts";
+import { assert, isSystemError } from "../../base/index.ts";
 
 export class PinnedDirectory {
   readonly path: string;
   readonly #descriptor: number;
   readonly #pinned: BigIntStats;
+  #isOpen = true;
 
   /** Throws system errors. */
   constructor(path: string) {
@@ -16,6 +17,7 @@ export class PinnedDirectory {
 
   /** Whether its path certainly no longer leads to it. The kernel caches an open directory, so no disk is read. */
   isGone(): boolean {
+    assert(this.#isOpen, "only an open directory keeps its inode's number");
     try {
       const { dev, ino } = statSync(this.path, { bigint: true });
       return dev !== this.#pinned.dev || ino !== this.#pinned.ino;
@@ -24,8 +26,9 @@ export class PinnedDirectory {
     }
   }
 
-  /** Call it once. */
   close(): void {
+    assert(this.#isOpen, "a descriptor is closed once: its number may be another file's by now");
+    this.#isOpen = false;
     closeSync(this.#descriptor);
   }
 }

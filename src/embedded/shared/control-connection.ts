@@ -1,5 +1,6 @@
 // A program's connection to the control socket of a shared member.
 import type { Socket } from "node:net";
+import { assert } from "../../base/index.ts";
 import { encode, type Greeting, type Report, type Request, readMessages } from "../protocol.ts";
 import { connectToMember, nameOf, ownIdentity } from "../run/index.ts";
 
@@ -32,8 +33,13 @@ export class ControlConnection {
     this.closed = readMessages(this.#socket, receive).then(() => resolve(undefined));
   }
 
+  get isOpen(): boolean {
+    return !this.#socket.destroyed;
+  }
+
   /** Resolves when the connection has closed. */
   send(type: Request["type"]): Promise<void> {
+    assert(this.isGreeted, "the member speaks first");
     const request = type === "attach" ? { type, process: nameOf(ownIdentity()) } : { type };
     if (this.#socket.writable) this.#socket.write(encode(request));
     return this.closed;

@@ -9,7 +9,7 @@
 import { existsSync, statSync } from "node:fs";
 import path from "node:path";
 import { setTimeout as delay } from "node:timers/promises";
-import { messageOf } from "../../base/index.ts";
+import { assert, messageOf } from "../../base/index.ts";
 import { cannotStart, MemberProcess } from "../member-process.ts";
 import {
   type Fingerprint,
@@ -125,6 +125,7 @@ export class SharedMember extends MemberProcess {
   /** Undefined if no member greets. */
   async #visit(): Promise<Outcome | undefined> {
     if (this.#isStopOverdue || !existsSync(this.dir)) return undefined;
+    assert(this.#connection?.isOpen !== true, "a program has one connection: a second would keep the member running");
     const connection = new ControlConnection(this.dir);
     this.#connection = connection;
     const greeting = await connection.greeting;
