@@ -1,10 +1,11 @@
 // keelson/embedded with real processes: the life of a member, its failures, and what it leaves behind.
 import assert from "node:assert/strict";
 import { once } from "node:events";
-import { existsSync, mkdirSync, readdirSync, readFileSync, readlinkSync, statSync } from "node:fs";
+import { existsSync, mkdirSync, readdirSync, readFileSync, readlinkSync, realpathSync, statSync } from "node:fs";
 import { createServer } from "node:net";
 import path from "node:path";
 import { test } from "node:test";
+import { lockDirectory } from "../../src/db/adapters/files/index.ts";
 import type * as embedded from "../../src/embedded/index.ts";
 import { createAuthority, issueCertificate } from "../../src/server/certificates/index.ts";
 import { freePorts, portOf } from "../support/cluster/ports.ts";
@@ -60,6 +61,15 @@ test("a member that is alone opens no port, keeps its data, and admits one progr
   assert.equal(db.failed.aborted, false);
   await assert.rejects(db.ready(), /was stopped/);
   await assert.rejects(db.get("greeting"), { code: "cancelled" });
+});
+
+test("a directory that a server has locked is refused with its exact path, and with advice", async (t) => {
+  const dir = path.join(realpathSync(temporaryDirectory()), "preview--name", "my --name");
+  const lock = await lockDirectory(path.join(dir, "member"));
+  t.after(() => lock.release());
+  await assert.rejects(open({ dir }), {
+    message: `the embedded member cannot start: \`dir\` ${dir}: the data directory ${dir}/member is in use by process ${process.pid}; to share a directory, every program must open it with \`shared: true\``,
+  });
 });
 
 test("the death of the member aborts `failed`, and ends every call", linux, async (t) => {

@@ -6,7 +6,7 @@ import { type TestContext, test } from "node:test";
 import { setImmediate as turn } from "node:timers/promises";
 import { temporaryDirectory } from "../../../test/support/temporary-directory.ts";
 import type { AccessEvent } from "../../db/api/index.ts";
-import { openLog } from "./log.ts";
+import { type LogLine, openLog } from "./log.ts";
 
 const FULL = "/dev/full"; // every write fails: no space left on device
 
@@ -18,6 +18,14 @@ function makePipe(t: TestContext): { readonly file: string; readonly reader: num
   t.after(() => closeSync(reader));
   return { file, reader };
 }
+
+test("a program gets a line's level and event as fields, and the console shows no event", () => {
+  const lines: LogLine[] = [];
+  const forward = (line: LogLine): void => void lines.push({ ...line, text: line.text.replace(/^\S+ /, "") });
+  const { logger } = openLog({ logLevel: "info", logOutputs: ["stderr"], logFormat: "console" }, { forward });
+  logger.warn({ event: "transfer-failed", to: "2" }, "words");
+  assert.deepEqual(lines, [{ text: "WARN  words to=2", stream: "stderr", level: "warn", event: "transfer-failed" }]);
+});
 
 test("an output that cannot be written does not end the member, and the others go on", {
   skip: !existsSync(FULL) && "needs Linux",
