@@ -7,10 +7,10 @@ import { skipWithoutNamespaces } from "../support/cluster/machines.ts";
 import { ROOT } from "../support/repository.ts";
 import { skipWithout } from "../support/system-programs.ts";
 import { assertRefusedByEtcd, newestOf, START_ETCD, useEtcdPaths, Watcher } from "./manual/migration.ts";
-import { assertCluster, type Host, pasteOnAll, putData, Site, startAll } from "./manual/operator.ts";
+import { assertCluster, type Host, pasteOnAll, putData, Site, startAll, withSecret } from "./manual/operator.ts";
 import { type Block, Section, sectionsOf } from "./manual/page.ts";
 
-const PAGES = ["install", "operating", "maintenance", "migration"] as const;
+const PAGES = ["install", "operating", "security", "maintenance", "migration"] as const;
 
 const ID = { a: "4294cd242dee662a", c: "49cc23ede3f683b9" };
 const WITH_ETCD = { skip: skipWithout("etcd", "etcdctl") };
@@ -83,14 +83,43 @@ describe("the manual", { skip: skipWithoutNamespaces(), concurrency: 2 }, () => 
     const hosts = await Promise.all([site.host("a"), site.host("b"), site.host("c")]);
     const settings = section.next();
     for (const host of hosts) await host.paste(settings);
-    const joining = section.next();
-    for (const host of hosts)
-      await host.paste({ ...joining, text: `SECRET=${"0123456789abcdef".repeat(4)}\n${joining.text}` });
+    await pasteOnAll(hosts, withSecret(section.next()));
     await startAll(hosts, section.next().text);
     await hosts[1].paste(section.next());
     await putData(hosts[0]);
     await assertCluster(hosts);
     for (const { member } of hosts) assert.doesNotMatch(member.output, /listens only on|this member alone/);
+  });
+
+  // The users are added to the cluster with TLS, in the order of the page.
+  tested.add("security: Add users").add("security: After a disk is lost or stolen");
+  procedure(["security", "Set up TLS"], async (section, site) => {
+    const hosts = await Promise.all([site.host("a"), site.host("b"), site.host("c")]);
+    const client = await site.host("d");
+    await client.paste(section.next());
+    const serve = section.next().text;
+    const start = async (host: Host, at: number): Promise<void> => {
+      const name = `m${at + 1}`;
+      const certs = `'${client.machine.directory}/certs'`;
+      await host.machine.run(`mkdir certs; cp ${certs}/ca.crt ${certs}/revoked.crl ${certs}/${name}.* certs`);
+      // Not in the lists of all members.
+      await startAll([host], serve.replaceAll(/m1(?![,=])/g, name).replaceAll(/10\.0\.0\.1(?!:2380,)/g, host.address));
+    };
+    await Promise.all(hosts.map(start));
+    await client.paste(section.next());
+    section.excuse("(umask", "it is only a part of a command; the test of the first cluster has a secret");
+
+    const users = new Section("security", "Add users");
+    await client.paste(withPassword(users.next()));
+    await client.paste(users.next());
+    users.assertFinished();
+    const stolen = new Section("security", "After a disk is lost or stolen");
+    assert.match(await client.paste(withPassword(stolen.next())), /Token key replaced/);
+    stolen.assertFinished();
+  });
+
+  procedure(["security", "Access log"], async (section) => {
+    section.excuse('{"ts"', "it is a sample of the log, and no command");
   });
 
   procedure(["maintenance", "Add a member"], async (section, site) => {
@@ -253,6 +282,29 @@ describe("the manual", { skip: skipWithoutNamespaces(), concurrency: 2 }, () => 
       await startAll([host]);
     }
     await assertCluster([a, b, c]);
+  });
+
+  test("with auto, empty members return with unchanged settings after a restore, and after a lost majority", async () => {
+    await using site = new Site();
+    const hosts = await site.configuredWithAuto();
+    const [a, b, c] = hosts;
+    await startAll(hosts);
+    await putData(a);
+    await a.paste(new Section("maintenance", "Back up").next());
+    a.copyTo([b], "backup.db");
+    for (const host of hosts) await host.stop();
+    await pasteOnAll([a, b], new Section("maintenance", "Restore").next());
+    await loseDisk(c);
+    await startAll(hosts);
+    await assertCluster(hosts);
+
+    await Promise.all([b, c].map(loseDisk));
+    await a.stop();
+    const recovery = new Section("maintenance", "Recover without a majority");
+    await a.paste(recovery.next());
+    await a.paste(recovery.next());
+    await startAll(hosts);
+    await assertCluster(hosts);
   });
 
   procedure(["maintenance", "Members with different data"], async (section, site) => {
@@ -419,6 +471,16 @@ async function replaceC(section: Section, { a, c }: { readonly a: Host; readonly
   await a.paste(section.next());
   await c.paste(section.next());
   await startAll([c]);
+}
+
+async function loseDisk({ member, machine }: Host): Promise<void> {
+  await member.stop("SIGKILL");
+  await machine.run("rm -r /var/lib/keelson");
+}
+
+/** Types root's password when the block's first command asks for it. */
+function withPassword(block: Block): Block {
+  return { ...block, text: `echo password | ${block.text}` };
 }
 
 async function restartAtNewAddress(host: Host, changeSettings: Block): Promise<void> {

@@ -22,6 +22,8 @@ export class Host {
   address: string;
   readonly machine: Machine;
   #member: RunningProgram | undefined;
+  /** The pasted `export` commands, which last as they do in a terminal. */
+  #exports = "";
 
   constructor(name: string, address: string, machine: Machine) {
     this.name = name;
@@ -38,7 +40,8 @@ export class Host {
   async paste(block: Block): Promise<string> {
     let output = "";
     for (const { command, shown } of stepsOf(this.#adapted(block))) {
-      const finished = await this.#runWithRetries(command);
+      if (command.startsWith("export ")) this.#exports += `${command}\n`;
+      const finished = await this.#runWithRetries(this.#exports + command);
       output = finished.output;
       assert.equal(await finished.ended(), shown?.startsWith("Error: ") ? 1 : 0, `${command}\n${output}`);
       if (shown !== undefined) assertShown(output, shown);
@@ -104,6 +107,15 @@ export class Site implements AsyncDisposable {
     return hosts;
   }
 
+  /** Like `configured`, with the page's second step: `auto` and a secret. */
+  async configuredWithAuto(): Promise<readonly [Host, Host, Host]> {
+    const hosts = await this.configured();
+    const section = new Section("operating", "Start a cluster of three");
+    section.next();
+    await pasteOnAll(hosts, withSecret(section.next()));
+    return hosts;
+  }
+
   /** The running cluster of three, with the data that `assertCluster` expects. */
   async cluster(): Promise<readonly [Host, Host, Host]> {
     const hosts = await this.configured();
@@ -123,6 +135,11 @@ export async function startAll(hosts: readonly Host[], command?: string): Promis
 
 export async function pasteOnAll(hosts: readonly Host[], block: Block): Promise<void> {
   await Promise.all(hosts.map((host) => host.paste(block)));
+}
+
+/** The block after the page's "set the variable `SECRET`". */
+export function withSecret(block: Block): Block {
+  return { ...block, text: `SECRET=${"0123456789abcdef".repeat(4)}\n${block.text}` };
 }
 
 export async function putData({ machine }: Host): Promise<void> {
