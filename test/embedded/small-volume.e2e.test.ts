@@ -17,9 +17,9 @@ const untilError = async (round) => { for (let at = 0; ; at++) try { await round
 const putAgain = async (db) => { for (let left = 600; ; left--) try { return await db.put("again", "1") } catch (error) { if (left === 0) throw error; await delay(100) } };
 `;
 
-/** Runs a program with `dir` on a volume of 128 MiB, and returns what it has logged. */
-function onSmallVolume(code: string): string {
-  const script = 'mount -t tmpfs -o size=128m tmpfs "$1" && "$3" --input-type=module -e "$4" "$1" "$2"';
+/** Runs a program with `dir` on a volume of `mib` MiB, and returns what it has logged. */
+function onSmallVolume(code: string, { mib = 128 } = {}): string {
+  const script = `mount -t tmpfs -o size=${mib}m tmpfs "$1" && "$3" --input-type=module -e "$4" "$1" "$2"`;
   const args = [temporaryDirectory(), temporaryDirectory(), process.execPath, PRELUDE + code];
   const { status, stderr } = runInNamespaces(script, { args, cwd: project });
   assert.equal(status, 0, stderr);
@@ -84,7 +84,7 @@ for (const how of ["killed", "killed while idle", "stopped"]) {
     `a member that is ${how} on a volume without a free block wins room from the padding of its log`,
     options,
     () => {
-      onSmallVolume(`
+      const program = `
     const withHistory = () => open({ dir, flags: { "auto-compaction-retention": "1h" } });
     { await using db = await withHistory(); for (let megabytes = 0; megabytes < 38; megabytes++) await putAll(db, "cart/"); }
     const filling = await withHistory();
@@ -96,7 +96,11 @@ for (const how of ["killed", "killed while idle", "stopped"]) {
     assert.throws(() => fs.writeFileSync(dir + "/other", Buffer.alloc(128 << 20)), /ENOSPC/);
     await using db = await open({ dir });
     assert.equal((await db.getKey("last")).text, "1");
-    await putAgain(db);`);
+    await putAgain(db);`;
+      // On a busy machine, a spare segment is ready too late, and is left over. The second start must find room even
+      // then, or it would shorten the log already.
+      const log = onSmallVolume(program, { mib: 160 });
+      assert.equal(log.match(/shortened the log to win room/g)?.length, 1, log);
     },
   );
 }
