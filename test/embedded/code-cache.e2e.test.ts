@@ -1,6 +1,6 @@
 // The moments at which the package's programs fill their code cache. test/scripts/cached-start.e2e.test.ts tests the cache.
 import assert from "node:assert/strict";
-import { cpSync, globSync } from "node:fs";
+import { cpSync, globSync, readFileSync } from "node:fs";
 import path from "node:path";
 import { test } from "node:test";
 import { freePorts } from "../support/cluster/ports.ts";
@@ -28,6 +28,22 @@ function cachedIn(home: string): readonly string[] {
     .map((file) => path.basename(file).replace(/-[0-9a-f]+$/, ""))
     .sort();
 }
+
+test("the scripts of members initialize no source lazily, which would make them slower", () => {
+  for (const name of ["keelson-serve.js", "keelson-member.js"]) {
+    const script = readFileSync(path.join(bin, "..", "dist", "programs", name), "utf8");
+    const lazy = Array.from(script.matchAll(/= __esm\(\{\s+"([^"]+)"/g), ([, file = ""]) => file);
+    assert.ok(
+      lazy.some((file) => file.includes("/jose/")),
+      "the pattern finds the lazy packages",
+    );
+    assert.deepEqual(
+      lazy.filter((file) => file.startsWith("src/")),
+      [],
+      name,
+    );
+  }
+});
 
 test("a member saves its code once it has started, and a command once it has succeeded", async () => {
   const user = newUser();

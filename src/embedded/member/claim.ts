@@ -21,7 +21,7 @@ for (const signal of ["SIGINT", "SIGTERM", "SIGUSR2", "SIGHUP"]) process.on(sign
 export const launch: Launch = JSON.parse(readFileSync(0, "utf8"));
 export const program = {
   version: packageVersion(),
-  file: import.meta.filename,
+  file: process.argv[1] ?? "",
   nodeOptions: process.env["NODE_OPTIONS"] ?? "",
 };
 export const owner: Owner = launch.shared
