@@ -7,7 +7,6 @@
 // the default quota. Each row shows the members that do the work of a step: their mean CPU time, and the maximum of the other figures.
 // The memory leaves out mapped files. With fewer than a million keys, a new member may receive the log instead of the store.
 import { once } from "node:events";
-import { existsSync } from "node:fs";
 import { connect } from "node:http2";
 import path from "node:path";
 import { setTimeout as delay } from "node:timers/promises";
@@ -153,11 +152,12 @@ async function download({ clientUrl }: MemberProcess, method: string, request: U
   if (bytes < keys * VALUE.length) throw new Error(`${method} returned only ${bytes} bytes`);
 }
 
-/** The turn in which Node loads the program doesn't count. It is over when the member logs its first line. */
+/** The turn in which Node loads the program doesn't count. It is over when the member answers, before it reads its files. */
 async function start(member: MemberProcess): Promise<void> {
-  const logged = existsSync(member.logFile) ? member.log.length : 0;
   member.start();
-  await eventually(`${member.name} logs a line`, () => member.log.length > logged);
+  await eventually(`${member.name} answers`, async () => (await fetch(`${member.clientUrl}/livez`)).text(), {
+    timeoutMs: STEP_MS_MAX,
+  });
   if (member.product === "keelson") await turns.longestMs(member);
   await serving(member);
 }
