@@ -110,11 +110,11 @@ test("the main entry loads nothing of keelson/testing or keelson/embedded", () =
   assert.doesNotMatch(sources, /src\/(testing|embedded|db|server|lab\/simulator)\//);
 });
 
-/** Type-checks `texts` as the files of a strict project in which only the package is installed; throws what tsc says against it. */
+/** Type-checks `texts` as the files of a strict project in which only the package is installed; throws what tsc says against it. Returns the files that it has read. */
 function typeCheck(
   texts: readonly string[],
   resolution: { readonly module: string; readonly moduleResolution: string },
-): void {
+): string {
   const compilerOptions = {
     ...resolution,
     target: "es2023",
@@ -130,7 +130,7 @@ function typeCheck(
     return `consumer-${at}.ts`;
   });
   writeFileSync(path.join(project, "tsconfig.json"), JSON.stringify({ compilerOptions, files }));
-  run(path.join(ROOT, "node_modules/typescript/bin/tsc"), ["-p", "tsconfig.json"], project);
+  return run(path.join(ROOT, "node_modules/typescript/bin/tsc"), ["-p", "tsconfig.json", "--listFiles"], project);
 }
 
 const NODENEXT = { module: "nodenext", moduleResolution: "nodenext" };
@@ -154,6 +154,12 @@ for (const resolution of [NODENEXT, BUNDLER]) {
     },
   );
 }
+
+test("the types of keelson/testing reach none of the server's", STATIC, () => {
+  const files = typeCheck(['export * from "keelson/testing";\n'], NODENEXT);
+  assert.match(files, /keelson\/dist\/.*testing\/simulate\.d\.ts/);
+  assert.deepEqual(files.match(/keelson\/dist\/(\w+\/)?(server|db)\/.*|node_modules\/zod\/.*/g), null);
+});
 
 test("an export that does not exist is a type error", STATIC, () => {
   const text = 'import { noSuchExport } from "keelson/raft";\nexport const used: unknown = noSuchExport;\n';

@@ -3,19 +3,12 @@ import { warnOnce } from "../client/internal/index.ts";
 import { isSameFailure } from "../lab/engine/index.ts";
 import type { CompleteSimulation, SimulationOptions, SimulationResult } from "../lab/engine/simulation/index.ts";
 import { checkSimulateArguments, seedToReplay } from "./arguments.ts";
-import { RealWorkError } from "./guards/real-work.ts";
 import { sharedLibraries } from "./guards/shared-libraries.ts";
 import { mentioningCopies, warnOfCopies } from "./modules/copies.ts";
 import { ModuleFiles } from "./modules/module-files.ts";
-import { type Observers, type Outcome, type Plan, runProgram, type Test } from "./program-run.ts";
-import {
-  coverageNote,
-  failureReport,
-  firstDifference,
-  nondeterminismReport,
-  realWorkReport,
-  traceAdvice,
-} from "./report.ts";
+import { type Outcome, runProgram, type Test } from "./program-run.ts";
+import { coverageNote, failureReport, firstDifference, nondeterminismReport, traceAdvice } from "./report.ts";
+import { runOnce, runSparingBody } from "./seed-run.ts";
 import { shrink } from "./shrinking.ts";
 import { writeTrace } from "./trace-file.ts";
 
@@ -71,51 +64,15 @@ async function passSeed(
   return first;
 }
 
-/** A run with real work is neither repeated nor shrunk: it would differ each time. */
-async function run(test: Test, plan: Plan, observers?: Observers): Promise<Outcome> {
-  const outcome = await runProgram(test, plan, observers);
-  const error = outcome.failure?.error;
-  if (error instanceof RealWorkError) throw realWorkReport(plan.seed, error);
-  return outcome;
-}
-
-/** The body is no target of faults. If one has hit it all the same, the seed runs again without that kind. */
-export async function runSparingBody(test: Test, plan: Plan, observers: Observers): Promise<Outcome> {
-  const outcome = await run(test, plan, observers);
-  if (outcome.lacksHistory) {
-    warnOnce(
-      "keelson/testing: the body reads the history",
-      () => ", so seeds that compacted it ran again without that fault",
-    );
-    return await runSparingBody(test, { ...plan, withoutCompaction: true }, observers);
-  }
-  if (!(await failsByOverrun(test, outcome))) return outcome;
-  const punctual = await runSparingBody(test, { ...plan, overrun: "never" }, observers);
-  if (punctual.failure === undefined)
-    warnOnce(
-      "keelson/testing: the test fails if chaos takes longer than its ms",
-      () => ", so outages that outlast its longest TTL weren't judged; raise ms to twice that TTL",
-    );
-  return punctual;
-}
-
-/** Whether a test counts on the duration of `chaos`: it fails after a longer one even without faults. */
-async function failsByOverrun(test: Test, outcome: Outcome): Promise<boolean> {
-  const { failure, hasOverrun, plan } = outcome;
-  if (failure === undefined || !hasOverrun) return false;
-  const aimed = new Map([...outcome.aimed].filter(([, { mayOverrun }]) => mayOverrun));
-  return isSameFailure(outcome, await run(test, { ...plan, aimed, withoutTimedFaults: true, overrun: "idle" }));
-}
-
 /** Returns the run that counts. Throws if a second one differs, unless the random ids of a shared library explain that. */
 async function checkRepeats(test: Test, first: Outcome): Promise<Outcome> {
   const { plan } = first;
-  const second = await run(test, plan, { isGuarded: true });
+  const second = await runOnce(test, plan, { isGuarded: true });
   if (second.hash === first.hash && second.virtualMs === first.virtualMs && isSameFailure(first, second)) return first;
   const { drawing, unseeded } = sharedLibraries;
   if (drawing.size > unseeded.size) {
     for (const library of drawing) unseeded.add(library);
-    return await checkRepeats(test, first.failure ? first : await run(test, plan));
+    return await checkRepeats(test, first.failure ? first : await runOnce(test, plan));
   }
   const difference = firstDifference(first, second) ?? [];
   const isAlike = first.virtualMs === second.virtualMs && isSameFailure(first, second);

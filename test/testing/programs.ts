@@ -3,7 +3,7 @@ import { readdirSync } from "node:fs";
 import path from "node:path";
 import type { Simulation } from "../../src/testing/index.ts";
 import { ModuleFiles } from "../../src/testing/modules/module-files.ts";
-import { runSparingBody } from "../../src/testing/simulate.ts";
+import { runSparingBody } from "../../src/testing/seed-run.ts";
 
 interface Program {
   readonly name: string;

@@ -1,0 +1,42 @@
+// The first run of a seed, without the faults that a test's own body can't be expected to survive.
+import { warnOnce } from "../client/internal/index.ts";
+import { isSameFailure } from "../lab/engine/index.ts";
+import { RealWorkError } from "./guards/real-work.ts";
+import { type Observers, type Outcome, type Plan, runProgram, type Test } from "./program-run.ts";
+import { realWorkReport } from "./report.ts";
+
+/** A run with real work is neither repeated nor shrunk: it would differ each time. */
+export async function runOnce(test: Test, plan: Plan, observers?: Observers): Promise<Outcome> {
+  const outcome = await runProgram(test, plan, observers);
+  const error = outcome.failure?.error;
+  if (error instanceof RealWorkError) throw realWorkReport(plan.seed, error);
+  return outcome;
+}
+
+/** The body is no target of faults. If one has hit it all the same, the seed runs again without that kind. */
+export async function runSparingBody(test: Test, plan: Plan, observers: Observers): Promise<Outcome> {
+  const outcome = await runOnce(test, plan, observers);
+  if (outcome.lacksHistory) {
+    warnOnce(
+      "keelson/testing: the body reads the history",
+      () => ", so seeds that compacted it ran again without that fault",
+    );
+    return await runSparingBody(test, { ...plan, withoutCompaction: true }, observers);
+  }
+  if (!(await failsByOverrun(test, outcome))) return outcome;
+  const punctual = await runSparingBody(test, { ...plan, overrun: "never" }, observers);
+  if (punctual.failure === undefined)
+    warnOnce(
+      "keelson/testing: the test fails if chaos takes longer than its ms",
+      () => ", so outages that outlast its longest TTL weren't judged; raise ms to twice that TTL",
+    );
+  return punctual;
+}
+
+/** Whether a test counts on the duration of `chaos`: it fails after a longer one even without faults. */
+async function failsByOverrun(test: Test, outcome: Outcome): Promise<boolean> {
+  const { failure, hasOverrun, plan } = outcome;
+  if (failure === undefined || !hasOverrun) return false;
+  const aimed = new Map([...outcome.aimed].filter(([, { mayOverrun }]) => mayOverrun));
+  return isSameFailure(outcome, await runOnce(test, { ...plan, aimed, withoutTimedFaults: true, overrun: "idle" }));
+}
