@@ -9,7 +9,7 @@ import { NODE_FILES } from "../db/adapters/files/index.ts";
 import { systemClock } from "../db/adapters/index.ts";
 import { NODE_RUNTIME } from "../db/adapters/peers/index.ts";
 import { type ExitReason, idText, type MemberHost, type RunningMember, startMember } from "../db/member/index.ts";
-import { type Replica, StoreTooLargeError } from "../db/replica/index.ts";
+import { type ReplicaView, StoreTooLargeError } from "../db/replica/index.ts";
 import { requireFinishedRestore } from "./backup/restore.ts";
 import { importEtcdData } from "./backup/restore-etcd.ts";
 import { type ClientSide, type ClientSideOptions, openClientSide, requireUsableJwt } from "./client-api.ts";
@@ -96,7 +96,7 @@ export async function startServer(config: ServerConfig, options: StartOptions): 
       answerPage: (url) => monitoring.view?.answer(url),
       resources,
     });
-    const onAssembled = (replica: Replica): void => {
+    const onAssembled = (replica: ReplicaView): void => {
       logStart(log, { ...bootstrapped, config, files, replica });
       if (bootstrapped.start === "restart" && bootstrapped.identity.isRelocating !== true)
         events.recovered?.(recordedCluster(bootstrapped.identity, replica.members()));
@@ -163,7 +163,7 @@ function startEvents(config: ServerConfig, { monitoring, api, log, events }: Ope
 interface HostParts extends StartOptions, ClientSide {
   readonly storage: MemberHost["storage"];
   readonly peers: Peers;
-  readonly onAssembled: (replica: Replica) => void;
+  readonly onAssembled: (replica: ReplicaView) => void;
 }
 
 function processAsHost({ storage, peers, api, monitoring, log, events, onAssembled }: HostParts): MemberHost {
@@ -220,7 +220,7 @@ function supervise(
 interface Started extends Pick<OpenedMember, "identity" | "start"> {
   readonly config: ServerConfig;
   readonly files: DataFiles;
-  readonly replica: Replica;
+  readonly replica: ReplicaView;
 }
 
 function logStart(log: Logger, { config, identity, start, files, replica }: Started): void {

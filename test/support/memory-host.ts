@@ -27,6 +27,7 @@ import { RunClock } from "./memory/clock.ts";
 import { type DiskOwner, MemberDisk } from "./memory/disk.ts";
 import { MemoryNetwork } from "./memory/network.ts";
 import { streamPair } from "./memory/stream-pair.ts";
+import { wholeReplica } from "./whole-replica.ts";
 
 export interface MemoryHostOptions extends Omit<ApiServerOptions, "host" | "member"> {
   readonly config?: Partial<MemberConfig>;
@@ -79,7 +80,7 @@ export class MemoryCluster implements AsyncDisposable {
     const cluster = new MemoryCluster(size, options);
     const ready = cluster.members.map((member) => member.start());
     const first = cluster.at(0);
-    const { replica } = first.member;
+    const replica = wholeReplica(first.member);
     while (replica.role === "follower") replica.tick(first.clock.now()); // spares each test the election timeout
     await Promise.all(ready);
     replica.tick(first.clock.now()); // a leader raises the version at a tick

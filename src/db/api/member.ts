@@ -1,8 +1,8 @@
 // The port through which the services use their member. db/member implements it with a replica.
 
 import type { Alarm, ClusterMember } from "../../base/index.ts";
-import type { Attributed, AuthCommand, AuthState, Principal } from "../auth/index.ts";
-import type { Command, CommandResult, LeaseId, LeaseTtl, Refused, WatchableStore } from "../mvcc/index.ts";
+import type { Attributed, AuthCommand, AuthReader, Principal } from "../auth/index.ts";
+import type { Command, CommandResult, LeaseId, LeaseTtl, Refused, WatchableReader } from "../mvcc/index.ts";
 
 /** The fields of Status besides leader and term. Indexes are integers below 2^53. */
 export interface MemberStatus {
@@ -34,7 +34,7 @@ export interface Member {
   readonly clusterId: bigint;
   readonly memberId: bigint;
   /** This member's store, which serves reads and watches. The member makes unsynced watchers catch up. */
-  readonly watchable: WatchableStore;
+  readonly watchable: WatchableReader;
   /** 0n: no leader is known. */
   readonly leader: bigint;
   readonly raftTerm: number;
@@ -49,7 +49,7 @@ export interface Member {
   /** Resolves when `isCatchingUp` is false, or after a timeout. */
   awaitCatchUp(): Promise<void>;
   /** Users, roles and permissions as this member has applied them. */
-  readonly auth: AuthState;
+  readonly auth: AuthReader;
   readonly disk: MemberDisk;
   status(): MemberStatus;
 

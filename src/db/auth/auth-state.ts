@@ -33,6 +33,9 @@ interface Grants {
   readonly write: KeySet;
 }
 
+/** Users, roles and permissions, for code that must change them through the log. */
+export type AuthReader = Omit<AuthState, "apply">;
+
 /** The auth state of one store. A new store needs a new instance. */
 export class AuthState {
   private readonly store: Store;

@@ -15,5 +15,5 @@ export {
   type User,
 } from "./auth-change.ts";
 export { readChange, readPrincipal, writeChange, writePrincipal } from "./auth-codec.ts";
-export { AuthState, ROOT } from "./auth-state.ts";
+export { type AuthReader, AuthState, ROOT } from "./auth-state.ts";
 export { bucketsOf, restoreUsers } from "./backup.ts";

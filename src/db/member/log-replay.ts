@@ -11,12 +11,12 @@
 // such a change whose outcome it doesn't know: the leader may have acknowledged it, or this member under release 0.2.0.
 // Only then do calls also wait for a leader, which commits the entry or removes it.
 import type { Clock } from "../../base/index.ts";
-import { isAuthEntry, type Replica } from "../replica/index.ts";
+import { isAuthEntry, type ReplicaView } from "../replica/index.ts";
 import { sleep } from "./sleep.ts";
 
 const POLL_MS = 2;
 
-type Indexes = Pick<Replica, "commitIndex" | "appliedIndex" | "lastIndex" | "entryAt">;
+type Indexes = Pick<ReplicaView, "commitIndex" | "appliedIndex" | "lastIndex" | "entryAt">;
 
 interface ReplayOptions {
   readonly clock: Clock;

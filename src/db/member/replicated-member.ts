@@ -1,12 +1,12 @@
 // The member that the API's services use: requests become events of the replica, outcomes become answers with etcd's
 // texts.
 
-import type { Clock, Timer } from "../../base/index.ts";
+import { assert, type Clock, type Timer } from "../../base/index.ts";
 import type { RpcError } from "../../protocol/etcd/index.ts";
 import { authError, isAuthRefusal, type Member, type MemberStatus } from "../api/index.ts";
-import type { Attributed, AuthCommand, AuthState } from "../auth/index.ts";
+import type { Attributed, AuthCommand, AuthReader } from "../auth/index.ts";
 import { UNKNOWN_MEMBER } from "../join/index.ts";
-import type { Command, CommandResult, LeaseId, LeaseTtl, Refused, WatchableStore } from "../mvcc/index.ts";
+import type { Command, CommandResult, LeaseId, LeaseTtl, Refused, WatchableReader } from "../mvcc/index.ts";
 import {
   type ClusterCommand,
   type Effects,
@@ -16,6 +16,7 @@ import {
   memberIdOf,
   type ProposalOutcome,
   type Replica,
+  type ReplicaView,
 } from "../replica/index.ts";
 import { ClusterRequests, type ClusterSettings } from "./cluster-requests.ts";
 import type { MemberConfig } from "./config.ts";
@@ -91,7 +92,7 @@ const POLL_MS = 2;
 export class ReplicatedMember implements Member {
   readonly clusterId: bigint;
   readonly memberId: bigint;
-  readonly watchable: WatchableStore;
+  readonly watchable: WatchableReader;
   readonly leases: Member["leases"];
   readonly cluster: Member["cluster"];
   readonly alarms: Member["alarms"];
@@ -99,11 +100,12 @@ export class ReplicatedMember implements Member {
   readonly counts: MemberCounts = { proposalsFailed: 0, readIndexesFailed: 0, slowReadIndexes: 0, leaderChanges: 0 };
   readonly requestTimeoutMs: number;
   readonly disk: WatchedDisk;
-  /** For reading its state. Events go through the loop. */
-  readonly replica: Replica;
+  readonly replica: ReplicaView;
   /** Set by the member's owner, before the first request. */
   gate: WriteGate | undefined;
   leaseNote: Pick<LeaseNote, "proposing" | "touch"> | undefined;
+  /** The same replica, for the events that the loop passes to it. */
+  private readonly driven: Replica;
   private readonly clock: Clock;
   private readonly loop: Pick<ReplicaLoop, "handle" | "isEnded">;
   private readonly settings: MemberSettings;
@@ -125,6 +127,8 @@ export class ReplicatedMember implements Member {
   private readonly usersListeners = new Set<() => void>();
   /** The revision of users and permissions that the listeners know, negative while authentication is off. */
   private usersState = 0;
+  /** The applied index at the end of the last turn. */
+  private deliveredIndex = 0;
   private stopped = false;
 
   constructor(parts: MemberParts, settings: MemberSettings) {
@@ -132,6 +136,7 @@ export class ReplicatedMember implements Member {
     this.memberId = parts.memberId;
     this.watchable = parts.replica.watchable;
     this.replica = parts.replica;
+    this.driven = parts.replica;
     this.clock = parts.clock;
     this.engines = parts.engines;
     this.peers = parts.peers;
@@ -165,7 +170,10 @@ export class ReplicatedMember implements Member {
     };
     this.maintenance = {
       defragment: () => this.defragment(),
-      snapshot: () => this.replica.backup(this.clusterId, backupTimeOf(this.replica.clockState, this.clock)),
+      snapshot: () => {
+        assert(this.watchable.store.phase === "settled", "a backup waits until the store is settled");
+        return this.driven.backup(this.clusterId, backupTimeOf(this.driven.clockState, this.clock));
+      },
     };
   }
 
@@ -178,8 +186,8 @@ export class ReplicatedMember implements Member {
     return this.replica.term;
   }
 
-  get auth(): AuthState {
-    return this.replica.auth;
+  get auth(): AuthReader {
+    return this.driven.auth;
   }
 
   get isLearner(): boolean {
@@ -247,7 +255,7 @@ export class ReplicatedMember implements Member {
     if (this.stopped) return Promise.reject(stopped());
     const proposed = this.loop.handle((now) => {
       this.leaseNote?.proposing(command);
-      return { now, answer: this.replica.propose(command, now) };
+      return { now, answer: this.driven.propose(command, now) };
     });
     if (proposed === undefined) return Promise.reject(this.refusal());
     const { now, answer } = proposed;
@@ -272,8 +280,8 @@ export class ReplicatedMember implements Member {
     if (this.stopped) return Promise.reject(stopped());
     const { readOnly } = this.settings;
     if (readOnly !== undefined) return readOnly.isAlone ? Promise.resolve() : Promise.reject(onlySerializable());
-    if (!this.loop.isEnded && this.replica.isCurrent(this.clock.now())) return Promise.resolve();
-    const asked = this.loop.handle((now) => ({ now, id: this.replica.readIndex(now) }));
+    if (!this.loop.isEnded && this.driven.isCurrent(this.clock.now())) return Promise.resolve();
+    const asked = this.loop.handle((now) => ({ now, id: this.driven.readIndex(now) }));
     if (asked === undefined) return Promise.reject(stopped());
     const { now, id } = asked;
     if (id === undefined) return Promise.reject(tooManyRequests());
@@ -295,7 +303,7 @@ export class ReplicatedMember implements Member {
   }
 
   compacted(): Promise<void> {
-    if (!this.watchable.store.isCompacting) return Promise.resolve();
+    if (this.watchable.store.compaction === "done") return Promise.resolve();
     return new Promise((resolve) => this.compactionWaiters.push(resolve));
   }
 
@@ -305,6 +313,10 @@ export class ReplicatedMember implements Member {
 
   /** Answers the requests that the effects of a turn complete. */
   deliver(effects: Effects): void {
+    const { appliedIndex } = this.replica;
+    assert(appliedIndex >= this.deliveredIndex, "clients never see the store go back");
+    assert(effects.reads.length === 0 || this.watchable.store.phase !== "replaced", "a read has a store to read");
+    this.deliveredIndex = appliedIndex;
     for (const outcome of effects.outcomes) this.settle(outcome);
     for (const { id } of effects.reads) this.reads.resolve(id, undefined);
     for (const outcome of effects.leases) this.leaseRequests.resolve(outcome.id, outcome);
@@ -337,7 +349,7 @@ export class ReplicatedMember implements Member {
    */
   private async administer(command: (ClusterCommand | AuthCommand) & Attributed): Promise<void> {
     const deadline = this.clock.now() + this.requestTimeoutMs;
-    while (!this.replica.isBootstrapped && this.leader !== 0n && !this.stopped && this.clock.now() < deadline)
+    while (!this.driven.isBootstrapped && this.leader !== 0n && !this.stopped && this.clock.now() < deadline)
       await sleep(this.clock, POLL_MS);
     await this.execute(command);
   }
@@ -376,13 +388,13 @@ export class ReplicatedMember implements Member {
   private async keepAlive(id: LeaseId): Promise<number> {
     const outcome = await this.askLease((now) => {
       this.leaseNote?.touch(id);
-      return this.replica.leaseKeepAlive(id, now);
+      return this.driven.leaseKeepAlive(id, now);
     });
     return outcome.time?.remainingSeconds ?? 0;
   }
 
   private async timeToLive(id: LeaseId): Promise<LeaseTtl | undefined> {
-    const { time } = await this.askLease((now) => this.replica.leaseTimeToLive(id, now));
+    const { time } = await this.askLease((now) => this.driven.leaseTimeToLive(id, now));
     return time;
   }
 
@@ -408,12 +420,12 @@ export class ReplicatedMember implements Member {
 
   private async flush(): Promise<void> {
     // `flush` would do the rest of a long command, or of its commit, in one turn.
-    const isBusy = ({ store }: WatchableStore): boolean => store.isApplying || store.isCommitting || store.isReplaced;
-    while (isBusy(this.watchable) && !this.stopped) await nextTurn(this.clock);
-    this.loop.handle((now) => this.replica.flush(now));
+    while (this.watchable.store.phase !== "settled" && !this.stopped) await nextTurn(this.clock);
+    this.loop.handle((now) => this.driven.flush(now));
   }
 
   private waitIn<Value>(waiters: Waiters<Value>, id: number, now: number): Promise<Value> {
+    assert(!this.stopped, "a stopped member lets no request wait");
     this.sweep ??= this.clock.every(SWEEP_INTERVAL_MS, () => this.expire());
     return waiters.wait(id, now);
   }
@@ -422,16 +434,16 @@ export class ReplicatedMember implements Member {
     const now = this.clock.now();
     this.proposals.expire(now, (id, startedAt) => {
       this.counts.proposalsFailed++;
-      return this.replica.abandon(id) === "withdrawn" ? noLeader() : this.timeout(startedAt);
+      return this.driven.abandon(id) === "withdrawn" ? noLeader() : this.timeout(startedAt);
     });
     this.reads.expire(now, (id, startedAt) => {
-      this.replica.abandonRead(id);
+      this.driven.abandonRead(id);
       this.counts.readIndexesFailed++;
       this.counts.slowReadIndexes++;
       return this.timeout(startedAt);
     });
     this.leaseRequests.expire(now, (id, startedAt) => {
-      this.replica.abandonLease(id);
+      this.driven.abandonLease(id);
       return this.timeout(startedAt);
     });
     if (this.proposals.size + this.reads.size + this.leaseRequests.size > 0) return;

@@ -1,5 +1,5 @@
 // Pending promises by id, all with the same timeout, so the oldest expire first.
-import { TransientMap } from "../../base/index.ts";
+import { assert, TransientMap } from "../../base/index.ts";
 
 interface Waiter<Value> {
   readonly id: number;
@@ -22,6 +22,7 @@ export class Waiters<Value> {
   }
 
   wait(id: number, now: number): Promise<Value> {
+    assert(!this.waiting.has(id), "a request waits once: its first promise would never settle");
     return new Promise((resolve, reject) => {
       this.waiting.set(id, { id, startedAt: now, resolve, reject });
     });

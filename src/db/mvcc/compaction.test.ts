@@ -57,10 +57,10 @@ test("a store that is opened in the middle of a compaction finishes it", () => {
   assert.equal(store.continueCompaction(1), false);
   store.commit(1);
   const opened = new Store(engine);
-  assert.equal(opened.isCompacting, true);
+  assert.equal(opened.compaction, "running");
   opened.continueCompaction(Number.POSITIVE_INFINITY);
   opened.commit(2);
-  assert.equal(new Store(engine).isCompacting, false);
+  assert.equal(new Store(engine).compaction, "done");
 });
 
 test("a deletion that is all that a compaction left of its key is removed by the next one, also after a restart", () => {

@@ -50,6 +50,7 @@ export {
 export { MemoryEngine } from "./storage/memory-engine.ts";
 export { findWrite, rowsWithin } from "./storage/sorted-writes.ts";
 export { type ApplyingOptions, type OperationCounts, type OversizedStore, Store } from "./store.ts";
+export type { StoreReader, WatchableReader } from "./store-reader.ts";
 export { hasTtl, partsOf, putsOf, type TxnPart } from "./txn-parts.ts";
 export type { RevisionEvents } from "./watch/history.ts";
 export {

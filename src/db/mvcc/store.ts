@@ -67,6 +67,19 @@ export interface ApplyingOptions {
   readonly isAnswered?: boolean;
 }
 
+/**
+ * What a store is in the middle of. Commands, large commits and the opening of a successor each take several turns.
+ *
+ *   phase        reads of keys see   what must wait
+ *   settled      the present         nothing
+ *   applying     the state before    the next command, `commit`, `backup`, `hash`, `leasedKeys`
+ *   committing   the present         `commit` and `backup`, which would write all remaining rows in one turn
+ *   replaced     a refusal           everything: the successor takes over
+ *
+ * A command that is applied during a large commit makes the phase "applying".
+ */
+export type StorePhase = "settled" | "applying" | "committing" | "replaced";
+
 /** The prefix of values that the layers above keep in the store: alarms, members, … */
 const LAYERS_ABOVE = "+";
 const AFTER_LAYERS_ABOVE = ",";
@@ -82,7 +95,7 @@ export class Store {
   private readonly state: StoreState;
   /** The revision at the last `commit`. */
   private committedRevision: number;
-  private _isCommitting = false;
+  private isCommitting = false;
   /** Commits to the engine that may not be durable yet, oldest first. */
   private readonly unflushed: {
     readonly commit: number;
@@ -92,7 +105,7 @@ export class Store {
   /** The buffer's `appendedBytes` at the last durable commit. */
   private durableBytes = 0;
   private _appliedIndex: number;
-  private _isApplying = false;
+  private isApplying = false;
   /** 0 after opening: a crashed process may have left its last commits in the system's page cache only. */
   private _durableAppliedIndex = 0;
 
@@ -112,6 +125,12 @@ export class Store {
   static *opening(engine: Engine, memoryBytesMax: number): Steps<Store | OversizedStore> {
     const state = yield* openingState(engine, memoryBytesMax);
     return state === undefined ? { memoryBytes: yield* measuringState(engine) } : new Store(engine, state);
+  }
+
+  get phase(): StorePhase {
+    if (this.state.isReplaced) return "replaced";
+    if (this.isApplying) return "applying";
+    return this.isCommitting ? "committing" : "settled";
   }
 
   /** The revision of the last transaction that changed something; 1 in a new store. */
@@ -250,8 +269,8 @@ export class Store {
   }
 
   private begin(command: Command, { budget = new StepBudget(), isAnswered = true }: ApplyingOptions): TxnRun {
-    assert(!this._isApplying, "commands are applied one after the other");
-    this._isApplying = true;
+    assert(!this.isApplying, "commands are applied one after the other");
+    this.isApplying = true;
     const answer = new ResponseRecords({ isAnswered });
     this.state.lessor.beginCommand();
     const timeMs = "timeMs" in command ? command.timeMs : undefined;
@@ -261,15 +280,10 @@ export class Store {
   private end({ txn, answer }: TxnRun, whole: CommandResult | Refused): Applied {
     const result = answer.isCut ? { ...whole, isCut: true as const } : whole;
     const events = txn.finish();
-    this._isApplying = false;
+    this.isApplying = false;
     this.operations.puts += txn.puts;
     this.operations.deletes += txn.deletes;
     return { result, events };
-  }
-
-  /** A command is being applied: `commit`, `backup` and `hash` must wait. */
-  get isApplying(): boolean {
-    return this._isApplying;
   }
 
   private *execute(command: Command, run: TxnRun): Steps<CommandResult | Refused> {
@@ -368,7 +382,7 @@ export class Store {
 
   /** See Lessor.attachments. */
   leasedKeys(): Iterable<readonly [KeyText, LeaseId]> {
-    assert(!this._isApplying, "a command is read as a whole");
+    assert(!this.isApplying, "a command is read as a whole");
     return this.state.lessor.attachments();
   }
 
@@ -395,14 +409,13 @@ export class Store {
     return asBytes(this.state.lessor.keysSeenOf(id));
   }
 
-  /** A compaction has records left to delete. */
-  get isCompacting(): boolean {
-    return this.state.compaction !== undefined;
-  }
-
-  /** The compaction waits for a reader of the records that it would delete next. */
-  get isCompactionHeld(): boolean {
-    return isCompactionHeld(this.state);
+  /**
+   * A compaction deletes its records in the background, in any phase. "held": it waits for a reader of the records that
+   * it would delete next.
+   */
+  get compaction(): "done" | "running" | "held" {
+    if (this.state.compaction === undefined) return "done";
+    return isCompactionHeld(this.state) ? "held" : "running";
   }
 
   /**
@@ -480,21 +493,13 @@ export class Store {
    */
   commitAhead(rowCount: number): boolean {
     const isAhead = this.state.buffer.commitAhead(rowCount);
-    this._isCommitting ||= isAhead;
+    this.isCommitting ||= isAhead;
     return isAhead;
-  }
-
-  /**
-   * Whether `commitAhead` has begun the next commit. Many rows may be left, and `commit` would write them all in one
-   * turn.
-   */
-  get isCommitting(): boolean {
-    return this._isCommitting;
   }
 
   /** Commits everything so far to the engine, with the index up to which the log was applied. */
   commit(appliedIndex: number): void {
-    assert(!this._isApplying, "a command is committed as a whole");
+    assert(!this.isApplying, "a command is committed as a whole");
     assert(appliedIndex >= this._appliedIndex, "the applied index never decreases");
     this._appliedIndex = appliedIndex;
     writeNumber(this.state.buffer, "consistent_index", appliedIndex);
@@ -503,7 +508,7 @@ export class Store {
     if (latestTimeMs > 0) writeNumber(this.state.buffer, "clusterTimeMs", latestTimeMs);
     this.state.buffer.commit();
     this.committedRevision = this.state.revision;
-    this._isCommitting = false;
+    this.isCommitting = false;
     this.unflushed.push({
       commit: this.engine.commits,
       appliedIndex,
@@ -541,11 +546,6 @@ export class Store {
     this.state.lessor.release();
   }
 
-  /** Reads of keys are refused, and leases are unknown. */
-  get isReplaced(): boolean {
-    return this.state.isReplaced;
-  }
-
   /** See HashKv; `revision` 0: now. */
   hashKv(revision: number): Steps<HashKv | Refused> {
     return hashKv(this.state, revision);
@@ -553,13 +553,13 @@ export class Store {
 
   /** `hash`, after the command that is being applied. */
   *hashing(): Steps<{ readonly hash: number } | Refused> {
-    while (this._isApplying) yield;
+    while (this.isApplying) yield;
     return this.state.isReplaced ? refuse("store-replaced") : { hash: this.hash() };
   }
 
   /** A hash of everything that the log determines; equal on members at the same index. Finishes a compaction first. */
   hash(): number {
-    assert(!this._isApplying, "a command is hashed as a whole");
+    assert(!this.isApplying, "a command is hashed as a whole");
     return hashState(this.state);
   }
 }

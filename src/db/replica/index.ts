@@ -62,6 +62,7 @@ export { type RecoveredStore, recoveringStore } from "./recovery/recover-store.t
 export { beginRestoredLog, RESTORED } from "./recovery/restored-log.ts";
 export { trimmingLog } from "./recovery/trim-log.ts";
 export { Replica } from "./replica.ts";
+export type { ReplicaView } from "./replica-view.ts";
 export { FIRST_ENGINE } from "./snapshots/snapshot-ref.ts";
 export type { StateHash } from "./state-hashes.ts";
 export { STORE_SHARE, spaceFor } from "./writes/quota.ts";

@@ -56,7 +56,7 @@ test("the engine gets no large commit when many keys are deleted and compacted",
   watchable.apply({ type: "delete-range", request: everything });
   watchable.apply({ type: "compact", revision: watchable.store.revision });
   while (maintenance.isDue) maintenance.work(0, 2);
-  assert.equal(watchable.store.isCompacting, false);
+  assert.equal(watchable.store.compaction, "done");
   assert.ok(engine.largest <= ROWS_MAX, `${engine.largest} rows at once`);
 });
 

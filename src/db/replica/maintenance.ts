@@ -65,8 +65,7 @@ export class Maintenance {
   }
 
   get isDue(): boolean {
-    const { isCompacting, isCompactionHeld } = this.watchable.store;
-    return this.mustCommit || this.areWatchersBehind || (isCompacting && !isCompactionHeld);
+    return this.mustCommit || this.areWatchersBehind || this.watchable.store.compaction === "running";
   }
 
   private get mustCommit(): boolean {
@@ -103,7 +102,7 @@ export class Maintenance {
   freeMemory({ isShortOfMemory }: { readonly isShortOfMemory: boolean }): boolean {
     const { store } = this.watchable;
     const rowsMax = isShortOfMemory ? this.chunkRows : LONG_COMMAND_ROWS;
-    if (!store.isApplying || store.pendingWrites < rowsMax) return false;
+    if (store.phase !== "applying" || store.pendingWrites < rowsMax) return false;
     if (store.unflushedCommits > COMMITS_WAITING_MAX) return isShortOfMemory;
     return store.commitAhead(this.chunkRows);
   }
@@ -119,7 +118,7 @@ export class Maintenance {
     if (this.mustCommit && !isAhead) this.commit(now, appliedIndex);
     const synced = this.areWatchersBehind;
     if (synced) this.areWatchersBehind = !this.watchable.syncWatchers(this.limits.syncedEvents);
-    if (store.isCompacting) this.wasCompacting = true;
+    if (store.compaction !== "done") this.wasCompacting = true;
     // Deletions can't be written ahead: they would make the commit large again.
     const compacted = this.wasCompacting && !isAhead && store.continueCompaction(this.limits.compactedRecords);
     if (compacted) this.wasCompacting = false;

@@ -422,7 +422,7 @@ export class Replica {
   flush(now: number): void {
     this.now = now;
     while (this.applier.isBusy) this.applier.proceed();
-    while (this.writes.quota.awaitsCompaction && !this.watchable.store.isCompactionHeld)
+    while (this.writes.quota.awaitsCompaction && this.watchable.store.compaction !== "held")
       this.watchable.store.continueCompaction(this.context.limits.compactedRecords);
     this.maintenance.commit(now, this.appliedIndex);
     this.isFlushDue = true;
@@ -532,11 +532,11 @@ export class Replica {
    */
   storeStream(): StoreStream {
     const { store } = this.watchable;
-    if (!this.applier.isBusy && !store.isCommitting) this.maintenance.commit(this.now, this.appliedIndex);
+    if (!this.applier.isBusy && store.phase === "settled") this.maintenance.commit(this.now, this.appliedIndex);
     return { appliedIndex: store.appliedIndex, chunks: store.snapshot(this.context.limits.storeChunkBytes) };
   }
 
-  /** The store as an etcd snapshot file, marked as one of `clusterId`. Not allowed while it `isApplying`. */
+  /** The store as an etcd snapshot file, marked as one of `clusterId`. See StorePhase for when. */
   backup(clusterId?: bigint, time?: BackupTime): Backup {
     this.maintenance.commit(this.now, this.appliedIndex);
     return this.watchable.store.backup(bucketsOf(this.state.auth), clusterId, time);
@@ -563,7 +563,7 @@ export class Replica {
 
   private servesReads(now: number): boolean {
     if (!this.leases.overdueKeys.areGone(now)) return false;
-    return this.state.cluster.hasFinalRole(this.context.self.node) && !this.watchable.store.isReplaced;
+    return this.state.cluster.hasFinalRole(this.context.self.node) && this.watchable.store.phase !== "replaced";
   }
 
   private takeReadys(): void {

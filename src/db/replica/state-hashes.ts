@@ -23,14 +23,14 @@ export class StateHashes {
 
   /** The store has applied the log up to `index`. During a compaction its hash differs from that of other members. */
   applied(index: LogIndex, store: Store): void {
-    if (index % EVERY_ENTRIES !== 0 || store.isCompacting) return;
+    if (index % EVERY_ENTRIES !== 0 || store.compaction !== "done") return;
     this.recorded.push({ index, hash: store.hash() });
     if (this.recorded.length > KEPT) this.recorded.shift();
   }
 
   /** The recorded hashes, and the current one if it can be compared. */
   list(index: LogIndex, store: Store): readonly StateHash[] {
-    if (store.isCompacting || store.isApplying) return [...this.recorded];
+    if (store.compaction !== "done" || store.phase === "applying") return [...this.recorded];
     return [...this.recorded, { index, hash: store.hash() }];
   }
 

@@ -5,7 +5,7 @@ import type { Alarm } from "../../base/index.ts";
 import type { MemberStatus } from "../../db/api/index.ts";
 import { idText } from "../../db/member/index.ts";
 import type { OperationCounts, WatchMetrics } from "../../db/mvcc/index.ts";
-import type { Replica } from "../../db/replica/index.ts";
+import type { ReplicaView } from "../../db/replica/index.ts";
 import type { CheckReport } from "../http/health.ts";
 import { openFiles, openFilesMax } from "../process/open-files.ts";
 import { DISK_BUCKETS, ROUND_TRIP_BUCKETS } from "./buckets.ts";
@@ -34,7 +34,7 @@ export interface MemberSample {
   readonly liveKeys: number;
   /** See Store.sizeBytes. */
   readonly storeBytes: number;
-  readonly spaceUsed: Replica["space"]["used"];
+  readonly spaceUsed: ReplicaView["space"]["used"];
   readonly leases: number;
   readonly authRevision: number;
   readonly appendedBytes: number;

@@ -7,7 +7,7 @@ import { monotonicMs, peerAddressOf } from "../../db/adapters/index.ts";
 import type { Principal } from "../../db/auth/index.ts";
 import type { ReplicatedMember } from "../../db/member/index.ts";
 import { idText } from "../../db/member/index.ts";
-import type { Replica } from "../../db/replica/index.ts";
+import type { ReplicaView } from "../../db/replica/index.ts";
 import type { ServerConfig } from "../config/server-config.ts";
 import { ask, type PeerAccess } from "../peers/index.ts";
 import { processHost } from "../process-host.ts";
@@ -30,7 +30,7 @@ const SILENT_MS = 900;
 export interface ViewParts {
   readonly config: Pick<ServerConfig, "ui" | "jsonGateway">;
   readonly member: ReplicatedMember;
-  readonly replica: Replica;
+  readonly replica: ReplicaView;
   readonly activity: Activity;
   readonly recorder: Recorder;
   /** Of this program. */

@@ -1,7 +1,7 @@
 // A survey of all leases in a store, and of the locks and elections built on them. It runs in steps, and its result has
 // a bounded size.
 import { Heap, type Steps } from "../../base/index.ts";
-import { isRefused, type KeyInterval, type LeaseId, type Store } from "../../db/mvcc/index.ts";
+import { isRefused, type KeyInterval, type LeaseId, type StoreReader } from "../../db/mvcc/index.ts";
 import type { Contest, Excerpt, ListedLease } from "./status.ts";
 
 export const CONTESTS_LISTED_MAX = 50;
@@ -25,7 +25,7 @@ interface Queue {
  * name.
  */
 export function* surveyContests(
-  store: Store,
+  store: StoreReader,
   mayRead: MayRead,
 ): Steps<{ readonly count: number; readonly listed: readonly Contest[] }> {
   const longest = new Shortlist<Queue>(
@@ -43,7 +43,7 @@ export function* surveyContests(
 
 /** Counts the leases that `isShown` accepts, and lists those with the lowest `rankOf`, lowest first. */
 export function* rankLeases(
-  store: Store,
+  store: StoreReader,
   { isShown, rankOf }: { readonly isShown: (id: LeaseId) => boolean; readonly rankOf: (id: LeaseId) => number },
 ): Steps<{ readonly count: number; readonly ids: readonly LeaseId[] }> {
   const lowest = new Shortlist<{ id: LeaseId; rank: number }>(LEASES_LISTED_MAX, (a, b) => a.rank - b.rank);
@@ -55,7 +55,7 @@ export function* rankLeases(
   return { count: lowest.offered, ids: lowest.take().map(({ id }) => id) };
 }
 
-export function describeLease(store: Store, id: LeaseId): ListedLease {
+export function describeLease(store: StoreReader, id: LeaseId): ListedLease {
   const key = store.leaseKeyFrom(id, "");
   return { id: id.toString(16), keys: store.leaseKeyCount(id), ...(key !== undefined && { key: excerptOf(key) }) };
 }
@@ -64,8 +64,8 @@ export function describeLease(store: Store, id: LeaseId): ListedLease {
  * Finds the keys `NAME/LEASE` that are attached to that lease. Keys come in order, so only the queues of nested names
  * are open at a time.
  */
-function* visitQueues(store: Store, visit: (queue: Queue) => void): Steps<void> {
-  while (store.isApplying) yield;
+function* visitQueues(store: StoreReader, visit: (queue: Queue) => void): Steps<void> {
+  while (store.phase === "applying") yield;
   const open: Queue[] = [];
   let visited = 0;
   for (const [key, lease] of store.leasedKeys()) {
@@ -92,7 +92,7 @@ function prefixOfEntrant(key: string, lease: LeaseId): string | undefined {
  * As in db/api/services/wait-queue.ts, the oldest key under the prefix is ahead of all others, whatever its name.
  * Empty: the queue is gone.
  */
-function* contestOf(store: Store, { prefix, length }: Queue): Steps<readonly Contest[]> {
+function* contestOf(store: StoreReader, { prefix, length }: Queue): Steps<readonly Contest[]> {
   yield;
   const range = { key: Buffer.from(prefix, "latin1"), rangeEnd: Buffer.from(endOf(prefix), "latin1") };
   const found = yield* store.ranging({ ...range, sortTarget: "create", sortOrder: "ascend", limit: 1 });

@@ -8,7 +8,7 @@ import * as z from "zod";
 import { authError, type Member } from "../../db/api/index.ts";
 import type { Principal } from "../../db/auth/index.ts";
 import { keyInterval, type LeaseId } from "../../db/mvcc/index.ts";
-import type { Replica } from "../../db/replica/index.ts";
+import type { ReplicaView } from "../../db/replica/index.ts";
 import { RpcError } from "../../protocol/etcd/index.ts";
 import { processHost } from "../process-host.ts";
 import { describeLease, LEASES_LISTED_MAX, type MayRead, rankLeases, surveyContests } from "./lease-survey.ts";
@@ -23,7 +23,7 @@ const EVERY_KEY = keyInterval(Uint8Array.of(0), Uint8Array.of(0));
 
 export interface LeaseViewParts {
   readonly member: Member;
-  readonly replica: Pick<Replica, "leaseExpiries">;
+  readonly replica: Pick<ReplicaView, "leaseExpiries">;
   /** The parsed answer of the leader's peer port; undefined: there is none. */
   readonly askLeader: (path: string) => Promise<unknown>;
 }
@@ -61,7 +61,7 @@ export class LeaseView {
     const refusal = member.auth.refusalOf(principal, []);
     if (refusal !== undefined) throw authError(refusal);
     // Permissions were checked over many turns.
-    if (store.isReplaced || versionOf(member.auth) !== users)
+    if (store.phase === "replaced" || versionOf(member.auth) !== users)
       throw new RpcError("unavailable", "the users or the store changed while the leases were read; retry");
     return { ...survey, times };
   }

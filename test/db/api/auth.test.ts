@@ -20,6 +20,7 @@ import {
 } from "../../../src/protocol/etcd/proto/index.ts";
 import { eventually } from "../../support/eventually.ts";
 import { serveMember } from "../../support/memory-host.ts";
+import { wholeReplica } from "../../support/whole-replica.ts";
 import { failureOf, TestClient } from "./grpc-client.ts";
 import { serveFollower } from "./member-states.ts";
 import { DENIED, INVALID_TOKEN, NOT_SIGNED_IN, SECRET, serveUsers } from "./serve-users.ts";
@@ -194,7 +195,7 @@ test("the first user who signs in to a restored cluster gives it its key, also f
   using client = new TestClient(served.address);
   await client.call(Auth, "userAdd", { name: "root", password: "secret" });
   await client.call(Auth, "userGrantRole", { user: "root", role: "root" });
-  const { auth } = served.member;
+  const { auth } = wholeReplica(served.member);
   const enable = { type: "enable", tokenKey: new Uint8Array(0) } as const; // a backup has no key
   assert.deepEqual(auth.apply({ type: "auth", change: enable, by: "cluster" }), { type: "auth" });
   const { token } = await client.call(Auth, "authenticate", { name: "root", password: "secret" });
@@ -377,7 +378,7 @@ test("a certificate without a user is enough for health checks and monitoring, a
 test("a member that has not yet learned that authentication is on asks before it does what only root may", async () => {
   await using served = await serveMember();
   using client = new TestClient(served.address);
-  const { auth } = served.member;
+  const { auth } = wholeReplica(served.member);
   await client.call(Auth, "userAdd", { name: "root", password: "secret" });
   await client.call(Auth, "userGrantRole", { user: "root", role: "root" });
   served.member.linearize = async () => {

@@ -1,9 +1,11 @@
 // The KV service over gRPC.
+
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { MemoryEngine, Store } from "../../../src/db/mvcc/index.ts";
 import { Election, KV, Maintenance } from "../../../src/protocol/etcd/proto/index.ts";
 import { serveMember } from "../../support/memory-host.ts";
+import { wholeReplica } from "../../support/whole-replica.ts";
 import { failureOf, TestClient } from "./grpc-client.ts";
 import { serveFollower, serveLearner } from "./member-states.ts";
 import { bytes, text } from "./text.ts";
@@ -61,7 +63,7 @@ test("requests that are wrong whatever the state is: etcd's codes and texts", as
 test("a compaction at 0 is accepted until the first real one, and changes nothing that members compare", async () => {
   await using served = await serveMember();
   using client = new TestClient(served.address);
-  const { store } = served.member.watchable;
+  const { store } = wholeReplica(served.member).watchable;
   const hash = store.hash();
   assert.equal((await client.call(KV, "compact", {})).header?.revision, 1n);
   assert.equal(store.hash(), hash);
@@ -126,7 +128,7 @@ test("size: what etcd's log refuses, and what gRPC does not even read", async ()
 test("RangeStream waits for the next store while a snapshot is installed", async () => {
   await using served = await serveMember();
   using client = new TestClient(served.address);
-  const { watchable } = served.member;
+  const { watchable } = wholeReplica(served.member);
   const next = new Store(new MemoryEngine());
   next.apply({ type: "put", request: { key: bytes("a"), value: bytes("") } });
   watchable.store.replaced();

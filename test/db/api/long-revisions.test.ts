@@ -1,10 +1,12 @@
 // Watchers of a revision with very many changes: each receives it whole, and no turn of the member handles all its events.
+
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { WatchEncoder } from "../../../src/db/api/services/watch/watch-encoding.ts";
 import { MemoryEngine, Store, WatchableStore, type WatcherEvent } from "../../../src/db/mvcc/index.ts";
 import { Lease, Watch, type WatchResponse } from "../../../src/protocol/etcd/proto/index.ts";
 import { serveMember } from "../../support/memory-host.ts";
+import { wholeReplica } from "../../support/whole-replica.ts";
 import { TestClient } from "./grpc-client.ts";
 import { bytes, text } from "./text.ts";
 
@@ -90,11 +92,11 @@ for (const fragment of [false, true]) {
   test(`over gRPC it arrives in order, ${fragment ? "in consecutive fragments" : "in one message"}`, async () => {
     await using served = await serveMember();
     using client = new TestClient(served.address);
-    fill(served.member.watchable);
+    fill(wholeReplica(served.member).watchable);
     const stream = client.stream(Watch, "watch");
     stream.send({ requestUnion: { case: "createRequest", value: { ...range, prevKv: true, fragment, watchId: 7n } } });
     await stream.next();
-    change(served.member.watchable);
+    change(wholeReplica(served.member).watchable);
     const responses: WatchResponse[] = [];
     while (text(responses.at(-1)?.events.at(-1)?.kv?.key) !== "kz") responses.push(await stream.next());
     const events = responses.flatMap(({ events }) => events);
@@ -115,7 +117,7 @@ for (const fragment of [false, true]) {
 test("the keys of a large lease are listed over several turns, as they were when the call began", async (t) => {
   await using served = await serveMember();
   using client = new TestClient(served.address);
-  const { watchable } = served.member;
+  const { watchable } = wholeReplica(served.member);
   const { ID } = await client.call(Lease, "leaseGrant", { TTL: 600n });
   for (const key of KEYS) watchable.apply({ type: "put", request: { key: bytes(key), value: bytes(""), lease: ID } });
   const overJson = await fetch(`http://${served.address}/v3/lease/timetolive`, {
@@ -148,10 +150,10 @@ interface JsonLine {
 
 test("over JSON it is one line", async () => {
   await using served = await serveMember();
-  fill(served.member.watchable);
+  fill(wholeReplica(served.member).watchable);
   const request = '{"create_request":{"key":"aw==","range_end":"bA==","prev_kv":true}}';
   const response = await fetch(`http://${served.address}/v3/watch`, { method: "POST", body: request });
-  change(served.member.watchable);
+  change(wholeReplica(served.member).watchable);
   let body = "";
   for await (const piece of response.body ?? []) {
     body += text(piece);

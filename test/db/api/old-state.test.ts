@@ -8,8 +8,10 @@ import { createApi } from "../../../src/db/api/api.ts";
 import { apiOptions, createApiHost, METHODS, type Member, requireUser } from "../../../src/db/api/index.ts";
 import type { Call, Responses } from "../../../src/db/api/service.ts";
 import type { AuthChange } from "../../../src/db/auth/index.ts";
+import type { ReplicatedMember } from "../../../src/db/member/index.ts";
 import { Auth, KV, Lease, Lock } from "../../../src/protocol/etcd/proto/index.ts";
 import { memberInMemory } from "../../support/memory-host.ts";
+import { wholeReplica } from "../../support/whole-replica.ts";
 import { failureOf } from "./grpc-client.ts";
 import { serveFollower, serveJoining } from "./member-states.ts";
 import { DENIED, serveUsers } from "./serve-users.ts";
@@ -22,7 +24,8 @@ const ENABLE: readonly AuthChange[] = [
   { type: "enable", tokenKey: bytes("a key") },
 ];
 
-function apply({ auth }: Member, ...changes: readonly AuthChange[]): void {
+function apply(member: ReplicatedMember, ...changes: readonly AuthChange[]): void {
+  const { auth } = wholeReplica(member);
   for (const change of changes) auth.apply({ type: "auth", change, by: "cluster" });
 }
 

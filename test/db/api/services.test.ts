@@ -1,4 +1,5 @@
 // Leases, cluster, maintenance, auth and health over gRPC.
+
 import assert from "node:assert/strict";
 import { createHash } from "node:crypto";
 import { test } from "node:test";
@@ -7,6 +8,7 @@ import { MemoryEngine, restoreBackup, Store } from "../../../src/db/mvcc/index.t
 import { Auth, Cluster, Health, KV, Lease, Maintenance } from "../../../src/protocol/etcd/proto/index.ts";
 import { eventually } from "../../support/eventually.ts";
 import { serveMember } from "../../support/memory-host.ts";
+import { wholeReplica } from "../../support/whole-replica.ts";
 import { failureOf, TestClient } from "./grpc-client.ts";
 import { serveFollower, serveLeader } from "./member-states.ts";
 import { bytes, text } from "./text.ts";
@@ -155,7 +157,7 @@ test("hashes, defragmentation, leadership", async () => {
   const own = finish(served.member.watchable.store.hashKv(0));
   assert.deepEqual([hash, compactRevision, hashRevision], ["hash" in own && own.hash, -1n, 2n]);
   assert.equal((await failureOf(client.call(Maintenance, "hashKV", { revision: 9n }))).code, 11);
-  assert.equal((await client.call(Maintenance, "hash", {})).hash, served.member.watchable.store.hash());
+  assert.equal((await client.call(Maintenance, "hash", {})).hash, wholeReplica(served.member).watchable.store.hash());
   await client.call(Maintenance, "defragment", {});
   assert.deepEqual(await failureOf(client.call(Maintenance, "moveLeader", { targetID: 5n })), {
     code: 9,

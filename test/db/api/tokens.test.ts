@@ -8,6 +8,7 @@ import { type ApiOptions, createApiHost, jwtKeys, TokenExpiry } from "../../../s
 import { AuthState } from "../../../src/db/auth/index.ts";
 import type { MemberCommand } from "../../../src/db/replica/index.ts";
 import { Auth, KV, Lease, Tokens, Watch } from "../../../src/protocol/etcd/proto/index.ts";
+import { wholeReplica } from "../../support/whole-replica.ts";
 import { failureOf } from "./grpc-client.ts";
 import { DENIED, INVALID_TOKEN, serveUsers } from "./serve-users.ts";
 import { bytes, text } from "./text.ts";
@@ -75,14 +76,14 @@ for (const [kind, options] of Object.entries(KINDS)) {
 test("the key on an old disk signs nothing after the replacement, not even through a member that lags", async () => {
   await using users = await serveUsers();
   const { client, member, root } = users;
-  const oldDisk = { auth: new AuthState(member.watchable.store), clusterVersion: member.clusterVersion };
+  const oldDisk = { auth: new AuthState(wholeReplica(member).watchable.store), clusterVersion: member.clusterVersion };
   const rootOf = ({ auth }: typeof oldDisk) => auth.user("root") ?? assert.fail();
   const forged = (user: ReturnType<typeof rootOf>) => ({
     metadata: { token: issueToken(user, oldDisk, createApiHost(systemClock)) },
   });
   await read(users, forged(rootOf(oldDisk)));
   await client.call(Tokens, "rotateKey", {}, root);
-  for (const user of [rootOf(oldDisk), rootOf(member)])
+  for (const user of [rootOf(oldDisk), rootOf(wholeReplica(member))])
     assert.deepEqual(await failureOf(read(users, forged(user))), INVALID_TOKEN);
   const proposed = member.execute({ type: "put", request: { key: KEY, value: KEY }, by: rootOf(oldDisk) });
   await assert.rejects(proposed, /invalid auth token/);

@@ -1,9 +1,11 @@
 // The Watch service over gRPC: creation, events, cancellation, and slow readers.
+
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { Prng } from "../../../src/base/index.ts";
 import { KV, Watch, type WatchResponse } from "../../../src/protocol/etcd/proto/index.ts";
 import { serveMember } from "../../support/memory-host.ts";
+import { wholeReplica } from "../../support/whole-replica.ts";
 import { TestClient } from "./grpc-client.ts";
 import { serveFollower, serveRestarted } from "./member-states.ts";
 import { bytes, text } from "./text.ts";
@@ -80,7 +82,7 @@ test("a revision that is too large for one message is fragmented only if the cli
   const limits = { requestBytesMax: 100_000 };
   await using served = await serveMember({ limits });
   using client = new TestClient(served.address);
-  const { watchable } = served.member;
+  const { watchable } = wholeReplica(served.member);
   const stream = client.stream(Watch, "watch");
   stream.send(create({ key: bytes("a"), rangeEnd: bytes("b"), fragment: true }));
   stream.send(create({ key: bytes("a"), rangeEnd: bytes("b") }));
@@ -173,8 +175,8 @@ test(`slow readers get everything, in order, whatever they started from (${repla
   const put = (): void => {
     const key = bytes(`k${prng.integer({ from: 0, to: 4 })}`);
     const value = new Uint8Array(prng.integer({ from: 0, to: 3000 }));
-    if (prng.chance(0.1)) member.watchable.apply({ type: "delete-range", request: { key } });
-    else member.watchable.apply({ type: "put", request: { key, value } });
+    if (prng.chance(0.1)) wholeReplica(member).watchable.apply({ type: "delete-range", request: { key } });
+    else wholeReplica(member).watchable.apply({ type: "put", request: { key, value } });
   };
   for (let count = 0; count < 200; count++) put();
   const watchers = [0n, 1n, 50n, 150n].map((startRevision) => {
@@ -210,7 +212,7 @@ test("a revision with thousands of changes comes as one message", async () => {
   const stream = client.stream(Watch, "watch");
   stream.send(create({ key: bytes("a"), rangeEnd: bytes("b") }));
   await stream.next();
-  const { watchable } = served.member;
+  const { watchable } = wholeReplica(served.member);
   for (let at = 0; at < 3000; at++)
     watchable.apply({ type: "put", request: { key: bytes(`a${at}`), value: bytes("v") } });
   watchable.apply({ type: "delete-range", request: { key: bytes("a"), rangeEnd: bytes("b") } });

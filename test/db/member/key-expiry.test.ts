@@ -1,8 +1,10 @@
 // Keys with a TTL, on shipped members in virtual time: their cost in entries and leases, and when they expire.
+
 import assert from "node:assert/strict";
 import type { Client } from "../../../src/client/index.ts";
 import { renewLease } from "../../../src/client/lease.ts";
 import type { SeedRun } from "../../../src/lab/engine/index.ts";
+import { wholeReplica } from "../../support/whole-replica.ts";
 import { scenario } from "./scenario.ts";
 
 const HOUR_MS = 3_600_000;
@@ -84,7 +86,7 @@ scenario("a store keeps the cluster's time after its last key has expired", asyn
   await member.stop();
   member.start();
   await run.sleep(1000);
-  assert.ok((member.running?.replica.watchable.store.keyLeases.latestTimeMs ?? 0) > 5000);
+  assert.ok(wholeReplica(member.running).watchable.store.keyLeases.latestTimeMs > 5000);
 });
 
 scenario("the lease of a deleted key ends a minute later, unless another key takes it", async (run, client) => {

@@ -1,15 +1,18 @@
 // A cluster's only voter reads without a round of Raft, but only where that round couldn't change the answer.
+
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import type { ReplicatedMember } from "../../../src/db/member/index.ts";
 import { type Stage, testOnStage } from "../../client/promises/stage.ts";
 import { MemoryCluster } from "../../support/memory-host.ts";
+import { wholeReplica } from "../../support/whole-replica.ts";
 
 const memberOf = ({ run }: Stage, name = "m1"): ReplicatedMember =>
   run.cluster.member(name).running ?? assert.fail(`${name} doesn't run`);
 
 /** The number of read-index rounds that a member asks for during `act`. */
-async function roundsOf({ replica }: ReplicatedMember, act: () => Promise<unknown>): Promise<number> {
+async function roundsOf(member: ReplicatedMember, act: () => Promise<unknown>): Promise<number> {
+  const replica = wholeReplica(member);
   const readIndex = replica.readIndex.bind(replica);
   let rounds = 0;
   replica.readIndex = (now) => {
@@ -47,7 +50,8 @@ testOnStage(
     run.inflict({ kind: "crash", target: "m1", ms: 5000 });
     await stage.sleep(4999);
     const current = () => {
-      const replica = run.cluster.member("m1").running?.replica;
+      const { running } = run.cluster.member("m1");
+      const replica = running && wholeReplica(running);
       return replica?.isCurrent(run.nowMs) === true ? replica : undefined;
     };
     while (current() === undefined) await stage.sleep(0.05);
@@ -59,7 +63,7 @@ test("a lone voter that has failed serves no linearizable read", async (t) => {
   const cluster = await MemoryCluster.start({ size: 1 });
   const { member } = cluster.at(0);
   await member.linearize();
-  t.mock.method(member.replica, "propose", () => assert.fail("a broken invariant"));
+  t.mock.method(wholeReplica(member), "propose", () => assert.fail("a broken invariant"));
   const calls = [member.execute({ type: "compact", revision: 1 }), member.linearize()];
   await Promise.all(calls.map((call) => assert.rejects(call, { message: /server stopped/ })));
   await assert.rejects(cluster[Symbol.asyncDispose](), /m1 has failed/);

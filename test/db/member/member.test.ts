@@ -1,10 +1,12 @@
 // The assembled member, on the host in memory: its start, its duties, its stop, and what it leaves behind.
+
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { setImmediate } from "node:timers/promises";
 import { Client } from "../../../src/client/index.ts";
 import { eventually } from "../../support/eventually.ts";
 import { MemoryCluster } from "../../support/memory-host.ts";
+import { wholeReplica } from "../../support/whole-replica.ts";
 
 const LARGE_PUT = { type: "put", request: { key: Uint8Array.of(1), value: new Uint8Array(20_000) } } as const;
 
@@ -26,7 +28,11 @@ for (const change of ["members", "users"]) {
     void cluster.at(0).start();
     const { member } = cluster.at(0);
     await member.linearize();
-    assert.equal(member.replica.isBootstrapped, false, "the test must come before the first members are in the log");
+    assert.equal(
+      wholeReplica(member).isBootstrapped,
+      false,
+      "the test must come before the first members are in the log",
+    );
     if (change === "members") await member.cluster.add({ peerUrls: ["http://m2:2380"], isLearner: true }, "cluster");
     else await member.changeUsers({ type: "auth", change: { type: "role-add", role: "r" }, by: "cluster" });
     assert.equal(member.cluster.members().length + member.auth.roles.length, 2);
@@ -124,7 +130,7 @@ test("a learner believes a peer's report of its removal only when its leader's c
     return learner.isRunning;
   };
   assert.equal(await runsAfterReport(), true);
-  t.mock.method(learner.member.replica, "peerDied", () => undefined); // a leader that refuses a member isn't dead
+  t.mock.method(wholeReplica(learner.member), "peerDied", () => undefined); // a leader that refuses a member isn't dead
   cluster.at(0).crash();
   assert.equal(await runsAfterReport(), false);
 });
@@ -172,7 +178,7 @@ test("a member whose data differs from the majority's gets the alarm CORRUPT", a
   await using cluster = await MemoryCluster.start({ size: 3, config: { corruptCheckMs: 20 } });
   const [{ member: leader }, corrupt] = [cluster.at(0), cluster.at(2)];
   const put = { type: "put", request: { key: Buffer.from("a"), value: Buffer.from("1") } } as const;
-  corrupt.member.watchable.apply(put);
+  wholeReplica(corrupt.member).watchable.apply(put);
   await leader.execute(put);
   // A check at a moment when only two members have the same index finds no majority, and raises the alarm for member 0.
   const named = () => leader.alarms.list().filter(({ memberId }) => memberId !== 0n);

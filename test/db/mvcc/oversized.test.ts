@@ -5,6 +5,7 @@ import { test } from "node:test";
 import fc from "fast-check";
 import { systemClock } from "../../../src/db/adapters/index.ts";
 import { Scheduler } from "../../../src/db/api/index.ts";
+import { wholeReplica } from "../../support/whole-replica.ts";
 import "../../support/seeded-properties.ts";
 import { finish } from "../../../src/base/index.ts";
 import { readStore } from "../../../src/db/api/services/read-store.ts";
@@ -73,13 +74,13 @@ test("a client's read waits for the next store", async () => {
   const hosted = await memberInMemory();
   hosted.crash(); // its replica must not use the store that this test replaces
   const { member } = hosted;
-  member.watchable.store.replaced();
+  wholeReplica(member).watchable.store.replaced();
   const answer = readStore(
     member,
     new Scheduler(systemClock),
     (store) => store.ranging({ ...everything, countOnly: true }),
     { onCancel() {} },
   );
-  member.watchable.replaceStore(filled(3));
+  wholeReplica(member).watchable.replaceStore(filled(3));
   assert.partialDeepStrictEqual(await answer, { count: 3 });
 });

@@ -113,7 +113,7 @@ test(`watchers get the same events and previous versions, whichever revisions co
         else watchable.apply(each);
       }
       sync(watchable);
-      assert.equal(watchable.store.isCompactionHeld, false);
+      assert.equal(watchable.store.compaction === "held", false);
       const responses = streams.map((stream) => stream.take().map((response) => ({ ...response, storeRevision: 0 })));
       return structuredClone(responses); // Buffers become plain arrays of bytes
     });

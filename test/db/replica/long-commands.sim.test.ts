@@ -45,7 +45,7 @@ test("a large deletion causes no election, and no reader sees it half done", () 
     cluster.run(1);
     for (const host of cluster.up) {
       seen.add(keysAt(host));
-      if (host.replica.watchable.store.isApplying) turnsBetween++;
+      if (host.replica.watchable.store.phase === "applying") turnsBetween++;
     }
   }
   const [deleted] = outcomes.map(resultOf);
@@ -86,7 +86,7 @@ test("a lease that is kept alive outlives a command that takes longer than its t
   host.turn((replica, now) => assert.ok(replica.propose(longRead(60_000), now).accepted));
   cluster.run(100);
   const began = cluster.now;
-  while (host.replica.watchable.store.isApplying) {
+  while (host.replica.watchable.store.phase === "applying") {
     host.turn((replica, now) => void replica.leaseKeepAlive(5n, now));
     cluster.run(200);
   }
@@ -112,7 +112,7 @@ test("no two members get the same peer URL while the first of them waits behind 
     propose({ type: "member-add", id, peerUrls: ["http://peer-8"], isLearner: false });
     cluster.run(50);
   }
-  assert.ok(leader.replica.watchable.store.isApplying);
+  assert.ok(leader.replica.watchable.store.phase === "applying");
   cluster.converge();
   assert.deepEqual(
     leader.replica.members().map(({ id }) => id),
@@ -127,9 +127,9 @@ test("a member that loses power between two steps applies the whole command afte
   for (let at = 0; at < COUNT; at++) cluster.propose(leader, put(`k${at}`, "v"));
   cluster.converge();
   leader.turn((replica, now) => assert.ok(replica.propose({ type: "delete-range", request: range }, now).accepted));
-  while (!leader.replica.watchable.store.isApplying) cluster.run(1);
+  while (leader.replica.watchable.store.phase !== "applying") cluster.run(1);
   cluster.run(5);
-  assert.ok(leader.replica.watchable.store.isApplying);
+  assert.ok(leader.replica.watchable.store.phase === "applying");
   leader.crash();
   leader.start();
   requireSameStores(cluster);
@@ -144,7 +144,7 @@ test("a watcher whose client stops reading delays a compaction for three seconds
   for (const value of ["1", "2", "3"]) cluster.propose(leader, put("k", value));
   cluster.propose(leader, { type: "compact", revision: watchable.store.revision });
   cluster.run(2800);
-  assert.equal(watchable.store.isCompacting, true);
+  assert.notEqual(watchable.store.compaction, "done");
   cluster.run(400);
-  assert.equal(watchable.store.isCompacting, false);
+  assert.equal(watchable.store.compaction, "done");
 });

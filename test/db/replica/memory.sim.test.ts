@@ -94,7 +94,7 @@ test("between two stores a follower refuses reads, and a power loss leaves it wi
   const follower = missEverything(cluster);
   follower.start();
   const { store } = follower.replica.watchable;
-  cluster.until(() => store.isReplaced, { what: "the end of the old store" });
+  cluster.until(() => store.phase === "replaced", { what: "the end of the old store" });
   assert.equal(follower.replica.watchable.store, store, "the new store isn't open yet");
   assert.deepEqual(store.range({ key: bytes("a"), rangeEnd: bytes("b"), countOnly: true }), {
     refused: "store-replaced",
@@ -118,7 +118,9 @@ for (const outage of ["kill", "crash"] as const) {
       states.add(watchable.store.liveKeys === KEYS ? "old" : "new");
       let left = turns;
       lookAtSteps(follower, () => left--, "takeEffects");
-      cluster.until(() => left <= 0 || watchable.store.isReplaced, { what: `turn ${turns} after ${appliedIndex}` });
+      cluster.until(() => left <= 0 || watchable.store.phase === "replaced", {
+        what: `turn ${turns} after ${appliedIndex}`,
+      });
       follower[outage]();
     }
     assert.equal(states.size, 2);
@@ -161,7 +163,7 @@ test("watchers get nothing from a new store before the shell has been notified o
   const { store } = replica.watchable;
   const stream = replica.watchable.openStream();
   stream.watch({ key: bytes("secret") });
-  cluster.until(() => store.isReplaced, { what: "the end of the old store" });
+  cluster.until(() => store.phase === "replaced", { what: "the end of the old store" });
   follower.turn((_, now) => {
     for (let steps = 0; steps < 100; steps++) replica.maintain(now);
     assert.notEqual(replica.watchable.store, store);
@@ -196,9 +198,12 @@ for (const outage of ["no outage", "a power loss"]) {
     host.turn((replica, now) => assert.ok(replica.propose({ type: "lease-revoke", id: 7n }, now).accepted));
     if (outage === "a power loss") {
       const { store } = host.replica.watchable;
-      cluster.until(() => store.isApplying && store.isCommitting, { what: "rows that are written ahead" });
+      const { flushedCommits } = store;
+      cluster.until(() => store.phase === "applying" && store.flushedCommits > flushedCommits, {
+        what: "rows that are written ahead",
+      });
       cluster.run(300);
-      assert.ok(store.isApplying);
+      assert.ok(store.phase === "applying");
       host.crash();
       host.start();
       assert.equal(host.replica.watchable.store.liveKeys, KEYS);

@@ -13,7 +13,7 @@ test("defragmenting waits for a long command and its commit, instead of doing th
   for (let at = 0; at < 300; at++) cluster.propose(host, put(`k${at}`, "v"));
   const everything = { key: new Uint8Array(1), rangeEnd: new Uint8Array(1) };
   host.turn((_, now) => assert.ok(replica.propose({ type: "delete-range", request: everything }, now).accepted));
-  while (!store.isApplying) cluster.run(1);
+  while (store.phase !== "applying") cluster.run(1);
 
   const seen: boolean[] = [];
   const member = new ReplicatedMember(
@@ -28,7 +28,7 @@ test("defragmenting waits for a long command and its commit, instead of doing th
         isEnded: false,
         // The first event is the read index, the second the flush.
         handle: () => {
-          seen.push(store.isApplying || store.pendingWrites > 100);
+          seen.push(store.phase === "applying" || store.pendingWrites > 100);
           return undefined;
         },
       },

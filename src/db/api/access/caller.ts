@@ -1,6 +1,6 @@
 // The principal of a call: the user named by its token or, without a token, by its certificate.
 
-import { type AuthState, NO_SUCH_USER, type Principal } from "../../auth/index.ts";
+import { type AuthReader, NO_SUCH_USER, type Principal } from "../../auth/index.ts";
 import type { ApiHost } from "../host.ts";
 import type { Member } from "../member.ts";
 import type { ApiOptions } from "../options.ts";
@@ -39,7 +39,7 @@ export async function identify(caller: Caller, options: CallerOptions): Promise<
  * become stale. A certificate's is looked up again: it survives a new password and a new token key, and may be older
  * than its user.
  */
-export function currentPrincipal(caller: Caller, auth: AuthState): Principal | undefined {
+export function currentPrincipal(caller: Caller, auth: AuthReader): Principal | undefined {
   const { principal } = caller;
   if (!auth.isEnabled || principal === "cluster") return principal;
   const isCurrent = principal !== undefined && auth.user(principal.name)?.since === principal.since;
@@ -55,7 +55,7 @@ function tokenOf(caller: Caller): string | undefined {
   return (caller.metadata("token") ?? caller.metadata("authorization"))?.replace(/^Bearer /i, "");
 }
 
-function certificatePrincipal(caller: Caller, auth: AuthState): Principal | undefined {
+function certificatePrincipal(caller: Caller, auth: AuthReader): Principal | undefined {
   const name = caller.certificateUser?.();
   return name === undefined ? undefined : { name, since: auth.user(name)?.since ?? NO_SUCH_USER };
 }

@@ -5,7 +5,7 @@
 
 import { createHmac, createPrivateKey, createPublicKey, createSecretKey, type KeyObject } from "node:crypto";
 import { RpcError } from "../../../protocol/etcd/index.ts";
-import type { AuthState, Principal, User } from "../../auth/index.ts";
+import type { AuthReader, Principal, User } from "../../auth/index.ts";
 import type { ApiHost } from "../host.ts";
 
 export const JWT_ALGORITHMS = [
@@ -92,7 +92,7 @@ function describe({ asymmetricKeyType: type, asymmetricKeyDetails: details, symm
 /** A token for a user whose password was verified. */
 export async function issueJwt(
   { name }: Pick<User, "name">,
-  { revision, tokenKey }: Pick<AuthState, "revision" | "tokenKey">,
+  { revision, tokenKey }: Pick<AuthReader, "revision" | "tokenKey">,
   { algorithm, ttlSeconds, signingKey }: JwtOptions,
   { clock, poolShare }: ApiHost,
 ): Promise<string> {
@@ -109,7 +109,7 @@ export async function issueJwt(
 /** The user of a token; undefined if it is invalid, from another cluster, or older than the user's password. */
 export async function verifyJwt(
   token: string,
-  auth: Pick<AuthState, "user" | "tokenKey">,
+  auth: Pick<AuthReader, "user" | "tokenKey">,
   { algorithm, verifyingKey }: JwtOptions,
   { clock, poolShare }: ApiHost,
 ): Promise<Principal | undefined> {

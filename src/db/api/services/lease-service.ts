@@ -3,7 +3,7 @@
 import { create, type MessageInitShape, toBinary } from "@bufbuild/protobuf";
 import { MessageWriter, type Steps, viewOf } from "../../../base/index.ts";
 import { Lease, LeaseLeasesResponseSchema, LeaseTimeToLiveResponseSchema } from "../../../protocol/etcd/proto/index.ts";
-import { checkLeaseGrant, isRefused, type Refused, refuse, type Store } from "../../mvcc/index.ts";
+import { checkLeaseGrant, isRefused, type Refused, refuse, type StoreReader } from "../../mvcc/index.ts";
 import { authError, refusalOnStream, requireAuth, requirePermission } from "../access/authorization.ts";
 import type { Caller } from "../access/caller.ts";
 import type { ApiHost } from "../host.ts";
@@ -88,7 +88,7 @@ export async function grantLease(
 }
 
 /** etcdserverpb.LeaseLeasesResponse. There may be a million leases. */
-function* listLeases(member: Member, store: Store, caller: Caller): Steps<Encoded | Refused> {
+function* listLeases(member: Member, store: StoreReader, caller: Caller): Steps<Encoded | Refused> {
   const encode = (part: MessageInitShape<typeof LeaseLeasesResponseSchema>): Uint8Array =>
     toBinary(LeaseLeasesResponseSchema, create(LeaseLeasesResponseSchema, part));
   const chunks = [encode({ header: headerOf(member) })];
@@ -105,7 +105,7 @@ function* listLeases(member: Member, store: Store, caller: Caller): Steps<Encode
     if (part.push(id) < KEYS_PER_STEP) continue;
     add(part.splice(0));
     yield;
-    if (store.isReplaced) return refuse("store-replaced");
+    if (store.phase === "replaced") return refuse("store-replaced");
   }
   add(part);
   return Encoded.whole(chunks);

@@ -1,7 +1,7 @@
 // Reads of the store: the wait before a linearizable one, and time-sliced ones, which survive the store's replacement.
 import type { Steps } from "../../../base/index.ts";
 import { RpcError } from "../../../protocol/etcd/index.ts";
-import type { Refused, Store } from "../../mvcc/index.ts";
+import type { Refused, StoreReader } from "../../mvcc/index.ts";
 import type { Member } from "../member.ts";
 import type { Scheduler } from "../scheduler.ts";
 import type { Call } from "../service.ts";
@@ -26,10 +26,10 @@ export async function linearizeStore(
 export function readStore<Answer extends object>(
   member: Member,
   scheduler: Scheduler,
-  read: (store: Store) => Steps<Answer | Refused>,
+  read: (store: StoreReader) => Steps<Answer | Refused>,
   call: Pick<Call, "onCancel">,
 ): Promise<Answer | Refused> | Answer | Refused {
-  if (member.watchable.store.isReplaced)
+  if (member.watchable.store.phase === "replaced")
     return settledStore(member, scheduler).then(() => readStore(member, scheduler, read, call));
   const answer = scheduler.timeSliced(read(member.watchable.store), call);
   if (!(answer instanceof Promise)) return answer;
@@ -42,8 +42,7 @@ export function readStore<Answer extends object>(
  * Waits until no command is being applied, no large commit written and no snapshot installed. Reads of the engine's
  * rows need that.
  */
-export async function settledStore({ watchable }: Member, scheduler: Scheduler): Promise<Store> {
-  while (watchable.store.isApplying || watchable.store.isCommitting || watchable.store.isReplaced)
-    await scheduler.nextTurn();
+export async function settledStore({ watchable }: Member, scheduler: Scheduler): Promise<StoreReader> {
+  while (watchable.store.phase !== "settled") await scheduler.nextTurn();
   return watchable.store;
 }

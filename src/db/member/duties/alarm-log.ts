@@ -1,5 +1,5 @@
 // Log lines for alarms that are raised or disarmed, with advice for the operator.
-import type { Alarm, Replica } from "../../replica/index.ts";
+import type { Alarm, ReplicaView } from "../../replica/index.ts";
 import type { MemberConfig } from "../config.ts";
 import { idText } from "../ids.ts";
 import type { EventLog } from "../ports.ts";
@@ -14,7 +14,7 @@ const TEXTS: Readonly<Record<Alarm["type"], string>> = {
 };
 
 /** Returns a function that logs the changes since its last call. */
-export function alarmLog(replica: Replica, { quotaBytes, memory }: MemberConfig, log: EventLog): () => void {
+export function alarmLog(replica: ReplicaView, { quotaBytes, memory }: MemberConfig, log: EventLog): () => void {
   let known: readonly Alarm[] = replica.alarms();
   return () => {
     const alarms = replica.alarms();

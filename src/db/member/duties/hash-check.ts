@@ -2,7 +2,7 @@
 // differ.
 import { type Clock, messageOf } from "../../../base/index.ts";
 import { UNKNOWN_MEMBER } from "../../join/index.ts";
-import { memberIdOf, type Replica, type StateHash } from "../../replica/index.ts";
+import { memberIdOf, type ReplicaView, type StateHash } from "../../replica/index.ts";
 import { idText } from "../ids.ts";
 import type { EventLog, MemberPeers } from "../ports.ts";
 import type { ReplicatedMember } from "../replicated-member.ts";
@@ -35,7 +35,7 @@ export function areEqual(some: readonly StateHash[], others: readonly StateHash[
 
 /** The followers whose answers have shown this leader that their disks don't fit its log. */
 export function membersWithFault(
-  replica: Pick<Replica, "raftStatus">,
+  replica: Pick<ReplicaView, "raftStatus">,
   fault: "lost-log" | "other-log",
 ): readonly bigint[] {
   return [...replica.raftStatus().progress].flatMap(([node, progress]) =>

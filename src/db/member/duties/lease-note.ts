@@ -12,9 +12,9 @@
 //
 // The times are those of the machine's boot, so the note needs no sync: a power loss may leave an outdated one, but that
 // belongs to another boot. Only the note of a clean stop counts after a reboot, and then as if no time had passed.
-import { type Clock, messageOf } from "../../../base/index.ts";
+import { assert, type Clock, messageOf } from "../../../base/index.ts";
 import type { LeaseId } from "../../mvcc/index.ts";
-import type { KnownExpiry, MemberCommand, Replica } from "../../replica/index.ts";
+import type { KnownExpiry, MemberCommand, ReplicaView } from "../../replica/index.ts";
 import { noteText, parseNote } from "../note.ts";
 import type { BootFile, EventLog } from "../ports.ts";
 
@@ -36,7 +36,7 @@ interface Noted {
   readonly ends: readonly (readonly [string, number])[];
 }
 
-type LeadingReplica = Pick<Replica, "term" | "leaseExpiries" | "watchable">;
+type LeadingReplica = Pick<ReplicaView, "term" | "leaseExpiries" | "watchable">;
 
 interface Parts {
   readonly file: BootFile;
@@ -98,12 +98,14 @@ export class LeaseNote {
   }
 
   private list({ term, leaseExpiries, watchable }: LeadingReplica, { isFinal }: { readonly isFinal: boolean }): void {
+    assert(leaseExpiries !== undefined, "only a leader knows when leases end");
+    assert(this.term === undefined || this.term === term, "a run writes its note in one term");
     const { file, clock } = this.parts;
     const now = clock.now();
     const nowMs = Math.ceil(file.bootMs());
     const ends = Array.from(
       watchable.store.ordinaryLeases(),
-      ({ id }) => [id, nowMs + Math.ceil((leaseExpiries?.expiryOf(id) ?? now) - now)] as const,
+      ({ id }) => [id, nowMs + Math.ceil((leaseExpiries.expiryOf(id) ?? now) - now)] as const,
     );
     const untouched = ends.filter(([id, endMs]) => isFinal || (endMs > nowMs && !this.touched.has(id)));
     this.ends = new Map(untouched.sort(([, one], [, other]) => one - other).slice(0, LISTED_MAX));

@@ -2,6 +2,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { eventually } from "../../../../test/support/eventually.ts";
 import { MemoryCluster } from "../../../../test/support/memory-host.ts";
+import { wholeReplica } from "../../../../test/support/whole-replica.ts";
 import { SERVE_DEFAULTS } from "../../../lab/engine/index.ts";
 import { defragmentWhenDue } from "./defragment.ts";
 
@@ -23,6 +24,7 @@ test("members whose files are all due defragment one after the other, and leave 
     void defragmentWhenDue(
       {
         member,
+        replica: wholeReplica(member),
         clock,
         config: { ...SERVE_DEFAULTS, name, advertiseClientUrls: [] },
         storage: { notes: NO_NOTES, engines: { sizes: () => ({ bytesOnDisk, bytesInUse: 0 }) } },

@@ -47,7 +47,7 @@ export function winsRoom(
   { member, config, storage: { engines } }: SpaceParts,
   disk: Pick<DiskSpace, "isShort" | "freeBytes">,
 ): boolean {
-  if (!disk.isShort || member.isCatchingUp || member.watchable.store.isCompacting) return false;
+  if (!disk.isShort || member.isCatchingUp || member.watchable.store.compaction !== "done") return false;
   return isDefragmentationDue({
     ...engines.sizes(),
     freeBytes: disk.freeBytes,
@@ -58,7 +58,7 @@ export function winsRoom(
 
 function isDue({ member, config, storage: { engines } }: SpaceParts): boolean {
   const { store } = member.watchable;
-  if (member.leader === 0n || member.isCatchingUp || store.isCompacting || member.replica.alarms().length > 0)
+  if (member.leader === 0n || member.isCatchingUp || store.compaction !== "done" || member.replica.alarms().length > 0)
     return false;
   if (usedShare(member) > USED_SHARE_MAX || store.lease(DEFRAGMENTATION_LEASE) !== undefined) return false;
   const sizes = { ...engines.sizes(), quotaBytes: config.quotaBytes };

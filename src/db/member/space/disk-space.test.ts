@@ -20,9 +20,9 @@ function lone({ freeMib = 0, unusedMib = 0, unstoredMib = 0 }) {
       this.given = given;
     },
   };
-  const store = { sizeBytes: 0, liveKeys: 0, pendingWrites: 0, unflushedCommits: 0, isCompacting: false };
+  const store = { sizeBytes: 0, liveKeys: 0, pendingWrites: 0, unflushedCommits: 0, compaction: "done" };
   const engines = { freeBytes: () => disk.freeBytes, sizes: () => ({ bytesOnDisk: unusedMib * MIB, bytesInUse: 0 }) };
-  const parts = { member: { replica, watchable: { store } }, clock: { now: () => 0 }, storage: { engines } };
+  const parts = { member: { replica, watchable: { store } }, replica, clock: { now: () => 0 }, storage: { engines } };
   const space = new DiskSpace(parts as unknown as SpaceParts);
   space.check(IDLE);
   return { space, replica, disk };

@@ -5,7 +5,7 @@
 // Idea: the disk counts as under pressure when the store has taken half of what it could, so that the other half is
 // left for the log and for a defragmentation. A lone member also refuses writes before the disk is full. In a cluster
 // that would stop all members for one disk, while the others can continue without this one.
-import { isSystemError } from "../../../base/index.ts";
+import { assert, isSystemError } from "../../../base/index.ts";
 import type { SpaceParts } from "./parts.ts";
 import { diskPressure } from "./pressure.ts";
 
@@ -24,7 +24,7 @@ const MEASURE_MS = 1000;
 /** It is measured earlier when the log or the store has grown by this share of the room. */
 const GROWTH_SHARE = 1 / 32;
 
-type Parts = Pick<SpaceParts, "member" | "clock" | "storage">;
+type Parts = Pick<SpaceParts, "member" | "replica" | "clock" | "storage">;
 
 export class DiskSpace {
   /** On the scale of the other limits: see `diskPressure`. */
@@ -68,7 +68,7 @@ export class DiskSpace {
     const hasGrown = grownBytes > GROWTH_SHARE * Math.max(this.certainBytes, MIB);
     const mayHaveChanged = isAlarmed || member.replica.appliedIndex !== measured.appliedIndex;
     if (isHolding || hasGrown || (isOld && mayHaveChanged)) this.measure();
-    if (isHolding && this.isAlone && Number.isFinite(this.roomBytes)) member.replica.commitSoon();
+    if (isHolding && this.isAlone && Number.isFinite(this.roomBytes)) this.parts.replica.commitSoon();
   }
 
   /** Whether a write of `bytes` must wait until earlier changes have reached the disk, which shows what they take. */
@@ -85,6 +85,7 @@ export class DiskSpace {
 
   /** Holds back all writes while `work` needs the free space. */
   async reserveFor<Result>(work: () => Promise<Result>): Promise<Result> {
+    assert(!this.isReserved, "the free space is reserved for one piece of work");
     this.isReserved = true;
     try {
       return await work();
@@ -121,9 +122,9 @@ export class DiskSpace {
     this.freeBytes = freeBytes - (WRITE_FACTOR - 1) * replica.unstoredBytes;
     this.used = diskPressure({ bytesInUse, roomBytes: Math.max(freeBytes / 4, beyondLog) + unusedBytes });
     this.unmeasuredBytes = replica.unstoredBytes;
-    const { pendingWrites, unflushedCommits, isCompacting } = member.watchable.store;
-    this.wasSettled = pendingWrites === 0 && unflushedCommits === 0 && !isCompacting;
-    replica.setDiskSpace({
+    const { pendingWrites, unflushedCommits, compaction } = member.watchable.store;
+    this.wasSettled = pendingWrites === 0 && unflushedCommits === 0 && compaction === "done";
+    this.parts.replica.setDiskSpace({
       freeBytes: this.freeBytes,
       roomBytes: this.isAlone ? this.roomBytes / WRITE_FACTOR : Number.POSITIVE_INFINITY,
     });

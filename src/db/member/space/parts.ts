@@ -1,11 +1,13 @@
 // The parts that a member's duties about space share.
 import type { Clock } from "../../../base/index.ts";
+import type { Replica } from "../../replica/index.ts";
 import type { MemberConfig } from "../config.ts";
 import type { EngineMaintenance, EventLog, MemberObserver, NoteFiles } from "../ports.ts";
 import type { ReplicatedMember } from "../replicated-member.ts";
 
 export interface SpaceParts {
   readonly member: ReplicatedMember;
+  readonly replica: Pick<Replica, "setDiskSpace" | "commitSoon" | "onAlarmCommand">;
   readonly config: MemberConfig;
   readonly clock: Clock;
   readonly storage: { readonly notes: NoteFiles; readonly engines: Pick<EngineMaintenance, "sizes" | "freeBytes"> };

@@ -3,7 +3,7 @@
 //
 // Any member may propose the compaction, because their limits may differ.
 
-import { messageOf } from "../../../base/index.ts";
+import { assert, messageOf } from "../../../base/index.ts";
 import { noLeader, tooManyRequests } from "../errors.ts";
 import { nextTurn, sleep } from "../sleep.ts";
 import { winsRoom } from "./defragment.ts";
@@ -60,7 +60,7 @@ export class PressureCompaction {
     const { store } = member.watchable;
     this.disk.check({ isAlarmed, isHolding: this.held.length > 0 });
     if (this.held.length > 0) this.release();
-    if (member.isCatchingUp || store.isCompacting || store.isReplaced) return;
+    if (member.isCatchingUp || store.compaction !== "done" || store.phase === "replaced") return;
     const used = Math.max(usedShare(member), this.disk.used);
     this.openedRevision = Math.min(this.openedRevision, store.revision);
     if (this.base?.compactRevision !== store.compactRevision)
@@ -96,10 +96,12 @@ export class PressureCompaction {
       this.heldBytes -= write.bytes;
       return false;
     });
+    assert(this.held.length > 0 || this.heldBytes === 0, "only held writes count as held bytes");
   }
 
   private async compact(revision: number, used: number): Promise<void> {
     const { member, clock, log, observer, signal } = this.parts;
+    assert(!this.isProposing, "one compaction is proposed at a time");
     this.isProposing = true;
     try {
       await nextTurn(clock); // `check` runs within a turn

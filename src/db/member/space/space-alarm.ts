@@ -42,7 +42,7 @@ export class SpaceAlarm {
     const noted = this.note.read();
     this.origins = new Map(noted?.origins);
     this.refusedBytes = noted?.refusedBytes ?? 0;
-    parts.member.replica.onAlarmCommand((command) => this.applied(command));
+    parts.replica.onAlarmCommand((command) => this.applied(command));
   }
 
   /** This member has refused a write of `bytes` for lack of space. */
@@ -65,7 +65,7 @@ export class SpaceAlarm {
   check(): boolean {
     const { member, config } = this.parts;
     if ((member.replica.alarms().length === 0 && this.refusedBytes === 0) || member.isCatchingUp) return false;
-    if (member.watchable.store.isReplaced) return false;
+    if (member.watchable.store.phase === "replaced") return false;
     const isFull = !this.hasRoom();
     const unknown = this.inCare().filter((id) => !this.origins.has(idText(id)));
     if (unknown.length > 0 && (this.refusedBytes > 0 || !this.hasRoom(this.counted(config.requestBytesMax)))) {

@@ -294,7 +294,7 @@ export class LeaderLeases {
   ): LeaseAnswer | undefined {
     const store = this.actions.store();
     // Such a lease has lost its deadline, and gets its place in `clock` at the end of the command.
-    if (store.isApplying && store.convertedLeases.some(({ id }) => id === request.lease)) return undefined;
+    if (store.phase === "applying" && store.convertedLeases.some(({ id }) => id === request.lease)) return undefined;
     const lease = store.lease(request.lease);
     const expiresAt = this.expiryOf(lease) ?? 0;
     // A put may still move the deadline of a key lease, so that one lives until the log ends it.

@@ -38,9 +38,9 @@ export class OverdueKeys {
   areGone(now: number): boolean {
     if (this.isOver) return true;
     const { node, clock, cluster, watchable } = this.context;
-    const { keyLeases, isApplying, isReplaced } = watchable.store;
+    const { keyLeases, phase } = watchable.store;
     if (node.leader !== undefined && this.appliedTerm === node.term) this.reachedAt ??= now;
-    if (this.reachedAt === undefined || isApplying || isReplaced) return false;
+    if (this.reachedAt === undefined || phase === "applying" || phase === "replaced") return false;
     // Nothing expires under CORRUPT, and disarming it is a write.
     if (cluster().hasAlarm("corrupt")) this.isOver = true;
     else this.isOver = !this.leases?.hasOverdue && keyLeases.overdueAt(clock.timeAt(this.reachedAt), 1).length === 0;

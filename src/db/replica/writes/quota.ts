@@ -72,7 +72,8 @@ export class Quota {
     const { limits, watchable, cluster } = this.context;
     const { store } = watchable;
     return (
-      limits.compactsUnderPressure && (store.isCompacting || (store.isCompactable && !cluster().hasAlarm("corrupt")))
+      limits.compactsUnderPressure &&
+      (store.compaction !== "done" || (store.isCompactable && !cluster().hasAlarm("corrupt")))
     );
   }
 
@@ -101,7 +102,7 @@ export class Quota {
   get awaitsCompaction(): boolean {
     const { store, delaysCompaction } = this.context.watchable;
     // Watchers hold a compaction only for a limited time, so it is safe to wait for them.
-    if (!store.isCompacting || (store.isCompactionHeld && !delaysCompaction)) return false;
+    if (store.compaction === "done" || (store.compaction === "held" && !delaysCompaction)) return false;
     return this.isMemoryFull && !this.context.cluster().hasAlarm("nospace");
   }
 

@@ -1,13 +1,13 @@
 // The `state` events of simulated members: the changes of their Raft state and log from one turn to the next.
 import type { MemberId } from "../../../base/index.ts";
-import { decodeProposal, nodeIdOf, type Replica } from "../../../db/replica/index.ts";
+import { decodeProposal, nodeIdOf, type ReplicaView } from "../../../db/replica/index.ts";
 import { describeCommand, traceEntryOf } from "../../simulator/index.ts";
 import type { LogChange, StateFields, TraceEntry } from "../../trace/index.ts";
 import type { RunTimeline } from "../timeline.ts";
 
 /** A member as the trace shows it so far. */
 interface Shown {
-  replica: Replica | undefined;
+  replica: ReplicaView | undefined;
   fields: StateFields;
   /** The last index in the snapshot. */
   baseIndex: number;
@@ -37,7 +37,7 @@ export class StateTracer {
     this.#names.set(nodeIdOf(id), name);
   }
 
-  observe(name: string, replica: Replica): void {
+  observe(name: string, replica: ReplicaView): void {
     const shown = this.#shown.get(name) ?? { replica: undefined, fields: {}, baseIndex: 0, terms: [] };
     this.#shown.set(name, shown);
     const before: Record<string, unknown> = shown.replica === replica ? { ...shown.fields } : {};
@@ -52,7 +52,7 @@ export class StateTracer {
     this.#timeline.emit((at) => ({ type: "state", at, replica: name, ...fields }));
   }
 
-  #fieldsOf(replica: Replica): StateFields {
+  #fieldsOf(replica: ReplicaView): StateFields {
     const { role, term, leader, votedFor, commitIndex, membership } = replica.raftStatus();
     const nameOf = (node: string): string => this.#names.get(node) ?? node;
     const { voters, votersOutgoing, learners } = membership;
@@ -71,7 +71,7 @@ export class StateTracer {
     };
   }
 
-  #logChanges(shown: Shown, replica: Replica): LogChange[] {
+  #logChanges(shown: Shown, replica: ReplicaView): LogChange[] {
     const { firstIndex, lastIndex, commitIndex, term } = replica.raftStatus();
     const baseIndex = firstIndex - 1;
     const changes: LogChange[] = [];

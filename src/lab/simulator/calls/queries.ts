@@ -44,7 +44,7 @@ export class Queries {
     const { appliedIndex: index, watchable } = running.replica;
     const { store } = watchable;
     const where = `${member.id}, ${query.type} at index ${index}`;
-    if (store.isReplaced) return false;
+    if (store.phase === "replaced") return false;
     this.#requireVerdict(query, asked, where);
     switch (query.type) {
       case "range":
@@ -72,7 +72,7 @@ export class Queries {
         return true;
       }
       case "backup":
-        if (store.isApplying) return false;
+        if (store.phase === "applying") return false;
         this.#requireBackup(concatBytes([...running.replica.backup().chunks]), index, where);
         return true;
     }
@@ -123,7 +123,7 @@ export class Queries {
     const readOn = (): void => {
       const chunk = cursor.next({ keysMax: kvs.length < SLOW_KEYS ? 1 : 1000, bytesMax: Number.POSITIVE_INFINITY });
       let refused: "store-replaced" | "compacted" | undefined;
-      if (store.isReplaced) refused = "store-replaced";
+      if (store.phase === "replaced") refused = "store-replaced";
       else if (isReleased && cursor.at < store.compactRevision) refused = "compacted";
       requireAnswer(where, "refused" in chunk ? chunk.refused : undefined, refused);
       if (!("refused" in chunk)) kvs.push(...chunk);

@@ -10,7 +10,7 @@ const EVERY_KEY = Uint8Array.of(0);
 /** Undefined in the middle of a command. */
 export function memberContents(replica: Replica, before: StoreContents | undefined): StoreContents | undefined {
   const { store } = replica.watchable;
-  if (store.isApplying) return undefined;
+  if (store.phase === "applying") return undefined;
   const found = store.range({ key: EVERY_KEY, rangeEnd: EVERY_KEY, limit: VALUES_MAX });
   if (!("kvs" in found)) return undefined;
   return {

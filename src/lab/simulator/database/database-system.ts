@@ -202,7 +202,7 @@ export class DatabaseSystem implements System, MemberListener {
   delivered(member: SimulatedMember, { replica }: MemberIncarnation, effects: Effects): void {
     const { coverage } = this.#world;
     if (effects.storeReplaced) coverage.note("store taken over from the leader");
-    if (replica.watchable.store.isApplying) coverage.note("command carried out in several turns");
+    if (replica.watchable.store.phase === "applying") coverage.note("command carried out in several turns");
     if (effects.removed) member.retire();
     else if (replica.clusterVersion > member.version) {
       // An old version exits at commands that it doesn't know.

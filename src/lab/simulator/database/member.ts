@@ -242,7 +242,7 @@ export class SimulatedMember extends SimulatedMachine<MemberIncarnation> {
     for (const id of peers) replica.peerConnected(memberIdOf(id), this.#settings.version, this.clock);
     const { coverage } = this.world;
     if (replica.appliedIndex < replica.commitIndex) coverage.note("store behind its log at a start");
-    if (replica.watchable.store.isCompacting) coverage.note("compaction interrupted by a crash");
+    if (replica.watchable.store.compaction !== "done") coverage.note("compaction interrupted by a crash");
     const running: MemberIncarnation = {
       ...observeNode(node, this.durable, node.lastApplied),
       replica,

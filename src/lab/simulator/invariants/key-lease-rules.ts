@@ -92,7 +92,7 @@ export class KeyLeaseRules {
     if (running === undefined || tenure?.offsetMs === undefined || tenure.expiredAt === clock) return;
     const { appliedIndex, watchable } = running.replica;
     const { state, cluster } = this.#log.at(appliedIndex);
-    if (tenure.expiryIndex > appliedIndex || watchable.store.isApplying) return;
+    if (tenure.expiryIndex > appliedIndex || watchable.store.phase === "applying") return;
     if (cluster.alarms.some(({ type }) => type === "corrupt")) return;
     for (const { id, deadlineMs = Number.POSITIVE_INFINITY } of state.leases) {
       const lateMs = clock + tenure.offsetMs - deadlineMs;

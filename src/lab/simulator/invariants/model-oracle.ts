@@ -154,7 +154,7 @@ export class ModelOracle implements DatabaseObserver {
   #requireState({ id, running }: LiveMember, notes: Notes): void {
     const { appliedIndex, watchable } = running.replica;
     const { store } = watchable;
-    if (notes.comparedAt === appliedIndex || store.isApplying || store.isReplaced) return;
+    if (notes.comparedAt === appliedIndex || store.phase === "applying" || store.phase === "replaced") return;
     notes.comparedAt = appliedIndex;
     requireState(`${id} at index ${appliedIndex}`, store, this.#log.at(appliedIndex).state);
   }

@@ -28,7 +28,7 @@ export function storesAreEqual(members: readonly LiveMember[], { isWhole }: { re
     const { replica } = running;
     const { store } = replica.watchable;
     // The hash counts the rows that a compaction has yet to delete.
-    if (store.isApplying || store.isCompactionHeld) continue;
+    if (store.phase === "applying" || store.compaction === "held") continue;
     const isHashed = isWhole || store.revision - store.compactRevision <= HASHED_REVISIONS_MAX;
     const state = [store.hash(), isHashed && finish(store.hashKv(0))];
     requireEqual(states, { id, at: `index ${replica.appliedIndex}`, state });

@@ -9,10 +9,10 @@ import {
   type Refused,
   type ResponseOp,
   StepBudget,
-  type Store,
   type StoreDeleteResult,
   type StoredKeyValue,
   type StoreRangeResult,
+  type StoreReader,
   type StoreTxnResult,
 } from "../../../mvcc/index.ts";
 import { Encoded, WHOLE_BYTES_MAX } from "../../service.ts";
@@ -38,7 +38,7 @@ const NO_IDS = new Uint8Array(0);
  * Reads a range from the store as etcdserverpb.RangeResponse. gRPC sends the length first, so the bytes of a large answer
  * are counted in the index, and its records are read while it is sent. Until then, compaction keeps them.
  */
-export function* readRange(store: Store, request: RangeRequest, headerAt: HeaderAt): Steps<Encoded | Refused> {
+export function* readRange(store: StoreReader, request: RangeRequest, headerAt: HeaderAt): Steps<Encoded | Refused> {
   const reading = store.openRange(request);
   if (isRefused(reading)) return reading;
   let isKept = false;

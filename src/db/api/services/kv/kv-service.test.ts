@@ -2,6 +2,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { create } from "@bufbuild/protobuf";
 import { memberInMemory } from "../../../../../test/support/memory-host.ts";
+import { wholeReplica } from "../../../../../test/support/whole-replica.ts";
 import { RangeRequestSchema, TxnRequestSchema } from "../../../../protocol/etcd/proto/index.ts";
 import { systemClock } from "../../../adapters/index.ts";
 import { type AuthChange, AuthState } from "../../../auth/index.ts";
@@ -40,7 +41,7 @@ test("a read that a snapshot interrupts needs the permission that the snapshot h
     const hosted = await memberInMemory();
     hosted.crash(); // its replica must not use the stores that this test replaces
     const { member } = hosted;
-    member.watchable.replaceStore(before.store);
+    wholeReplica(member).watchable.replaceStore(before.store);
     t.mock.getter(member, "auth", () => before.auth);
     const method = kvService(member, { ...apiOptions(), host: createApiHost(systemClock) }).find(
       (one) => one.name === name,
@@ -50,7 +51,7 @@ test("a read that a snapshot interrupts needs the permission that the snapshot h
     const call: Call = { requestBytes: 0, principal, metadata: () => undefined, onCancel: () => undefined };
     const answer = method.handle(request, call);
     const revoked = storeAfter([...CHANGES, { type: "user-revoke", user: "ann", role: "app" }]);
-    member.watchable.replaceStore(revoked.store);
+    wholeReplica(member).watchable.replaceStore(revoked.store);
     t.mock.getter(member, "auth", () => revoked.auth);
     await assert.rejects(async () => answer, /permission denied/, name);
   }

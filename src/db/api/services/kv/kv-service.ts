@@ -11,8 +11,8 @@ import {
   checkRange,
   checkTxn,
   isReadOnly,
-  type Store,
   type StorePutResult,
+  type StoreReader,
   type StoreTxnResult,
   type TxnRequest,
 } from "../../../mvcc/index.ts";
@@ -59,7 +59,7 @@ export function kvService(
       throwIfRefused(checkRange({ key: message.key }));
       const request = rangeRequest(message);
       if (!message.serializable) await linearizeStore(member);
-      const read = (store: Store) =>
+      const read = (store: StoreReader) =>
         permitted(readRange(store, request, headerAt), { member, call, accesses: readOf(request) });
       const answer = readStore(member, scheduler, read, call);
       return accepted(answer instanceof Promise ? await answer : answer);
@@ -132,7 +132,7 @@ async function readTxn(
   }: { readonly request: TxnRequest; readonly serializable: boolean; readonly call: Call },
 ): Promise<StoreTxnResult> {
   if (!serializable) await linearizeStore(member);
-  const read = (store: Store) =>
+  const read = (store: StoreReader) =>
     permitted(store.readTxn(request), { member, call, accesses: accessesOf({ type: "txn", request }) });
   return accepted(await readStore(member, scheduler, read, call));
 }

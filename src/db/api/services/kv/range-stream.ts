@@ -41,7 +41,7 @@ export async function streamRange(
   });
   if (!message.serializable) await linearizeStore(member);
   // As Range does; after its first chunk, a stream can only fail.
-  if (member.watchable.store.isReplaced) await settledStore(member, scheduler);
+  if (member.watchable.store.phase === "replaced") await settledStore(member, scheduler);
   requirePermission(member, call, readOf(request));
   const reading = accepted(member.watchable.store.openRange(request));
   try {

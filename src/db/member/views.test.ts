@@ -1,0 +1,25 @@
+// The type checker runs this test: each line that writes past the log must be an error.
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { memberInMemory } from "../../../test/support/memory-host.ts";
+
+test("the views of a member offer no way around the log", async () => {
+  await using hosted = await memberInMemory();
+  const { watchable, replica, auth } = hosted.member;
+  const writers = [
+    // @ts-expect-error
+    watchable.apply,
+    // @ts-expect-error
+    watchable.store.apply,
+    // @ts-expect-error
+    watchable.store.commit,
+    // @ts-expect-error
+    replica.watchable.store.bumpRevision,
+    // @ts-expect-error
+    replica.propose,
+    // @ts-expect-error
+    auth.apply,
+  ];
+  // A misspelled name would be a type error, too.
+  for (const writer of writers) assert.equal(typeof writer, "function");
+});

@@ -1,0 +1,43 @@
+// Read-only views of a store. Code above the replica gets only these, so that every change goes through the log.
+import type { Store } from "./store.ts";
+import type { WatchableStore } from "./watch/watchable-store.ts";
+
+/** The members of a store that change no key, lease or revision, and commit nothing. */
+export type StoreReader = Readonly<
+  Pick<
+    Store,
+    | "phase"
+    | "compaction"
+    | "revision"
+    | "compactRevision"
+    | "range"
+    | "ranging"
+    | "openRange"
+    | "readTxn"
+    | "countKeys"
+    | "lease"
+    | "leases"
+    | "leaseIds"
+    | "leaseCount"
+    | "ordinaryLeases"
+    | "leasedKeys"
+    | "leaseKeyCount"
+    | "leaseKeyFrom"
+    | "iterateLeaseKeys"
+    | "hashKv"
+    | "hashing"
+    | "liveKeys"
+    | "sizeBytes"
+    | "memoryBytes"
+    | "operations"
+    | "pendingWrites"
+    | "unflushedCommits"
+    | "durableAppliedIndex"
+  >
+>;
+
+/** A store to read and to watch. */
+export interface WatchableReader extends Pick<WatchableStore, "openStream" | "metrics"> {
+  /** A new object after a snapshot from the leader. */
+  readonly store: StoreReader;
+}

@@ -1,0 +1,8 @@
+// The replica behind a member's read-only view, for tests that change a store past the log.
+import assert from "node:assert/strict";
+import { Replica, type ReplicaView } from "../../src/db/replica/index.ts";
+
+export function wholeReplica(owner: { readonly replica: ReplicaView } | undefined): Replica {
+  assert.ok(owner?.replica instanceof Replica, "the member runs");
+  return owner.replica;
+}
