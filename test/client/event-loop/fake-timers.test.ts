@@ -1,11 +1,11 @@
 // The client in a test that uses fake timers. Under Jest's it runs in a thread, so that the members keep their real ones.
 import assert from "node:assert/strict";
 import { once } from "node:events";
+import net from "node:net";
 import { test } from "node:test";
 import { Worker } from "node:worker_threads";
 import { status } from "@grpc/grpc-js";
 import { Client } from "../../../src/client/index.ts";
-import { Cable } from "../../support/cable.ts";
 import { serveMember } from "../../support/memory-host.ts";
 import { FakeMember } from "../fake-member.ts";
 
@@ -36,15 +36,12 @@ test("advancing node:test's fake timers and its Date expires no lock", async (t)
 });
 
 test("a connection attempt times out under node:test's fake timers", { timeout: 30_000 }, async (t) => {
-  await using served = await serveMember();
-  await using cable = await Cable.to(served.address);
-  await using client = new Client({ endpoints: [cable.endpoint], dialTimeoutMs: 50 });
-  const closed = new Promise((resolve) => {
-    cable.tap = (near, far) => {
-      far.pause();
-      near.on("close", resolve);
-    };
-  });
+  // No member: it would cancel its real timers with the fake functions, and this process would never exit.
+  const { promise: closed, resolve } = Promise.withResolvers();
+  await using silent = net.createServer((socket) => socket.on("error", resolve).on("close", resolve).resume());
+  await once(silent.listen(0, "127.0.0.1"), "listening");
+  const { port } = silent.address() as net.AddressInfo;
+  await using client = new Client({ endpoints: [`127.0.0.1:${port}`], dialTimeoutMs: 50 });
   t.mock.timers.enable();
   await assert.rejects(client.get("k"), { code: "unavailable" });
   await closed;
