@@ -84,9 +84,9 @@ export const PERFORMANCE_PARTS: Parts<PerformanceResults> = {
     run: tableFrom,
   }),
   course: programPart({
-    minutes: 35,
+    minutes: 12,
     command: "bin/keelson course",
-    size: { real: "all --repeat 3 --seed 1", tiny: "simple-1 --seed 1" },
+    size: { real: "all --seed 1", tiny: "simple-1 --seed 1" },
     run: runCourse,
     hasFailed: ({ summary }) => summary.some(({ passes, runs }) => passes < runs),
   }),

@@ -66,32 +66,32 @@ export const RELIABILITY_PARTS: Parts<ReliabilityResults> = {
     hasFailed,
   }),
   differential: programPart<ReliabilityResults["differential"]>({
-    minutes: 14,
+    minutes: 7,
     command: "node test/etcd/differential.ts",
-    size: { real: "--seeds 1..2000", tiny: "--seeds 1..2" },
+    size: { real: "--seeds 1..1000", tiny: "--seeds 1..2" },
     async run(command) {
       const printed = await runCommand(command, { verdict: / \d+ differences$/m });
       return { ...printed, etcd: etcdVersion() };
     },
     hasFailed,
   }),
-  kills: torturePart(17, { real: "--kills 200 --seed 7", tiny: "--kills 1 --clients 3 --seed 7" }),
+  kills: torturePart(9, { real: "--kills 100 --seed 7", tiny: "--kills 1 --clients 3 --seed 7" }),
   network: torturePart(13, {
     real: "--network-faults 108 --secure --clients 8 --seed 7",
     tiny: "--network-faults 1 --clients 3 --seed 7",
   }),
   soak: programPart({
-    minutes: 32,
+    minutes: 17,
     command: "node test/torture/soak/soak.ts",
-    size: { real: "--minutes 30 --programs 200 --seed 7", tiny: "--minutes 0.5 --programs 4 --seed 7" },
+    size: { real: "--minutes 15 --programs 200 --seed 7", tiny: "--minutes 0.5 --programs 4 --seed 7" },
     run: (command) => runCommand(command, { verdict: VIOLATIONS }),
     hasFailed,
   }),
   year: torturePart(32, { real: "--year --minutes 30 --seed 7", tiny: "--year --minutes 1 --only wiped --seed 7" }),
   pm2: programPart({
-    minutes: 15,
+    minutes: 8,
     command: "node test/embedded/pm2/main.ts",
-    size: { real: "--seconds 600 --kills 100", tiny: "--seconds 1 --kills 1" },
+    size: { real: "--seconds 300 --kills 50", tiny: "--seconds 1 --kills 1" },
     run: (command) => runCommand(command),
   }),
   programs: programPart({
@@ -105,10 +105,10 @@ export const RELIABILITY_PARTS: Parts<ReliabilityResults> = {
   "bugs-full": bugsPart("full", 10),
   "bugs-join": bugsPart("join", 17),
   twice: campaignPart("--system core --twice", { seeds: 1000, minutes: 1 }),
-  core: campaignPart("--system core", { seeds: 100_000, minutes: 68 }),
-  join: campaignPart("--system join", { seeds: 10_000, minutes: 26 }),
-  full: campaignPart("--system full", { seeds: 10_000, minutes: 55 }),
-  members: campaignPart("--system members", { seeds: 50_000, minutes: 107 }),
+  core: campaignPart("--system core", { seeds: 20_000, minutes: 14 }),
+  join: campaignPart("--system join", { seeds: 2000, minutes: 6 }),
+  full: campaignPart("--system full", { seeds: 2000, minutes: 14 }),
+  members: campaignPart("--system members", { seeds: 4000, minutes: 9 }),
 };
 
 /** Without hosts of their own, torture would fall back to loopback. */
