@@ -42,8 +42,8 @@ function received() {
 }
 
 /** Passes all chunks of a small store. */
-function receiveStore(receiver: SnapshotReceiver, stream = 1): void {
-  const head = { type: "StoreChunk", from: "b", to: "a", term: 1, stream, appliedIndex: KEYS } as const;
+function receiveStore(receiver: SnapshotReceiver, stream = 1, appliedIndex = KEYS): void {
+  const head = { type: "StoreChunk", from: "b", to: "a", term: 1, stream, appliedIndex } as const;
   const chunks = chunksOfStore(Uint8Array.of(1));
   for (const [sequence, chunk] of chunks.entries()) {
     receiver.receive({ ...head, sequence, chunk, isLast: sequence === chunks.length - 1 });
@@ -160,4 +160,26 @@ test("a store that Raft has accepted is kept while the leader sends another", ()
     receiver.reserve(name);
   }
   for (const name of names) assert.equal(finish(receiver.take(name, () => assert.fail("it fits"))).liveKeys, KEYS);
+});
+
+test("a store that has become older than the accepted one, or than the member's own, is not used", () => {
+  const { engine, others, receiver, own } = received();
+  const snapshot = { lastIncludedIndex: KEYS, lastIncludedTerm: 1, membership: membershipOf(["a", "b"]) };
+  const place = { offset: 0, chunk: Uint8Array.of(1), totalBytes: 1, sentAt: 0, round: 0 };
+  const message = { type: "InstallSnapshot", from: "b", to: "a", term: 1, ...snapshot, ...place } as const;
+  const isUsed = () => receiver.adapt(message).chunk.length > 0;
+  const first = new MemoryEngine();
+  others.push(first);
+  receiveStore(receiver, 1, KEYS + 10);
+  first.flush();
+  load(receiver);
+  receiver.reserve("store-2");
+  receiveStore(receiver, 2);
+  engine.flush();
+  load(receiver);
+  assert.equal(isUsed(), false);
+  finish(receiver.take("store-2", () => assert.fail("it fits")));
+  assert.equal(isUsed(), true, "nothing else stands in its way");
+  own.appliedIndex = KEYS + 10;
+  assert.equal(isUsed(), false);
 });

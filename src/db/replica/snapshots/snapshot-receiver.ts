@@ -137,7 +137,7 @@ export class SnapshotReceiver {
    */
   adapt(message: InstallSnapshot): InstallSnapshot {
     if (message.chunk.length === 0) return message;
-    const { engine, durableIndex } = this.ownStore();
+    const { engine, appliedIndex, durableIndex } = this.ownStore();
     // A reserved store is about to replace the current one, so the current one can't be used then.
     if (durableIndex >= message.lastIncludedIndex && this.reserved.size === 0) {
       return withRef(message, { engine, appliedIndex: durableIndex });
@@ -146,6 +146,9 @@ export class SnapshotReceiver {
     if (incoming?.state !== "ready" || incoming.appliedIndex < message.lastIncludedIndex) {
       return { ...message, chunk: NO_BYTES };
     }
+    // A new leader may have applied less than its predecessor, whose store this member has accepted meanwhile.
+    const reserved = Array.from(this.reserved.values(), (store) => store.appliedIndex);
+    if (incoming.appliedIndex < Math.max(appliedIndex, ...reserved)) return { ...message, chunk: NO_BYTES };
     return withRef(message, { engine: incoming.name, appliedIndex: incoming.appliedIndex });
   }
 
