@@ -200,11 +200,11 @@ for (const { change, how } of [
   });
 }
 
-test("get, put, del, txn and serve run from bundles of their own, which have them", () => {
+test("get, put, del and txn run from a bundle of their own, and serve from the common one", () => {
   const { clone } = bundledClone();
   for (const command of ["get", "put", "del", "txn", "serve"]) {
     const file = run(path.join(clone, "bin", "keelson"), [command]).stdout.trim();
-    assert.equal(path.basename(file), command === "serve" ? "keelson-serve.mjs" : "keelson-keys.mjs");
+    assert.equal(path.basename(file), command === "serve" ? "keelson.mjs" : "keelson-keys.mjs");
     const { stdout, stderr } = run(path.join(root, "bin", "keelson"), [command, "--help"]);
     assert.ok(stdout.startsWith(`Usage: keelson ${command} `), stderr);
   }

@@ -16,7 +16,7 @@ const { createRequire } = process.getBuiltinModule("node:module");
 const { Script } = process.getBuiltinModule("node:vm");
 const { crc32 } = process.getBuiltinModule("node:zlib");
 
-/** Enough for three programs of four installations. Older files are deleted. */
+/** Enough for both programs of six installations. Older files are deleted. */
 const FILES_MAX = 12;
 const CHECKSUM_BYTES = 4;
 

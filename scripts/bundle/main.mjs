@@ -5,7 +5,7 @@
 //   node scripts/bundle/main.mjs --clone   for this clone: the programs only. bin/run-with-node.sh runs them until a source changes
 //
 // Plain JavaScript for Node 18, because npm may run it under the user's Node.
-import { copyFileSync, mkdirSync, readdirSync, readFileSync, rmSync, statSync, writeFileSync } from "node:fs";
+import { copyFileSync, mkdirSync, readdirSync, rmSync, statSync, writeFileSync } from "node:fs";
 import { SourceMap } from "node:module";
 import path from "node:path";
 import { fileURLToPath } from "node:url";
@@ -95,12 +95,12 @@ const MODULES = {
 };
 
 /**
- * The programs whose start matters most. Each is one script, which cached-start.mjs runs. bin/keelson chooses among those
- * of the command line. The path of keelson-member.mjs is fixed: after an upgrade, running programs of older releases start it.
+ * The programs whose start matters most. Each is one script, which cached-start.mjs runs. `serve` isn't among them: as a
+ * script, a member under full load is about a tenth slower. The path of keelson-member.mjs is fixed: after an upgrade, running
+ * programs of older releases start it.
  */
 const SCRIPTS = {
   "keelson-keys": { entry: "src/cli/main.ts", commands: ["get", "put", "del", "txn"] },
-  "keelson-serve": { entry: "src/cli/main.ts", commands: ["serve"] },
   "keelson-member": { entry: "src/embedded/member/main.ts", commands: [] },
 };
 
@@ -126,7 +126,7 @@ async function bundlePrograms(directory, define = {}) {
         footer: { js: "})" },
         define: { ...options.define, "import.meta": "importMeta" },
         supported: { ...options.supported, "dynamic-import": false },
-        plugins: [...options.plugins, onlyCommands(commands), eagerServer, withoutUnusedReexports],
+        plugins: [...options.plugins, onlyCommands(commands), withoutUnusedReexports],
       }),
     ),
   ]);
@@ -162,22 +162,6 @@ function onlyCommands(commands) {
     },
   };
 }
-
-/**
- * Makes the import of `serve` static. In a single script, esbuild initializes the modules behind a dynamic import by
- * assignments, so V8 can't treat their classes and constants as fixed. That costs a busy member a tenth of its speed.
- */
-const eagerServer = {
-  name: "eager-server",
-  setup({ onLoad, initialOptions }) {
-    if (!("keelson-serve" in initialOptions.entryPoints)) return;
-    onLoad({ filter: /command-groups\.ts$/ }, ({ path: file }) => {
-      const source = '"./server/commands/serve.ts"';
-      const text = readFileSync(file, "utf8").replace(`await import(${source})`, "server");
-      return { contents: `${text}import * as server from ${source};`, loader: "ts" };
-    });
-  },
-};
 
 /** The line of a chunk at which each source begins, for src/server/log/log-caller.ts. */
 function firstLinesOfSources(payload) {

@@ -28,8 +28,7 @@ async function main(args: readonly string[]): Promise<void> {
     const words = args[0] === "help" ? [...args.slice(1), "--help"] : [...withFlagsBehind(withBooleanValues(args))];
     const program = await programFor(words);
     await program.parseAsync(words, { from: "user" });
-    // A member saves its code once it has started. `serve --version` has compiled too little of it.
-    if (words[0] !== "serve" && !process.exitCode) import.meta.saveCode?.();
+    if (!process.exitCode) import.meta.saveCode?.();
   } catch (error) {
     reportError(error);
   }

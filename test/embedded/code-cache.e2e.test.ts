@@ -29,29 +29,24 @@ function cachedIn(home: string): readonly string[] {
     .sort();
 }
 
-test("the scripts of members initialize no source lazily, which would make them slower", () => {
-  for (const name of ["keelson-serve.js", "keelson-member.js"]) {
-    const script = readFileSync(path.join(bin, "..", "dist", "programs", name), "utf8");
-    const lazy = Array.from(script.matchAll(/= __esm\(\{\s+"([^"]+)"/g), ([, file = ""]) => file);
-    assert.ok(
-      lazy.some((file) => file.includes("/jose/")),
-      "the pattern finds the lazy packages",
-    );
-    assert.deepEqual(
-      lazy.filter((file) => file.startsWith("src/")),
-      [],
-      name,
-    );
-  }
+test("the script of an embedded member initializes no source lazily, which would make it slower", () => {
+  const script = readFileSync(path.join(bin, "..", "dist", "programs", "keelson-member.js"), "utf8");
+  const lazy = Array.from(script.matchAll(/= __esm\(\{\s+"([^"]+)"/g), ([, file = ""]) => file);
+  assert.ok(
+    lazy.some((file) => file.includes("/jose/")),
+    "the pattern finds the lazy packages",
+  );
+  assert.deepEqual(
+    lazy.filter((file) => file.startsWith("src/")),
+    [],
+  );
 });
 
-test("a member saves its code once it has started, and a command once it has succeeded", async () => {
+test("a command saves its code once it has succeeded", async () => {
   const user = newUser();
   const [clients, peers] = (await freePorts(2)).map((port) => `http://127.0.0.1:${port}`);
   const get = ["get", "a", `--endpoints=${clients}`];
   for (const words of [
-    ["serve", "--version"],
-    ["serve", "--no-such-flag"],
     ["get", "--help"],
     [...get, "--command-timeout=100ms"],
   ])
@@ -63,15 +58,15 @@ test("a member saves its code once it has started, and a command once it has suc
     `--advertise-client-urls=${clients}`,
     `--listen-peer-urls=${peers}`,
   ];
+  await using member = new RunningProgram(keelson, ["serve", ...flags], newUser());
+  await member.prints(/"caller":"duties\.ts".*ready to serve/, { on: "stderr" });
   for (const start of ["first", "from the cache"]) {
-    await using member = new RunningProgram(keelson, ["serve", ...flags], user);
-    await member.prints(/"caller":"duties\.ts".*ready to serve/, { on: "stderr" });
     assert.equal((await runProgram(keelson, get, user)).status, 0, start);
-    assert.deepEqual(cachedIn(user.cwd), ["keelson-keys", "keelson-serve"], start);
+    assert.deepEqual(cachedIn(user.cwd), ["keelson-keys"], start);
   }
 });
 
-test("so does an embedded member", async () => {
+test("an embedded member saves its code once it has started", async () => {
   const user = newUser();
   const program = `const db = await (await import("keelson/embedded")).open(); await db.put("a", "b"); await db.stop();`;
   for (const start of ["first", "from the cache"]) {
