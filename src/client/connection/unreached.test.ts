@@ -17,7 +17,10 @@ test("a failed connection is classified by the system's code and address, whatev
 });
 
 test("each call that has waited for a connection gets the obstacle", async (t) => {
-  const server = createServer((socket) => socket.resume().end("HTTP/1.1 400 Bad Request\r\n\r\n"));
+  const server = createServer((socket) => {
+    socket.on("error", () => undefined); // the client may reset the connection
+    socket.resume().end("HTTP/1.1 400 Bad Request\r\n\r\n");
+  });
   await once(server.listen(0, "127.0.0.1"), "listening");
   t.after(() => server.close());
   await using client = new Client({ endpoints: [`127.0.0.1:${(server.address() as AddressInfo).port}`] });
