@@ -100,9 +100,7 @@ async function besideProduct(peer: Server, settings: Settings): Promise<Figure[]
       ...(await measureChosen(delayedRows(links, settings), (servers) => clusters(servers, links), settings)),
     );
   }
-  // These rows are newer than the release.
-  if (!secure && peer.checkout === undefined)
-    figures.push(...(await measureChosen(useRows(settings.seconds), clusters, settings)));
+  if (!secure) figures.push(...(await measureChosen(useRows(settings.seconds), clusters, settings)));
   const products = async (): Promise<Pair<Server>> => ({ keelson: OWN, peer });
   return [...figures, ...(await measureChosen(newClusterRows(settings), products, settings))];
 }
