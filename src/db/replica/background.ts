@@ -1,5 +1,5 @@
 // The background lane of disk work: saves snapshots so that the log can be compacted, deletes old segments,
-// preallocates the next one, and raises the synced mark. No request waits for any of it.
+// preallocates the next one, and raises the synced mark. No request waits for any of it, unless the disk is nearly full.
 import { assert } from "../../base/index.ts";
 import type { Wal, Work } from "../wal/index.ts";
 import type { LogCompactor, StoreInUse } from "./snapshots/log-compactor.ts";
@@ -12,6 +12,8 @@ const MARK_INTERVAL_MS = 1000;
 
 /** A spare segment must leave this much for the store. */
 const COMMIT_BYTES = 4 * 1024 * 1024;
+/** The spare, the segment that an append creates if the spare is late, and as much for the writes in flight. */
+const RACING_SEGMENTS = 3;
 
 export class Background {
   private readonly wal: Wal;
@@ -30,6 +32,11 @@ export class Background {
     if (this.inFlight !== undefined) return undefined;
     this.inFlight = this.compactor.start(state) ?? this.maintainLog(state, { idle, now });
     return this.inFlight?.work;
+  }
+
+  /** Whether appends must wait for the spare segment, because the disk couldn't hold another one beside it. */
+  holdsAppends(freeBytes: number): boolean {
+    return this.wal.isPreparingSpare && freeBytes <= RACING_SEGMENTS * this.wal.nextSegmentBytes + COMMIT_BYTES;
   }
 
   private maintainLog(

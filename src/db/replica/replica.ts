@@ -546,15 +546,16 @@ export class Replica {
   private drive(): Work | undefined {
     const { outbox } = this.context;
     const now = this.now;
+    const mayAppend = !this.background.holdsAppends(this.freeBytes);
     let append: Work | undefined;
     do {
       if (this.leases.overdueKeys.areGone(now)) this.writes.proposals.sendToLeader(now);
       this.reads.askLeader(now);
       this.leases.exchange(now, this.appliedIndex);
       this.takeReadys();
-      append ??= this.pipeline.startAppend(this.released, { flush: this.isFlushDue });
+      if (mayAppend) append ??= this.pipeline.startAppend(this.released, { flush: this.isFlushDue });
     } while (this.pipeline.process(this.node, this.machine) || this.node.hasReady());
-    if (append !== undefined || this.pipeline.isIdle) this.isFlushDue = false;
+    if (append !== undefined || (mayAppend && this.pipeline.isIdle)) this.isFlushDue = false;
     for (const message of this.released) outbox.messages.push(message);
     this.released = [];
     if (this.servesReads(now)) this.reads.serve(this.appliedIndex);

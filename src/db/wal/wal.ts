@@ -191,7 +191,13 @@ export class Wal {
 
   /** The free bytes that even the shortest log needs soon: it spans two segments whenever it begins a new one. */
   get reserveBytes(): number {
-    return this.segments.length < 2 || this.isHalfFull ? this.nextSegmentBytes : 0;
+    const isCreating = this.lastNamed !== this.lastSegment && this.spare !== "taken";
+    return this.segments.length < 2 || this.isHalfFull || isCreating ? this.nextSegmentBytes : 0;
+  }
+
+  /** An append that needs the next segment now would create a second one beside the spare. */
+  get isPreparingSpare(): boolean {
+    return this.spare === "preparing";
   }
 
   /** The free bytes that the next segment takes. */

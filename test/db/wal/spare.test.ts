@@ -57,3 +57,19 @@ test("a segment is deleted only once the next one's name is durable: no power lo
   perform(wal.background({ isMarkDue: false }), run);
   assert(!disk.list().includes("0000000000000001.wal"), `obsolete segments are gone: ${disk.list()}`);
 });
+
+test("the room for a segment stays reserved while an append creates it", () => {
+  const disk = new CrashDisk();
+  const run = (operation: DiskOperation): void => disk.run(operation);
+  const { wal } = openOn(disk, run);
+  for (let index = 1; index <= 20; index++) {
+    const before = wal.tail.name;
+    const append = wal.append([entryAt(index, 600)]);
+    const reserved = wal.reserveBytes;
+    perform(append, run);
+    if (wal.tail.name === before) continue;
+    assert.deepEqual([reserved, wal.reserveBytes], [wal.nextSegmentBytes, 0]);
+    return;
+  }
+  assert.fail("no append began a segment");
+});
