@@ -1,5 +1,5 @@
 // The steps against known replicas in every dialect: each mistake fails its step, and correct replicas pass them all.
-// KEELSON_SEEDS=1..20 gives the figures of docs/evidence/reliability.md.
+// docs/evidence/reliability.md cites this test. KEELSON_SEEDS=1..20 runs more seeds.
 import assert from "node:assert/strict";
 import { describe, test } from "node:test";
 import { STEPS } from "../../../src/course/steps/index.ts";
