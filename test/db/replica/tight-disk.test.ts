@@ -2,6 +2,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { Prng } from "../../../src/base/index.ts";
+import type { Work } from "../../../src/db/wal/index.ts";
 import { leaderOf, put, started } from "./scenario.ts";
 
 const MIB = 1024 * 1024;
@@ -36,7 +37,8 @@ function segmentsBesideTheSpare(freeBytes: number): number {
   return count;
 }
 
-function createsSegment(work): boolean {
+function createsSegment(work: Work | undefined): boolean {
+  // Other operations come from a generator, which only the shell may consume.
   return Array.isArray(work?.operations) && work.operations.some(({ length }) => length === SEGMENT_BYTES);
 }
 
