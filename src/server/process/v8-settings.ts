@@ -18,7 +18,13 @@ const FLAGS = [
  * flag that it doesn't know, so add a version when the test finds the flags in it.
  */
 const EARLY_OPTIMIZATION = {
-  flags: ["--invocation-count-for-maglev=30", "--minimum-invocations-after-ic-update=30"],
+  flags: [
+    "--invocation-count-for-maglev=30",
+    "--minimum-invocations-after-ic-update=30",
+    // V8's threads free a finished compilation only when no other waits. Under a burst of first requests, up to 50 MiB
+    // would pile up, which malloc then keeps.
+    "--no-maglev-destroy-on-background",
+  ],
   v8: /^1[34]\./,
 };
 
