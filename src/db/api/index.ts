@@ -15,6 +15,7 @@ export { type ClientObserver, GrpcServer, type GrpcServerOptions } from "./grpc-
 export { type ApiHost, createApiHost } from "./host.ts";
 export type { HttpRequest, HttpResponse } from "./http/http-exchange.ts";
 export { createHttpServer } from "./http/http-server.ts";
+export { LateError } from "./late-error.ts";
 export type { Member, MemberDisk, MemberStatus } from "./member.ts";
 export { METHODS, type Method } from "./methods.ts";
 export { type ApiOptions, apiOptions } from "./options.ts";

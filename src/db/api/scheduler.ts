@@ -5,7 +5,7 @@
 // promise. A range of a million keys runs its first step immediately, and the rest in later turns, round-robin with all
 // other pending work.
 import type { Clock, Steps } from "../../base/index.ts";
-import { RpcError } from "../../protocol/etcd/index.ts";
+import { LateError } from "./late-error.ts";
 import type { Call } from "./service.ts";
 
 /** The time that all pending work together may use in one turn of the event loop. */
@@ -62,7 +62,8 @@ export class Scheduler {
         try {
           if (isCancelled) {
             steps.return(undefined as Result); // runs its `finally` blocks; the value is unused
-            reject(new RpcError("cancelled", "the client cancelled the request"));
+            // The only steps of a write are those that encode its answer.
+            reject(new LateError("cancelled", "the client cancelled the request", { write: "applied" }));
             return true;
           }
           const next = steps.next();

@@ -1,6 +1,7 @@
 // A member's refusals and timeouts, with etcd's codes and texts.
 
 import { type RpcCode, RpcError, UNSUPPORTED_BY_MEMBERS } from "../../protocol/etcd/index.ts";
+import { LateError } from "../api/index.ts";
 import type { EnqueueResult } from "../replica/index.ts";
 
 const TIMED_OUT = "etcdserver: request timed out";
@@ -14,7 +15,7 @@ export function timedOut(cause: TimeoutCause = "unknown"): RpcError {
     "leader-failure": ", possibly due to previous leader failure",
     "connection-lost": ", possibly due to connection lost",
   };
-  return new RpcError("unavailable", TIMED_OUT + why[cause]);
+  return new LateError("unavailable", TIMED_OUT + why[cause], { write: "indeterminate" });
 }
 
 /** No leader received the request, or ever will: clients may use another member. */
@@ -24,7 +25,8 @@ export const diskFull = (): RpcError =>
 /** Another member can answer. */
 export const onlySerializable = (): RpcError =>
   new RpcError("unavailable", "etcdserver: the disk of this member is full; it only serves serializable reads");
-export const stopped = (): RpcError => new RpcError("unavailable", "etcdserver: server stopped");
+export const stopped = (): RpcError =>
+  new LateError("unavailable", "etcdserver: server stopped", { write: "indeterminate" });
 export const unhealthy = (): RpcError => new RpcError("unavailable", "etcdserver: unhealthy cluster");
 export const tooManyRequests = (): RpcError => new RpcError("resource-exhausted", "etcdserver: too many requests");
 export const notLeader = (): RpcError => new RpcError("failed-precondition", "etcdserver: not leader");

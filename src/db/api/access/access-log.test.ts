@@ -5,7 +5,10 @@ import { create, type DescService } from "@bufbuild/protobuf";
 import { RpcError } from "../../../protocol/etcd/index.ts";
 import { Auth, Counters, KV, Lease, Lock } from "../../../protocol/etcd/proto/index.ts";
 import { systemClock } from "../../adapters/index.ts";
+import { LateError } from "../late-error.ts";
+import { Scheduler } from "../scheduler.ts";
 import { bind } from "../service.ts";
+import { execute } from "../services/execute.ts";
 import { type AccessEvent, recorded } from "./access-log.ts";
 
 /** The event of one call, whose handler fails with `error` or succeeds. */
@@ -89,12 +92,18 @@ test("increments, revocations, locks and changes of users are writes", async () 
 });
 
 test("the outcome is that of the write, not that of its response", async () => {
+  const errorOf = (work: Promise<unknown>): Promise<RpcError> => work.then(assert.fail as never, (error) => error);
   const outcomeAfter = async (name: string, error: RpcError) => (await eventOf(KV, name, {}, error)).outcome;
-  const cancelled = new RpcError("cancelled", "the client cancelled the request");
-  const tooLarge = new RpcError("resource-exhausted", "the request was carried out, but the answer is too large");
+  const endless = function* () {
+    for (;;) yield;
+  };
+  const cancelled = await errorOf(new Scheduler(systemClock).timeSliced(endless(), { onCancel: (end) => end() }));
+  const member = { auth: {}, execute: async () => ({ isCut: true }) };
+  const tooLarge = await errorOf(execute(member as never, { type: "deleteRange" } as never, {} as never));
   assert.equal(await outcomeAfter("deleteRange", cancelled), "ok");
   assert.equal(await outcomeAfter("deleteRange", tooLarge), "ok");
-  assert.equal(await outcomeAfter("put", new RpcError("unavailable", "etcdserver: server stopped")), "indeterminate");
+  const timedOut = new LateError("unavailable", "etcdserver: request timed out", { write: "indeterminate" });
+  assert.equal(await outcomeAfter("put", timedOut), "indeterminate");
   assert.equal(await outcomeAfter("put", new RpcError("unavailable", "etcdserver: no leader")), "unavailable");
   assert.equal(await outcomeAfter("range", cancelled), "cancelled");
 });

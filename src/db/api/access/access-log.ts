@@ -1,10 +1,11 @@
 // The access log's events: one for each call and each watcher, with its user, its keys and its outcome.
 
 import type { Clock } from "../../../base/index.ts";
-import { type RpcCode, RpcError, WAS_APPLIED } from "../../../protocol/etcd/index.ts";
+import { type RpcCode, RpcError } from "../../../protocol/etcd/index.ts";
 import type { Principal } from "../../auth/index.ts";
 import { clientOf } from "../client-socket.ts";
 import type { HttpRequest } from "../http/http-exchange.ts";
+import { LateError } from "../late-error.ts";
 import type { BoundMethod, Call } from "../service.ts";
 import { hasWrite, summaryOf } from "./request-summary.ts";
 
@@ -50,11 +51,6 @@ const READS: ReadonlySet<string> = new Set([
 
 /** The outcomes of callers without a user or a permission. Their lines must not crowd out those of writes. */
 const REFUSALS: readonly AccessEvent["outcome"][] = ["invalid-argument", "unauthenticated", "permission-denied"];
-
-/** Prefixes of the errors that can occur after a write was proposed. */
-const OUTCOME_UNKNOWN = ["etcdserver: request timed out", "etcdserver: server stopped"];
-/** Prefixes of the errors that occur after a write was applied. */
-const APPLIED = [WAS_APPLIED, "the client cancelled the request"];
 
 /** Maps a watcher's cancel reason to a code, by substring. Any other reason is an invalid argument. */
 const WATCHER_REFUSALS: readonly (readonly [text: string, code: RpcCode])[] = [
@@ -198,7 +194,6 @@ function nameOf(principal: Principal | undefined): string | undefined {
 function outcomeOf(error: unknown, { canWrite }: { readonly canWrite: boolean }): AccessEvent["outcome"] {
   if (error === undefined) return "ok";
   if (!(error instanceof RpcError)) return "internal";
-  const isAmong = (texts: readonly string[]): boolean => texts.some((text) => error.message.startsWith(text));
-  if (canWrite && isAmong(APPLIED)) return "ok";
-  return canWrite && isAmong(OUTCOME_UNKNOWN) ? "indeterminate" : error.code;
+  if (canWrite && error instanceof LateError) return error.write === "applied" ? "ok" : "indeterminate";
+  return error.code;
 }

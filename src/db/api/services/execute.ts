@@ -3,6 +3,7 @@ import { assert } from "../../../base/index.ts";
 import { RpcError, WAS_APPLIED } from "../../../protocol/etcd/index.ts";
 import type { Command, CommandResult, Refused } from "../../mvcc/index.ts";
 import { type Caller, currentPrincipal } from "../access/caller.ts";
+import { LateError } from "../late-error.ts";
 import type { Member } from "../member.ts";
 import { accepted } from "./refusals.ts";
 
@@ -54,7 +55,7 @@ function resultOf<Type extends CommandResult["type"]>(
   type: Type,
 ): ResultOf<Type> | Refused {
   if ("isCut" in result) {
-    throw new RpcError("resource-exhausted", `${WAS_APPLIED}, but the answer is too large`);
+    throw new LateError("resource-exhausted", `${WAS_APPLIED}, but the answer is too large`, { write: "applied" });
   }
   assert(isAnswerTo(result, type), "the answer is of the type of the command");
   return result;
