@@ -194,10 +194,10 @@ export class Peers implements MemberPeers {
           auto: isAuto ? autoHandlers(self, access) : undefined,
         }),
         log: (level, text, event: LogEvent | undefined) => {
-          const line = level === "warn" ? withPeerName(text, self) : text;
-          if (event === undefined) log[level](line);
-          else log[level]({ event }, line);
+          if (event === undefined) log[level](text);
+          else log[level]({ event }, text);
         },
+        nameOf: (peer) => self.listener?.replica.members().find(({ id }) => nodeIdOf(id) === peer)?.name,
       });
       peers = new Peers(transport, { self, known, access, config, log });
       return peers;
@@ -367,14 +367,6 @@ function relocated<Member extends Pick<ClusterMember, "id" | "peerUrls">>(
 /** The transport logs why a peer can't be reached, so regular requests don't. */
 function quietly({ sockets, secret, runtime }: Access): PeerAccess {
   return { sockets, secret, runtime };
-}
-
-/** Adds the member's name to "peer ID" in a line of the transport, which knows only ids. */
-function withPeerName(text: string, { listener }: Self): string {
-  return text.replace(/\bpeer ([0-9a-f]+)\b/, (words, node) => {
-    const name = listener?.replica.members().find(({ id }) => nodeIdOf(id) === node)?.name;
-    return name ? `peer ${JSON.stringify(name)} (${node})` : words;
-  });
 }
 
 function autoHandlers(self: Self, access: Access): GuardOptions["auto"] {

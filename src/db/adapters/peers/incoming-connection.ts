@@ -48,6 +48,8 @@ export interface IncomingOptions {
   readonly statistics: StatisticsByPeer;
   readonly pingIntervalMs: number;
   readonly log: (level: "info" | "warn", text: string) => void;
+  /** A peer's name and id, for warnings. */
+  readonly describePeer: (peer: NodeId) => string;
   /** This member isn't ready yet: no peer is accepted. */
   readonly isStarting: () => boolean;
   /** The reason to refuse this peer at the negotiated `version`, if any. */
@@ -237,7 +239,7 @@ class IncomingConnection {
   }
 
   private disconnect(wrong: string): void {
-    const who = this.hello === undefined ? this.caller : `peer ${this.hello.from}`;
+    const who = this.hello === undefined ? this.caller : this.options.describePeer(this.hello.from);
     this.options.log("warn", `closed the connection from ${who}: ${wrong}`);
     if (this.hello !== undefined) this.options.statistics.of(this.hello.from).receiveFailures++;
     this.socket.destroy();

@@ -22,6 +22,7 @@ function callee(t: TestContext) {
   const clock = new RunClock();
   const lost: net.Socket[] = [];
   const connections = new IncomingConnections({
+    describePeer: (peer) => `peer ${peer}`,
     ids: () => ({ clusterId: 7n, memberId: "a" }),
     secret: () => undefined,
     runtime: { ...NODE_RUNTIME, clock },

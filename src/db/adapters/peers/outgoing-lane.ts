@@ -76,6 +76,8 @@ export interface LaneOptions extends SendQueueOptions {
    * logged twice.
    */
   readonly logged: Set<string>;
+  /** The peer's name and id, for warnings. */
+  readonly describePeer: () => string;
   readonly onRoundTrip: (seconds: number) => void;
   /** The peer has accepted; both sides speak `version`. */
   readonly onVersion: (version: number) => void;
@@ -298,7 +300,10 @@ export class OutgoingLane {
     const answer = hello && proof?.answer(challenge, hello);
     if (answer === undefined) return void socket.destroy(new Error(OTHER_SECRET));
     if (proof?.isProven === false)
-      this.logOnce("warn", `peer ${this.options.to}: ${OTHER_SECRET}. It is accepted because of --peer-allow-insecure`);
+      this.logOnce(
+        "warn",
+        `${this.options.describePeer()}: ${OTHER_SECRET}. It is accepted because of --peer-allow-insecure`,
+      );
     socket.write(frameOf((bytes) => writeProof(bytes, ...answer)));
   }
 
@@ -360,7 +365,7 @@ export class OutgoingLane {
 
   /** `problem` is undefined for a transient refusal, which isn't logged. */
   private lost(problem: string | undefined): void {
-    const { to, statistics } = this.options;
+    const { describePeer, statistics } = this.options;
     const wasReady = this.state === "ready";
     // Back off if connections keep breaking at once. The cause is then persistent, such as two processes with the same
     // member id.
@@ -370,7 +375,7 @@ export class OutgoingLane {
     statistics.sendFailures++;
     if (wasReady && this.options.lane === "urgent") statistics.disconnects++;
     const failure = wasReady ? "lost the connection to" : "cannot connect to";
-    if (problem !== undefined) this.logOnce("warn", `${failure} peer ${to}: ${problem}`, "peer-unreachable");
+    if (problem !== undefined) this.logOnce("warn", `${failure} ${describePeer()}: ${problem}`, "peer-unreachable");
     if (wasSteady) this.connect();
     else this.waitAndRetry();
   }

@@ -33,6 +33,8 @@ export interface TransportOptions {
   /** Receives a well-formed message from an accepted peer. If it returns a fault, the connection is closed. */
   readonly onMessage: (message: PeerMessage) => string | undefined;
   readonly log: (level: "info" | "warn", text: string, event?: "peer-unreachable") => void;
+  /** A member's name, if it is known, for warnings. */
+  readonly nameOf?: (peer: NodeId) => string | undefined;
   /** This member isn't ready yet: no peer is accepted. */
   readonly isStarting?: () => boolean;
   /** The reason to refuse a peer, if any. Called when it connects, and at every setPeers. */
@@ -119,7 +121,10 @@ export class TcpTransport {
       if (id === this.options.memberId) continue;
       const addresses = urls.flatMap((url) => peerAddressOf(url) ?? []);
       if (addresses.length === 0)
-        this.options.log("warn", `none of the URLs of peer ${id} can be called: ${urls.join(", ") || "none"}`);
+        this.options.log(
+          "warn",
+          `none of the URLs of ${this.describe(id)} can be called: ${urls.join(", ") || "none"}`,
+        );
       const peer = this.peers.get(id);
       peer?.urgent.setAddresses(addresses);
       peer?.bulk.setAddresses(addresses);
@@ -204,6 +209,7 @@ export class TcpTransport {
       sockets,
       secret,
       log,
+      describePeer: () => this.describe(to),
       pingIntervalMs,
       logged: new Set<string>(),
       statistics: this.statisticsByPeer.of(to),
@@ -239,6 +245,12 @@ export class TcpTransport {
     };
     for (const lane of LANES) peer[lane].setReturnPath(this.returnPaths.get(to)?.[lane]);
     return peer;
+  }
+
+  /** `peer "m2" (8e9e05c52164694d)` */
+  private describe(peer: NodeId): string {
+    const name = this.options.nameOf?.(peer);
+    return name ? `peer ${JSON.stringify(name)} (${peer})` : `peer ${peer}`;
   }
 
   private deathWatchOf(peer: NodeId): DeathWatch {
@@ -281,6 +293,7 @@ export class TcpTransport {
       secret,
       isStarting,
       log,
+      describePeer: (peer) => this.describe(peer),
       refuses: (from, version) => refuses?.(from) ?? tooOld(version, this.clusterVersion),
       onFrame: (from, body) => this.receive(from, body),
       budget: this.budget,
