@@ -1,6 +1,6 @@
 // The few steps of a failed run that its report shows. Nothing here knows the program's rules, so they are a selection
 // and no proof: the steps that mention what the error names, and the faults with what followed from them.
-import { OPERATOR, type Step, stepText } from "./calls/step.ts";
+import { isSlowCall, OPERATOR, type Step } from "./calls/step.ts";
 import { type Named, namedSteps, wordsOf } from "./named-steps.ts";
 
 export interface Story {
@@ -123,16 +123,16 @@ function isDuring({ atMs, endMs = atMs }: Step, fault: Step, slackMs = 0): boole
 function meets(step: Step, fault: Step): boolean {
   if (step.process === fault.process)
     return isDuring({ ...step, endMs: (step.endMs ?? step.atMs) + AFTERMATH_MS }, fault, AFTERMATH_MS);
-  return isDuring(step, fault) && /, after |serializable/.test(stepText(step));
+  return isDuring(step, fault) && (isSlowCall(step) || step.isSerializable === true);
 }
 
 /** The first calls that failed or may have been stale, and locks that were lost. */
 function consequences(steps: readonly Step[], fault: Step): Step[] {
   const isOfApp = steps.some(({ process }) => process === fault.process);
-  const isAffected = ({ process, kind, isFailed, text, result }: Step): boolean => {
-    if (fault.process === OPERATOR) return `${text} ${result}`.includes("has been compacted");
+  const isAffected = ({ process, kind, isFailed, isCompacted, isSerializable }: Step): boolean => {
+    if (fault.process === OPERATOR) return isCompacted === true;
     if (isOfApp) return process === fault.process && (isFailed === true || kind === "loss");
-    return isFailed === true || kind === "loss" || text.includes("serializable");
+    return isFailed === true || kind === "loss" || isSerializable === true;
   };
   return steps
     .filter((step) => isDuring(step, fault, fault.process === OPERATOR ? Infinity : AFTERMATH_MS) && isAffected(step))

@@ -3,6 +3,7 @@
 // One call may send many requests: `lock` grants a lease, joins a queue, and renews the lease for as long as it is held.
 // AsyncLocalStorage tells to which call a request belongs.
 import { AsyncLocalStorage } from "node:async_hooks";
+import { errorNameOf } from "../../client/internal/index.ts";
 import { currentIncarnation, errorText, type Incarnation, type Wire } from "../../lab/engine/index.ts";
 import type { Step } from "./step.ts";
 
@@ -17,7 +18,7 @@ export interface Point {
   readonly rpc?: string | undefined;
 }
 
-export type NewCall = Pick<Step, "text" | "site" | "key"> & { readonly method: string };
+export type NewCall = Pick<Step, "text" | "site" | "key" | "isSerializable"> & { readonly method: string };
 
 interface HeldLock {
   readonly holder: Incarnation;
@@ -82,8 +83,8 @@ export class CallLog {
       await this.returning(caller, step);
       return result;
     } catch (error) {
-      const result = this.failureText(caller, error);
-      if (!caller.isDead) Object.assign(step, { endMs: caller.now(), result, isFailed: true });
+      const { text, ...failure } = this.noteFailure(caller, error);
+      if (!caller.isDead) Object.assign(step, { endMs: caller.now(), result: text, ...failure });
       throw error;
     }
   }
@@ -113,9 +114,11 @@ export class CallLog {
     return caller.isDead || caller.isPaused ? new Promise((resolve) => caller.deliver(resolve)) : undefined;
   }
 
-  failureText(caller: Incarnation, error: unknown): string {
+  /** Returns the fields of the step that failed. */
+  noteFailure(caller: Incarnation, error: unknown): Pick<Step, "text" | "isFailed" | "isCompacted"> {
     const [text = ""] = errorText(error).split("\n");
-    if (caller.kind !== "app" && text.includes("has been compacted")) this.bodyNeedsHistory = true;
-    return text;
+    const isCompacted = errorNameOf(error) === "compacted";
+    if (caller.kind !== "app" && isCompacted) this.bodyNeedsHistory = true;
+    return { text, isFailed: true, isCompacted };
   }
 }

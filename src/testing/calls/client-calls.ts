@@ -65,26 +65,29 @@ function intercept<Owner extends object>(
 }
 
 function callOf(method: string, { site, args }: Invocation<unknown>): NewCall {
-  return { method, site, text: clientCallText(method, args), key: valueText(args[0]) };
+  const isSerializable = Boolean(optionsIn(args).serializable);
+  return { method, site, text: clientCallText(method, args), key: valueText(args[0]), isSerializable };
 }
 
 function observeMethods(patches: Patches, log: CallLog, connections: Connections): void {
   for (const [method, textOf] of Object.entries(RESULT_TEXTS)) {
     intercept(patches, [Client.prototype, method as keyof typeof RESULT_TEXTS], (invocation) => {
       const { caller, args } = invocation;
-      const { serializable } = optionsIn(args);
-      if (serializable) log.hasSerializableReads = true;
+      const call = callOf(method, invocation);
+      if (call.isSerializable) log.hasSerializableReads = true;
       const [, duty] = args;
       // `elect` ignores the error of a duty that has lost its lock.
       if (method === "elect" && typeof duty === "function")
         args[1] = (turn: unknown) => failOnAssertion(() => duty(turn));
       const invoke = async (): Promise<never> => {
-        const result = await (serializable ? connections.readStale(caller, invocation.invoke) : invocation.invoke());
+        const result = await (call.isSerializable
+          ? connections.readStale(caller, invocation.invoke)
+          : invocation.invoke());
         if (method === "live") observeLive(log, caller, result);
         if (method === "lease") observeLease(log, caller, result);
         return result as never;
       };
-      return log.call(caller, callOf(method, invocation), { invoke, textOf });
+      return log.call(caller, call, { invoke, textOf });
     });
   }
   intercept(patches, [Txn.prototype, "commit"], ({ caller, site, receiver, invoke }) =>
@@ -128,12 +131,8 @@ function observeItems<Item>(
       log.add(caller, { kind: "event", site, text: `sees ${textOf(item.value)}` });
       return item;
     } catch (error) {
-      log.add(caller, {
-        kind: "event",
-        site,
-        text: `${method} ends with ${log.failureText(caller, error)}`,
-        isFailed: true,
-      });
+      const failure = log.noteFailure(caller, error);
+      log.add(caller, { kind: "event", site, ...failure, text: `${method} ends with ${failure.text}` });
       throw error;
     }
   };

@@ -11,6 +11,8 @@ export interface Step extends Pick<ProgramStep, "kind"> {
   /** Of a call: its name, and its first argument in words. */
   readonly method?: string;
   readonly key?: string | undefined;
+  /** Of a call: it is a read that may be stale. */
+  readonly isSerializable?: boolean;
   /** Of a call of the client: the keys in its requests so far. */
   accesses?: Access[];
   /** Of a fault: the call that it was aimed at. */
@@ -19,6 +21,8 @@ export interface Step extends Pick<ProgramStep, "kind"> {
   endMs?: number;
   result?: string;
   isFailed?: boolean;
+  /** It has failed because the history was compacted. */
+  isCompacted?: boolean;
 }
 
 export interface Access {
@@ -34,9 +38,14 @@ export const OPERATOR = "an operator";
 const SLOW_MS = 100;
 
 /** `delete "jobs/17" → deleted 1` */
-export function stepText({ kind, text, result, atMs, endMs = atMs }: Step): string {
+export function stepText(step: Step): string {
+  const { kind, text, result, atMs, endMs = atMs } = step;
   if (kind !== "call") return text;
-  return `${text} → ${result ?? "no result"}${endMs - atMs < SLOW_MS ? "" : `, after ${durationText(endMs - atMs)}`}`;
+  return `${text} → ${result ?? "no result"}${isSlowCall(step) ? `, after ${durationText(endMs - atMs)}` : ""}`;
+}
+
+export function isSlowCall({ kind, atMs, endMs = atMs }: Step): boolean {
+  return kind === "call" && endMs - atMs >= SLOW_MS;
 }
 
 export function durationText(ms: number): string {

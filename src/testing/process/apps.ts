@@ -37,7 +37,7 @@ interface Life {
   abortReasons?: Set<unknown>;
 }
 
-type Exit = (step: Pick<Step, "text" | "site" | "isFailed">) => void;
+type Exit = (step: Pick<Step, "text" | "site" | "isFailed" | "isCompacted">) => void;
 
 const RESTART_MS = 500;
 
@@ -68,10 +68,11 @@ export class Apps {
     const entry = typeof main === "function" ? "" : entryFile(name, main);
     const app = this.#run.app(name, (context) => {
       const { incarnation } = app;
-      const exit: Exit = ({ text, site }) => {
+      const exit: Exit = (step) => {
+        const { text } = step;
         if (!this.#log.steps.some(({ kind }) => kind === "fault"))
           warnOnce(`keelson/testing: the app ${name} ${text} before any fault`, () => "; check that it works at all");
-        this.#log.add(incarnation, { kind: "event", text, site, isFailed: true });
+        this.#log.add(incarnation, { kind: "event", ...step, isFailed: true });
         this.#run.network.timeline.queue.after(RESTART_MS, app.holdDown(text));
       };
       incarnation.supervise = (error) => this.#supervise(incarnation, error);
@@ -187,7 +188,7 @@ export class Apps {
     if (isRealShutdown)
       warnOnce(`keelson/testing: the rest of the shutdown of ${app.name} isn't tested`, () => `: ${error.message}`);
     if (isRealShutdown || isExpected(error, abortReasons))
-      exit?.({ text: `exits with ${errorText(error)}`, isFailed: true });
+      exit?.({ ...this.#log.noteFailure(app, error), text: `exits with ${errorText(error)}` });
   }
 
   async #runEntry(file: string, context: AppContext): Promise<void> {
