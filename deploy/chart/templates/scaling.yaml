@@ -22,7 +22,7 @@ previous template's hash when it runs. A lookup would be outdated in a rollback.
 
 {{- if and (gt $replicas 0) (lt $replicas $size) -}}
   {{- if lt $replicas $quorum -}}
-    {{- $advice := le $size 2 | ternary "To get a single member, restore a backup" (printf "Go to %d first" $quorum) -}}
+    {{- $advice := eq $replicas 1 | ternary "To get a single member, restore a backup" (printf "Go to %d first" $quorum) -}}
     {{- fail (printf "replicas=%d would lose the quorum: the cluster has %d members, and needs %d running to remove the others. %s" $replicas $size $quorum $advice) -}}
   {{- end -}}
   {{- if and (eq $replicas $quorum) (ne $template (get $previous "pod-template")) (not .Values.allowQuorumLoss) -}}

@@ -83,7 +83,7 @@ export const lifeCycle: Scenario = async (namespace, step) => {
     assert.match(kubelet.workerOf(release.pod(4)).log, /moved the data of the removed member aside/);
     await deleteMovedAside(release.pod(4));
     assert.deepEqual(await scale(3), []);
-    await release.assertRefuses("upgrade", { replicas: 1 }, /would lose the quorum.*3 members/);
+    await release.assertRefuses("upgrade", { replicas: 1 }, /would lose the quorum.*3 members.*restore a backup/);
   });
 
   await step("a rolling upgrade keeps the members, and two of them ready", async () => {
