@@ -12,8 +12,11 @@ run with them: their files belong to that user.
   {{- $isOpenShift = .Capabilities.APIVersions.Has "security.openshift.io/v1" -}}
   {{- if $isOpenShift -}}
     {{- $present := lookup "apps/v1" "StatefulSet" .Release.Namespace (include "keelson.name" .) -}}
+    {{- if not $present -}}
+      {{- /* To grow the volumes, the StatefulSet is deleted, and its pods stay. */ -}}
+      {{- $running = lookup "v1" "Pod" .Release.Namespace (printf "%s-0" (include "keelson.name" .)) | dig "spec" "securityContext" dict -}}
     {{- /* If it should have pods and has none, OpenShift has refused these ids. */ -}}
-    {{- if or (dig "status" "replicas" 0 $present) (not (dig "spec" "replicas" 0 $present)) -}}
+    {{- else if or (dig "status" "replicas" 0 $present) (not (dig "spec" "replicas" 0 $present)) -}}
       {{- $running = dig "spec" "template" "spec" "securityContext" dict $present -}}
     {{- end -}}
   {{- end -}}

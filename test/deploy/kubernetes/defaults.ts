@@ -1,7 +1,9 @@
-// The defaults that differ between a new release and one of 0.3.0's chart. No pod has to run, so the releases have no replicas.
+// The defaults that differ between a new release and an existing one. No pod has to run, so none is scheduled.
 import assert from "node:assert/strict";
+import { cpSync, readFileSync, writeFileSync } from "node:fs";
 import path from "node:path";
 import { checkOut } from "../../releases/releases.ts";
+import { temporaryDirectory } from "../../support/temporary-directory.ts";
 import type { Scenario } from "./kubernetes.ts";
 import { parentChart } from "./parent-chart.ts";
 import { CHART, NAME, Release } from "./release.ts";
@@ -59,4 +61,28 @@ export const defaults: Scenario = async (namespace, step) => {
     assert.deepEqual([await settingsOf("app-locks"), await settingsOf("app-config")], [OLD, NEW]);
     assert.equal((await specOf("pvc/app-config-backups")).storageClassName, "fast");
   });
+
+  await step("on OpenShift, members keep their ids, also when their StatefulSet is replaced", async () => {
+    const onOpenShift = chartOnOpenShift();
+    const userAfter = async (command: string, name: string, chart: string) => {
+      const values = JSON.stringify({ ...STOPPED, replicas: 1, fullnameOverride: name });
+      await namespace.succeeds("helm", [command, name, chart, "--values=-", "--no-hooks"], values);
+      await namespace.kubectl("wait", `statefulset/${name}`, "--for=jsonpath={.status.replicas}=1", "--timeout=120s");
+      return (await specOf(`statefulset/${name}`)).template.spec.securityContext.runAsUser;
+    };
+    assert.equal(await userAfter("install", "assigned", onOpenShift), undefined);
+    assert.equal(await userAfter("install", "kept", CHART), 65532);
+    assert.equal(await userAfter("upgrade", "kept", onOpenShift), 65532);
+    await namespace.kubectl("delete", "statefulset", "kept", "--cascade=orphan");
+    assert.equal(await userAfter("upgrade", "kept", onOpenShift), 65532);
+  });
 };
+
+/** A copy that takes any cluster for OpenShift. Adding that API to the cluster would affect the other scenarios. */
+function chartOnOpenShift(): string {
+  const chart = temporaryDirectory();
+  cpSync(CHART, chart, { recursive: true });
+  const file = path.join(chart, "templates", "_pods.tpl");
+  writeFileSync(file, readFileSync(file, "utf8").replace('"security.openshift.io/v1"', '"apps/v1"'));
+  return chart;
+}
