@@ -102,6 +102,9 @@ export const DATABASE_RULES = {
   "everybody comes back": {
     meaning: "All members run and catch up.",
   },
+  "the log names the first members": {
+    meaning: "A leader has written the first members into the log, so the membership can change.",
+  },
   "a new voter gets its vote": {
     meaning: "A member that was added as a voter is promoted.",
   },

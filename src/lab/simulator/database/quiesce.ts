@@ -36,6 +36,7 @@ export function quiesce(world: QuiescingWorld, members: readonly SimulatedMember
   let isThere = false;
   for (let ms = 0; ms < AGREED_WITHIN_MS && !isThere; ms += STEP_MS) isThere = isSoon();
   if (!isThere) {
+    if (lacksFirstMembers(members)) broken("the log names the first members", "no member has applied that entry");
     requireNamesAndVotes(members);
     const states = members.map(({ id, running: process, retired }) => {
       return process === undefined ? `${id} ${retired ? "gone" : "down"}` : `${id} applied ${process.appliedIndex}`;
@@ -79,12 +80,13 @@ function handOver(world: QuiescingWorld, target: SimulatedMember): void {
 }
 
 /**
- * Whether every member is running, has applied all committed entries and has published its name, and every new voter
- * has its vote.
+ * Whether every member is running, has applied all committed entries and has published its name, the log names the
+ * first members, and every new voter has its vote.
  */
 function isQuiescent({ leader }: QuiescingWorld, members: readonly SimulatedMember[]): boolean {
   const committed = leader?.running?.node.commitIndex;
   if (committed === undefined || leader?.running?.node.lastIndex !== committed) return false;
+  if (lacksFirstMembers(members)) return false;
   const belonging = members.filter(({ isInvited, retired }) => isInvited && !retired);
   return (
     belonging.every(({ running: process }) => process?.replica.appliedIndex === committed) &&
@@ -98,6 +100,10 @@ function requireNamesAndVotes(members: readonly SimulatedMember[]): void {
     if (unnamed !== undefined) broken("a member that published itself is known", `${id} does not know ${unnamed}`);
     if (waiting !== undefined) broken("a new voter gets its vote", `member ${waiting} waits`);
   }
+}
+
+function lacksFirstMembers(members: readonly SimulatedMember[]): boolean {
+  return !running(members).some(({ replica }) => replica.isBootstrapped);
 }
 
 function unnamedIn({ replica }: MemberIncarnation): bigint | undefined {
