@@ -160,6 +160,7 @@ export class JoinMachine implements Peer {
       api: undefined,
       secret: this.secret,
       isFaultyRelease: this.isFaultyRelease,
+      isDamaged: this.directory.identity?.doubt === "damaged",
       disk: this.directory.files,
       pace: { ...diskPace(plan), condition: this.diskCondition },
       peers,

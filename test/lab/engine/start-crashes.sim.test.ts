@@ -1,10 +1,14 @@
 // The shipped start of a lone member, crashed at every pair of points between its changes of files.
 import assert from "node:assert/strict";
 import { test } from "node:test";
+import { Prng } from "../../../src/base/index.ts";
 import {
+  DATA_LAYOUT,
   drive,
+  flipBit,
   PeerNetwork,
   RunTimeline,
+  type ServerExit,
   VirtualFiles,
   VirtualNetwork,
   VirtualProcess,
@@ -17,8 +21,15 @@ const CHANGES_MAX = 14;
 /** Each decides differently what a crash takes. */
 const SEEDS = 6;
 
-/** Starts a process, and crashes it after that many changes, or else once its member runs. */
-async function start(disk: VirtualFiles, { seed, changes }: { seed: string; changes: number }): Promise<void> {
+/** Starts a process, and crashes it after that many changes, or else once its member runs. Returns why it has exited. */
+async function start(
+  disk: VirtualFiles,
+  {
+    seed,
+    changes = Number.POSITIVE_INFINITY,
+    isDamaged = false,
+  }: { seed: string; changes?: number; isDamaged?: boolean },
+): Promise<ServerExit | undefined> {
   const timeline = new RunTimeline(seed, undefined);
   const { incarnation } = new VirtualProcess(timeline, { name: "m1", kind: "member" });
   let left = changes;
@@ -27,6 +38,7 @@ async function start(disk: VirtualFiles, { seed, changes }: { seed: string; chan
     api: undefined,
     secret: undefined,
     disk,
+    isDamaged,
     pace: { drawSyncMs: () => 1, flushMs: 100, openingMsMax: 1 },
     peers: new PeerNetwork(new VirtualTcp(new VirtualNetwork(timeline))),
     transportJudge: undefined,
@@ -36,12 +48,14 @@ async function start(disk: VirtualFiles, { seed, changes }: { seed: string; chan
       },
     },
   });
-  incarnation.deliver(() => server.run((why) => incarnation.fail(why)));
-  const isDone = () => incarnation.isDead || server.member !== undefined;
+  const exits: ServerExit[] = [];
+  incarnation.deliver(() => server.run((why) => exits.push(why)));
+  const isDone = () => exits.length > 0 || incarnation.isDead || server.member !== undefined;
   await drive(timeline, { isDone, limitMs: 1000, subject: "the start" });
   assert.equal(timeline.failure, undefined, `${seed}: ${timeline.failure?.error}`);
   incarnation.kill();
   disk.crash(timeline.random("crash"));
+  return exits[0];
 }
 
 test("no two crashes during a first start prevent the next one", async () => {
@@ -50,6 +64,16 @@ test("no two crashes during a first start prevent the next one", async () => {
       for (let seed = 1; seed <= SEEDS; seed++) {
         const disk = new VirtualFiles();
         for (const [life, changes] of [first, second, Number.POSITIVE_INFINITY].entries())
-          await start(disk, { seed: `crashes at ${first} and ${second}, seed ${seed}, life ${life}`, changes });
+          assert.ifError(
+            await start(disk, { seed: `crashes at ${first} and ${second}, seed ${seed}, life ${life}`, changes }),
+          );
       }
+});
+
+test("a damaged log is a refusal to start if a fault has damaged it, and otherwise fails the run", async () => {
+  const disk = new VirtualFiles();
+  await start(disk, { seed: "sound" });
+  flipBit(disk, DATA_LAYOUT.wal, new Prng("damage"));
+  assert.match(String(await start(disk, { seed: "expected", isDamaged: true })), /1\.wal: .* nothing was changed/);
+  await assert.rejects(start(disk, { seed: "unexpected" }), /unexpected: CorruptionError/);
 });

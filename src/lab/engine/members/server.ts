@@ -13,7 +13,7 @@ import {
   type ReplicatedMember,
   startMember,
 } from "../../../db/member/index.ts";
-import { StorageError } from "../../../db/wal/index.ts";
+import { CorruptionError, StorageError } from "../../../db/wal/index.ts";
 import {
   DirectoryChangedError,
   type OpenedMember,
@@ -44,6 +44,8 @@ export interface ServerOptions {
   readonly transportJudge: Pick<TransportJudge, "watch"> | undefined;
   /** See withFaultyRelease. */
   readonly isFaultyRelease?: boolean;
+  /** A fault has damaged its files, so a CorruptionError is a correct refusal to start. */
+  readonly isDamaged?: boolean;
   readonly probe?: ServerProbe;
 }
 
@@ -110,9 +112,11 @@ export class VirtualServer {
         if (isSystemError(error) && error.code === "ENOSPC") return incarnation.nextTurn(() => exit("full disk"));
         if (error instanceof StorageError && this.#options.isFaultyRelease)
           return incarnation.nextTurn(() => exit("faulty release"));
-        if (!(error instanceof ServerConfigError)) return incarnation.fail(error);
-        this.#log.error(error.message);
-        incarnation.nextTurn(() => exit(error));
+        const isExpected = error instanceof CorruptionError && this.#options.isDamaged === true;
+        const refusal = isExpected ? new ServerConfigError(error.message, { cause: error }) : error;
+        if (!(refusal instanceof ServerConfigError)) return incarnation.fail(error);
+        this.#log.error(refusal.message);
+        incarnation.nextTurn(() => exit(refusal));
       },
     );
   }
