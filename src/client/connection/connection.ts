@@ -24,6 +24,7 @@ import type { Channel } from "../grpc/channel.ts";
 import { SpreadQueue } from "../grpc/spread.ts";
 import type { CallOutcome } from "../grpc/unary-call.ts";
 import { performance } from "../real-time.ts";
+import { SharedIntervals } from "../shared-intervals.ts";
 import { TlsConnector } from "../tls/tls-connector.ts";
 import { type ClientOptions, type ConnectionOptions, connectionOptionsOf, msOf } from "./connection-options.ts";
 import { isSameTarget, type MemberLink } from "./dial.ts";
@@ -110,6 +111,8 @@ export class Connection {
     renewals: new ConcurrencyLimiter(CONCURRENCY_LIMITS),
     watches: new ConcurrencyLimiter(CONCURRENCY_LIMITS),
   };
+  /** @internal The timers of its watchers' progress requests. */
+  readonly intervals = new SharedIntervals();
   /** @internal */
   readonly keyLeases = new KeyLeaseSupport();
   /** @internal Whether the cluster grants the leases of locks and claims with their puts, and can bar their ids. */

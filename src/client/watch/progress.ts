@@ -6,7 +6,6 @@
 import { RpcError } from "../../protocol/etcd/index.ts";
 import type { Connection } from "../connection/connection.ts";
 import type { MemberLink } from "../connection/dial.ts";
-import { clearInterval, setInterval } from "../real-time.ts";
 
 /**
  * Whether a progress response never overtakes the events that it covers. etcd fixed that in 3.4.25 and 3.5.8
@@ -32,9 +31,9 @@ export function requireReliableProgress(version: string | undefined): void {
   if (version !== undefined && !hasReliableProgress(version)) throw new NoProgressError(`etcd ${version}`);
 }
 
-/** Requests progress periodically while a stream is quiet. */
+/** Requests progress after a whole period without a message or a request, so in every second period at most. */
 export class ProgressRequests {
-  readonly #timer: NodeJS.Timeout;
+  readonly #stop: () => void;
   #isQuiet = true;
 
   constructor(connection: Connection, link: MemberLink, { everyMs, ask }: { everyMs: number; ask: () => void }) {
@@ -42,10 +41,11 @@ export class ProgressRequests {
       const version = await connection.versionOf(link);
       if (version !== undefined && hasReliableProgress(version)) ask();
     };
-    this.#timer = setInterval(() => {
+    this.#stop = connection.intervals.add(() => {
       if (this.#isQuiet) void askIfReliable();
-      this.#isQuiet = true;
-    }, everyMs).unref();
+      // The request counts in place of its answer, which a busy program reads late.
+      this.#isQuiet = !this.#isQuiet;
+    }, everyMs);
   }
 
   /** Notes that a message has arrived. */
@@ -54,6 +54,6 @@ export class ProgressRequests {
   }
 
   close(): void {
-    clearInterval(this.#timer);
+    this.#stop();
   }
 }

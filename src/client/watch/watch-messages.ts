@@ -29,7 +29,7 @@ export interface WatchMessagesOptions {
   readonly signal: AbortSignal;
   /** Switch to another member if this one has no leader. */
   readonly requireLeader: boolean;
-  /** The interval of a quiet watch's progress requests. Default: 2 s. */
+  /** A watch requests its progress when it has been quiet for a whole period of this length. Default: 2 s. */
   readonly progressEveryMs?: number;
   /** Throw NoProgressError if the server's progress is missing or unreliable. */
   readonly needsProgress?: boolean;

@@ -55,6 +55,31 @@ describe("a watcher", () => {
     assertTime((timesMs[2] ?? 0) - (timesMs[0] ?? 0), 7900, 200);
   });
 
+  testOnStage("it asks no more often while the program doesn't read the answers", async (stage) => {
+    const watcher = stage.program().client.watch("quiet", { progressNotify: true });
+    await watcher.ready();
+    await stage.sleep(21_000);
+    await stage.other.put("quiet", "now");
+    let answers = 0;
+    for await (const { events } of watcher) {
+      if (events.length > 0) break;
+      answers += 1;
+    }
+    assert.equal(answers, 5);
+  });
+
+  testOnStage("the quiet watchers of a client ask together", async (stage) => {
+    const { client } = stage.program();
+    const answers: Promise<number>[] = [];
+    for (const key of ["a", "b", "c"]) {
+      const changes = client.watch(key, { progressNotify: true })[Symbol.asyncIterator]();
+      answers.push(changes.next().then(() => stage.nowMs));
+      await stage.sleep(600);
+    }
+    const timesMs = await Promise.all(answers);
+    assertTime(Math.max(...timesMs) - Math.min(...timesMs), 0);
+  });
+
   testOnStage("a quiet one resumes if the history covers the last 4 s", async (stage) => {
     const program = stage.program();
     const watcher = program.client.watch("quiet");
