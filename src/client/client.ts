@@ -99,6 +99,11 @@ export class Client implements AsyncDisposable {
 
   /**
    * Ends all calls, watches and renewals. Leases and locks that are still held expire after their TTL. Never throws.
+   * @example
+   * ```ts
+   * await client.put("users/1", "Ada");
+   * client.close();
+   * ```
    */
   close(): void {
     this.connection.close();
@@ -278,6 +283,11 @@ export class Client implements AsyncDisposable {
    * Discards the history before `revision`. With `physical`, resolves when it is removed from the member's disk.
    * @throws RpcError in an outage, or after a refusal: "out-of-range" if `revision` is compacted or in the future.
    * @throws IndeterminateError if the write may have been applied.
+   * @example
+   * ```ts
+   * const { header } = await client.put("users/1", "Ada");
+   * await client.compact(header.revision);
+   * ```
    */
   async compact(
     revision: number,
@@ -293,6 +303,13 @@ export class Client implements AsyncDisposable {
   /**
    * The changes of a key or a range, oldest first, from the last compaction until now.
    * @throws RpcError in an outage, or after a refusal.
+   * @example
+   * ```ts
+   * await client.put("users/1", "Ada");
+   * await client.delete("users/1");
+   * const changes = await Array.fromAsync(client.history("users/1"));
+   * changes.flatMap(({ events }) => events.map(({ type }) => type)); // => ["put", "delete"]
+   * ```
    */
   history(key: Bytes, options: HistoryOptions = {}): AsyncGenerator<WatchedChange, void, undefined> {
     checkLeniently("client.history", options, { ...KEY_SELECTION, ...CANCELLABLE });
@@ -340,6 +357,11 @@ export class Client implements AsyncDisposable {
    * Grants a lease that isn't renewed. The granted TTL may be longer than the requested one.
    * @throws RpcError in an outage, or after a refusal: "failed-precondition" if the `id` is taken.
    * @throws IndeterminateError if the lease may have been granted.
+   * @example
+   * ```ts
+   * const lease = await client.grantLease(60);
+   * await client.put("offers/1", "open", { lease });
+   * ```
    */
   async grantLease(
     ttlSeconds: number,
@@ -353,6 +375,13 @@ export class Client implements AsyncDisposable {
    * Ends a lease and deletes its keys.
    * @throws RpcError in an outage, or after a refusal: "not-found" if the lease is gone.
    * @throws IndeterminateError if the write may have been applied.
+   * @example
+   * ```ts
+   * const lease = await client.grantLease(60);
+   * await client.put("offers/1", "open", { lease });
+   * await client.revokeLease(lease);
+   * await client.getKey("offers/1"); // => undefined
+   * ```
    */
   async revokeLease(lease: Identified, options: Cancellable = {}): Promise<Header> {
     const id = idOf("client.revokeLease", "the lease", lease);
@@ -364,6 +393,11 @@ export class Client implements AsyncDisposable {
   /**
    * A lease's remaining and granted TTL in seconds, and with `keys` its keys. If it is gone, `ttlSeconds` is -1.
    * @throws RpcError in an outage, or after a refusal.
+   * @example
+   * ```ts
+   * const lease = await client.grantLease(60);
+   * (await client.leaseTime(lease)).grantedTtlSeconds; // => 60
+   * ```
    */
   async leaseTime(
     lease: Identified,
@@ -379,6 +413,11 @@ export class Client implements AsyncDisposable {
   /**
    * The ids of all leases.
    * @throws RpcError in an outage, or after a refusal.
+   * @example
+   * ```ts
+   * const lease = await client.grantLease(60);
+   * await client.leases(); // => [lease.id]
+   * ```
    */
   async leases(options: Cancellable = {}): Promise<readonly bigint[]> {
     const signal = signalOf("client.leases", options);
@@ -452,6 +491,11 @@ export class Client implements AsyncDisposable {
   /**
    * The holder of the lock `name`. Undefined if it is free.
    * @throws RpcError in an outage, or after a refusal.
+   * @example
+   * ```ts
+   * await using lock = await client.lock("locks/backup");
+   * (await client.lockHolder("locks/backup"))?.revision; // => lock.revision
+   * ```
    */
   async lockHolder(name: Bytes, options: Cancellable = {}): Promise<LockHolder | undefined> {
     return await lockHolder(this.connection, name, { signal: signalOf("client.lockHolder", options) });
@@ -462,6 +506,11 @@ export class Client implements AsyncDisposable {
    * @throws The signal's reason if it aborts the wait.
    * @throws RpcError in an outage, or after a refusal: "not-found" if an outage outlasts the TTL.
    * @throws IndeterminateError if a write got no answer; the caller doesn't lead.
+   * @example
+   * ```ts
+   * await using leadership = await client.campaign("indexer", "host-1");
+   * await leadership.proclaim("host-1, ready");
+   * ```
    */
   async campaign(name: Bytes, value: Bytes, options: LockOptions = {}): Promise<Leadership> {
     checkValue("client.campaign", "the name", name, is.bytes);
@@ -474,6 +523,11 @@ export class Client implements AsyncDisposable {
   /**
    * The key and value of the leader of the election `name`. Undefined if there is none.
    * @throws RpcError in an outage, or after a refusal.
+   * @example
+   * ```ts
+   * await using leadership = await client.campaign("indexer", "host-1");
+   * (await client.leader("indexer"))?.text; // => "host-1"
+   * ```
    */
   async leader(name: Bytes, options: Cancellable = {}): Promise<KeyValue | undefined> {
     return (await firstInQueue(this.connection, name, { signal: signalOf("client.leader", options) })).kv;
@@ -482,6 +536,14 @@ export class Client implements AsyncDisposable {
   /**
    * Yields the leader of the election `name`, now and after changes. It may skip a value that is already replaced.
    * @throws RpcError if the first read fails, or after a refusal. Later outages are retried.
+   * @example
+   * ```ts
+   * await using leadership = await client.campaign("indexer", "host-1");
+   * for await (const leader of client.observe("indexer")) {
+   *   leader.text; // => "host-1"
+   *   break;
+   * }
+   * ```
    */
   observe(name: Bytes, options: Cancellable = {}): AsyncGenerator<KeyValue, void, undefined> {
     const signal = signalOf("client.observe", options) ?? this.connection.ended;

@@ -102,12 +102,11 @@ test("every public method has a docstring with its purpose and its errors", () =
   }
 });
 
-test("the docstrings of the common methods have an example", () => {
-  const common = "put get getKey list delete update increment transaction txn watch lease lock tryLock once elect live";
+test("every method of the client has an example in its docstring", () => {
   const hasExample = (method: string) =>
     inDocstrings.some(({ heading, text }) => heading === method && text.includes(`${method}(`));
   assert.deepEqual(
-    common.split(" ").filter((name) => !hasExample(`client.${name}`)),
+    PUBLIC_METHODS.filter((method) => /^client\.\w+$/.test(method) && !hasExample(method)),
     [],
   );
 });
