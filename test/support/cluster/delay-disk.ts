@@ -1,4 +1,4 @@
-// A slow or hung disk for a real member: strace delays its writes and syncs.
+// A slow, hung or failing disk for a real member: strace intercepts its writes and syncs.
 import assert from "node:assert/strict";
 import { spawn } from "node:child_process";
 import { once } from "node:events";
@@ -7,10 +7,29 @@ const CALLS = "pwrite64,pwritev,fdatasync,fsync";
 /** Longer than any test. */
 export const HANG_MS = 600_000;
 
+interface Traced {
+  readonly pid: number | undefined;
+}
+
 /** Delays each write and sync of a member until the result is disposed. */
-export async function delayDisk({ pid }: { readonly pid: number | undefined }, ms: number): Promise<AsyncDisposable> {
-  const words = ["-f", "-o/dev/null", `-p${pid}`, `-etrace=${CALLS}`, `-einject=${CALLS}:delay_enter=${ms}ms`];
-  const strace = spawn("strace", words);
+export function delayDisk(member: Traced, ms: number): Promise<AsyncDisposable> {
+  return attach(member, [`-etrace=${CALLS}`, `-einject=${CALLS}:delay_enter=${ms}ms`]);
+}
+
+/** Fails the next of these system `calls` on the `files` with EIO, once per thread, so that retries would succeed. */
+export function failDisk(
+  member: Traced,
+  { calls, files }: { readonly calls: string; readonly files: readonly string[] },
+): Promise<AsyncDisposable> {
+  return attach(member, [
+    ...files.map((file) => `-P${file}`),
+    `-etrace=${calls}`,
+    `-einject=${calls}:error=EIO:when=1`,
+  ]);
+}
+
+async function attach({ pid }: Traced, options: readonly string[]): Promise<AsyncDisposable> {
+  const strace = spawn("strace", ["-f", "-o/dev/null", `-p${pid}`, ...options]);
   const exited = once(strace, "exit");
   assert.match(String(await once(strace.stderr, "data")), /attached/);
   return {
