@@ -1,47 +1,16 @@
 // Rows of "What each failure costs" in docs/guarantees.md that random seeds of the system `join` never stage, or only
 // excuse. The system's safety rules judge these runs, too.
 import assert from "node:assert/strict";
-import { test } from "node:test";
-import { drive, inTurn, RunTimeline } from "../../../src/lab/engine/index.ts";
 import { WatchedDirectory } from "../../../src/lab/join/directory.ts";
 import { recovery } from "../../../src/lab/join/ending.ts";
 import type { JoinMachine } from "../../../src/lab/join/machine.ts";
-import type { JoinPlan } from "../../../src/lab/join/plan.ts";
 import { idOn } from "../../../src/lab/join/scene.ts";
-import { JoinStage } from "../../../src/lab/join/stage.ts";
+import type { JoinStage } from "../../../src/lab/join/stage.ts";
 import { type Waiting, wait } from "../../../src/lab/join/waiting.ts";
-import { THREE_CALM_HOSTS } from "./calm-plan.ts";
+import { episode } from "./episode.ts";
 
-const LOOK_EVERY_MS = 100;
-const LIMIT_MS = 200_000;
-/** Until the cluster has its newest version, and all members have recorded it. */
-const SETTLING_MS = 2000;
 /** Longer than a seed listens, and than a restarted member delays an election. */
 const WATCHED_MS = 15_000;
-
-/** Declares a test whose script begins when three hosts have formed a cluster. A writer runs beside it. */
-function episode(name: string, script: (stage: JoinStage) => Waiting, plan: Partial<JoinPlan> = {}): void {
-  test(name, () =>
-    inTurn(async () => {
-      const timeline = new RunTimeline("1", undefined);
-      const stage = new JoinStage(timeline, { ...THREE_CALM_HOSTS, ...plan });
-      const steps = (function* (): Waiting {
-        yield* recovery(stage);
-        yield* wait(stage, SETTLING_MS);
-        yield* script(stage);
-      })();
-      let isOver = false;
-      const look = (): void => {
-        isOver = steps.next().done === true;
-        timeline.queue.after(LOOK_EVERY_MS, look);
-      };
-      timeline.queue.after(0, look);
-      await drive(timeline, { isDone: () => isOver, limitMs: LIMIT_MS, subject: "the episode" });
-      await stage.end();
-      assert.ifError(timeline.failure?.error);
-    }),
-  );
-}
 
 /** Restarts the machines together, and calls `change` for each while all are down. */
 function reboot(stage: JoinStage, machines: readonly JoinMachine[], change: (machine: JoinMachine) => void): void {
@@ -79,6 +48,20 @@ episode("a majority that has moved waits, and continues with its ids once the la
   assert.equal(stage.counts["runs with an exclusion"], 0);
   assert.deepEqual(stage.machines.map(idOn), ids);
 });
+
+episode(
+  "without auto, a cluster stops when all its addresses change",
+  function* (stage) {
+    reboot(stage, stage.machines, (machine) => machine.move());
+    for (const _ of wait(stage, WATCHED_MS)) {
+      assert.equal(stage.leaderOf()?.name, undefined, "a leader is elected");
+      yield;
+    }
+    for (const { name, member } of stage.machines)
+      assert.equal(member?.isReady, false, `${name} runs, and isn't ready`);
+  },
+  { isAuto: false },
+);
 
 episode("an empty majority begins no cluster while the only member with data is down", function* (stage) {
   const [survivor = assert.fail(), ...majority] = stage.machines;

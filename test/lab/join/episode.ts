@@ -1,0 +1,38 @@
+// Scripted tests on the hosts of the system `join`, in virtual time.
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { drive, inTurn, RunTimeline } from "../../../src/lab/engine/index.ts";
+import { recovery } from "../../../src/lab/join/ending.ts";
+import type { JoinPlan } from "../../../src/lab/join/plan.ts";
+import { JoinStage } from "../../../src/lab/join/stage.ts";
+import { type Waiting, wait } from "../../../src/lab/join/waiting.ts";
+import { THREE_CALM_HOSTS } from "./calm-plan.ts";
+
+const LOOK_EVERY_MS = 100;
+const LIMIT_MS = 200_000;
+/** Until the cluster has its newest version, and all members have recorded it. */
+const SETTLING_MS = 2000;
+
+/** Declares a test whose script begins when three hosts have formed a cluster. A writer runs beside it. */
+export function episode(name: string, script: (stage: JoinStage) => Waiting, plan: Partial<JoinPlan> = {}): void {
+  test(name, () =>
+    inTurn(async () => {
+      const timeline = new RunTimeline("1", undefined);
+      const stage = new JoinStage(timeline, { ...THREE_CALM_HOSTS, ...plan });
+      const steps = (function* (): Waiting {
+        yield* recovery(stage);
+        yield* wait(stage, SETTLING_MS);
+        yield* script(stage);
+      })();
+      let isOver = false;
+      const look = (): void => {
+        isOver = steps.next().done === true;
+        timeline.queue.after(LOOK_EVERY_MS, look);
+      };
+      timeline.queue.after(0, look);
+      await drive(timeline, { isDone: () => isOver, limitMs: LIMIT_MS, subject: "the episode" });
+      await stage.end();
+      assert.ifError(timeline.failure?.error);
+    }),
+  );
+}
