@@ -44,7 +44,7 @@ export type PartialLoss = keyof typeof LOST_PATHS;
 export class WatchedDirectory {
   files: VirtualFiles;
   /** It holds a part of a member's data. No member may start on it, so it counts as empty. */
-  readonly isDamaged: boolean;
+  readonly lacksIdentity: boolean;
   /** Its identity is unreadable. Like any data, it forbids a new cluster. */
   isUnreadable = false;
   /** It belongs to a cluster or an epoch that a mistake has begun. No judge watches that. */
@@ -55,9 +55,9 @@ export class WatchedDirectory {
   /** A power loss may take an identity that wasn't synced, or bring back one that was being moved aside. */
   readonly #identities: StoredIdentity[] = [];
 
-  constructor(files = new VirtualFiles(), { isDamaged = false } = {}) {
+  constructor(files = new VirtualFiles(), { lacksIdentity = false } = {}) {
     this.files = files;
-    this.isDamaged = isDamaged;
+    this.lacksIdentity = lacksIdentity;
   }
 
   /**
@@ -67,7 +67,7 @@ export class WatchedDirectory {
   refresh(nowMs: number, isForeign: (found: MemberIdentity) => boolean): StoredIdentity | undefined {
     const { files } = this;
     this.isUnreadable = files.exists(DATA_LAYOUT.identity) && files.read(DATA_LAYOUT.identity) === UNREADABLE;
-    if (this.isDamaged || this.isUnreadable) return undefined;
+    if (this.lacksIdentity || this.isUnreadable) return undefined;
     this.drawnId = readDrawnId(DATA_LAYOUT, this.files);
     this.identity = undefined;
     const found = readIdentity(DATA_LAYOUT.identity, this.files);
@@ -132,7 +132,7 @@ export class WatchedDirectory {
   without(loss: PartialLoss): WatchedDirectory {
     for (const lost of LOST_PATHS[loss]) this.files.remove(lost);
     this.files.sync(DATA_LAYOUT.member);
-    if (loss !== "log") return new WatchedDirectory(this.files, { isDamaged: loss === "identity" });
+    if (loss !== "log") return new WatchedDirectory(this.files, { lacksIdentity: loss === "identity" });
     this.distrust("damaged");
     return this;
   }

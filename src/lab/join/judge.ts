@@ -129,14 +129,14 @@ export class JoinJudge {
     { name, directory }: JoinMachine,
     { clusterId, memberId }: MemberIdentity,
   ): { readonly identity: StoredIdentity; readonly cluster: ClusterHistory } {
-    const { identity, isDamaged } = directory;
+    const { identity, lacksIdentity } = directory;
     const cluster = this.clusterOf(identity?.clusterId);
     const wrong = (why: string): never =>
       broken(
         "a member starts only on its own whole data",
         `${name} starts as member ${idText(memberId)}, although ${why}`,
       );
-    if (isDamaged) return wrong("a part of its data is lost");
+    if (lacksIdentity) return wrong("a part of its data is lost");
     if (identity?.memberId !== memberId || cluster?.id !== clusterId) return wrong("that identity isn't on its disk");
     if (identity.isRemoved) return wrong("its disk records its removal");
     if (identity.doubt === "damaged" || identity.doubt === "unfit") return wrong(`its data is ${identity.doubt}`);

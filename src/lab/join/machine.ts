@@ -93,6 +93,11 @@ export class JoinMachine implements Peer {
     });
   }
 
+  /** Its newest start had no other machine among its seeds. */
+  get isOwnOnlySeed(): boolean {
+    return this.initialPeers.join() === this.name;
+  }
+
   get peerUrls(): readonly [string] {
     return [this.#context.peers.urlOf(this.name)];
   }

@@ -49,9 +49,7 @@ function* awaitUnready(stage: JoinStage): Generator<void, void> {
 
 /** A moved member calls only its seeds. If it has no other, a member must restart with the new flags, and call it. */
 function finishMove({ machines, judge, timeline }: JoinStage): void {
-  const moved = machines.find(
-    ({ name, initialPeers, directory }) => directory.identity?.doubt === "moved" && initialPeers.join() === name,
-  );
+  const moved = machines.find(({ isOwnOnlySeed, directory }) => directory.identity?.doubt === "moved" && isOwnOnlySeed);
   if (moved === undefined) return;
   const isOutdated = ({ server }: JoinMachine): boolean =>
     server?.config.initialCluster.some((seed) => sharesUrl(seed, moved)) === false;

@@ -152,6 +152,8 @@ const EXCLUSIONS = [
   "excluded: a name listed at another address",
   "excluded: an older volume that no leader notices",
   "excluded: a moved member that is its own only seed",
+  "excluded: a damaged member that is its own only seed",
+  "excluded: files without an identity",
   "excluded: more damage than the budget repairs",
 ] as const;
 

@@ -106,8 +106,7 @@ export class JoinStage implements MachineContext, ProbeContext {
   refused(machine: JoinMachine, { message }: ServerConfigError): void {
     this.counts["starts: refused"]++;
     this.haveRefused.add(machine);
-    const { isDamaged, isUnreadable, identity } = machine.directory;
-    if (isDamaged || isUnreadable || identity?.doubt === "damaged") machine.directory = new WatchedDirectory();
+    if (this.#excuseDamage(machine)) machine.directory = new WatchedDirectory();
     else if (machine.mistake?.type === "force" && !machine.mistake.despiteLeader) machine.mistake = undefined;
     else if (!this.mayRefuse.has(machine))
       throw new RuleBroken(
@@ -115,6 +114,16 @@ export class JoinStage implements MachineContext, ProbeContext {
         "no crash prevents the next start",
         `${machine.name} refuses to start: ${message}`,
       );
+  }
+
+  /** Whether the machine has damage that it can't repair. With `auto`, that counts as an exclusion. */
+  #excuseDamage({ directory, state, isOwnOnlySeed }: JoinMachine): boolean {
+    const { lacksIdentity, isUnreadable, identity } = directory;
+    if (!lacksIdentity && !isUnreadable && identity?.doubt !== "damaged") return false;
+    if (state !== "auto") return true;
+    if (lacksIdentity) this.judge.exclude("excluded: files without an identity");
+    else if (isOwnOnlySeed) this.judge.exclude("excluded: a damaged member that is its own only seed");
+    return lacksIdentity || isOwnOnlySeed;
   }
 
   /** Gives an operator's command to the leader, if there is one. It may be refused. */

@@ -1,0 +1,60 @@
+// With `auto`, few damaged members may refuse to start. The operator's help for those counts as an exclusion.
+import assert from "node:assert/strict";
+import { DATA_LAYOUT, flipBit } from "../../../src/lab/engine/index.ts";
+import { recovery } from "../../../src/lab/join/ending.ts";
+import type { JoinMachine } from "../../../src/lab/join/machine.ts";
+import type { JoinStage } from "../../../src/lab/join/stage.ts";
+import { type Waiting, wait } from "../../../src/lab/join/waiting.ts";
+import { ServerConfigError } from "../../../src/server/start/index.ts";
+import { episode } from "./episode.ts";
+
+type Damage = (machine: JoinMachine, stage: JoinStage) => void;
+
+/** Longer than a seed listens for other members. */
+const ALONE_MS = 15_000;
+
+const DAMAGES: Readonly<Record<string, Damage>> = {
+  log({ directory }, { timeline }) {
+    flipBit(directory.files, DATA_LAYOUT.wal, timeline.random("damage"));
+    directory.distrust("damaged");
+  },
+  identity(machine) {
+    machine.directory = machine.directory.withDamagedIdentity();
+  },
+};
+
+/** After a power failure, the first machine starts with this damage, and the others much later. */
+function* startAlone(stage: JoinStage, damage: Damage): Waiting {
+  const [first, ...others] = stage.machines.map((one) => one.crash("power failure", stage.timeline.random("crash")));
+  damage(stage.machines[0] ?? assert.fail(), stage);
+  first?.();
+  yield* wait(stage, ALONE_MS);
+  for (const start of others) start();
+}
+
+for (const [file, damage] of Object.entries(DAMAGES)) {
+  episode(`a member with a damaged ${file} waits for its seeds, and may not refuse to start`, function* (stage) {
+    yield* startAlone(stage, damage);
+    const refuse = () => stage.refused(stage.machines[0] ?? assert.fail(), new ServerConfigError("damaged"));
+    assert.throws(refuse, /refuses to start: damaged/);
+    yield* recovery(stage);
+    assert.equal(stage.counts["runs with an exclusion"], 0);
+  });
+
+  episode(
+    `a member with a damaged ${file} needs the operator if it is its own only seed`,
+    function* (stage) {
+      yield* startAlone(stage, damage);
+      assert.equal(stage.counts["excluded: a damaged member that is its own only seed"], 1);
+    },
+    { sizes: [{ atMs: 0, hosts: 3, initialPeers: 1 }] },
+  );
+}
+
+episode("a member whose files have lost their identity needs the operator", function* (stage) {
+  yield* startAlone(stage, (machine) => {
+    machine.directory = machine.directory.without("identity");
+  });
+  yield* recovery(stage);
+  assert.equal(stage.counts["excluded: files without an identity"], 1);
+});
