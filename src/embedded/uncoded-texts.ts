@@ -1,5 +1,5 @@
 // The meaning of texts that come without a code: those of members before version 0.4.0, and those that Node itself
-// writes to a member's standard error. No other file of this layer reads a member's sentences.
+// writes to a member's standard error. No other file of this layer decides anything by a member's sentences.
 import type { LogReport, Refusal } from "./protocol.ts";
 
 /** The member's own lines, V8's when the heap is full, and an uncaught error. */
