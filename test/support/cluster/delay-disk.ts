@@ -13,23 +13,30 @@ interface Traced {
 
 /** Delays each write and sync of a member until the result is disposed. */
 export function delayDisk(member: Traced, ms: number): Promise<AsyncDisposable> {
-  return attach(member, [`-etrace=${CALLS}`, `-einject=${CALLS}:delay_enter=${ms}ms`]);
+  return attach(member, ["-o/dev/null", `-etrace=${CALLS}`, `-einject=${CALLS}:delay_enter=${ms}ms`]);
 }
 
-/** Fails the next of these system `calls` on the `files` with EIO, once per thread, so that retries would succeed. */
+/** Fails these system `calls` on the `files` with EIO. Each attempt is a line of `traceFile`, with its path in `<>`. */
 export function failDisk(
   member: Traced,
-  { calls, files }: { readonly calls: string; readonly files: readonly string[] },
+  {
+    calls,
+    files,
+    traceFile,
+  }: { readonly calls: string; readonly files: readonly string[]; readonly traceFile: string },
 ): Promise<AsyncDisposable> {
   return attach(member, [
+    `-o${traceFile}`,
+    "-y",
+    "-s0",
     ...files.map((file) => `-P${file}`),
     `-etrace=${calls}`,
-    `-einject=${calls}:error=EIO:when=1`,
+    `-einject=${calls}:error=EIO`,
   ]);
 }
 
 async function attach({ pid }: Traced, options: readonly string[]): Promise<AsyncDisposable> {
-  const strace = spawn("strace", ["-f", "-o/dev/null", `-p${pid}`, ...options]);
+  const strace = spawn("strace", ["-f", `-p${pid}`, ...options]);
   const exited = once(strace, "exit");
   assert.match(String(await once(strace.stderr, "data")), /attached/);
   return {

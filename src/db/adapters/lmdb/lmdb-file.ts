@@ -18,8 +18,13 @@ import { RowCopies } from "./row-copies.ts";
 /** Defined only in the package: see scripts/bundle/lmdb.mjs. */
 declare const BUNDLED_LMDB: string | undefined;
 
+/** lmdb's types leave out its addon. `onExit` is the listener with which it closes all files when the process exits. */
+type LmdbModule = typeof Lmdb & { readonly nativeAddon: { readonly onExit: () => void } };
+
 /** lmdb's CommonJS build is one file. Its ES modules take half as long again to load, and 2 MiB more. */
-const { open }: typeof Lmdb = createRequire(import.meta.url)(typeof BUNDLED_LMDB === "string" ? BUNDLED_LMDB : "lmdb");
+const { open, nativeAddon }: LmdbModule = createRequire(import.meta.url)(
+  typeof BUNDLED_LMDB === "string" ? BUNDLED_LMDB : "lmdb",
+);
 
 /** Sorts before or with every key. */
 const LOWEST_KEY = Uint8Array.of(0);
@@ -91,6 +96,9 @@ export class LmdbFile {
         noSubdir: true,
         separateFlushed: true,
       });
+      // Closing syncs the file. After a failed sync, that one may succeed, and mark a transaction with lost pages as
+      // durable. So an exit leaves the file as a crash does.
+      process.off("exit", nativeAddon.onExit);
       closeUnlessWhole(path, this.root);
       this.tables = {
         key: this.root.openDB("key", codec),
