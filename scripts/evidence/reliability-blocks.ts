@@ -37,7 +37,7 @@ function campaigns(results: ReliabilityResults): string[] {
   const rows = all.map(({ flags, totals: { failing, answered, operations, coverage }, figures, gaps }) => [
     `\`${flags}\``,
     grouped(failing),
-    grouped(coverage[ANY_EXCLUSION] ?? 0),
+    excludedRuns(coverage),
     grouped(figures.virtualHours),
     answered === undefined ? grouped(operations) : `${grouped(answered)} of ${grouped(operations)}`,
     gaps.join("; ") || "-",
@@ -63,6 +63,13 @@ function campaigns(results: ReliabilityResults): string[] {
   ];
 }
 
+function excludedRuns(coverage: Coverage): string {
+  const counts = exclusionCounts(coverage).map(([, runs]) => runs);
+  if (counts.length === 0) return "0";
+  const any = coverage[ANY_EXCLUSION];
+  return any === undefined ? `at least ${grouped(Math.max(...counts))}` : grouped(any);
+}
+
 function exclusions({ join: { totals } }: ReliabilityResults): string[] {
   const counts = exclusionCounts(totals.coverage).toSorted(([, one], [, other]) => other - one);
   const table = markdownTable(
@@ -70,7 +77,11 @@ function exclusions({ join: { totals } }: ReliabilityResults): string[] {
     counts.map(([name, runs]) => [name, grouped(runs)]),
   );
   const sum = `The rows add up to ${grouped(counts.reduce((total, [, runs]) => total + runs, 0))}, but a run can meet several exclusions.`;
-  return [table, sum];
+  if (totals.coverage[ANY_EXCLUSION] !== undefined) return [table, sum];
+  return [
+    table,
+    `${sum} This release didn't count how many runs met any. Nor did it count the exclusion "a moved member that is its own only seed".`,
+  ];
 }
 
 function exclusionCounts(coverage: Coverage): (readonly [name: string, runs: number])[] {

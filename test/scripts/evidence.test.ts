@@ -194,11 +194,19 @@ test("a run's figures come from its summary, not from its lines of progress", ()
   assert.throws(() => tableOf(summary + summary), /more than once/);
 });
 
-test("the tables count the runs with an exclusion, and each exclusion", () => {
+test("the tables count the runs with an exclusion, or give a lower bound if the results don't", () => {
   const results = readMeasurement(ROOT, RELIABILITY_PAGE).results as ReliabilityResults;
-  const coverage = { crashes: 99, "excluded: fire": 3, "excluded: flood": 5, "runs with an exclusion": 6 };
-  const join = { ...results.join, flags: "join", totals: { ...results.join.totals, failing: 0, coverage } };
-  const blocks = RELIABILITY_PAGE.blocks.filter(({ name }) => name === "campaigns" || name === "exclusions");
-  const tables = blocks.flatMap(({ write }) => write({ ...results, join })).join("\n");
-  assert.match(tables, /`join` \| 0 \| 6 \|.*\| flood \| 5 \|\n\| fire \| 3 \|.*up to 8,/s);
+  const tablesOf = (coverage: Record<string, number>): string => {
+    const join = { ...results.join, flags: "join", totals: { ...results.join.totals, failing: 0, coverage } };
+    const blocks = RELIABILITY_PAGE.blocks.filter(({ name }) => name === "campaigns" || name === "exclusions");
+    return blocks.flatMap(({ write }) => write({ ...results, join })).join("\n");
+  };
+  const each = { crashes: 99, "excluded: fire": 3, "excluded: flood": 5 };
+  assert.match(
+    tablesOf(each),
+    /`join` \| 0 \| at least 5 \|.*\| flood \| 5 \|\n\| fire \| 3 \|.*up to 8,.*didn't count/s,
+  );
+  const counted = tablesOf({ ...each, "runs with an exclusion": 6 });
+  assert.match(counted, /`join` \| 0 \| 6 \|/);
+  assert.doesNotMatch(counted, /didn't count/);
 });
