@@ -7,7 +7,6 @@ import { controls, openBugs, plantedBugs } from "../test/mutations/catalogue/ind
 import { type Hunt, huntAll, inParallel, type Verdict, verdictsOf } from "../test/mutations/hunt.ts";
 import { isHeldBack, type PlantedBug, type System } from "../test/mutations/planted-bug.ts";
 import { runBlock } from "../test/mutations/seed-block.ts";
-import shrunk from "../test/mutations/shrunk.json" with { type: "json" };
 
 const HELP = `Plants bugs into the source while it loads, and counts the seeds until the simulator notices.
 
@@ -44,8 +43,6 @@ const { values, positionals } = parseArgs({
     help: { type: "boolean", default: false },
   },
 });
-/** Decisions that are left, by bug; scripts/shrink-bugs.ts counts them. */
-const shrunkSizes = new Map(shrunk.map(({ bug, decisions }) => [bug, decisions]));
 const jobs = wholeNumber("jobs");
 const firstSeed = wholeNumber("from");
 if (values.system !== undefined && !SYSTEM_NAMES.includes(values.system)) {
@@ -103,7 +100,7 @@ function readHunts(file: string): Hunt[] {
 }
 
 function printTable(hunts: readonly Hunt[]): void {
-  const head = ["number", "bug", "kind", "ceiling", "found", "median seeds", "most", "oracle", "rule", "shrunk"];
+  const head = ["number", "bug", "kind", "ceiling", "found", "median seeds", "most", "oracle", "rule"];
   const rows = verdictsOf(hunts).map(verdictCells);
   if (values.markdown) {
     for (const row of [head, head.map(() => "---"), ...rows]) console.log(`| ${row.join(" | ")} |`);
@@ -127,7 +124,6 @@ function verdictCells({ bug, blocks, blocksFound, medianSeeds, mostSeeds, oracle
     formatSeeds(mostSeeds),
     shares(oracles).join(", "),
     shares(rules).slice(0, 2).join(", "),
-    `${shrunkSizes.get(bug.name) ?? ""}`,
   ];
 }
 

@@ -5,10 +5,8 @@ import { parseArgs } from "node:util";
 import { fail, positiveNumber, wholeNumber } from "../command-line.ts";
 import { COMPARISONS } from "./comparisons.ts";
 import { type Compared, compare, type Figure, markdownOf, tableOf } from "./report.ts";
-import { TIMELINES, timelineOf } from "./timeline.ts";
 
 const HELP = `Usage: npm run bench -- --peer etcd|nats|floor [--quick] [options]
-       npm run bench -- --timeline put
 
 Compares a cluster of three with a peer's on this machine: the same client program, in turns, each with its defaults.
 
@@ -23,7 +21,6 @@ Compares a cluster of three with a peer's on this machine: the same client progr
   --keys N,N,...    how many keys to load (10000,100000,1000000; quick: 20000; 0: none)
   --only WORD       only the rows whose name holds the word
   --tls             clients and members of both sides all show certificates
-  --timeline CALL   instead: where the time of a lone client's call goes (put, linearizable get, serializable get, range of 10,000 keys)
   --json FILE       write everything as JSON, again after each row
   --markdown        print the table as Markdown
 
@@ -40,7 +37,6 @@ const { values } = parseArgs({
     keys: { type: "string" },
     only: { type: "string", default: "" },
     tls: { type: "boolean", default: false },
-    timeline: { type: "string" },
     json: { type: "string" },
     markdown: { type: "boolean", default: false },
     help: { type: "boolean", short: "h", default: false },
@@ -57,10 +53,6 @@ const keys = (values.keys ?? (quick ? "20000" : "10000,100000,1000000"))
 
 if (values.help) {
   console.log(HELP);
-} else if (values.timeline !== undefined) {
-  const row = TIMELINES.get(values.timeline);
-  if (row === undefined) fail(`--timeline ${values.timeline}: allowed is ${[...TIMELINES.keys()].join(", ")}`);
-  console.log(await timelineOf(row, seconds));
 } else {
   await run(values.peer);
 }

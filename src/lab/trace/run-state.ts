@@ -40,11 +40,6 @@ export class RunState {
     return this.#replicas.get(replica);
   }
 
-  /** The message with this id, while it is in flight. */
-  messageUnderway(id: number): MessageView | undefined {
-    return this.#underway.get(id);
-  }
-
   /** The operation with this number, while it is open. */
   openOperation(operation: number): OperationView | undefined {
     return this.#operations.get(operation);
