@@ -28,6 +28,8 @@ const CHECKS: readonly Check[] = [
 
 const root = path.dirname(import.meta.dirname);
 const binaries = path.join(root, "node_modules", ".bin");
+/** By default, knip's parser allocates a buffer of 6 GiB, which Linux rejects on a machine with less memory. */
+const env = { ...process.env, KNIP_DISABLE_RAW_TRANSFER: "1" };
 
 const results = await Promise.all(CHECKS.map((check) => run(check).then(report)));
 if (results.includes(false)) {
@@ -52,9 +54,8 @@ function report({ check, passed, output, seconds }: Result): boolean {
 function run(check: Check): Promise<Result> {
   const began = performance.now();
   const [program, ...words] = check.command;
-  // The running Node is known to work; that of node_modules needs glibc.
   const file = program === "node" ? process.execPath : path.join(binaries, program);
-  const child = spawn(file, words, { cwd: root, stdio: ["ignore", "pipe", "pipe"] });
+  const child = spawn(file, words, { cwd: root, env, stdio: ["ignore", "pipe", "pipe"] });
   let output = "";
   const collect = (chunk: string): void => {
     output += chunk;
