@@ -1,4 +1,4 @@
-// The package's own copy of lmdb's JavaScript.
+// The bundles' own copy of lmdb's JavaScript.
 //
 // lmdb and its dependency msgpackr-extract have install scripts, and pnpm refuses to install those by default. The scripts
 // only compile code for systems without a prebuilt binary. So the package depends on the binaries, which have no script.
@@ -6,27 +6,28 @@ import { readFileSync, writeFileSync } from "node:fs";
 import path from "node:path";
 import { build } from "esbuild";
 
-/** From the programs' chunks, for src/db/adapters/lmdb/lmdb-file.ts. */
+/** From the programs' chunks, for src/db/adapters/lmdb/load-lmdb.ts. */
 export const BUNDLED_LMDB = "./lmdb/index.cjs";
+
+/** lmdb's CommonJS build turns its own path into a URL without escaping it, which fails if it contains `%` or `#`. */
+const escapeOwnPath = {
+  name: "escape-own-path",
+  setup({ onLoad }) {
+    onLoad({ filter: /\/lmdb\/dist\/index\.cjs$/ }, ({ path: file }) => {
+      const source = readFileSync(file, "utf8");
+      const unescaped = "'file:' + __filename";
+      if (!source.includes(unescaped)) throw new Error(`lmdb no longer contains ${unescaped}: remove this plugin`);
+      return { contents: source.replaceAll(unescaped, "require('node:url').pathToFileURL(__filename)") };
+    });
+  },
+};
 
 /** Writes the copy below `programs`, and resolves with esbuild's result. */
 export async function bundleLmdb(programs, { root }) {
   const { name, version } = JSON.parse(readFileSync(path.join(root, "node_modules/lmdb/package.json"), "utf8"));
   const outfile = path.join(programs, BUNDLED_LMDB);
-  const contents = `try {
-    module.exports = require("lmdb");
-  } catch (cause) {
-    const installed = require("node:module").createRequire(__filename);
-    try {
-      installed.resolve("lmdb");
-    } catch {
-      const advice = "install the optional dependencies of keelson, or compile lmdb with: npm install lmdb@${version}";
-      throw new Error("cannot load the binary of lmdb: " + cause.message.split("\\n")[0] + "; " + advice, { cause });
-    }
-    module.exports = installed("lmdb");
-  }`;
   const result = await build({
-    stdin: { contents, resolveDir: root },
+    stdin: { contents: 'module.exports = require("lmdb");', resolveDir: root },
     absWorkingDir: root,
     outfile,
     bundle: true,
@@ -36,6 +37,7 @@ export async function bundleLmdb(programs, { root }) {
     // The store has its own encoding, so msgpackr needs no native code.
     define: { "process.env.MSGPACKR_NATIVE_ACCELERATION_DISABLED": "'true'" },
     external: ["msgpackr-extract", "bun:ffi"],
+    plugins: [escapeOwnPath],
     legalComments: "none",
     metafile: true,
     logLevel: "warning",

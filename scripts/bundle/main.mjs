@@ -79,8 +79,12 @@ const PROGRAM_OPTIONS = {
   ...OPTIONS,
   // They have native code.
   external: ["lmdb", "@node-rs/bcrypt", "node-unix-socket"],
-  // ws would use native code if it were there.
-  define: { "process.env.WS_NO_BUFFER_UTIL": "'1'", "process.env.WS_NO_UTF_8_VALIDATE": "'1'" },
+  define: {
+    BUNDLED_LMDB: JSON.stringify(BUNDLED_LMDB),
+    // ws would use native code if it were there.
+    "process.env.WS_NO_BUFFER_UTIL": "'1'",
+    "process.env.WS_NO_UTF_8_VALIDATE": "'1'",
+  },
   plugins: [lazyWellKnownTypes, withoutUnusedMetricsCode],
   sourcemap: "external",
   sourcesContent: false,
@@ -105,8 +109,8 @@ const SCRIPTS = {
 };
 
 /** Resolves with esbuild's results. */
-async function bundlePrograms(directory, define = {}) {
-  const options = { ...PROGRAM_OPTIONS, define: { ...PROGRAM_OPTIONS.define, ...define }, outdir: directory };
+async function bundlePrograms(directory) {
+  const options = { ...PROGRAM_OPTIONS, outdir: directory };
   const results = await Promise.all([
     build({
       ...options,
@@ -142,7 +146,7 @@ async function bundlePrograms(directory, define = {}) {
   writeFileSync(path.join(directory, "sources.json"), JSON.stringify(sources));
   for (const name of Object.keys(SCRIPTS))
     copyFileSync(new URL("cached-start.mjs", import.meta.url), path.join(directory, `${name}.mjs`));
-  return results;
+  return [...results, await bundleLmdb(directory, { root })];
 }
 
 /** esbuild leaves other characters in comments and regular expressions. For a single one, V8 keeps the whole source with two bytes per character. */
@@ -174,11 +178,7 @@ function firstLinesOfSources(payload) {
 async function bundlePackage(directory) {
   const dist = path.resolve(directory, "dist");
   const programs = path.join(dist, "programs");
-  const results = [
-    await bundleLibrary(path.join(dist, "library")),
-    ...(await bundlePrograms(programs, { BUNDLED_LMDB: JSON.stringify(BUNDLED_LMDB) })),
-    await bundleLmdb(programs, { root }),
-  ];
+  const results = [await bundleLibrary(path.join(dist, "library")), ...(await bundlePrograms(programs))];
   const packages = bundledPackages(results);
   writeFileSync(path.join(dist, "LICENSES.txt"), licenseTexts(packages));
   writeFileSync(path.join(dist, "keelson.cdx.json"), billOfMaterials(packages));

@@ -14,7 +14,7 @@ import { fitToLimits, memoryBudget } from "./process/memory-limit.ts";
 import { configureV8 } from "./process/v8-settings.ts";
 import { startReadOnlyServer } from "./read-only-server.ts";
 import { runAndRejoin } from "./start/index.ts";
-import { isDiskFull, startError } from "./storage/errors.ts";
+import { isDiskFull, requireStorageEngine, startError } from "./storage/errors.ts";
 import { winRoom } from "./storage/win-room.ts";
 
 export interface RunOptions {
@@ -43,6 +43,7 @@ export async function runServer(
   configured: ServerConfig,
   { warnings, version, events, ownerGone, isEmbedded = false, logReader }: RunOptions,
 ): Promise<number> {
+  requireStorageEngine();
   const { config, warnings: ofLimits } = fitToLimits(configured);
   const memberLog = openLog(config, logReader);
   const log = memberLog.logger;

@@ -16,7 +16,9 @@ const DATAGRAM_BYTES_MAX = 9216;
 const LINUX_FILES = /^\/(proc|sys|dev\/full|dev\/shm)(\/|$)/;
 
 /** Node, the packages and their installer keep seeing Linux, because they choose native code by it. The bundles in node_modules are ours. */
-const FOREIGN_CODE = /^node:|\/node_modules\/(?!\.keelson-)|\/programs\/lmdb\/|\/scripts\/setup\.mjs$/;
+const FOREIGN_CODE = /^node:|\/node_modules\/(?!\.keelson-)|\/lmdb\/index\.cjs$|\/scripts\/(setup|install-node)\.mjs$/;
+/** lmdb by its name, as the bundles' copy, or as ES modules. */
+const LMDB = /^lmdb$|\/lmdb\/(index\.cjs|node-index\.js)$/;
 
 type Method = (this: never, ...args: never[]) => unknown;
 
@@ -44,7 +46,7 @@ for (const name of ["open", "readdir", "readFile", "readlink", "stat"] as const)
 
 wrap(Module.prototype, "require", (require, self, args) => {
   const exports = Reflect.apply(require, self, args);
-  if (args[0] !== "lmdb" && args[0] !== "./lmdb/index.cjs") return exports; // the second is the package's copy
+  if (!LMDB.test(args[0])) return exports;
   return { ...exports, open: (options: object) => exports.open({ pageSize: PAGE_BYTES, ...options }) };
 });
 

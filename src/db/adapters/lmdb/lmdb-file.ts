@@ -1,9 +1,7 @@
 // One lmdb environment, a single file: rows of three tables, transactions written by lmdb's own thread.
 import { statSync } from "node:fs";
-import { createRequire } from "node:module";
 import { dirname } from "node:path";
 import { getSystemErrorMap } from "node:util";
-import type * as Lmdb from "lmdb";
 import type { Database, DatabaseOptions, RootDatabase } from "lmdb";
 import { assert } from "../../../base/index.ts";
 import { inheritOwnerNow } from "../../../platform/files/index.ts";
@@ -12,19 +10,9 @@ import { StorageError } from "../../wal/index.ts";
 import { diskFullMessage } from "../directories.ts";
 import { storageError } from "../storage-errors.ts";
 import { mapBytes, requireAddressSpace } from "./address-space.ts";
+import { loadLmdb } from "./load-lmdb.ts";
 import { pageError, requireLmdb, requireWhole } from "./page-checks.ts";
 import { RowCopies } from "./row-copies.ts";
-
-/** Defined only in the package: see scripts/bundle/lmdb.mjs. */
-declare const BUNDLED_LMDB: string | undefined;
-
-/** lmdb's types leave out its addon. `onExit` is the listener with which it closes all files when the process exits. */
-type LmdbModule = typeof Lmdb & { readonly nativeAddon: { readonly onExit: () => void } };
-
-/** lmdb's CommonJS build is one file. Its ES modules take half as long again to load, and 2 MiB more. */
-const { open, nativeAddon }: LmdbModule = createRequire(import.meta.url)(
-  typeof BUNDLED_LMDB === "string" ? BUNDLED_LMDB : "lmdb",
-);
 
 /** Sorts before or with every key. */
 const LOWEST_KEY = Uint8Array.of(0);
@@ -73,6 +61,7 @@ export class LmdbFile {
    * written or flushed. Throws StorageError. A damaged page is a CorruptionError, here and in later reads.
    */
   constructor(path: string, onFailure: (error: StorageError) => void) {
+    const { open, nativeAddon } = loadLmdb();
     this.path = path;
     const wholeBatches: Readonly<Record<"batchStartThreshold", number>> = {
       batchStartThreshold: Number.MAX_SAFE_INTEGER,
