@@ -5,6 +5,8 @@ import { execSync, spawnSync } from "node:child_process";
 import { existsSync } from "node:fs";
 import path from "node:path";
 import { fileURLToPath } from "node:url";
+import { CLONE_NODE, ensureNode, probeNode } from "./install-node.mjs";
+import { npmCi } from "./npm-ci.mjs";
 
 const root = path.dirname(path.dirname(fileURLToPath(import.meta.url)));
 
@@ -13,16 +15,22 @@ function isClone() {
   return !typedIn.startsWith("..") && !path.isAbsolute(typedIn);
 }
 
-/** --no-global: `npm install --global` hands its flag to the commands that it runs. */
-function npm(words) {
-  execSync(`npm ${words} --no-global`, { cwd: root, stdio: "inherit" });
+function prepareClone() {
+  if (!ensureNode()) process.exit(1);
+  // If that fails, the programs run from their sources.
+  spawnSync(CLONE_NODE, ["scripts/bundle/main.mjs", "--clone"], { cwd: root });
 }
 
-if (isClone()) {
-  // If that fails, the programs run from their sources.
-  spawnSync(process.execPath, ["scripts/bundle/main.mjs", "--clone"], { cwd: root });
-} else {
+/** Everything that this installs stays in npm's temporary copy of the repository. */
+function buildGitDependency() {
   // For a global installation npm does not install the compiler.
-  if (!existsSync(path.join(root, "node_modules", "typescript-7"))) npm("ci --include=dev --ignore-scripts");
-  npm("run build");
+  const hasCompiler = existsSync(path.join(root, "node_modules", "typescript-7"));
+  if (!hasCompiler && !npmCi(root)) process.exit(1);
+  const hasSuitableNode = probeNode("node") !== undefined;
+  if (!hasSuitableNode && !ensureNode()) process.exit(1);
+  // --no-global: `npm install --global` passes its flag on to the commands that it runs.
+  execSync("npm run build --no-global", { cwd: root, stdio: "inherit" });
 }
+
+if (isClone()) prepareClone();
+else buildGitDependency();
