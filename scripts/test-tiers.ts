@@ -65,6 +65,7 @@ export const SYSTEM_PROGRAMS = [
   "docker-compose",
   "etcd",
   "etcdctl",
+  "git",
   "haproxy",
   "helm",
   "kube-apiserver",

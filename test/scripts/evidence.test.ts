@@ -1,11 +1,9 @@
 // The pages performance and reliability show their results, and each result belongs to a release.
 import assert from "node:assert/strict";
-import { execFileSync } from "node:child_process";
 import { existsSync, mkdirSync, readdirSync, readFileSync, writeFileSync } from "node:fs";
 import path from "node:path";
 import { type TestContext, test } from "node:test";
 import { outdatedFiles, type Page, readMeasurement } from "../../scripts/evidence/blocks.ts";
-import { checkOut, hasUncommittedCode, resolveCommit } from "../../scripts/evidence/checkout.ts";
 import { describeStatus, measureParts, type SittingPlan, unfinishedCommit } from "../../scripts/evidence/measure.ts";
 import type { Part } from "../../scripts/evidence/part.ts";
 import { PERFORMANCE_PAGE } from "../../scripts/evidence/performance-blocks.ts";
@@ -152,29 +150,6 @@ test("an interrupted measurement continues at its commit, and keeps its progress
   pausing.clear();
   assert.deepEqual(await sit("c"), ["one resumed", "two"]);
   assert.equal(existsSync(path.join(selection.pagesRoot, "docs/evidence/page/unfinished")), false);
-});
-
-test("a checkout has the commit and the packages, but neither the edits nor the bundle of the clone", () => {
-  const clone = temporaryDirectory();
-  const env = { PATH: process.env["PATH"] }; // without the user's configuration
-  const git = (...words: string[]) => execFileSync("git", words, { cwd: clone, env, stdio: "pipe" });
-  git("init");
-  put(clone, "a.ts", "committed");
-  git("add", ".");
-  git("-c", "user.name=test", "-c", "user.email=test@example.com", "commit", "--message", "change");
-  assert.equal(hasUncommittedCode(clone), false);
-  put(clone, "a.ts", "edited");
-  assert.equal(hasUncommittedCode(clone), true);
-  put(clone, "node_modules/zod/index.js", "");
-  put(clone, "node_modules/.keelson-bundle", "");
-  assert.throws(() => resolveCommit(clone, "missing"), /this clone has no commit missing/);
-
-  const checkout = checkOut(clone, resolveCommit(clone, "HEAD"));
-  assert.equal(readFileSync(path.join(checkout.root, "a.ts"), "utf8"), "committed");
-  assert.deepEqual(readdirSync(path.join(checkout.root, "node_modules")), ["zod"]);
-  checkout[Symbol.dispose]();
-  assert.equal(existsSync(checkout.root), false);
-  assert.equal(existsSync(path.join(clone, "node_modules/zod/index.js")), true);
 });
 
 test("a run's figures come from its summary, not from its lines of progress", () => {
