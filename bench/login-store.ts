@@ -3,6 +3,7 @@
 // Usage: npm run build && node bench/login-store.ts [live keys, default 100000; there are ten times as many requests]
 import assert from "node:assert/strict";
 import path from "node:path";
+import { pathToFileURL } from "node:url";
 import { Redis } from "ioredis";
 import { Prng } from "../src/base/index.ts";
 import type * as embedded from "../src/embedded/index.ts";
@@ -31,7 +32,9 @@ if (!Number.isInteger(keys) || keys < 1) {
   process.stderr.write(`login-store: "${process.argv[2]}" is not a number of keys\n`);
   process.exit(2);
 }
-const { open }: typeof embedded = await import(path.join(ROOT, "dist", "library", "embedded", "index.js"));
+const { open }: typeof embedded = await import(
+  pathToFileURL(path.join(ROOT, "dist", "library", "embedded", "index.js")).href
+);
 
 await using standard = await keelson("defaults", {});
 await using brief = await keelson("10 s of history", { "auto-compaction-retention": "10s" });

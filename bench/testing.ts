@@ -22,7 +22,7 @@ const table = new Table({
 });
 await buildLibrary();
 const { simulate }: typeof testing = await import(import.meta.resolve("keelson/testing"));
-for (const { name, file } of EXAMPLES) table.push([name, ...(await measure(await import(file)))]);
+for (const { name, url } of EXAMPLES) table.push([name, ...(await measure(await import(url)))]);
 console.log(`${os.cpus()[0]?.model}, Node ${process.versions.node}, ${seeds} seeds per row\n${table}`);
 
 async function measure({ scenario, corrected }: Example): Promise<string[]> {

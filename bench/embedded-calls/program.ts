@@ -6,6 +6,7 @@ import { fork } from "node:child_process";
 import { once } from "node:events";
 import net from "node:net";
 import path from "node:path";
+import { pathToFileURL } from "node:url";
 import { Redis } from "ioredis";
 import type * as embedded from "../../src/embedded/index.ts";
 import { memberIn } from "../../test/embedded/processes.ts";
@@ -43,7 +44,9 @@ process.on("disconnect", () => void store.stop());
 process.send?.(String(store.pid));
 
 async function keelson(): Promise<Store> {
-  const { open }: typeof embedded = await import(path.join(checkout, "dist", "library", "embedded", "index.js"));
+  const { open }: typeof embedded = await import(
+    pathToFileURL(path.join(checkout, "dist", "library", "embedded", "index.js")).href
+  );
   await (await open()).stop(); // fills the cache of compiled code, as any earlier run does
   const dir = path.join(directory, "data");
   const db = await open({ dir });

@@ -1,11 +1,12 @@
 // Keelson's lock, with the client's defaults. A guarded put is a transaction under `lock.held`.
 import path from "node:path";
+import { pathToFileURL } from "node:url";
 import type * as Keelson from "../../src/client/index.ts";
 import type { HeldLock, Locks } from "./locks.ts";
 
 /** With the client of the sources in `checkout`. */
 export async function connect(endpoints: readonly string[], checkout: string): Promise<Locks> {
-  const { Client, op }: typeof Keelson = await import(path.join(checkout, "src/client/index.ts"));
+  const { Client, op }: typeof Keelson = await import(pathToFileURL(path.join(checkout, "src/client/index.ts")).href);
   const client = new Client({ endpoints });
 
   const heldLock = (lock: Keelson.Lock): HeldLock => ({

@@ -4,7 +4,6 @@ import { writeFileSync } from "node:fs";
 import path from "node:path";
 import { test } from "node:test";
 import { freePorts } from "../support/cluster/ports.ts";
-import { ROOT } from "../support/repository.ts";
 import { RunningProgram, runProgram } from "../support/run-program.ts";
 import { temporaryDirectory } from "../support/temporary-directory.ts";
 import { EXAMPLES } from "./page.ts";
@@ -23,7 +22,7 @@ test("of four workers, one sends the report", async () => {
 
 test("the example of one program prints what the page says, also from the sources of a clone", async () => {
   writeFileSync(path.join(project, "alone.mts"), EXAMPLES.alone);
-  for (const words of [[], ["--import", path.join(ROOT, "test", "testing", "package-sources.ts")]]) {
+  for (const words of [[], ["--import", import.meta.resolve("../testing/package-sources.ts")]]) {
     const { status, stdout, stderr } = await runProgram(process.execPath, [...words, "alone.mts"], {
       cwd: project,
       env,

@@ -15,8 +15,8 @@ const SEEDS = Number(process.env["KEELSON_RUNS"] ?? 5);
 const SEEDS_MAX = 200;
 const LIMIT_MS = 90_000;
 
-for (const { name, file, symptom } of EXAMPLES) {
-  const { mistaken, corrected, scenario }: Example = await import(file);
+for (const { name, url, symptom } of EXAMPLES) {
+  const { mistaken, corrected, scenario }: Example = await import(url);
 
   test(`${name}: the mistake is found`, async () => {
     const search = simulate({ seeds: SEEDS_MAX, limitMs: LIMIT_MS }, (sim) => scenario(sim, mistaken));
@@ -51,7 +51,7 @@ function outlineOf(report: string): string[] {
 test("the README's simulation fails as shown", async () => {
   const program = blocksOf("README.md").find((text) => text.includes('"keelson/testing"')) ?? "";
   const file = path.join(temporaryDirectory(), "program.mts");
-  writeFileSync(file, program.replace("./examples", path.join(ROOT, "examples")));
+  writeFileSync(file, program.replace("./examples", import.meta.resolve("../../examples")));
   const error = await import(file).then(() => "it passes", String);
   const [steps = ""] = error.split(/\n.* throws /);
   assert.deepEqual(outlineOf(steps), outlineOf(outputIn("README.md")), steps);

@@ -1,7 +1,5 @@
 // The programs in examples/testing, for their tests and the benchmark.
-import path from "node:path";
 import type { Simulation } from "../../src/testing/index.ts";
-import { ROOT } from "../support/repository.ts";
 
 /** The exports of each. */
 export interface Example {
@@ -14,4 +12,4 @@ export const EXAMPLES = [
   { name: "invoices", symptom: "was issued twice" },
   { name: "cron", symptom: "a report was sent twice" },
   { name: "settings", symptom: "a copy has missed a change" },
-].map((example) => ({ ...example, file: path.join(ROOT, "examples", "testing", `${example.name}.ts`) }));
+].map((example) => ({ ...example, url: import.meta.resolve(`../../examples/testing/${example.name}.ts`) }));

@@ -1,6 +1,7 @@
 // The programs in programs/, for their test and for find-bugs.ts.
 import { readdirSync } from "node:fs";
 import path from "node:path";
+import { pathToFileURL } from "node:url";
 import type { Simulation } from "../../src/testing/index.ts";
 import { ModuleFiles } from "../../src/testing/modules/module-files.ts";
 import { runSparingBody } from "../../src/testing/seed-run.ts";
@@ -18,7 +19,10 @@ const FOLDER = path.join(import.meta.dirname, "programs");
 export const PROGRAMS: readonly Program[] = await Promise.all(
   readdirSync(FOLDER)
     .filter((file) => file !== "common.ts")
-    .map(async (file) => ({ name: path.parse(file).name, ...(await import(path.join(FOLDER, file))) })),
+    .map(async (file) => ({
+      name: path.parse(file).name,
+      ...(await import(pathToFileURL(path.join(FOLDER, file)).href)),
+    })),
 );
 
 /** The seeds in which `simulate` would report a program's bug, without the shrinking. Throws at any other failure. */

@@ -108,7 +108,7 @@ test("a failed `keelson simulate --seed` ends with the story of its trace", asyn
   const file = path.join(temporaryDirectory(), "run.jsonl");
   const program = [
     "--import",
-    path.join(root, "test/mutations/preload-patches.ts"),
+    import.meta.resolve("../../mutations/preload-patches.ts"),
     path.join(root, "src/cli/main.ts"),
   ];
   const keelson = (...args: string[]) => spawnSync(process.execPath, [...program, ...args], { env, encoding: "utf8" });
