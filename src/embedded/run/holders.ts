@@ -37,6 +37,12 @@ export class LockLeases {
   #process = "";
   /** The files that have the series, by path. After a deletion, another thread may create one without it. */
   readonly #recorded = new Map<string, string>();
+  readonly #firstCount: bigint;
+
+  /** Each series counts from `firstCount`. Tests set it to reach the end of a series without issuing a million ids. */
+  constructor({ firstCount = 0n } = {}) {
+    this.#firstCount = firstCount;
+  }
 
   /** A new id, whose series is recorded in the directory `run`; without `readsLists`, as a member of 0.3.0 needs it. */
   issueId(run: string, { readsLists }: { readonly readsLists: boolean }): bigint {
@@ -64,7 +70,7 @@ export class LockLeases {
   #beginSeries(): void {
     const [random = 0n] = crypto.getRandomValues(new BigUint64Array(1));
     const series = seriesOf(random >> 1n) || 1n;
-    this.#next = series << COUNTER_BITS;
+    this.#next = (series << COUNTER_BITS) + this.#firstCount;
     this.#series = series.toString(16).padStart(SERIES_DIGITS, "0");
     assert(this.#series.length === SERIES_DIGITS, "a series fits its line");
     this.#process = nameOf(ownIdentity());

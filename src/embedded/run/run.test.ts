@@ -28,11 +28,14 @@ async function recordedIn(run: string): Promise<Set<bigint>> {
   return new Set((await Promise.all(holdersIn(run).map(readSeries))).flat());
 }
 
-test("after a million locks, a second series is recorded", async () => {
+test("when the counter of a series overflows, a second series is recorded", async () => {
   const run = temporaryDirectory();
-  const leases = new LockLeases();
+  const idsLeft = 3n;
+  const leases = new LockLeases({ firstCount: 2n ** 20n - idsLeft });
   const used = new Set<bigint>();
-  for (let count = 0; count <= 2 ** 20; count++) used.add(seriesOf(leases.issueId(run, LISTS)));
+  for (let count = 0n; count < idsLeft; count++) used.add(seriesOf(leases.issueId(run, LISTS)));
+  assert.equal(used.size, 1);
+  used.add(seriesOf(leases.issueId(run, LISTS)));
   assert.deepEqual([await recordedIn(run), used.size], [used, 2]);
 });
 
