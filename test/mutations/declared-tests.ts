@@ -10,11 +10,19 @@ export function isDeclared({ file, name }: TestName): boolean {
 
 /** Whether the file, or one that it imports from its own folder, spells this name of a test or a suite. */
 function declares(file: string, name: string): boolean {
-  const source = readSource(file);
-  const neighbours = [...source.matchAll(/ from "\.\/([^"]+)"/g)].map(([, other = ""]) => other);
-  const text = [source, ...neighbours.map((other) => readSource(path.join(path.dirname(file), other)))].join("\n");
+  const text = withLocalImports(file).map(readSource).join("\n");
   const templates = [...text.matchAll(/\b(?:test|describe)\(`([^`]+)`/g)].map(([, template = ""]) => template);
   return text.includes(JSON.stringify(name)) || templates.some((template) => fits(template, name));
+}
+
+/** The file, and the files of its own folder that it imports directly or indirectly. */
+function withLocalImports(file: string): string[] {
+  const files = new Set([file]);
+  for (const importer of files) {
+    for (const [, imported = ""] of readSource(importer).matchAll(/ from "\.\/([^"]+)"/g))
+      files.add(path.join(path.dirname(importer), imported));
+  }
+  return [...files];
 }
 
 /** Any text may stand for a placeholder of the template. */

@@ -1,35 +1,6 @@
-// The client's suite. The same tests run over TCP and over streams in memory, so a dialer can replace the network.
+// The client's suite over streams in memory. tcp.e2e.test.ts runs it over TCP.
 import { describe } from "node:test";
-import { electTests } from "./elect.ts";
-import { errorTests } from "./errors.ts";
-import { failoverTests } from "./failover.ts";
-import { liveTests } from "./live.ts";
-import { lockTests } from "./locks.ts";
-import { onceTests } from "./once.ts";
-import { portableTests } from "./portable.ts";
-import { Testbed, type Transport } from "./testbed.ts";
-import { transactionTests } from "./transactions.ts";
-import { inMemory, overTcp } from "./transports.ts";
-import { userTests } from "./users.ts";
-import { watchTests } from "./watches.ts";
+import { describeClient } from "./suite.ts";
+import { inMemory } from "./transports.ts";
 
-// Side by side, so that their waits for timeouts overlap.
-describe("the client", { concurrency: true }, () => {
-  describeClient("over TCP", overTcp);
-  describeClient("over streams in memory", inMemory);
-});
-
-function describeClient(name: string, transport: Transport): void {
-  describe(name, { concurrency: false }, () => {
-    describe("as with etcd", () => portableTests(() => Testbed.start(transport)));
-    describe("update and transaction", () => transactionTests(transport));
-    describe("watches", () => watchTests(transport));
-    describe("leases, locks and elections", () => lockTests(transport));
-    describe("once", () => onceTests(transport));
-    describe("elect", () => electTests(transport));
-    describe("live", () => liveTests(transport));
-    describe("users", () => userTests(transport));
-    describe("errors", () => errorTests(transport));
-    describe("failover", () => failoverTests(transport));
-  });
-}
+describe("the client", () => describeClient("over streams in memory", inMemory));
