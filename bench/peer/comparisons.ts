@@ -50,7 +50,7 @@ export interface Comparison {
 type Server = Pick<ClusterOptions, "product" | "checkout">;
 
 const OWN: Server = { product: "keelson" };
-const RELEASE = "756280a2";
+const RELEASE = "fd19d06f";
 
 export const COMPARISONS: ReadonlyMap<string, Comparison> = new Map([
   [

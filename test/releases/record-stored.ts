@@ -1,18 +1,32 @@
 // Has a release write every kind of file that it stores, and packs them with its own answers about them. stored.ts lists the files.
 import { execFileSync } from "node:child_process";
 import { randomBytes } from "node:crypto";
-import { cpSync, existsSync, globSync, renameSync, rmSync, statSync, symlinkSync, writeFileSync } from "node:fs";
+import {
+  cpSync,
+  existsSync,
+  globSync,
+  readFileSync,
+  renameSync,
+  rmSync,
+  statSync,
+  symlinkSync,
+  writeFileSync,
+} from "node:fs";
 import path from "node:path";
+import { setTimeout as delay } from "node:timers/promises";
 import type { StateFile } from "../../src/course/replica/state-file.ts";
 import type { MemberProcess } from "../support/cluster/member-process.ts";
 import { eventually } from "../support/eventually.ts";
 import { temporaryDirectory } from "../support/temporary-directory.ts";
+import { recordRepairs } from "./record-repairs.ts";
 import { CLUSTER_VERSIONS, fixtureOf, type Release } from "./releases.ts";
 import {
+  ALL_KEYS,
   type Answers,
   base64,
   COURSE_RUN,
   type Exchange,
+  grantingPut,
   identityFlags,
   jwtFlag,
   keelson,
@@ -23,6 +37,7 @@ import {
   PASSWORDS,
   PEER_URLS,
   post,
+  READ_ALL,
   signIn,
 } from "./stored.ts";
 import { importFrom } from "./surface.ts";
@@ -39,9 +54,14 @@ const COMPACTED_REVISION = 20;
 /** A key's TTL runs on while the fixture is stored, so it has to outlast the project. */
 const CENTURY_SECONDS = 100 * 365 * 86_400;
 const KEY_LEASES = { inSnapshot: "7004", inLog: "7005" };
+const VERSION_6_LEASES = {
+  inSnapshot: { granted: "7010", replaced: "7011", replacing: "7012", barred: "7013" },
+  inLog: { granted: "7020", replaced: "7021", replacing: "7022", barred: "7023" },
+};
 /** A member keeps this many entries for its followers, whatever --snapshot-count says. */
 const KEPT_ENTRIES = 5000;
-const ALL_KEYS = { key: base64("\0"), range_end: base64("\0") };
+/** Much longer than a member's startup, so that a test can tell a continued TTL from a restarted one. */
+const LEASE_AGE_MS = 30_000;
 
 /** Writes stored.tar.gz of a release whose code is in `checkout`. */
 export async function recordStoredFiles(release: Release, checkout: string): Promise<void> {
@@ -55,7 +75,13 @@ export async function recordStoredFiles(release: Release, checkout: string): Pro
     courseState: await recordCourse(place),
     ...(has("src/embedded") && { embedded: await recordEmbedded(place) }),
     ...(has("src/lab/shards") && { shards: recordShards(place) }),
+    ...(version >= 6 && {
+      barredLeases: Object.values(VERSION_6_LEASES).map(({ barred }) => barred),
+      remainingLeaseSeconds: await recordLeaseTimes(place),
+      repairs: await recordRepairs(place),
+    }),
   };
+  if (version >= 6) await replaceBootIds(place);
   if (has("src/course/steps")) recordSteps(place);
   if (answers.tokens !== undefined) recordCertificates(place);
   writeFileSync(path.join(place.directory, "answers.json"), JSON.stringify(answers));
@@ -83,12 +109,14 @@ async function recordMembers(place: Place, version: number): Promise<Pick<Answer
   if (version > 1) await alone.logs(`cluster version ${version}`);
   if (hasDeadlines) await post(alone, expiringPut(KEY_LEASES.inSnapshot));
   for (const request of writes()) await post(alone, request);
+  const leases = [...LEASES, ...(hasDeadlines ? Object.values(KEY_LEASES) : [])];
+  if (version >= 6) leases.push(...(await writeVersion6(alone, "inSnapshot", { checkout })));
   await forceSnapshot(alone);
   for (const request of hasAuth ? accounts() : []) await post(alone, request);
   const root = await rootOf(alone);
   if (hasDeadlines) await post(alone, expiringPut(KEY_LEASES.inLog), root);
-  const leases = [...LEASES, ...(hasDeadlines ? Object.values(KEY_LEASES) : [])];
-  const { revision } = await post(alone, { path: "kv/range", request: ALL_KEYS }, root);
+  if (version >= 6) leases.push(...(await writeVersion6(alone, "inLog", { checkout, rootToken: root })));
+  const { revision } = await post(alone, READ_ALL, root);
   const store: Exchange[] = [];
   for (const request of questions(Number(revision), leases, hasAuth)) {
     store.push({ ...request, response: await post(alone, request, root) });
@@ -150,6 +178,34 @@ function writes(): readonly Request[] {
 /** A put that grants its own lease, with a deadline in the cluster's time. */
 function expiringPut(lease: string): Request {
   return { path: "kv/put", request: { key: base64(`expiring/${lease}`), lease, ttl_seconds: CENTURY_SECONDS } };
+}
+
+/** Sends each kind of write that cluster version 6 added. Returns the ids of the leases that remain. */
+async function writeVersion6(
+  member: MemberProcess,
+  location: keyof typeof VERSION_6_LEASES,
+  { checkout, rootToken }: { readonly checkout: string; readonly rootToken?: string | undefined },
+): Promise<readonly string[]> {
+  const { granted, replaced, replacing, barred } = VERSION_6_LEASES[location];
+  const session = { key: base64(`session/${location}`), ttl_seconds: CENTURY_SECONDS };
+  const requests = [
+    grantingPut(granted),
+    { path: "kv/put", request: { ...session, lease: replaced } },
+    { path: "kv/put", request: { ...session, lease: replacing, prev_kv: true } },
+    { path: "lease/revoke", request: { ID: replaced } },
+    { path: "lease/revoke", request: { ID: barred, bar: true } },
+  ];
+  for (const request of requests) await post(member, request, rootToken);
+
+  // The JSON gateway has no route for increments.
+  const { Client } = await importFrom<typeof import("../../src/client/index.ts")>(checkout, "client/index.ts");
+  const credentials = rootToken === undefined ? undefined : { user: "root", password: PASSWORDS.root };
+  await using client = new Client({ endpoints: [member.clientUrl], credentials });
+  const key = `counter/${location}`;
+  await client.increment(key, { by: 5, ttlSeconds: CENTURY_SECONDS });
+  await client.increment(key, { by: -7 });
+  const counter = await client.getKey(key);
+  return [granted, replacing, String(counter?.lease)];
 }
 
 function accounts(): readonly Request[] {
@@ -229,6 +285,29 @@ async function recordEmbedded({ checkout, directory }: Place): Promise<NonNullab
   await db.put("expiring", "2", { ttlSeconds: CENTURY_SECONDS });
   await db.once("job", () => undefined, { keepSeconds: CENTURY_SECONDS });
   return await listKeys(db);
+}
+
+/** Stops an embedded member whose lease has used part of its TTL. Returns the remaining seconds. */
+async function recordLeaseTimes({ checkout, directory }: Place): Promise<number> {
+  const { open } = await importFrom<typeof import("../../src/embedded/index.ts")>(checkout, "embedded/index.ts");
+  const dir = path.join(directory, "lease-times");
+  await using db = await open({ dir });
+  const { id } = await db.grantLease(3600);
+  await db.put("leased", "", { lease: id });
+  await delay(LEASE_AGE_MS);
+  return (await db.leaseTime(id)).ttlSeconds;
+}
+
+/**
+ * Removes the recording machine's boot id from the lease times of embedded members. Downtime counts within one boot,
+ * so the stored leases would otherwise expire on that machine and on no other.
+ */
+async function replaceBootIds({ checkout, directory }: Place): Promise<void> {
+  const notes = await importFrom<typeof import("../../src/db/member/note.ts")>(checkout, "db/member/note.ts");
+  for (const file of globSync(path.join(directory, "*", "member", "lease-times"))) {
+    const [line] = readFileSync(file, "utf8").split("\n");
+    writeFileSync(file, notes.noteText({ ...notes.parseNote<object>(`${line}\n`), boot: "an earlier boot" }));
+  }
 }
 
 /** Needs the config that `recordCourse` writes. */

@@ -6,16 +6,17 @@ import { ROOT } from "../support/repository.ts";
 import { temporaryDirectory } from "../support/temporary-directory.ts";
 
 /** The commits of the releases, oldest first. README.md explains how to add one. */
-export const RELEASES = ["d036a0c", "915ba75", "59485f49", "756280a2"] as const;
+export const RELEASES = ["d036a0c", "915ba75", "59485f49", "756280a2", "fd19d06f"] as const;
 
 export type Release = (typeof RELEASES)[number];
 
-/** The newest cluster version of each release. Version 3 brought users, and version 5 the deadlines of keys. */
+/** The newest cluster version of each release. Version 3 added users, 5 key deadlines, and 6 atomic increments. */
 export const CLUSTER_VERSIONS: Readonly<Record<Release, number>> = {
   d036a0c: 1,
   "915ba75": 3,
   "59485f49": 4,
   "756280a2": 5,
+  fd19d06f: 6,
 };
 
 export const FIXTURES = path.join(ROOT, "test", "fixtures", "releases");

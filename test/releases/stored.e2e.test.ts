@@ -5,9 +5,13 @@ import { cpSync, existsSync, globSync, readFileSync } from "node:fs";
 import path from "node:path";
 import { describe, type TestContext, test } from "node:test";
 import { StateFile } from "../../src/course/replica/state-file.ts";
+import { NODE_FILES } from "../../src/db/adapters/files/index.ts";
 import { open } from "../../src/embedded/index.ts";
+import { dataLayout, readIdentity, recentRepairs } from "../../src/server/identity/index.ts";
+import { fetchText } from "../support/cluster/auto-cluster.ts";
 import type { MemberProcess } from "../support/cluster/member-process.ts";
 import { freePorts } from "../support/cluster/ports.ts";
+import { eventually } from "../support/eventually.ts";
 import { ROOT } from "../support/repository.ts";
 import { runKeelson } from "../support/run-program.ts";
 import { temporaryDirectory } from "../support/temporary-directory.ts";
@@ -17,6 +21,7 @@ import {
   base64,
   COURSE_RUN,
   type Exchange,
+  grantingPut,
   identityFlags,
   jwtFlag,
   keelson,
@@ -25,9 +30,12 @@ import {
   mergeShards,
   outlineOf,
   post,
+  READ_ALL,
+  repairPeerUrl,
   signIn,
 } from "./stored.ts";
 
+const DAY_MS = 24 * 60 * 60 * 1000;
 const READ = { path: "kv/range", request: { key: base64("app/0"), serializable: true } };
 const WRITE = { path: "kv/put", request: { key: base64("app/0"), value: base64("new") } };
 
@@ -57,7 +65,7 @@ for (const release of RELEASES) {
     const directory = temporaryDirectory();
     execFileSync("tar", ["-xzf", fixtureOf(release, "stored.tar.gz"), "-C", directory]);
     const answers: Answers = JSON.parse(readFileSync(path.join(directory, "answers.json"), "utf8"));
-    const { store, tokens } = answers;
+    const { store, tokens, barredLeases, remainingLeaseSeconds, repairs } = answers;
     const run = (...words: readonly string[]): string => keelson(words, { checkout: ROOT, directory });
 
     const start = async (t: TestContext, name: string, flags: readonly string[]): Promise<MemberProcess> => {
@@ -112,6 +120,54 @@ for (const release of RELEASES) {
       await assertWhole(await start(t, "from-backup", identityFlags("first")));
     });
 
+    if (barredLeases !== undefined) {
+      cpSync(path.join(directory, "alone"), path.join(directory, "barred"), { recursive: true });
+      // Only a newer bar removes an expired one, so the fixture's age doesn't matter.
+      test("a put cannot grant a lease id that the release barred", async (t) => {
+        const member = await start(t, "barred", identityFlags("first"));
+        await member.ready();
+        const root = await signIn(member, "root");
+        for (const id of barredLeases) await assert.rejects(post(member, grantingPut(id), root), /lease not found/);
+        await post(member, grantingPut("9000"), root);
+      });
+    }
+
+    if (repairs !== undefined) {
+      const { keys, formerIds, recordedAtMs } = repairs;
+      const flags = ["--name=m3", `--initial-advertise-peer-urls=${repairPeerUrl(2)}`];
+
+      test("a member with a diverged log waits, and --force-new-cluster recovers its data", async (t) => {
+        const member = await start(t, "forked", flags);
+        await eventually("the member waits", async () =>
+          assert.match(await fetchText(member, "/metrics"), /^keelson_member_waiting\{cause="forked"\} 1$/m),
+        );
+        await assert.rejects(post(member, READ));
+        await member.kill();
+        member.addFlags("--force-new-cluster");
+        member.start();
+        await member.ready();
+        assert.deepEqual(await post(member, READ_ALL), keys.forked);
+      });
+
+      test("a repaired member remembers its former ids, and its repair counts for one day", () => {
+        const layout = dataLayout({ dataDir: path.join(directory, "repaired"), walDir: undefined });
+        const ids = readIdentity(layout.identity)?.formerIds?.map((id) => id.toString(16));
+        assert.deepEqual(ids, [formerIds.forked, formerIds.damaged, formerIds.removed]);
+        assert.equal(recentRepairs(layout, recordedAtMs, NODE_FILES).length, 1);
+        assert.equal(recentRepairs(layout, recordedAtMs + DAY_MS, NODE_FILES).length, 0);
+      });
+
+      test("a repaired member has its data, and --max-moved-aside keeps the diverged and corrupt copies", async (t) => {
+        const copies = () => globSync("member.*", { cwd: path.join(directory, "repaired") }).sort();
+        const kept = [`member.forked-${formerIds.forked}`, `member.removed-${formerIds.damaged}`];
+        assert.deepEqual(copies(), [...kept, `member.removed-${formerIds.removed}`].sort());
+        const member = await start(t, "repaired", [...flags, "--force-new-cluster", "--max-moved-aside=0"]);
+        await member.ready();
+        assert.deepEqual(await post(member, READ_ALL), keys.repaired);
+        await eventually("only the removed member's copy is deleted", () => assert.deepEqual(copies(), kept));
+      });
+    }
+
     test("traces", () => {
       const traces = Object.keys(answers.traces);
       const checked = run("check", "--json", ...traces)
@@ -151,6 +207,17 @@ for (const release of RELEASES) {
         await using joined = await open({ ...options, name: "b" });
         await joined.ready();
         assert.deepEqual(await listKeys(joined), answers.embedded);
+      });
+    }
+
+    if (remainingLeaseSeconds !== undefined) {
+      test("a lease in an embedded directory continues with its remaining TTL", async () => {
+        await using db = await open({ dir: path.join(directory, "lease-times") });
+        const { lease } = (await db.getKey("leased")) ?? assert.fail("the lease has expired");
+        const { ttlSeconds } = await db.leaseTime(lease);
+        const elapsedSeconds = remainingLeaseSeconds - ttlSeconds;
+        // No test runs for longer than 300 s.
+        assert.ok(elapsedSeconds >= 0 && elapsedSeconds < 300, `${ttlSeconds} of ${remainingLeaseSeconds} s remain`);
       });
     }
 

@@ -1,6 +1,8 @@
 // The contents of a release's stored.tar.gz, and the means that its recorder and its tests share.
 //
 //   alone/, joined/, restored/     data directories: after a crash, of the second member of two, and restored but never started
+//   forked/, repaired/             data directories since 0.4.0: with a diverged log, and after three replacements (record-repairs.ts)
+//   lease-times/                   an embedded directory with a lease that has used part of its TTL, since 0.4.0
 //   backup.db                      the backup of `alone`
 //   answers.json                   the release's own answers about all of this (`Answers`)
 //   jwt.key, certs/                only if the release has authentication
@@ -36,10 +38,32 @@ export interface Answers {
   readonly embedded?: readonly string[];
   /** See `mergeShards`. */
   readonly shards?: Readonly<Record<string, unknown>>;
+  /** The lease ids that no put may grant in `alone`. */
+  readonly barredLeases?: readonly string[];
+  /** The remaining TTL of the key "leased" in `lease-times`, just before the member stopped. */
+  readonly remainingLeaseSeconds?: number;
+  readonly repairs?: RepairAnswers;
+}
+
+export interface RepairAnswers {
+  /** The responses to `READ_ALL` for the data in `forked` and in `repaired`. */
+  readonly keys: Readonly<Record<"forked" | "repaired", unknown>>;
+  /** The hexadecimal ids that the member of `repaired` has had, by the reason for their replacement. */
+  readonly formerIds: Readonly<Record<"forked" | "damaged" | "removed", string>>;
+  /** A wall clock time shortly after the repair. */
+  readonly recordedAtMs: number;
 }
 
 /** Data directories contain their members' peer URLs. Only the recorder listens on these, so an opened fixture never reaches a member. */
 export const PEER_URLS = { first: "http://127.91.5.1:23801", second: "http://127.91.5.2:23801" } as const;
+
+/** The peer URL of a member in the cluster that wrote `forked` and `repaired`. Only the recorder listens on it. */
+export function repairPeerUrl(index: number): string {
+  return `http://127.91.6.${index + 1}:23801`;
+}
+
+export const ALL_KEYS = { key: base64("\0"), range_end: base64("\0") };
+export const READ_ALL = { path: "kv/range", request: ALL_KEYS };
 
 export const PASSWORDS = { root: "pässword of root", reader: "password of reader" } as const;
 
@@ -84,6 +108,11 @@ export async function post(
   const { header, TTL: _, ...fields } = JSON.parse(await postToGateway(member, route, request, headers));
   if (header === undefined) throw new Error(`${route}: ${fields.message}`);
   return { revision: header.revision, ...fields };
+}
+
+/** A put that also grants an ordinary lease, as a lock does since cluster version 6. */
+export function grantingPut(lease: string): Omit<Exchange, "response"> {
+  return { path: "kv/put", request: { key: base64(`granted/${lease}`), lease, grant_ttl_seconds: 86_400 } };
 }
 
 /** Signs in, and returns the token. */

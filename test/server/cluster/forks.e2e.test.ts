@@ -1,49 +1,16 @@
 // All volumes are restored from snapshots of different ages. The commands that the forked member prints are run.
 import assert from "node:assert/strict";
-import { cpSync, readdirSync, renameSync } from "node:fs";
+import { readdirSync } from "node:fs";
 import path from "node:path";
 import { describe, test } from "node:test";
 import { createAuto, fetchText, read, wipe, write } from "../../support/cluster/auto-cluster.ts";
 import { Cluster } from "../../support/cluster/cluster.ts";
+import { fork } from "../../support/cluster/fork.ts";
 import type { MemberProcess } from "../../support/cluster/member-process.ts";
 import { eventually } from "../../support/eventually.ts";
 import { runKeelson } from "../../support/run-program.ts";
 
 const flags = ["--election-timeout=500"];
-
-/** The first two members are restored to before the put of "owner", and write that key again. Then the third starts. */
-async function fork(cluster: Cluster) {
-  const [a, b, c] = [cluster.member(0), cluster.member(1), cluster.member(2)];
-  await cluster.startMembers();
-  const snapshotOf = ({ dataDir }: MemberProcess) => `${dataDir}.snapshot`;
-  for (const member of [a, b]) {
-    member.signal("SIGSTOP");
-    cpSync(member.dataDir, snapshotOf(member), { recursive: true });
-    member.signal("SIGCONT");
-  }
-  for (let count = 0; count < 40; count++) await write(c, "owner", "before the restore");
-  await c.stop();
-  for (const member of [a, b]) {
-    await wipe(member);
-    renameSync(snapshotOf(member), member.dataDir);
-  }
-  const restoredAt = a.log.length;
-  await cluster.startMembers([a, b]);
-  await write(a, "owner", "after the restore");
-  // A busy machine may have caused elections after the snapshots. With a higher term, the third member could win one.
-  while (termOf(a.log.slice(restoredAt)) <= termOf(c.log)) {
-    await a.stop();
-    await cluster.startMembers([a]);
-  }
-  c.start();
-  await c.logs(/the log has forked/);
-  return { a, b, c };
-}
-
-/** The highest term in these log lines. */
-function termOf(log: string): number {
-  return Math.max(...[...log.matchAll(/"term": ?(\d+)/g)].map(([, term]) => Number(term)));
-}
 
 /** Runs the command with this beginning that the member has printed in quotes. */
 async function runPrinted(member: MemberProcess, beginning: string, cwd: string, ...more: string[]): Promise<string> {

@@ -161,7 +161,8 @@ async function upgrade(t: TestContext, release: Release): Promise<void> {
   const credentials = hasAuth ? { user: ROOT_USER.name, password: ROOT_USER.password } : undefined;
   const options = { endpoints: cluster.clientUrls, credentials, requestTimeoutMs: 60_000 };
   await using client = new Client(options);
-  await using oldClient = release === RELEASES.at(-1) ? new (await clientOf(old))(options) : undefined;
+  // The clients of 0.3.0 and later releases contend with today's client for the same lock.
+  await using oldClient = CLUSTER_VERSIONS[release] >= 5 ? new (await clientOf(old))(options) : undefined;
   const sessions = useLocksAndTtls(client, oldClient === undefined ? [] : [oldClient]);
   const counted = await eventually("the old members take an increment", () => client.increment("counted"));
 
