@@ -246,7 +246,7 @@ test("lost disks are empty, and the loss of a third one is refused without a bra
 });
 
 test("keelson playground FILE opens the file, served under a strict policy", { skip }, async () => {
-  const file = path.join(directory, "given.scenario");
+  const file = path.join(directory, "given #1 100%.scenario");
   const decisions = [{ type: "crash", at: 700, node: "a1", downMs: 100 }];
   const settings = { nodes: ["a1", "a2", "a3"], safetyMs: 2000 };
   const scenario = { format: "keelson-scenario", version: 1, seed: "5", system: "members", expect: "passes" };

@@ -2,6 +2,7 @@
 import type { JSX } from "preact";
 import { useEffect, useLayoutEffect, useMemo, useReducer, useRef, useState } from "preact/hooks";
 import type { Recording } from "../../src/lab/explain/index.ts";
+import { fileUrl } from "../shared/file-url.ts";
 import { KeysDialog } from "../shared/keys-dialog.tsx";
 import { TopBar } from "../shared/top-bar.tsx";
 import { Words } from "../shared/words.tsx";
@@ -285,7 +286,7 @@ function useLink(
       // `keelson playground FILE` serves the file beside the page.
       const file = new URLSearchParams(location.search).get("file");
       if (file !== null && hash === "") {
-        const response = await fetch(file);
+        const response = await fetch(fileUrl(file));
         await files.open(new File([await response.text()], file.replace(/.*\//s, "")));
         return;
       }

@@ -1,5 +1,6 @@
 // The sources of traces: a file of the user, an address of the server that served the page, or the page itself.
 import { SAVED_CONTENT_ID, type SavedPage } from "../../../src/lab/trace/index.ts";
+import { fileUrl } from "../../shared/file-url.ts";
 
 export interface Source {
   /** The file's name, with its folder where that distinguishes runs. */
@@ -34,13 +35,11 @@ export async function addressSources(): Promise<readonly Source[]> {
 }
 
 function addressSource(place: string): Source {
-  const url = new URL(place, location.href);
+  const url = fileUrl(place);
   const name = /^files\/\d+\/(.+)/.exec(place)?.[1] ?? place.split("/").at(-1) ?? place;
   if (url.origin !== location.origin || url.protocol === "file:") {
     throw new Error(`${name} is not on the server of this page. Save it, and drop it here.`);
   }
-  // The server names files literally: "#" and "%" are characters of a name.
-  if (place.startsWith("files/")) url.href = new URL(place.replace(/[#%?]/g, encodeURIComponent), location.href).href;
   return {
     name,
     async open() {
