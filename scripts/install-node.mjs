@@ -6,7 +6,16 @@
 //
 // Plain JavaScript for Node 18: it runs before Node 24 is installed.
 import { spawnSync } from "node:child_process";
-import { mkdirSync, mkdtempSync, renameSync, rmSync, symlinkSync, writeFileSync } from "node:fs";
+import {
+  copyFileSync,
+  existsSync,
+  mkdirSync,
+  mkdtempSync,
+  renameSync,
+  rmSync,
+  symlinkSync,
+  writeFileSync,
+} from "node:fs";
 import path from "node:path";
 import { fileURLToPath } from "node:url";
 import { npmCi } from "./npm-ci.mjs";
@@ -62,6 +71,7 @@ export function ensureNode() {
       return false;
     }
     console.error(`setup: ${problem}. Using your Node ${userNode.version} instead (${userNode.file}).`);
+    console.error("setup: to try the pinned Node again, delete node_modules/node and run `npm run setup`.");
     mkdirSync(path.dirname(nodeBinary), { recursive: true });
     symlinkSync(userNode.file, nodeBinary);
   }
@@ -70,7 +80,7 @@ export function ensureNode() {
 }
 
 /** Runs a Node, and returns its version and the path of its binary. Returns undefined if it fails or is too old. */
-export function probeNode(command) {
+function probeNode(command) {
   const args = ["--print", "process.versions.node + '\\n' + process.execPath"];
   const { status, stdout } = spawnSync(command, args, { env: { ...process.env, NODE_OPTIONS: "" }, encoding: "utf8" });
   if (status !== 0) return undefined;
@@ -105,4 +115,6 @@ function writeProject(directory, { name, integrity }) {
   const packages = { "": manifest, [`node_modules/${name}`]: { version: NODE_VERSION, integrity } };
   writeFileSync(path.join(directory, "package.json"), JSON.stringify(manifest));
   writeFileSync(path.join(directory, "package-lock.json"), JSON.stringify({ lockfileVersion: 3, packages }));
+  const npmrc = new URL("../.npmrc", import.meta.url);
+  if (existsSync(npmrc)) copyFileSync(npmrc, path.join(directory, ".npmrc"));
 }

@@ -10,6 +10,7 @@ import { copyFileSync, existsSync, mkdtempSync, readFileSync, rmSync, writeFileS
 import { tmpdir } from "node:os";
 import path from "node:path";
 import { fileURLToPath } from "node:url";
+import { ensureNode } from "./install-node.mjs";
 
 const root = path.dirname(path.dirname(fileURLToPath(import.meta.url)));
 const project = path.resolve(process.argv[2] ?? root);
@@ -43,6 +44,8 @@ function completePlatforms(lock) {
   }
   return added;
 }
+
+if (!ensureNode()) process.exit(1);
 
 // In an empty directory: from an existing node_modules npm takes entries without their integrity.
 const workshop = mkdtempSync(path.join(tmpdir(), "keelson-lock-"));

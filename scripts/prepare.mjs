@@ -5,7 +5,7 @@ import { execSync, spawnSync } from "node:child_process";
 import { existsSync } from "node:fs";
 import path from "node:path";
 import { fileURLToPath } from "node:url";
-import { CLONE_NODE, ensureNode, probeNode } from "./install-node.mjs";
+import { CLONE_NODE, ensureNode } from "./install-node.mjs";
 import { npmCi } from "./npm-ci.mjs";
 
 const root = path.dirname(path.dirname(fileURLToPath(import.meta.url)));
@@ -17,7 +17,7 @@ function isClone() {
 
 function prepareClone() {
   if (!ensureNode()) process.exit(1);
-  // If that fails, the programs run from their sources.
+  // If bundling fails, the programs run from their sources.
   spawnSync(CLONE_NODE, ["scripts/bundle/main.mjs", "--clone"], { cwd: root });
 }
 
@@ -26,8 +26,7 @@ function buildGitDependency() {
   // For a global installation npm does not install the compiler.
   const hasCompiler = existsSync(path.join(root, "node_modules", "typescript-7"));
   if (!hasCompiler && !npmCi(root)) process.exit(1);
-  const hasSuitableNode = probeNode("node") !== undefined;
-  if (!hasSuitableNode && !ensureNode()) process.exit(1);
+  if (!ensureNode()) process.exit(1);
   // --no-global: `npm install --global` passes its flag on to the commands that it runs.
   execSync("npm run build --no-global", { cwd: root, stdio: "inherit" });
 }

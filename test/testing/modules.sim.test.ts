@@ -139,7 +139,7 @@ function warningsOf(t: TestContext): () => string[] {
 
 /** Runs the first file in a process of its own, where `simulate` is a global. Returns its output. */
 function outputOf(files: Record<string, string>, flags: readonly string[]): string {
-  const library = JSON.stringify(path.join(ROOT, "src", "testing", "index.ts"));
+  const library = JSON.stringify(import.meta.resolve("../../src/testing/index.ts"));
   const file = write({ ...files, "global.mjs": `globalThis.simulate = (await import(${library})).simulate;` });
   const { NODE_TEST_CONTEXT: _, ...env } = process.env;
   const options = { cwd: path.dirname(file), env, encoding: "utf8" } as const;

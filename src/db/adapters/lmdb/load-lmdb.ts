@@ -54,7 +54,8 @@ function isInstalled(): boolean {
 }
 
 function adviceFor(reason: string): string {
-  const compile = `compile lmdb with: ${isInstalled() ? COMPILE_COMMAND : INSTALL_COMMAND}`;
+  const command = isInstalled() ? COMPILE_COMMAND : INSTALL_COMMAND;
+  const compile = `compile lmdb in the directory where you installed keelson: ${command}`;
   const hasOldLibraries = /\b(GLIBC|GLIBCXX|CXXABI)_[\d.]+/.test(reason);
   if (hasOldLibraries) return `use the container image or a system with glibc 2.34 or newer, or ${compile}`;
   return `reinstall keelson with its optional dependencies, or ${compile}`;
