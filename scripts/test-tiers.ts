@@ -17,25 +17,24 @@ export type Tier = (typeof TIERS)[number];
  * most of them run. Such a file must leave the process as it found it.
  */
 const SHARED_PROCESSES = [
-  "test/db/api/**",
-  "{src,test}/client/**",
-  "src/server/**",
+  "test/client/{calls,connection}/**",
+  "{src/client,test/client/{promises,suite,watch}}/**",
+  "test/db/{api,member}/**",
+  "src/{server,embedded}/**",
   "src/db/{api,member}/**",
   "{src,test}/db/{mvcc,wal,auth,replica,join}/**",
   "{src,test}/db/adapters/**",
   "{src,test}/lab/{checker,trace,explain,analysis}/**",
-  "src/lab/{simulator,shards,campaign}/**",
+  "src/lab/{simulator,shards,campaign,engine,full}/**",
   "{src,test}/course/**",
   "{src/base,src/raft,test/raft}/**",
   "src/{protocol,platform}/**",
   "src/cli/**",
-  "test/torture/**",
+  "test/{torture,scripts,releases,support}/**",
 ];
 
 /** Exceptions: these files change globals or the working directory, or measure their process. */
 const OWN_PROCESSES = [
-  "test/client/{event-loop/*,documentation,javascript}.test.ts",
-  "test/db/mvcc/{,reopened-}memory.test.ts",
   "src/course/runner/processes/replica-command.test.ts",
   "src/db/adapters/{lmdb/lmdb-engine,peers/tcp-transport}.test.ts",
   "src/protocol/http2/message-reader.test.ts",
@@ -47,10 +46,11 @@ const OWN_PROCESSES = [
  */
 const SLOWEST = [
   "test/deploy/kubernetes/kubernetes.deploy.test.ts",
-  "test/package.e2e.test.ts",
+  "test/{package,installation}.e2e.test.ts",
   "test/mutations/{full,members,join,core}.sim.test.ts",
   "test/server/auth/access-matrix.e2e.test.ts",
   "test/testing/*.sim.test.ts",
+  "test/course/steps/planted.sim.test.ts",
   "test/docs/manual.e2e.test.ts",
   "test/web/{cluster-page,playground,trace}.e2e.test.ts",
   "test/torture/**/*.e2e.test.ts",

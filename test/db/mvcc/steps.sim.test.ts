@@ -8,7 +8,7 @@ import { type Command, MemoryEngine, SnapshotLoader, StepBudget, Store } from ".
 import { command } from "./arbitraries.ts";
 
 const seed = Number(process.env["KEELSON_SEED"] ?? 20261218);
-const replay = `KEELSON_SEED=${seed} node --test test/db/mvcc/steps.test.ts`;
+const replay = `KEELSON_SEED=${seed} node --test test/db/mvcc/steps.sim.test.ts`;
 const everything = { key: Buffer.of(0), rangeEnd: Buffer.of(0) };
 
 /** All that a client can read, without touching the store. */
