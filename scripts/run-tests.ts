@@ -1,19 +1,25 @@
 // Runs tiers of tests.
 //
-//   node scripts/run-tests.ts [--tier quick|e2e|sim|deploy]... [--slowest COUNT] [WORD...]
+//   node scripts/run-tests.ts [--tier quick|e2e|sim|deploy]... [--gate] [--slowest COUNT] [WORD...]
 //
 // Words select the files whose path contains one of them. Without --tier, words select from every tier, and no words
 // mean the quick tier. That one runs first. The others run together, so that some compute while others wait.
+// --gate leaves out the suites that are too slow for the CI gate, and lists them.
 import { mkdirSync, writeFileSync } from "node:fs";
 import path from "node:path";
 import { parseArgs } from "node:util";
+import { isInGate } from "./test-gate.ts";
 import { runTier } from "./test-runner/run-tier.ts";
 import { jobsOf, SYSTEM_PROGRAMS, TIERS, type Tier, testFiles, tierOf } from "./test-tiers.ts";
 
 const root = path.dirname(import.meta.dirname);
 const cache = path.join(root, "node_modules", ".cache");
 const { values, positionals: words } = parseArgs({
-  options: { tier: { type: "string", multiple: true }, slowest: { type: "string", default: "3" } },
+  options: {
+    tier: { type: "string", multiple: true },
+    gate: { type: "boolean", default: false },
+    slowest: { type: "string", default: "3" },
+  },
   allowPositionals: true,
 });
 
@@ -23,16 +29,25 @@ const selected = testFiles(root).filter((file) => tiers.includes(tierOf(file)) &
 const unmatched = words.find((word) => !selected.some((file) => file.includes(word)));
 if (unmatched !== undefined) fail(`no test file of ${tiers.join(", ")} has ${unmatched} in its path`);
 
+const leftOut = values.gate ? selected.filter((file) => !isInGate(file)) : [];
+const toRun = selected.filter((file) => !leftOut.includes(file));
+if (toRun.length === 0) fail("the gate leaves out every selected file: run them without --gate");
+if (values.gate) process.env["KEELSON_SHORT_RUN"] = "1";
+
 // The processes of the tests share compiled code, as under bin/keelson.
 process.env["NODE_COMPILE_CACHE"] ??= path.join(cache, "compile");
 const searchPath = process.env["PATH"] ?? "";
 for (const isQuick of [true, false]) {
-  const files = selected.filter((file) => (tierOf(file) === "quick") === isQuick);
+  const files = toRun.filter((file) => (tierOf(file) === "quick") === isQuick);
   if (files.length === 0) continue;
   process.env["PATH"] = isQuick ? `${maskSystemPrograms()}${path.delimiter}${searchPath}` : searchPath;
   const tier = TIERS.filter((one) => files.some((file) => tierOf(file) === one)).join("+");
   const jobs = jobsOf(files, { mayShare: isQuick });
   if (!(await runTier(jobs, { tier, cwd: root, slowest: Number(values.slowest) }))) process.exitCode = 1;
+}
+if (leftOut.length > 0) {
+  console.log("The gate left out these files. To run one, use `npm test -- FILE`:");
+  for (const file of leftOut) console.log(`  ${file}`);
 }
 
 /** Returns a directory of stand-ins that fail, so that a quick test can't come to depend on what this machine happens to have. */

@@ -15,11 +15,11 @@ import {
   program,
   project,
   run,
-  skipWhenRepeated,
   workshop,
 } from "./support/installed-package.ts";
 import { ROOT } from "./support/repository.ts";
 import { RunningProgram } from "./support/run-program.ts";
+import { skipInShortRun } from "./support/short-run.ts";
 import { EXAMPLES } from "./testing/examples.ts";
 
 /** A project with Vitest and Jest. It installs them while the other tests run. */
@@ -37,7 +37,7 @@ const runnersInstall = new RunningProgram(
 
 const tarball = installPackage();
 /** For tests in which only a compiler or a linter reads the package. */
-const STATIC = { skip: skipWhenRepeated };
+const STATIC = { skip: skipInShortRun };
 
 test("every export can be imported and exports something", () => {
   assert.ok(entries.length > 0);
@@ -307,7 +307,7 @@ test("keelson/testing works under node:test, Vitest and Jest, and a seed has the
   });
 
   // The sources give that hash too, so the bundler has changed nothing that the run does.
-  const sources = path.join(ROOT, "test", "testing", "package-sources.ts");
+  const sources = import.meta.resolve("./testing/package-sources.ts");
   run("node", ["--import", sources, "--test-name-pattern=a seed has a hash", "node.spec.js"], runners);
   const expected = readFileSync(path.join(runners, "node.hash"), "utf8");
   assert.match(expected, /^[\da-f]{16}$/);

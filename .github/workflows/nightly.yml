@@ -1,4 +1,4 @@
-# The checks whose result can change without a commit: seeds that have never run, and new advisories.
+# All tests, including those that the gate leaves out; seeds that have never run; and new security advisories.
 name: nightly
 
 on:
@@ -10,6 +10,25 @@ permissions:
   contents: read
 
 jobs:
+  all:
+    runs-on: ubuntu-latest
+    timeout-minutes: 150
+    container:
+      # .ci/install needs Debian. The tests create namespaces and mounts, and leave orphans for an init process to reap.
+      image: node:24-bookworm
+      options: --privileged --init
+    steps:
+      - uses: actions/checkout@v5
+        with:
+          fetch-depth: 0 # the tests run earlier releases
+          persist-credentials: false
+      - name: Let root use the runner's clone
+        run: git config --system --add safe.directory '*'
+      - uses: mamba-org/setup-micromamba@v2
+        with:
+          init-shell: none
+      - run: .ci/run all
+
   seeds:
     runs-on: ubuntu-latest
     timeout-minutes: 90

@@ -1,4 +1,4 @@
-# Every job of .ci/run on a machine of its own, and `npm test` on a Mac.
+# The CI gate on Linux, and `npm test` on a Mac.
 name: test
 
 on:
@@ -15,11 +15,6 @@ concurrency:
 
 jobs:
   linux:
-    name: ${{ matrix.job }}
-    strategy:
-      fail-fast: false
-      matrix:
-        job: [quick, e2e, sim, deploy, newest-node]
     runs-on: ubuntu-latest
     timeout-minutes: 60
     container:
@@ -36,7 +31,7 @@ jobs:
       - uses: mamba-org/setup-micromamba@v2
         with:
           init-shell: none
-      - run: .ci/run ${{ matrix.job }}
+      - run: .ci/run
 
   macos:
     runs-on: macos-latest

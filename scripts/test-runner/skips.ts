@@ -1,10 +1,14 @@
 // The skips that continuous integration accepts. Any other fails it, because a pass must mean that the tests ran.
 import type { Finding } from "./run-job.ts";
 
+/** The reason that test/support/short-run.ts gives. */
+export const SHORT_RUN = "left out of this short run; `.ci/run all` runs it";
+
 /** The reason for which each file may skip tests. A program that can be installed is never one. */
 const LISTED: Readonly<Record<string, string>> = {
-  // The first pass has run these tests; .ci/newest-node leaves them out.
-  "test/package.e2e.test.ts": "its builds are slow, so it runs under one Node only",
+  "test/package.e2e.test.ts": SHORT_RUN,
+  "test/server/auth/access-matrix.e2e.test.ts": SHORT_RUN,
+  "test/server/cluster/rolling-upgrade.e2e.test.ts": SHORT_RUN,
   // Debian 13 and later have no etcd 3.4.
   "test/etcd/differential/tester.e2e.test.ts": "only etcd 3.4 carries these requests out",
   // A container usually gets its cgroup read-only.

@@ -7,8 +7,9 @@ import { describe, test } from "node:test";
 import { buildSync } from "esbuild";
 import { freePorts } from "../support/cluster/ports.ts";
 import { eventually } from "../support/eventually.ts";
-import { env, project, run, skipWhenRepeated, workshop } from "../support/installed-package.ts";
+import { env, project, run, workshop } from "../support/installed-package.ts";
 import { RunningProgram, runProgram } from "../support/run-program.ts";
+import { skipInShortRun } from "../support/short-run.ts";
 import { consumers, installConsumers, toolIn } from "./consumers.ts";
 import { EXAMPLES } from "./page.ts";
 import { testToolchains } from "./toolchains.ts";
@@ -86,7 +87,7 @@ export function testInstalledEmbedded(tarball: string): void {
     runPrograms(directory);
   });
 
-  const skip = skipWhenRepeated;
+  const skip = skipInShortRun;
   describe("keelson/embedded under other tools", { skip }, () => testToolchains(tarball, installed));
 
   test("keelson/embedded in Next.js", { skip }, async (t) => {

@@ -1,6 +1,6 @@
-// The workflows of .github/ are valid, and leave out nothing that .ci/run has.
+// The workflows of .github/ are valid, and run the gate for each change and all tests at night.
 import assert from "node:assert/strict";
-import { globSync, readFileSync } from "node:fs";
+import { cpSync, globSync, readFileSync, writeFileSync } from "node:fs";
 import path from "node:path";
 import { test } from "node:test";
 import { parse } from "yaml";
@@ -8,6 +8,7 @@ import { TIERS } from "../../scripts/test-tiers.ts";
 import { ROOT } from "../support/repository.ts";
 import { runProgram } from "../support/run-program.ts";
 import { condaProgram, skipWithout } from "../support/system-programs.ts";
+import { temporaryDirectory } from "../support/temporary-directory.ts";
 
 const WORKFLOWS = globSync(path.join(ROOT, ".github/workflows/*"));
 const read = (file: string): string => readFileSync(path.resolve(ROOT, file), "utf8");
@@ -25,13 +26,33 @@ test("the workflows and the scripts of .ci/ pass their linters", {
   await assertPasses("shellcheck", globSync(path.join(ROOT, ".ci/*")));
 });
 
-test("the workflow runs every job of .ci/run, and every tier is one", () => {
-  const labels = read(".ci/run").match(/(?<=^ {2})\w[\w |-]*(?=\))/gm) ?? [];
-  const jobs = labels.flatMap((label) => label.split(" | ")).filter((job) => job !== "all");
-  const { matrix } = parse(read(".github/workflows/test.yml")).jobs.linux.strategy;
-  assert.deepEqual(matrix.job.toSorted(), jobs.toSorted());
-  for (const tier of TIERS) assert.ok(jobs.includes(tier), tier);
-});
+/** Runs the call of .ci/run in a workflow's job, with fake programs that print their command lines. */
+async function runWithFakes(workflow: string, job: string, failing = "") {
+  const clone = temporaryDirectory();
+  cpSync(path.join(ROOT, ".ci"), path.join(clone, ".ci"), { recursive: true });
+  for (const program of ["npm", ".ci/install", ".ci/newest-node"]) {
+    const script = `#!/bin/sh\nset -- ${program} "$@"\necho "ran $*"\n[ "$*" != "$FAILING" ]\n`;
+    writeFileSync(path.join(clone, program), script, { mode: 0o755 });
+  }
+  const { steps } = parse(read(`.github/workflows/${workflow}.yml`)).jobs[job];
+  const env = { PATH: `${clone}:${process.env["PATH"]}`, FAILING: failing };
+  const { status, stdout } = await runProgram("sh", ["-c", steps.at(-1).run], { cwd: clone, env });
+  return { status, commands: stdout.match(/(?<=^ran ).*/gm) };
+}
+
+const slowTiers = TIERS.filter((tier) => tier !== "quick");
+const SLOW_TESTS = `npm test -- ${slowTiers.map((tier) => `--tier ${tier}`).join(" ")}`;
+
+for (const { workflow, job, slowCommands } of [
+  { workflow: "test", job: "linux", slowCommands: [`${SLOW_TESTS} --gate --slowest 20`] },
+  { workflow: "nightly", job: "all", slowCommands: [`${SLOW_TESTS} --slowest 999`, ".ci/newest-node"] },
+]) {
+  test(`the workflow ${workflow} runs the check and every tier, and fails if any step fails`, async () => {
+    const commands = [".ci/install", "npm run check", "npm test", ...slowCommands];
+    assert.deepEqual(await runWithFakes(workflow, job), { status: 0, commands });
+    for (const failing of commands) assert.equal((await runWithFakes(workflow, job, failing)).status, 1, failing);
+  });
+}
 
 test("the npm scripts that the workflows call exist", () => {
   const { scripts } = JSON.parse(read("package.json"));

@@ -25,10 +25,6 @@ export const entries = Object.keys(packageJson.exports)
   .filter((entry) => !entry.endsWith(".json"))
   .map((entry) => path.posix.join("keelson", entry));
 
-/** The option `skip` of a slow test whose result doesn't depend on Node's version. .ci/newest-node sets the variable. */
-export const skipWhenRepeated =
-  process.env["KEELSON_REPEATED_TIER"] !== undefined && "its builds are slow, so it runs under one Node only";
-
 /** The environment of a user's shell: the same Node, but no variables of the npm and the runner that run the tests. */
 export const env = {
   ...Object.fromEntries(

@@ -7,6 +7,7 @@ import { after, describe, test } from "node:test";
 import { isDeepStrictEqual } from "node:util";
 import { GATEWAY_PATHS } from "../../../src/db/api/gateway/gateway-paths.ts";
 import { eventually } from "../../support/eventually.ts";
+import { skipInShortRun } from "../../support/short-run.ts";
 import { grpcPath } from "./access-matrix/admin.ts";
 import { ROOT_BY_CERTIFICATE, rootByToken } from "./access-matrix/callers.ts";
 import { type Call, callsOf, ROUTES, routeExpectation, TRANSPORTS } from "./access-matrix/calls.ts";
@@ -41,16 +42,17 @@ test("a secret is found in every encoding and at every alignment", () => {
     }
 });
 
-// Another Node may change HTTP, TLS and signatures, but not a member's states. One state that serves both kinds of token covers those.
-const isRepeated = process.env["KEELSON_REPEATED_TIER"] !== undefined;
-const states = isRepeated ? STATES.filter(({ name }) => name === "restored") : STATES;
+// A short run covers one state, which serves both kinds of token.
+const states = skipInShortRun ? STATES.filter(({ name }) => name === "restored") : STATES;
 assert.notEqual(states.length, 0);
 
 describe("callers without the permission learn nothing and change nothing", { concurrency: 2 }, () => {
   let total = 0;
-  for (const { name, enter, tokenKinds } of states)
+  for (const state of STATES) {
+    const { name, enter, tokenKinds } = state;
+    const skip = states.includes(state) ? false : skipInShortRun;
     for (const tokenKind of tokenKinds)
-      test(`at a member that is ${name}, with ${tokenKind} tokens`, async (t) => {
+      test(`at a member that is ${name}, with ${tokenKind} tokens`, { skip }, async (t) => {
         await using cluster = await GuardedCluster.create(tokenKind);
         const { results, faults } = await runMatrix(cluster, await enter(cluster));
         total += results.length;
@@ -61,6 +63,7 @@ describe("callers without the permission learn nothing and change nothing", { co
           "the calls have reached the member",
         );
       });
+  }
   after(() => {
     const sizes = `${RPCS.length} RPCs, ${ROUTES.length} routes, ${TRANSPORTS.length} transports`;
     console.log(`${total} calls: ${sizes}, ${states.length} of ${STATES.length} states`);

@@ -10,6 +10,7 @@ import { CLUSTER_VERSIONS, checkOut, RELEASES, type Release, skipWithout } from 
 import { Cluster } from "../../support/cluster/cluster.ts";
 import type { MemberProcess } from "../../support/cluster/member-process.ts";
 import { eventually } from "../../support/eventually.ts";
+import { skipInShortRun } from "../../support/short-run.ts";
 import { Channel } from "../../support/wire/channel.ts";
 import { callRpc, type RequestOf, type ResponseOf, type Rpc } from "../../support/wire/rpcs.ts";
 
@@ -128,9 +129,9 @@ function useLocksAndTtls(client: Client, others: readonly Client[]): { finish():
 }
 
 for (const release of RELEASES) {
-  test(`a cluster of ${release} is upgraded one member at a time, under load`, { skip: skipWithout(release) }, (t) =>
-    upgrade(t, release),
-  );
+  const isNewest = release === RELEASES.at(-1);
+  const skip = skipWithout(release) || (!isNewest && skipInShortRun);
+  test(`a cluster of ${release} is upgraded one member at a time, under load`, { skip }, (t) => upgrade(t, release));
 }
 
 async function clientOf(checkout: string): Promise<typeof Client> {

@@ -1,0 +1,33 @@
+// The suites that the CI gate (`.ci/run`) leaves to `.ci/run all`. Every other test file is in the gate.
+// A few files in the gate also skip their slowest cases: see test/support/short-run.ts.
+import path from "node:path";
+
+/** The patterns have no wildcards, so that a new file is in the gate by default. */
+export const OUTSIDE_GATE = [
+  // Injected bugs, which test the tests and the diagnoses.
+  "test/mutations/{core,members,full,join}.sim.test.ts",
+  "test/course/{steps/planted,explain/sound-replica}.sim.test.ts",
+  "test/course/{steps/maelstrom,steps/command,planted/diagnosis}.e2e.test.ts",
+  "test/testing/{programs,examples}.sim.test.ts",
+  // Installations, container images and the manual's procedures.
+  "test/{package,installation}.e2e.test.ts",
+  "test/deploy/{image,compose,kubernetes/kubernetes}.deploy.test.ts",
+  "test/docs/{manual,example-service}.e2e.test.ts",
+  "test/course/example-replica.e2e.test.ts",
+  // The longest browser tests, and the longest comparisons with etcd.
+  "test/web/{trace,playground,cluster-page}.e2e.test.ts",
+  "test/etcd/{etcd-3.5,certificates/generated,differential/tester,clients/{patroni,kubernetes}}.e2e.test.ts",
+  "test/cli/etcdctl-parity.e2e.test.ts",
+  // The tools for long runs.
+  "test/{bench/{locks,peers},torture/{network/network,soak/soak}}.e2e.test.ts",
+  "test/lab/{campaign/{command,shard-command},explain/any-trace,simulator/replay/replay}.sim.test.ts",
+  // Slow scenarios of the database.
+  "test/db/replica/{long-commands,memory}.sim.test.ts",
+  "test/embedded/{hosts,unattended}.e2e.test.ts",
+  "test/server/{cluster/{apart,secret-comments},process/memory-limits}.e2e.test.ts",
+];
+
+/** Whether the gate runs a test file, given by its path relative to the repository's root. */
+export function isInGate(file: string): boolean {
+  return !OUTSIDE_GATE.some((pattern) => path.matchesGlob(file, pattern));
+}

@@ -1,0 +1,57 @@
+// The CI gate keeps the essential suites, and says what it leaves out.
+import assert from "node:assert/strict";
+import path from "node:path";
+import { test } from "node:test";
+import { isInGate, OUTSIDE_GATE } from "../../scripts/test-gate.ts";
+import { testFiles } from "../../scripts/test-tiers.ts";
+import { ROOT } from "../support/repository.ts";
+import { runProgram } from "../support/run-program.ts";
+
+const FILES = testFiles(ROOT);
+
+/** Parts of the paths of the files that must stay in the gate. */
+const ESSENTIAL = {
+  "the release compatibility tests": ["test/releases/", "kubernetes/values"],
+  "a rolling upgrade": ["rolling-upgrade"],
+  "a real etcd client": ["clients/etcdctl"],
+  "the full-disk tests": ["full-disk", "full-claim", "small-volume", "wal/faults"],
+  "a browser test": ["web/site"],
+  "seeds of all four simulated systems": ["random-cluster", "lab/full/", "lab/join/"],
+};
+
+for (const [suite, parts] of Object.entries(ESSENTIAL)) {
+  test(`the gate runs ${suite}`, () => {
+    for (const part of parts) {
+      const files = FILES.filter((file) => file.includes(part));
+      assert.notEqual(files.length, 0, part);
+      assert.deepEqual(files.filter(isInGate), files);
+    }
+  });
+}
+
+test("each pattern leaves out an existing file", () => {
+  const unused = OUTSIDE_GATE.filter((pattern) => !FILES.some((file) => path.matchesGlob(file, pattern)));
+  assert.deepEqual(unused, []);
+});
+
+test("a new file in any folder is in the gate", () => {
+  const folders = new Set(FILES.map((file) => path.dirname(file)));
+  for (const folder of folders) {
+    for (const name of ["new.e2e.test.ts", "new.sim.test.ts"]) assert.ok(isInGate(`${folder}/${name}`), folder);
+  }
+});
+
+function runGate(...words: string[]) {
+  const options = { cwd: ROOT, env: { NODE_TEST_CONTEXT: undefined } };
+  return runProgram(process.execPath, ["scripts/run-tests.ts", "--gate", ...words], options);
+}
+
+test("the gate lists the files that it leaves out, and fails if it runs nothing", async () => {
+  const { status, stdout } = await runGate("support/eventually", "test/package");
+  assert.equal(status, 0, stdout);
+  assert.match(stdout, /tier passed .*files: 1,.*\nThe gate left out .*\n {2}test\/package\.e2e\.test\.ts\n$/);
+
+  const empty = await runGate("test/package");
+  assert.equal(empty.status, 1);
+  assert.match(empty.stderr, /leaves out every selected file/);
+});
