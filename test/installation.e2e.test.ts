@@ -42,9 +42,9 @@ test("a ZIP download works with 4 GiB, without install scripts, and with % and #
   const download = path.join(temporaryDirectory(), "C# 100% feature%2Flogin");
   copySources(download);
   const conditions = `ulimit -d ${MEMORY_KIB} && export npm_config_ignore_scripts=true`;
-  // These files run `npm start` with a put and a get, the course's replica, and lmdb without the bundle.
-  const output = await shell(`${conditions} && npm test -- docs/first-steps course/smoke lmdb/lmdb-file`, download);
-  assert.match(output, /^quick tier passed .*files: 3,/m);
+  // The quick tier includes `npm start` with a put and a get, and a run of the course's replica.
+  const output = await shell(`${conditions} && npm test`, download);
+  assert.match(output, /^quick tier passed .* 0 skipped/m);
   assert.match(await shell(`${conditions} && npm run check`, download), /^ok +dead code/m);
 });
 

@@ -9,6 +9,7 @@ import { once } from "node:events";
 import net from "node:net";
 import type { Duplex } from "node:stream";
 import { type MemberAttributes, Prng } from "../../src/base/index.ts";
+import { BcryptThreads } from "../../src/db/api/access/bcrypt-threads.ts";
 import { type ApiHost, ApiServer, type ApiServerOptions, createApiHost } from "../../src/db/api/index.ts";
 import {
   deriveClusterId,
@@ -28,6 +29,9 @@ import { type DiskOwner, MemberDisk } from "./memory/disk.ts";
 import { MemoryNetwork } from "./memory/network.ts";
 import { streamPair } from "./memory/stream-pair.ts";
 import { wholeReplica } from "./whole-replica.ts";
+
+/** Shared by all members. Idle threads outlive their member, so separate ones would pile up as the tests run. */
+const hasher = new BcryptThreads();
 
 export interface MemoryHostOptions extends Omit<ApiServerOptions, "host" | "member"> {
   readonly config?: Partial<MemberConfig>;
@@ -213,7 +217,7 @@ export class HostedMember implements AsyncDisposable {
     const storeBytes = (): number => this.member.watchable.store.sizeBytes;
     const storage = resources.use(this.#disk.open({ clock, nonce: this.#random.uint32(), storeBytes }));
     const peers = resources.adopt(this.#network.peersOf(this.id, clock), (opened) => opened.close());
-    const api = new ApiServer({ ...apiOptions, host: createApiHost(clock, apiHost) });
+    const api = new ApiServer({ ...apiOptions, host: createApiHost(clock, { hasher, ...apiHost }) });
     const ready = Promise.withResolvers<void>();
     const running = startMember(
       { ...DEFAULT_CONFIG, name: this.name, advertiseClientUrls: [`http://${this.endpoint}`], ...config },

@@ -78,7 +78,7 @@ test("what is no text is refused in one line that says why", async () => {
 });
 
 test("standard input is read to its end, however late it arrives", { timeout: 60_000 }, async () => {
-  const module = JSON.stringify(path.join(import.meta.dirname, "index.ts"));
+  const module = JSON.stringify(import.meta.resolve("./index.ts"));
   const program = `
     const { readStandardInput } = await import(${module});
     const reading = readStandardInput();
