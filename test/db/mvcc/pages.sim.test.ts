@@ -15,7 +15,7 @@ import {
 import { command, rangeRequest } from "./arbitraries.ts";
 
 const seed = Number(process.env["KEELSON_SEED"] ?? 20261124);
-const replay = `KEELSON_SEED=${seed} node --test test/db/mvcc/pages.test.ts`;
+const replay = `KEELSON_SEED=${seed} node --test test/db/mvcc/pages.sim.test.ts`;
 const everything = { key: Buffer.of(0), rangeEnd: Buffer.of(0) };
 
 function keysOf(chunk: readonly StoredKeyValue[] | Refused): readonly string[] {
