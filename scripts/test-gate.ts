@@ -7,7 +7,7 @@ export const OUTSIDE_GATE = [
   // Injected bugs, which test the tests and the diagnoses.
   "test/mutations/{core,members,full,join}.sim.test.ts",
   "test/course/{steps/planted,explain/sound-replica}.sim.test.ts",
-  "test/course/{steps/maelstrom,steps/command,planted/diagnosis}.e2e.test.ts",
+  "test/course/{steps/maelstrom,steps/command,planted/diagnosis,explain/planted-mistakes,replicas}.e2e.test.ts",
   "test/testing/{programs,examples}.sim.test.ts",
   // Installations, container images and the manual's procedures.
   "test/{package,installation}.e2e.test.ts",
@@ -19,12 +19,13 @@ export const OUTSIDE_GATE = [
   "test/etcd/{etcd-3.5,certificates/generated,differential/tester,clients/{patroni,kubernetes}}.e2e.test.ts",
   "test/cli/etcdctl-parity.e2e.test.ts",
   // The tools for long runs.
-  "test/{bench/{locks,peers},torture/{network/network,soak/soak}}.e2e.test.ts",
+  "test/{bench/{locks,peers},torture/{network/network,soak/soak},scripts/fresh-seeds}.e2e.test.ts",
   "test/lab/{campaign/{command,shard-command},explain/any-trace,simulator/replay/replay}.sim.test.ts",
-  // Slow scenarios of the database.
+  // Slow scenarios of the database and of the course's replica.
+  "test/course/replica-in-virtual-time.sim.test.ts",
   "test/db/replica/{long-commands,memory}.sim.test.ts",
-  "test/embedded/{hosts,unattended}.e2e.test.ts",
-  "test/server/{cluster/{apart,secret-comments},process/memory-limits}.e2e.test.ts",
+  "test/embedded/{hosts,restore-time,unattended}.e2e.test.ts",
+  "test/server/{cluster/{apart,slow-link},process/memory-limits}.e2e.test.ts",
 ];
 
 /** Whether the gate runs a test file, given by its path relative to the repository's root. */

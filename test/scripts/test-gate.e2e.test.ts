@@ -11,10 +11,10 @@ const FILES = testFiles(ROOT);
 
 /** Parts of the paths of the files that must stay in the gate. */
 const ESSENTIAL = {
-  "the release compatibility tests": ["test/releases/", "kubernetes/values"],
+  "the release compatibility tests": ["test/releases/", "kubernetes/values", "secret-comments"],
   "a rolling upgrade": ["rolling-upgrade"],
   "a real etcd client": ["clients/etcdctl"],
-  "the full-disk tests": ["full-disk", "full-claim", "small-volume", "wal/faults"],
+  "the full-disk tests": ["full-disk", "full-claim", "small-volume", "wal/faults", "torture/year/"],
   "a browser test": ["web/site"],
   "seeds of all four simulated systems": ["random-cluster", "lab/full/", "lab/join/"],
 };
