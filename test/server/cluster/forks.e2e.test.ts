@@ -57,11 +57,16 @@ describe("a forked member", { concurrency: 2 }, () => {
     assert.deepEqual(readdirSync(c.dataDir).sort(), ["member", `member.forked-${id}`, "moved-aside"]);
   });
 
-  test("without auto it waits, too, and --force-new-cluster keeps its data", async () => {
+  test("without auto it waits, too, and a restore or --force-new-cluster keeps its data", async () => {
     await using cluster = await Cluster.create({ product: "keelson", size: 3, flags });
     const { a, b, c } = await fork(cluster);
     await assertStandsAside(c);
     await Promise.all([wipe(a), wipe(b), c.stop()]);
+    // The printed commands must not reuse revisions that clients have seen on the other members.
+    await runPrinted(c, "snapshot save", cluster.directory);
+    const dataDir = `--data-dir=${path.join(cluster.directory, "restored")}`;
+    assert.match(await runPrinted(c, "snapshot restore", cluster.directory, dataDir), /revision 100000004\d/);
+
     c.addFlags("--force-new-cluster");
     await cluster.startMembers([c]);
     assert.equal(await read(c, "owner"), "before the restore");
