@@ -123,7 +123,8 @@ export class ReplicatedMember implements Member {
   private readonly _leader: LeaderTracker;
   /** Runs only while requests are pending, so that an idle member sleeps. */
   private sweep: Timer | undefined;
-  private compactionWaiters: (() => void)[] = [];
+  private compactionWaiters: { readonly revision: number; readonly resolve: () => void }[] = [];
+  private readonly writeListeners = new Set<() => void>();
   private readonly usersListeners = new Set<() => void>();
   /** The revision of users and permissions that the listeners know, negative while authentication is off. */
   private usersState = 0;
@@ -303,8 +304,16 @@ export class ReplicatedMember implements Member {
   }
 
   compacted(): Promise<void> {
-    if (this.watchable.store.compaction === "done") return Promise.resolve();
-    return new Promise((resolve) => this.compactionWaiters.push(resolve));
+    const { compaction, compactRevision: revision } = this.watchable.store;
+    if (compaction === "done" || this.stopped) return Promise.resolve();
+    this.loop.handle(() => this.driven.expediteCompaction());
+    return new Promise((resolve) => this.compactionWaiters.push({ revision, resolve }));
+  }
+
+  /** Calls `listener` when a write to keys that this member proposed is applied. Returns a function that removes it. */
+  onWrite(listener: () => void): () => void {
+    this.writeListeners.add(listener);
+    return () => this.writeListeners.delete(listener);
   }
 
   onLeaderChange(listener: (leader: bigint) => void): () => void {
@@ -325,7 +334,10 @@ export class ReplicatedMember implements Member {
       if (this._leader.changed(leader === undefined ? 0n : memberIdOf(leader), this.clock.now()))
         this.counts.leaderChanges++;
     }
-    if (effects.compacted) this.releaseCompaction();
+    if (effects.compacted || effects.storeReplaced)
+      this.releaseCompaction(this.watchable.store.finishedCompactRevision);
+    if (this.writeListeners.size > 0 && effects.outcomes.some(isKeyWrite))
+      for (const listener of this.writeListeners) listener();
     const { isEnabled, revision } = this.auth;
     const state = isEnabled ? revision : -revision;
     if (state === this.usersState) return;
@@ -340,7 +352,7 @@ export class ReplicatedMember implements Member {
     this.proposals.rejectAll(stopped());
     this.reads.rejectAll(stopped());
     this.leaseRequests.rejectAll(stopped());
-    this.releaseCompaction();
+    this.releaseCompaction(Number.POSITIVE_INFINITY);
   }
 
   /**
@@ -467,11 +479,15 @@ export class ReplicatedMember implements Member {
     return this.replica.voters().filter((id) => id !== this.memberId);
   }
 
-  private releaseCompaction(): void {
-    const waiting = this.compactionWaiters;
-    this.compactionWaiters = [];
-    for (const release of waiting) release();
+  private releaseCompaction(finishedRevision: number): void {
+    for (const { revision, resolve } of this.compactionWaiters) if (revision <= finishedRevision) resolve();
+    this.compactionWaiters = this.compactionWaiters.filter(({ revision }) => revision > finishedRevision);
   }
+}
+
+function isKeyWrite(outcome: ProposalOutcome): boolean {
+  if (outcome.type !== "applied" || "refused" in outcome.result) return false;
+  return ["put", "increment", "delete-range", "txn"].includes(outcome.result.type);
 }
 
 /**

@@ -1,8 +1,8 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { finish } from "../../base/index.ts";
+import { finish, Prng } from "../../base/index.ts";
 import { bytesOf } from "./bytes.ts";
-import type { TxnRequest } from "./requests.ts";
+import type { Command, RequestOp, TxnRequest } from "./requests.ts";
 import { StepBudget } from "./step-budget.ts";
 import { MemoryEngine } from "./storage/memory-engine.ts";
 import { Store } from "./store.ts";
@@ -95,4 +95,71 @@ test("a range that is being read keeps its revision through a compaction", () =>
   store.apply({ type: "compact", revision: store.revision });
   store.continueCompaction(Number.POSITIVE_INFINITY);
   assert.partialDeepStrictEqual(nextKey(), [{ modRevision: 3 }]);
+});
+
+const compactAll = (store: Store): void => void store.apply({ type: "compact", revision: store.revision });
+
+for (const hasReaders of [false, true]) {
+  test(`continuous compaction frees the keys that sort last${hasReaders ? ", despite overlapping readers" : ""}`, () => {
+    const store = new Store(new MemoryEngine());
+    for (let at = 0; at < 100; at++) put(store, `a${at}`);
+    for (let round = 0; round < 200; round++) {
+      const read = { at: store.revision };
+      if (hasReaders) store.holdHistory(read);
+      put(store, "z");
+      compactAll(store);
+      store.continueCompaction(10);
+      store.releaseHistory(read);
+    }
+    assert.ok(store.operations.compacted > 150, `${store.operations.compacted} records were deleted`);
+  });
+}
+
+test("a scan records only its starting revision as finished, so a restart resumes the later compaction", () => {
+  const engine = new MemoryEngine();
+  const store = new Store(engine);
+  for (const key of ["a", "b", "c"]) put(store, key);
+  compactAll(store);
+  store.continueCompaction(1);
+  put(store, "a");
+  compactAll(store);
+  assert.deepEqual(store.range({ key: bytesOf("a"), revision: 4 }), { refused: "compacted" });
+  assert.equal(store.continueCompaction(10), false);
+  store.commit(1);
+  const opened = new Store(engine);
+  assert.deepEqual([opened.finishedCompactRevision, opened.compactRevision], [4, 5]);
+  assert.equal(opened.continueCompaction(10), true);
+  assert.equal(opened.operations.compacted, 1);
+});
+
+function randomCommand(prng: Prng, { revision }: Store): Command {
+  if (prng.pick([true, false, false])) return { type: "compact", revision: revision - prng.pick([0, 0, 1, 3]) };
+  const success = Array.from({ length: prng.pick([1, 2, 6]) }, (): RequestOp => {
+    const key = bytesOf(prng.pick(["a", "b", "c", "d"]));
+    return prng.pick([
+      { type: "put", request: { key, value: key } },
+      { type: "delete-range", request: { key } },
+    ]);
+  });
+  return { type: "txn", request: { compare: [], success, failure: [] } };
+}
+
+test("a hash taken during a scan equals that of a store that finishes every compaction immediately", () => {
+  for (let seed = 0; seed < 30; seed++) {
+    const prng = new Prng(seed);
+    const engine = new MemoryEngine();
+    const eager = new Store(new MemoryEngine());
+    for (let restart = 0; restart < 3; restart++) {
+      const lagging = new Store(engine);
+      const taken = Array.from({ length: 40 }, () => {
+        const command = randomCommand(prng, eager);
+        for (const store of [eager, lagging]) store.apply(command);
+        lagging.continueCompaction(prng.pick([1, 1, 3]));
+        return { expected: eager.hash(), deferred: lagging.deferHash() };
+      });
+      lagging.commit(1); // the next start finds an unfinished scan
+      while (!lagging.continueCompaction(10));
+      for (const { expected, deferred } of taken) assert.equal(deferred.hash, expected, `seed ${seed}`);
+    }
+  }
 });

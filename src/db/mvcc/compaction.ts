@@ -3,23 +3,33 @@
 //
 // Key "a" is put at revisions 2, 4 and 7, and key "b" is put at 3 and deleted at 5. A compaction at 6 removes a@2, b@3
 // and b's tombstone. It keeps a@4, which a reader at 6 sees, and a@7.
+//
+// A scan visits all keys in order, and compacts them at one revision. It always reaches the last key before the next
+// scan starts; otherwise frequent compactions would never free the keys that sort last. If compactions at 8 and 9
+// arrive during the scan for 6, that scan records 6 as finished, and a single further scan compacts at 9. New readers
+// are never below the revision of a scan, so overlapping reads cannot block it forever.
+import type { Dropped } from "./key-history.ts";
 import { type Refused, refuse } from "./requests.ts";
 import { revisionKey } from "./revision.ts";
-import { type StoreState, writeNumber } from "./store-state.ts";
+import { newScan, type StoreState, writeNumber } from "./store-state.ts";
 
 /** Refuses reads below `revision` from now on. `continueCompaction` deletes the records. */
 export function startCompaction(state: StoreState, revision: number): Refused | undefined {
   if (revision <= Math.max(state.compactRevision, 0)) return refuse("compacted");
   if (revision > state.revision) return refuse("future-revision");
   state.compactRevision = revision;
-  state.compaction = { from: "", dropped: state.compaction?.dropped ?? [] };
+  state.compaction ??= newScan(revision);
   writeNumber(state.buffer, "scheduledCompactRev", revision);
   return undefined;
 }
 
-/** Whether an open read still needs what compaction is about to remove. */
-export function isCompactionHeld({ openReads, compactRevision }: StoreState): boolean {
-  for (const { at } of openReads) if (at < compactRevision) return true;
+/** Whether an open read still needs what the current scan is about to remove. */
+export function isCompactionHeld(state: StoreState): boolean {
+  return state.compaction !== undefined && hasReaderBelow(state, state.compaction.revision);
+}
+
+function hasReaderBelow({ openReads }: StoreState, revision: number): boolean {
+  for (const { at } of openReads) if (at < revision) return true;
   return false;
 }
 
@@ -32,25 +42,41 @@ export function isRetained({ openReads, compactRevision }: StoreState, revision:
 
 /**
  * Visits at most `chunkSize` keys and deletes at most as many records, unless a reader holds the compaction. Returns
- * true when it is complete. Results of reads and hashes don't change meanwhile.
+ * true when no scan is left. Results of reads and hashes don't change meanwhile.
  */
 export function continueCompaction(state: StoreState, chunkSize: number, counts = { compacted: 0 }): boolean {
   if (state.compaction === undefined) return true;
   if (isCompactionHeld(state)) return false;
-  let { from, dropped } = state.compaction;
+  let { revision, from, dropped } = state.compaction;
+  const isStarting = from === "";
+  if (isStarting && !hasReaderBelow(state, state.compactRevision)) revision = state.compactRevision;
   if (dropped.length === 0 && from !== undefined) {
-    ({ dropped, next: from } = state.index.compact(state.compactRevision, { from, chunkSize }));
+    ({ dropped, next: from } = state.index.compact(revision, { from, chunkSize }));
     // Delete the oldest first. If a tombstone went before its puts, a store that is reopened or sent to a follower in
     // between would resurrect the key.
     dropped.reverse();
   }
   // One key may have a million revisions.
-  for (const revision of dropped.splice(-chunkSize)) {
-    state.buffer.remove("key", revisionKey(revision, revision.tombstone ? "tombstone" : "put"));
+  for (const record of dropped.splice(-chunkSize)) {
+    deleteRecord(state, record);
     counts.compacted++;
   }
-  const isDone = from === undefined && dropped.length === 0;
-  state.compaction = isDone ? undefined : { from, dropped };
-  if (isDone) writeNumber(state.buffer, "finishedCompactRev", state.compactRevision);
-  return isDone;
+  if (from === undefined && dropped.length === 0) finishScan(state, revision);
+  else state.compaction = { revision, from, dropped };
+  return state.compaction === undefined;
+}
+
+function deleteRecord({ buffer, pendingHashes }: StoreState, record: Dropped): void {
+  const checksumBefore = buffer.checksum;
+  buffer.remove("key", revisionKey(record, record.tombstone ? "tombstone" : "put"));
+  const rowChecksum = checksumBefore - buffer.checksum;
+  for (const pending of pendingHashes) pending.rowDeleted(record, rowChecksum);
+}
+
+function finishScan(state: StoreState, revision: number): void {
+  state.finishedCompactRevision = revision;
+  writeNumber(state.buffer, "finishedCompactRev", revision);
+  state.compaction = revision < state.compactRevision ? newScan(state.compactRevision) : undefined;
+  for (const pending of state.pendingHashes) if (pending.compactRevision <= revision) pending.complete();
+  state.pendingHashes = state.pendingHashes.filter(({ hash }) => hash === undefined);
 }

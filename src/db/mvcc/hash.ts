@@ -1,9 +1,10 @@
 // Hashes by which members compare their stores.
 import { concatBytes, crc32c, type Steps } from "../../base/index.ts";
 import { bytesOf, NO_BYTES, textOf } from "./bytes.ts";
-import { continueCompaction } from "./compaction.ts";
+import { continueCompaction, isCompactionHeld } from "./compaction.ts";
 import { keyInterval } from "./key-index.ts";
 import { decodeKeyValue } from "./key-value.ts";
+import { type DeferredHash, PendingHash } from "./pending-hash.ts";
 import { type Refused, refuse } from "./requests.ts";
 import { revisionKey, revisionOf } from "./revision.ts";
 import { COST, StepBudget } from "./step-budget.ts";
@@ -95,8 +96,19 @@ const PROGRESS: readonly StoreNumber[] = ["finishedCompactRev", "consistent_inde
  * must be finished first.
  */
 export function hashState(state: StoreState): number {
-  // The first call finishes the current chunk, the second does the rest.
-  for (let times = 0; times < 2; times++) continueCompaction(state, Number.POSITIVE_INFINITY);
-  const { buffer, revision, compactRevision } = state;
-  return crc32c(bytesOf(`${revision} ${compactRevision} ${buffer.checksumWithout(PROGRESS)}`));
+  while (state.compaction !== undefined && !isCompactionHeld(state))
+    continueCompaction(state, Number.POSITIVE_INFINITY);
+  return takeHash(state).complete();
+}
+
+/** Like `hashState`, but always takes constant time: background scans complete the result. */
+export function deferHash(state: StoreState): DeferredHash {
+  const pending = takeHash(state);
+  if (state.compaction === undefined) pending.complete();
+  else state.pendingHashes.push(pending);
+  return pending;
+}
+
+function takeHash(state: StoreState): PendingHash {
+  return new PendingHash(state, state.buffer.checksumWithout(PROGRESS));
 }

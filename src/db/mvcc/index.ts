@@ -31,6 +31,7 @@ export { KEY_LEASES_VERSION } from "./key-leases.ts";
 export { type LeaseId, lengthOfKeyValue, type StoredKeyValue, writeKeyValue } from "./key-value.ts";
 export type { Lease } from "./lease-record.ts";
 export type { LeaseTtl } from "./lessor.ts";
+export type { DeferredHash } from "./pending-hash.ts";
 export type { ChunkLimits, RangeCursor } from "./range.ts";
 export * from "./requests.ts";
 export { RESTORED_REVISION_MAX } from "./revision.ts";

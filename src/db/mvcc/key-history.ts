@@ -28,6 +28,8 @@ export interface PutNumbers {
 /** A revision that compaction took out of the index; its record must be deleted, too. */
 export interface Dropped extends Revision {
   readonly tombstone: boolean;
+  /** The lowest compaction revision that drops it. */
+  readonly obsoleteAt: number;
 }
 
 /** A change in an array: main, sub, the revision that created the key, version. */
@@ -133,9 +135,14 @@ export class KeyHistory {
     if (this.older === undefined && this.outlives(at)) return;
     const changes = (this.older ?? []).concat(this.main, this.sub, this.created, this.version);
     const kept = firstKept(changes, at);
+    let deletedAt = 0;
     for (let change = 0; change < kept; change += WIDTH) {
+      const main = changes[change + MAIN] ?? 0;
       const tombstone = changes[change + VERSION] === TOMBSTONE;
-      dropped.push({ main: changes[change + MAIN] ?? 0, sub: changes[change + SUB] ?? 0, tombstone });
+      if (tombstone) deletedAt = main;
+      const supersededAt = tombstone ? main : (changes[change + WIDTH + MAIN] ?? 0);
+      const obsoleteAt = Math.max(supersededAt, deletedAt + 1);
+      dropped.push({ main, sub: changes[change + SUB] ?? 0, tombstone, obsoleteAt });
     }
     if (kept === changes.length) this.main = 0;
     if (kept > 0) this.older = kept + WIDTH < changes.length ? changes.slice(kept, -WIDTH) : undefined;

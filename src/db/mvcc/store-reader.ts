@@ -10,6 +10,8 @@ export type StoreReader = Readonly<
     | "compaction"
     | "revision"
     | "compactRevision"
+    | "finishedCompactRevision"
+    | "isCompactable"
     | "range"
     | "ranging"
     | "openRange"

@@ -9,6 +9,7 @@ import { HISTORY_BYTES, type KeyIndex } from "./key-index.ts";
 import { decodeKeyValue, lengthOfKeyValue, type StoredKeyValue } from "./key-value.ts";
 import { decodeLease } from "./lease-record.ts";
 import { ATTACHED_KEY_BYTES, BAR_BYTES, KEY_LEASE_BYTES, LEASE_BYTES, Lessor } from "./lessor.ts";
+import type { PendingHash } from "./pending-hash.ts";
 import { RangeCounts } from "./range-counts.ts";
 import { isTombstone, revisionKey, revisionOf } from "./revision.ts";
 import { StepBudget } from "./step-budget.ts";
@@ -27,15 +28,30 @@ export interface StoreState {
   revision: number;
   /** Reads below it are refused; -1 before the first compaction. Invariant: compactRevision <= revision. */
   compactRevision: number;
-  /**
-   * A compaction in progress: the key to continue from, and revisions that have left the index but whose records aren't
-   * deleted yet.
-   */
-  compaction: { readonly from: KeyText | undefined; readonly dropped: Dropped[] } | undefined;
+  /** The revision of the last finished scan, or -1. Invariant: finishedCompactRevision <= compactRevision. */
+  finishedCompactRevision: number;
+  /** The current scan. Defined exactly while finishedCompactRevision < compactRevision. */
+  compaction: CompactionScan | undefined;
+  /** Hashes that are waiting for a scan to finish. */
+  pendingHashes: PendingHash[];
   /** Reads in progress. Compaction keeps the records that they need. */
   readonly openReads: Set<{ readonly at: number }>;
   /** Another store replaces it: index and lessor are empty, and the engine may be gone. */
   isReplaced: boolean;
+}
+
+/** One pass of compaction over all keys; see compaction.ts. */
+interface CompactionScan {
+  readonly revision: number;
+  /** The key to continue from; undefined after the last key. */
+  readonly from: KeyText | undefined;
+  /** Revisions that have left the index, but whose records aren't deleted yet. */
+  readonly dropped: Dropped[];
+}
+
+/** Returns a scan that has visited no key yet. */
+export function newScan(revision: number): CompactionScan {
+  return { revision, from: "", dropped: [] };
 }
 
 /** The store's own values in the table "meta". */
@@ -134,10 +150,17 @@ export function* openingState(engine: Engine, memoryBytesMax: number): Steps<Sto
   const finished = readNumber(buffer, "finishedCompactRev") ?? -1;
   const saved = readNumber(buffer, "revision") ?? 1;
   assert(saved >= revision && saved >= scheduled, "the store's revision is not below that of its records");
-  const compaction = scheduled > finished ? { from: "", dropped: [] } : undefined;
+  const compaction = scheduled > finished ? newScan(scheduled) : undefined;
   const records = new RecordCache();
   const state = { buffer, index, records, lessor, revision: saved, compactRevision: scheduled, compaction };
-  return { ...state, counts: new RangeCounts(index), openReads: new Set(), isReplaced: false };
+  return {
+    ...state,
+    finishedCompactRevision: Math.min(finished, scheduled),
+    pendingHashes: [],
+    counts: new RangeCounts(index),
+    openReads: new Set(),
+    isReplaced: false,
+  };
 }
 
 /** The estimated memory of keys, revisions and leases. */

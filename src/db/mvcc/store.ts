@@ -6,12 +6,13 @@ import type { BucketRows } from "./bolt/writer.ts";
 import { bytesOf, END_OF_KEYS, type KeyText } from "./bytes.ts";
 import { isReadOnly, TXN_VISITS_MAX } from "./check-request.ts";
 import { continueCompaction, isCompactionHeld, isRetained, startCompaction } from "./compaction.ts";
-import { type HashKv, hashKv, hashState } from "./hash.ts";
+import { deferHash, type HashKv, hashKv, hashState } from "./hash.ts";
 import { type KeyInterval, keyInterval } from "./key-index.ts";
 import type { KeyLeaseSchedule } from "./key-leases.ts";
 import type { LeaseId, StoredKeyValue } from "./key-value.ts";
 import type { Lease } from "./lease-record.ts";
 import { TTL_SECONDS_MAX } from "./lessor.ts";
+import type { DeferredHash } from "./pending-hash.ts";
 import { executeRange, RangeCursor } from "./range.ts";
 import {
   type Applied,
@@ -141,6 +142,11 @@ export class Store {
   /** Reads below this revision are refused; -1 before the first compaction. */
   get compactRevision(): number {
     return this.state.compactRevision;
+  }
+
+  /** The newest compaction revision whose records are all deleted, or -1. */
+  get finishedCompactRevision(): number {
+    return this.state.finishedCompactRevision;
   }
 
   /** The bytes of all keys and values in the engine, regardless of the space that it uses. */
@@ -551,10 +557,16 @@ export class Store {
     return hashKv(this.state, revision);
   }
 
-  /** `hash`, after the command that is being applied. */
-  *hashing(): Steps<{ readonly hash: number } | Refused> {
+  /** `deferHash`, after the command that is being applied. */
+  *hashing(): Steps<DeferredHash | Refused> {
     while (this.isApplying) yield;
-    return this.state.isReplaced ? refuse("store-replaced") : { hash: this.hash() };
+    return this.state.isReplaced ? refuse("store-replaced") : this.deferHash();
+  }
+
+  /** Takes the current `hash` without finishing a compaction first. The result stays empty if the store is replaced. */
+  deferHash(): DeferredHash {
+    assert(!this.isApplying, "a command is hashed as a whole");
+    return deferHash(this.state);
   }
 
   /** A hash of everything that the log determines; equal on members at the same index. Finishes a compaction first. */

@@ -53,7 +53,11 @@ export class Driver {
   /** Does one chunk of maintenance. */
   maintain(): void {
     this._isMaintenancePlanned = false;
-    if (!this.ended && this.replica.maintain(this.ports.now())) this.planMaintenance();
+    if (this.ended) return;
+    const startedAt = this.ports.now();
+    const hasMore = this.replica.maintain(startedAt);
+    this.replica.maintained(this.ports.now() - startedAt);
+    if (hasMore) this.planMaintenance();
   }
 
   /** Stops performing effects, even in the middle of a turn. */

@@ -48,7 +48,7 @@ export class ReplicaOutbox {
   watchersHaveResponses = false;
   /** A store received from the leader replaced the store. */
   storeReplaced = false;
-  /** The last compaction has deleted its records. */
+  /** A compaction scan has finished. */
   compacted = false;
 
   /** Returns everything so far, and empties the outbox. */

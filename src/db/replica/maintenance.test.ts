@@ -19,7 +19,7 @@ class NotingEngine extends MemoryEngine {
   }
 }
 
-function started() {
+function started(isShortOfSpace = false) {
   const engine = new NotingEngine();
   const watchable = new WatchableStore(new Store(engine));
   const limits = {
@@ -29,7 +29,7 @@ function started() {
     syncedEvents: 500,
     unflushedBytesMax: 2 ** 27,
   };
-  const maintenance = new Maintenance(watchable, limits, 0);
+  const maintenance = new Maintenance(watchable, limits, 0, () => isShortOfSpace);
   const put = (count: number): void => {
     for (let at = 0; at < count; at++)
       watchable.apply({ type: "put", request: { key: Buffer.from(`k${at}`), value: Buffer.from("v") } });
@@ -89,3 +89,35 @@ for (const isDiskStalled of [false, true]) {
     assert.equal(peak < 21_000, !isDiskStalled, `${peak} rows waited for a commit`);
   });
 }
+
+for (const mode of ["in the background", "with a waiting caller", "under space pressure"]) {
+  const isLimited = mode === "in the background";
+  test(`scans ${mode} ${isLimited ? "use a tenth of the time" : "run at full speed"}`, () => {
+    const { watchable, maintenance, put } = started(mode === "under space pressure");
+    put(3000);
+    const [chunkMs, totalMs] = [10, 5000];
+    let busyMs = 0;
+    for (let now = 0; now < totalMs; now += chunkMs) {
+      put(1);
+      watchable.apply({ type: "compact", revision: watchable.store.revision });
+      if (mode === "with a waiting caller") maintenance.expediteCompaction();
+      if (now % 100 === 0) maintenance.tick(now, 0);
+      if (!maintenance.isDue) continue;
+      maintenance.work(now, 0);
+      maintenance.worked(chunkMs);
+      busyMs += chunkMs;
+    }
+    assert.equal((busyMs / totalMs).toFixed(1), isLimited ? "0.1" : "1.0");
+  });
+}
+
+test("an idle member commits the deletions of a scan that finishes after its last entry was committed", () => {
+  const { watchable, maintenance, put } = started();
+  for (const count of [10, 10]) put(count);
+  watchable.apply({ type: "compact", revision: watchable.store.revision });
+  maintenance.commit(0, 1);
+  maintenance.work(0, 1);
+  maintenance.tick(1000, 1);
+  maintenance.work(1000, 1);
+  assert.equal(watchable.store.pendingWrites, 0);
+});

@@ -13,6 +13,7 @@
 import type { LogIndex } from "../../raft/index.ts";
 import type { WatchableStore } from "../mvcc/index.ts";
 import type { ReplicaLimits } from "./options.ts";
+import { ScanBudget } from "./scan-budget.ts";
 
 /**
  * Rows are held in memory until they are durable, and twice while they are being written. So one commit is a small part
@@ -41,10 +42,19 @@ export class Maintenance {
   /** While a large commit is written ahead in chunks: the number of rows that may remain after the latest chunk. */
   private leftRows = Number.POSITIVE_INFINITY;
   private areWatchersBehind = false;
-  private wasCompacting = false;
+  private readonly scanBudget: ScanBudget;
+  private readonly isShortOfSpace: () => boolean;
+  /** Scans ignore the budget until this compaction revision is finished. */
+  private expeditedRevision = -1;
+  /** Whether the last `work` included a chunk of a scan that the budget has yet to be charged for. */
+  private hasScanned = false;
+  private hasUncommittedScan = false;
   private dueListener: () => void = () => undefined;
 
-  constructor(watchable: WatchableStore, limits: MaintenanceLimits, now: number) {
+  /** While `isShortOfSpace` returns true, compaction scans run at full speed. */
+  constructor(watchable: WatchableStore, limits: MaintenanceLimits, now: number, isShortOfSpace = () => false) {
+    this.scanBudget = new ScanBudget(now);
+    this.isShortOfSpace = isShortOfSpace;
     this.watchable = watchable;
     this.limits = limits;
     this.lastCommitAt = now;
@@ -54,6 +64,8 @@ export class Maintenance {
       this.areWatchersBehind = true;
       this.dueListener();
     });
+    // An interrupted scan restarts at the first key, so a member that only runs briefly might never finish it.
+    this.expediteCompaction();
   }
 
   /**
@@ -65,7 +77,27 @@ export class Maintenance {
   }
 
   get isDue(): boolean {
-    return this.mustCommit || this.areWatchersBehind || this.watchable.store.compaction === "running";
+    return this.mustCommit || this.areWatchersBehind || this.isScanDue;
+  }
+
+  private get isScanDue(): boolean {
+    if (this.watchable.store.compaction !== "running") return false;
+    return !this.scanBudget.isExhausted || this.isExpedited || this.isShortOfSpace();
+  }
+
+  private get isExpedited(): boolean {
+    return this.watchable.store.finishedCompactRevision < this.expeditedRevision;
+  }
+
+  /** Runs scans at full speed until the current compaction revision is finished, and commits their deletions. */
+  expediteCompaction(): void {
+    this.expeditedRevision = this.watchable.store.compactRevision;
+  }
+
+  /** Reports the duration of the last `work`, in ms. */
+  worked(ms: number): void {
+    if (this.hasScanned) this.scanBudget.spend(ms);
+    this.hasScanned = false;
   }
 
   private get mustCommit(): boolean {
@@ -76,10 +108,12 @@ export class Maintenance {
     return this.isCommitDue || isFull;
   }
 
-  /** Makes a commit due if something has been uncommitted for long. */
+  /** Makes a commit due if something has been uncommitted for long, and resumes a paused scan. */
   tick(now: number, appliedIndex: LogIndex): void {
     const isDue = now - this.lastCommitAt >= this.limits.commitIntervalMs;
-    if (isDue && appliedIndex > this.watchable.store.appliedIndex) this.isCommitDue = true;
+    const hasChanges = appliedIndex > this.watchable.store.appliedIndex || this.hasUncommittedScan;
+    if (isDue && hasChanges) this.isCommitDue = true;
+    this.scanBudget.refill(now);
   }
 
   /** Makes a commit due, also if nothing is uncommitted. */
@@ -89,6 +123,7 @@ export class Maintenance {
 
   commit(now: number, appliedIndex: LogIndex): void {
     this.isCommitDue = false;
+    this.hasUncommittedScan = false;
     this.lastCommitAt = now;
     this.leftRows = Number.POSITIVE_INFINITY;
     this.watchable.store.commit(appliedIndex);
@@ -111,18 +146,28 @@ export class Maintenance {
     return Math.ceil(this.limits.commitRows / 5);
   }
 
-  /** Does one chunk of work, and reports whether watchers were served and whether a compaction ended. */
+  /** Does one chunk of work, and reports whether watchers were served and whether a compaction scan finished. */
   work(now: number, appliedIndex: LogIndex): { readonly synced: boolean; readonly compacted: boolean } {
-    const { store } = this.watchable;
     const isAhead = this.mustCommit && this.commitAhead();
     if (this.mustCommit && !isAhead) this.commit(now, appliedIndex);
     const synced = this.areWatchersBehind;
     if (synced) this.areWatchersBehind = !this.watchable.syncWatchers(this.limits.syncedEvents);
-    if (store.compaction !== "done") this.wasCompacting = true;
     // Deletions can't be written ahead: they would make the commit large again.
-    const compacted = this.wasCompacting && !isAhead && store.continueCompaction(this.limits.compactedRecords);
-    if (compacted) this.wasCompacting = false;
+    const compacted = !isAhead && this.isScanDue && this.continueScan();
     return { synced, compacted };
+  }
+
+  /** Does one chunk of the compaction scan. Returns true if that was its last chunk. */
+  private continueScan(): boolean {
+    const { store } = this.watchable;
+    const finishedBefore = store.finishedCompactRevision;
+    const wasExpedited = this.isExpedited;
+    store.continueCompaction(this.limits.compactedRecords);
+    this.hasScanned = true;
+    if (store.finishedCompactRevision === finishedBefore) return false;
+    this.hasUncommittedScan = true;
+    if (wasExpedited) this.commitSoon();
+    return true;
   }
 
   /** Writes one chunk of a large commit ahead. False: the rest is small enough to commit now. */

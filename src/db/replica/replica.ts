@@ -137,7 +137,7 @@ export class Replica {
       commitOwnStore: () => this.maintenance.commitSoon(),
     });
     this.pipeline = new ReadyPipeline(wal, node);
-    this.maintenance = new Maintenance(watchable, limits, now);
+    this.maintenance = new Maintenance(watchable, limits, now, () => this.writes.quota.isShortOfSpace(this.freeBytes));
     this.background = new Background(wal, this.snapshots.compactor, now);
     const applier = new Applier(this.context, this.writes, this.applyListener());
     this.applier = applier;
@@ -397,6 +397,16 @@ export class Replica {
     return this.maintenance.isDue || receiver.isLoading;
   }
 
+  /** Reports the duration of the last `maintain`, in ms. Background compaction scans get a bounded share of the time. */
+  maintained(ms: number): void {
+    this.maintenance.worked(ms);
+  }
+
+  /** Finishes the compactions applied so far at full speed, because a caller is waiting for them. */
+  expediteCompaction(): void {
+    this.maintenance.expediteCompaction();
+  }
+
   private proceed(): void {
     const isShortOfMemory = this.writes.quota.hasTooManyRows;
     if (!this.maintenance.freeMemory({ isShortOfMemory })) this.applier.proceed();
@@ -425,6 +435,7 @@ export class Replica {
     while (this.writes.quota.awaitsCompaction && this.watchable.store.compaction !== "held")
       this.watchable.store.continueCompaction(this.context.limits.compactedRecords);
     this.maintenance.commit(now, this.appliedIndex);
+    this.maintenance.expediteCompaction();
     this.isFlushDue = true;
   }
 

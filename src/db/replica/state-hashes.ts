@@ -7,7 +7,7 @@
 // these in common. On an idle cluster, they also have the last index in common.
 
 import type { LogIndex } from "../../raft/index.ts";
-import type { Store } from "../mvcc/index.ts";
+import type { DeferredHash, Store } from "../mvcc/index.ts";
 
 const EVERY_ENTRIES = 100;
 const KEPT = 100;
@@ -20,16 +20,19 @@ export interface StateHash {
 
 export class StateHashes {
   private readonly recorded: StateHash[] = [];
+  /** Hashes that are waiting for a compaction scan, oldest first. */
+  private readonly waiting: { readonly index: LogIndex; readonly deferred: DeferredHash }[] = [];
 
-  /** The store has applied the log up to `index`. During a compaction its hash differs from that of other members. */
+  /** The store has applied the log up to `index`. */
   applied(index: LogIndex, store: Store): void {
-    if (index % EVERY_ENTRIES !== 0 || store.compaction !== "done") return;
-    this.recorded.push({ index, hash: store.hash() });
-    if (this.recorded.length > KEPT) this.recorded.shift();
+    if (index % EVERY_ENTRIES !== 0) return;
+    this.recordCompleted();
+    if (this.waiting.length < KEPT) this.waiting.push({ index, deferred: store.deferHash() });
   }
 
   /** The recorded hashes, and the current one if it can be compared. */
   list(index: LogIndex, store: Store): readonly StateHash[] {
+    this.recordCompleted();
     if (store.compaction !== "done" || store.phase === "applying") return [...this.recorded];
     return [...this.recorded, { index, hash: store.hash() }];
   }
@@ -37,5 +40,14 @@ export class StateHashes {
   /** A store received from the leader replaced the store: the old hashes no longer apply. */
   clear(): void {
     this.recorded.length = 0;
+    this.waiting.length = 0;
+  }
+
+  private recordCompleted(): void {
+    for (let oldest = this.waiting[0]; oldest?.deferred.hash !== undefined; oldest = this.waiting[0]) {
+      this.waiting.shift();
+      this.recorded.push({ index: oldest.index, hash: oldest.deferred.hash });
+      if (this.recorded.length > KEPT) this.recorded.shift();
+    }
   }
 }

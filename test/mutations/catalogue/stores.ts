@@ -117,7 +117,7 @@ export const storeBugs: readonly PlantedBug[] = [
     },
     [
       "db/mvcc/store-state.ts",
-      'const compaction = scheduled > finished ? { from: "", dropped: [] } : undefined;',
+      "const compaction = scheduled > finished ? newScan(scheduled) : undefined;",
       "const compaction = undefined;",
     ],
   ),
@@ -129,11 +129,7 @@ export const storeBugs: readonly PlantedBug[] = [
       kind: "S",
       ceiling: 200,
     },
-    [
-      "db/mvcc/compaction.ts",
-      "state.index.compact(state.compactRevision, {",
-      "state.index.compact(state.compactRevision + 1, {",
-    ],
+    ["db/mvcc/compaction.ts", "state.index.compact(revision, {", "state.index.compact(revision + 1, {"],
   ),
   memberBug(
     {

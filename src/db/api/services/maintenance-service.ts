@@ -42,10 +42,15 @@ export function maintenanceService(member: Member, host: ApiHost): readonly Boun
       return {};
     },
     async hash(_request, call) {
-      await member.compacted(); // otherwise hashing would finish the compaction in one turn
-      const hashed = await readStore(member, host.scheduler, (store) => store.hashing(), call);
+      const deferred = accepted(await readStore(member, host.scheduler, (store) => store.hashing(), call));
+      if (deferred.hash === undefined) await member.compacted();
       requireAuth(member, call, "root of this member");
-      return { header: headerOf(member), hash: accepted(hashed).hash };
+      if (deferred.hash === undefined)
+        throw new RpcError(
+          "unavailable",
+          "the member stopped or installed a snapshot while hashing; retry the request",
+        );
+      return { header: headerOf(member, deferred.revision), hash: deferred.hash };
     },
     async hashKV({ revision }, call) {
       const hashed = await readStore(member, host.scheduler, (store) => store.hashKv(Number(revision)), call);

@@ -81,3 +81,13 @@ test("the history is compacted while authentication is on", async (t) => {
   assert.deepEqual(await logged, [{ revision: 3 }, "compacted the revision history"]);
   assert.equal(member.watchable.store.compactRevision, 3);
 });
+
+test("a member that stops right after its first write compacts", async () => {
+  await using hosted = await memberInMemory({ config: { autoCompaction: { mode: "revision", revisions: 1 } } });
+  for (let run = 1; run <= 3; run++) {
+    await hosted.member.execute({ type: "put", request: { key: Buffer.from("a"), value: Buffer.from("") } });
+    await hosted.stop();
+    await hosted.start();
+    assert.equal(hosted.member.watchable.store.compactRevision, run);
+  }
+});

@@ -5,10 +5,10 @@
 // member that is restarted more often than once per period would never compact.
 
 import type { Clock, Timer } from "../../../base/index.ts";
-import type { Member } from "../../api/index.ts";
 import type { AutoCompaction } from "../config.ts";
 import { Note } from "../note.ts";
 import type { EventLog, NoteFiles } from "../ports.ts";
+import type { ReplicatedMember } from "../replicated-member.ts";
 
 /** How often etcd checks the number of revisions. */
 const REVISION_CHECK_MS = 300_000;
@@ -87,7 +87,7 @@ interface CompactionOptions {
 
 /** Compacts until the timer is cancelled. Undefined: the mode is "off". */
 export function startAutoCompaction(
-  member: Pick<Member, "watchable" | "leader" | "memberId" | "execute">,
+  member: Pick<ReplicatedMember, "watchable" | "leader" | "memberId" | "execute" | "onWrite">,
   { setting, notes, clock, log }: CompactionOptions,
 ): Timer | undefined {
   if (setting.mode === "off") return undefined;
@@ -98,8 +98,9 @@ export function startAutoCompaction(
           Math.min(sampleIntervalMs(setting.periodMs) / 2, PERIOD_CHECK_MS_MAX),
           byPeriod({ periodMs: setting.periodMs, clock, note: new Note("revision-times", notes, log) }),
         ];
-  policy(member.watchable.store.revision); // takes the first sample
-  return clock.every(everyMs, () => {
+  const openedRevision = member.watchable.store.revision;
+  policy(openedRevision); // takes the first sample
+  const check = (): void => {
     const { store } = member.watchable;
     const revision = policy(store.revision);
     if (revision <= Math.max(0, store.compactRevision) || member.leader !== member.memberId) return;
@@ -109,5 +110,18 @@ export function startAutoCompaction(
       if ("refused" in result) warn(result.refused);
       else log.info({ revision }, "compacted the revision history");
     }, warn);
+  };
+  const timer = clock.every(everyMs, check);
+  // A short-lived process may exit before the timer first fires, so its first write also triggers a check.
+  const stopListening = member.onWrite(() => {
+    if (member.watchable.store.revision === openedRevision) return;
+    stopListening();
+    check();
   });
+  return {
+    cancel() {
+      timer.cancel();
+      stopListening();
+    },
+  };
 }

@@ -25,8 +25,15 @@ export class PressureCompaction {
   private held: HeldWrite[] = [];
   private heldBytes = 0;
   private isProposing = false;
-  /** The store after the replay of the log, or after the last compaction; `lowest` follows it down. */
-  private base: { lowest: number; readonly compactRevision: number } | undefined;
+  /** The lowest used share since the log was replayed, or since the last deep compaction finished. */
+  private lowest = 0;
+  /**
+   * A compaction is deep if it reaches this revision, as every compaction under pressure does. Other compactions
+   * neither delay the next one nor raise its threshold: a steady series of them would prevent it forever.
+   */
+  private deepRevision = Number.NEGATIVE_INFINITY;
+  /** The revision of a deep compaction whose scan hasn't finished. */
+  private awaitedRevision: number | undefined;
   /** The revision after the replay of the log. */
   private openedRevision = Number.POSITIVE_INFINITY;
   private hasWriters = false;
@@ -60,19 +67,24 @@ export class PressureCompaction {
     const { store } = member.watchable;
     this.disk.check({ isAlarmed, isHolding: this.held.length > 0 });
     if (this.held.length > 0) this.release();
-    if (member.isCatchingUp || store.compaction !== "done" || store.phase === "replaced") return;
+    if (member.isCatchingUp || store.phase === "replaced") return;
     const used = Math.max(usedShare(member), this.disk.used);
     this.openedRevision = Math.min(this.openedRevision, store.revision);
-    if (this.base?.compactRevision !== store.compactRevision)
-      this.base = { lowest: used, compactRevision: store.compactRevision };
-    this.base.lowest = Math.min(this.base.lowest, used);
-    if (this.isProposing || member.leader === 0n || !member.replica.space.expectsRoom) return;
+    if (store.compactRevision >= this.deepRevision) {
+      this.awaitedRevision ??= store.compactRevision;
+      if (store.finishedCompactRevision < this.awaitedRevision) return;
+      this.awaitedRevision = undefined;
+      this.deepRevision = Math.max(revisionToCompact(store, 0), store.compactRevision + 1);
+      this.lowest = used;
+    }
+    this.lowest = Math.min(this.lowest, used);
+    if (this.isProposing || member.leader === 0n || !store.isCompactable || !member.replica.space.expectsRoom) return;
     // Under the alarm the store can't grow, but deletions can turn live keys into history.
     const isInUse = this.hasWriters || store.revision > this.openedRevision;
     const isNeeded =
       this.held.some(({ bytes }) => !member.replica.space.hasRoom(bytes) && !this.disk.isBusy(bytes)) ||
       (isAlarmed && isInUse);
-    if (isNeeded || isCompactionDue({ used, lowest: this.base.lowest, isLeader: member.leader === member.memberId }))
+    if (isNeeded || isCompactionDue({ used, lowest: this.lowest, isLeader: member.leader === member.memberId }))
       void this.compact(revisionToCompact(store, isNeeded && this.disk.isShort ? 1 : used), used);
   }
 
@@ -113,6 +125,7 @@ export class PressureCompaction {
         "compacted the oldest history, because the quota, the memory or the disk was filling up",
       );
       observer.repaired?.("compaction");
+      void member.compacted(); // runs the scan at full speed
     } catch (error) {
       if (!signal.aborted) log.warn({ revision, error: messageOf(error) }, "cannot compact the revision history");
       await sleep(clock, RETRY_MS, signal);

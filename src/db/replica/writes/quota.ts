@@ -67,6 +67,11 @@ export class Quota {
     return !isQuotaReached && !isDiskFull && this.spareBytes > spareShare * STORE_SHARE * memoryBytesMax;
   }
 
+  /** Whether the store has used half of its quota, its memory or its disk, which has `freeBytes` left. */
+  isShortOfSpace(freeBytes: number): boolean {
+    return !this.hasRoom(0, 1 / 2) || freeBytes < this.context.watchable.store.sizeBytes;
+  }
+
   /** Whether a compaction under pressure is running, or may still free something. CORRUPT refuses compactions. */
   get expectsRoom(): boolean {
     const { limits, watchable, cluster } = this.context;

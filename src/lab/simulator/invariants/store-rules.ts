@@ -27,10 +27,12 @@ export function storesAreEqual(members: readonly LiveMember[], { isWhole }: { re
   for (const { id, running } of members) {
     const { replica } = running;
     const { store } = replica.watchable;
-    // The hash counts the rows that a compaction has yet to delete.
-    if (store.phase === "applying" || store.compaction === "held") continue;
+    if (store.phase === "applying") continue;
+    const hash = store.hash();
+    // If a reader blocks a scan, the hash includes rows that the scan has yet to delete.
+    if (store.compaction === "held") continue;
     const isHashed = isWhole || store.revision - store.compactRevision <= HASHED_REVISIONS_MAX;
-    const state = [store.hash(), isHashed && finish(store.hashKv(0))];
+    const state = [hash, isHashed && finish(store.hashKv(0))];
     requireEqual(states, { id, at: `index ${replica.appliedIndex}`, state });
     const list = replica.members().map((member) => [`${member.id}`, member.name, member.peerUrls, member.isLearner]);
     // Until the log names the initial members, only they know the list. A later member knows none before the first
