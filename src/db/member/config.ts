@@ -20,6 +20,8 @@ export interface MemberConfig {
   readonly clusterSize?: number | undefined;
   readonly heartbeatIntervalMs: number;
   readonly electionTimeoutMs: number;
+  /** Under "auto", how long the first election after a restart waits for all voters. Default: ten election timeouts. */
+  readonly firstElectionWaitMs?: number | undefined;
   readonly snapshotCount: number;
   readonly strictReconfigCheck: boolean;
   readonly learnersMax: number;
@@ -55,12 +57,17 @@ export interface MemberConfig {
 /** Bytes around a request in the log. */
 const COMMAND_OVERHEAD_BYTES = 64 * 1024;
 
-/** Under "auto", a restarted member waits at most this many election timeouts for the pre-votes of all voters. */
+/** The default of `firstElectionWaitMs`, in election timeouts. */
 const UNANIMOUS_START_TIMEOUTS = 10;
 
 /** The shortest election timeout in ticks. Each timeout is drawn from one to two times this. */
 export function electionTicksOf({ electionTimeoutMs, heartbeatIntervalMs }: MemberConfig): number {
   return Math.ceil(electionTimeoutMs / heartbeatIntervalMs);
+}
+
+function unanimousStartTicksOf(config: MemberConfig): number {
+  if (config.firstElectionWaitMs === undefined) return UNANIMOUS_START_TIMEOUTS * electionTicksOf(config);
+  return Math.ceil(config.firstElectionWaitMs / config.heartbeatIntervalMs);
 }
 
 /** The settings of a member whose cluster is known, so that "if-new" is decided. */
@@ -91,7 +98,7 @@ export function replicaOptions(
       heartbeatTicks: 1,
       transport: "stream",
       electionTimeoutTicks: electionTicksOf(config),
-      unanimousStartTicks: distrustsVolumes ? UNANIMOUS_START_TIMEOUTS * electionTicksOf(config) : 0,
+      unanimousStartTicks: distrustsVolumes ? unanimousStartTicksOf(config) : 0,
       commandBytesMax,
     },
     incarnation: random.uint32(),

@@ -72,6 +72,12 @@ export const FLAGS = {
     "1000",
     "election timeout in ms",
   ),
+  "first-election-wait": flag(
+    "member",
+    integerValue({ from: -1, to: 500_000, unit: "ms" }),
+    "-1",
+    "with auto: time in ms that a restarted member waits for all voters before the first election; a shorter wait risks losing writes if a disk was rolled back; -1: ten election timeouts",
+  ),
   "pre-vote": booleanFlag("member", "true", "check that an election can be won before starting it; false is ignored"),
   "listen-peer-urls": flag("member", listenUrls("peers"), "http://localhost:2380", "URLs to listen on for peers"),
   "listen-client-urls": flag("member", listenUrls("clients"), "http://localhost:2379", "URLs to listen on for clients"),

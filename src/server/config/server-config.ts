@@ -142,6 +142,7 @@ function configOf(values: FlagValues, gathered: GatheredSettings): ServerConfig 
     snapshotCount: values["snapshot-count"] || Number(FLAGS["snapshot-count"].default),
     heartbeatIntervalMs: values["heartbeat-interval"],
     electionTimeoutMs: values["election-timeout"],
+    firstElectionWaitMs: values["first-election-wait"] < 0 ? undefined : values["first-election-wait"],
     listenPeerUrls: values["listen-peer-urls"],
     listenClientUrls: listenClientUrlsOf(values),
     listenMetricsUrls: values["listen-metrics-urls"],
