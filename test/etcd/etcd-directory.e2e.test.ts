@@ -191,3 +191,22 @@ test("a directory opens without .snap files and the beginning of its log", { ski
   assert.equal(await new Etcdctl(cluster).prints("get", "k"), "k\n10\n");
   await successor.stop();
 });
+
+test("membership changes that etcd rejected do not count as members", { skip }, async () => {
+  await using cluster = await Cluster.start({ product: "etcd" });
+  const ctl = new Etcdctl(cluster);
+  const [, , , peerUrl] = (await ctl.prints("member", "list")).split(", ");
+  await ctl.fails("member", "add", "before", `--peer-urls=${peerUrl}`);
+  await ctl.prints("put", "key", "value");
+  await ctl.fails("member", "add", "after", `--peer-urls=${peerUrl}`);
+  await ctl.fails("member", "update", "1234", "--peer-urls=http://127.0.0.1:1");
+  await cluster.member(0).stop();
+  const successor = succeeded(cluster.member(0));
+  try {
+    successor.start();
+    await successor.ready();
+    assert.deepEqual(await ctl.lines("get", "key"), ["key", "value"]);
+  } finally {
+    await successor.stop();
+  }
+});

@@ -186,10 +186,14 @@ const memberSchema = z.object({ peerURLs: z.array(z.string()).default([]) });
 class Members {
   readonly peerUrls = new Map<bigint, readonly string[]>();
   readonly #since: number;
+  readonly #appliedIndex: number;
+  readonly #storedIds: ReadonlySet<bigint>;
 
   /** The store also lists members of earlier clusters. The snapshot says which ones are current. */
   constructor(membership: EtcdMembership | undefined, store: BoltFile) {
     this.#since = membership?.index ?? 0;
+    this.#appliedIndex = appliedIndexOf(store);
+    this.#storedIds = new Set(Array.from(store.rows("members"), ([id]) => memberIdIn(id)));
     for (const id of membership?.members ?? []) this.peerUrls.set(id, []);
     for (const [id, member] of store.rows("members")) this.#locate(memberIdIn(id), member);
   }
@@ -206,17 +210,35 @@ class Members {
     }
     if (index > this.#since) {
       if (type === REMOVE) this.peerUrls.delete(id);
-      else if (!this.peerUrls.has(id)) this.peerUrls.set(id, []);
+      else if (type !== UPDATE && !this.peerUrls.has(id) && this.#isAccepted(index, id, member))
+        this.peerUrls.set(id, []);
     }
     this.#locate(id, member);
   }
 
-  #locate(id: bigint, member: Uint8Array): void {
-    if (!this.peerUrls.has(id) || member.length === 0) return;
-    const { peerURLs } = memberSchema.parse(JSON.parse(Buffer.from(member).toString()));
-    if (peerURLs.length > 0) this.peerUrls.set(id, peerURLs);
+  /**
+   * etcd validates the addition of a member only when it applies the entry, so the log also contains rejected ones. The
+   * store shows the outcome of applied entries. A later entry is rejected if one of its peer URLs is in use.
+   */
+  #isAccepted(index: number, id: bigint, member: Uint8Array): boolean {
+    if (this.#storedIds.has(id)) return true;
+    if (index <= this.#appliedIndex) return false;
+    const usedUrls = [...this.peerUrls.values()].flat();
+    return !peerUrlsIn(member).some((url) => usedUrls.includes(url));
   }
+
+  #locate(id: bigint, member: Uint8Array): void {
+    if (!this.peerUrls.has(id)) return;
+    const urls = peerUrlsIn(member);
+    if (urls.length > 0) this.peerUrls.set(id, urls);
+  }
+}
+
+function peerUrlsIn(member: Uint8Array): readonly string[] {
+  return member.length === 0 ? [] : memberSchema.parse(JSON.parse(Buffer.from(member).toString())).peerURLs;
 }
 
 /** The type of a change that removes a member. */
 const REMOVE = 1;
+/** The type of a change to an existing member's peer URLs. */
+const UPDATE = 2;
