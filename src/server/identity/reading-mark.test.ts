@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { readdirSync } from "node:fs";
+import { readdirSync, writeFileSync } from "node:fs";
 import test from "node:test";
 import { temporaryDirectory } from "../../../test/support/temporary-directory.ts";
 import { NODE_FILES } from "../../db/adapters/files/index.ts";
@@ -13,5 +13,11 @@ test("an interrupted reading is noticed at the next start, a finished one is not
   assert.equal(interruptedReadings({ member }, NODE_FILES), 2);
   second.end();
   assert.deepEqual(readdirSync(member), []);
+  assert.equal(beginReading({ member }).wasInterrupted, false);
+});
+
+test("the empty mark that a full disk leaves does not count as a crash", () => {
+  const member = temporaryDirectory();
+  writeFileSync(`${member}/reading`, "");
   assert.equal(beginReading({ member }).wasInterrupted, false);
 });

@@ -1,6 +1,6 @@
 // A file that exists while the data files are being read. lmdb trusts its pages, and some kinds of damage crash the
 // process before it can report them. It has one byte for each start in a row that has begun to read.
-import { appendFileSync, existsSync, rmSync } from "node:fs";
+import { appendFileSync, existsSync, rmSync, statSync } from "node:fs";
 import path from "node:path";
 import { messageOf } from "../../base/index.ts";
 import type { FileSystem } from "../../db/adapters/files/index.ts";
@@ -37,7 +37,8 @@ export function forgetReadings(
 /** Call `end` when the files have been read or refused. Throws StorageError. */
 export function beginReading({ member }: Pick<DataLayout, "member">): ReadingMark {
   const mark = path.join(member, MARK_FILE);
-  const wasInterrupted = existsSync(mark);
+  // A full disk leaves an empty mark, and that start has not read anything.
+  const wasInterrupted = existsSync(mark) && statSync(mark).size > 0;
   try {
     appendFileSync(mark, "\n");
   } catch (error) {
