@@ -70,6 +70,7 @@ function readCode() {
 
 /** Other starts see the whole file or none. It isn't synced: the checksum shows what a power failure has done. */
 function writeCode() {
+  if (isInForeignDirectory()) return;
   fs.mkdirSync(directory, { recursive: true, mode: 0o700 });
   if (!hasPrivateDirectory()) return;
   // Processes of several containers may have the same id.
@@ -84,6 +85,17 @@ function writeCode() {
     fs.rmSync(draft, { force: true });
   }
   deleteOldFiles();
+}
+
+/**
+ * Whether the cache would be created in another user's directory, as when root runs with that user's HOME. The user
+ * could not use the new `.cache`. Root's directories, such as /tmp or a mounted volume, are shared by their permissions.
+ */
+function isInForeignDirectory() {
+  let existing = directory;
+  while (!fs.existsSync(existing)) existing = path.dirname(existing);
+  const { uid } = fs.statSync(existing);
+  return uid !== user && uid !== 0;
 }
 
 /** Also the drafts of processes that were killed. */

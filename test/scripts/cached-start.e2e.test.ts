@@ -224,3 +224,10 @@ test("cached code has the exit status and the stack trace of a module", async ()
     assert.match(stderr, trace);
   }
 });
+
+test("root creates no cache in another user's home directory", root, async () => {
+  const installation = new Installation();
+  chownSync(installation.home, STRANGER, STRANGER);
+  assert.equal((await installation.start()).stdout, COMPILED);
+  assert.equal(existsSync(path.join(installation.home, ".cache")), false);
+});
