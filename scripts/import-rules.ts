@@ -50,7 +50,15 @@ const MAY_IMPORT: Readonly<Record<string, readonly string[]>> = {
     "db/api",
     "db/member",
   ],
-  client: ["base", "platform/input", "platform/dns", "platform/pki", "protocol/etcd", "protocol/http2"],
+  client: [
+    "base",
+    "platform/files",
+    "platform/input",
+    "platform/dns",
+    "platform/pki",
+    "protocol/etcd",
+    "protocol/http2",
+  ],
   embedded: ["base", "platform/files", "platform/package", "db/adapters", "db/member", "client", "server"],
 
   "lab/checker": ["base"],

@@ -4,6 +4,7 @@ import { fsync } from "node:fs";
 import { type FileHandle, open, rename, rm } from "node:fs/promises";
 import path from "node:path";
 import { promisify } from "node:util";
+import { requireFreeBytes } from "../platform/files/index.ts";
 import { RpcError } from "../protocol/etcd/index.ts";
 
 /** The stream ends with the hash of all preceding bytes. */
@@ -34,6 +35,11 @@ export class SnapshotFile {
   /** The number of bytes written. */
   get bytes(): number {
     return this.#bytes;
+  }
+
+  /** Call it before the first write, with the snapshot's size without its hash. Throws ENOSPC if it would not fit. */
+  requireSpace(contentBytes: number): void {
+    requireFreeBytes(path.dirname(this.#names.part), contentBytes + HASH_BYTES);
   }
 
   async write(bytes: Uint8Array): Promise<void> {

@@ -110,7 +110,10 @@ export class Embedded extends Client {
     let saved: SnapshotFile | undefined;
     try {
       saved = await SnapshotFile.create({ file, part: `${file}.${crypto.randomUUID()}.part` }); // workers may save at once
-      for await (const { blob } of this.maintenance.snapshot(options)) await saved.write(blob);
+      for await (const { blob, remainingBytes } of this.maintenance.snapshot(options)) {
+        if (saved.bytes === 0) saved.requireSpace(blob.length + Number(remainingBytes));
+        await saved.write(blob);
+      }
       if (options.signal?.aborted) throw new RpcError("cancelled", "the program gave up the backup");
       await saved.finish();
     } catch (cause) {

@@ -1,7 +1,8 @@
 // A directory of snapshots that are named by their time. Files with other names are never touched.
-import { readdirSync, rmSync, statfsSync, statSync } from "node:fs";
+import { readdirSync, rmSync, statSync } from "node:fs";
 import path from "node:path";
 import { messageOf } from "../../base/index.ts";
+import { freeBytes } from "../../platform/files/index.ts";
 import { writeStderr, writeStdout } from "../../platform/terminal/index.ts";
 import { readOrigin, ServerConfigError } from "../../server/index.ts";
 import { CommandFailure } from "./session.ts";
@@ -48,10 +49,9 @@ export async function saveInSeries(directory: string, { keep, makeRoom, save }: 
   }
 }
 
-/** If deleting can't make enough room, the save is still tried: some file systems don't know their free space. */
+/** Deletes old snapshots to make space for a new one. Deletes nothing if that would not free enough. */
 function reserve(directory: string, bytes: number): void {
-  const { bavail, bsize } = statfsSync(directory);
-  const lackingBytes = bytes * OVERHEAD_FACTOR - bavail * bsize;
+  const lackingBytes = bytes * OVERHEAD_FACTOR - freeBytes(directory);
   if (lackingBytes <= 0) return;
   const doomed = toDeleteForRoom(seriesIn(directory).map(inspectSnapshot), lackingBytes);
   const outcome = doomed === undefined ? "even without the older ones" : "so fewer than --keep remain";

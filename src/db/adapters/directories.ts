@@ -1,9 +1,11 @@
 // Durable directories. A file's name survives a crash only after its directory has been synced.
-import { closeSync, existsSync, fsync, fsyncSync, mkdirSync, openSync, statfsSync } from "node:fs";
+import { closeSync, existsSync, fsync, fsyncSync, mkdirSync, openSync } from "node:fs";
 import { open, rename } from "node:fs/promises";
 import path from "node:path";
 import { promisify } from "node:util";
-import { inheritOwner, inheritOwnerNow } from "../../platform/files/index.ts";
+import { freeBytes, inheritOwner, inheritOwnerNow } from "../../platform/files/index.ts";
+
+export { freeBytes };
 
 /** Only the owner may read the data. */
 const DIRECTORY_MODE = 0o700;
@@ -25,13 +27,7 @@ export function makeDirectory(directory: string): void {
 }
 
 /** With less free space, a transaction of the storage engine may not fit. */
-const FULL_BYTES = 4 * 1024 * 1024;
-
-/** The free bytes of the file system of `directory`. Infinite for one without a limit, such as ramfs. */
-export function freeBytes(directory: string): number {
-  const { blocks, bavail, bsize } = statfsSync(directory);
-  return blocks > 0 ? bavail * bsize : Number.POSITIVE_INFINITY;
-}
+export const FULL_BYTES = 4 * 1024 * 1024;
 
 /** A message with the free bytes if the file system of `directory` is full. */
 export function diskFullMessage(directory: string): string | undefined {

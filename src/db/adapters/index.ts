@@ -13,6 +13,7 @@ export {
 export { EngineDirectory } from "./lmdb/engine-directory.ts";
 export { LmdbEngine, type LmdbEngineOptions } from "./lmdb/lmdb-engine.ts";
 export type { EngineSizes } from "./lmdb/lmdb-file.ts";
+export { estimateDataBytes, requireSpaceForCopy } from "./lmdb/lmdb-space.ts";
 export { loadLmdb } from "./lmdb/load-lmdb.ts";
 export { truncateUnused } from "./lmdb/page-checks.ts";
 export { NodeDisk } from "./node-disk.ts";

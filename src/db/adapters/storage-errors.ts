@@ -1,6 +1,11 @@
 // Conversion of system errors into the errors that stop a member.
+import { constants } from "node:os";
 import { messageOf } from "../../base/index.ts";
 import { CorruptionError, IncompatibleError, StorageError } from "../wal/index.ts";
+
+/** Node has no name for this error, and reports it as "Unknown system error -122". */
+export const QUOTA_EXCEEDED = { errno: constants.errno.EDQUOT, text: "EDQUOT: disk quota exceeded" } as const;
+const UNNAMED_QUOTA_ERROR = new RegExp(`(Unknown system error -${QUOTA_EXCEEDED.errno}\\b(: )?)+`);
 
 /**
  * A StorageError "cannot `action`: `cause`". An error of the storage layer already has such a line, and is returned as
@@ -9,7 +14,8 @@ import { CorruptionError, IncompatibleError, StorageError } from "../wal/index.t
 export function storageError(action: string, cause: unknown): StorageError | CorruptionError | IncompatibleError {
   if (cause instanceof StorageError || cause instanceof CorruptionError || cause instanceof IncompatibleError)
     return cause;
-  return new StorageError(`cannot ${action}: ${messageOf(cause)}`, { cause });
+  const reason = messageOf(cause).replace(UNNAMED_QUOTA_ERROR, QUOTA_EXCEEDED.text);
+  return new StorageError(`cannot ${action}: ${reason}`, { cause });
 }
 
 /** Calls `run`, and converts what it throws with `storageError`. */

@@ -5,7 +5,8 @@
 // without it, the next start begins again. With it, etcd's files are outdated, and are moved aside (retire-etcd.ts).
 import { existsSync, readdirSync, rmSync } from "node:fs";
 import path from "node:path";
-import { deriveClusterId, idText } from "../../db/member/index.ts";
+import { messageOf } from "../../base/index.ts";
+import { CLOCK_NOTE, deriveClusterId, idText } from "../../db/member/index.ts";
 import { ServerConfigError } from "../config/config-error.ts";
 import type { ServerConfig } from "../config/server-config.ts";
 import {
@@ -20,6 +21,8 @@ import type { Logger } from "../log/log.ts";
 import type { AskPeers } from "../peers/index.ts";
 import { askOthers } from "../start/bootstrap.ts";
 import { requireNeverStarted } from "../start/data-loss.ts";
+import { startError } from "../storage/errors.ts";
+import { ROOM_MIB } from "../storage/room.ts";
 import {
   EtcdMember,
   etcdDirectoriesOf,
@@ -73,14 +76,23 @@ async function copyStore(
   for (const remote of await askOthers(identity, ask)) requireNeverStarted(identity, remote);
   removeRemains(layout);
   try {
-    const { revision, keys } = await fillDirectory(layout, { identity, backup: etcd.backup, options: {} });
+    // etcd is locked out afterwards, so the member must also have enough space to run.
+    const logBytes = ROOM_MIB * 1024 * 1024;
+    const { revision, keys } = await fillDirectory(layout, { identity, backup: etcd.backup, options: {}, logBytes });
     blockEtcd(layout);
     etcd.requireUnchanged();
     MemberRecord.create(layout.identity, identity); // last: without it the directory is still etcd's
     return { member: idText(identity.memberId), revision, keys };
   } catch (error) {
-    if (!existsSync(layout.identity)) unblockEtcd(layout);
-    throw error;
+    if (existsSync(layout.identity)) throw error;
+    unblockEtcd(layout);
+    removeRemains(layout);
+    // As a ServerConfigError, a full disk is reported instead of starting a read-only member that has no data.
+    const reported = startError(error, { dataDir });
+    if (reported === error) throw error;
+    throw new ServerConfigError(`${messageOf(reported)}. The migration was canceled, and etcd's data is unchanged`, {
+      cause: error,
+    });
   }
 }
 
@@ -126,8 +138,9 @@ function hasEtcdWritten(layout: DataLayout): boolean {
   return etcd.tail.isUnapplied || etcd.contentHash() !== readIdentity(layout.identity)?.backup;
 }
 
-/** Removes the files of an interrupted import. */
-function removeRemains({ store, wal }: DataLayout): void {
+/** Removes the files of a failed or interrupted import. */
+function removeRemains({ member, store, wal }: DataLayout): void {
+  rmSync(path.join(member, CLOCK_NOTE), { force: true });
   rmSync(store, { recursive: true, force: true });
   for (const name of readdirSync(wal))
     if (isData(name) && !isOfEtcdLog(name)) rmSync(path.join(wal, name), { recursive: true });

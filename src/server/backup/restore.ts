@@ -41,6 +41,7 @@ import { requireStorageEngine, startError } from "../storage/errors.ts";
 import { Security } from "../tls/index.ts";
 import { type BackupFile, hashOf, readAt } from "./backup-file.ts";
 import type { EtcdMember } from "./etcd-member.ts";
+import { spaceCheckFor } from "./restore-space.ts";
 import { leaveNote, removeNote } from "./retire-etcd.ts";
 import { openEtcdSource } from "./stopped-member.ts";
 
@@ -48,6 +49,7 @@ import { openEtcdSource } from "./stopped-member.ts";
 const HASH_BYTES = 32;
 /** Files of etcd's storage engine consist of whole pages, so 32 more bytes are a hash (etcd uses the same rule). */
 const PAGE_BYTES_MIN = 512;
+const FIRST_SEGMENT_BYTES = 16 * 1024 * 1024;
 /** Marks the files of a restore that was killed, which the next one may delete. It holds the log's directory. */
 const UNFINISHED_FILE = "restoring";
 
@@ -164,24 +166,34 @@ function originOf({ hash }: HashedBackup, { bumpRevision = 0 }: RestoreOptions):
   return createHash("sha256").update(hash).update(`bump-revision ${bumpRevision}`).digest("hex");
 }
 
-/** Creates the store, and then the log that refers to it. */
+interface FillParts {
+  readonly identity: MemberIdentity;
+  readonly backup: BackupFile;
+  readonly options: RestoreOptions;
+  /** The free space to require for the log. The default is its first segment. */
+  readonly logBytes?: number;
+}
+
+/**
+ * Creates the store, and then the log that refers to it. Rejects with ENOSPC if they would not fit. After any failure,
+ * the caller must delete the files.
+ */
 export async function fillDirectory(
   layout: DataLayout,
-  parts: { readonly identity: MemberIdentity; readonly backup: BackupFile; readonly options: RestoreOptions },
+  parts: FillParts,
 ): Promise<{ readonly revision: number; readonly keys: number }> {
-  const { identity, backup, options } = parts;
+  const { identity } = parts;
   const failure = Promise.withResolvers<never>();
   failure.promise.catch(() => undefined);
   const engines = new EngineDirectory(layout.store, { identity, onFailure: failure.reject });
+  // An engine whose commit has failed never finishes closing.
+  const closeEngines = (): Promise<void> => Promise.race([engines.close(), failure.promise]);
   const disk = new NodeDisk(layout.wal);
   try {
-    const { store, time } = await Promise.race([
-      fillStore(engines.open(FIRST_ENGINE), backup, options),
-      failure.promise,
-    ]);
+    const { store, time } = await Promise.race([fillStore(engines, layout, parts), failure.promise]);
     const { wal, repairs } = Wal.open(disk, { identity, nonce: randomBytes(4).readUInt32LE() });
     const log = beginRestoredLog(store, wal, identity.firstMembers);
-    await engines.close(); // the log may refer only to a durable store
+    await closeEngines(); // the log may refer only to a durable store
     await disk.perform(repairs);
     if (log !== undefined) await disk.perform(log);
     // The leader then ends the keys that are overdue by this clock, through the log.
@@ -189,16 +201,18 @@ export async function fillDirectory(
       await replaceFile(path.join(layout.member, CLOCK_NOTE), restoredClockNote(time, Date.now()));
     return { revision: store.revision, keys: store.liveKeys };
   } finally {
-    await engines.close();
     await disk.close();
+    await closeEngines();
   }
 }
 
 async function fillStore(
-  engine: LmdbEngine,
-  { file, descriptor, totalBytes }: BackupFile,
-  { progress = () => undefined, bumpRevision = 0 }: RestoreOptions,
+  engines: EngineDirectory,
+  layout: DataLayout,
+  { backup, options, logBytes = FIRST_SEGMENT_BYTES }: FillParts,
 ): Promise<{ readonly store: Store; readonly time: BackupTime | undefined }> {
+  const { file, descriptor, totalBytes } = backup;
+  const { progress = () => undefined, bumpRevision = 0 } = options;
   let doneBytes = 0;
   const read = (at: number, length: number): Uint8Array => {
     const bytes = readAt(descriptor, { at, length: Math.min(length, totalBytes - at) });
@@ -206,9 +220,14 @@ async function fillStore(
     return bytes;
   };
   try {
+    const requireSpace = spaceCheckFor(new BoltFile(read), layout, logBytes);
+    requireSpace(0);
+    doneBytes = 0; // the estimate has read the file once
+    const engine = engines.open(FIRST_ENGINE);
     for (const _ of restoreBackup(engine, read)) {
       await engine.flushed(); // bounds the memory of unwritten rows
       progress(doneBytes, totalBytes);
+      requireSpace(engine.sizes().bytesOnDisk);
     }
     const store = openStore(engine, file);
     store.forgetCluster();

@@ -102,6 +102,7 @@ async function saveOffline({ path, reserve }: SaveTarget, flags: OfflineFlags): 
     reserve?.(totalBytes);
     const file = await openFile(path);
     try {
+      file.requireSpace(totalBytes);
       const hash = createHash("sha256");
       for (const chunk of chunks) {
         hash.update(chunk);
@@ -109,6 +110,8 @@ async function saveOffline({ path, reserve }: SaveTarget, flags: OfflineFlags): 
       }
       await file.write(hash.digest());
       await file.finish();
+    } catch (error) {
+      throw writeFailure(path, error);
     } finally {
       await file.close();
     }
@@ -124,29 +127,41 @@ async function saveOffline({ path, reserve }: SaveTarget, flags: OfflineFlags): 
 }
 
 async function save({ connection, read }: Session, { path, reserve }: SaveTarget): Promise<void> {
-  await connection.unary(Maintenance.method.status, {}, read); // a member that cannot be reached leaves no file behind
+  // This comes first, so that a member that cannot be reached leaves no file behind.
+  const { leader } = await connection.unary(Maintenance.method.status, {}, read);
   const { signal, stop } = untilInterrupted();
   const display = new TransferDisplay(process.stderr);
   const file = await openFile(path);
   try {
     for await (const { blob, remainingBytes } of new MaintenanceCalls(connection).snapshot({ signal })) {
-      if (file.bytes === 0) reserve?.(blob.length + Number(remainingBytes));
+      if (file.bytes === 0) {
+        const totalBytes = blob.length + Number(remainingBytes);
+        reserve?.(totalBytes);
+        file.requireSpace(totalBytes);
+      }
       await file.write(blob);
       display.show({ doneBytes: file.bytes, totalBytes: file.bytes + Number(remainingBytes) });
     }
     if (signal.aborted) throw new CommandFailure("interrupted; no snapshot is saved");
     await file.finish();
     display.close();
+    if (leader === 0n)
+      writeStderr(
+        "warning: the member has no leader, so the snapshot may lack recent writes; if other members are running, back up one of them\n",
+      );
     writeStdout(`Snapshot saved at ${path}\n`);
   } catch (error) {
     if (signal.aborted) throw new CommandFailure("interrupted; no snapshot is saved");
-    if (isSystemError(error)) throw new CommandFailure(`could not write ${path}.part (${error.message})`);
-    throw error;
+    throw writeFailure(path, error);
   } finally {
     display.close();
     await file.close();
     stop();
   }
+}
+
+function writeFailure(path: string, error: unknown): unknown {
+  return isSystemError(error) ? new CommandFailure(`could not write ${path}.part (${error.message})`) : error;
 }
 
 const RESTORE_HELP = `

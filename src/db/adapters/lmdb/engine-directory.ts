@@ -78,13 +78,12 @@ export class EngineDirectory implements Engines {
   }
 
   /**
-   * Returns the unused space of all open engines to the file system. If that fails, rejects with StorageError, and the
-   * engines continue as they are.
+   * Returns the unused space of all open engines to the file system. See `LmdbEngine.defragment`.
    */
-  async defragment(): Promise<void> {
+  async defragment(reserveBytes?: () => number): Promise<void> {
     for (const [name, engine] of [...this.openEngines]) {
       await engine.flushed();
-      if (this.openEngines.get(name) === engine) await engine.defragment(); // unless it was removed meanwhile
+      if (this.openEngines.get(name) === engine) await engine.defragment(reserveBytes); // unless it was removed meanwhile
     }
   }
 

@@ -3,13 +3,14 @@
 import { readdirSync, rmSync } from "node:fs";
 import { rename } from "node:fs/promises";
 import path from "node:path";
-import { assert } from "../../../base/index.ts";
+import { assert, messageOf } from "../../../base/index.ts";
 import type { Bounds, Engine, EngineView, Row, Table, Write } from "../../mvcc/index.ts";
-import type { StorageError } from "../../wal/index.ts";
+import { StorageError } from "../../wal/index.ts";
 import { makeDirectory, sync, syncNow } from "../directories.ts";
 import { storageError } from "../storage-errors.ts";
 import { copyRows } from "./lmdb-copy.ts";
 import { type EngineSizes, LmdbFile } from "./lmdb-file.ts";
+import { discardCopy } from "./lmdb-space.ts";
 import { getFrom, LmdbView, rangeFrom } from "./lmdb-view.ts";
 import { PendingRows } from "./pending-rows.ts";
 
@@ -129,10 +130,11 @@ export class LmdbEngine implements Engine {
 
   /**
    * Returns unused space: copies the data into a new file, which then replaces the current one. Commits made meanwhile
-   * wait. Rejects with StorageError if the copy can't be made; the engine then continues with the old file.
+   * wait. Rejects with StorageError if the copy can't be made, or would leave less than `reserveBytes` free; the
+   * engine then continues with the old file. A failure to sync or open the finished copy also goes to `onFailure`.
    */
-  async defragment(): Promise<void> {
-    this.defragmenting ??= this.replaceWithCopy().finally(() => {
+  async defragment(reserveBytes?: () => number): Promise<void> {
+    this.defragmenting ??= this.replaceWithCopy(reserveBytes).finally(() => {
       this.defragmenting = undefined;
       this.writeNext();
     });
@@ -197,29 +199,44 @@ export class LmdbEngine implements Engine {
     });
   }
 
-  private async replaceWithCopy(): Promise<void> {
+  private async replaceWithCopy(reserveBytes?: () => number): Promise<void> {
     while (this.isWriting) await this.nextFlush();
     const old = this.file;
-    this.file = await this.copy(old);
+    this.file = await this.copy(old, reserveBytes);
     this.generation++;
     await this.retire(old);
   }
 
-  private async copy(from: LmdbFile): Promise<LmdbFile> {
+  private async copy(from: LmdbFile, reserveBytes?: () => number): Promise<LmdbFile> {
     const to = fileOf(this.directory, this.generation + 1);
     const temporary = `${to}.new`;
     try {
-      rmSync(temporary, { force: true });
-      await copyRows(from, temporary);
-      rmSync(`${temporary}-lock`, { force: true });
-      await sync(temporary);
+      discardCopy(temporary);
+      await copyRows(from, temporary, reserveBytes);
+      await this.orFail(`sync ${temporary}`, () => sync(temporary));
+      await rename(`${temporary}-lock`, `${to}-lock`); // a new lock file might not fit
       await rename(temporary, to);
-      await sync(this.directory);
     } catch (error) {
-      rmSync(temporary, { force: true });
+      discardCopy(temporary);
+      rmSync(`${to}-lock`, { force: true });
       throw storageError(`defragment ${from.path}`, error);
     }
-    return new LmdbFile(to, this.onFailure);
+    // The next startup may choose the new file, so further commits to the old file would be lost.
+    return await this.orFail(`switch to ${to}`, async () => {
+      await sync(this.directory);
+      return new LmdbFile(to, this.onFailure);
+    });
+  }
+
+  /** Runs a step whose failure stops the engine. */
+  private async orFail<Result>(action: string, step: () => Promise<Result>): Promise<Result> {
+    try {
+      return await step();
+    } catch (cause) {
+      const error = new StorageError(`cannot ${action}: ${messageOf(cause)}`, { cause });
+      this.onFailure(error);
+      throw error;
+    }
   }
 
   /** Open views continue with the old file, which is deleted when the last one is closed. */

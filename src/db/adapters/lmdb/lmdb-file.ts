@@ -1,5 +1,4 @@
 // One lmdb environment, a single file: rows of three tables, transactions written by lmdb's own thread.
-import { statSync } from "node:fs";
 import { dirname } from "node:path";
 import { getSystemErrorMap } from "node:util";
 import type { Database, DatabaseOptions, RootDatabase } from "lmdb";
@@ -8,8 +7,9 @@ import { inheritOwnerNow } from "../../../platform/files/index.ts";
 import { type Bounds, type Row, TABLES, type Table, type Write } from "../../mvcc/index.ts";
 import { StorageError } from "../../wal/index.ts";
 import { diskFullMessage } from "../directories.ts";
-import { storageError } from "../storage-errors.ts";
+import { QUOTA_EXCEEDED, storageError } from "../storage-errors.ts";
 import { mapBytes, requireAddressSpace } from "./address-space.ts";
+import { requireSpaceToOpen, sizeOf } from "./lmdb-space.ts";
 import { loadLmdb } from "./load-lmdb.ts";
 import { pageError, requireLmdb, requireWhole } from "./page-checks.ts";
 import { RowCopies } from "./row-copies.ts";
@@ -73,7 +73,8 @@ export class LmdbFile {
     try {
       requireLmdb(path);
       const mapSize = mapBytes();
-      requireAddressSpace(Math.max(mapSize, statSync(path, { throwIfNoEntry: false })?.size ?? 0));
+      requireAddressSpace(Math.max(mapSize, sizeOf(path)));
+      requireSpaceToOpen(path);
       this.root = open({
         path,
         ...codec,
@@ -216,6 +217,7 @@ function listenToFailures(root: object, failed: (status: number) => void): void 
 
 /** A positive `status` is an errno, a negative one is lmdb's own (lmdb.h). lmdb reports a full disk as an I/O error. */
 function describeFailure(path: string, status: number): string {
+  if (status === QUOTA_EXCEEDED.errno) return `cannot write ${path}: ${QUOTA_EXCEEDED.text}`;
   const [name, message] = getSystemErrorMap().get(-status) ?? ["lmdb", `error ${status}`];
   const diskFull = diskFullMessage(dirname(path));
   return `cannot write ${path}: ${name}: ${message}${diskFull === undefined ? "" : `; ${diskFull}`}`;
