@@ -75,6 +75,12 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} needs more than 200 ms for 1 % of its round trips to member {{ $labels.To }}."
 
+      - alert: KeelsonCatchUpOverrun
+        expr: increase(keelson_catch_up_overruns_total{job=~".*keelson.*"}[30m]) > 0
+        labels: { severity: warning }
+        annotations:
+          summary: "A follower of {{ $labels.instance }} needs another snapshot, because the writes during its catch-up exceeded the log's {{ $labels.limit }} limit."
+
       - alert: KeelsonQuotaAlmostFull
         expr: keelson_quota_used_ratio{job=~".*keelson.*"} > 0.8
         for: 10m

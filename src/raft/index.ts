@@ -31,4 +31,4 @@ export { completeQuorum, countVotes, isQuorum, majorityOf, quorumValue, type Vot
 export { RaftNode } from "./raft-node.ts";
 export { type DurabilityPromise, durabilityPromisedBy, type ReadState, type Ready } from "./ready.ts";
 export type { Role } from "./state/node-state.ts";
-export type { ProgressStatus, RaftStatus } from "./status.ts";
+export type { FollowerPosition, ProgressStatus, RaftStatus } from "./status.ts";

@@ -28,7 +28,7 @@ import type { ReadState, Ready } from "./ready.ts";
 import { receive } from "./receive.ts";
 import { replicate } from "./replication.ts";
 import type { Role } from "./state/node-state.ts";
-import { type RaftStatus, statusOf } from "./status.ts";
+import { type FollowerPosition, followerPositionsOf, type RaftStatus, statusOf } from "./status.ts";
 import { handleTick, reluctanceTicks } from "./timers.ts";
 import { sendTimeoutNowIfCaughtUp, stepDown } from "./transfer.ts";
 
@@ -324,8 +324,11 @@ export class RaftNode {
   }
   /** Bytes of the entries in memory, as the limits count them. */
   get logBytes(): number {
-    const { log } = this.#raft.stateMachine;
-    return log.bytesAfter(log.firstIndex - 1);
+    return this.logBytesAfter(this.firstIndex - 1);
+  }
+  /** The part of `logBytes` that would remain after a compaction up to `index`, which must not exceed `lastIndex`. */
+  logBytesAfter(index: LogIndex): number {
+    return this.#raft.stateMachine.log.bytesAfter(index);
   }
   /**
    * The clock when a quorum was last certain to follow this node; Infinity if it needs no other for that, -Infinity if
@@ -370,6 +373,10 @@ export class RaftNode {
   get isSendingSnapshot(): boolean {
     const { leader } = this.#raft;
     return leader !== undefined && [...leader.progress.values()].some((p) => p.state === "snapshot" && p.responsive);
+  }
+  /** On the leader, the position of each voter and learner that can receive entries. Empty on other nodes. */
+  get followerPositions(): readonly FollowerPosition[] {
+    return followerPositionsOf(this.#raft);
   }
   /** On the leader, the index up to which a follower is known to agree; undefined elsewhere, and for other nodes. */
   matchIndexOf(follower: NodeId): LogIndex | undefined {

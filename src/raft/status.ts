@@ -37,6 +37,26 @@ export interface ProgressStatus {
   readonly fault?: MemberFault;
 }
 
+/** How much of the leader's log a follower needs. */
+export interface FollowerPosition {
+  readonly id: NodeId;
+  /** The follower needs the entries after this index: its match index, or the index of the snapshot being sent. */
+  readonly index: LogIndex;
+  readonly needsSnapshot: boolean;
+  /** Election timeouts since the last response. The election, or the follower's addition, counts as a response. */
+  readonly silentTimeouts: number;
+}
+
+export function followerPositionsOf({ leader, config }: Raft): readonly FollowerPosition[] {
+  const healthy = [...(leader?.progress ?? [])].filter(([, { fault }]) => fault === undefined);
+  return healthy.map(([id, { matchIndex, transfer, ticksSinceHeard }]) => ({
+    id,
+    index: transfer?.snapshot.lastIncludedIndex ?? matchIndex,
+    needsSnapshot: transfer !== undefined,
+    silentTimeouts: ticksSinceHeard / config.electionTimeoutTicks,
+  }));
+}
+
 export function statusOf(raft: Raft): RaftStatus {
   const { node, voting, stateMachine, leader } = raft;
   const progress = [...(leader?.progress ?? [])].map(([id, { matchIndex, nextIndex, state, misses, fault }]) => {

@@ -236,6 +236,21 @@ tests:
             exp_annotations:
               summary: "The certificate in a.crt on a is valid for less than 14 days."
 
+  - name: a catch-up overrun fires for half an hour
+    interval: 1m
+    input_series:
+      - series: 'keelson_catch_up_overruns_total{job="keelson", instance="a", limit="size"}'
+        values: 0x15 1x40
+    alert_rule_test:
+      - { alertname: KeelsonCatchUpOverrun, eval_time: 15m, exp_alerts: [] }
+      - alertname: KeelsonCatchUpOverrun
+        eval_time: 16m
+        exp_alerts:
+          - exp_labels: { job: keelson, instance: a, limit: size, severity: warning }
+            exp_annotations:
+              summary: "A follower of a needs another snapshot, because the writes during its catch-up exceeded the log's size limit."
+      - { alertname: KeelsonCatchUpOverrun, eval_time: 50m, exp_alerts: [] }
+
   - name: a new refusal, but not an old one
     interval: 1m
     input_series:

@@ -1,6 +1,7 @@
 import assert from "node:assert/strict";
 import test from "node:test";
 import { temporaryDirectory } from "../../../test/support/temporary-directory.ts";
+import { membershipOf } from "../../raft/index.ts";
 import { type DiskOperation, StorageError, Wal } from "../wal/index.ts";
 import { DiskShell } from "./disk-shell.ts";
 import { NodeDisk } from "./node-disk.ts";
@@ -67,7 +68,8 @@ class FailingDisk extends NodeDisk {
   override async run(operation: DiskOperation): Promise<void> {
     if (operation.type !== this.#type || this.#left-- > 0) return super.run(operation);
     this.tries++;
-    throw new StorageError(`cannot ${operation.type}: ${this.#code}`);
+    const cause = Object.assign(new Error(this.#code), { code: this.#code.split(":")[0], syscall: operation.type });
+    throw new StorageError(`cannot ${operation.type}: ${this.#code}`, { cause });
   }
 }
 
@@ -108,6 +110,46 @@ for (const [type, code] of [
     const { recovered } = Wal.open(new NodeDisk(directory), OPTIONS);
     assert.ok(logged > 20);
     assert.ok(recovered.entries.length >= logged, `${recovered.entries.length} of ${logged} are left`);
+  });
+}
+
+for (const [file, type, code, expected] of [
+  ["snapshot", "create", "ENOSPC", "skipped"],
+  ["snapshot", "write", "ENOSPC", "skipped"],
+  ["snapshot", "write", "EIO", "fatal"],
+  ["snapshot", "sync", "ENOSPC", "fatal"],
+  ["spare segment", "create", "ENOSPC", "skipped"],
+  ["spare segment", "sync", "ENOSPC", "fatal"],
+] as const) {
+  test(`a ${file} whose ${type} fails with ${code} is ${expected}`, async (t) => {
+    const directory = temporaryDirectory();
+    const [disk, failing] = [new NodeDisk(directory), new FailingDisk(directory, { type, after: 0, code })];
+    t.after(() => Promise.all([disk.close(), failing.close()]));
+    const { wal, repairs } = Wal.open(disk, OPTIONS);
+    await disk.perform(repairs);
+    const fillHalfSegment = () => {
+      const batches = Array.from({ length: 100 }, (_, at) => batch(wal.lastIndex + 1 + at));
+      return disk.perform(wal.append(batches) ?? assert.fail());
+    };
+    await fillHalfSegment();
+    const files = disk.list();
+    const snapshot = {
+      lastIncludedIndex: 9,
+      lastIncludedTerm: 1,
+      membership: membershipOf(["a"]),
+      state: Uint8Array.of(1),
+    };
+    const background = file === "snapshot" ? wal.saveSnapshot(snapshot) : wal.background({ isMarkDue: false });
+    const outcome = await new Promise((resolve) => {
+      const events = { appended: resolve, backgroundDone: () => resolve("skipped"), failed: () => resolve("fatal") };
+      new DiskShell(failing, events).perform({ append: undefined, background });
+    });
+    assert.equal(outcome, expected);
+    if (outcome === "fatal") return;
+    background?.done();
+    assert.deepEqual(disk.list(), files);
+    await fillHalfSegment();
+    assert.equal(Wal.open(disk, OPTIONS).recovered.entries.length, 200);
   });
 }
 

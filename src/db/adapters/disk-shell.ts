@@ -1,12 +1,13 @@
 // The executor of the log's disk operations. It has two lanes: appends, and background work.
-import { type DiskOperation, StorageError } from "../wal/index.ts";
+
+import { isSystemError } from "../../base/index.ts";
+import { type DiskOperation, StorageError, type Work } from "../wal/index.ts";
 import { BlockingPolicy, type LoopTime } from "./blocking-policy.ts";
 import type { NodeDisk } from "./node-disk.ts";
+import { isOutOfSpace } from "./out-of-space.ts";
 
 /** The operations of a Work. Its `done` is called by the replica, not by this shell. */
-interface Operations {
-  readonly operations: Iterable<DiskOperation>;
-}
+type Operations = Pick<Work, "operations" | "optional">;
 
 /** All functions are called from the event loop, never synchronously from a method of the shell. */
 export interface DiskEvents {
@@ -88,15 +89,16 @@ export class DiskShell {
     while (this.inFlight.size > 0) await Promise.all(this.inFlight);
   }
 
-  private begin({ operations }: Operations, done: () => void): void {
+  private begin(work: Operations, done: () => void): void {
     if (this.hasFailed) return;
-    const lane = this.run(operations, done).finally(() => this.inFlight.delete(lane));
+    const lane = this.run(work, done).finally(() => this.inFlight.delete(lane));
     this.inFlight.add(lane);
   }
 
-  private async run(operations: Iterable<DiskOperation>, done: () => void): Promise<void> {
+  private async run({ operations, optional }: Operations, done: () => void): Promise<void> {
     try {
-      await this.disk.runAll(operations);
+      if (optional === undefined) await this.disk.runAll(operations);
+      else optional.isSkipped = !(await this.runIfSpace(operations, optional.temporaryFile));
     } catch (error) {
       if (this.hasFailed) return;
       this.hasFailed = true;
@@ -105,6 +107,30 @@ export class DiskShell {
     }
     // The other lane may have failed meanwhile.
     if (!this.hasFailed) done();
+  }
+
+  /** Returns false, and leaves no temporary file behind, if the disk has no space for that file. */
+  private async runIfSpace(operations: Iterable<DiskOperation>, temporaryFile: string): Promise<boolean> {
+    for (const operation of operations) {
+      try {
+        await this.disk.run(operation);
+      } catch (error) {
+        const fillsFile = operation.type === "create" || operation.type === "write";
+        if (!fillsFile || !isOutOfSpace(error)) throw error;
+        await this.removeIfPresent(temporaryFile);
+        return false;
+      }
+    }
+    return true;
+  }
+
+  private async removeIfPresent(name: string): Promise<void> {
+    try {
+      await this.disk.run({ type: "remove", name });
+    } catch (error) {
+      const isMissing = error instanceof StorageError && isSystemError(error.cause) && error.cause.code === "ENOENT";
+      if (!isMissing) throw error;
+    }
   }
 }
 

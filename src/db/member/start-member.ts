@@ -26,6 +26,7 @@ import type { EventLog, MemberObserver, MemberPeers, MemberStorage, PeerListener
 import { raftLogger } from "./raft-logger.ts";
 import { type LoopPorts, ReplicaLoop } from "./replica-loop.ts";
 import { ReplicatedMember } from "./replicated-member.ts";
+import { withSnapshotLog } from "./snapshot-log.ts";
 import { SpaceKeeper } from "./space/space-keeper.ts";
 import { type ExitReason, MemberTermination } from "./termination.ts";
 
@@ -86,7 +87,7 @@ export function startMember(configured: MemberConfig, host: MemberHost): Running
       logger: raftLogger(log, clock),
       clock: clockNote.restored,
       knownExpiry: leaseNote?.knownExpiry,
-      observer: observer.replica,
+      observer: withSnapshotLog(observer.replica, host),
       ...(createNode && { createNode }),
     },
     storage,

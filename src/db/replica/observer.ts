@@ -8,6 +8,13 @@ export interface SnapshotTransfer {
   readonly peer: NodeId;
 }
 
+/** A limit on the log that a leader retains for its followers. */
+export interface LogLimit {
+  /** "size": `logBytesMax`; "memory": the heap for the entries' objects; "disk": a share of the free disk space. */
+  readonly kind: "size" | "memory" | "disk";
+  readonly bytes: number;
+}
+
 /** Its methods must not call the replica. The first two are as frequent as writes, so they must be cheap. */
 export interface ReplicaObserver {
   /** A command is about to be applied. A long one takes several turns. */
@@ -24,6 +31,10 @@ export interface ReplicaObserver {
   /** A snapshot is about to be saved, so that the log can be compacted. */
   savingSnapshot?(): void;
   savedSnapshot?(): void;
+  /** The disk had no space for the snapshot, so the log will be compacted later. */
+  skippedSnapshot?(): void;
+  /** The writes during a follower's catch-up exceeded `limit`, so the follower will need another snapshot. */
+  catchUpOverrun?(follower: NodeId, limit: LogLimit): void;
   /** At most one transfer per direction and peer is in progress. */
   transferBegan?(transfer: SnapshotTransfer): void;
   transferEnded?(transfer: SnapshotTransfer, outcome: "success" | "failure"): void;

@@ -34,7 +34,7 @@ export interface ReplicaLimits extends SpaceLimits {
   /** Pending proposals, and their bytes; more are refused. */
   readonly pendingProposalsMax: number;
   readonly pendingBytesMax: number;
-  /** Bytes of the entries in memory. A larger log is compacted to about half, whatever that leaves for followers. */
+  /** Bytes of the entries in memory. A larger log is compacted even if followers need its entries. */
   readonly logBytesMax: number;
   /**
    * Bytes of rows that aren't durable in the engine yet. Beyond it, proposals wait. An eighth of it makes a commit due.

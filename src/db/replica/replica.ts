@@ -660,8 +660,7 @@ export class Replica {
     const { durableAppliedIndex: durableIndex, revision } = this.watchable.store;
     // A new store is at revision 1, and no entry adds more than one revision.
     const beganFull = revision > this.appliedIndex + 1;
-    const isStreaming = this.node.isSendingSnapshot;
-    const state = { engine: this.state.engine, durableIndex, isStreaming, beganFull, freeBytes: this.freeBytes };
+    const state = { engine: this.state.engine, durableIndex, beganFull, freeBytes: this.freeBytes };
     return this.background.start(state, { idle: this.pipeline.isIdle, now: this.now });
   }
 }

@@ -21,6 +21,11 @@ export function snapshotName({ index, term }: SnapshotPlace): string {
   return `${hex(index, 16)}-${hex(term, 16)}${SUFFIX}`;
 }
 
+/** The name that a snapshot file has while it is being written. */
+export function temporaryNameOf(name: string): string {
+  return name.replace(SUFFIX, NEW_SNAPSHOT_SUFFIX);
+}
+
 /** The index and term in a snapshot's file name; undefined for other files. */
 export function placeOfSnapshot(name: string): SnapshotPlace | undefined {
   const found = /^([0-9a-f]{16})-([0-9a-f]{16})\.snap$/.exec(name);
@@ -35,7 +40,7 @@ export function* writeSnapshotFile(
   { identity, nonce }: { readonly identity: Identity; readonly nonce: number },
 ): Generator<DiskOperation> {
   const to = snapshotName({ index: snapshot.lastIncludedIndex, term: snapshot.lastIncludedTerm });
-  const name = to.replace(SUFFIX, NEW_SNAPSHOT_SUFFIX);
+  const name = temporaryNameOf(to);
   const { bytes: head, crc } = encodeHead(snapshot, { identity, nonce });
   yield { type: "create", name, length: 0 };
   yield { type: "write", name, at: 0, bytes: head };

@@ -24,7 +24,7 @@ import { LogPosition } from "./log-position.ts";
 import { encodeRecord } from "./record.ts";
 import { cleanUp, type Recovered, recoveringLog, type SegmentSpan, type WalState } from "./recovery.ts";
 import { beginSegment, type SegmentEnd, segmentName } from "./segment.ts";
-import { snapshotName, writeSnapshotFile } from "./snapshot-file.ts";
+import { snapshotName, temporaryNameOf, writeSnapshotFile } from "./snapshot-file.ts";
 import { SyncedMark } from "./synced-mark.ts";
 
 const SPARE_FILE = "spare.new";
@@ -52,6 +52,11 @@ export interface Work {
   readonly operations: Iterable<DiskOperation>;
   /** What an append makes durable. */
   readonly batches?: readonly Batch[];
+  /**
+   * Present if the log can continue without this work. If there is no space to create or write `temporaryFile`, the shell
+   * may remove that file, set `isSkipped` and call `done`. Any other failure, including a failed sync, is fatal.
+   */
+  readonly optional?: { readonly temporaryFile: string; isSkipped: boolean };
   /** Call this when all operations are done. */
   done(): void;
 }
@@ -89,8 +94,11 @@ export class Wal {
   private lazy: HardState | undefined;
   /** Items that need a record soon. */
   private due: Item[] = [];
-  /** "taken": the spare file is being renamed; until then no new one may have its name. */
-  private spare: "none" | "preparing" | "ready" | "taken" = "none";
+  /**
+   * "taken": the spare file is being renamed; until then no new one may have its name. "skipped": the disk had no space
+   * for it, so an append creates the next segment when it is needed.
+   */
+  private spare: "none" | "preparing" | "ready" | "taken" | "skipped" = "none";
   private appending = false;
   private _appendedBytes = 0;
   private inBackground = false;
@@ -209,13 +217,17 @@ export class Wal {
   saveSnapshot(snapshot: Snapshot): Work {
     const { lastIncludedIndex: index, lastIncludedTerm: term } = snapshot;
     assert(index <= this.durable.lastIndex, "a snapshot stands for durable entries");
-    return this.backgroundWork(writeSnapshotFile(snapshot, { identity: this.identity, nonce: this.nonce }), () => {
+    const optional = { temporaryFile: temporaryNameOf(snapshotName({ index, term })), isSkipped: false };
+    const operations = writeSnapshotFile(snapshot, { identity: this.identity, nonce: this.nonce });
+    const work = this.backgroundWork(operations, () => {
+      if (optional.isSkipped) return;
       this.mayPrune = true;
       // A later snapshot from the leader may have replaced the log meanwhile.
       const latest = this.position.snapshots[this.position.snapshots.length - 1];
       if (latest === undefined || latest.index < index) this.due.push({ type: "compacted", index, term });
       this.snapshotFiles.add(snapshotName({ index, term }));
     });
+    return { ...work, optional };
   }
 
   /** Whether a saved snapshot needs an append, even an empty one. */
@@ -296,6 +308,7 @@ export class Wal {
     const isSpare = this.spare === "ready";
     const from = isSpare ? SPARE_FILE : `${to}.new`;
     if (isSpare) this.spare = "taken";
+    if (this.spare === "skipped") this.spare = "none";
     return [
       ...(isSpare ? [] : [{ type: "create" as const, name: from, length: Math.max(this.segmentBytes, bytes.length) }]),
       ...named(bytes, { from, to }),
@@ -359,9 +372,11 @@ export class Wal {
       { type: "create", name: SPARE_FILE, length: this.segmentBytes },
       { type: "sync", name: SPARE_FILE },
     ];
-    return this.backgroundWork(operations, () => {
-      this.spare = "ready";
+    const optional = { temporaryFile: SPARE_FILE, isSkipped: false };
+    const work = this.backgroundWork(operations, () => {
+      this.spare = optional.isSkipped ? "skipped" : "ready";
     });
+    return { ...work, optional };
   }
 
   private raiseMark(): Work | undefined {

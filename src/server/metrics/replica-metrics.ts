@@ -133,8 +133,17 @@ function measureSnapshots(registry: Registry, now: () => number): ReplicaObserve
     send: measureTransfers(registry, "send", now),
     receive: measureTransfers(registry, "receive", now),
   };
+  const overruns = new Counter({
+    name: "keelson_catch_up_overruns_total",
+    help: "Snapshot transfers that must be repeated, because the writes in the meantime exceeded a limit of the log.",
+    labelNames: ["limit"],
+    registers: [registry],
+  });
+  // Prometheus sees the first increase only if the series already exists.
+  for (const limit of ["size", "memory", "disk"]) overruns.inc({ limit }, 0);
   let savingSince = 0;
   return {
+    catchUpOverrun: (_follower, { kind }) => overruns.inc({ limit: kind }),
     savingSnapshot() {
       savingSince = now();
     },

@@ -4,15 +4,12 @@ import { test } from "node:test";
 import { CrashDisk } from "../../../lab/simulator/index.ts";
 import { type Entry, membershipOf, RaftNode } from "../../../raft/index.ts";
 import { Wal } from "../../wal/index.ts";
-import { LogCompactor } from "./log-compactor.ts";
+import { type CompactionLimits, LogCompactor } from "./log-compactor.ts";
 
 const ADDED_AT = 5;
 
-/**
- * A member that was added with entry 5 and has applied everything up to `applied`, with limits that always want a
- * compaction.
- */
-function joined(applied: number): LogCompactor {
+/** A member that was added with entry 5 and has applied everything up to `applied`. */
+function joinedParts(applied: number): { readonly node: RaftNode; readonly wal: Wal } {
   const entries = Array.from({ length: applied }, (_, at): Entry => {
     const place = { index: at + 1, term: 1 };
     if (place.index !== ADDED_AT) return { ...place, type: "no-op" };
@@ -26,17 +23,95 @@ function joined(applied: number): LogCompactor {
   const written = wal.append([{ snapshot: undefined, entries, hardState }]);
   for (const operation of written?.operations ?? []) disk.run(operation);
   written?.done();
-  return new LogCompactor(new RaftNode({ id: "d", seed: "1" }, storage, 0), wal, {
+  return { node: new RaftNode({ id: "d", seed: "1" }, storage, 0), wal };
+}
+
+/** The compactor of such a member, with limits that always call for a compaction. */
+function joined(applied: number): LogCompactor {
+  const { node, wal } = joinedParts(applied);
+  return new LogCompactor(node, wal, {
     snapshotCount: 1,
     keepEntries: 0,
     logBytesMax: Number.MAX_SAFE_INTEGER,
   });
 }
 
-const store = { engine: "a", isStreaming: false, beganFull: false, freeBytes: Number.POSITIVE_INFINITY };
+const store = { engine: "a", beganFull: false, freeBytes: Number.POSITIVE_INFINITY };
 
 test("a member that joined later keeps its log until it knows the voters", () => {
   assert.equal(joined(ADDED_AT - 1).start({ ...store, durableIndex: ADDED_AT - 1 }), undefined);
   assert.equal(joined(ADDED_AT + 2).start({ ...store, durableIndex: ADDED_AT - 1 }), undefined);
   assert.notEqual(joined(ADDED_AT).start({ ...store, durableIndex: ADDED_AT }), undefined);
+});
+
+const LAST = 4000;
+
+/** A log of LAST entries of 24 bytes, and a follower that is receiving the snapshot at index 100. */
+function withFollower(limits: Partial<CompactionLimits> = {}, freeBytes = store.freeBytes) {
+  const { node, wal } = joinedParts(LAST);
+  const follower = { id: "a", index: 100, needsSnapshot: true, silentTimeouts: 0 };
+  Object.defineProperty(node, "followerPositions", { value: [follower] });
+  const overruns: string[] = [];
+  const allLimits = { snapshotCount: 10, keepEntries: 5, logBytesMax: 1e9, ...limits };
+  const compactor = new LogCompactor(node, wal, allLimits, { catchUpOverrun: (_, { kind }) => overruns.push(kind) });
+  const start = () => compactor.start({ ...store, durableIndex: LAST, freeBytes });
+  /** Returns the last compacted index. */
+  const compact = (started = start()): number => {
+    started?.work.done();
+    started?.done();
+    return node.firstIndex - 1;
+  };
+  return { compactor, follower, overruns, start, compact };
+}
+
+test("the entry count spares the entries that a follower needs after its snapshot", () => {
+  const { follower, compact, overruns } = withFollower();
+  assert.equal(compact(), 100);
+  Object.assign(follower, { needsSnapshot: false, silentTimeouts: 20 });
+  assert.equal(compact(), 100);
+  Object.assign(follower, { index: 2000, silentTimeouts: 0 });
+  assert.equal(compact(), 2000);
+  follower.index = LAST;
+  assert.equal(compact(), LAST - 5);
+  assert.deepEqual(overruns, []);
+});
+
+test("a follower that returns while the snapshot is being saved keeps its entries", () => {
+  const { follower, start, compact } = withFollower();
+  follower.silentTimeouts = 100;
+  const started = start();
+  follower.silentTimeouts = 0;
+  assert.equal(compact(started), 100);
+  follower.index = 2000;
+  assert.equal(start(), undefined, "an older snapshot is never saved");
+});
+
+for (const [kind, limits, freeBytes] of [
+  ["size", { logBytesMax: 10_000 }, undefined],
+  ["memory", { memoryBytesMax: 1_000_000 }, undefined],
+  ["disk", {}, 1_000_000],
+] as const) {
+  test(`the ${kind} limit overrides a follower that makes no progress, and is reported`, () => {
+    const { compact, overruns } = withFollower(limits, freeBytes);
+    assert.equal(compact(), LAST - 5);
+    assert.deepEqual(overruns, [kind]);
+  });
+
+  test(`the ${kind} limit spares a follower whose backlog fits`, () => {
+    const { follower, compact, overruns } = withFollower(limits, freeBytes);
+    follower.index = LAST - 300;
+    assert.equal(compact(), LAST - 300);
+    assert.deepEqual(overruns, []);
+  });
+}
+
+test("a snapshot without disk space compacts nothing, and is retried after a delay", () => {
+  const { compactor, start, compact } = withFollower();
+  const started = start();
+  assert.ok(started?.work.optional);
+  started.work.optional.isSkipped = true;
+  assert.equal(compact(started), 0);
+  assert.equal(start(), undefined);
+  for (let tick = 0; tick < 10; tick++) compactor.tick();
+  assert.equal(compact(), 100);
 });

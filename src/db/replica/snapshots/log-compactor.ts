@@ -1,29 +1,42 @@
 // Log compaction: drops entries that the engine holds durably and that followers don't need. Raft's snapshot is only a
 // SnapshotRef, so this writes one small file, whatever the size of the store.
-import { type LogIndex, members, type RaftNode } from "../../../raft/index.ts";
+//
+// A follower that receives a snapshot also needs every entry that is written during the transfer. If the leader dropped
+// those entries, the follower would need another snapshot, and so on for as long as the writes continue. Therefore the
+// entry count never drops entries that an active follower needs. Only the memory and disk limits do, which also bounds
+// the cost of a follower that responds but makes no progress.
+import { type FollowerPosition, type LogIndex, members, type RaftNode } from "../../../raft/index.ts";
 import type { Wal, Work } from "../../wal/index.ts";
-import type { ReplicaObserver } from "../observer.ts";
+import type { LogLimit, ReplicaObserver } from "../observer.ts";
+import { ActiveFollowers } from "./active-followers.ts";
 import { encodeSnapshotRef } from "./snapshot-ref.ts";
+import type { SnapshotSender } from "./snapshot-sender.ts";
 
 /** The log on disk goes back two snapshots, so it grows to one and a half times this share of the free space. */
 const FREE_SHARE = 1 / 4;
 const LOG_BYTES_MIN = 64 * 1024;
+/** An estimate of the heap that an entry's objects use. For a small entry, this is more than its counted bytes. */
+const ENTRY_HEAP_BYTES = 256;
+/** The share of `memoryBytesMax` for the objects of the entries that are retained beyond the entry count. */
+const HEAP_SHARE = 1 / 4;
+/** The delay before another attempt to save a snapshot on a full disk. */
+const RETRY_TICKS = 10;
 
 export interface CompactionLimits {
   /** The log is compacted when it has this many entries beyond `keepEntries`. */
   readonly snapshotCount: number;
   /** Kept for followers that lag a little. */
   readonly keepEntries: number;
-  /** A larger log is compacted to about half, whatever that leaves for followers. */
+  /** A larger log is compacted even if followers need its entries. */
   readonly logBytesMax: number;
+  /** See SpaceLimits.memoryBytesMax. */
+  readonly memoryBytesMax?: number;
 }
 
 export interface StoreInUse {
   readonly engine: string;
   /** The engine holds everything up to this index durably. */
   readonly durableIndex: LogIndex;
-  /** The store is being sent to a follower. */
-  readonly isStreaming: boolean;
   /** The store had data before the first entry of the log, as backups restored by release 0.1.0 do. */
   readonly beganFull: boolean;
   /** The free bytes of the disk, if it is watched. */
@@ -35,46 +48,125 @@ export class LogCompactor {
   private readonly wal: Wal;
   private readonly limits: CompactionLimits;
   private readonly observer: ReplicaObserver;
+  private readonly sender: Pick<SnapshotSender, "storeIndexFor"> | undefined;
+  private readonly followers: ActiveFollowers;
+  /** The index of the last snapshot that this compactor saved. */
+  private savedIndex: LogIndex = 0;
+  private ticksUntilRetry = 0;
 
-  constructor(node: RaftNode, wal: Wal, limits: CompactionLimits, observer: ReplicaObserver = {}) {
+  constructor(
+    node: RaftNode,
+    wal: Wal,
+    limits: CompactionLimits,
+    observer: ReplicaObserver = {},
+    sender?: Pick<SnapshotSender, "storeIndexFor">,
+  ) {
     this.observer = observer;
     this.node = node;
     this.wal = wal;
     this.limits = limits;
+    this.sender = sender;
+    this.followers = new ActiveFollowers(node, limits.keepEntries);
   }
 
-  /**
-   * The work that makes the next snapshot durable, if one is due; call `done` when it is. While the store is being sent
-   * to a follower, only a log that is too large is compacted.
-   */
+  tick(): void {
+    if (this.ticksUntilRetry > 0) this.ticksUntilRetry--;
+  }
+
+  /** Returns the work that saves the next snapshot, if one is due. Call `done` when the work has finished. */
   start(state: StoreInUse): { readonly work: Work; readonly done: () => void } | undefined {
-    const { engine, durableIndex } = state;
-    const index = this.target(state);
-    if (index === undefined) return undefined;
+    const { engine, durableIndex, freeBytes } = state;
+    const exceeded = this.limitExceededAfter(this.node.firstIndex - 1, freeBytes);
+    const index = this.target(state, { isLarge: exceeded !== undefined });
+    if (index === undefined || this.ticksUntilRetry > 0) return undefined;
     const ref = encodeSnapshotRef({ engine, appliedIndex: durableIndex });
     const work = this.wal.saveSnapshot(this.node.snapshotAt({ index, state: ref }));
     this.observer.savingSnapshot?.();
     const done = (): void => {
+      if (work.optional?.isSkipped) {
+        this.ticksUntilRetry = RETRY_TICKS;
+        this.observer.skippedSnapshot?.();
+        return;
+      }
       this.observer.savedSnapshot?.();
-      this.node.compact({ index, state: ref, keepEntries: 0 });
+      this.savedIndex = index;
+      if (exceeded !== undefined) this.reportOverruns(index, exceeded);
+      // A follower may have returned while the snapshot was being saved.
+      const isForced = exceeded !== undefined || this.mustDropFirstEntry(state);
+      const keepEntries = isForced ? 0 : Math.max(0, index - this.lastUnneeded());
+      this.node.compact({ index, state: ref, keepEntries });
     };
     return { work, done };
   }
 
-  private target({ durableIndex, isStreaming, beganFull, freeBytes }: StoreInUse): LogIndex | undefined {
-    const { firstIndex, lastApplied, logBytes } = this.node;
-    const { snapshotCount, keepEntries, logBytesMax } = this.limits;
+  private target(state: StoreInUse, { isLarge }: { readonly isLarge: boolean }): LogIndex | undefined {
+    const { durableIndex, freeBytes } = state;
+    const { firstIndex, lastApplied } = this.node;
     const forgettable = Math.min(durableIndex, lastApplied);
-    // If the log began at entry 1, an empty member would replay it and miss the restored data. Force a snapshot.
-    if (beganFull && firstIndex === 1 && forgettable >= 1) return 1;
-    const isLong = lastApplied - firstIndex + 1 >= snapshotCount + keepEntries && !isStreaming;
-    const isLarge =
-      logBytes > Math.min(logBytesMax, Math.max(LOG_BYTES_MIN, FREE_SHARE * (freeBytes - this.wal.reserveBytes)));
-    if (!isLong && !isLarge) return undefined;
-    const kept = isLarge ? Math.min(keepEntries, Math.floor((lastApplied - firstIndex) / 2)) : keepEntries;
-    const index = Math.min(forgettable, lastApplied - kept);
+    if (this.mustDropFirstEntry(state) && forgettable >= 1) return 1;
+    const wanted = isLarge ? this.targetBySize(freeBytes) : this.targetByCount();
+    if (wanted === undefined) return undefined;
+    const index = Math.min(forgettable, wanted);
+    if (index <= this.savedIndex) return undefined;
     // A member that joined later doesn't know the voters from before it was added. A snapshot must not say that there
     // were none.
     return index >= firstIndex && members(this.node.membershipAt(index)).length > 0 ? index : undefined;
+  }
+
+  /** If the log began at entry 1, an empty member would replay it and miss the restored data. */
+  private mustDropFirstEntry({ beganFull }: StoreInUse): boolean {
+    return beganFull && this.node.firstIndex === 1;
+  }
+
+  private targetByCount(): LogIndex | undefined {
+    const { firstIndex, lastApplied } = this.node;
+    const { snapshotCount, keepEntries } = this.limits;
+    const index = Math.min(lastApplied - keepEntries, this.lastUnneeded());
+    // The entries that a lagging follower needs don't count towards the length of the log.
+    const lastCounted = index < lastApplied - keepEntries ? index : lastApplied;
+    return lastCounted - firstIndex + 1 >= snapshotCount + keepEntries ? index : undefined;
+  }
+
+  /** The last index that no active follower needs; Infinity if there is no such follower. */
+  private lastUnneeded(): LogIndex {
+    return Math.min(...this.followers.poll().map(({ index }) => index));
+  }
+
+  /** Drops at least half of the log, except for the entries of followers whose backlog is within the limits. */
+  private targetBySize(freeBytes: number): LogIndex {
+    const { firstIndex, lastApplied } = this.node;
+    const kept = Math.min(this.limits.keepEntries, Math.floor((lastApplied - firstIndex) / 2));
+    const affordable = this.followers
+      .poll()
+      .map((follower) => this.resumeIndexOf(follower))
+      .filter((index) => index > this.savedIndex && this.limitExceededAfter(index, freeBytes) === undefined);
+    return Math.min(lastApplied - kept, ...affordable);
+  }
+
+  /** A store that is being sent is newer than Raft's snapshot, so its receiver can do without the entries between. */
+  private resumeIndexOf({ id, index }: FollowerPosition): LogIndex {
+    return Math.max(index, Math.min(this.sender?.storeIndexFor(id) ?? 0, this.node.lastApplied));
+  }
+
+  /** Returns the limit that the entries after `index` exceed, if any. */
+  private limitExceededAfter(index: LogIndex, freeBytes: number): LogLimit | undefined {
+    const { snapshotCount, keepEntries, logBytesMax, memoryBytesMax = 0 } = this.limits;
+    const diskBytesMax = Math.max(LOG_BYTES_MIN, FREE_SHARE * (freeBytes - this.wal.reserveBytes));
+    const bytes = Math.min(logBytesMax, diskBytesMax);
+    if (this.node.logBytesAfter(index) > bytes) return { kind: diskBytesMax < logBytesMax ? "disk" : "size", bytes };
+    const extraEntries = this.node.lastApplied - index - snapshotCount - keepEntries;
+    const heapBytesMax = HEAP_SHARE * memoryBytesMax;
+    if (heapBytesMax > 0 && extraEntries * ENTRY_HEAP_BYTES > heapBytesMax)
+      return { kind: "memory", bytes: heapBytesMax };
+    return undefined;
+  }
+
+  /** Reports each follower whose snapshot transfer is wasted by a compaction up to `index`, once per transfer. */
+  private reportOverruns(index: LogIndex, limit: LogLimit): void {
+    for (const follower of this.followers.poll()) {
+      const firstNeeded = this.resumeIndexOf(follower) + 1;
+      const losesEntries = firstNeeded >= this.node.firstIndex && firstNeeded <= index;
+      if (losesEntries && this.followers.isCatchingUp(follower.id)) this.observer.catchUpOverrun?.(follower.id, limit);
+    }
   }
 }

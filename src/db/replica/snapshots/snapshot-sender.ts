@@ -95,7 +95,7 @@ export class SnapshotSender {
   pass(message: InstallSnapshot): InstallSnapshot {
     if (message.chunk.length === 0) return message;
     const stream = this.streamFor(message);
-    if (stream.isDurable) return message;
+    if (stream.isDurable) return this.connectedToLog(message, stream);
     stream.held = message;
     return { ...message, chunk: NO_BYTES };
   }
@@ -124,7 +124,7 @@ export class SnapshotSender {
     }
     if (state === "durable" && !stream.isDurable) {
       stream.isDurable = true;
-      if (stream.held !== undefined) this.outbox.messages.push(stream.held);
+      if (stream.held !== undefined) this.outbox.messages.push(this.connectedToLog(stream.held, stream));
       stream.held = undefined;
     }
     this.sendWhatFits(from, stream);
@@ -135,6 +135,11 @@ export class SnapshotSender {
     this.close(follower);
   }
 
+  /** Returns the applied index of the store that is being sent to the follower, if any. */
+  storeIndexFor(follower: NodeId): LogIndex | undefined {
+    return this.streams.get(follower)?.appliedIndex;
+  }
+
   tick(): void {
     for (const [follower, stream] of this.streams) {
       stream.silentTicks++;
@@ -143,6 +148,19 @@ export class SnapshotSender {
       else if (stream.silentTicks - stream.queuedTicks >= GIVE_UP_TICKS) this.close(follower);
       else if (stream.silentTicks % RESEND_TICKS === 0) this.retry(follower, stream);
     }
+  }
+
+  /**
+   * If the log was compacted beyond Raft's snapshot during the transfer, the follower can't continue from that snapshot.
+   * The store that it has received is newer, so announce the store's index instead, provided that the log still has it.
+   */
+  private connectedToLog(message: InstallSnapshot, { appliedIndex }: Stream): InstallSnapshot {
+    const compactedIndex = this.node.firstIndex - 1;
+    const storeBridgesGap = message.lastIncludedIndex < compactedIndex && compactedIndex <= appliedIndex;
+    if (!storeBridgesGap || message.term !== this.node.term) return message;
+    const index = Math.min(appliedIndex, this.node.lastApplied);
+    const { lastIncludedIndex, lastIncludedTerm, membership } = this.node.snapshotAt({ index, state: NO_BYTES });
+    return { ...message, lastIncludedIndex, lastIncludedTerm, membership };
   }
 
   private mayBeQueued(follower: NodeId, { inFlight, isOutOfSync, silentTicks }: Stream): boolean {

@@ -24,12 +24,13 @@ export class Snapshots {
     },
   ) {
     const { self, node, outbox, limits, observer } = context;
-    this.compactor = new LogCompactor(node, parts.wal, limits, observer);
     this.sender = new SnapshotSender(self.node, { node, outbox, observer, openStore: parts.openStore }, limits);
+    this.compactor = new LogCompactor(node, parts.wal, limits, observer, this.sender);
     this.receiver = new SnapshotReceiver(self.node, { node, outbox, observer, ...parts });
   }
 
   tick(): void {
+    this.compactor.tick();
     this.sender.tick();
     this.receiver.tick();
   }

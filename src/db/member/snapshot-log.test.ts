@@ -1,0 +1,28 @@
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { withSnapshotLog } from "./snapshot-log.ts";
+
+function logged() {
+  const lines: string[] = [];
+  const write = (...parts: unknown[]) => void lines.push(String(parts.at(-1)));
+  return {
+    lines,
+    observer: withSnapshotLog(undefined, { log: { info: write, warn: write }, clock: { now: () => 0 } }),
+  };
+}
+
+test("each transfer is logged, except for rapid retries that are aborted", () => {
+  const { lines, observer } = logged();
+  for (const outcome of ["success", "failure", "failure", "failure", "success", "success"] as const) {
+    observer.transferBegan?.({ direction: "send", peer: "a" });
+    observer.transferEnded?.({ direction: "send", peer: "a" }, outcome);
+  }
+  const verbs = lines.map((line) => line.split(" ")[0]).join(" ");
+  assert.equal(verbs, "started finished started aborted started aborted finished started finished");
+});
+
+test("the warning about an overrun names the setting to change", () => {
+  const { lines, observer } = logged();
+  observer.catchUpOverrun?.("a", { kind: "size", bytes: 1000 });
+  assert.match(lines.join(), /another snapshot.*raise --max-log-bytes/);
+});

@@ -1,0 +1,57 @@
+// Writes snapshot transfers, and the problems of log compaction, to the member's log.
+import { type Clock, RepeatFilter } from "../../base/index.ts";
+import type { LogLimit, ReplicaObserver, SnapshotTransfer } from "../replica/index.ts";
+import type { EventLog } from "./ports.ts";
+
+const ACTIVITIES = { send: "sending a snapshot to a follower", receive: "receiving a snapshot from the leader" };
+
+const LIMIT_ADVICE: Readonly<Record<LogLimit["kind"], string>> = {
+  size: "the size limit of the log in memory; raise --max-log-bytes on every member",
+  memory:
+    "the memory for log entries; raise the memory limit and the heap size (NODE_OPTIONS=--max-old-space-size) of every member",
+  disk: "the log's share of the free disk space; free up space on the volume of --data-dir, enlarge the volume",
+};
+
+const SKIPPED = "log compaction is postponed, because the disk has no space for a snapshot file; free up disk space";
+
+/** Returns an observer that logs snapshot events, and passes all events on to `observer`, a plain object. */
+export function withSnapshotLog(
+  observer: ReplicaObserver | undefined,
+  { log, clock }: { readonly log: Pick<EventLog, "info" | "warn">; readonly clock: Pick<Clock, "now"> },
+): ReplicaObserver {
+  /** The current transfer of each peer, or its last one if that was aborted. */
+  const transfers = new Map<string, { readonly startedAt: number; readonly isLogged: boolean }>();
+  const keyOf = ({ direction, peer }: SnapshotTransfer): string => `${direction} ${peer}`;
+  const repeats = new RepeatFilter();
+  return {
+    ...observer,
+    transferBegan(transfer) {
+      observer?.transferBegan?.(transfer);
+      const key = keyOf(transfer);
+      // A transfer that the follower rejects is retried several times per second.
+      const isLogged = !transfers.has(key) || repeats.admits(key, clock.now());
+      transfers.set(key, { startedAt: clock.now(), isLogged });
+      if (isLogged) log.info({ peer: transfer.peer }, `started ${ACTIVITIES[transfer.direction]}`);
+    },
+    transferEnded(transfer, outcome) {
+      observer?.transferEnded?.(transfer, outcome);
+      const { startedAt = clock.now(), isLogged = true } = transfers.get(keyOf(transfer)) ?? {};
+      if (outcome === "success") transfers.delete(keyOf(transfer));
+      else if (!isLogged) return;
+      const ms = Math.round(clock.now() - startedAt);
+      const verb = outcome === "success" ? "finished" : "aborted";
+      log.info({ peer: transfer.peer, ms }, `${verb} ${ACTIVITIES[transfer.direction]}`);
+    },
+    catchUpOverrun(peer, limit) {
+      observer?.catchUpOverrun?.(peer, limit);
+      log.warn(
+        { peer, limit: limit.kind, limitBytes: Math.floor(limit.bytes) },
+        `a follower will need another snapshot, because the writes during its catch-up exceeded ${LIMIT_ADVICE[limit.kind]}, or reduce the write rate`,
+      );
+    },
+    skippedSnapshot() {
+      observer?.skippedSnapshot?.();
+      if (repeats.admits(SKIPPED, clock.now())) log.warn(SKIPPED);
+    },
+  };
+}
