@@ -1,11 +1,12 @@
 // A store at its quota: fills three members with small keys in random order. Then it reads all keys in one range, takes a backup, restarts a
-// follower and adds a member. Exits with status 1 if that caused an election in this checkout's cluster.
+// follower and adds a member. Writes continue while the member joins. Exits with status 1 if this checkout's cluster had an election,
+// or sent the new member more than one snapshot.
 //
-//   node bench/full-store.ts [--keys 7000000] [--sides keelson,etcd]
+//   node bench/full-store.ts [--keys 7000000] [--sides keelson,etcd] [--writes-per-second 1000]
 //
 // A side is `keelson`, `etcd`, or the directory of an earlier release after its `npm run setup`. The default number of keys fills 99 % of
 // the default quota. Each row shows the members that do the work of a step: their mean CPU time, and the maximum of the other figures.
-// The memory leaves out mapped files. With fewer than a million keys, a new member may receive the log instead of the store.
+// The memory leaves out mapped files. With fewer than 16,000 keys, a new member may receive the log instead of the store.
 import { once } from "node:events";
 import { connect } from "node:http2";
 import path from "node:path";
@@ -25,6 +26,11 @@ import { Turns } from "./turns.ts";
 const VALUE = new Uint8Array(256).fill(0x61);
 const PUTS_PER_TXN = 100;
 const WRITERS = 8;
+/** The writes during the join overwrite this many keys, and at most as many are in flight. */
+const LOAD_KEYS = 256;
+const LOAD_VALUE = new Uint8Array(16);
+/** By default, a member compacts its log at 15,000 entries. */
+const COMPACTING_WRITES = 16_000;
 const SAMPLE_MS = 100;
 /** Members commit their last rows within this time. */
 const SETTLE_MS = 2000;
@@ -37,9 +43,15 @@ const ETCD_FLAGS = ["--quota-backend-bytes", "8000000000", "--snapshot-count", "
 type Rows = Readonly<Record<string, readonly MemberProcess[]>>;
 
 const { values: flags } = parseArgs({
-  options: { keys: { type: "string", default: "7000000" }, sides: { type: "string", default: "keelson,etcd" } },
+  options: {
+    keys: { type: "string", default: "7000000" },
+    sides: { type: "string", default: "keelson,etcd" },
+    "writes-per-second": { type: "string", default: "1000" },
+  },
 });
 const keys = wholeNumber("keys", flags.keys);
+const writesPerSecond = wholeNumber("writes-per-second", flags["writes-per-second"]);
+const joinReports: string[] = [];
 const turns = new Turns();
 
 console.log(`${keys} keys of 16 bytes, values of ${VALUE.length}\n`);
@@ -48,6 +60,7 @@ console.log(
 );
 console.log("|---|---|---:|---:|---:|---:|---:|---:|");
 for (const side of flags.sides.split(",")) await run(side);
+console.log(`\n${joinReports.join("\n")}`);
 
 async function run(side: string): Promise<void> {
   const options = optionsOf(side);
@@ -64,13 +77,53 @@ async function run(side: string): Promise<void> {
   await follower.kill();
   await step({ restart: [follower] }, () => start(follower));
 
+  await using client = new Client({ endpoints: cluster.clientUrls });
+  const write = (number: number) => client.put(`load/${number % LOAD_KEYS}`, LOAD_VALUE);
+  // Otherwise the new member of a small cluster would receive the log instead of a snapshot.
+  await repeat(LOAD_KEYS, times(Math.min(keys, COMPACTING_WRITES)), write);
+
   const joiner = await cluster.createJoiner("m4");
   joiner.checkout = options.checkout;
   joiner.addFlags(...(options.flags ?? []));
   const sender = await leader();
   // Refused until the restarted member has been connected for some seconds.
   await eventually("the member is added", () => post(sender, "cluster/member/add", { peerURLs: [joiner.peerUrl] }));
-  await step({ "a new member": [joiner], "its leader": [sender] }, () => start(joiner));
+  const load = await underLoad(write, () =>
+    step({ "a new member": [joiner], "its leader": [sender] }, () => start(joiner)),
+  );
+  const snapshots = await snapshotsReceived(joiner);
+  if (snapshots > 1 && side === "keelson") process.exitCode = 1;
+  joinReports.push(`${side}: the new member caught up under ${load}; snapshots: ${snapshots}`);
+}
+
+/** Calls `write` at the requested rate until `work` has finished. Returns a description of the achieved load. */
+async function underLoad(write: (number: number) => Promise<unknown>, work: () => Promise<void>): Promise<string> {
+  const began = performance.now();
+  let [acknowledged, errors] = [0, 0];
+  let isWriting = writesPerSecond > 0;
+  const writeOnSchedule = async (number: number): Promise<void> => {
+    await delay(Math.max(0, began + (1000 * number) / writesPerSecond - performance.now()));
+    await write(number).then(
+      () => acknowledged++,
+      () => errors++,
+    );
+  };
+  const writers = repeat(Math.min(LOAD_KEYS, writesPerSecond), () => isWriting, writeOnSchedule);
+  try {
+    await work();
+    const rate = Math.round((1000 * acknowledged) / (performance.now() - began));
+    return `${rate} writes per second (${writesPerSecond} requested, ${errors} errors)`;
+  } finally {
+    isWriting = false;
+    await writers;
+  }
+}
+
+/** Includes aborted transfers, and one that is still in progress. */
+async function snapshotsReceived({ clientUrl }: MemberProcess): Promise<number> {
+  const metrics = await (await fetch(`${clientUrl}/metrics`)).text();
+  const series = metrics.matchAll(/^etcd_network_snapshot_receive_(?:success|failures|inflights_total)\{.*\} (\d+)$/gm);
+  return [...series].reduce((sum, [, count]) => sum + Number(count), 0);
 }
 
 function optionsOf(side: string): ClusterOptions {
