@@ -102,6 +102,9 @@ export const DATABASE_RULES = {
   "everybody comes back": {
     meaning: "All members run and catch up.",
   },
+  "a member catches up under writes": {
+    meaning: "A returning member needs only one snapshot, and catches up while writes continue.",
+  },
   "the log names the first members": {
     meaning: "A leader has written the first members into the log, so the membership can change.",
   },

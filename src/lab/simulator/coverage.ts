@@ -112,6 +112,7 @@ const ofDatabase = [
   "damaged log refused",
   "store behind its log at a start",
   "store taken over from the leader",
+  "catch-up under writes",
   "member added as a learner",
   "learner promoted",
   "member added as a voter",

@@ -176,9 +176,14 @@ const leaseStresses: readonly {
 const SPARES = 6;
 
 function drawMembers(prng: Prng, seed: string): RunSettings {
-  const settings = drawDatabase(prng);
+  const settings = withCatchUpCheck(new Prng(`${seed}/catch-up`), drawDatabase(prng));
   const paced = prng.chance(0.5) ? outOfStep(prng, settings) : settings;
   return withCoincidences(new Prng(`${seed}/coincidences`), withLargeRevisions(new Prng(`${seed}/revisions`), paced));
+}
+
+/** The check makes a run longer, so only some seeds have it. */
+function withCatchUpCheck(prng: Prng, settings: DatabaseRun): DatabaseRun {
+  return prng.chance(0.3) ? { ...settings, database: { ...settings.database, checksCatchUp: true } } : settings;
 }
 
 /** No simulated revision has a thousand events. In some seeds, watchers treat small ones as they treat those. */

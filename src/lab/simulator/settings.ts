@@ -102,6 +102,8 @@ export interface DatabaseSettings {
    * once.
    */
   readonly knowsVersions?: boolean;
+  /** The liveness phase also checks that a follower catches up with one snapshot while writes continue. */
+  readonly checksCatchUp?: boolean;
 }
 
 /**

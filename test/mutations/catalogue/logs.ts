@@ -100,6 +100,20 @@ export const logBugs: readonly PlantedBug[] = [
   ),
   memberBug(
     {
+      name: "endless-snapshots",
+      number: 801,
+      does: "the leader retains its log only until a follower has installed the snapshot, so the follower needs another one",
+      kind: "L",
+      ceiling: 200,
+    },
+    [
+      "db/replica/snapshots/log-compactor.ts",
+      "return Math.min(...this.followers.poll().map(({ index }) => index));",
+      "return this.node.isSendingSnapshot ? 0 : Number.POSITIVE_INFINITY;",
+    ],
+  ),
+  memberBug(
+    {
       name: "segments-removed-too-early",
       number: 229,
       does: "segments are removed when a snapshot is about to stand for them, not when it does",

@@ -23,6 +23,7 @@ import type { Environment, MachineIdentity, SimulatedMachine } from "../machine/
 import { belongsTo } from "../quorums.ts";
 import type { DatabaseSettings } from "../settings.ts";
 import type { ChaosPorts, QuiescingWorld, StoreContents, System, SystemFaults } from "../system.ts";
+import { checkCatchUp } from "./catch-up.ts";
 import { attributesOf, describeCommand } from "./commands.ts";
 import { memberContents } from "./contents.ts";
 import { DatabaseChaos } from "./database-chaos.ts";
@@ -181,6 +182,10 @@ export class DatabaseSystem implements System, MemberListener {
 
   end(world: QuiescingWorld, history: ClientHistory): void {
     quiesce(world, this.members, this.#world.seed);
+    if (this.#settings.checksCatchUp === true) {
+      checkCatchUp(world, this.members, this.#world);
+      quiesce(world, this.members, this.#world.seed);
+    }
     // A lease may still expire while the watchers catch up.
     const newest = (): number =>
       Math.max(...runningMembers(this.members).map(({ running }) => running.replica.watchable.store.revision));

@@ -171,6 +171,7 @@ const database = z.strictObject({
   installMs: ms.optional(),
   requestTimeoutMs: ms.optional(),
   version: whole(1, defaultDatabase.version).optional(),
+  checksCatchUp: z.boolean().optional(),
   knowsVersions: z.boolean().optional(),
 });
 
