@@ -17,6 +17,7 @@ export { estimateDataBytes, requireSpaceForCopy } from "./lmdb/lmdb-space.ts";
 export { loadLmdb } from "./lmdb/load-lmdb.ts";
 export { truncateUnused } from "./lmdb/page-checks.ts";
 export { NodeDisk } from "./node-disk.ts";
+export { isOutOfSpace } from "./out-of-space.ts";
 export { ClusterSecret, SECRET_CHARS_MIN } from "./peers/cluster-secret.ts";
 export { rejectConnection } from "./peers/incoming-connection.ts";
 export {

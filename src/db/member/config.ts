@@ -23,6 +23,8 @@ export interface MemberConfig {
   /** Under "auto", how long the first election after a restart waits for all voters. Default: ten election timeouts. */
   readonly firstElectionWaitMs?: number | undefined;
   readonly snapshotCount: number;
+  /** See ReplicaLimits.logBytesMax. Default: `memory.writeBytes`. */
+  readonly logBytesMax?: number;
   readonly strictReconfigCheck: boolean;
   readonly learnersMax: number;
   /** Infinity: no quota. */
@@ -106,7 +108,7 @@ export function replicaOptions(
     limits: {
       quotaBytes: Number.isFinite(quotaBytes) ? quotaBytes : 0,
       memoryBytesMax: storeBytes,
-      logBytesMax: writeBytes,
+      logBytesMax: config.logBytesMax ?? writeBytes,
       unflushedBytesMax: writeBytes,
       pendingBytesMax: Math.max(writeBytes, commandBytesMax),
       snapshotCount,

@@ -152,6 +152,12 @@ export const FLAGS = {
     "0",
     "maximum size of the store in bytes, above which writes are rejected; up to 64 GiB, -1: no quota; default: 2 GiB",
   ),
+  "max-log-bytes": flag(
+    "limits",
+    integerValue({ from: 0, to: 64 * 1024 ** 3 }),
+    "0",
+    "maximum size of the Raft log in memory, which must hold the writes made while a follower catches up; default: 128 MiB, or less under a memory limit",
+  ),
   "auto-compaction-mode": flag(
     "limits",
     choiceValue(["periodic", "revision"]),

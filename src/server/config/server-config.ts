@@ -140,6 +140,7 @@ function configOf(values: FlagValues, gathered: GatheredSettings): ServerConfig 
     dataDir: values["data-dir"] || `${values.name}.etcd`,
     walDir: values["wal-dir"] || undefined,
     snapshotCount: values["snapshot-count"] || Number(FLAGS["snapshot-count"].default),
+    ...(values["max-log-bytes"] > 0 && { logBytesMax: values["max-log-bytes"] }),
     heartbeatIntervalMs: values["heartbeat-interval"],
     electionTimeoutMs: values["election-timeout"],
     firstElectionWaitMs: values["first-election-wait"] < 0 ? undefined : values["first-election-wait"],

@@ -1,14 +1,10 @@
 // The errors of a member's files at its start. A full disk is distinguished from the others: the member can still serve
 // reads (read-only-server.ts).
-import { constants } from "node:os";
 import { isSystemError, messageOf } from "../../base/index.ts";
-import { diskFullMessage, loadLmdb } from "../../db/adapters/index.ts";
+import { diskFullMessage, isOutOfSpace, loadLmdb } from "../../db/adapters/index.ts";
 import { CorruptionError, IncompatibleError, StorageError } from "../../db/wal/index.ts";
 import { ServerConfigError } from "../config/config-error.ts";
 import type { ServerConfig } from "../config/server-config.ts";
-
-/** The system's errors for missing space: on the disk, or under `ulimit -f`. */
-const DISK_FULL_CODES: readonly unknown[] = ["ENOSPC", "EFBIG"];
 
 class DiskFullError extends StorageError {}
 
@@ -32,12 +28,7 @@ export function requireFreeSpace(directory: string): void {
 
 /** Whether a full disk kept a member from starting. */
 export function isDiskFull(error: unknown): boolean {
-  if (error instanceof DiskFullError) return true;
-  const cause = error instanceof StorageError ? error.cause : error;
-  if (!(cause instanceof Error)) return false;
-  const { code, errno }: NodeJS.ErrnoException = cause;
-  // Node has no code for an exceeded disk quota. It reports "Unknown system error -122".
-  return DISK_FULL_CODES.includes(code) || errno === -constants.errno.EDQUOT;
+  return error instanceof DiskFullError || isOutOfSpace(error);
 }
 
 /**
