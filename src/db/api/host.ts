@@ -10,6 +10,7 @@ import { BcryptThreads } from "./access/bcrypt-threads.ts";
 import type { PasswordHasher } from "./access/passwords.ts";
 import { Scheduler } from "./scheduler.ts";
 import { Semaphore } from "./semaphore.ts";
+import { SendQueues } from "./send-queues.ts";
 
 /**
  * Tasks in the pool share. Fewer would slow clients with JWTs: a permit is released only when the event loop has seen
@@ -39,6 +40,8 @@ export interface ApiHost {
    * however many requests arrive.
    */
   readonly poolShare: Semaphore;
+  /** Consults the operating system only for real sockets. */
+  readonly sendQueues: Pick<SendQueues, "bytesOf">;
 }
 
 /** A host on `clock`. The parts that aren't given are Node's, and belong to this host alone. */
@@ -49,5 +52,6 @@ export function createApiHost(clock: Clock, given: Partial<Omit<ApiHost, "clock"
     randomBytes: given.randomBytes ?? randomBytes,
     hasher: given.hasher ?? new BcryptThreads(),
     poolShare: given.poolShare ?? new Semaphore({ permits: POOL_TASKS_MAX }),
+    sendQueues: given.sendQueues ?? new SendQueues(clock),
   };
 }

@@ -56,8 +56,17 @@ export class Encoded {
   /** Bytes of the message. */
   readonly length: number;
   readonly release: () => void;
+  /**
+   * Whether a compaction is waiting for `release`. Only the response to a read may define it, because the transport
+   * then aborts a stalled call with a retryable error.
+   */
+  readonly blocksCompaction: (() => boolean) | undefined;
 
-  constructor(chunks: Iterable<Uint8Array>, { length, release }: { length: number; release: () => void }) {
+  constructor(
+    chunks: Iterable<Uint8Array>,
+    { length, release, blocksCompaction }: { length: number; release: () => void; blocksCompaction?: () => boolean },
+  ) {
+    this.blocksCompaction = blocksCompaction;
     this.chunks = chunks;
     this.length = length;
     this.release = release;

@@ -179,13 +179,16 @@ export class JsonCall implements Call, Responses<Init> {
 
   /**
    * Writes a response, one chunk per turn. Otherwise a socket that accepts everything would block the event loop. Stops
-   * when the call is cancelled.
+   * when the call is cancelled. Rejects with RpcError if the client stalls; see Encoded for `blocksCompaction`.
    */
-  async write(chunks: Iterable<string>): Promise<void> {
+  async write(chunks: Iterable<string>, blocksCompaction?: () => boolean): Promise<void> {
+    const backlogBytes = (): Promise<number> =>
+      this.response.backlogBytes?.() ?? this.host.sendQueues.bytesOf(this.request.socket);
+    const reader = blocksCompaction && { blocksCompaction, backlogBytes };
     for (const chunk of chunks) {
       this.response.write(chunk);
       await this.host.scheduler.nextTurn();
-      await drainInTime(this, this.host.clock);
+      await drainInTime(this, this.host.clock, reader);
       if (this.isCancelled) return;
     }
   }

@@ -5,6 +5,8 @@ import { assert } from "../../../base/index.ts";
 
 /** A chunk ends with the field that reaches this length. */
 const CHUNK_CHARACTERS = 131_072;
+/** A larger value is split, because a socket reports progress only when a whole write is done. */
+const CHUNK_CHARACTERS_MAX = 2 * CHUNK_CHARACTERS;
 
 /**
  * The same text as toJsonText, in chunks. The input must be one message from our own encoders: the elements of a list
@@ -40,7 +42,8 @@ function* writeMessage(schema: DescMessage, { bytes, end, text }: Source): Gener
     }
     before = field;
     if (text.pending.length < CHUNK_CHARACTERS) continue;
-    yield text.pending;
+    for (let at = 0; at < text.pending.length; at += CHUNK_CHARACTERS_MAX)
+      yield text.pending.slice(at, at + CHUNK_CHARACTERS_MAX);
     text.pending = "";
   }
   text.pending += `${endOf(before, "")}}`;

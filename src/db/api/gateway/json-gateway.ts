@@ -117,7 +117,7 @@ export class JsonGateway {
       if (call.isCancelled) return;
       response.writeHead(200, { "content-type": "application/json" });
       if (answered instanceof Encoded) {
-        await call.write(jsonChunks(method.output, answered.chunks));
+        await call.write(jsonChunks(method.output, answered.chunks), answered.blocksCompaction);
       } else response.write(toJsonText(method.output, answered));
       response.end();
     } finally {

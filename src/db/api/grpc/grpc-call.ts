@@ -5,6 +5,7 @@ import { create, toBinary } from "@bufbuild/protobuf";
 import { AssertionError, messageOf, type Timer } from "../../../base/index.ts";
 import { RpcError } from "../../../protocol/etcd/index.ts";
 import {
+  ERROR,
   GrpcMessageReader,
   type HeaderField,
   prefixOf,
@@ -52,6 +53,8 @@ export interface CallConnection {
   answered(): void;
   /** Whether the client has too many unread responses, so that reads must wait. */
   isOverUnreadLimit(): boolean;
+  /** Resolves with the bytes in the kernel's send queue if the socket is congested, and otherwise with 0. */
+  congestedBytes?(): Promise<number>;
   /** Calls `resume` when the client has read more. */
   whenUnderLimit(resume: () => void): void;
   /** Closes the connection after an internal error that isn't the outcome of a call. */
@@ -60,6 +63,15 @@ export interface CallConnection {
   readonly client: string;
   /** See Call.certificateUser. */
   readonly certificateUser: () => string | undefined;
+}
+
+/** Resolves with the bytes that a stream is waiting for the client to read; see CursorReader. */
+export async function backlogBytesOf(
+  stream: ServerStream,
+  connection: Pick<CallConnection, "congestedBytes">,
+): Promise<number> {
+  const congestedBytes = (await connection.congestedBytes?.()) ?? 0;
+  return stream.queuedBytes + congestedBytes;
 }
 
 /** Serves one call. The connection reports what happens on its stream. */
@@ -300,6 +312,9 @@ export class GrpcCall implements StreamListener, Call, Responses<Init> {
 
   /** Encodes and sends the chunks of a large response as the client reads them. */
   private async sendChunks(answer: Encoded): Promise<void> {
+    const { blocksCompaction } = answer;
+    const backlogBytes = (): Promise<number> => backlogBytesOf(this.stream, this.connection);
+    const reader = blocksCompaction && { blocksCompaction, backlogBytes };
     try {
       if (answer.length > MESSAGE_BYTES_LIMIT) throw tooLarge(answer.length);
       this.begin();
@@ -308,11 +323,23 @@ export class GrpcCall implements StreamListener, Call, Responses<Init> {
         if (this.isOver) return;
         this.stream.sendData(chunk);
         this.connection.answered();
-        await drainInTime(this, this.connection.host.clock);
+        await drainInTime(this, this.connection.host.clock, reader);
       }
+    } catch (error) {
+      if (this.needsResetToRetry(error)) this.stream.reset(ERROR.refusedStream);
+      throw error;
     } finally {
       answer.release();
     }
+  }
+
+  /**
+   * grpc-go ignores a status that follows an incomplete message, and reports INTERNAL, which etcd's client never
+   * retries. It does repeat a call whose stream is refused, which is safe for a method that changes nothing.
+   */
+  private needsResetToRetry(error: unknown): boolean {
+    const isRetryable = this.method.isRepeatable && error instanceof RpcError && error.code === "unavailable";
+    return isRetryable && this.metadata("user-agent")?.includes("grpc-go/") === true;
   }
 
   /** Called from timers and promises, so it throws only errors that must stop the process. */

@@ -1,4 +1,4 @@
 // The server side of gRPC, over our own HTTP/2 (src/protocol/http2).
-export type { CallConnection } from "./grpc-call.ts";
+export { backlogBytesOf, type CallConnection } from "./grpc-call.ts";
 export { type GrpcOptions, openCall } from "./open-call.ts";
 export { isExpired, readTimeout } from "./request-headers.ts";

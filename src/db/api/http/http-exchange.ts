@@ -24,4 +24,6 @@ export interface HttpResponse extends Writable {
   writeHead(status: number, headers?: OutgoingHttpHeaders): this;
   /** Sends the headers before there is a body. */
   flushHeaders(): void;
+  /** See CursorReader. Absent if the response has the socket to itself. */
+  backlogBytes?(): Promise<number>;
 }

@@ -76,6 +76,7 @@ export class Http2Connection {
       },
       answered: () => this.countUnread(),
       isOverUnreadLimit: () => this.options.memory.unread.isOver(this.unread),
+      congestedBytes: async () => (this.isCongested ? options.host.sendQueues.bytesOf(socket) : 0),
       whenUnderLimit: (resume) => void this.waitingReads.push(resume),
       broken: (error) => this.broken(error),
       certificateUser: () => this.options.certificateUser?.(this.socket),

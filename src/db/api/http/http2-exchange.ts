@@ -11,7 +11,7 @@ import {
   type StreamListener,
 } from "../../../protocol/http2/index.ts";
 import type { ClientSocket } from "../client-socket.ts";
-import type { CallConnection } from "../grpc/index.ts";
+import { backlogBytesOf, type CallConnection } from "../grpc/index.ts";
 import { HIGH_WATER_BYTES } from "../service.ts";
 import type { HttpRequest, HttpResponse } from "./http-exchange.ts";
 
@@ -19,7 +19,7 @@ import type { HttpRequest, HttpResponse } from "./http-exchange.ts";
 const DROPPED_BYTES_MAX = 16_777_216;
 const CONTINUE = encodeHeaders([{ name: ":status", value: "100" }]);
 
-interface ExchangeConnection extends Pick<CallConnection, "host" | "held" | "answered" | "broken"> {
+interface ExchangeConnection extends Pick<CallConnection, "host" | "held" | "answered" | "broken" | "congestedBytes"> {
   readonly socket: ClientSocket;
 }
 
@@ -165,6 +165,10 @@ class Http2Response extends Writable implements HttpResponse {
     if (this.head === "sent") return;
     this.head = "sent";
     this.stream.sendHeaders(this.headerBlock());
+  }
+
+  backlogBytes(): Promise<number> {
+    return backlogBytesOf(this.stream, this.connection);
   }
 
   drained(): void {

@@ -36,7 +36,8 @@ const NO_IDS = new Uint8Array(0);
 
 /**
  * Reads a range from the store as etcdserverpb.RangeResponse. gRPC sends the length first, so the bytes of a large answer
- * are counted in the index, and its records are read while it is sent. Until then, compaction keeps them.
+ * are counted in the index, and its records are read while it is sent. Until then, compaction keeps them, unless
+ * the client stalls (see drain-timeout.ts).
  */
 export function* readRange(store: StoreReader, request: RangeRequest, headerAt: HeaderAt): Steps<Encoded | Refused> {
   const reading = store.openRange(request);
@@ -64,7 +65,11 @@ export function* readRange(store: StoreReader, request: RangeRequest, headerAt: 
       yield;
     }
     isKept = true;
-    return new Encoded(readAgain(reading, header), { length, release: () => reading.release() });
+    return new Encoded(readAgain(reading, header), {
+      length,
+      release: () => reading.release(),
+      blocksCompaction: () => reading.at < store.compactRevision,
+    });
   } finally {
     if (!isKept) reading.release();
   }
