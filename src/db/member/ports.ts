@@ -86,8 +86,8 @@ export interface EngineMaintenance {
   /** The free bytes of the engines' file system. Default: it has no limit. */
   freeBytes?(): number;
   sizes(): { readonly bytesOnDisk: number; readonly bytesInUse: number };
-  /** Returns unused space to the file system. */
-  defragment(): Promise<void>;
+  /** Returns unused space to the file system. Rejects if the copy would leave less than `reserveBytes` free. */
+  defragment(reserveBytes?: () => number): Promise<void>;
 }
 
 /**

@@ -12,6 +12,8 @@ const LIMIT_ADVICE: Readonly<Record<LogLimit["kind"], string>> = {
   disk: "the log's share of the free disk space; free up space on the volume of --data-dir, enlarge the volume",
 };
 
+const DOES_NOT_FIT =
+  "cannot catch up: not enough free space for the leader's snapshot, which needs the size of the leader's store (see keelson endpoint status) plus 40 MiB; free up space or enlarge the volume";
 const SKIPPED = "log compaction is postponed, because the disk has no space for a snapshot file; free up disk space";
 
 /** Returns an observer that logs snapshot events, and passes all events on to `observer`, a plain object. */
@@ -48,6 +50,10 @@ export function withSnapshotLog(
         { peer, limit: limit.kind, limitBytes: Math.floor(limit.bytes) },
         `a follower will need another snapshot, because the writes during its catch-up exceeded ${LIMIT_ADVICE[limit.kind]}, or reduce the write rate`,
       );
+    },
+    snapshotDoesNotFit(space) {
+      observer?.snapshotDoesNotFit?.(space);
+      if (repeats.admits(DOES_NOT_FIT, clock.now())) log.warn(space, DOES_NOT_FIT);
     },
     skippedSnapshot() {
       observer?.skippedSnapshot?.();

@@ -15,4 +15,6 @@ export interface Engines {
   open(name: string): Engine;
   /** Closes and deletes an engine. Open views of it stay readable until they are closed. */
   remove(name: string): void;
+  /** The free bytes of the engines' file system. If the method is absent, space is unlimited. */
+  freeBytes?(): number;
 }

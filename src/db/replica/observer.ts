@@ -35,6 +35,8 @@ export interface ReplicaObserver {
   skippedSnapshot?(): void;
   /** The writes during a follower's catch-up exceeded `limit`, so the follower will need another snapshot. */
   catchUpOverrun?(follower: NodeId, limit: LogLimit): void;
+  /** This follower has rejected the leader's store for lack of disk space. The store's full size is unknown. */
+  snapshotDoesNotFit?(space: { readonly neededBytesMin: number; readonly freeBytes: number }): void;
   /** At most one transfer per direction and peer is in progress. */
   transferBegan?(transfer: SnapshotTransfer): void;
   transferEnded?(transfer: SnapshotTransfer, outcome: "success" | "failure"): void;

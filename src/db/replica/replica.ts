@@ -517,12 +517,16 @@ export class Replica {
     return this.writes.quota;
   }
   /** The free bytes that the log needs. */
-  get logNeeds(): Pick<Wal, "reserveBytes" | "nextSegmentBytes"> {
+  get logNeeds(): Pick<Wal, "reserveBytes" | "nextSegmentBytes" | "isPreparingSpare"> {
     return this.wal;
   }
   /** The bytes of this member's proposals and of applied writes that the store's file doesn't have yet. */
   get unstoredBytes(): number {
     return this.writes.proposals.bytes + this.watchable.store.unflushedBytes;
+  }
+  /** This member cannot catch up, because the leader's snapshot does not fit on its disk. */
+  get lacksSpaceForSnapshot(): boolean {
+    return this.snapshots.receiver.lacksSpace;
   }
   /** Raft has accepted the leader's snapshot, and its store is about to replace this member's. */
   get isInstallingSnapshot(): boolean {

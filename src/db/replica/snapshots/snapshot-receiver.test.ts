@@ -26,7 +26,12 @@ function received() {
   const others: MemoryEngine[] = [];
   const outbox = new ReplicaOutbox();
   const node = { term: 1, leader: "b" };
-  const engines = { list: () => [], open: () => others.shift() ?? engine, remove: () => undefined };
+  const engines = {
+    list: () => [],
+    open: () => others.shift() ?? engine,
+    remove: () => undefined,
+    freeBytes: () => Number.POSITIVE_INFINITY,
+  };
   const commits: number[] = [];
   const own = { engine: "store-1", appliedIndex: 0, durableIndex: 0, spareBytes: Number.POSITIVE_INFINITY };
   const receiver = new SnapshotReceiver("a", {
@@ -38,7 +43,7 @@ function received() {
   });
   const answers = (): readonly StoreChunkResponse[] =>
     outbox.take().messages.filter((message) => message.type === "StoreChunkResponse");
-  return { engine, others, receiver, answers, own, commits };
+  return { engine, engines, others, receiver, answers, own, commits };
 }
 
 /** Passes all chunks of a small store. */
@@ -182,4 +187,27 @@ test("a store that has become older than the accepted one, or than the member's 
   assert.equal(isUsed(), true, "nothing else stands in its way");
   own.appliedIndex = KEYS + 10;
   assert.equal(isUsed(), false);
+});
+
+test("a store that does not fit is deleted, and the next transfer waits for more free space", (t) => {
+  const { engines, others, receiver, answers } = received();
+  const remove = t.mock.method(engines, "remove");
+  const open = t.mock.method(engines, "open");
+  engines.freeBytes = () => 24 * 1024 * 1024;
+  const head = { type: "StoreChunk", from: "b", to: "a", term: 1, stream: 1, appliedIndex: KEYS } as const;
+  for (const [sequence, chunk] of chunksOfStore().slice(0, 2).entries())
+    receiver.receive({ ...head, sequence, chunk, isLast: false });
+  assert.equal(answers().at(-1)?.state, "failed");
+  assert.equal(remove.mock.callCount(), 1);
+
+  for (const stream of [2, 3, 4]) receiveStore(receiver, stream);
+  assert.equal(answers().length, 1, "rejections are rate-limited");
+  assert.equal(open.mock.callCount(), 1);
+
+  assert.equal(receiver.lacksSpace, true);
+  engines.freeBytes = () => 1e9;
+  others.push(new MemoryEngine());
+  receiveStore(receiver, 5);
+  assert.equal(receiver.lacksSpace, false);
+  assert.equal(answers().at(-1)?.state, "receiving");
 });

@@ -28,6 +28,7 @@ import type { ReplicaOutbox } from "../effects.ts";
 import type { Engines } from "../engines.ts";
 import type { ReplicaObserver } from "../observer.ts";
 import type { PeerMessage, StoreChunk, StoreChunkResponse } from "../peer-message.ts";
+import { ReceiverSpace } from "./receiver-space.ts";
 import { encodeSnapshotRef, nextEngineName, type SnapshotRef } from "./snapshot-ref.ts";
 
 type InstallSnapshot = Extract<PeerMessage, { type: "InstallSnapshot" }>;
@@ -75,6 +76,7 @@ export class SnapshotReceiver {
   private readonly outbox: ReplicaOutbox;
   private readonly observer: ReplicaObserver;
   private readonly engines: Engines;
+  private readonly space: ReceiverSpace;
   private readonly ownStore: () => OwnStore;
   private readonly commitOwnStore: () => void;
   private incoming: Incoming | undefined;
@@ -103,6 +105,7 @@ export class SnapshotReceiver {
     this.outbox = parts.outbox;
     this.observer = parts.observer ?? {};
     this.engines = parts.engines;
+    this.space = new ReceiverSpace(this.engines, this.observer);
     this.ownStore = parts.ownStore;
     this.commitOwnStore = parts.commitOwnStore;
   }
@@ -119,7 +122,7 @@ export class SnapshotReceiver {
     }
     const incoming = this.incomingOf(chunk);
     if (incoming === undefined) {
-      this.respond(chunk, { nextSequence: 0, state: "failed" });
+      if (this.space.admitRejection()) this.respond(chunk, { nextSequence: 0, state: "failed" });
       return;
     }
     if (chunk.sequence === incoming.nextSequence && chunk.chunk.length > 0 && !this.acceptChunk(incoming, chunk)) {
@@ -154,6 +157,7 @@ export class SnapshotReceiver {
 
   /** Continues when the disk has caught up, and drops a store that isn't needed any more. */
   tick(): void {
+    this.space.tick();
     const incoming = this.incoming;
     if (incoming === undefined) return;
     if (this.ownStore().appliedIndex >= incoming.appliedIndex) {
@@ -162,6 +166,11 @@ export class SnapshotReceiver {
     }
     this.noteDurable(incoming);
     if (incoming.acknowledged < incoming.nextSequence && !isDiskBehind(incoming)) this.acknowledge(incoming);
+  }
+
+  /** Whether the leader's store was recently rejected for lack of disk space. */
+  get lacksSpace(): boolean {
+    return this.space.isShort;
   }
 
   /** Whether a store waits for `take`. */
@@ -212,12 +221,13 @@ export class SnapshotReceiver {
     return spareBytes;
   }
 
-  /** The stream of a chunk; undefined if its beginning was missed. */
+  /** The stream of a chunk; undefined if its beginning was missed, or the disk has no space for it. */
   private incomingOf({ from, term, stream, sequence, appliedIndex }: StoreChunk): Incoming | undefined {
     const incoming = this.incoming;
     if (incoming?.leader === from && incoming.term === term && incoming.stream === stream) return incoming;
     if (sequence !== 0) return undefined;
     this.drop();
+    if (!this.space.beginTransfer()) return undefined;
     const name = nextEngineName([...this.engines.list(), this.lastName]);
     this.lastName = name;
     this.observer.transferBegan?.({ direction: "receive", peer: from });
@@ -235,9 +245,13 @@ export class SnapshotReceiver {
     return this.incoming;
   }
 
-  /** Passes a chunk to the loader. Returns false if the bytes aren't a store. */
+  /** Passes a chunk to the loader. Returns false if the bytes aren't a store, or don't fit on the disk. */
   private acceptChunk(incoming: Incoming, { chunk, isLast }: StoreChunk): boolean {
-    if (incoming.state !== "receiving" || incoming.loader.push(chunk) !== undefined) return false;
+    if (incoming.state !== "receiving") return false;
+    const unflushedCommits = incoming.engine.commits - incoming.engine.flushedCommits;
+    const space = this.space.admitChunk({ bytes: chunk.length, unflushedCommits });
+    if (space === "unknown") return true; // the leader resends the chunk, as if it had been lost
+    if (space === "full" || incoming.loader.push(chunk) !== undefined) return false;
     incoming.nextSequence++;
     if (!isLast) return true;
     incoming.state = "filled";

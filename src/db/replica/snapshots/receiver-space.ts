@@ -1,0 +1,80 @@
+// Keeps a snapshot from filling the follower's disk, which would stop the member.
+//
+// The leader does not announce the size of its store, so the free space is checked before each chunk. If it runs low,
+// the follower deletes the partial store. It accepts the next transfer when more space is free, or after a long pause,
+// because the leader's store may have shrunk.
+import type { Engines } from "../engines.ts";
+import type { ReplicaObserver } from "../observer.ts";
+
+const MIB = 1024 * 1024;
+/** Stays free for a log segment, and for a commit of the store in use. */
+const RESERVE_BYTES = 20 * MIB;
+/** The approximate size of a commit of the SnapshotLoader. */
+const COMMIT_BYTES = 4 * MIB;
+/** In the worst case, a row takes this multiple of its size on disk. */
+const STORED_FACTOR = 3;
+const RETRY_TICKS = 600;
+/** The leader starts a new transfer after each rejection, so rejections are at least this far apart. */
+const REJECTION_TICKS = 50;
+
+export class ReceiverSpace {
+  private readonly engines: Pick<Engines, "freeBytes">;
+  private readonly observer: ReplicaObserver;
+  private transfer = { freeBytesAtStart: 0, receivedBytes: 0 };
+  private shortage: { readonly neededBytes: number; readonly retryAtTick: number } | undefined;
+  private ticks = 0;
+  private nextRejectionTick = 0;
+
+  constructor(engines: Pick<Engines, "freeBytes">, observer: ReplicaObserver) {
+    this.engines = engines;
+    this.observer = observer;
+  }
+
+  /** Whether the last transfer did not fit, and it is too early for another attempt with the same free space. */
+  get isShort(): boolean {
+    return this.shortage !== undefined && this.ticks < this.shortage.retryAtTick;
+  }
+
+  tick(): void {
+    this.ticks++;
+  }
+
+  /** Returns false if a new transfer would not fit. */
+  beginTransfer(): boolean {
+    const freeBytes = this.freeBytes();
+    if (this.isShort && freeBytes < (this.shortage?.neededBytes ?? 0)) return false;
+    this.shortage = undefined;
+    this.transfer = { freeBytesAtStart: freeBytes, receivedBytes: 0 };
+    return this.admitChunk({ bytes: 0, unflushedCommits: 0 }) === "fits";
+  }
+
+  /** Counts the chunk if it fits. "unknown": ask again when the earlier commits have reached the disk. */
+  admitChunk(chunk: { readonly bytes: number; readonly unflushedCommits: number }): "fits" | "unknown" | "full" {
+    const { freeBytesAtStart, receivedBytes } = this.transfer;
+    const unwrittenBytes = Math.min(receivedBytes, (chunk.unflushedCommits + 1) * COMMIT_BYTES) + chunk.bytes;
+    const requiredBytes = STORED_FACTOR * unwrittenBytes + RESERVE_BYTES;
+    const freeBytes = this.freeBytes();
+    if (freeBytes >= requiredBytes) {
+      this.transfer.receivedBytes += chunk.bytes;
+      return "fits";
+    }
+    if (chunk.unflushedCommits > 0) return "unknown";
+    const writtenBytes = Math.min(Math.max(0, freeBytesAtStart - freeBytes), STORED_FACTOR * receivedBytes);
+    const neededBytes = writtenBytes + requiredBytes;
+    this.shortage = { neededBytes, retryAtTick: this.ticks + RETRY_TICKS };
+    this.observer.snapshotDoesNotFit?.({ neededBytesMin: neededBytes, freeBytes: freeBytes + writtenBytes });
+    return "full";
+  }
+
+  /** Whether the leader may be told now that its transfer has failed. Limits the rate while space is short. */
+  admitRejection(): boolean {
+    if (!this.isShort) return true;
+    if (this.ticks < this.nextRejectionTick) return false;
+    this.nextRejectionTick = this.ticks + REJECTION_TICKS;
+    return true;
+  }
+
+  private freeBytes(): number {
+    return this.engines.freeBytes?.() ?? Number.POSITIVE_INFINITY;
+  }
+}
