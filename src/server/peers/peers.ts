@@ -49,6 +49,14 @@ import { callBack } from "./process-request.ts";
 import { askBy, askMemberBy, type RemoteMember, reportIn } from "./remote-cluster.ts";
 import { RivalWatch } from "./rival-watch.ts";
 
+/**
+ * A removed member stays connected for this long. It may still forward writes until it learns of its removal, and needs
+ * the leader's rejection to tell its clients that they were not applied.
+ */
+const REMOVAL_GRACE_MS = 500;
+
+type PeerUrls = ReadonlyMap<string, readonly string[]>;
+
 type Access = PeerAccess & { readonly runtime: Runtime };
 
 /** A member's record, or a stand-in while it has none. */
@@ -108,6 +116,9 @@ export class Peers implements MemberPeers {
   readonly #config: StartConfig;
   readonly #log: EventLog;
   #announcing: Timer | undefined;
+  /** The peers that the transport has. */
+  #peerUrls: PeerUrls = new Map();
+  #disconnecting: Timer | undefined;
 
   private constructor(transport: TcpTransport, { self, known, access, config, log }: PeersParts) {
     this.#transport = transport;
@@ -297,7 +308,21 @@ export class Peers implements MemberPeers {
     if (listener === undefined) return;
     const known = [...this.#known.introduced, ...membersOf(this.#self)];
     this.#transport.setClusterVersion(listener.replica.clusterVersion);
-    this.#transport.setPeers(new Map(known.map(({ id, peerUrls }) => [nodeIdOf(id), peerUrls])));
+    const peerUrls = new Map(known.map(({ id, peerUrls }) => [nodeIdOf(id), peerUrls]));
+    const apply = (): void => {
+      this.#peerUrls = peerUrls;
+      this.#transport.setPeers(peerUrls);
+    };
+    this.#disconnecting?.cancel();
+    if (this.#onlyRemovesConnectedPeer(peerUrls))
+      this.#disconnecting = this.#access.runtime.clock.after(REMOVAL_GRACE_MS, apply);
+    else apply();
+  }
+
+  #onlyRemovesConnectedPeer(next: PeerUrls): boolean {
+    const removed = [...this.#peerUrls.keys()].filter((id) => !next.has(id));
+    const isRestUnchanged = [...next].every(([id, urls]) => this.#peerUrls.get(id)?.join() === urls.join());
+    return isRestUnchanged && removed.some((id) => this.#transport.activeSince(id) !== undefined);
   }
 
   send(messages: readonly PeerMessage[]): void {
@@ -342,6 +367,7 @@ export class Peers implements MemberPeers {
 
   close(): void {
     this.#announcing?.cancel();
+    this.#disconnecting?.cancel();
     this.#self.rivals?.stop();
     this.#self.listener = undefined;
     this.#transport.close();

@@ -60,6 +60,20 @@ export class LeaderLog {
     return result.accepted ? { term: result.term } : { refused: reasonOf(result.reason) };
   }
 
+  /**
+   * Appends a command whose outcome member `origin` is waiting for. A member doesn't receive the entries that follow
+   * its removal, so it could never report their outcome. They are rejected, and its clients retry at another member.
+   */
+  appendFor(
+    origin: NodeId,
+    { bytes, command }: { readonly bytes: Uint8Array; readonly command: MemberCommand },
+    now: number,
+  ): Appended {
+    const { voters, votersOutgoing, learners } = this.node.membership;
+    const isMember = voters.includes(origin) || votersOutgoing.includes(origin) || learners.includes(origin);
+    return isMember ? this.append(bytes, command, now) : { refused: "removed" };
+  }
+
   /** Appends what a follower forwarded, if this replica leads in the term that the follower meant. */
   appendForwarded({ from, term, incarnation, batch, proposals }: ProposalsForwarded, now: number): void {
     this.enterTerm(this.node.term);
@@ -78,7 +92,7 @@ export class LeaderLog {
     }
     const refusals: { id: number; reason: RefusedBy }[] = [];
     for (const bytes of proposals) {
-      const refused = leads ? this.appendOne(bytes, now) : "not-leader";
+      const refused = leads ? this.appendOne(from, bytes, now) : "not-leader";
       const id = refused === undefined ? undefined : proposalIdOf(bytes)?.number;
       if (refused !== undefined && id !== undefined) refusals.push({ id, reason: refused });
     }
@@ -95,10 +109,10 @@ export class LeaderLog {
     return term < first || votedFor === this.self;
   }
 
-  private appendOne(bytes: Uint8Array, now: number): RefusedBy | undefined {
+  private appendOne(origin: NodeId, bytes: Uint8Array, now: number): RefusedBy | undefined {
     const command = decodeProposal(bytes);
     if (command === undefined) return "invalid-change";
-    const appended = this.append(bytes, command, now);
+    const appended = this.appendFor(origin, { bytes, command }, now);
     return "refused" in appended ? appended.refused : undefined;
   }
 

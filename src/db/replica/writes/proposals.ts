@@ -113,7 +113,9 @@ export class Proposals {
     if (leader !== this.leader || term !== this.leaderTerm) this.isHeldBack = false;
     this.leader = leader;
     this.leaderTerm = term;
-    if (this.waiting.length === 0 || this.isHeldBack || !cluster().hasFinalRole(self.node)) return;
+    if (this.waiting.length === 0) return;
+    if (cluster().wasRemoved(self.member)) return this.rejectWaiting();
+    if (this.isHeldBack || !cluster().hasFinalRole(self.node)) return;
     // Backpressure: the log is faster than the engine, and the rows in between are held in memory.
     if (watchable.store.unflushedBytes > limits.unflushedBytesMax) return;
     if (role === "leader") this.appendToLog(now);
@@ -173,7 +175,7 @@ export class Proposals {
     this.waiting = [];
     for (const pending of waiting) {
       if (!this.pending.has(pending.id)) continue;
-      const appended = this.log.append(pending.bytes, pending.command, now);
+      const appended = this.log.appendFor(this.context.self.node, pending, now);
       if (!("refused" in appended)) pending.term = appended.term;
       else if (appended.refused === "not-leader") this.requeue(pending);
       else this.refuse(pending, appended.refused);
@@ -198,6 +200,12 @@ export class Proposals {
         bytes += pending.bytes.length;
       }
       outbox.messages.push({ type: "ProposalsForwarded", from, to, term, incarnation, batch, proposals });
+    }
+  }
+
+  private rejectWaiting(): void {
+    for (const pending of this.waiting.splice(0)) {
+      if (this.pending.has(pending.id)) this.refuse(pending, "removed");
     }
   }
 
