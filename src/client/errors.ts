@@ -102,7 +102,8 @@ export function isOutage(error: unknown): boolean {
 /** Converts a failure to an RpcError. Codes that etcd never uses become "unknown". */
 export function rpcErrorOf(failure: CallFailure | { readonly code: number; readonly details: string }): RpcError {
   if ("reason" in failure) return new RpcError("unavailable", failure.reason);
-  return new RpcError(CODE_BY_STATUS.get(statusOf(failure)) ?? "unknown", failure.details);
+  const message = "explanation" in failure ? `${failure.details}: ${failure.explanation}` : failure.details;
+  return new RpcError(CODE_BY_STATUS.get(statusOf(failure)) ?? "unknown", message);
 }
 
 /** The status code that the member sent, also if etcd's gRPC proxy has replaced it. */

@@ -1,10 +1,11 @@
 // The status of a gRPC call, read from its HTTP/2 headers, trailers and the end of its stream.
+import { REASON_TRAILER } from "../../protocol/etcd/index.ts";
 import type { HeaderField, StreamEnd } from "../../protocol/http2/index.ts";
 
 /** The ways in which a call fails. */
 export type CallFailure =
-  /** The server's status; never 0. */
-  | { readonly type: "status"; readonly code: number; readonly details: string }
+  /** The server's status; never 0. `explanation`: see REASON_TRAILER. */
+  | { readonly type: "status"; readonly code: number; readonly details: string; readonly explanation?: string }
   /** The server certainly didn't process the request. */
   | { readonly type: "unsent"; readonly reason: string }
   /** The request may have been applied. */
@@ -33,6 +34,7 @@ export class StatusReader {
   #httpStatus = "200";
   #code: number | undefined;
   #details = "";
+  #explanation: string | undefined;
   #isOtherType = false;
 
   /** Whether the body holds gRPC's messages, and not, for example, a proxy's error page. */
@@ -44,6 +46,7 @@ export class StatusReader {
     for (const { name, value } of fields) {
       if (name === "grpc-status") this.#code = /^\d+$/.test(value) ? Number(value) : UNKNOWN;
       else if (name === "grpc-message") this.#details = percentDecoded(value);
+      else if (name === REASON_TRAILER) this.#explanation = percentDecoded(value);
       else if (name === ":status") this.#httpStatus = value;
       else if (name === "content-type") this.#isOtherType = !value.startsWith("application/grpc");
     }
@@ -52,7 +55,10 @@ export class StatusReader {
   /** Undefined: the call succeeded. */
   failure(end: StreamEnd): CallFailure | undefined {
     if (this.#code === OK) return undefined;
-    if (this.#code !== undefined) return { type: "status", code: this.#code, details: this.#details };
+    if (this.#code !== undefined) {
+      const status = { type: "status", code: this.#code, details: this.#details } as const;
+      return this.#explanation === undefined ? status : { ...status, explanation: this.#explanation };
+    }
     if (end.type === "refused") return { type: "unsent", reason: "the server refused the stream" };
     if (end.type === "reset") return { type: "lost", reason: `the server reset the stream (HTTP/2 error ${end.code})` };
     if (end.type === "lost") return { type: "lost", reason: "the connection was lost" };

@@ -1,42 +1,38 @@
 // Admission: the checks of a member's state before every handler, like etcd's interceptors.
-//
-// The error texts are part of the protocol. Clients decide by the exact text whether to retry, and at which member.
 
 import type { Clock, Timer } from "../../base/index.ts";
 import { RpcError } from "../../protocol/etcd/index.ts";
 import { DiskDetour } from "./disk-detour.ts";
 import type { Member } from "./member.ts";
+import { OpenStreams } from "./open-streams.ts";
 import type { ApiContext } from "./options.ts";
+import {
+  DisconnectError,
+  isFromGoClient,
+  isFromKeelson,
+  isFromPatroni,
+  NO_CONNECTION,
+  NO_LEADER,
+  NOT_CAPABLE,
+  requiresLeader,
+} from "./rejection.ts";
 import { type BoundMethod, type Call, cancelledError } from "./service.ts";
 
-const NO_LEADER = ["unavailable", "etcdserver: no leader"] as const;
 /**
  * etcd's Go client abandons a stream only after the exact text of NO_LEADER. After this longer text it reopens the
  * stream at its next endpoint.
  */
 const NO_LEADER_YET = ["unavailable", "etcdserver: no leader since this member started"] as const;
-const REQUIRE_LEADER_HEADER = "hasleader";
 
 /**
  * The only error of an etcd server after which etcd's clients retry a write at another member. The code is that of etcd
  * 3.5; after 3.6's FAILED_PRECONDITION they give up. The Go clients of etcd 3.4 and 3.6 don't retry after this error;
- * see NO_CONNECTION.
+ * see NO_CONNECTION. Keelson's client treats it as final if it has one endpoint; see NOT_CAPABLE.
  */
 const LEARNER = ["unavailable", "etcdserver: rpc not supported for learner"] as const;
-/**
- * Sent to Keelson's client instead of LEARNER, which that client treats as final if it has one endpoint. All its
- * releases retry after NOT_CAPABLE.
- */
-const NOT_CAPABLE = ["unavailable", "etcdserver: not capable"] as const;
-/**
- * Sent to etcd's Go client instead of LEARNER. No etcd server sends this text: the client takes it for an error of its
- * load balancer, concludes that the request was never sent, and retries even a write. Unlike LEARNER, this also works
- * with the clients of etcd 3.4 and 3.6.
- */
-const NO_CONNECTION = ["unavailable", "there is no connection available"] as const;
 
 /** The methods that a member answers without applying anything, besides those of a learner. */
-const NEED_NO_DISK = ["LeaseKeepAlive", "MemberList", "MoveLeader", "Hash", "HashKV"];
+export const NEED_NO_DISK = ["LeaseKeepAlive", "MemberList", "MoveLeader", "Hash", "HashKV"];
 
 /**
  * Resolves when the member has caught up for the first time. Rejects with RpcError after a timeout: the call was not
@@ -47,6 +43,7 @@ export async function requireCaughtUp(member: Member, call: Call): Promise<void>
   if (!member.isCatchingUp) return;
   // Even during an election: after "no leader", etcd's Go client would abandon a watch that another member can serve.
   if (isFromGoClient(call)) throw new RpcError(...NO_CONNECTION);
+  if (isFromPatroni(call)) throw new DisconnectError(...LEARNER);
   if (!isFromKeelson(call)) throw new RpcError(...LEARNER);
   throw requiresLeader(call) && member.leader === 0n ? new RpcError(...NO_LEADER) : new RpcError(...NOT_CAPABLE);
 }
@@ -62,31 +59,8 @@ export async function unlessCancelled(call: Call, wait: Promise<void>): Promise<
 }
 
 /**
- * The error with which a starting member refuses a call. It includes `reason`, unless that would keep the client from
- * retrying.
- *
- * Keelson's client and etcd's Go client retry a write at another member only after an exact text, so their writes get
- * no reason. For a read by Keelson's client, the reason follows the text of NOT_CAPABLE: that prefix is enough to make
- * the client switch members.
- */
-export function startupRefusal(
-  call: Call,
-  { reason, isRead }: { readonly reason: string; readonly isRead: boolean },
-): RpcError {
-  const [code, notCapable] = NOT_CAPABLE;
-  if (isFromKeelson(call)) return new RpcError(code, isRead ? `${notCapable}: ${reason}` : notCapable);
-  return isFromGoClient(call) && !isRead ? new RpcError(...NO_CONNECTION) : new RpcError(code, `etcdserver: ${reason}`);
-}
-
-/** The error with which a member whose disk is bad sends a client to another one. The call was not executed. */
-function diskRefusal(call: Call, { isStream }: { readonly isStream: boolean }): RpcError {
-  if (isFromGoClient(call)) return new RpcError(...NO_CONNECTION);
-  return isFromKeelson(call) && !isStream ? new RpcError(...NOT_CAPABLE) : new RpcError(...NO_LEADER);
-}
-
-/**
  * Wraps the methods in etcd's checks: whether a learner may serve them, and whether there is a leader if the client
- * requires one. Keelson adds whether the member's disk keeps up.
+ * requires one. In addition, a member with a slow disk sends Keelson's clients elsewhere.
  */
 export function admitted(
   methods: readonly BoundMethod[],
@@ -100,8 +74,7 @@ export function admitted(
     const { trouble } = member.disk;
     if (trouble === undefined) return detour.end();
     if (isServedByLearner || NEED_NO_DISK.includes(name)) return;
-    if (trouble.isHung || (kind === "unary" && isFromKeelson(call) && detour.refuses(call.client)))
-      throw diskRefusal(call, { isStream: kind !== "unary" });
+    if (kind === "unary" && isFromKeelson(call) && detour.refuses(call.client)) throw new RpcError(...NOT_CAPABLE);
   };
   return methods.map((method) =>
     method.service === "grpc.health.v1.Health" ? method : guarded(method, { check, requireLeader }),
@@ -153,18 +126,6 @@ function isServedByLearner({ name }: BoundMethod, request: object): boolean {
   return name === "Status" || (name === "Range" && "serializable" in request && request.serializable === true);
 }
 
-function requiresLeader(call: Call): boolean {
-  return call.metadata(REQUIRE_LEADER_HEADER) === "true";
-}
-
-function isFromKeelson(call: Call): boolean {
-  return call.metadata("user-agent") === "keelson";
-}
-
-function isFromGoClient(call: Call): boolean {
-  return call.metadata("client-api-version") !== undefined;
-}
-
 /**
  * The handling of calls with the `hasleader` header while the member has no leader.
  *
@@ -181,10 +142,8 @@ function isFromGoClient(call: Call): boolean {
 export class RequireLeader {
   private readonly clock: Clock;
   private readonly stopListening: () => void;
-  private readonly stopWatchingDisk: () => void;
   private readonly waitMs: number;
-  /** Each function ends an open stream. */
-  private readonly open = new Set<(errorOf: (call: Call) => RpcError) => void>();
+  private readonly streams = new OpenStreams();
   /** Defined from the loss of the leader until there is a new one, or until the wait is over. */
   private election: Election | undefined;
   private hasHadLeader: boolean;
@@ -199,16 +158,11 @@ export class RequireLeader {
       if (leader === 0n) this.beginWait();
       else this.hasHadLeader = true;
     });
-    // A watch would fall silent, as on a member that is cut off.
-    this.stopWatchingDisk = member.disk.onHang(() => {
-      for (const end of [...this.open]) end((call) => diskRefusal(call, { isStream: true }));
-    });
   }
 
   /** Leaves no timer behind. */
   close(): void {
     this.stopListening();
-    this.stopWatchingDisk();
     this.endWait();
   }
 
@@ -233,36 +187,13 @@ export class RequireLeader {
    * leader".
    */
   run(call: Call, handle: (call: Call) => Promise<void>): Promise<void> {
-    if (!requiresLeader(call)) return handle(call);
-    const listeners: (() => void)[] = [];
-    const cancel = (): void => {
-      for (const listener of listeners.splice(0)) listener();
-    };
-    call.onCancel(cancel);
-    const watched: Call = {
-      requestBytes: call.requestBytes,
-      principal: call.principal,
-      client: call.client,
-      certificateUser: () => call.certificateUser?.(),
-      metadata: (name) => call.metadata(name),
-      onCancel: (listener) => void listeners.push(listener),
-    };
-    return new Promise((resolve, reject) => {
-      const end = (errorOf: (call: Call) => RpcError): void => {
-        reject(errorOf(call));
-        cancel();
-      };
-      this.open.add(end);
-      handle(watched)
-        .then(resolve, reject)
-        .finally(() => this.open.delete(end));
-    });
+    return requiresLeader(call) ? this.streams.run(call, handle) : handle(call);
   }
 
   private beginWait(): void {
     const giveUp = (): void => {
       this.endWait();
-      for (const end of [...this.open]) end(() => new RpcError(...NO_LEADER));
+      this.streams.end(() => new RpcError(...NO_LEADER));
     };
     this.election = { over: Promise.withResolvers(), timer: this.clock.after(this.waitMs, giveUp) };
   }

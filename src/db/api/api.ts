@@ -4,6 +4,7 @@ import { authorized } from "./access/authorization.ts";
 import { admitted, RequireLeader } from "./admission.ts";
 import type { Member } from "./member.ts";
 import type { ApiContext } from "./options.ts";
+import { OutageGuard } from "./outage-guard.ts";
 import type { BoundMethod } from "./service.ts";
 import { authService } from "./services/auth-service.ts";
 import { clusterService } from "./services/cluster-service.ts";
@@ -36,8 +37,16 @@ export function createApi(member: Member, context: ApiContext, accessed?: (event
     ...healthService(),
   ];
   const requireLeader = new RequireLeader(member, context);
+  const outageGuard = new OutageGuard(member, { requireLeader, clock: context.host.clock });
   const served = admitted(methods, member, { requireLeader, clock: context.host.clock })
     .map((method) => authorized(method, { member, ...context }))
+    .map((method) => outageGuard.guard(method))
     .map((method) => (accessed === undefined ? method : recorded(method, context.host.clock, accessed)));
-  return { methods: new Map(served.map((method) => [method.path, method])), close: () => requireLeader.close() };
+  return {
+    methods: new Map(served.map((method) => [method.path, method])),
+    close() {
+      outageGuard.close();
+      requireLeader.close();
+    },
+  };
 }

@@ -1,8 +1,8 @@
 // The etcd v3 API of a member.
 //
 // A request passes through three layers. A transport (grpc/, gateway/, http/) decodes it and finds its method. Wrappers
-// record it, authorize it (access/) and admit it (admission.ts). A handler (services/) then reads the store, or submits
-// a command, through the Member port.
+// record it, reject it during an outage (outage-guard.ts), authorize it (access/) and admit it (admission.ts). A handler
+// (services/) then reads the store, or submits a command, through the Member port.
 export { type AccessEvent, routeEvent } from "./access/access-log.ts";
 export { authError, isAuthRefusal, requireUser } from "./access/authorization.ts";
 export { reserveBcrypt } from "./access/bcrypt-threads.ts";
@@ -16,9 +16,10 @@ export { type ApiHost, createApiHost } from "./host.ts";
 export type { HttpRequest, HttpResponse } from "./http/http-exchange.ts";
 export { createHttpServer } from "./http/http-server.ts";
 export { LateError } from "./late-error.ts";
-export type { Member, MemberDisk, MemberStatus } from "./member.ts";
+export type { Member, MemberAvailability, MemberDisk, MemberStatus, Outage } from "./member.ts";
 export { METHODS, type Method } from "./methods.ts";
 export { type ApiOptions, apiOptions } from "./options.ts";
+export { MemberRemovedError } from "./rejection.ts";
 export { Scheduler } from "./scheduler.ts";
 export { linearizeStore } from "./services/read-store.ts";
 export { CLUSTER_VERSION, ETCD_VERSION } from "./versions.ts";

@@ -22,8 +22,19 @@ export interface MemberDisk {
    * slowly. `reason` is one line.
    */
   readonly trouble: { readonly reason: string; readonly isHung: boolean } | undefined;
-  /** Calls `listener` whenever a hang begins. Returns a function that removes the listener. */
-  onHang(listener: () => void): () => void;
+}
+
+/** A state in which this member cannot serve most calls, but other members may. */
+export interface Outage {
+  readonly cause: "no-leader-yet" | "catching-up" | "not-replicating" | "disk-hung" | "disk-full";
+  /** One line for error messages. Defined only if the outage usually lasts until an operator intervenes. */
+  readonly reason: string | undefined;
+}
+
+export interface MemberAvailability {
+  readonly outage: Outage | undefined;
+  /** Calls `listener` whenever `outage` changes. Returns a function that removes the listener. */
+  onChange(listener: () => void): () => void;
 }
 
 /**
@@ -51,6 +62,7 @@ export interface Member {
   /** Users, roles and permissions as this member has applied them. */
   readonly auth: AuthReader;
   readonly disk: MemberDisk;
+  readonly availability: MemberAvailability;
   status(): MemberStatus;
 
   /**

@@ -1,14 +1,12 @@
 // The API of a member that is still starting. Its calls wait during an ordinary start, and are refused during a long
 // one.
 import { assert } from "../../base/index.ts";
-import { startupRefusal, unlessCancelled } from "./admission.ts";
+import { unlessCancelled } from "./admission.ts";
 import { SERVICES } from "./methods.ts";
+import { failoverError } from "./rejection.ts";
 import { type BoundMethod, boundMethod, type Call } from "./service.ts";
 import { healthService } from "./services/health-service.ts";
 import { tooWide } from "./wide-requests.ts";
-
-/** The unary methods that change nothing, and that a client calls to diagnose a member. */
-const READS: readonly string[] = ["Range", "Status", "MemberList", "Authenticate"];
 
 export class Startup {
   /** By path. Placeholders until `finish`, then the member's methods: connections outlast the start. */
@@ -48,8 +46,7 @@ export class Startup {
   /** The member's method for a call to a placeholder. Rejects with RpcError: the call was not executed. */
   private async started(placeholder: BoundMethod, call: Call): Promise<BoundMethod> {
     await unlessCancelled(call, this.waitIsOver.promise);
-    const isRead = placeholder.kind !== "unary" || READS.includes(placeholder.name);
-    if (this.reason !== undefined) throw startupRefusal(call, { reason: this.reason, isRead });
+    if (this.reason !== undefined) throw failoverError(call, placeholder, { reason: this.reason });
     const method = this.methods.get(placeholder.path);
     assert(method !== undefined && method !== placeholder, "a member has every method");
     return method;

@@ -1,7 +1,7 @@
 // A member's refusals and timeouts, with etcd's codes and texts.
 
 import { type RpcCode, RpcError, UNSUPPORTED_BY_MEMBERS } from "../../protocol/etcd/index.ts";
-import { LateError } from "../api/index.ts";
+import { LateError, MemberRemovedError } from "../api/index.ts";
 import type { EnqueueResult } from "../replica/index.ts";
 
 const TIMED_OUT = "etcdserver: request timed out";
@@ -22,9 +22,6 @@ export function timedOut(cause: TimeoutCause = "unknown"): RpcError {
 export const noLeader = (): RpcError => new RpcError("unavailable", "etcdserver: no leader");
 export const diskFull = (): RpcError =>
   new RpcError("resource-exhausted", "etcdserver: the disk of this member is full; it only serves reads");
-/** Another member can answer. */
-export const onlySerializable = (): RpcError =>
-  new RpcError("unavailable", "etcdserver: the disk of this member is full; it only serves serializable reads");
 export const stopped = (): RpcError =>
   new LateError("unavailable", "etcdserver: server stopped", { write: "indeterminate" });
 export const unhealthy = (): RpcError => new RpcError("unavailable", "etcdserver: unhealthy cluster");
@@ -34,7 +31,7 @@ export const badTransferee = (): RpcError => new RpcError("failed-precondition",
 
 type Refusal = Extract<EnqueueResult, { accepted: false }>["reason"];
 
-const REFUSALS: Readonly<Record<Refusal, readonly [code: RpcCode, text: string]>> = {
+const REFUSALS: Readonly<Record<Exclude<Refusal, "removed">, readonly [code: RpcCode, text: string]>> = {
   "no-space": ["resource-exhausted", "etcdserver: mvcc: database space exceeded"],
   corrupt: ["data-loss", "etcdserver: corrupt cluster"],
   "member-exists": ["failed-precondition", "etcdserver: member ID already exist"],
@@ -58,8 +55,6 @@ const REFUSALS: Readonly<Record<Refusal, readonly [code: RpcCode, text: string]>
     "resource-exhausted",
     "etcdserver: this member lacks the memory to delete so many keys at once; delete smaller ranges",
   ],
-  // Never "server stopped", which also ends requests whose outcome is unknown.
-  removed: ["unavailable", "etcdserver: no leader"],
   "unsupported-by-members": [
     "failed-precondition",
     `${UNSUPPORTED_BY_MEMBERS}; start those that have not connected to the leader, and upgrade those of an older version`,
@@ -68,11 +63,12 @@ const REFUSALS: Readonly<Record<Refusal, readonly [code: RpcCode, text: string]>
 
 /** A refusal by the cluster; nothing was changed. */
 export function clusterRefusalError(reason: Refusal): RpcError {
+  if (reason === "removed") return new MemberRemovedError();
   const [code, text] = REFUSALS[reason];
   return new RpcError(code, text);
 }
 
 /** Whether the cluster refused the request. Refusals of the datastore are results of a command. */
 export function isClusterRefusal(reason: string): reason is Refusal {
-  return Object.hasOwn(REFUSALS, reason);
+  return reason === "removed" || Object.hasOwn(REFUSALS, reason);
 }

@@ -9,6 +9,7 @@ import {
   type ReplicaStorage,
   withAllCommitted,
 } from "../replica/index.ts";
+import { fixedAvailability } from "./availability.ts";
 import { type MemberConfig, replicaOptions } from "./config.ts";
 import { notedClock } from "./duties/clock-note.ts";
 import type { MemberStorage, PeerLinks } from "./ports.ts";
@@ -37,8 +38,10 @@ export function startReadOnlyMember(config: MemberConfig, { clock, storage, api 
   // Without its peers it can never catch up.
   const firstCatchUp = storage.needsCatchUp ? { isDone: isAlone, awaited: Promise.resolve() } : undefined;
   const loop = { handle: () => undefined, isEnded: true };
+  // The clients of the only voter have no member to fail over to.
+  const availability = fixedAvailability(isAlone ? undefined : "disk-full");
   const member = new ReplicatedMember(
-    { clusterId, memberId, replica, loop, clock, peers: NO_PEERS, engines, firstCatchUp },
+    { clusterId, memberId, replica, loop, clock, peers: NO_PEERS, engines, firstCatchUp, availability },
     { ...config, readOnly: { isAlone } },
   );
   api.serve(member);

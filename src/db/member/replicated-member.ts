@@ -2,7 +2,7 @@
 // texts.
 
 import { assert, type Clock, type Timer } from "../../base/index.ts";
-import type { RpcError } from "../../protocol/etcd/index.ts";
+import { RpcError } from "../../protocol/etcd/index.ts";
 import { authError, isAuthRefusal, type Member, type MemberStatus } from "../api/index.ts";
 import type { Attributed, AuthCommand, AuthReader } from "../auth/index.ts";
 import { UNKNOWN_MEMBER } from "../join/index.ts";
@@ -18,6 +18,7 @@ import {
   type Replica,
   type ReplicaView,
 } from "../replica/index.ts";
+import { fixedAvailability } from "./availability.ts";
 import { ClusterRequests, type ClusterSettings } from "./cluster-requests.ts";
 import type { MemberConfig } from "./config.ts";
 import { backupTimeOf } from "./duties/clock-note.ts";
@@ -29,7 +30,6 @@ import {
   diskFull,
   isClusterRefusal,
   noLeader,
-  onlySerializable,
   stopped,
   timedOut,
   tooManyRequests,
@@ -53,11 +53,13 @@ interface MemberParts {
   readonly firstCatchUp?: Pick<FirstCatchUp, "isDone" | "awaited"> | undefined;
   /** Undefined: the member writes nothing. */
   readonly disk?: WatchedDisk;
+  /** Default: the member never has an outage. */
+  readonly availability?: Member["availability"];
 }
 
-type WatchedDisk = Pick<DiskWatch, "trouble" | "onHang" | "excuse">;
+type WatchedDisk = Pick<DiskWatch, "trouble" | "excuse">;
 
-const UNUSED_DISK: WatchedDisk = { trouble: undefined, onHang: () => () => undefined, excuse: (work) => work };
+const UNUSED_DISK: WatchedDisk = { trouble: undefined, excuse: (work) => work };
 
 interface MemberSettings
   extends ClusterSettings,
@@ -100,6 +102,7 @@ export class ReplicatedMember implements Member {
   readonly counts: MemberCounts = { proposalsFailed: 0, readIndexesFailed: 0, slowReadIndexes: 0, leaderChanges: 0 };
   readonly requestTimeoutMs: number;
   readonly disk: WatchedDisk;
+  readonly availability: Member["availability"];
   readonly replica: ReplicaView;
   /** Set by the member's owner, before the first request. */
   gate: WriteGate | undefined;
@@ -143,6 +146,7 @@ export class ReplicatedMember implements Member {
     this.peers = parts.peers;
     this.firstCatchUp = parts.firstCatchUp;
     this.disk = parts.disk ?? UNUSED_DISK;
+    this.availability = parts.availability ?? fixedAvailability(undefined);
     this.loop = parts.loop;
     this.settings = settings;
     this.requestTimeoutMs = REQUEST_TIMEOUT_MS + 2 * settings.electionTimeoutMs;
@@ -279,8 +283,10 @@ export class ReplicatedMember implements Member {
 
   linearize(): Promise<void> {
     if (this.stopped) return Promise.reject(stopped());
-    const { readOnly } = this.settings;
-    if (readOnly !== undefined) return readOnly.isAlone ? Promise.resolve() : Promise.reject(onlySerializable());
+    const { outage } = this.availability;
+    if (outage?.reason !== undefined)
+      return Promise.reject(new RpcError("unavailable", `etcdserver: ${outage.reason}`));
+    if (this.settings.readOnly?.isAlone === true) return Promise.resolve();
     if (!this.loop.isEnded && this.driven.isCurrent(this.clock.now())) return Promise.resolve();
     const asked = this.loop.handle((now) => ({ now, id: this.driven.readIndex(now) }));
     if (asked === undefined) return Promise.reject(stopped());

@@ -11,6 +11,7 @@
 import { type Clock, messageOf, type Prng } from "../../base/index.ts";
 import { type Effects, memberIdOf, Replica, type ReplicaOptions } from "../replica/index.ts";
 import { admitNewcomer } from "./admit-newcomer.ts";
+import { Availability } from "./availability.ts";
 import { configFor, electionTicksOf, type MemberConfig, replicaOptions } from "./config.ts";
 import { DeadMembers } from "./dead-members.ts";
 import { alarmLog } from "./duties/alarm-log.ts";
@@ -98,12 +99,14 @@ export function startMember(configured: MemberConfig, host: MemberHost): Running
   void storage.engineFailure?.then((error) => termination.fail(error));
   const parts = { ...host, observer, config, replica, termination, deadMembers: new DeadMembers(config) };
   const disk = new DiskWatch({ ...parts, handle: (event) => loop.handle(event) });
+  const availability = new Availability({ ...parts, disk });
   const loop: ReplicaLoop = new ReplicaLoop(
     replica,
     loopPorts(parts, (effects) => {
       leaseNote?.keep(replica);
       member.deliver(effects);
       disk.observe();
+      availability.observe();
       clockNote.keep(replica.clockState);
       space?.turnEnded(effects);
     }),
@@ -111,7 +114,7 @@ export function startMember(configured: MemberConfig, host: MemberHost): Running
   );
   const firstCatchUp = storage.needsCatchUp ? new FirstCatchUp(clock, config) : undefined;
   const member: ReplicatedMember = new ReplicatedMember(
-    { clusterId, memberId, replica, loop, clock, peers, engines, firstCatchUp, disk },
+    { clusterId, memberId, replica, loop, clock, peers, engines, firstCatchUp, disk, availability },
     config,
   );
   const space = SpaceKeeper.start({ ...parts, member });
@@ -119,7 +122,7 @@ export function startMember(configured: MemberConfig, host: MemberHost): Running
   member.leaseNote = leaseNote;
   const stopping = new AbortController();
   api.serve(member);
-  peers.connect(peerListener(parts, loop, { member, signal: stopping.signal }));
+  peers.connect(peerListener(parts, loop, { member, availability, signal: stopping.signal }));
   const stopDuties = startDuties(member, { ...parts, firstCatchUp });
   hastenFirstElection(replica, loop, { electionTicks: electionTicksOf(config), isFirstStart: storage.isFirstStart });
   return {
@@ -206,7 +209,11 @@ function hasLeader({ replica, peers }: Parts): boolean {
 function peerListener(
   parts: Parts,
   loop: ReplicaLoop,
-  { member, signal }: { readonly member: ReplicatedMember; readonly signal: AbortSignal },
+  {
+    member,
+    availability,
+    signal,
+  }: { readonly member: ReplicatedMember; readonly availability: Availability; readonly signal: AbortSignal },
 ): PeerListener {
   const { replica, storage, termination, observer, random } = parts;
   const drawId = (): bigint => (BigInt(random.uint32()) << 32n) | BigInt(random.uint32());
@@ -216,6 +223,7 @@ function peerListener(
       observer.received?.(message);
       if (replica.hasForked) return undefined;
       const fault = loop.handle((now) => replica.receive(message, now));
+      if (fault === undefined) availability.received(message);
       if (replica.hasForked) termination.unfit(() => storage.markForked?.());
       return fault;
     },

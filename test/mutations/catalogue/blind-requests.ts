@@ -71,8 +71,8 @@ const BUGS: readonly Pick<PlantedBug, "name" | "kind" | "does" | "patches">[] = 
     patches: [
       {
         file: "src/db/api/admission.ts",
-        find: "for (const end of [...this.open]) end(() => new RpcError(...NO_LEADER));",
-        replace: "this.open.clear();",
+        find: "this.streams.end(() => new RpcError(...NO_LEADER));",
+        replace: "this.streams.end(() => undefined);",
       },
     ],
   },

@@ -6,6 +6,7 @@ import { type RpcCode, RpcError } from "../../../protocol/etcd/index.ts";
 import type { ConnectionObserver } from "../client-socket.ts";
 import type { ApiHost } from "../host.ts";
 import type { HttpRequest, HttpResponse } from "../http/http-exchange.ts";
+import { DisconnectError } from "../rejection.ts";
 import { Semaphore } from "../semaphore.ts";
 import { type BoundMethod, Encoded } from "../service.ts";
 import { NARROW_FIELDS_MAX } from "../wide-requests.ts";
@@ -91,6 +92,7 @@ export class JsonGateway {
       if (thrown instanceof AssertionError) throw thrown;
       // The HTTP status is already sent, so only a truncated response can signal the error.
       if (method.kind === "unary" && response.headersSent) response.destroy();
+      if (thrown instanceof DisconnectError) response.destroy();
       const error = thrown instanceof RpcError ? thrown : new RpcError("unknown", messageOf(thrown));
       const [httpStatus, httpText] = HTTP_STATUSES[error.code];
       status = error.status;

@@ -14,6 +14,7 @@ import {
 } from "../../../protocol/http2/index.ts";
 import { drainInTime } from "../drain-timeout.ts";
 import { type ApiHost, DELAY_MS_MAX } from "../host.ts";
+import { NotCapableError } from "../rejection.ts";
 import {
   type Answer,
   type BoundMethod,
@@ -348,7 +349,8 @@ export class GrpcCall implements StreamListener, Call, Responses<Init> {
     if (error instanceof AssertionError) return this.connection.broken(error);
     try {
       const { status, message } = error instanceof RpcError ? error : unexpected(error);
-      this.stream.sendTrailers(statusTrailers(status, message, { whole: this.state === "receiving" }));
+      const reason = error instanceof NotCapableError ? error.reason : undefined;
+      this.stream.sendTrailers(statusTrailers(status, message, { whole: this.state === "receiving", reason }));
       this.finish(status);
     } catch (thrown) {
       this.connection.broken(thrown);

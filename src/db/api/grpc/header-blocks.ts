@@ -1,4 +1,5 @@
 // The header blocks of gRPC responses. Constant ones are encoded once.
+import { REASON_TRAILER } from "../../../protocol/etcd/index.ts";
 import { encodeHeaders, type HeaderField } from "../../../protocol/http2/index.ts";
 
 const HEADERS: readonly HeaderField[] = [
@@ -18,11 +19,16 @@ export const OK_TRAILERS = encodeHeaders([{ name: "grpc-status", value: "0" }]);
  * The trailers of a failed call; `whole`: a Trailers-Only response, without earlier headers. A long message is
  * truncated.
  */
-export function statusTrailers(status: number, message: string, { whole }: { readonly whole: boolean }): Uint8Array {
+export function statusTrailers(
+  status: number,
+  message: string,
+  { whole, reason }: { readonly whole: boolean; readonly reason?: string | undefined },
+): Uint8Array {
   return encodeHeaders([
     ...(whole ? HEADERS : []),
     { name: "grpc-status", value: String(status) },
     { name: "grpc-message", value: percentEncoded(message) },
+    ...(reason === undefined ? [] : [{ name: REASON_TRAILER, value: percentEncoded(reason) }]),
   ]);
 }
 

@@ -5,6 +5,7 @@ import type { Command, CommandResult, Refused } from "../../mvcc/index.ts";
 import { type Caller, currentPrincipal } from "../access/caller.ts";
 import { LateError } from "../late-error.ts";
 import type { Member } from "../member.ts";
+import { isFromGoClient, MemberRemovedError, NO_CONNECTION } from "../rejection.ts";
 import { accepted } from "./refusals.ts";
 
 /** The result of a command of this type. */
@@ -23,7 +24,10 @@ export function execute<Type extends CommandResult["type"]>(
   caller: Caller,
 ): Promise<ResultOf<Type>> {
   const { type } = command;
-  return submit(member, command, caller).then((result) => accepted(resultOf<Type>(result, type)));
+  return submit(member, command, caller).then(
+    (result) => accepted(resultOf<Type>(result, type)),
+    (error) => rethrowFor(caller, error),
+  );
 }
 
 /** Like `execute`, but resolves with a refusal of the store. */
@@ -32,7 +36,17 @@ export async function tryExecute<Type extends CommandResult["type"]>(
   command: Extract<Command, { readonly type: Type }>,
   caller: Caller,
 ): Promise<ResultOf<Type> | Refused> {
-  return resultOf<Type>(await submit(member, command, caller), command.type);
+  try {
+    return resultOf<Type>(await submit(member, command, caller), command.type);
+  } catch (error) {
+    return rethrowFor(caller, error);
+  }
+}
+
+/** etcd's Go client needs another text to retry a write that a removed member has rejected. */
+function rethrowFor(caller: Caller, error: unknown): never {
+  if (error instanceof MemberRemovedError && isFromGoClient(caller)) throw new RpcError(...NO_CONNECTION);
+  throw error;
 }
 
 /**

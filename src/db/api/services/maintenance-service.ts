@@ -85,6 +85,8 @@ export function maintenanceService(member: Member, host: ApiHost): readonly Boun
 function statusMessage(member: Member) {
   const status = member.status();
   const errors = member.leader === 0n ? ["etcdserver: no leader"] : [];
+  const { outage } = member.availability;
+  if (outage?.reason !== undefined) errors.push(`etcdserver: ${outage.reason}`);
   return {
     header: headerOf(member),
     version: ETCD_VERSION,

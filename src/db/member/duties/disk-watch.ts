@@ -31,7 +31,6 @@ interface DiskWatchParts {
 export class DiskWatch implements MemberDisk {
   private readonly parts: DiskWatchParts;
   private readonly health: DiskHealth;
-  private readonly hangListeners = new Set<() => void>();
   private fault: DiskFault | undefined;
   /** The member has given up leadership because of the current fault. */
   private hasResigned = false;
@@ -54,11 +53,6 @@ export class DiskWatch implements MemberDisk {
     return this.hasResigned && this.parts.replica.role !== "leader"
       ? { reason: TEXTS[fault], isHung: false }
       : undefined;
-  }
-
-  onHang(listener: () => void): () => void {
-    this.hangListeners.add(listener);
-    return () => this.hangListeners.delete(listener);
   }
 
   /** Awaits work during which the store's commits wait on purpose. */
@@ -91,7 +85,6 @@ export class DiskWatch implements MemberDisk {
       this.attempt = undefined;
       log.info("the disk keeps up again");
     } else if (before === undefined) log.warn(`${TEXTS[fault]}; this member avoids leadership. Check the disk`);
-    if (fault === "log hangs") for (const listener of this.hangListeners) listener();
   }
 
   private step(now: number): void {

@@ -152,6 +152,12 @@ function* permitted<Result>(
 
 type TxnMessage = Parameters<typeof txnRequest>[0];
 
+/** Whether a request to any method reads keys from this member's store without asking the leader. */
+export function isSerializableRead({ name }: BoundMethod, request: object): boolean {
+  if (name === "Txn") return isSerializable(request as TxnMessage);
+  return "serializable" in request && request.serializable === true;
+}
+
 /** Whether every range is serializable. A transaction with comparisons only is linearizable. */
 function isSerializable({ success, failure }: TxnMessage): boolean {
   const ops = [...success, ...failure];

@@ -1,0 +1,86 @@
+// Tracks whether a running member can serve its clients. db/api/outage-guard.ts rejects calls while it cannot.
+import type { Clock } from "../../base/index.ts";
+import type { MemberAvailability, MemberDisk, Outage } from "../api/index.ts";
+import type { PeerMessage, ReplicaView } from "../replica/index.ts";
+import type { MemberConfig } from "./config.ts";
+import { FollowerLag } from "./follower-lag.ts";
+import { idText } from "./ids.ts";
+import type { EventLog, MemberStorage } from "./ports.ts";
+
+const REASONS: Readonly<Partial<Record<Outage["cause"], string>>> = {
+  "not-replicating": "this member lacks committed entries, and its leader does not send them; see the member's log",
+  "disk-full": "the disk of this member is full; it only serves serializable reads",
+};
+
+/** The availability of a member whose state never changes. */
+export function fixedAvailability(cause: Outage["cause"] | undefined): MemberAvailability {
+  return { outage: outageOf(cause), onChange: () => () => undefined };
+}
+
+interface AvailabilityParts {
+  readonly replica: ReplicaView;
+  readonly disk: MemberDisk;
+  readonly config: Pick<MemberConfig, "name" | "electionTimeoutMs">;
+  readonly storage: Pick<MemberStorage, "memberId">;
+  readonly clock: Clock;
+  readonly log: EventLog;
+}
+
+export class Availability implements MemberAvailability {
+  outage: Outage | undefined;
+  private readonly parts: AvailabilityParts;
+  private readonly lag: FollowerLag;
+  private readonly listeners = new Set<() => void>();
+  private awaitsFirstLeader: boolean;
+
+  constructor(parts: AvailabilityParts) {
+    this.parts = parts;
+    this.lag = new FollowerLag(parts.replica, parts.config);
+    this.awaitsFirstLeader = parts.replica.voters().some((id) => id !== parts.storage.memberId);
+    this.observe();
+  }
+
+  onChange(listener: () => void): () => void {
+    this.listeners.add(listener);
+    return () => this.listeners.delete(listener);
+  }
+
+  /** Call it after the replica has handled a peer's message. */
+  received(message: PeerMessage): void {
+    this.lag.received(message, this.parts.clock.now());
+  }
+
+  /** Call it after each turn. */
+  observe(): void {
+    const { replica, log } = this.parts;
+    if (replica.leader !== undefined) this.awaitsFirstLeader = false;
+    const cause = this.currentCause();
+    if (cause === this.outage?.cause) return;
+    if (cause === "not-replicating") log.error(this.replacementAdvice());
+    this.outage = outageOf(cause);
+    for (const listener of this.listeners) listener();
+  }
+
+  private currentCause(): Outage["cause"] | undefined {
+    const { disk, clock } = this.parts;
+    const lag = this.lag.observe(clock.now());
+    if (disk.trouble?.isHung === true) return "disk-hung";
+    return this.awaitsFirstLeader ? "no-leader-yet" : lag;
+  }
+
+  private replacementAdvice(): string {
+    const { replica, config, storage } = this.parts;
+    const id = idText(storage.memberId);
+    const peerUrls = replica.members().find((member) => member.id === storage.memberId)?.peerUrls ?? ["URL"];
+    return [
+      "this member lacks committed entries, and its leader does not send them. It rejects requests, so that clients use other members.",
+      "If its data directory was restored from an older snapshot, the leader's log reports a lost log. In that case, replace this member:",
+      `stop it, run "keelson member remove ${id}" and "keelson member add ${config.name} --peer-urls ${peerUrls.join()}" with the --endpoints of another member,`,
+      "and start it with an empty data directory and --initial-cluster-state=existing. Otherwise, check that it can reach the leader's peer URL",
+    ].join(" ");
+  }
+}
+
+function outageOf(cause: Outage["cause"] | undefined): Outage | undefined {
+  return cause === undefined ? undefined : { cause, reason: REASONS[cause] };
+}
