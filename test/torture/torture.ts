@@ -3,10 +3,14 @@
 //                                     [--secure] [--loopback] [--verbose]
 //        node test/torture/torture.ts --compare [--rounds 5] [--parallel 3] [--only WORDS] [--seed 1] [--verbose]
 //        node test/torture/torture.ts --year [--minutes 30] [--only WORDS] [--seed 1]
+//        node test/torture/torture.ts --availability [--product keelson] [--only WORDS] [--small]
 import { parseArgs } from "node:util";
 import { skipWithoutNamespaces } from "../support/cluster/machines.ts";
 import { PRODUCTS, type Product } from "../support/cluster/member-process.ts";
 import { skipWithout } from "../support/system-programs.ts";
+import { casesNamed } from "./availability/cases.ts";
+import { appliesTo, FULL_SIZE, problemsOf, runAvailability, SMALL_SIZE } from "./availability/run.ts";
+import { availabilitySummary } from "./availability/summary.ts";
 import { compareProducts, faultsNamed } from "./network/comparison.ts";
 import { whyNoHosts } from "./network/impairments.ts";
 import { type TortureOptions, torture } from "./run.ts";
@@ -38,6 +42,8 @@ const { values } = parseArgs({
     ...COMPARISON_FLAGS,
     compare: { type: "boolean", default: false },
     year: { type: "boolean" },
+    availability: { type: "boolean" },
+    small: { type: "boolean" },
     minutes: { type: "string" },
     seed: { type: "string", default: "1" },
     verbose: { type: "boolean", default: false },
@@ -48,9 +54,17 @@ const began = performance.now();
 const seed = positive("seed", values.seed);
 let faults = 0;
 if (values.year !== true) refuse(["minutes"], "without --year");
-const { text, violations } = await (values.compare ? runComparison() : values.year ? runYear() : runTorture());
+if (values.availability !== true) refuse(["small"], "without --availability");
+const { text, violations } = await run();
 process.stdout.write(`${text}\n`);
 if (violations.length > 0) process.exitCode = 1;
+
+function run(): ReturnType<typeof compareProducts> {
+  if (values.compare) return runComparison();
+  if (values.year) return runYear();
+  if (values.availability) return runAvailabilityCases();
+  return runTorture();
+}
 
 async function runTorture(): ReturnType<typeof compareProducts> {
   refuse(Object.keys(COMPARISON_FLAGS), "without --compare");
@@ -74,7 +88,7 @@ async function runTorture(): ReturnType<typeof compareProducts> {
 }
 
 function runComparison(): ReturnType<typeof compareProducts> {
-  refuse([...Object.keys(TORTURE_FLAGS), "year"], "with --compare");
+  refuse([...Object.keys(TORTURE_FLAGS), "year", "availability"], "with --compare");
   const { only = "" } = values;
   const [rounds, parallel] = [positive("rounds", values.rounds ?? "5"), positive("parallel", values.parallel ?? "3")];
   if (faultsNamed(only).length === 0)
@@ -86,7 +100,7 @@ function runComparison(): ReturnType<typeof compareProducts> {
 }
 
 async function runYear(): ReturnType<typeof compareProducts> {
-  refuse([...Object.keys(TORTURE_FLAGS), "rounds", "parallel"], "with --year");
+  refuse([...Object.keys(TORTURE_FLAGS), "rounds", "parallel", "availability"], "with --year");
   const minutes = positive("minutes", values.minutes ?? "30");
   const events = eventsNamed(values.only ?? "");
   if (events.length === 0)
@@ -97,6 +111,21 @@ async function runYear(): ReturnType<typeof compareProducts> {
   const options = { seed, seconds: 60 * minutes, quotaBytes, events };
   const result = await year(options, onProgress);
   return { text: yearSummary(result, options), violations: result.violations };
+}
+
+async function runAvailabilityCases(): ReturnType<typeof compareProducts> {
+  const otherFlags = Object.keys(TORTURE_FLAGS).filter((flag) => flag !== "product");
+  refuse([...otherFlags, "rounds", "parallel"], "with --availability");
+  const size = values.small ? SMALL_SIZE : FULL_SIZE;
+  const options = { ...size, product: product(values.product ?? "keelson"), only: values.only ?? "" };
+  if (!casesNamed(options.only).some((each) => appliesTo(options.product, each)))
+    fail(
+      `--only ${options.only}: no case for ${options.product} has such a name; see test/torture/availability/cases.ts`,
+    );
+  const lack = skipWithoutNamespaces() || skipWithout("strace", "etcdctl", "etcd");
+  if (lack !== false) fail(`--availability: ${lack}`);
+  const results = await runAvailability(options, onProgress);
+  return { text: availabilitySummary(results, options), violations: results.flatMap(problemsOf) };
 }
 
 /** If not, says why, and exits if a flag needs them. */
@@ -110,7 +139,7 @@ function canUseHosts(size: number, { neededBy }: { readonly neededBy: string | u
 
 function onProgress(line: string): void {
   faults++;
-  if (values.verbose || values.year || faults % 20 === 0) {
+  if (values.verbose || values.year || values.availability || faults % 20 === 0) {
     process.stderr.write(`${((performance.now() - began) / 1000).toFixed(1)} s, fault ${faults}: ${line}\n`);
   }
 }

@@ -1,11 +1,10 @@
 // What happens to a cluster in a year. Each event causes its fault, sees that it took effect, and takes back only what
 // its cause would: a copy is deleted, a disk is freed. Only a fork needs a person's command.
 import assert from "node:assert/strict";
-import { readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { readFileSync, rmSync, writeFileSync } from "node:fs";
 import path from "node:path";
 import { setTimeout as delay } from "node:timers/promises";
-import { LmdbEngine } from "../../../src/db/adapters/index.ts";
-import { Store } from "../../../src/db/mvcc/index.ts";
+import { changeStore } from "../../support/cluster/change-store.ts";
 import { delayDisk, HANG_MS } from "../../support/cluster/delay-disk.ts";
 import { runKeelson } from "../../support/run-program.ts";
 import { mountDataLate, mountLogsLate } from "./late-mounts.ts";
@@ -38,7 +37,11 @@ export const EVENTS: readonly YearEvent[] = [
   { name: "full disks", play: fillDisks, causesExits: true },
   { name: "a flipped bit", play: (site) => spoil(site, flipBit), causesReplacement: true },
   { name: "an older volume", play: restoreOlderVolume, causesReplacement: true },
-  { name: "a corrupt member", play: (site) => spoil(site, changeStore), causesReplacement: true },
+  {
+    name: "a corrupt member",
+    play: (site) => spoil(site, (pod) => changeStore(pod.layout.store)),
+    causesReplacement: true,
+  },
   { name: "a new address", play: (site) => move(site, [site.random.pick(site.pods)]), causesReplacement: true },
   { name: "new addresses for all", play: (site) => move(site, site.pods) },
   { name: "a replaced machine", play: async (site) => void (await replaceMachine(site)), causesReplacement: true },
@@ -170,17 +173,6 @@ function flipBit({ layout }: Pod): void {
   const at = bytes.indexOf(VALUE);
   bytes.writeUInt8(bytes.readUInt8(at) ^ 1, at);
   writeFileSync(file, bytes);
-}
-
-/** Adds a row with a valid checksum, as a bug would. Only the comparison with other members finds it. */
-async function changeStore({ layout: { store: directory } }: Pod): Promise<void> {
-  for (const entry of readdirSync(directory, { withFileTypes: true }).filter((each) => each.isDirectory())) {
-    const engine = new LmdbEngine(path.join(directory, entry.name), { onFailure: assert.fail });
-    const store = new Store(engine);
-    store.putMeta("stray", Uint8Array.of(1));
-    store.commit(store.appliedIndex);
-    await engine.close();
-  }
 }
 
 async function move(site: Site, pods: readonly Pod[]): Promise<void> {

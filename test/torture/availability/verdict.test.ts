@@ -1,0 +1,37 @@
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { type Allowance, classify, type Failure, MISSED_EVENT } from "./verdict.ts";
+
+const FAILOVER = { fromMs: 100, toMs: 200, error: /./ };
+
+function put(fromMs: number, toMs: number, message = "timed out"): Failure {
+  return { client: "etcdctl", activity: "put", message, period: { fromMs, toMs } };
+}
+
+function violates(failure: Failure, allowance: Allowance = FAILOVER, etcdctlFailsOnEtcd = false): boolean {
+  return classify([failure], { allowances: [allowance], etcdctlFailsOnEtcd }).violations.length > 0;
+}
+
+test("a call may fail only if it was in flight during the failover", () => {
+  const calls = [put(10, 99), put(90, 110), put(199, 5000), put(201, 210)];
+  assert.deepEqual(
+    calls.map((call) => violates(call)),
+    [true, false, false, true],
+  );
+});
+
+test("an alarm allows only its own error", () => {
+  const alarm = { ...FAILOVER, error: /space exceeded/ };
+  assert.equal(violates(put(150, 160, "database space exceeded"), alarm), false);
+  assert.equal(violates(put(150, 160), alarm), true);
+});
+
+test("watches and leases must survive a failover", () => {
+  assert.equal(violates({ client: "etcdctl", activity: "lease", message: "expired" }), true);
+});
+
+test("a case in which etcdctl also fails on etcd excuses neither our client nor a missed event", () => {
+  assert.equal(violates(put(300, 310), FAILOVER, true), false);
+  assert.equal(violates({ ...put(300, 310), client: "keelson" }, FAILOVER, true), true);
+  assert.equal(violates({ client: "etcdctl", activity: "watch", message: MISSED_EVENT }, FAILOVER, true), true);
+});
