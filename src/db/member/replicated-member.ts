@@ -39,6 +39,7 @@ import { LogReplay } from "./log-replay.ts";
 import type { EngineMaintenance, PeerLinks } from "./ports.ts";
 import type { ReplicaLoop } from "./replica-loop.ts";
 import { nextTurn, sleep } from "./sleep.ts";
+import { defragmentEngines } from "./space/defragment-engines.ts";
 import { Waiters } from "./waiters.ts";
 
 interface MemberParts {
@@ -433,7 +434,7 @@ export class ReplicatedMember implements Member {
     if (this.replica.leader !== undefined) await this.linearize().catch(() => undefined);
     await this.compacted();
     await this.flush();
-    await this.disk.excuse(this.engines.defragment());
+    await this.disk.excuse(defragmentEngines(this.engines, this.driven));
   }
 
   private async flush(): Promise<void> {

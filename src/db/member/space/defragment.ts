@@ -6,6 +6,7 @@
 
 import { messageOf } from "../../../base/index.ts";
 import { sleep } from "../sleep.ts";
+import { NoSpaceToDefragmentError } from "./defragment-engines.ts";
 import type { DiskSpace } from "./disk-space.ts";
 import { type SpaceParts, usedShare } from "./parts.ts";
 import { isDefragmentationDue } from "./pressure.ts";
@@ -37,7 +38,9 @@ export async function defragmentWhenDue(
       else if (isDue(parts) && (await defragmentInTurn(parts))) pauseMs = PAUSE_MS;
     } catch (error) {
       if (!signal.aborted) log.warn({ error: messageOf(error) }, "cannot defragment the store");
-      pauseMs = FAILED_PAUSE_MS;
+      // The log may have needed the space only briefly, and writes are waiting for the next attempt.
+      const isUrgent = error instanceof NoSpaceToDefragmentError && disk.isShort;
+      pauseMs = isUrgent ? LOOK_MS : FAILED_PAUSE_MS;
     }
   }
 }

@@ -1,0 +1,103 @@
+// Copies of the store on a volume that is too small for them. The volume is a real mount.
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { runInNamespaces, withoutNamespaces } from "../../support/namespaces.ts";
+import { ROOT } from "../../support/repository.ts";
+import { skipWithout } from "../../support/system-programs.ts";
+import { temporaryDirectory } from "../../support/temporary-directory.ts";
+
+const PRELUDE = `
+import assert from "node:assert/strict";
+import fs from "node:fs";
+import { Client } from "./src/client/index.ts";
+import { freeBytes, LmdbEngine } from "./src/db/adapters/index.ts";
+import { Cluster } from "./test/support/cluster/cluster.ts";
+import { runKeelson } from "./test/support/run-program.ts";
+const [dir, elsewhere] = process.argv.slice(1);
+const MIB = 1024 * 1024;
+const SHORTAGE = /needs \\d+ MiB, but only \\d+ MiB are free/;
+const free = () => fs.rmSync(dir + "/other", { force: true });
+const leave = (bytes) => { free(); fs.writeFileSync(dir + "/other", Buffer.alloc(freeBytes(dir) - bytes)) };
+const files = () => fs.globSync("**/*", { cwd: dir }).sort();
+const fill = async (client) => { for (let at = 0; at < 12; at++) await client.put("key" + at, "v".repeat(MIB)) };
+`;
+
+/** Runs a program whose `dir`, which also holds its temporary directories, is a volume of `mib` MiB. */
+function onVolume(mib: number, code: string): void {
+  const script = `mount -t tmpfs -o size=${mib}m tmpfs "$1" && TMPDIR="$1" "$3" --input-type=module -e "$4" "$1" "$2"`;
+  const args = [temporaryDirectory(), temporaryDirectory(), process.execPath, PRELUDE + code];
+  const { status, stderr } = runInNamespaces(script, { args, cwd: ROOT });
+  assert.equal(status, 0, stderr);
+}
+
+const skip = withoutNamespaces;
+
+test("creating a store on a full disk throws instead of crashing the process", { skip }, () => {
+  onVolume(
+    4,
+    `
+    for (const kib of [8, 4, 0]) {
+      leave(kib * 1024);
+      assert.throws(() => new LmdbEngine(dir + "/store", { onFailure: assert.fail }), /ENOSPC/);
+    }`,
+  );
+});
+
+test("a defragmentation frees its copy if the disk fills up meanwhile", { skip }, () => {
+  onVolume(
+    40,
+    `
+    const engine = new LmdbEngine(dir + "/store", { onFailure: assert.fail });
+    for (let at = 1; at <= 12; at++) engine.commit([{ table: "key", key: Uint8Array.of(at), value: new Uint8Array(MIB) }]);
+    await engine.flushed();
+    const before = { bytes: freeBytes(dir), files: files() };
+    // A negative reserve passes the check, so lmdb itself runs out of space, as under a disk quota.
+    for (const [reserve, error] of [[0, SHORTAGE], [-Infinity, /cannot write/]]) {
+      let checks = 0;
+      await assert.rejects(engine.defragment(() => { if (++checks === 4) leave(MIB / 2); return reserve }), error);
+      free();
+      assert.deepEqual(files(), before.files);
+      assert.ok(freeBytes(dir) > before.bytes - MIB);
+    }
+    await engine.defragment();
+    assert.equal([...engine.range("key", {})].length, 12);
+    await engine.close();`,
+  );
+});
+
+test("defragmentation, backups and a restore report the space that they need, and leave no copy", { skip }, () => {
+  onVolume(
+    100,
+    `
+    await using cluster = await Cluster.start({ product: "keelson" });
+    await using client = new Client({ endpoints: [cluster.endpoints] });
+    await fill(client);
+    await client.maintenance.defragment();
+    leave(8 * MIB);
+    await assert.rejects(client.maintenance.defragment(), { code: "resource-exhausted", message: SHORTAGE });
+    const snapshot = async (...words) => (await runKeelson(["snapshot", ...words])).stderr;
+    assert.match(await snapshot("save", dir + "/backup.db", "--endpoints=" + cluster.endpoints), SHORTAGE);
+    assert.equal(await snapshot("save", elsewhere + "/backup.db", "--endpoints=" + cluster.endpoints), "");
+    assert.match(await snapshot("restore", elsewhere + "/backup.db", "--data-dir=" + dir + "/new"), SHORTAGE);
+    await client.put("still", "running");
+    await cluster.member(0).stop();
+    assert.match(await snapshot("save", dir + "/backup.db", "--data-dir=" + cluster.member(0).dataDir), SHORTAGE);
+    assert.deepEqual(files().filter((file) => /backup|mdb.new|^new.*mdb/.test(file)), []);`,
+  );
+});
+
+test("a migration that does not fit leaves the directory to etcd", { skip: skip || skipWithout("etcd") }, () => {
+  onVolume(
+    200,
+    `
+    await using cluster = await Cluster.start({ product: "etcd" });
+    const etcd = cluster.member(0);
+    { await using client = new Client({ endpoints: [cluster.endpoints] }); await fill(client) }
+    await etcd.stop();
+    leave(8 * MIB);
+    const etcdFiles = () => fs.globSync("**/*", { cwd: etcd.dataDir }).filter((file) => !/lock/.test(file)).sort();
+    const before = etcdFiles();
+    assert.match((await runKeelson(["serve", ...etcd.flags])).stderr, SHORTAGE);
+    assert.deepEqual(etcdFiles(), before);`,
+  );
+});
