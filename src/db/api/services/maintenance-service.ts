@@ -43,7 +43,7 @@ export function maintenanceService(member: Member, host: ApiHost): readonly Boun
     },
     async hash(_request, call) {
       const deferred = accepted(await readStore(member, host.scheduler, (store) => store.hashing(), call));
-      if (deferred.hash === undefined) await member.compacted();
+      await member.compacted();
       requireAuth(member, call, "root of this member");
       if (deferred.hash === undefined)
         throw new RpcError(
