@@ -9,8 +9,11 @@ import { callRpc, type RequestOf, type Rpc } from "../support/wire/rpcs.ts";
 const TIMEOUT_MS = 90_000;
 type Member = Message<"Member">;
 
-/** Replaces the member at `index`; all others must run. Rejects when a step does not succeed in a minute and a half. */
-export async function replaceMember(cluster: Cluster, index: number): Promise<void> {
+/**
+ * Replaces the member at `index`; all others must run. With `isLearner: false`, the new member is added as a voter, as in the
+ * manual. Rejects when a step does not succeed in a minute and a half.
+ */
+export async function replaceMember(cluster: Cluster, index: number, { isLearner = true } = {}): Promise<void> {
   const member = cluster.member(index);
   const { peerUrl } = member;
   const asked = cluster.member((index + 1) % cluster.members.length).clientUrl;
@@ -21,7 +24,7 @@ export async function replaceMember(cluster: Cluster, index: number): Promise<vo
   await until(asked, (members) => find(members)?.ID !== old?.ID, ["MemberRemove", { ID: old?.ID ?? 0 }]);
   await member.kill();
   rmSync(member.dataDir, { recursive: true, force: true });
-  await until(asked, (members) => find(members) !== undefined, ["MemberAdd", { peerURLs: [peerUrl], isLearner: true }]);
+  await until(asked, (members) => find(members) !== undefined, ["MemberAdd", { peerURLs: [peerUrl], isLearner }]);
   member.addFlags("--initial-cluster-state=existing");
   member.start();
   const added = find(await membersAt(asked));

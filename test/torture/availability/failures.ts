@@ -3,12 +3,12 @@ import assert from "node:assert/strict";
 import { globSync, renameSync, rmSync, writeFileSync } from "node:fs";
 import { cp } from "node:fs/promises";
 import path from "node:path";
+import { setTimeout as delay } from "node:timers/promises";
 import { dataLayout } from "../../../src/server/identity/index.ts";
 import { clientOf, createLike, move, seedsFlag } from "../../support/cluster/auto-cluster.ts";
 import { changeStore } from "../../support/cluster/change-store.ts";
 import { delayDisk, failDisk, HANG_MS } from "../../support/cluster/delay-disk.ts";
 import { eventually } from "../../support/eventually.ts";
-import { replaceMember } from "../replace.ts";
 import { FAILOVER_MS, type Scene } from "./scene.ts";
 
 const SLOW_DISK_MS = 300;
@@ -76,6 +76,7 @@ export async function fullDisk(scene: Scene): Promise<void> {
   const logged = member.log.length;
   await using client = clientOf(scene.other);
   let restarts = 0;
+  let exitedAt = member.ended().then(() => performance.now());
   const writeUntilDown = async (): Promise<boolean> => {
     volume.fill();
     if (member.log.includes("only serves reads", logged)) return true;
@@ -83,13 +84,16 @@ export async function fullDisk(scene: Scene): Promise<void> {
       await client.put("large", LARGE_VALUE);
       return false;
     }
+    scene.allowFailoverAt(await exitedAt);
     if (member.product === "etcd" && restarts > 0) return true; // etcd has no read-only mode
     restarts++;
     member.start();
+    exitedAt = member.ended().then(() => performance.now());
     await member.alive();
     return false;
   };
-  await scene.failOver(FAILOVER_MS.crash, () => eventually("the member runs out of space", writeUntilDown));
+  await eventually("the member runs out of space", writeUntilDown);
+  await delay(FAILOVER_MS.crash);
   await scene.exerciseClients();
   volume.free();
   if (!member.isRunning) member.start();
@@ -169,7 +173,7 @@ export async function differentData(scene: Scene): Promise<void> {
       await eventually("the member is replaced", async () => (await scene.memberId()) !== id);
       await scene.etcdctl(other, "alarm", "disarm");
     };
-    await Promise.all([replaceMember(scene.cluster, scene.index), disarm()]);
+    await Promise.all([scene.replace(), disarm()]);
   });
 }
 

@@ -120,18 +120,20 @@ async function runCase(
   const load = new Load(options);
   const scene = new Scene({ cluster, load, isAuto, index, volume: volumes[index] ?? assert.fail() });
   let error: string | undefined;
+  let recoveredMs = Number.POSITIVE_INFINITY;
   try {
     await using _running = load;
     await load.start(cluster.clientUrls);
     await play(scene);
     await Promise.all(cluster.members.map((member) => member.ready()));
+    recoveredMs = performance.now();
     await scene.exerciseClients();
   } catch (thrown) {
     error = messageOf(thrown).split("\n")[0];
   }
   const verdict = classify(load.failures, {
     allowances: scene.allowances,
-    etcdctlFailsOnEtcd: etcdctlFailsOnEtcd === true,
+    etcdctlMayFail: etcdctlFailsOnEtcd ? { fromMs: startMs, toMs: recoveredMs } : undefined,
   });
   return { name, seconds: (performance.now() - startMs) / 1000, calls: load.calls, verdict, error };
 }

@@ -12,6 +12,7 @@ import type { Allowance } from "./verdict.ts";
 
 /** The failover times of docs/guarantees.md, with the default election timeout. */
 export const FAILOVER_MS = { crash: 2000, badDisk: 3000 };
+const EXIT_REPORT_MS = 1000;
 
 interface SceneParts {
   readonly cluster: Cluster;
@@ -64,6 +65,11 @@ export class Scene {
     }
   }
 
+  /** Allows the calls around a member's own exit to fail. Its connections close shortly before the exit is reported. */
+  allowFailoverAt(exitMs: number): void {
+    this.allowances.push({ fromMs: exitMs - EXIT_REPORT_MS, toMs: exitMs + FAILOVER_MS.crash, error: /./ });
+  }
+
   crash(): Promise<void> {
     return this.failOver(FAILOVER_MS.crash, () => this.member.kill());
   }
@@ -85,7 +91,12 @@ export class Scene {
     await this.member.alive().catch(() => undefined); // it may exit instead
     await this.exerciseClients();
     await this.member.stop();
-    await replaceMember(this.cluster, this.index);
+    await this.replace();
+  }
+
+  /** Adds no learner, because etcdctl 3.4 fails at one with both products. */
+  replace(): Promise<void> {
+    return replaceMember(this.cluster, this.index, { isLearner: false });
   }
 
   /** The member's current ID in hexadecimal. */

@@ -5,7 +5,6 @@ import http from "node:http";
 import path from "node:path";
 import { clientOf } from "../../support/cluster/auto-cluster.ts";
 import { eventually } from "../../support/eventually.ts";
-import { replaceMember } from "../replace.ts";
 import { KEY_PREFIX } from "./load.ts";
 import type { Scene } from "./scene.ts";
 
@@ -23,8 +22,8 @@ export async function addMember(scene: Scene): Promise<void> {
 }
 
 /** The member is removed while it runs and has clients. */
-export function replaceRunningMember({ cluster, index }: Scene): Promise<void> {
-  return replaceMember(cluster, index);
+export function replaceRunningMember(scene: Scene): Promise<void> {
+  return scene.replace();
 }
 
 export async function rollingRestart({ cluster }: Scene): Promise<void> {

@@ -9,7 +9,8 @@ function put(fromMs: number, toMs: number, message = "timed out"): Failure {
 }
 
 function violates(failure: Failure, allowance: Allowance = FAILOVER, etcdctlFailsOnEtcd = false): boolean {
-  return classify([failure], { allowances: [allowance], etcdctlFailsOnEtcd }).violations.length > 0;
+  const etcdctlMayFail = etcdctlFailsOnEtcd ? { fromMs: 100, toMs: 400 } : undefined;
+  return classify([failure], { allowances: [allowance], etcdctlMayFail }).violations.length > 0;
 }
 
 test("a call may fail only if it was in flight during the failover", () => {
@@ -30,8 +31,9 @@ test("watches and leases must survive a failover", () => {
   assert.equal(violates({ client: "etcdctl", activity: "lease", message: "expired" }), true);
 });
 
-test("a case in which etcdctl also fails on etcd excuses neither our client nor a missed event", () => {
+test("a case in which etcdctl also fails on etcd excuses no later call, no call of our client and no missed event", () => {
   assert.equal(violates(put(300, 310), FAILOVER, true), false);
+  assert.equal(violates(put(401, 410), FAILOVER, true), true);
   assert.equal(violates({ ...put(300, 310), client: "keelson" }, FAILOVER, true), true);
   assert.equal(violates({ client: "etcdctl", activity: "watch", message: MISSED_EVENT }, FAILOVER, true), true);
 });

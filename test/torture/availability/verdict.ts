@@ -32,9 +32,10 @@ export interface Verdict {
   readonly violations: readonly Failure[];
 }
 
+/** `etcdctlMayFail` is the duration of a fault in which etcdctl also fails against etcd. */
 export function classify(
   failures: readonly Failure[],
-  { allowances, etcdctlFailsOnEtcd }: { allowances: readonly Allowance[]; etcdctlFailsOnEtcd: boolean },
+  { allowances, etcdctlMayFail }: { allowances: readonly Allowance[]; etcdctlMayFail: Period | undefined },
 ): Verdict {
   const {
     allowed = [],
@@ -43,14 +44,18 @@ export function classify(
   } = Object.groupBy(failures, (failure): keyof Verdict => {
     if (allowances.some((allowance) => covers(allowance, failure))) return "allowed";
     if (failure.message === MISSED_EVENT) return "violations";
-    return etcdctlFailsOnEtcd && failure.client === "etcdctl" ? "asOnEtcd" : "violations";
+    if (failure.client !== "etcdctl" || etcdctlMayFail === undefined) return "violations";
+    return failure.period === undefined || overlap(failure.period, etcdctlMayFail) ? "asOnEtcd" : "violations";
   });
   return { allowed, asOnEtcd, violations };
 }
 
-function covers({ fromMs, toMs, error }: Allowance, { period, message }: Failure): boolean {
-  if (period === undefined || period.toMs < fromMs || period.fromMs > toMs) return false;
-  return error.test(message);
+function covers(allowance: Allowance, { period, message }: Failure): boolean {
+  return period !== undefined && overlap(period, allowance) && allowance.error.test(message);
+}
+
+function overlap(one: Period, other: Period): boolean {
+  return one.fromMs <= other.toMs && other.fromMs <= one.toMs;
 }
 
 /** Returns one line for each distinct failure, with its count. */
