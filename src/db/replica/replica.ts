@@ -432,8 +432,11 @@ export class Replica {
   flush(now: number): void {
     this.now = now;
     while (this.applier.isBusy) this.applier.proceed();
-    while (this.writes.quota.awaitsCompaction && this.watchable.store.compaction !== "held")
-      this.watchable.store.continueCompaction(this.context.limits.compactedRecords);
+    const { store } = this.watchable;
+    const finishedBefore = store.finishedCompactRevision;
+    while (this.writes.quota.awaitsCompaction && store.compaction !== "held")
+      store.continueCompaction(this.context.limits.compactedRecords);
+    if (store.finishedCompactRevision > finishedBefore) this.context.outbox.compacted = true;
     this.maintenance.commit(now, this.appliedIndex);
     this.maintenance.expediteCompaction();
     this.isFlushDue = true;
