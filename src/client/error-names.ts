@@ -68,6 +68,7 @@ const ETCD_ERRORS = {
 /** Other errors, by the start of their text. */
 const PREFIXES = [
   ["applied", WAS_APPLIED],
+  ["not-capable", "etcdserver: not capable: "],
   ["unsupported-by-members", UNSUPPORTED_BY_MEMBERS],
   ["not-a-counter", NOT_A_COUNTER],
   ["counter-overflow", COUNTER_OVERFLOW],

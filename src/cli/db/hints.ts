@@ -15,7 +15,10 @@ const HINT_BY_ERROR: ReadonlyMap<ErrorName, string> = new Map([
   ["member-not-found", "`member list` shows the IDs"],
   ["no-leader", "a majority of the members must be running; `endpoint status` shows which ones answer"],
   ["learner", "give a voting member in --endpoints; `member list` shows them"],
-  ["not-capable", "the member is starting or catching up (/readyz says why): wait, or give another one in --endpoints"],
+  [
+    "not-capable",
+    "the member is starting, catching up or unhealthy (/readyz says why): wait, or give another one in --endpoints",
+  ],
   ["request-too-large", "split the value, or raise --max-request-bytes of the members"],
   ["no-space", "delete keys, then run `compact`, `defrag` and `alarm disarm`"],
 ]);

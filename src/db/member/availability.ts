@@ -62,9 +62,12 @@ export class Availability implements MemberAvailability {
   }
 
   private currentCause(): Outage["cause"] | undefined {
-    const { disk, clock } = this.parts;
+    const { replica, disk, clock } = this.parts;
     const lag = this.lag.observe(clock.now());
     if (disk.trouble?.isHung === true) return "disk-hung";
+    // The state lasts through further attempts, until one of them succeeds.
+    const lacksSpace = replica.lacksSpaceForSnapshot || this.outage?.cause === "disk-full";
+    if (lag === "catching-up" && lacksSpace) return "disk-full";
     return this.awaitsFirstLeader ? "no-leader-yet" : lag;
   }
 

@@ -14,7 +14,14 @@ type RaftState =
   | "hasForked"
   | "raftStatus";
 type ClusterState = "isLearner" | "voters" | "members" | "wasRemoved" | "alarms" | "clusterVersion" | "stateHashes";
-type Load = "space" | "logNeeds" | "unstoredBytes" | "appendedBytes" | "pendingProposals" | "isInstallingSnapshot";
+type Load =
+  | "space"
+  | "logNeeds"
+  | "unstoredBytes"
+  | "appendedBytes"
+  | "pendingProposals"
+  | "isInstallingSnapshot"
+  | "lacksSpaceForSnapshot";
 
 /** The members of a replica that aren't events. */
 export interface ReplicaView extends Pick<Replica, RaftState | ClusterState | Load | "leaseExpiries"> {

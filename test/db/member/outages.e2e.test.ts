@@ -7,7 +7,7 @@ import { ApiServer, createApiHost } from "../../../src/db/api/index.ts";
 import { startReadOnlyMember } from "../../../src/db/member/index.ts";
 import type { PeerMessage } from "../../../src/db/replica/index.ts";
 import { SERVE_DEFAULTS } from "../../../src/lab/engine/index.ts";
-import { Cluster, KV, Lease, Maintenance, Watch } from "../../../src/protocol/etcd/proto/index.ts";
+import { Cluster, KV, Lease, Lock, Maintenance, Watch } from "../../../src/protocol/etcd/proto/index.ts";
 import { eventually } from "../../support/eventually.ts";
 import { RunClock } from "../../support/memory/clock.ts";
 import { MemberDisk } from "../../support/memory/disk.ts";
@@ -99,6 +99,13 @@ test("a follower that receives no entries ends its streams, logs the fix, and re
   keepAlive.send({ ID: 1n });
   await Promise.all([watch.next(), keepAlive.next()]);
 
+  await client.call(Lock, "lock", { name: bytes("lock") });
+  const waiter = assert.rejects(client.call(Lock, "lock", { name: bytes("lock") }));
+  await using observer = new Client({ endpoints: [leader.endpoint], dialer: cluster.dial });
+  const contenders = async () => (await observer.get("lock/", { prefix: true })).count;
+  await eventually("the waiter has a key", async () => (await contenders()) === 2);
+  await follower.member.linearize();
+
   // A leader sends these heartbeats to a member that has lost its log.
   const filter = filterAppends(t, follower, (append) => ({
     ...append,
@@ -111,8 +118,10 @@ test("a follower that receives no entries ends its streams, logs the fix, and re
   await assert.rejects(client.call(KV, "range", { key, serializable: true }), NOT_REPLICATING);
   await assert.rejects(client.call(KV, "put", { key }, AS_GO_CLIENT), RETRIED_BY_GO_CLIENT);
   assert.match(follower.logged.join(), new RegExp(`keelson member remove ${follower.id.toString(16)}`));
+  await eventually("the waiter no longer blocks the lock", async () => (await contenders()) === 1);
 
   filter.restore();
+  await waiter;
   const { kvs } = await eventually("the member serves again", () => client.call(KV, "range", { key }));
   assert.equal(kvs[0]?.version, 1n, "the rejected put was not applied");
 });
@@ -136,6 +145,23 @@ test("a restarted member accepts no write from a retrying client until it has ca
   const waiting = client.call(KV, "range", { key });
   filter.restore();
   assert.equal((await waiting).kvs[0]?.version, 1n, "the rejected puts were not applied");
+});
+
+test("a follower whose disk is too small for the snapshot rejects all clients until it has caught up", async (t) => {
+  await using cluster = await MemoryCluster.start({ size: 3 });
+  const [leader, follower] = [cluster.at(0), cluster.at(2)];
+  using client = new TestClient(await follower.listen());
+  const watch = client.stream(Watch, "watch");
+  watch.send({ requestUnion: { case: "createRequest", value: { key } } });
+  await watch.next();
+  const lacksSpace = t.mock.getter(follower.member.replica, "lacksSpaceForSnapshot", () => true);
+  const filter = filterAppends(t, follower, (append) => (append.entries.length === 0 ? append : undefined));
+  await leader.member.execute(PUT);
+  await assert.rejects(watch.next(), { code: 14, details: DISK_FULL });
+  lacksSpace.mock.restore();
+  await assert.rejects(client.call(KV, "put", { key }), { code: 14, details: DISK_FULL });
+  filter.restore();
+  await eventually("the member serves again", () => client.call(KV, "range", { key }));
 });
 
 for (const [role, index] of [

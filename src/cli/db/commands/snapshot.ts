@@ -128,7 +128,7 @@ async function saveOffline({ path, reserve }: SaveTarget, flags: OfflineFlags): 
 
 async function save({ connection, read }: Session, { path, reserve }: SaveTarget): Promise<void> {
   // This comes first, so that a member that cannot be reached leaves no file behind.
-  const { leader } = await connection.unary(Maintenance.method.status, {}, read);
+  const status = await connection.unary(Maintenance.method.status, {}, read);
   const { signal, stop } = untilInterrupted();
   const display = new TransferDisplay(process.stderr);
   const file = await openFile(path);
@@ -145,10 +145,7 @@ async function save({ connection, read }: Session, { path, reserve }: SaveTarget
     if (signal.aborted) throw new CommandFailure("interrupted; no snapshot is saved");
     await file.finish();
     display.close();
-    if (leader === 0n)
-      writeStderr(
-        "warning: the member has no leader, so the snapshot may lack recent writes; if other members are running, back up one of them\n",
-      );
+    warnIfOutdated(status);
     writeStdout(`Snapshot saved at ${path}\n`);
   } catch (error) {
     if (signal.aborted) throw new CommandFailure("interrupted; no snapshot is saved");
@@ -158,6 +155,15 @@ async function save({ connection, read }: Session, { path, reserve }: SaveTarget
     await file.close();
     stop();
   }
+}
+
+function warnIfOutdated({ leader, errors }: { readonly leader: bigint; readonly errors: readonly string[] }): void {
+  const hasOutage = errors.some((error) => error.startsWith("etcdserver: ")); // the other errors are alarms
+  if (leader !== 0n && !hasOutage) return;
+  const state = leader === 0n ? "has no leader" : "cannot catch up";
+  writeStderr(
+    `warning: the member ${state}, so the snapshot may lack recent writes; if other members are running, back up one of them\n`,
+  );
 }
 
 function writeFailure(path: string, error: unknown): unknown {

@@ -174,19 +174,24 @@ function isHeld(member: Member, { key, createRevision }: QueuedKey): boolean {
   return accepted(member.watchable.store.range({ key })).kvs[0]?.createRevision === createRevision;
 }
 
-/** Resolves when one of the keys, which exist, is deleted. Rejects when the call is cancelled. */
+/**
+ * Resolves when one of the keys, which exist, is deleted. Rejects when the call is cancelled, or when this member stops
+ * receiving entries: it would never see the deletion, and its waiter would block the queue.
+ */
 function waitForDeletion(member: Member, keys: readonly Uint8Array[], call: Call): Promise<void> {
   return new Promise((resolve, reject) => {
-    const stream = member.watchable.openStream({
-      onResponses: () => {
-        stream.close();
-        resolve();
-      },
+    const finish = (error?: RpcError): void => {
+      stream.close();
+      stopListening();
+      if (error === undefined) resolve();
+      else reject(error);
+    };
+    const stream = member.watchable.openStream({ onResponses: () => finish() });
+    const stopListening = member.availability.onChange(() => {
+      const reason = member.availability.outage?.reason;
+      if (reason !== undefined) finish(new RpcError("unavailable", `etcdserver: ${reason}`));
     });
     for (const key of keys) stream.watch({ key, noPut: true });
-    call.onCancel(() => {
-      stream.close();
-      reject(cancelledError());
-    });
+    call.onCancel(() => finish(cancelledError()));
   });
 }
