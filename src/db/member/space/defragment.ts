@@ -31,16 +31,17 @@ export async function defragmentWhenDue(
   for (let pauseMs = LOOK_MS; ; ) {
     await sleep(clock, pauseMs, signal);
     if (signal.aborted) return;
+    let isUrgent = false;
     try {
       pauseMs = LOOK_MS;
       // Writes wait for this room, so no longer pause follows.
-      if (winsRoom(parts, disk)) await disk.reserveFor(() => defragment(parts));
+      isUrgent = winsRoom(parts, disk);
+      if (isUrgent) await disk.reserveFor(() => defragment(parts));
       else if (isDue(parts) && (await defragmentInTurn(parts))) pauseMs = PAUSE_MS;
     } catch (error) {
       if (!signal.aborted) log.warn({ error: messageOf(error) }, "cannot defragment the store");
       // The log may have needed the space only briefly, and writes are waiting for the next attempt.
-      const isUrgent = error instanceof NoSpaceToDefragmentError && disk.isShort;
-      pauseMs = isUrgent ? LOOK_MS : FAILED_PAUSE_MS;
+      pauseMs = isUrgent && error instanceof NoSpaceToDefragmentError ? LOOK_MS : FAILED_PAUSE_MS;
     }
   }
 }
