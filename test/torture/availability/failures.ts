@@ -202,6 +202,7 @@ export async function replacedMachine(scene: Scene): Promise<void> {
 
 export async function copiedSettings(scene: Scene): Promise<void> {
   const copy = await createLike(scene.cluster, scene.member, "copy");
+  copy.addFlags(`--initial-advertise-peer-urls=${scene.member.peerUrl}`);
   copy.start();
   await copy.alive();
   await scene.exerciseClients();
