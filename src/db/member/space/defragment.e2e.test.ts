@@ -8,7 +8,7 @@ import { defragmentWhenDue } from "./defragment.ts";
 
 const NO_NOTES = { read: () => undefined, write: () => Promise.resolve() };
 
-test("members whose files are all due defragment one after the other, and leave no lease", async (t) => {
+test("members whose files are all due defragment one after the other, even under continuous compaction, and leave no lease", async (t) => {
   await using cluster = await MemoryCluster.start({ size: 3 });
   const stopping = new AbortController();
   t.after(() => stopping.abort());
@@ -21,9 +21,13 @@ test("members whose files are all due defragment one after the other, and leave 
       bytesOnDisk = 0;
       steps.push("end");
     });
+    const alwaysScanning = { compaction: "running", lease: (id: bigint) => member.watchable.store.lease(id) };
+    const watchable = { store: alwaysScanning };
     void defragmentWhenDue(
       {
-        member,
+        member: new Proxy(member, {
+          get: (target, key) => (key === "watchable" ? watchable : Reflect.get(target, key)),
+        }),
         replica: wholeReplica(member),
         clock,
         config: { ...SERVE_DEFAULTS, name, advertiseClientUrls: [] },

@@ -62,8 +62,7 @@ export function winsRoom(
 
 function isDue({ member, config, storage: { engines } }: SpaceParts): boolean {
   const { store } = member.watchable;
-  if (member.leader === 0n || member.isCatchingUp || store.compaction !== "done" || member.replica.alarms().length > 0)
-    return false;
+  if (member.leader === 0n || member.isCatchingUp || member.replica.alarms().length > 0) return false;
   if (usedShare(member) > USED_SHARE_MAX || store.lease(DEFRAGMENTATION_LEASE) !== undefined) return false;
   const sizes = { ...engines.sizes(), quotaBytes: config.quotaBytes };
   // The file system is asked last: on a disk that hangs, that may block.
