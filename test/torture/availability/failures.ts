@@ -89,7 +89,6 @@ export async function fullDisk(scene: Scene): Promise<void> {
     restarts++;
     member.start();
     exitedAt = member.ended().then(() => performance.now());
-    await member.alive();
     return false;
   };
   await eventually("the member runs out of space", writeUntilDown);
