@@ -9,7 +9,7 @@ import { Health } from "../../protocol/etcd/proto/index.ts";
 import { NEED_NO_DISK, type RequireLeader, requireCaughtUp, unlessCancelled } from "./admission.ts";
 import type { Member, Outage } from "./member.ts";
 import { OpenStreams } from "./open-streams.ts";
-import { failoverError, isFromGoClient, isFromKeelson, requiresLeader } from "./rejection.ts";
+import { failoverError, isFromGoClient, isFromKeelson, isFromPatroni, requiresLeader } from "./rejection.ts";
 import type { BoundMethod, Call } from "./service.ts";
 import { isSerializableRead } from "./services/kv/kv-service.ts";
 
@@ -123,7 +123,9 @@ export class OutageGuard {
       const firstLeader = this.requireLeader.beforeUnary(call);
       if (firstLeader !== undefined) await unlessCancelled(call, firstLeader);
     }
-    const name = isSerializableRead(method, request) ? SERIALIZABLE_READ : method.name;
+    // All of Patroni's reads are serializable, and it would act on an outdated leader key.
+    const mayBeOutdated = isSerializableRead(method, request) && !isFromPatroni(call);
+    const name = mayBeOutdated ? SERIALIZABLE_READ : method.name;
     let outage = this.outageFor(call, name);
     if (outage !== undefined && RULES[outage.cause].isShort) {
       await unlessCancelled(call, this.gracePeriod());

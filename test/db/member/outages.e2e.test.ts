@@ -60,10 +60,10 @@ test("a member with a full disk and peers sends clients elsewhere", async (t) =>
   await assert.rejects(client.stream(Watch, "watch").next(), { code: 14, details: DISK_FULL });
   await assert.rejects(client.stream(Lease, "leaseKeepAlive").next(), { code: 14, details: DISK_FULL });
   const asPatroni = { "user-agent": "Patroni/3.0.2 Python/3.11.2 Linux" };
-  await assert.rejects(
-    postToGateway({ clientUrl: `http://${address}` }, "kv/put", { key: "YQ==" }, asPatroni),
-    /fetch failed/,
-  );
+  for (const route of ["kv/put", "kv/range"]) {
+    const request = { key: "YQ==", serializable: true };
+    await assert.rejects(postToGateway({ clientUrl: `http://${address}` }, route, request, asPatroni), /fetch failed/);
+  }
   await using healthy = await serveMember();
   await using roaming = new Client({ endpoints: [address, healthy.address] });
   assert.equal((await roaming.put("a", "1")).header.memberId, healthy.id);
