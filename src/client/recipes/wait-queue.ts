@@ -9,8 +9,11 @@
 // If the lease of 9c expires, 4f wakes, reads the queue again, and watches 1a. etcd's clients and its Lock and Election
 // services use the same keys, so programs in any language can share a queue. Other keys under the prefix are ignored
 // (queue-keys.ts).
+//
+// That costs a watch and a read per waiter. Where it is cheaper, all waiters of a client share one watch of the whole
+// queue instead (waiter-group.ts), and use the method above only if that watch ends.
 
-import { assert, isSameBytes } from "../../base/index.ts";
+import { assert } from "../../base/index.ts";
 import { RpcError } from "../../protocol/etcd/index.ts";
 import { LinkedAbort } from "../abort.ts";
 import type { Cancellable, Connection } from "../connection/connection.ts";
@@ -25,6 +28,8 @@ import { Watcher } from "../watch/watch.ts";
 import { putContender } from "./contender-put.ts";
 import { QueueKeys } from "./queue-keys.ts";
 import { type QueueSource, readQueue, scanQueue } from "./queue-scan.ts";
+import type { QueueWatch } from "./queue-watch.ts";
+import { WaiterGroup } from "./waiter-group.ts";
 
 /** A contender's key under the queue's prefix. */
 export interface QueueEntry {
@@ -74,17 +79,23 @@ async function contend(
   const end = new LinkedAbort([lease.lost, signal]);
   const ended = end.signal;
   const cancelCleanup = lease.revokeAtClose();
+  let group: WaiterGroup | undefined;
   let acquisition: Acquisition | undefined;
   try {
     const source = { connection, keys: new QueueKeys(name), signal: ended };
-    const { entry, place, search } = await enqueue(source, value, lease);
-    const header = await waitUntilFirst({ ...source, entry, search, waits }, place);
+    if (waits) group = WaiterGroup.join(source);
+    const { entry, page, place, search } = await enqueue(source, value, lease);
+    const isFirst = place !== undefined && place.ahead === undefined;
+    const watch = isFirst ? undefined : group?.watch(source, page);
+    const wait = { ...source, entry, search, waits };
+    const header = await (watch === undefined ? waitUntilFirst(wait, place) : waitWithSharedWatch(wait, watch));
     lease.lost.throwIfAborted(); // the last event may have waited in the socket of a paused process
     if (header !== undefined) acquisition = { entry, header };
     return acquisition;
   } catch (error) {
     throw ended.aborted ? ended.reason : error;
   } finally {
+    group?.leave();
     const mayExist = lease.isGranted || lease.mayBeGrantedLate;
     if (acquisition === undefined && mayExist) lease.revoke().then(cancelCleanup, () => undefined);
     else cancelCleanup();
@@ -96,8 +107,6 @@ async function contend(
 interface Place {
   /** The contender just before it. Undefined: it is at the head. */
   readonly ahead: KeyValue | undefined;
-  /** All contenders before it, if they are known, and the range has few keys and no data. */
-  readonly allAhead?: readonly KeyValue[] | undefined;
   /** Set by a scan: the entry and all contenders before it. No other can get ahead, so later reads need only these. */
   readonly remaining?: readonly KeyValue[];
   readonly header: Header;
@@ -106,8 +115,14 @@ interface Place {
 /** The cheapest way to find an entry's place, judging by the range's first page. Any of them gives the right place. */
 type Search = keyof typeof NEWEST | "scan";
 
-/** Up to this length, a waiter follows all changes of its queue. That saves a read, but multiplies the events. */
-const SHORT_QUEUE = 8;
+interface Enqueued {
+  readonly entry: QueueEntry;
+  /** The first page of the queue's range, as of the entry's header. */
+  readonly page: GetResult;
+  /** Undefined if the page doesn't show the entry's place. */
+  readonly place: Place | undefined;
+  readonly search: Search;
+}
 
 const NEWEST = {
   "newest keys": { keysOnly: true, sortBy: "create", order: "descend" },
@@ -119,11 +134,7 @@ const NEWEST = {
  * Creates the lease's key, or finds it if an earlier attempt did. That makes the write idempotent. A free lock needs no
  * other call, unless data fills the first page. The page isn't sorted: other writes wait while members apply this one.
  */
-async function enqueue(
-  { connection, keys, signal }: QueueSource,
-  value: Bytes,
-  lease: KeptLease,
-): Promise<{ readonly entry: QueueEntry; readonly place: Place | undefined; readonly search: Search }> {
+async function enqueue({ connection, keys, signal }: QueueSource, value: Bytes, lease: KeptLease): Promise<Enqueued> {
   const key = keys.keyOf(lease.id);
   const reads = [
     op.get(key, { keysOnly: true }),
@@ -135,12 +146,10 @@ async function enqueue(
   if (own === undefined || page === undefined)
     throw new RpcError("internal", "a transaction answered without its operation's answer");
   const entry = { key, lease: lease.id, revision: own.createRevision, header };
-  const found = page.more ? undefined : placeAmong(keys, entry, { ...page, header });
-  const isShort = found?.ahead && page.kvs.length <= SHORT_QUEUE && page.kvs.every((kv) => keys.isContender(kv));
-  const allAhead = isShort ? page.kvs.filter(({ createRevision }) => createRevision < entry.revision) : undefined;
-  const place = found && { ...found, allAhead };
+  const place = page.more ? undefined : placeAmong(keys, entry, { ...page, header });
   const isMostlyData = page.more && page.kvs.filter((kv) => keys.isContender(kv)).length < page.kvs.length / 2;
-  return { entry, place, search: own.lease === 0n ? "newest pairs" : isMostlyData ? "scan" : "newest keys" };
+  const search = own.lease === 0n ? "newest pairs" : isMostlyData ? "scan" : "newest keys";
+  return { entry, page: { ...page, header }, place, search };
 }
 
 /**
@@ -173,38 +182,23 @@ async function waitUntilFirst(wait: Wait, first: Place | undefined): Promise<Hea
       remaining = place.remaining ?? remaining;
       if (ahead === undefined) return header;
       if (!waits) return undefined;
-      const startRevision = header.revision + 1;
-      if (place.allAhead === undefined) await awaitDeparture(connection, ahead, { startRevision, signal });
-      const reached = place.allAhead && (await followQueue(wait, place.allAhead, startRevision));
-      if (reached !== undefined) return reached;
+      await awaitDeparture(connection, ahead, { startRevision: header.revision + 1, signal });
     } catch (error) {
       if (!isOutage(error) || !waits) throw error;
     }
   }
 }
 
-/** Resolves with a revision at which the entry was first. Undefined: only a read can show its place. */
-async function followQueue(
-  { connection, keys, entry, signal }: Wait,
-  allAhead: readonly KeyValue[],
-  startRevision: number,
-): Promise<Header | undefined> {
-  const watcher = new Watcher(connection, keys.start, { rangeEnd: keys.rangeEnd, startRevision, signal });
-  let left = allAhead;
+/** Like `waitUntilFirst`, but reads the queue only if the shared watch cannot determine the entry's place. */
+async function waitWithSharedWatch(wait: Wait, watch: QueueWatch): Promise<Header | undefined> {
   try {
-    for await (const { header, events } of watcher) {
-      for (const { type, kv } of events) {
-        if (isSameBytes(kv.key, entry.key) || (type === "put" && !keys.isContender(kv))) return undefined;
-        if (type === "delete") left = left.filter(({ key }) => !isSameBytes(key, kv.key));
-      }
-      if (left.length === 0) return { ...header, revision: events.at(-1)?.kv.modRevision ?? entry.revision };
-    }
+    const header = await watch.waitUntilFirst(wait.entry, wait.signal);
+    wait.signal.throwIfAborted();
+    if (header !== undefined) return header;
   } catch (error) {
-    if (!(error instanceof CompactedError)) throw error;
-  } finally {
-    watcher.close();
+    if (!isOutage(error)) throw error;
   }
-  return undefined;
+  return await waitUntilFirst(wait, undefined);
 }
 
 /** Rejects as `placeAmong` throws. */

@@ -4,7 +4,7 @@ import path from "node:path";
 import { after, before, describe, test } from "node:test";
 import { Etcd3 } from "etcd3";
 import { Client, op } from "../../../src/client/index.ts";
-import { checkOut, skipWithout as skipWithoutRelease } from "../../releases/releases.ts";
+import { checkOut, type Release, skipWithout as skipWithoutRelease } from "../../releases/releases.ts";
 import { Cluster } from "../../support/cluster/cluster.ts";
 import { PRODUCTS } from "../../support/cluster/member-process.ts";
 import { eventually } from "../../support/eventually.ts";
@@ -15,6 +15,8 @@ import { skipWithout } from "../../support/system-programs.ts";
 const NAME = "election/shared";
 /** The last release that took every key under the name for a contender. */
 const RELEASE = "59485f49";
+/** The last release in which each waiter had its own watch. */
+const UNSHARED_RELEASE = "fd19d06f";
 
 /** Each waits for the lock, and resolves with the function that releases it. */
 const RIVALS = [
@@ -23,7 +25,7 @@ const RIVALS = [
   { name: `the client of ${RELEASE}`, skip: skipWithoutRelease(RELEASE), acquire: byRelease },
 ];
 
-let released: Promise<{ readonly Client: typeof Client }> | undefined;
+const clientModules = new Map<Release, Promise<{ readonly Client: typeof Client }>>();
 
 for (const product of PRODUCTS) {
   describe(`shared locks on ${product}`, { skip: product === "etcd" && skipWithout("etcd") }, () => {
@@ -59,6 +61,29 @@ for (const product of PRODUCTS) {
       });
     }
 
+    const skip = skipWithoutRelease(UNSHARED_RELEASE);
+    test(`waiters of current clients and of ${UNSHARED_RELEASE} hold a lock one at a time`, { skip }, async () => {
+      await using old = await clientOf(UNSHARED_RELEASE, cluster.endpoints);
+      await using first = new Client({ endpoints: cluster.endpoints });
+      await using second = new Client({ endpoints: cluster.endpoints });
+      const fences: number[] = [];
+      const caller = async (client: Client): Promise<void> => {
+        for (let round = 0; round < 3; round++) {
+          await client.lock("account", async ({ revision }) => {
+            fences.push(revision);
+            const balance = Number((await client.getKey("balance"))?.text ?? 0);
+            await client.put("balance", `${balance + 1}`);
+          });
+        }
+      };
+      await Promise.all(Array.from({ length: 16 }, () => [old, first, second].map(caller)).flat());
+      assert.equal((await first.getKey("balance"))?.text, `${16 * 3 * 3}`);
+      assert.deepEqual(
+        fences,
+        fences.toSorted((one, other) => one - other),
+      );
+    });
+
     test("keelson lock doesn't wait for data", async () => {
       await using client = new Client({ endpoints: cluster.endpoints });
       await client.put("users/1/address", "data");
@@ -80,9 +105,14 @@ async function byEtcd3({ clientUrls }: Cluster): Promise<() => Promise<unknown>>
   return () => campaign.resign().finally(() => client.close());
 }
 
+async function clientOf(release: Release, endpoints: Cluster["endpoints"]): Promise<Client> {
+  const loading = clientModules.get(release) ?? import(path.join(checkOut(release), "src", "client", "index.ts"));
+  clientModules.set(release, loading);
+  return new (await loading).Client({ endpoints });
+}
+
 async function byRelease({ endpoints }: Cluster): Promise<() => Promise<unknown>> {
-  released ??= import(path.join(checkOut(RELEASE), "src", "client", "index.ts"));
-  const client = new (await released).Client({ endpoints });
+  const client = await clientOf(RELEASE, endpoints);
   const lock = await client.lock(NAME);
   return () => lock.release().finally(() => client.close());
 }

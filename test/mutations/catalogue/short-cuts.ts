@@ -4,7 +4,7 @@ import type { Patch, PlantedBug, System } from "../planted-bug.ts";
 
 const READ_INDEX = "src/raft/read-index.ts";
 const LOCK = "src/client/recipes/lock.ts";
-const QUEUE = "src/client/recipes/wait-queue.ts";
+const QUEUE_WATCH = "src/client/recipes/queue-watch.ts";
 const LESSOR = "src/db/mvcc/lessor.ts";
 const CLOCK = "src/db/replica/leases/cluster-clock.ts";
 const EXPIRY = "src/db/replica/leases/key-expiry.ts";
@@ -68,14 +68,26 @@ export const shortCutBugs: readonly PlantedBug[] = [
     replace: "this.#watch({ entry, header: { revision: -1 } }), WATCH_AFTER_MS",
   }),
   bug("full", 718, "waiter-ignores-own-deletion", "a waiter whose key was deleted takes the lock", {
-    file: QUEUE,
-    find: "isSameBytes(kv.key, entry.key) || ",
-    replace: "",
+    file: QUEUE_WATCH,
+    find: "!== waiter.revision) waiter.resolve(undefined);",
+    replace: "!== waiter.revision) waiter.resolve(this.#header);",
   }),
   bug("full", 719, "first-deletion-grants-lock", "a waiter takes the lock when any contender before it has left", {
-    file: QUEUE,
-    find: "if (left.length === 0) return",
-    replace: "if (left.length < allAhead.length) return",
+    file: QUEUE_WATCH,
+    find: "for (const key of deleted) this.#notify(key);",
+    replace: `for (const key of deleted) this.#notify(key);
+      if (deleted.length > 0) for (const waiter of this.#waiters.values()) waiter.resolve(this.#header);`,
+  }),
+  bug("full", 725, "shared-watch-skips-other-clients", "a shared watch adds only the keys of its own waiters", {
+    file: QUEUE_WATCH,
+    find: 'if (type === "put") this.#contenders.set(',
+    replace: 'if (type === "put") this.#waiters.has(key) && this.#contenders.set(',
+  }),
+  bug("full", 726, "compaction-grants-lock", "waiters take the lock when a compaction ends their shared watch", {
+    file: QUEUE_WATCH,
+    find: "if (error instanceof CompactedError) return;",
+    replace:
+      "if (error instanceof CompactedError) for (const one of this.#waiters.values()) one.resolve(this.#header);",
   }),
   bug("members", 730, "deadline-by-own-clock", "each leader takes its own clock for the cluster's", {
     file: CLOCK,

@@ -13,6 +13,7 @@ import { ELECTION_NAME, FENCED_KEY, LEASED_PREFIX, LOCK_NAME } from "../users.ts
 import { type Actor, overlapping, rest } from "./actor.ts";
 import { noteKeys } from "./answers.ts";
 import { disturbQueue, lockInBurst } from "./quick-locks.ts";
+import { waitTogether } from "./shared-waiters.ts";
 
 const LEADER = {
   query: { key: `${ELECTION_NAME}/`, prefix: true, sortBy: "create", limit: 1 },
@@ -71,6 +72,7 @@ export async function lockOnce(actor: Actor): Promise<void> {
     const episode = mayDisturb && random.chance(0.5) ? disturbQueue : lockInBurst;
     await stage.unlessFailed(episode(actor), ...lossCodes(actor));
   }
+  if (stage.phase === "faults" && random.chance(0.3)) await waitTogether(actor);
   if (stage.phase !== "faults" || random.chance(0.6)) await contend(actor);
   else if (random.chance(0.3)) await takeTurn(actor);
   else if (random.chance(0.5)) await Promise.all([contend(actor), contend(actor)]);

@@ -1,0 +1,55 @@
+// The calls of one client that wait in the same queue. They share one watch, which closes when the last call leaves.
+import type { Connection } from "../connection/connection.ts";
+import { toMapKey } from "../kv/key-value.ts";
+import type { GetResult } from "../kv/results.ts";
+import type { QueueSource } from "./queue-scan.ts";
+import { QueueWatch } from "./queue-watch.ts";
+
+/**
+ * Watching a whole queue saves calls, but each client that does so receives every event. So a client starts a watch
+ * only if at least one in this many contenders is its own, which leaves about this many watches per queue.
+ */
+const CONTENDERS_PER_WAITER_MAX = 8;
+
+const groupsByConnection = new WeakMap<Connection, Map<string, WaiterGroup>>();
+
+export class WaiterGroup {
+  readonly #onEmpty: () => void;
+  #size = 0;
+  #watch: QueueWatch | undefined;
+
+  private constructor(onEmpty: () => void) {
+    this.#onEmpty = onEmpty;
+  }
+
+  /** Adds a call to the group of its client and queue. The call must `leave` exactly once. */
+  static join({ connection, keys }: QueueSource): WaiterGroup {
+    const groups = groupsByConnection.get(connection) ?? new Map<string, WaiterGroup>();
+    groupsByConnection.set(connection, groups);
+    const name = toMapKey(keys.start);
+    const group = groups.get(name) ?? new WaiterGroup(() => groups.delete(name));
+    groups.set(name, group);
+    group.#size++;
+    return group;
+  }
+
+  /**
+   * Returns the group's watch, and starts one from `page`, the first page of the queue's range, if necessary. Returns
+   * undefined if the watch would mostly deliver data or the contenders of other clients.
+   */
+  watch(source: QueueSource, page: GetResult): QueueWatch | undefined {
+    if (this.#watch?.clusterId !== page.header.clusterId) this.#watch?.close();
+    if (this.#watch?.isClosed === false) return this.#watch;
+    if (page.count > this.#size * CONTENDERS_PER_WAITER_MAX) return undefined;
+    if (!page.kvs.every((kv) => source.keys.isContender(kv))) return undefined;
+    this.#watch = new QueueWatch(source, page);
+    return this.#watch;
+  }
+
+  leave(): void {
+    this.#size--;
+    if (this.#size > 0) return;
+    this.#watch?.close();
+    this.#onEmpty();
+  }
+}
