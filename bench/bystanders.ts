@@ -17,6 +17,8 @@ const scale = positiveNumber("SCALE", process.argv[3] ?? "1");
 const FACTORS = [1, 10, 100];
 const ROUNDS = 3;
 const CALLERS = 16;
+/** A count, not a duration, so that a slower member gets the same warm-up. */
+const WARM_UP_CALLS = Math.ceil(4000 * seconds);
 /** At the factor 1. */
 const SIZES = { versions: 1000, deletedKeys: 1000, watchers: 100, leases: 200, users: 5, connections: 10 };
 const CREDENTIALS = { user: "app", password: "secret" };
@@ -36,7 +38,8 @@ const OPERATIONS: Readonly<Record<string, (client: Client, at: number) => Promis
   transaction: (client) =>
     client.txn({ when: [compare.version("queue/", "=", 0, { prefix: true })], do: [op.put("hot/0", "")] }).commit(),
   "grant and revoke a lease": async (client) => client.revokeLease(await client.grantLease(3600)),
-  "lock and release": (client) => client.lock("queue", () => undefined),
+  "lock and release, uncontended": (client, at) => client.lock(`locks/${at}`, () => undefined),
+  "lock and release, 16 callers of one lock": (client) => client.lock("queue", () => undefined),
 };
 
 await using started = new AsyncDisposableStack();
@@ -46,10 +49,11 @@ console.log(`| us of the member's CPU | ${FACTORS.map((factor) => `x ${factor}`)
 console.log(`|---|${"---:|".repeat(FACTORS.length + 1)}`);
 for (const [name, operation] of Object.entries(OPERATIONS)) {
   const turns = sides.map((side) => ({ ...side, costs: [] as number[] }));
-  for (let round = 0; round <= ROUNDS; round++) {
+  for (const { client } of sides) await repeat(CALLERS, times(WARM_UP_CALLS), (at) => operation(client, at));
+  for (let round = 0; round < ROUNDS; round++) {
     for (const { cluster, client, costs } of turns) {
       const { cpuUs } = await costOf(cluster, () => repeat(CALLERS, during(seconds), (at) => operation(client, at)));
-      if (round > 0) costs.push(cpuUs);
+      costs.push(cpuUs);
     }
   }
   const medians = turns.map(({ costs }) => median(costs) ?? Number.NaN);

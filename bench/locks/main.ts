@@ -13,6 +13,7 @@ import {
   lockOccasionally,
   pauseHolder,
   SHORT_TTL_SECONDS,
+  warmUp,
 } from "./procedures.ts";
 import { redisVersion, SERVER_COUNT } from "./servers.ts";
 import { SETUPS, Side, setupOf } from "./side.ts";
@@ -20,18 +21,22 @@ import { SETUPS, Side, setupOf } from "./side.ts";
 const HELP = `Usage: npm run bench:locks -- [options]
 
 Compares Keelson's lock with redlock, each on three servers on this machine, and prints a Markdown table.
-Needs redis-server. With the defaults it takes between 4 and 5 minutes.
+Needs redis-server. With the defaults it takes about 6 minutes.
 
   --rounds N    rounds of every procedure (4)
-  --seconds N   length of a round of load, and of its warm-up (2)
+  --seconds N   length of a round of load (2)
+  --warm-up N   locks that each side acquires before the loads are measured (24000)
+  --no-redlock  omits the redlock columns, and needs no redis-server
   --only PART   load, occasional, pause, kill or restart; may be repeated
   --beside REV  adds a column for this release, such as ${RELEASES.at(-1)}; needs the history of git
 `;
 
-const LOADS: Readonly<Record<string, Load>> = {
-  "1 caller": { workers: 1, callersPerWorker: 1, isContended: false },
-  "32 callers, a lock each": { workers: 4, callersPerWorker: 8, isContended: false },
-  "8 callers, one lock": { workers: 4, callersPerWorker: 2, isContended: true },
+/** Most of the warm-up uses the fastest load. The shares add up to 1. */
+const LOADS: Readonly<Record<string, Load & { readonly warmUpShare: number }>> = {
+  "1 caller": { workers: 1, callersPerWorker: 1, isContended: false, warmUpShare: 0.02 },
+  "32 callers, a lock each": { workers: 4, callersPerWorker: 8, isContended: false, warmUpShare: 0.84 },
+  "8 callers, one lock": { workers: 4, callersPerWorker: 2, isContended: true, warmUpShare: 0.07 },
+  "16 callers in one process, one lock": { workers: 1, callersPerWorker: 16, isContended: true, warmUpShare: 0.07 },
 };
 
 /** Restarts come last: a restarted member has to compile its code again. */
@@ -41,6 +46,8 @@ const { values } = parseArgs({
   options: {
     rounds: { type: "string", default: "4" },
     seconds: { type: "string", default: "2" },
+    "warm-up": { type: "string", default: "24000" },
+    "no-redlock": { type: "boolean", default: false },
     only: { type: "string", multiple: true, default: Object.keys(PARTS) },
     beside: { type: "string" },
     help: { type: "boolean", short: "h", default: false },
@@ -49,6 +56,7 @@ const { values } = parseArgs({
 
 const rounds = wholeNumber("rounds", values.rounds);
 const seconds = wholeNumber("seconds", values.seconds);
+const warmUpLocks = wholeNumber("warm-up", values["warm-up"]);
 const sides: Side[] = [];
 
 if (values.help) console.log(HELP);
@@ -58,15 +66,17 @@ async function run(): Promise<void> {
   if (rounds === 0 || seconds === 0) fail("--rounds and --seconds must be at least 1");
   for (const part of values.only)
     if (!Object.hasOwn(PARTS, part)) fail(`--only ${part}: allowed is ${Object.keys(PARTS).join(", ")}`);
-  const missing = skipWithout("redis-server");
+  const hasRedlock = !values["no-redlock"];
+  const missing = hasRedlock && skipWithout("redis-server");
   if (missing !== false) fail(missing);
   const release = RELEASES.find((one) => one === values.beside);
   if (release !== values.beside) fail(`--beside ${values.beside}: allowed is ${RELEASES.join(", ")}`);
-  const setups = release === undefined ? SETUPS : SETUPS.toSpliced(1, 0, setupOf(release));
+  const setups = SETUPS.filter(({ library }) => hasRedlock || library !== "redlock");
+  if (release !== undefined) setups.splice(1, 0, setupOf(release));
 
   await using started = new AsyncDisposableStack();
   for (const setup of setups) sides.push(started.use(await Side.start(setup)));
-  progress(`Redis ${redisVersion()}, Node ${process.versions.node}, rounds: ${rounds}\n`);
+  progress(`Redis ${hasRedlock ? redisVersion() : "not used"}, Node ${process.versions.node}, rounds: ${rounds}\n`);
   console.log(`| row | ${setups.map(({ name }) => name).join(" | ")} |`);
   console.log(`|---|${"---:|".repeat(setups.length)}`);
   for (const [part, runPart] of Object.entries(PARTS)) if (values.only.includes(part)) await runPart();
@@ -75,7 +85,7 @@ async function run(): Promise<void> {
 async function runLoads(): Promise<void> {
   for (const [name, load] of Object.entries(LOADS)) {
     progress(`warming up: ${name}`);
-    for (const side of sides) await cycleLocks(side, load, seconds);
+    for (const side of sides) await warmUp(side, load, warmUpLocks * load.warmUpShare);
   }
   for (const [name, load] of Object.entries(LOADS)) {
     const results = await inTurns(name, (side) => cycleLocks(side, load, seconds));

@@ -3,6 +3,7 @@ import assert from "node:assert/strict";
 import { randomUUID } from "node:crypto";
 import { setTimeout as delay } from "node:timers/promises";
 import type { Side } from "./side.ts";
+import type { Worker } from "./worker.ts";
 
 /** The TTL of a holder that is paused or killed: the shortest that a member grants by default. */
 export const SHORT_TTL_SECONDS = 2;
@@ -21,19 +22,34 @@ export interface Load {
 /** Callers acquire and release locks as fast as they can. */
 export async function cycleLocks(
   side: Side,
-  { workers: length, callersPerWorker, isContended }: Load,
+  load: Load,
   seconds: number,
 ): Promise<{ readonly perSecond: number; readonly longestWaitMs: number }> {
-  const shared = randomUUID();
-  const names = (): string[] => Array.from({ length: callersPerWorker }, () => (isContended ? shared : randomUUID()));
-  const workers = await Promise.all(Array.from({ length }, (_, index) => side.worker(index)));
-  const results = await Promise.all(
-    workers.map((worker) => worker.call("cycle", names(), { seconds, ttlSeconds: LONG_TTL_SECONDS })),
+  const results = await onWorkers(side, load, (worker, names) =>
+    worker.call("cycle", names, { seconds, ttlSeconds: LONG_TTL_SECONDS }),
   );
   return {
     perSecond: results.reduce((sum, { cycles }) => sum + cycles, 0) / seconds,
     longestWaitMs: Math.max(...results.map(({ longestWaitMs }) => longestWaitMs)),
   };
+}
+
+/** Runs a load for a number of locks. V8 optimizes by call count, so a fixed duration would favor the faster side. */
+export async function warmUp(side: Side, load: Load, locks: number): Promise<void> {
+  const count = Math.ceil(locks / (load.workers * load.callersPerWorker));
+  await onWorkers(side, load, (worker, names) => worker.call("warmUp", names, { count, ttlSeconds: LONG_TTL_SECONDS }));
+}
+
+/** Calls `run` for all workers of a load concurrently, with one lock name per caller. */
+async function onWorkers<Result>(
+  side: Side,
+  { workers: length, callersPerWorker, isContended }: Load,
+  run: (worker: Worker, names: readonly string[]) => Promise<Result>,
+): Promise<Result[]> {
+  const shared = randomUUID();
+  const names = (): string[] => Array.from({ length: callersPerWorker }, () => (isContended ? shared : randomUUID()));
+  const workers = await Promise.all(Array.from({ length }, (_, index) => side.worker(index)));
+  return await Promise.all(workers.map((worker) => run(worker, names())));
 }
 
 /** One caller takes a free lock now and then. Returns the ms that each acquisition took. */

@@ -16,8 +16,10 @@ export interface Servers extends AsyncDisposable {
 /** The first member to crash is the leader. `checkout`: other sources than this clone's. */
 export async function startKeelson(checkout?: string): Promise<Servers> {
   const cluster = await Cluster.start({ product: "keelson", size: SERVER_COUNT, ...(checkout && { checkout }) });
+  // Clients use the first endpoint. If that were the leader only by chance, two clusters could not be compared.
+  const firstLeader = await cluster.leader();
   return {
-    endpoints: cluster.clientUrls,
+    endpoints: [...cluster.clientUrls.slice(firstLeader), ...cluster.clientUrls.slice(0, firstLeader)],
     async crashAndRestart(count) {
       const leader = await cluster.leader();
       for (let offset = 0; offset < count; offset++) {

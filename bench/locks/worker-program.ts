@@ -57,6 +57,14 @@ const COMMANDS = {
     return waitsMs;
   },
 
+  /** Runs one caller per name, which acquires and releases that lock `count` times. */
+  async warmUp(names: readonly string[], { count, ttlSeconds }: { count: number; ttlSeconds: number }) {
+    const caller = async (name: string): Promise<void> => {
+      for (let done = 0; done < count; done++) await (await locks.lock(name, ttlSeconds)).release();
+    };
+    await Promise.all(names.map(caller));
+  },
+
   /** Runs one caller per name, which acquires and releases that lock in a loop. */
   async cycle(names: readonly string[], { seconds, ttlSeconds }: { seconds: number; ttlSeconds: number }) {
     const endMs = performance.now() + 1000 * seconds;
