@@ -228,6 +228,11 @@ const TESTS: Readonly<Record<string, Readonly<Record<string, string>>>> = {
     "orphan-ends-at-once": "the lease of a deleted key ends a minute later, unless another key takes it",
     "key-lease-renewed-in-memory": "a renewed lease is an ordinary one, which no downtime ends",
   },
+  "test/db/member/shared-waiters.test.ts": {
+    "shared-watch-skips-other-clients":
+      "a waiter doesn't overtake another client that joined after the shared watch began",
+    "compaction-grants-lock": "waiters keep their order when a compaction hides a release from the shared watch",
+  },
   "test/db/member/locks.test.ts": {
     "first-deletion-grants-lock": "a waiter doesn't get the lock when only one of the contenders before it has left",
     "waiter-ignores-own-deletion": "a waiter whose key was deleted doesn't get the lock",
