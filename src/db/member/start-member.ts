@@ -22,6 +22,7 @@ import { FirstCatchUp } from "./duties/first-catch-up.ts";
 import { hastenFirstElection } from "./duties/first-election.ts";
 import { handOver } from "./duties/hand-over.ts";
 import { LeaseNote } from "./duties/lease-note.ts";
+import { IncrementHolds } from "./increment-holds.ts";
 import { Note } from "./note.ts";
 import type { EventLog, MemberObserver, MemberPeers, MemberStorage, PeerListener } from "./ports.ts";
 import { raftLogger } from "./raft-logger.ts";
@@ -82,13 +83,14 @@ export function startMember(configured: MemberConfig, host: MemberHost): Running
   const clockNote = new ClockNote(new Note(CLOCK_NOTE, storage.notes, log), clock);
   const lastTerm = storage.recovered.hardState?.currentTerm ?? 0;
   const leaseNote = storage.bootFile && new LeaseNote({ file: storage.bootFile, clock, log }, lastTerm);
-  const replica = new Replica(
+  const holds = new IncrementHolds(clock, (command) => replica.auth.checkAuthorization(command) === undefined);
+  const replica: Replica = new Replica(
     {
       ...replicaOptions(config, storage, host.random),
       logger: raftLogger(log, clock),
       clock: clockNote.restored,
       knownExpiry: leaseNote?.knownExpiry,
-      observer: withSnapshotLog(observer.replica, host),
+      observer: withSnapshotLog(holds.observing(observer.replica), host),
       ...(createNode && { createNode }),
     },
     storage,
@@ -118,7 +120,7 @@ export function startMember(configured: MemberConfig, host: MemberHost): Running
     config,
   );
   const space = SpaceKeeper.start({ ...parts, member });
-  member.gate = space;
+  member.gate = holds.before(space);
   member.leaseNote = leaseNote;
   const stopping = new AbortController();
   api.serve(member);
@@ -132,6 +134,7 @@ export function startMember(configured: MemberConfig, host: MemberHost): Running
     async stop() {
       stopping.abort();
       stopDuties();
+      holds.stop();
       await handOver({ replica, peers, clock, log, moveLeader: (to) => member.cluster.moveLeader(to) });
       await api.close({ graceMs: DRAIN_MS });
       space?.stop();

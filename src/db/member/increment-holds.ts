@@ -1,0 +1,175 @@
+// Briefly holds back the increments of a busy counter, so that a compare-and-swap of that counter can succeed.
+//
+// A compare-and-swap needs a gap between two writes that lasts from its read to its commit. Increments never conflict,
+// so they never back off, and a busy counter has no such gap. Every member applies the failed transactions, so all
+// members can open a gap at about the same time without exchanging messages:
+//
+//     0 ms   a compare-and-swap of "n" fails, and each member starts tracking "n"
+//     1 ms   an increment of "n" is applied, which shows that "n" is a counter
+//   100 ms   the retry fails too, and each member stops proposing increments of "n"
+//   200 ms   the next retry succeeds, and the increments continue
+//   500 ms   the cooldown ends, so a further conflict can start another hold
+//
+// A hold only delays proposals. It is not replicated state, and safety doesn't depend on it.
+import type { Clock } from "../../base/index.ts";
+import type { Attributed } from "../auth/index.ts";
+import { type Command, type Compare, keyInterval } from "../mvcc/index.ts";
+import type { MemberCommand, MemberCommandResult, ReplicaObserver } from "../replica/index.ts";
+import type { WriteGate } from "./replicated-member.ts";
+import { sleep } from "./sleep.ts";
+
+/** Far below a request timeout. */
+const HOLD_MS_MAX = 500;
+/** The cooldown is this many times as long as the hold, so a counter is held for at most a quarter of the time. */
+const COOLDOWN_FACTOR = 3;
+/** How long a key is tracked after a conflict. It exceeds a hold with its cooldown, and the client's longest backoff. */
+const TRACKING_MS = 5000;
+/** These limit the memory for tracked keys. */
+const TRACKED_KEYS_MAX = 2048;
+const KEY_BYTES_MAX = 4096;
+
+interface TrackedKey {
+  lastConflictMs: number;
+  /** Whether an increment was applied since tracking began, or since the latest hold began. */
+  wasIncremented: boolean;
+  /** The latest hold, which may have ended. */
+  hold: Hold | undefined;
+}
+
+export class IncrementHolds {
+  readonly #clock: Clock;
+  readonly #isPermitted: (command: Command & Attributed) => boolean;
+  /** Ordered by `lastConflictMs`. */
+  readonly #keys = new Map<string, TrackedKey>();
+  #isStopped = false;
+
+  constructor(clock: Clock, isPermitted: (command: Command & Attributed) => boolean) {
+    this.#clock = clock;
+    this.#isPermitted = isPermitted;
+  }
+
+  /** Returns an observer that tracks conflicts, and passes all events on to `observer`, a plain object. */
+  observing(observer: ReplicaObserver | undefined): ReplicaObserver {
+    return {
+      ...observer,
+      applied: (command, result) => {
+        observer?.applied?.(command, result);
+        this.#applied(command, result);
+      },
+    };
+  }
+
+  /** Returns a gate at which an increment waits for at most one hold, before it continues to the `next` gate. */
+  before(next: WriteGate | undefined): WriteGate {
+    return {
+      roomFor: (command) => {
+        const hold = command.type === "increment" ? this.#find(command.request.key)?.hold : undefined;
+        return hold?.isActive ? hold.ended().then(() => next?.roomFor(command)) : next?.roomFor(command);
+      },
+      refused: (command) => next?.refused(command),
+    };
+  }
+
+  /** Releases all increments, so that they can finish before the member stops. */
+  stop(): void {
+    this.#isStopped = true;
+    for (const { hold } of this.#keys.values()) hold?.release();
+  }
+
+  #applied(command: MemberCommand, result: MemberCommandResult): void {
+    if (this.#isStopped || "refused" in result) return;
+    if (command.type === "increment") {
+      const tracked = this.#find(command.request.key);
+      if (tracked !== undefined) tracked.wasIncremented = true;
+    }
+    if (command.type !== "txn" || result.type !== "txn") return;
+    if (result.succeeded && this.#keys.size === 0) return;
+    this.#forgetOldKeys();
+    const keys = command.request.compare
+      .filter(expectsUnchangedKey)
+      .map(({ key }) => key)
+      // Only a user who could increment a key may affect its increments.
+      .filter((key) => this.#isPermitted({ ...command, type: "increment", request: { key, delta: 0 } }));
+    if (result.succeeded) for (const key of keys) this.#find(key)?.hold?.release();
+    else this.#conflicted(keys);
+  }
+
+  #conflicted(keys: readonly Uint8Array[]): void {
+    const counters = keys.flatMap((key) => this.#track(key) ?? []).filter(({ wasIncremented }) => wasIncremented);
+    // A transaction needs a gap in all of its counters at once.
+    if (counters.some(({ hold }) => hold?.isCoolingDown)) return;
+    for (const counter of counters) {
+      if (counter.hold?.isActive) continue;
+      counter.hold = new Hold(this.#clock);
+      counter.wasIncremented = false;
+    }
+  }
+
+  /** Records a conflict. Returns undefined if tracking the key would exceed a limit. */
+  #track(key: Uint8Array): TrackedKey | undefined {
+    if (key.length > KEY_BYTES_MAX) return undefined;
+    const name = nameOf(key);
+    const tracked = this.#keys.get(name) ?? { lastConflictMs: 0, wasIncremented: false, hold: undefined };
+    this.#keys.delete(name);
+    if (this.#keys.size >= TRACKED_KEYS_MAX) return undefined;
+    tracked.lastConflictMs = this.#clock.now();
+    this.#keys.set(name, tracked);
+    return tracked;
+  }
+
+  #forgetOldKeys(): void {
+    for (const [name, { lastConflictMs }] of this.#keys) {
+      if (this.#clock.now() - lastConflictMs < TRACKING_MS) return;
+      this.#keys.delete(name);
+    }
+  }
+
+  #find(key: Uint8Array): TrackedKey | undefined {
+    return this.#keys.size === 0 ? undefined : this.#keys.get(nameOf(key));
+  }
+}
+
+/** One period in which a key's increments wait, and the cooldown after it. It has a timer only if an increment waits. */
+class Hold {
+  readonly #clock: Clock;
+  readonly #released = new AbortController();
+  readonly #beginMs: number;
+  #endMs: number;
+  #ended: Promise<void> | undefined;
+
+  constructor(clock: Clock) {
+    this.#clock = clock;
+    this.#beginMs = clock.now();
+    this.#endMs = this.#beginMs + HOLD_MS_MAX;
+  }
+
+  get isActive(): boolean {
+    return this.#clock.now() < this.#endMs;
+  }
+
+  get isCoolingDown(): boolean {
+    const cooldownMs = COOLDOWN_FACTOR * (this.#endMs - this.#beginMs);
+    return !this.isActive && this.#clock.now() < this.#endMs + cooldownMs;
+  }
+
+  ended(): Promise<void> {
+    this.#ended ??= sleep(this.#clock, Math.max(0, this.#endMs - this.#clock.now()), this.#released.signal);
+    return this.#ended;
+  }
+
+  release(): void {
+    this.#endMs = Math.min(this.#endMs, this.#clock.now());
+    this.#released.abort();
+  }
+}
+
+/** Whether an increment makes this comparison fail. "Create if absent" is excluded, because callers don't retry it. */
+function expectsUnchangedKey({ target, result, operand, rangeEnd }: Compare): boolean {
+  const isRange = rangeEnd !== undefined && rangeEnd.length > 0;
+  if (isRange || result !== "equal" || operand === 0) return false;
+  return target === "mod" || target === "version" || target === "value";
+}
+
+function nameOf(key: Uint8Array): string {
+  return keyInterval(key, undefined).from;
+}
