@@ -67,7 +67,7 @@ export class PickFirst {
 
   /** Whether a member is in use, or a connection was made since `timeMs`. It may have no free stream. */
   wasReachedSince(timeMs: number): boolean {
-    return this.#isConnected || this.#connectedMs >= timeMs;
+    return this.isConnected || this.#connectedMs >= timeMs;
   }
 
   /** Queues a call that found no `link`. Connections are added while calls are queued. */
@@ -112,7 +112,8 @@ export class PickFirst {
     this.#end.abort();
   }
 
-  get #isConnected(): boolean {
+  /** Whether a member is in use. Its connections may have no free stream. */
+  get isConnected(): boolean {
     return this.#links.some(({ channel }) => channel.isUsable);
   }
 
@@ -122,7 +123,7 @@ export class PickFirst {
     while (!this.#queue.isEmpty && !signal.aborted) {
       const found = await this.#dial();
       if (!(found instanceof UnreachableError)) this.#use(found);
-      else if (!this.#isConnected) this.#queue.fail(found);
+      else if (!this.isConnected) this.#queue.fail(found);
       else await this.#shareConnections();
     }
     this.#isSearching = false;

@@ -56,6 +56,8 @@ const PAUSE_MS = { first: 20, last: 500 };
 const STALL_MS = 100;
 /** The code and text that etcd's clients use for a timeout. */
 const TIMED_OUT: CallOutcome = { type: "status", code: 4, details: "context deadline exceeded" };
+const QUEUE_TIMEOUT =
+  "the call timed out in the client's queue and was not sent; make fewer calls at once, or raise requestTimeoutMs";
 const AUTHENTICATE = "/etcdserverpb.Auth/Authenticate";
 const CANCELLED: CallOutcome = { type: "lost", reason: "the program gave up waiting for the answer" };
 
@@ -159,7 +161,9 @@ function linkFor({ link }: PickFirst, { kind }: Request): MemberLink | undefined
 
 /**
  * Waits until `linkFor` has a connection. On a timeout, rejects with the error of an earlier attempt, or else with
- * UnreachableError. The dial timeout restarts after an event-loop stall, during which no member could be heard.
+ * QUEUE_TIMEOUT if a member is connected, and with UnreachableError if none is.
+ *
+ * The dial timeout restarts after an event-loop stall, during which no member could be heard.
  */
 async function waitForLink(
   members: PickFirst,
@@ -183,7 +187,11 @@ async function waitForLink(
     const nowMs = performance.now();
     if (members.wasReachedSince(beganMs)) timeMs = deadlineMs;
     else if (nowMs - timeMs > STALL_MS) timeMs = Math.min(deadlineMs, nowMs + dialTimeoutMs);
-    if (nowMs >= timeMs) throw indeterminate ?? refusal ?? unreachable ?? members.notInTime();
+    if (nowMs >= timeMs) {
+      const isBacklogged = queued === undefined ? linkFor(members, request) !== undefined : members.isConnected;
+      if (isBacklogged) throw indeterminate ?? refusal ?? new RpcError("unavailable", QUEUE_TIMEOUT);
+      throw indeterminate ?? refusal ?? unreachable ?? members.notInTime();
+    }
     // A longer pause would look like a stall.
     if (failure !== undefined) await pause(++failures + 1, { ...request, deadlineMs: timeMs });
     throwIfCancelled(request, indeterminate);

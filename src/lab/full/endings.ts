@@ -15,7 +15,7 @@ export const ENDINGS = {
   cancelled: { text: /^the program gave up waiting/, code: "cancelled", outcome: "either" },
   "client closed": { text: /^the client is closed/, code: "cancelled", outcome: "either" },
   "connection lost": outage(/^the connection was lost$/),
-  "no member reached": refusal("unavailable", /^no endpoint can be reached/),
+  "no member reached": refusal("unavailable", /^(no endpoint can be reached|the call timed out in the client's queue)/),
 
   // The member and its cluster.
   "timed out": outage(/request timed out$/),

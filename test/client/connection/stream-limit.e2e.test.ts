@@ -136,3 +136,12 @@ test("a server that allows no streams is named as the cause", async (t) => {
   await using client = new Client({ endpoints: [`127.0.0.1:${portOf(server)}`], dialTimeoutMs: 1000 });
   await assert.rejects(client.put("k", "v"), { code: "unavailable", message: /the server accepts no calls/ });
 });
+
+test("a call that times out while it waits for a stream reports the client's queue", async () => {
+  await using setup = await limited();
+  const { cable, client } = setup;
+  cable.connectionsMax = 1;
+  await Promise.all(times(STREAMS_MAX, (at) => client.watch(`k${at}`).ready()));
+  const put = client.connection.unary(KV.method.put, { key: Uint8Array.of(1) }, { kind: "write", timeoutMs: 100 });
+  await assert.rejects(put, { name: "RpcError", code: "unavailable", message: /timed out in the client's queue/ });
+});
