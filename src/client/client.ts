@@ -195,7 +195,8 @@ export class Client implements AsyncDisposable {
   /**
    * Computes a key's new value from its current one, and resolves with the key's resulting state. Runs `change` again
    * if the key changed concurrently. If `change` returns undefined, nothing is written. Without `ttlSeconds`, the key
-   * keeps its lease. A client's updates of one key wait for each other, and time out when none of them gets an answer.
+   * keeps its lease. An update waits for the client's earlier updates and increments of the key, and later ones wait
+   * for it. Conflicts never time out, so pass `signal` to limit the wait.
    * @throws The error of `change`; nothing is written then.
    * @throws RpcError in an outage, or after a refusal.
    * @throws IndeterminateError if the write may have been applied.

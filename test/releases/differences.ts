@@ -127,4 +127,28 @@ export const DIFFERENCES: readonly Difference[] = [
     kind: "correction",
     reason: "In 0.2.0, auth apply read the name 007 as a number, and created the user 7.",
   },
+  {
+    program: "756280a2/client-counters.mjs",
+    step: "an update sees an earlier increment that wasn't awaited",
+    was: "false",
+    is: "true",
+    kind: "correction",
+    reason: "In 0.4.0 an update overtook the same client's increments, and computed its result from an outdated count.",
+  },
+  {
+    program: "756280a2/client-counters.mjs",
+    step: "most calls of an interrupted burst have a known outcome",
+    was: "false",
+    is: "true",
+    kind: "correction",
+    reason: "0.4.0 sent all increments at once, so a timeout or a lost connection made all of them indeterminate.",
+  },
+  {
+    program: "756280a2/client-counters.mjs",
+    step: "updates finish while another client increments",
+    was: "false",
+    is: "true",
+    kind: "correction",
+    reason: "In 0.4.0 an update of a busy counter conflicted forever.",
+  },
 ];

@@ -2,24 +2,72 @@
 //
 // Without it, each success makes all other writers fail and retry immediately: 20 workers needed nine attempts per
 // change.
+//
+// Backing off doesn't help against increments, which never conflict and so never pause. Instead, members briefly hold
+// back a counter's increments after repeated conflicts (db/member/increment-holds.ts). A long pause would miss that
+// opportunity, so a call that has read a counter makes one quick retry before each long pause.
+import { addToCounter } from "../../base/index.ts";
 import { RpcError } from "../../protocol/etcd/index.ts";
+import { warnOnce } from "../arguments.ts";
+import type { KeyValue } from "../kv/key-value.ts";
 import { performance } from "../real-time.ts";
 import { within } from "../within.ts";
 import type { KvClient } from "./recipe-client.ts";
 
 const PAUSE_MS_MAX = 2000;
+/** Well below the time for which a member holds back increments. */
+const QUICK_PAUSE_MS_MAX = 100;
+/** A call causes a warning when it has reached both limits. */
+const WARN_AFTER = { ms: 10_000, conflicts: 5 };
 
-/**
- * Pauses after a conflict, for a random time up to the failed attempt's duration times 2^`conflicts`. Rejects if the
- * signal is aborted; closing the client only ends the pause.
- */
-export async function backOff(
-  client: KvClient,
-  { conflicts, beganMs, signal }: { conflicts: number; beganMs: number; signal: AbortSignal | undefined },
-): Promise<void> {
-  const nowMs = performance.now();
-  const atMostMs = Math.min(PAUSE_MS_MAX, (nowMs - beganMs) * 2 ** conflicts);
-  const timeMs = nowMs + Math.random() * atMostMs;
-  await within(undefined, { timeMs, signals: [signal, client.connection.ended] });
-  if (signal?.aborted === true) throw new RpcError("cancelled", "the program gave up while others were faster");
+/** The pauses between the attempts of one call. Create it immediately before the first attempt. */
+export class ConflictBackoff {
+  readonly #client: KvClient;
+  readonly #method: string;
+  readonly #signal: AbortSignal | undefined;
+  readonly #callBeganMs = performance.now();
+  #attemptBeganMs = this.#callBeganMs;
+  #conflicts = 0;
+  #exponent = 1;
+  #isQuickRetry = false;
+  #hasWarned = false;
+
+  constructor(client: KvClient, method: string, signal: AbortSignal | undefined) {
+    this.#client = client;
+    this.#method = method;
+    this.#signal = signal;
+  }
+
+  /**
+   * Pauses after a conflict, for a random time whose limit is proportional to the failed attempt's duration and grows
+   * exponentially. `reads` are the existing keys that the attempt has read. Rejects if the signal is aborted; closing
+   * the client only ends the pause.
+   */
+  async pause(reads: readonly KeyValue[]): Promise<void> {
+    const signal = this.#signal;
+    const nowMs = performance.now();
+    const counter = reads.find(({ value }) => typeof addToCounter(value, 0) === "number");
+    this.#conflicts++;
+    if (this.#conflicts >= WARN_AFTER.conflicts && nowMs - this.#callBeganMs >= WARN_AFTER.ms)
+      this.#warn(counter ?? reads[0]);
+
+    let limitMs = Math.min(PAUSE_MS_MAX, (nowMs - this.#attemptBeganMs) * 2 ** this.#exponent);
+    this.#isQuickRetry = counter !== undefined && limitMs > QUICK_PAUSE_MS_MAX && !this.#isQuickRetry;
+    if (this.#isQuickRetry) limitMs = QUICK_PAUSE_MS_MAX;
+    else this.#exponent++;
+    const timeMs = nowMs + Math.random() * limitMs;
+    await within(undefined, { timeMs, signals: [signal, this.#client.connection.ended] });
+    if (signal?.aborted === true) throw new RpcError("cancelled", "the program gave up while others were faster");
+    this.#attemptBeganMs = performance.now();
+  }
+
+  #warn(read: KeyValue | undefined): void {
+    if (this.#hasWarned) return;
+    this.#hasWarned = true;
+    const call = read === undefined ? "a call" : `a call that reads ${JSON.stringify(read.keyText)}`;
+    warnOnce(
+      `${this.#method}: ${call} has conflicted with other writes for ${WARN_AFTER.ms / 1000} s and is still retrying`,
+      () => "; pass a signal to limit the wait, or drain a busy counter with client.increment(key, { by: -n })",
+    );
+  }
 }

@@ -1,8 +1,8 @@
 // Counters: keys whose values are whole numbers in decimal.
 //
-// From cluster version 6 on, an increment is one command, and any number of them may be in flight. etcd, a proxy or an
-// older cluster refuses that command unapplied, and the increment becomes an `update`. Until a cluster has accepted the
-// command, increments take their turns in the key's queue, so a refusal doesn't change their order.
+// From cluster version 6 on, an increment is one command, and consecutive increments share a turn in their key's queue.
+// etcd, a proxy or an older cluster rejects that command without applying it. The increment then becomes an `update`
+// within the same turn, so it keeps its position. Turns are exclusive until the cluster has accepted the command.
 import { addToCounter, type CounterRefusal } from "../../base/index.ts";
 import { RpcError } from "../../protocol/etcd/index.ts";
 import { Lease } from "../../protocol/etcd/proto/index.ts";
@@ -16,7 +16,7 @@ import { increment as sendIncrement } from "../kv/index.ts";
 import { type Bytes, type KeyValue, toBytes, toMapKey, toText } from "../kv/key-value.ts";
 import type { IncrementResult } from "../kv/results.ts";
 import { RealDate } from "../real-time.ts";
-import type { KeyQueues, QueueTurn } from "./key-queues.ts";
+import { KeyQueues, type QueueTurn } from "./key-queues.ts";
 import type { KvClient } from "./recipe-client.ts";
 import { updateInTurn } from "./update.ts";
 
@@ -56,6 +56,8 @@ const RULES: OptionRules<IncrementOptions & ExpiryOption> = {
 export class Counters {
   readonly #client: KvClient;
   readonly #queues: KeyQueues;
+  /** Serializes the fallback updates of increments that were rejected together, so that they don't conflict. */
+  readonly #fallbacks: KeyQueues;
   readonly #support = new FeatureSupport();
   /** The cluster has applied the command, and hasn't refused it as unknown since. */
   #hasCommand = false;
@@ -63,6 +65,7 @@ export class Counters {
   constructor(client: KvClient, queues: KeyQueues) {
     this.#client = client;
     this.#queues = queues;
+    this.#fallbacks = new KeyQueues(client.connection);
   }
 
   /** See `Client.increment`. */
@@ -71,10 +74,8 @@ export class Counters {
     const { signal } = options;
     const ttlSeconds = ttlOf(METHOD, { ttlSeconds: options.ttlSeconds });
     const call = { key: toBytes(key), delta: Number(options.by ?? 1), ttlSeconds, signal };
-    const name = toMapKey(key);
-    // Increments that overtook an `update` of this client could make it conflict forever.
-    let result = this.#hasCommand && !this.#queues.has(name) ? await this.#send(call, undefined) : undefined;
-    while (result === undefined) result = await this.#queues.run(name, signal, (turn) => this.#takeTurn(call, turn));
+    const canShare = (): boolean => this.#hasCommand;
+    const result = await this.#queues.run(toMapKey(key), signal, (turn) => this.#takeTurn(call, turn), canShare);
     const { value, lease } = result;
     if (!isOn(options.withExpiry)) return value;
     if (lease === 0n) return { value, expiresAt: undefined };
@@ -82,24 +83,19 @@ export class Counters {
     return { value, expiresAt: new Date(RealDate.now() + remainingMs) };
   }
 
-  /** Undefined: nothing was applied, and the call needs another turn. */
-  async #takeTurn(call: Increment, turn: QueueTurn): Promise<IncrementResult | undefined> {
-    if (this.#hasCommand) {
-      turn.end();
-      return await this.#send(call, turn.leftMs());
-    }
-    const result = this.#support.isLikely ? await turn.ask((timeoutMs) => this.#send(call, timeoutMs)) : undefined;
-    return result ?? (await this.#update(call, turn));
+  async #takeTurn(call: Increment, turn: QueueTurn): Promise<IncrementResult> {
+    const result = this.#hasCommand || this.#support.isLikely ? await this.#send(call, turn) : undefined;
+    return result ?? (await this.#fallbacks.run(toMapKey(call.key), call.signal, () => this.#update(call, turn)));
   }
 
   /** Undefined if the cluster doesn't have the command. */
-  async #send(call: Increment, timeoutMs: number | undefined): Promise<IncrementResult | undefined> {
+  async #send(call: Increment, turn: QueueTurn): Promise<IncrementResult | undefined> {
     const { connection } = this.#client;
     const { key, delta, ttlSeconds, signal } = call;
     const lease = ttlSeconds === undefined ? undefined : newKeyLease(connection, ttlSeconds);
     const request = { key, delta: BigInt(delta), ttlSeconds: BigInt(lease?.ttlSeconds ?? 0), lease: lease?.id ?? 0n };
     try {
-      const result = await sendIncrement(connection, request, { signal, timeoutMs });
+      const result = await turn.ask((timeoutMs) => sendIncrement(connection, request, { signal, timeoutMs }));
       this.#hasCommand = true;
       return result;
     } catch (error) {
@@ -119,7 +115,8 @@ export class Counters {
       if (typeof sum === "string") throw errorOf(sum, key);
       return String(sum);
     };
-    const written = await updateInTurn(this.#client, turn, { key, change, ttlSeconds, keepsDeadline: true, signal });
+    const update = { method: METHOD, key, change, ttlSeconds, keepsDeadline: true, signal };
+    const written = await updateInTurn(this.#client, turn, update);
     return { value: Number(written?.text), lease: written?.lease ?? 0n, remainingMs: undefined };
   }
 

@@ -76,3 +76,38 @@ test("the time between an answer and the next request never counts, also if a ca
   await assert.rejects(cancelled, { code: "cancelled" });
   assert.deepEqual(await Promise.all([thinking, waiting]), ["all", "all"]);
 });
+
+test("a call that is about to expire gets enough time for a response", async () => {
+  using staged = stage();
+  const { join, pass } = staged;
+  const fail = () => pass(TIMEOUT_MS - 1).then(() => Promise.reject(new RpcError("unavailable", "no leader")));
+  const first = join((turn) => turn.ask(fail));
+  const second = join((turn) => turn.ask(async (timeoutMs) => timeoutMs));
+  await assert.rejects(first);
+  assert.equal(await second, TIMEOUT_MS / 10);
+});
+
+test("a call that is cancelled while it waits doesn't block its queue", async () => {
+  using staged = stage();
+  const { queues, join, pass } = staged;
+  const cancel = new AbortController();
+  const calls = [join(() => pass(0)), join(() => pass(0), cancel.signal)];
+  cancel.abort();
+  await Promise.all(calls);
+  assert.equal(queues.has("k"), false);
+});
+
+test("shared turns are limited per key and per client, but every key makes progress", async () => {
+  using staged = stage();
+  const started: number[] = [];
+  const calls = Array.from({ length: 12 * 150 }, (_, at) => {
+    const key = Math.floor(at / 150);
+    const action = async (): Promise<void> => {
+      started[key] = (started[key] ?? 0) + 1;
+    };
+    return staged.queues.run(`${key}`, undefined, action, () => true);
+  });
+  assert.deepEqual(started, [...Array(10).fill(100), 1, 1]);
+  await Promise.all(calls);
+  assert.deepEqual(started, Array(12).fill(150));
+});

@@ -1,4 +1,7 @@
-// The queues in which a client's updates of one key wait for each other, so that they don't conflict.
+// The queues that order a client's updates and increments of each key.
+//
+// A queue works like a fair read-write lock. An update takes an exclusive turn: it waits for all earlier calls, and all
+// later calls wait for it. Consecutive increments take shared turns, a bounded number at a time.
 //
 // A timeout that began with each call would fail the end of a long queue that works well. One that began with each
 // turn would make the last of 20 calls wait through 20 timeouts in an outage. So a call's timeout covers the time in
@@ -11,28 +14,53 @@
 // A program's function runs between an answer and the next request, so its time never counts. Waiting calls need no
 // timers: the calls before them have earlier deadlines.
 import { RpcError } from "../../protocol/etcd/index.ts";
+import { onAbort } from "../abort.ts";
 import type { Connection } from "../connection/connection.ts";
 import { IndeterminateError, isOutage } from "../errors.ts";
 import { performance } from "../real-time.ts";
 import { within } from "../within.ts";
 
-/** The requests of a queue since its last answer. */
-interface Silence {
-  /** When the first was made. Undefined: there has been none. */
-  sinceMs?: number | undefined;
-  /** Their last failure. */
-  outage?: RpcError | undefined;
+/** The maximum number of shared turns of one key. */
+const KEY_TURNS_MAX = 100;
+/** While a client has this many turns in progress, each key gets only one turn at a time. */
+const CLIENT_TURNS_MAX = 1000;
+/**
+ * A request gets at least this fraction of the timeout. After a long outage with a steady stream of new calls, the head
+ * of the queue is always about to expire. Without a minimum, no request would last long enough to get a response.
+ */
+const TIMEOUT_FRACTION_MIN = 0.1;
+
+/** Tracks how long a queue has been waiting for a response, so that queued calls share one timeout. */
+class Silence {
+  /** When the wait began, or undefined if the queue is not waiting for a response. */
+  sinceMs: number | undefined;
+  /** The most recent outage error since the last response. */
+  outage: RpcError | undefined;
+  requestsInFlight = 0;
 }
 
-interface Queue {
-  /** Resolves when all calls in it have ended their turns. */
-  readonly last: Promise<true>;
-  readonly silence: Silence;
+interface Waiter {
+  readonly canShare: () => boolean;
+  /** Starts the call's turn. Undefined if the call was cancelled. */
+  start: (() => void) | undefined;
+  next: Waiter | undefined;
+}
+
+class Queue {
+  readonly silence = new Silence();
+  /** The number of turns in progress, and whether they are shared. */
+  turns = 0;
+  isShared = false;
+  /** The waiting calls, as a linked list. */
+  first: Waiter | undefined;
+  last: Waiter | undefined;
 }
 
 export class KeyQueues {
   readonly #connection: Connection;
   readonly #queues = new Map<string, Queue>();
+  /** The number of turns in progress in all queues. */
+  #turns = 0;
 
   constructor(connection: Connection) {
     this.#connection = connection;
@@ -44,28 +72,73 @@ export class KeyQueues {
   }
 
   /**
-   * Runs `action` after the earlier turns of this name, or as soon as the signal is aborted or the client is closed. In
-   * that case `action` must notice this itself.
+   * Runs `action` in its turn for this name, or as soon as the signal is aborted or the client is closed. In that case
+   * `action` must notice this itself. The turn is exclusive, unless `canShare` returns true when the turn begins.
    */
-  async run<T>(name: string, signal: AbortSignal | undefined, action: (turn: QueueTurn) => Promise<T>): Promise<T> {
+  async run<T>(
+    name: string,
+    signal: AbortSignal | undefined,
+    action: (turn: QueueTurn) => Promise<T>,
+    canShare = () => false,
+  ): Promise<T> {
     const connection = this.#connection;
     const joinedMs = performance.now();
-    const { last: before, silence = {} } = this.#queues.get(name) ?? {};
-    const { promise: over, resolve: end } = Promise.withResolvers<void>();
-    const last = Promise.all([before, over]).then((): true => {
-      if (this.#queues.get(name)?.last === last) this.#queues.delete(name);
-      return true;
-    });
-    this.#queues.set(name, { last, silence });
     const signals = [signal, connection.ended];
+    const queue = this.#queues.get(name) ?? new Queue();
+    this.#queues.set(name, queue);
+    const startsNow = queue.first === undefined && this.#tryBeginTurn(queue, canShare());
+    const hasTurn = startsNow || (await waitForTurn(queue, canShare, signals));
+    // A cancelled call runs out of turn, and must not start the timeout of the other calls.
+    const silence = hasTurn ? queue.silence : new Silence();
     try {
-      const isHead = before === undefined || (await within(before, { timeMs: Number.POSITIVE_INFINITY, signals }));
-      // A cancelled call runs beside the head, and must not start the others' timeout.
-      return await action(new QueueTurn({ connection, silence: isHead ? silence : {}, joinedMs, signals, end }));
+      return await action(new QueueTurn({ connection, silence, joinedMs, signals }));
     } finally {
-      end();
+      if (hasTurn) this.#endTurn(name, queue);
     }
   }
+
+  #tryBeginTurn(queue: Queue, isShared: boolean): boolean {
+    if (queue.turns > 0) {
+      if (!isShared || !queue.isShared) return false;
+      if (queue.turns >= KEY_TURNS_MAX || this.#turns >= CLIENT_TURNS_MAX) return false;
+      // During an outage, one call at a time probes the cluster. The others are safer in the queue.
+      if (queue.silence.outage !== undefined) return false;
+    }
+    queue.isShared = isShared;
+    queue.turns++;
+    this.#turns++;
+    return true;
+  }
+
+  #endTurn(name: string, queue: Queue): void {
+    queue.turns--;
+    this.#turns--;
+    while (queue.first !== undefined) {
+      const { start, canShare, next } = queue.first;
+      if (start !== undefined && !this.#tryBeginTurn(queue, canShare())) return;
+      queue.first = next;
+      start?.();
+    }
+    queue.last = undefined;
+    if (queue.turns === 0) this.#queues.delete(name);
+  }
+}
+
+/** Appends a call to the queue. Resolves with true when its turn begins, or with false if a signal aborts first. */
+function waitForTurn(queue: Queue, canShare: () => boolean, signals: Place["signals"]): Promise<boolean> {
+  if (signals.some((signal) => signal?.aborted)) return Promise.resolve(false);
+  return new Promise((resolve) => {
+    const settle = (hasTurn: boolean): void => {
+      waiter.start = undefined;
+      for (const stopListening of listeners) stopListening?.();
+      resolve(hasTurn);
+    };
+    const listeners = signals.map((signal) => signal && onAbort(signal, () => settle(false)));
+    const waiter: Waiter = { canShare, start: () => settle(true), next: undefined };
+    if (queue.last === undefined) queue.first = waiter;
+    else queue.last.next = waiter;
+    queue.last = waiter;
+  });
 }
 
 interface Place {
@@ -73,7 +146,6 @@ interface Place {
   readonly silence: Silence;
   readonly joinedMs: number;
   readonly signals: readonly (AbortSignal | undefined)[];
-  readonly end: () => void;
 }
 
 /** A call's place at the head of its queue. */
@@ -84,53 +156,51 @@ export class QueueTurn {
     this.#place = place;
   }
 
-  /** Lets the next call proceed before this one has settled. */
-  end(): void {
-    this.#place.end();
-  }
-
   /**
    * The rest of this call's timeout; undefined: all of it. Throws RpcError if nothing is left, which is never an
    * IndeterminateError.
    */
-  leftMs(): number | undefined {
+  #leftMs(): number | undefined {
     const { connection, silence, joinedMs } = this.#place;
     if (silence.sinceMs === undefined) return undefined;
     const leftMs = Math.max(silence.sinceMs, joinedMs) + connection.requestTimeoutMs - performance.now();
-    if (leftMs > 0) return leftMs;
-    // The failure of an earlier call says more than a timeout would.
-    const { code = "deadline-exceeded", message = "context deadline exceeded" } = silence.outage ?? {};
+    if (leftMs > 0) return Math.max(leftMs, TIMEOUT_FRACTION_MIN * connection.requestTimeoutMs);
+    // The failure of an earlier call says more than a timeout would, unless it suggests that this call was sent.
+    const cause = silence.outage instanceof IndeterminateError ? undefined : silence.outage;
+    const { code = "deadline-exceeded", message = "context deadline exceeded" } = cause ?? {};
     throw new RpcError(code, message);
   }
 
   /** Makes a request with the rest of the timeout, and notes for the whole queue whether it was answered. */
   async ask<Answer>(request: (timeoutMs: number | undefined) => Promise<Answer>): Promise<Answer> {
-    const { silence } = this.#place;
-    let timeoutMs = this.leftMs();
+    const { connection, silence, signals } = this.#place;
+    let timeoutMs = this.#leftMs();
     silence.sinceMs ??= performance.now();
+    silence.requestsInFlight++;
     try {
-      if (timeoutMs !== undefined) timeoutMs = await this.#afterSignIn(timeoutMs);
+      // A request's own timeout doesn't cover its sign-in.
+      const token = timeoutMs === undefined ? undefined : connection.token();
+      if (timeoutMs !== undefined && token !== undefined) {
+        await within(token, { timeMs: performance.now() + timeoutMs, signals });
+        timeoutMs = this.#leftMs();
+      }
       const answer = await request(timeoutMs);
       this.#answered();
       return answer;
     } catch (error) {
-      if (!(error instanceof RpcError) || error instanceof IndeterminateError || error.code === "cancelled")
-        throw error;
+      if (!(error instanceof RpcError) || error.code === "cancelled") throw error;
       if (isOutage(error)) silence.outage = error;
-      else this.#answered();
+      else if (!(error instanceof IndeterminateError)) this.#answered();
       throw error;
+    } finally {
+      silence.requestsInFlight--;
     }
   }
 
-  /** A request's own timeout doesn't cover its sign-in. Returns what is left of `timeoutMs`. */
-  async #afterSignIn(timeoutMs: number): Promise<number | undefined> {
-    const { connection, signals } = this.#place;
-    const token = connection.token();
-    if (token !== undefined) await within(token, { timeMs: performance.now() + timeoutMs, signals });
-    return this.leftMs();
-  }
-
   #answered(): void {
-    Object.assign(this.#place.silence, { sinceMs: undefined, outage: undefined });
+    const { silence } = this.#place;
+    const awaitsOtherResponses = silence.requestsInFlight > 1;
+    silence.sinceMs = awaitsOtherResponses ? performance.now() : undefined;
+    silence.outage = undefined;
   }
 }

@@ -22,8 +22,7 @@ import { type Bytes, type KeyValue, toBytes, toMapKey, toText } from "../kv/key-
 import { withAdvice } from "../kv/limits.ts";
 import { checkKeyOptions, PUT_RULES } from "../kv/options.ts";
 import { compare, type Operation, op } from "../kv/txn.ts";
-import { performance } from "../real-time.ts";
-import { backOff } from "./conflict.ts";
+import { ConflictBackoff } from "./conflict.ts";
 import type { KvClient } from "./recipe-client.ts";
 
 /** The argument of the function that `client.transaction` runs. */
@@ -74,8 +73,8 @@ export async function transaction<T>(
   action: (tx: ClientTransaction) => Promise<T> | T,
   { signal }: Cancellable,
 ): Promise<T> {
-  for (let conflicts = 1; ; conflicts++) {
-    const beganMs = performance.now();
+  const backoff = new ConflictBackoff(client, "client.transaction", signal);
+  for (;;) {
     const attempt = new Attempt(client, signal);
     try {
       const result = await attempt.run(action);
@@ -83,7 +82,7 @@ export async function transaction<T>(
     } catch (error) {
       if (!attempt.isCompacted) throw error;
     }
-    await backOff(client, { conflicts, beganMs, signal });
+    await backoff.pause(attempt.existingReads);
   }
 }
 
@@ -119,6 +118,11 @@ class Attempt implements ClientTransaction {
   /** Whether a compaction has failed a read. The attempt is then void, even if the function has caught the error. */
   get isCompacted(): boolean {
     return this.#isCompacted;
+  }
+
+  /** The keys that the function has read, except those that don't exist. */
+  get existingReads(): readonly KeyValue[] {
+    return [...this.#reads.values()].flatMap(({ kv }) => kv ?? []);
   }
 
   /** Runs the function. No write is accepted afterwards. */

@@ -6,8 +6,7 @@ import { range } from "../kv/index.ts";
 import { type Bytes, KeyValue, toBytes, toMapKey } from "../kv/key-value.ts";
 import { toRangeRequest } from "../kv/options.ts";
 import { compare, op } from "../kv/txn.ts";
-import { performance } from "../real-time.ts";
-import { backOff } from "./conflict.ts";
+import { ConflictBackoff } from "./conflict.ts";
 import type { KeyQueues, QueueTurn } from "./key-queues.ts";
 import type { KvClient } from "./recipe-client.ts";
 
@@ -20,6 +19,8 @@ export interface UpdateOptions extends Cancellable {
 }
 
 interface Update extends UpdateOptions {
+  /** The public method that warnings name. */
+  readonly method?: string;
   readonly key: Bytes;
   readonly change: Change;
   /** `ttlSeconds` only applies if the write creates the key. */
@@ -39,12 +40,12 @@ export function update(client: KvClient, queues: KeyQueues, request: Update): Pr
 export async function updateInTurn(
   client: KvClient,
   turn: QueueTurn,
-  { key, change, ttlSeconds, keepsDeadline = false, signal }: Update,
+  { method = "client.update", key, change, ttlSeconds, keepsDeadline = false, signal }: Update,
 ): Promise<KeyValue | undefined> {
   const { connection } = client;
   const read = toRangeRequest(key, {});
-  for (let conflicts = 1; ; conflicts++) {
-    const beganMs = performance.now();
+  const backoff = new ConflictBackoff(client, method, signal);
+  for (;;) {
     const [kv] = (await turn.ask((timeoutMs) => range(connection, read, { signal, timeoutMs }))).kvs;
     const value = await change(kv);
     if (value === undefined) return kv;
@@ -60,7 +61,7 @@ export async function updateInTurn(
     const after = responses.find((response) => response.type === "get")?.kvs[0];
     const lease = after?.lease || (asked?.id ?? kv?.lease ?? 0n);
     if (succeeded) return written({ key, value, before: kv, revision: header.revision, lease });
-    await backOff(client, { conflicts, beganMs, signal });
+    await backoff.pause(kv === undefined ? [] : [kv]);
   }
 }
 

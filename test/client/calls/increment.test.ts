@@ -124,3 +124,24 @@ test("in an outage, queued calls fail without a timeout each, and are never appl
   testbed.route.release();
   assert.equal(await testbed.client().getKey("n"), undefined);
 });
+
+for (const losesCommand of [false, true]) {
+  test(`an update runs between earlier and later increments${losesCommand ? " that fall back" : ""}`, async (t) => {
+    await using testbed = await start();
+    const client = testbed.client();
+    await client.increment("n");
+    const refusal = new RpcError("unimplemented", "unknown service");
+    spyOn(t, client, (name) => (losesCommand && name === "Increment" ? refusal : undefined));
+    const increments = () => numbersTo(3).map(() => client.increment("n"));
+    const read = () => client.update("n", () => undefined).then((kv) => kv?.text);
+    const results = await Promise.all([...increments(), read(), ...increments(), read()]);
+    assert.deepEqual(results, [2, 3, 4, "4", 5, 6, 7, "7"]);
+  });
+}
+
+test("a transaction's function may await an increment", async () => {
+  await using testbed = await start();
+  const client = testbed.client();
+  await client.transaction(async (tx) => tx.put("n", `${await client.increment("n")}0`));
+  assert.equal((await client.getKey("n"))?.text, "10");
+});
