@@ -28,8 +28,8 @@ const CHANCES = {
 const CALM_ACTIVITIES: readonly SideActivity[] = ["expiry", "recipes"];
 /** Most apps share the activities of their seed, so that they contend. */
 const PARTICIPATION = 0.75;
-export type SideActivity = keyof typeof CHANCES;
-const SIDE_ACTIVITIES = Object.keys(CHANCES) as readonly SideActivity[];
+export type SideActivity = keyof typeof CHANCES | "mixed calls";
+const SIDE_ACTIVITIES = Object.keys(CHANCES) as readonly (keyof typeof CHANCES)[];
 
 const OPEN_REGISTERS = ["key", "lease", "user", "role", "learner"] as const;
 /** These need authentication. */
@@ -148,6 +148,8 @@ export function drawPlan(seed: string, size: number | undefined): RunPlan {
   if (hasOnlyRestarts) faultsMs = ROUND_MS.short;
   if (isLong) faultsMs = ROUND_MS.long * (replaces ? 2 : 1);
   const users: readonly RunUser[] = ["ann", "bob", random.pick(["root", "ann", "bob"] as const)];
+  // A separate generator keeps the rest of the plan independent of this choice.
+  const mixesCalls = new Prng(`${seed}/mixed calls`).chance(0.2);
   return {
     cluster: {
       size: size ?? drawnSize,
@@ -189,7 +191,9 @@ export function drawPlan(seed: string, size: number | undefined): RunPlan {
     largeBatches: isLarge ? 2 : 0,
     replacements: replaces ? Math.min(size ?? drawnSize, isLong ? 2 : 1) : 0,
     faultsMs,
-    apps: users.map((user, at) => drawApp(random, { name: `app${at + 1}`, user }, activities)),
+    apps: users
+      .map((user, at) => drawApp(random, { name: `app${at + 1}`, user }, activities))
+      .map((app) => (mixesCalls ? { ...app, activities: [...app.activities, "mixed calls"] } : app)),
   };
 }
 

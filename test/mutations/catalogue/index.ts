@@ -18,6 +18,7 @@ import { diskBugs } from "./disks.ts";
 import { electionBugs } from "./elections.ts";
 import { inventedBugs } from "./inventions.ts";
 import { joinBugs } from "./joins.ts";
+import { keyQueueBugs } from "./key-queues.ts";
 import { leaseBugs } from "./leases.ts";
 import { logBugs } from "./logs.ts";
 import { wholeMemberBugs } from "./members.ts";
@@ -53,6 +54,7 @@ export const plantedBugs: readonly PlantedBug[] = [
   ...storeBugs,
   ...commandBugs,
   ...callBugs,
+  ...keyQueueBugs,
   ...watchBugs,
   ...leaseBugs,
   ...wholeMemberBugs,

@@ -10,6 +10,7 @@ import { jobOnce } from "./jobs.ts";
 import { callOnce } from "./key-values.ts";
 import { campaignOnce, leaseOnce, lockOnce, observeOnce } from "./leases.ts";
 import { listOnce } from "./listings.ts";
+import { mixCallsOnce } from "./mixed-calls.ts";
 import { overlapOnce } from "./overlaps.ts";
 import { queueOnce } from "./queue-services.ts";
 import { tourRecipeOnce } from "./recipe-tours.ts";
@@ -32,6 +33,7 @@ const ACTIVITIES: Readonly<Record<SideActivity | "calls", Activity>> = {
   eviction: { step: evictOnce, writes: true, servedAs: () => undefined },
   batch: { step: batchOnce, writes: true, servedAs: () => undefined },
   overlap: { step: overlapOnce, writes: true, servedAs: () => undefined },
+  "mixed calls": { step: mixCallsOnce, writes: true, servedAs: () => undefined },
   job: { step: jobOnce, writes: true, servedAs: () => undefined },
   list: { step: listOnce, writes: true, servedAs: () => undefined },
   expiry: { step: writeExpiringOnce, writes: true, servedAs: () => undefined },
