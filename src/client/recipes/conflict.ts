@@ -48,8 +48,9 @@ export class ConflictBackoff {
     const nowMs = performance.now();
     const counter = reads.find(({ value }) => typeof addToCounter(value, 0) === "number");
     this.#conflicts++;
-    if (this.#conflicts >= WARN_AFTER.conflicts && nowMs - this.#callBeganMs >= WARN_AFTER.ms)
-      this.#warn(counter ?? reads[0]);
+    const isProlonged = this.#conflicts >= WARN_AFTER.conflicts && nowMs - this.#callBeganMs >= WARN_AFTER.ms;
+    const adviceApplies = signal === undefined || counter !== undefined;
+    if (isProlonged && adviceApplies) this.#warn(counter ?? reads[0]);
 
     let limitMs = Math.min(PAUSE_MS_MAX, (nowMs - this.#attemptBeganMs) * 2 ** this.#exponent);
     this.#isQuickRetry = counter !== undefined && limitMs > QUICK_PAUSE_MS_MAX && !this.#isQuickRetry;
