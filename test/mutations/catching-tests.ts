@@ -329,6 +329,11 @@ const TESTS: Readonly<Record<string, Readonly<Record<string, string>>>> = {
   },
   "test/client/calls/increment.test.ts": {
     "increment-drops-lease": "a later increment leaves its key in the first window",
+    "update-overtakes-increment": "an update runs between earlier and later increments that fall back",
+    "increment-overtakes-update": "increments are in flight together, but wait for the client's update of their key",
+  },
+  "src/client/recipes/key-queues.test.ts": {
+    "cancelled-call-blocks-queue": "a call that is cancelled while it waits doesn't block its queue",
   },
   "test/client/suite/suite.test.ts": {
     "unknown-write-retried":
