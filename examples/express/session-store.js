@@ -1,18 +1,109 @@
 // A store for express-session: `session({ store: sessionStore(client), ... })`.
 import session from "express-session";
 
-/** A session expires with its cookie. If that has no `maxAge`, it expires after `idleSeconds` without a request. */
+/** A session expires after its cookie's `maxAge` without a request, or after `idleSeconds` if there is no `maxAge`. */
 export function sessionStore(client, { prefix = "sessions/", idleSeconds = 86_400 } = {}) {
-  const secondsUntil = (time) => Math.max(1, (new Date(time) - Date.now()) / 1000); // a TTL of 0 would never end
-  const ttlOf = ({ cookie }) => ({ ttlSeconds: cookie.expires ? secondsUntil(cookie.expires) : idleSeconds });
-  const read = async (id) => (await client.getKey(prefix + id))?.json();
-  const unchanged = (kv) => kv?.value;
+  const writes = new OrderedWrites();
+  const touches = new Map();
+
+  /** Prefers `originalMaxAge`, because `expires` is outdated when a handler calls `session.save()`. */
+  function deadlineOf({ cookie }) {
+    if (cookie?.expires) return Date.now() + (cookie.originalMaxAge ?? new Date(cookie.expires) - Date.now());
+    return Date.now() + 1000 * idleSeconds;
+  }
+
+  async function get(id) {
+    // A browser follows a redirect as soon as it has the headers, which express-session sends before it saves.
+    await writes.settled(id);
+    return decode((await client.getKey(prefix + id))?.text)?.data;
+  }
+
+  async function set(id, data) {
+    const deadline = deadlineOf(data);
+    const value = encode(data, deadline);
+    await writes.add(id, () => client.put(prefix + id, value, ttlUntil(deadline)));
+  }
+
+  /** Parallel requests share one extension, so that they don't conflict with each other. */
+  function touch(id, data) {
+    const key = `${data.cookie?.originalMaxAge} ${id}`;
+    const extension = touches.get(key) ?? extend(id, data).finally(() => touches.delete(key));
+    touches.set(key, extension);
+    return extension;
+  }
+
+  /** Keeps the stored data, so a slow request can't undo a logout or another request's change. */
+  async function extend(id, data) {
+    await writes.settled(id);
+    let attempts = 0;
+    await client.transaction(async (tx) => {
+      // A conflict means that another request has just extended or destroyed the session.
+      if (++attempts > 1) return;
+      const stored = decode(await tx.getText(prefix + id));
+      if (stored === undefined) return;
+      const deadline = Math.max(deadlineOf(data), stored.deadline ?? 0);
+      tx.put(prefix + id, encode(stored.data, deadline), ttlUntil(deadline));
+    });
+  }
+
+  const destroy = (id) => writes.add(id, () => client.delete(prefix + id));
   const reply = (call, done = () => {}) => call.then((result) => done(null, result), done);
   return Object.assign(new session.Store(), {
-    get: (id, done) => reply(read(id), done),
-    set: (id, data, done) => reply(client.put(prefix + id, JSON.stringify(data), ttlOf(data)), done),
-    // It keeps the stored value, so a slow request can't undo a logout or another request's change.
-    touch: (id, data, done) => reply(client.update(prefix + id, unchanged, ttlOf(data)), done),
-    destroy: (id, done) => reply(client.delete(prefix + id), done),
+    get: (id, done) => reply(get(id), done),
+    set: (id, data, done) => reply(set(id, data), done),
+    touch: (id, data, done) => reply(touch(id, data), done),
+    destroy: (id, done) => reply(destroy(id), done),
   });
+}
+
+function ttlUntil(deadline) {
+  return { ttlSeconds: Math.max(1, (deadline - Date.now()) / 1000) }; // a TTL of 0 would never expire
+}
+
+/** Stores the deadline (milliseconds since the epoch) in the cookie, where it can't collide with application data. */
+function encode(data, deadline) {
+  const cookie = data.cookie?.toJSON?.() ?? data.cookie;
+  return JSON.stringify({ ...data, cookie: { ...cookie, deadline } });
+}
+
+/** Returns undefined for a missing or expired session. The TTL isn't enough: keys don't expire on a full disk. */
+function decode(text) {
+  if (text === undefined) return undefined;
+  const data = JSON.parse(text);
+  const { deadline, ...cookie } = data.cookie ?? {};
+  const expires = deadline ?? cookie.expires;
+  if (expires && new Date(expires) <= Date.now()) return undefined;
+  return { data: { ...data, cookie }, deadline };
+}
+
+/** Sends the writes of each session one at a time, because concurrent calls of a client have no order. */
+class OrderedWrites {
+  #latest = new Map();
+
+  /** Resolves when the writes that were added so far have succeeded or failed. */
+  settled(id) {
+    return Promise.allSettled([this.#latest.get(id)?.result]);
+  }
+
+  /** Each write replaces the whole session, so it also replaces a write that is still waiting to be sent. */
+  add(id, send) {
+    const latest = this.#latest.get(id);
+    if (latest?.isWaiting) {
+      latest.send = send;
+      return latest.result;
+    }
+    const write = { send, isWaiting: true };
+    write.result = this.settled(id).then(() => this.#send(id, write));
+    this.#latest.set(id, write);
+    return write.result;
+  }
+
+  async #send(id, write) {
+    write.isWaiting = false;
+    try {
+      await write.send();
+    } finally {
+      if (this.#latest.get(id) === write) this.#latest.delete(id);
+    }
+  }
 }

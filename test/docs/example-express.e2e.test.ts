@@ -1,4 +1,5 @@
 // The stores of examples/express, under the real express-session and express-rate-limit.
+
 import assert from "node:assert/strict";
 import { once } from "node:events";
 import { readFileSync, writeFileSync } from "node:fs";
@@ -6,22 +7,30 @@ import { createServer, type RequestListener } from "node:http";
 import type { AddressInfo } from "node:net";
 import path from "node:path";
 import { type TestContext, test } from "node:test";
+import { setTimeout as sleep } from "node:timers/promises";
 import type { Client } from "../../src/client/index.ts";
 import { Testbed } from "../client/suite/testbed.ts";
 import { inMemory } from "../client/suite/transports.ts";
 import { eventually } from "../support/eventually.ts";
 import { ROOT } from "../support/repository.ts";
 import { temporaryDirectory } from "../support/temporary-directory.ts";
-import { createApp } from "./express-app.mjs";
+import { openBrowser, skip } from "../web/browser.ts";
+import { createApp, hitCounter, promisedSessions } from "./express-app.mjs";
 
-/** Serves an app, and returns the function that sends it a request. */
-async function serve(t: TestContext, app: RequestListener) {
+/** Serves an app, and returns its URL. */
+async function listen(t: TestContext, app: RequestListener): Promise<string> {
   const server = createServer(app).listen(0, "127.0.0.1");
   t.after(() => server.close().closeAllConnections());
   await once(server, "listening");
   const { port } = server.address() as AddressInfo;
+  return `http://127.0.0.1:${port}`;
+}
+
+/** Serves an app, and returns the function that sends it a request. */
+async function serve(t: TestContext, app: RequestListener) {
+  const url = await listen(t, app);
   return async (route: string, cookie = "") => {
-    const response = await fetch(`http://127.0.0.1:${port}${route}`, { headers: { cookie } });
+    const response = await fetch(url + route, { headers: { cookie } });
     const { status, headers } = response;
     return { status, headers, text: await response.text(), cookie: headers.get("set-cookie")?.split(";")[0] };
   };
@@ -113,4 +122,75 @@ test("a store's error fails the request, unless the limiter may pass it", async 
     answers.map(({ status }) => status),
     [500, 500, 200],
   );
+});
+
+test("in Chromium, the page after a redirect sees the login or logout, even if writes are slow", {
+  skip,
+}, async (t) => {
+  await using testbed = await Testbed.start(inMemory);
+  const [client, writer] = [testbed.client(), testbed.client()];
+  client.put = (...args) => sleep(300).then(() => writer.put(...args));
+  client.delete = (...args) => sleep(300).then(() => writer.delete(...args));
+  const url = await listen(t, createApp(client));
+  await using browser = await openBrowser();
+  const page = await browser.newPage();
+  for (let round = 0; round < 2; round++) {
+    await page.goto(`${url}/login-redirect`);
+    assert.equal(await page.textContent("body"), "ada");
+    await page.goto(`${url}/logout-redirect`);
+    assert.equal(await page.textContent("body"), "none");
+  }
+});
+
+test("the writes of a session take effect in the order of their calls", async () => {
+  await using testbed = await Testbed.start(inMemory);
+  const store = promisedSessions(testbed.client());
+  const large = { cookie: {}, text: "x".repeat(200_000) };
+  assert.deepEqual((await Promise.all([store.set("id", large), store.get("id")]))[1], large);
+  await Promise.all([store.set("id", large), sleep(0).then(() => store.destroy("id"))]);
+  assert.equal(await store.get("id"), undefined);
+});
+
+test("touches don't undo another worker's concurrent change or logout", async () => {
+  await using testbed = await Testbed.start(inMemory);
+  const [one, other] = [promisedSessions(testbed.client()), promisedSessions(testbed.client())];
+  const older = { cookie: {}, step: 1 };
+  const newer = { cookie: {}, step: 2 };
+  const touches = () => Array.from({ length: 10 }, () => one.touch("id", older));
+  await one.set("id", older);
+  await Promise.all([...touches(), other.set("id", newer), ...touches()]);
+  assert.deepEqual(await one.get("id"), newer);
+  await Promise.all([...touches(), other.destroy("id"), ...touches()]);
+  assert.equal(await one.get("id"), undefined);
+});
+
+for (const [name, cookie] of Object.entries({
+  "without maxAge": {},
+  "with an outdated rolling cookie": { originalMaxAge: 100_000, expires: new Date(1) },
+})) {
+  test(`a session ${name} lasts while it is used, and then expires even if its key remains`, async (t) => {
+    await using testbed = await Testbed.start(inMemory);
+    const client = testbed.client();
+    const store = promisedSessions(client);
+    t.mock.timers.enable({ apis: ["Date"], now: Date.now() });
+    await store.set("id", { cookie });
+    assert.equal(await grantedTtlOf(client, "sessions/"), 100);
+    for (const idleMs of [99_000, 99_000, 101_000]) {
+      t.mock.timers.tick(idleMs);
+      await store.touch("id", { cookie });
+      assert.equal((await store.get("id")) !== undefined, idleMs < 100_000);
+    }
+    assert.ok(await client.getKey("sessions/id"));
+  });
+}
+
+test("a decrement neither starts a window nor leaves a negative count", async () => {
+  await using testbed = await Testbed.start(inMemory);
+  const client = testbed.client();
+  const store = hitCounter(client);
+  await store.decrement("ada");
+  assert.equal(await client.getKey("hits/ada"), undefined);
+  await store.increment("ada");
+  await Promise.all([store.decrement("ada"), store.decrement("ada")]);
+  assert.equal((await store.increment("ada")).totalHits, 1);
 });

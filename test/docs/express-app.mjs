@@ -17,5 +17,26 @@ export function createApp(client, { limits = {}, cookie = {}, pause = async () =
   app.get("/slow", (_, response) => pause().then(() => response.end()));
   app.get("/logout", (request, response) => request.session.destroy(() => response.end()));
   app.get("/logout-unawaited", (request, response) => request.session.destroy() && response.end());
+  app.get("/login-redirect", (request, response) => {
+    request.session.user = "ada";
+    response.redirect("/user");
+  });
+  app.get("/logout-redirect", (request, response) => request.session.destroy() && response.redirect("/user"));
   return app;
+}
+
+/** The session store, with methods that return promises. */
+export function promisedSessions(client) {
+  const { get, set, touch, destroy } = sessionStore(client, { idleSeconds: 100 });
+  const promised =
+    (method) =>
+    (...args) =>
+      new Promise((resolve, reject) => method(...args, (error, result) => (error ? reject(error) : resolve(result))));
+  return { get: promised(get), set: promised(set), touch: promised(touch), destroy: promised(destroy) };
+}
+
+export function hitCounter(client) {
+  const store = rateLimitStore(client);
+  store.init({ windowMs: 60_000 });
+  return store;
 }
