@@ -2,6 +2,7 @@
 //
 // A value of the wrong kind is a TypeError. An unknown option is only a warning: programs pass objects that have other
 // fields, too.
+import { types } from "node:util";
 import { didYouMean, similarNames } from "../base/index.ts";
 
 /** The values that an argument or an option may have. */
@@ -30,7 +31,7 @@ export const is = {
   text: rule("a string", (value) => typeof value === "string"),
   /** A name or a password. YAML yields numbers, and `readFile` a Buffer; the encoder converts both to text. */
   printable: rule("a string", (value) => typeof value === "string" || Number.isFinite(value) || Buffer.isBuffer(value)),
-  bytes: rule("a string or a Uint8Array", (value) => typeof value === "string" || value instanceof Uint8Array),
+  bytes: rule("a string or a Uint8Array", (value) => typeof value === "string" || types.isUint8Array(value)),
   object: rule("an object", isObject),
   callback: rule("a function", (value) => typeof value === "function"),
   integer: rule("a whole number", (value) => Number.isInteger(numberOf(value))),

@@ -1,4 +1,5 @@
 // The Client class: the methods that programs call.
+
 import { KV, Lease } from "../protocol/etcd/proto/index.ts";
 import {
   CANCELLABLE,
@@ -16,6 +17,7 @@ import { ClusterCalls } from "./cluster.ts";
 import { type Cancellable, Connection } from "./connection/connection.ts";
 import type { ClientOptions } from "./connection/connection-options.ts";
 import { CLIENT_PUT_RULES, type ClientPutOptions, putExpiring, ttlOf } from "./expiring-put.ts";
+import { withJsonIds } from "./json-ids.ts";
 import { deleteRange, put, range } from "./kv/index.ts";
 import { type Bytes, type Header, KEY_SELECTION, type KeyValue, toHeader } from "./kv/key-value.ts";
 import {
@@ -369,7 +371,7 @@ export class Client implements AsyncDisposable {
     options: LeaseOptions = {},
   ): Promise<{ readonly id: bigint; readonly ttlSeconds: number }> {
     const granted = await requestLease(this.connection, grantOptionsOf("client.grantLease", ttlSeconds, options));
-    return { id: granted.id, ttlSeconds: granted.ttlSeconds };
+    return withJsonIds({ id: granted.id, ttlSeconds: granted.ttlSeconds });
   }
 
   /**
@@ -423,7 +425,7 @@ export class Client implements AsyncDisposable {
   async leases(options: Cancellable = {}): Promise<readonly bigint[]> {
     const signal = signalOf("client.leases", options);
     const { leases } = await this.connection.unary(Lease.method.leaseLeases, {}, { kind: "read", signal });
-    return leases.map(({ ID }) => ID);
+    return withJsonIds(leases.map(({ ID }) => ID));
   }
 
   /**

@@ -1,7 +1,9 @@
 // Cluster membership: listing, adding, removing, updating and promoting members.
+
 import { Cluster, type Member } from "../protocol/etcd/proto/index.ts";
 import { checkLeniently, checkValue, type Identified, idOf, is, isOn, itemsOf, signalOf } from "./arguments.ts";
 import type { Cancellable, Connection } from "./connection/connection.ts";
+import { withJsonIds } from "./json-ids.ts";
 
 /** A member that was added but never started has an empty name and no client URLs. */
 export interface ClusterMember {
@@ -100,5 +102,5 @@ function urlsOf(method: string, peerUrls: string | readonly string[]): string[] 
 }
 
 function memberOf({ ID, name, peerURLs, clientURLs, isLearner }: Member): ClusterMember {
-  return { id: ID, name, peerUrls: peerURLs, clientUrls: clientURLs, isLearner };
+  return withJsonIds({ id: ID, name, peerUrls: peerURLs, clientUrls: clientURLs, isLearner });
 }

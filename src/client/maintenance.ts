@@ -1,8 +1,10 @@
 // Maintenance calls. Each concerns the member in use; to choose the member, give the client a single endpoint.
+
 import { Maintenance, type SnapshotResponse } from "../protocol/etcd/proto/index.ts";
 import { checkValue, type Identified, idOf, is, signalOf } from "./arguments.ts";
 import type { Cancellable, Connection } from "./connection/connection.ts";
 import { responsesOf } from "./connection/server-stream.ts";
+import { withJsonIds } from "./json-ids.ts";
 import { type Header, toHeader } from "./kv/key-value.ts";
 
 /** A member's state. Sizes in bytes. */
@@ -37,7 +39,7 @@ export class MaintenanceCalls {
   async status(options: Cancellable = {}): Promise<EndpointStatus> {
     const signal = signalOf("maintenance.status", options);
     const status = await this.#connection.unary(Maintenance.method.status, {}, { kind: "read", signal });
-    return {
+    return withJsonIds({
       header: toHeader(status.header),
       version: status.version,
       dbSize: Number(status.dbSize),
@@ -48,7 +50,7 @@ export class MaintenanceCalls {
       raftAppliedIndex: Number(status.raftAppliedIndex),
       isLearner: status.isLearner,
       errors: status.errors,
-    };
+    });
   }
 
   /**

@@ -1,8 +1,10 @@
 // The options of `open`, and their translation to the flags of a member.
+
 import { createHash } from "node:crypto";
 import { isIP } from "node:net";
 import path from "node:path";
 import { fileURLToPath } from "node:url";
+import { types } from "node:util";
 import { addressOf, type Credentials, type PemSource } from "../client/index.ts";
 import { checkOptions, checkValue, is, isOn, type OptionRules, rule, warnOnce } from "../client/internal/index.ts";
 import { type Fingerprint, type Launch, SOCKET_URL } from "./protocol.ts";
@@ -214,7 +216,7 @@ function securityOf({ secret, tls }: OpenOptions): { readonly flags: Flags; read
   const secrets: Flags = {};
   for (const [flag, source] of Object.entries(sources)) {
     const option = OPTION_OF_FLAG.get(flag) ?? flag;
-    if (typeof source === "string" || source instanceof Uint8Array) {
+    if (typeof source === "string" || types.isUint8Array(source)) {
       secrets[`<${option}>`] = Buffer.from(source).toString();
       flags[flag] = `<${option}>`;
     } else if (source?.file) {

@@ -1,4 +1,5 @@
 // A connection to a cluster: unary calls and streams, with sign-in, sent to the member in use.
+import { types } from "node:util";
 import {
   create,
   type DescMessage,
@@ -217,7 +218,7 @@ export class Connection {
     checkLeniently("connection.unary", options, CALL_OPTIONS);
     const message = toBinary(method.input, create(method.input, request));
     const requireLeader = isOn(options.requireLeader ?? needsLeader(method, request));
-    const key = "key" in request && request.key instanceof Uint8Array ? request.key : undefined;
+    const key = "key" in request && types.isUint8Array(request.key) ? request.key : undefined;
     // Without a kind, the call must not be repeated.
     const call = { ...options, kind: options.kind ?? "write", timeoutMs: msOf(options.timeoutMs), requireLeader, key };
     return fromBinary(method.output, await this.request(pathOf(method), message, call));
@@ -300,7 +301,7 @@ export class Connection {
     const askOther = (other: MemberLink) => (isSameTarget(other, link) ? ask(other) : undefined);
     const outcome = await (link.channel.canOpen ? ask(link) : openStream(this.#members, request, askOther));
     if (outcome === undefined) return undefined;
-    if (outcome instanceof Uint8Array) return fromBinary(status.output, outcome).version;
+    if (types.isUint8Array(outcome)) return fromBinary(status.output, outcome).version;
     const refusal = rpcErrorOf(outcome);
     this.refusesToken(refusal, token);
     return refusal.code === "permission-denied" ? DENYING_VERSION : undefined;

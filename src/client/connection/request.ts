@@ -9,6 +9,7 @@
 //
 // After one attempt of unknown outcome, an idempotent write succeeds or rejects with IndeterminateError. A later
 // refusal only shows that the later attempt wasn't applied.
+import { types } from "node:util";
 import { RpcError } from "../../protocol/etcd/index.ts";
 import { onAbort } from "../abort.ts";
 import { environment } from "../environment.ts";
@@ -86,7 +87,7 @@ export async function sendWithRetries(
     }
     const sentMs = performance.now();
     const outcome = await attempt(link, request);
-    if (outcome instanceof Uint8Array) return outcome;
+    if (types.isUint8Array(outcome)) return outcome;
     const nowMs = performance.now();
     if (showsBadMember(link, outcome, { sentMs, endedMs: nowMs })) members.leave(link);
     const meaning = isBusySignIn(request, outcome) ? "not-now" : meaningOf(outcome, link);

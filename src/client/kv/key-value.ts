@@ -2,7 +2,7 @@
 //
 // Revisions, versions and terms are numbers: they count changes, and 2^53 of them take 285 years at a million per
 // second. Ids of leases, members and clusters use all 64 bits, so they are bigints.
-import { inspect } from "node:util";
+import { inspect, types } from "node:util";
 import type { ResponseHeader } from "../../protocol/etcd/proto/index.ts";
 import { describeArgument, is, isOn, type OptionRules } from "../arguments.ts";
 
@@ -95,7 +95,7 @@ const OPEN_END = Uint8Array.of(0);
  */
 export function toBytes(bytes: Bytes, role: "key" | "value" = "key"): Uint8Array {
   if (typeof bytes === "string") return ENCODER.encode(bytes);
-  if (bytes instanceof Uint8Array) return bytes;
+  if (types.isUint8Array(bytes)) return bytes;
   const hint = role === "value" && isData(bytes) ? "; convert it with JSON.stringify()" : "";
   throw new TypeError(
     `keys and values are strings or Uint8Arrays, but the ${role} is ${describeArgument(bytes)}${hint}`,

@@ -1,4 +1,5 @@
 // Transactions: comparisons, operations, and the builder that puts them together.
+import { types } from "node:util";
 import type { MessageInitShape } from "@bufbuild/protobuf";
 import {
   Compare_CompareResult,
@@ -61,7 +62,7 @@ const RESULTS: Readonly<Record<Relation | "==" | "===" | "!==", Compare_CompareR
 const RELATION = rule('"=", "!=", "<" or ">"', (value) => Object.hasOwn(RESULTS, String(value)));
 const COMPARISON = rule(
   "made by compare, or lock.held",
-  (value) => isObject(value) && "key" in value && value.key instanceof Uint8Array,
+  (value) => isObject(value) && "key" in value && types.isUint8Array(value.key),
 );
 const OPERATION = rule("made by op", (value) => isObject(value) && "request" in value);
 

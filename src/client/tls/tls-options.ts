@@ -1,5 +1,7 @@
 // The client's option `tls`: trusted CAs, and the client's own certificate.
+
 import type { SecureContext } from "node:tls";
+import { types } from "node:util";
 import { messageOf } from "../../base/index.ts";
 import { readCredentialFileSync } from "../../platform/input/index.ts";
 import {
@@ -103,7 +105,7 @@ function keyPairOf(cert: PemSource, key: PemSource): { readonly cert: string; re
 function read<T>(option: PemOption, source: PemSource, parse: (text: PemText) => T): T {
   try {
     return parse(
-      typeof source === "string" || source instanceof Uint8Array ? source : readCredentialFileSync(source.file),
+      typeof source === "string" || types.isUint8Array(source) ? source : readCredentialFileSync(source.file),
     );
   } catch (error) {
     // It names the file.
