@@ -1,21 +1,27 @@
 // A store for express-session: `session({ store: sessionStore(client), ... })`.
 import session from "express-session";
 
+/** Smaller differences between lifetimes are ignored. express-session's `originalMaxAge` drifts by milliseconds. */
+const TOLERANCE_MS = 1000;
+
 /** A session expires after its cookie's `maxAge` without a request, or after `idleSeconds` if there is no `maxAge`. */
 export function sessionStore(client, { prefix = "sessions/", idleSeconds = 86_400 } = {}) {
   const writes = new OrderedWrites();
   const touches = new Map();
 
   /** Prefers `originalMaxAge`, because `expires` is outdated when a handler calls `session.save()`. */
-  function deadlineOf({ cookie }) {
-    if (cookie?.expires) return Date.now() + (cookie.originalMaxAge ?? new Date(cookie.expires) - Date.now());
-    return Date.now() + 1000 * idleSeconds;
+  function deadlineOf({ cookie }, now = Date.now()) {
+    if (cookie?.expires) return now + (cookie.originalMaxAge ?? new Date(cookie.expires) - now);
+    return now + 1000 * idleSeconds;
   }
 
   async function get(id) {
     // A browser follows a redirect as soon as it has the headers, which express-session sends before it saves.
     await writes.settled(id);
-    return decode((await client.getKey(prefix + id))?.text)?.data;
+    const data = decode((await client.getKey(prefix + id))?.text)?.data;
+    // express-session passes this property on to `touch`, and doesn't send it to the browser.
+    if (data?.cookie.originalMaxAge !== undefined) data.cookie.loadedMaxAge = data.cookie.originalMaxAge;
+    return data;
   }
 
   async function set(id, data) {
@@ -26,7 +32,7 @@ export function sessionStore(client, { prefix = "sessions/", idleSeconds = 86_40
 
   /** Parallel requests share one extension, so that they don't conflict with each other. */
   function touch(id, data) {
-    const key = `${data.cookie?.originalMaxAge} ${id}`;
+    const key = `${data.cookie?.originalMaxAge} ${data.cookie?.loadedMaxAge} ${id}`;
     const extension = touches.get(key) ?? extend(id, data).finally(() => touches.delete(key));
     touches.set(key, extension);
     return extension;
@@ -35,13 +41,16 @@ export function sessionStore(client, { prefix = "sessions/", idleSeconds = 86_40
   /** Keeps the stored data, so a slow request can't undo a logout or another request's change. */
   async function extend(id, data) {
     await writes.settled(id);
+    const now = Date.now();
     let attempts = 0;
     await client.transaction(async (tx) => {
-      // A conflict means that another request has just extended or destroyed the session.
-      if (++attempts > 1) return;
+      attempts++;
       const stored = decode(await tx.getText(prefix + id));
       if (stored === undefined) return;
-      const deadline = Math.max(deadlineOf(data), stored.deadline ?? 0);
+      const current = wasMaxAgeReplaced(data.cookie, stored.data.cookie) ? stored.data : data;
+      const deadline = Math.max(deadlineOf(current, now), stored.deadline ?? 0);
+      // After a conflict, the other request has usually extended the session far enough.
+      if (attempts > 1 && deadline - stored.deadline < TOLERANCE_MS) return;
       tx.put(prefix + id, encode(stored.data, deadline), ttlUntil(deadline));
     });
   }
@@ -56,6 +65,12 @@ export function sessionStore(client, { prefix = "sessions/", idleSeconds = 86_40
   });
 }
 
+/** Whether a different `maxAge` was saved after the request loaded its session. */
+function wasMaxAgeReplaced(cookie, storedCookie) {
+  if (cookie?.loadedMaxAge === undefined) return false;
+  return Math.abs((cookie.loadedMaxAge ?? 0) - (storedCookie.originalMaxAge ?? 0)) >= TOLERANCE_MS;
+}
+
 function ttlUntil(deadline) {
   return { ttlSeconds: Math.max(1, (deadline - Date.now()) / 1000) }; // a TTL of 0 would never expire
 }
@@ -63,7 +78,7 @@ function ttlUntil(deadline) {
 /** Stores the deadline (milliseconds since the epoch) in the cookie, where it can't collide with application data. */
 function encode(data, deadline) {
   const cookie = data.cookie?.toJSON?.() ?? data.cookie;
-  return JSON.stringify({ ...data, cookie: { ...cookie, deadline } });
+  return JSON.stringify({ ...data, cookie: { ...cookie, loadedMaxAge: undefined, deadline } });
 }
 
 /** Returns undefined for a missing or expired session. The TTL isn't enough: keys don't expire on a full disk. */

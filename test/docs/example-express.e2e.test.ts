@@ -151,7 +151,7 @@ test("the writes of a session take effect in the order of their calls", async ()
   assert.equal(await store.get("id"), undefined);
 });
 
-test("touches don't undo another worker's concurrent change or logout", async () => {
+test("touches don't undo another worker's concurrent change", async () => {
   await using testbed = await Testbed.start(inMemory);
   const [one, other] = [promisedSessions(testbed.client()), promisedSessions(testbed.client())];
   const older = { cookie: {}, step: 1 };
@@ -160,8 +160,54 @@ test("touches don't undo another worker's concurrent change or logout", async ()
   await one.set("id", older);
   await Promise.all([...touches(), other.set("id", newer), ...touches()]);
   assert.deepEqual(await one.get("id"), newer);
-  await Promise.all([...touches(), other.destroy("id"), ...touches()]);
-  assert.equal(await one.get("id"), undefined);
+});
+
+/** Returns a store that runs `interfere` once, between the read and the commit of its first touch. */
+function storeWithConflict(client: Client, interfere: () => Promise<unknown>) {
+  const transaction = client.transaction.bind(client);
+  let interference: Promise<unknown> | undefined;
+  client.transaction = (action) =>
+    transaction(async (tx) => {
+      const result = await action(tx);
+      interference ??= interfere();
+      await interference;
+      return result;
+    });
+  return promisedSessions(client);
+}
+
+test("a touch doesn't undo a logout between its read and its commit", async () => {
+  await using testbed = await Testbed.start(inMemory);
+  const other = promisedSessions(testbed.client());
+  await other.set("id", { cookie: {} });
+  await storeWithConflict(testbed.client(), () => other.destroy("id")).touch("id", { cookie: {} });
+  assert.equal(await other.get("id"), undefined);
+});
+
+const sessionLasting = (seconds: number) => ({ cookie: { originalMaxAge: 1000 * seconds, expires: new Date() } });
+
+test("a touch that lengthens maxAge takes effect after a conflict", async () => {
+  await using testbed = await Testbed.start(inMemory);
+  const client = testbed.client();
+  const other = promisedSessions(testbed.client());
+  const save = () => other.set("id", sessionLasting(60));
+  await save();
+  const loaded = await other.get("id");
+  loaded.cookie.originalMaxAge = 86_400_000;
+  await storeWithConflict(client, save).touch("id", loaded);
+  assert.ok(Number(await grantedTtlOf(client, "sessions/")) > 86_000);
+});
+
+test("a slow request doesn't undo a save that shortened maxAge", async (t) => {
+  await using testbed = await Testbed.start(inMemory);
+  const client = testbed.client();
+  const pause = async (): Promise<void> => {
+    const kv = await client.getKey("sessions/", { prefix: true });
+    await promisedSessions(client).set(kv?.keyText.slice("sessions/".length), sessionLasting(60));
+  };
+  const get = await serve(t, createApp(client, { pause, cookie: { maxAge: 86_400_000 } }));
+  await get("/slow", (await get("/login")).cookie);
+  assert.ok(Number(await grantedTtlOf(client, "sessions/")) <= 60);
 });
 
 for (const [name, cookie] of Object.entries({
