@@ -65,10 +65,11 @@ export class ConflictBackoff {
   #warn(read: KeyValue | undefined): void {
     if (this.#hasWarned) return;
     this.#hasWarned = true;
-    const call = read === undefined ? "a call" : `a call that reads ${JSON.stringify(read.keyText)}`;
+    const detail = read === undefined ? "" : ` (it reads ${JSON.stringify(read.keyText)})`;
     warnOnce(
-      `${this.#method}: ${call} has conflicted with other writes for ${WARN_AFTER.ms / 1000} s and is still retrying`,
-      () => "; pass a signal to limit the wait, or drain a busy counter with client.increment(key, { by: -n })",
+      `${this.#method}: a call has conflicted with other writes for ${WARN_AFTER.ms / 1000} s and is still retrying`,
+      () =>
+        `${detail}; pass a signal to limit the wait, or drain a busy counter with client.increment(key, { by: -n })`,
     );
   }
 }

@@ -111,3 +111,31 @@ test("shared turns are limited per key and per client, but every key makes progr
   await Promise.all(calls);
   assert.deepEqual(started, Array(12).fill(150));
 });
+
+test("cancelled calls leave the queue while the call before them is still running", async () => {
+  using staged = stage();
+  const { queues, join, pass } = staged;
+  const canShare = () => true;
+  const blocker = Promise.withResolvers<void>();
+  const running = queues.run("k", undefined, () => blocker.promise, canShare);
+  const cancels = Array.from({ length: 3 }, () => new AbortController());
+  const cancelled = cancels.map(({ signal }) => join(() => pass(0), signal));
+  for (const at of [1, 2, 0]) cancels[at]?.abort();
+  await Promise.all(cancelled);
+  // A call can share the running turn only if no other call is waiting.
+  const later = queues.run("k", undefined, async () => "started", canShare);
+  assert.equal(await Promise.race([later, pass(0)]), "started");
+  blocker.resolve();
+  await running;
+});
+
+test("a call that times out in the queue explains that in its advice", async () => {
+  using staged = stage();
+  const { join, pass } = staged;
+  const hang = () => pass(TIMEOUT_MS).then(() => Promise.reject(new IndeterminateError("deadline-exceeded", "")));
+  const call = () => join((turn) => turn.ask(hang));
+  await Promise.all([
+    assert.rejects(call(), IndeterminateError),
+    assert.rejects(call(), { message: "context deadline exceeded", advice: /in the client's queue/ }),
+  ]);
+});

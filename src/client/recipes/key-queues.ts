@@ -17,6 +17,7 @@ import { RpcError } from "../../protocol/etcd/index.ts";
 import { onAbort } from "../abort.ts";
 import type { Connection } from "../connection/connection.ts";
 import { IndeterminateError, isOutage } from "../errors.ts";
+import { withAdvice } from "../kv/limits.ts";
 import { performance } from "../real-time.ts";
 import { within } from "../within.ts";
 
@@ -29,6 +30,8 @@ const CLIENT_TURNS_MAX = 1000;
  * of the queue is always about to expire. Without a minimum, no request would last long enough to get a response.
  */
 const TIMEOUT_FRACTION_MIN = 0.1;
+const QUEUE_TIMEOUT_ADVICE =
+  "the call timed out in the client's queue for its key, which received no response; it was not applied and can be retried";
 
 /** Tracks how long a queue has been waiting for a response, so that queued calls share one timeout. */
 class Silence {
@@ -41,8 +44,9 @@ class Silence {
 
 interface Waiter {
   readonly canShare: () => boolean;
-  /** Starts the call's turn. Undefined if the call was cancelled. */
-  start: (() => void) | undefined;
+  /** Removes the call from the list and starts its turn. */
+  readonly start: () => void;
+  previous: Waiter | undefined;
   next: Waiter | undefined;
 }
 
@@ -51,9 +55,23 @@ class Queue {
   /** The number of turns in progress, and whether they are shared. */
   turns = 0;
   isShared = false;
-  /** The waiting calls, as a linked list. */
+  /** The waiting calls, as a doubly linked list. */
   first: Waiter | undefined;
   last: Waiter | undefined;
+
+  append(waiter: Waiter): void {
+    waiter.previous = this.last;
+    if (this.last === undefined) this.first = waiter;
+    else this.last.next = waiter;
+    this.last = waiter;
+  }
+
+  remove({ previous, next }: Waiter): void {
+    if (previous === undefined) this.first = next;
+    else previous.next = next;
+    if (next === undefined) this.last = previous;
+    else next.previous = previous;
+  }
 }
 
 export class KeyQueues {
@@ -114,12 +132,10 @@ export class KeyQueues {
     queue.turns--;
     this.#turns--;
     while (queue.first !== undefined) {
-      const { start, canShare, next } = queue.first;
-      if (start !== undefined && !this.#tryBeginTurn(queue, canShare())) return;
-      queue.first = next;
-      start?.();
+      const { start, canShare } = queue.first;
+      if (!this.#tryBeginTurn(queue, canShare())) return;
+      start();
     }
-    queue.last = undefined;
     if (queue.turns === 0) this.#queues.delete(name);
   }
 }
@@ -129,15 +145,13 @@ function waitForTurn(queue: Queue, canShare: () => boolean, signals: Place["sign
   if (signals.some((signal) => signal?.aborted)) return Promise.resolve(false);
   return new Promise((resolve) => {
     const settle = (hasTurn: boolean): void => {
-      waiter.start = undefined;
+      queue.remove(waiter);
       for (const stopListening of listeners) stopListening?.();
       resolve(hasTurn);
     };
     const listeners = signals.map((signal) => signal && onAbort(signal, () => settle(false)));
-    const waiter: Waiter = { canShare, start: () => settle(true), next: undefined };
-    if (queue.last === undefined) queue.first = waiter;
-    else queue.last.next = waiter;
-    queue.last = waiter;
+    const waiter: Waiter = { canShare, start: () => settle(true), previous: undefined, next: undefined };
+    queue.append(waiter);
   });
 }
 
@@ -168,7 +182,9 @@ export class QueueTurn {
     // The failure of an earlier call says more than a timeout would, unless it suggests that this call was sent.
     const cause = silence.outage instanceof IndeterminateError ? undefined : silence.outage;
     const { code = "deadline-exceeded", message = "context deadline exceeded" } = cause ?? {};
-    throw new RpcError(code, message);
+    const error = new RpcError(code, message);
+    withAdvice(error, QUEUE_TIMEOUT_ADVICE);
+    throw error;
   }
 
   /** Makes a request with the rest of the timeout, and notes for the whole queue whether it was answered. */

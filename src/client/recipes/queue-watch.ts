@@ -8,6 +8,7 @@
 //     revisions 9 and 10 arrive     b is added and a is deleted, so b holds the lock as of revision 10
 //
 // After a compaction, or a write of data in the queue's range, the watch ends and each waiter reads its own position.
+// An interruption also ends it: etcd may have been restored with the same cluster id, which would leave the copy stale.
 import { onAbort, UNNEEDED } from "../abort.ts";
 import { CompactedError } from "../errors.ts";
 import { type Header, toMapKey } from "../kv/key-value.ts";
@@ -84,7 +85,7 @@ export class QueueWatch {
       for (const key of this.#waiters.keys()) this.#notify(key);
 
       const options = { rangeEnd: keys.rangeEnd, startRevision: header.revision + 1, signal };
-      for await (const change of new Watcher(connection, keys.start, options)) {
+      for await (const change of new Watcher(connection, keys.start, options, { onInterrupted: () => this.close() })) {
         if (change.events.some(({ type, kv }) => type === "put" && !keys.isContender(kv))) return;
         this.#apply(change);
       }

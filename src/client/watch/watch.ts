@@ -37,6 +37,11 @@ export interface WatchOptions extends KeySelection {
   readonly signal?: AbortSignal | undefined;
 }
 
+interface InternalOptions extends Pick<WatchMessagesOptions, "progressEveryMs"> {
+  /** Called when the watch loses its member, before it resumes. */
+  readonly onInterrupted?: () => void;
+}
+
 export const WATCH_RULES: OptionRules<WatchOptions> = {
   ...KEY_SELECTION,
   startRevision: orNone(is.integer),
@@ -75,7 +80,7 @@ export class Watcher implements AsyncIterable<WatchedChange>, AsyncDisposable {
     connection: Connection,
     key: Bytes,
     options: WatchOptions,
-    pace: Pick<WatchMessagesOptions, "progressEveryMs"> = {},
+    { onInterrupted, ...pace }: InternalOptions = {},
   ) {
     this.#end = new LinkedAbort([options.signal, connection.ended]);
     const { signal } = this.#end;
@@ -86,6 +91,7 @@ export class Watcher implements AsyncIterable<WatchedChange>, AsyncDisposable {
       ...pace,
       lost: () => {
         this.#isInterrupted = true;
+        onInterrupted?.();
       },
       resumed: () => {
         this.#isInterrupted = false;

@@ -10,7 +10,8 @@
 //   200 ms   the next retry succeeds, and the increments continue
 //   500 ms   the cooldown ends, so a further conflict can start another hold
 //
-// A hold only delays proposals. It is not replicated state, and safety doesn't depend on it.
+// A hold only delays proposals. It is not replicated state, and safety doesn't depend on it. A held increment is
+// proposed even if its client has timed out: like any call with an unknown outcome, it may apply after later calls.
 import type { Clock } from "../../base/index.ts";
 import type { Attributed } from "../auth/index.ts";
 import { type Command, type Compare, keyInterval } from "../mvcc/index.ts";

@@ -26,7 +26,7 @@ export class RpcError extends Error {
   readonly code: RpcCode;
   /** In the client, the call, for logs, such as `Put "greeting"`. */
   declare call?: string;
-  /** In the client, what to do about a limit that the request has exceeded. The stack has it too. */
+  /** In the client, what to do about an exceeded limit or a timeout in a queue. The stack has it too. */
   declare advice?: string;
 
   constructor(code: RpcCode, message: string) {

@@ -118,12 +118,10 @@ scenario("waiters keep their order while each member crashes in turn", async (ru
 scenario("waiters keep their order when a compaction hides a release from the shared watch", async (run, client) => {
   const other = run.client();
   const holder = await other.lock("job");
-  const waiters = await enqueue(run, client, 3);
   const compacted = Promise.withResolvers<void>();
   const duplex = client.connection.duplex.bind(client.connection);
   client.connection.duplex = (method, options) => compacted.promise.then(() => duplex(method, options));
-  for (const target of run.members) run.inflict({ kind: "crash", target, ms: 500 });
-  await run.sleep(5000);
+  const waiters = await enqueue(run, client, 3);
   await holder.release();
   await other.compact((await other.put("key", "value")).header.revision);
   await expectStates(run, waiters, "waits waits waits");
@@ -136,4 +134,16 @@ scenario("waiters keep their order when a compaction hides a release from the sh
   await expectStates(run, waiters, "failed holds waits");
   await waiters[1]?.lock?.release();
   await expectStates(run, waiters.slice(2), "holds");
+});
+
+scenario("an interrupted shared watch closes, and its waiters read their positions again", async (run, client) => {
+  const holder = await run.client().lock("job");
+  const { methods, watches } = recordCalls(client);
+  const waiters = await enqueue(run, client, 2);
+  for (const target of run.members) run.inflict({ kind: "crash", target, ms: 500 });
+  await run.sleep(5000);
+  assert.equal(watches[0]?.aborted, true);
+  assert.ok(methods.filter((method) => method === "Range").length >= waiters.length);
+  await holder.release();
+  await expectStates(run, waiters, "holds waits");
 });

@@ -30,6 +30,6 @@ export const keyQueueBugs: readonly PlantedBug[] = [
     kind: "L",
     ceiling: 100,
     does: "a call that was cancelled in its key's queue gets a turn that never ends",
-    patches: [{ file, find: "start !== undefined && !this.#tryBeginTurn(", replace: "!this.#tryBeginTurn(" }],
+    patches: [{ file, find: "queue.remove(waiter);", replace: "if (hasTurn) queue.remove(waiter);" }],
   },
 ];
