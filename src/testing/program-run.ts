@@ -171,6 +171,7 @@ class ProgramRun implements CompleteSimulation {
     const server = this.#run.processes.find((each) => each.name === name)?.incarnation;
     if (server !== undefined && Object.keys(remote).includes("fetch"))
       this.#http.serve(server, (request) => Object(fake).fetch(request), unreliable);
+    this.#apps.missingMethods.observe(remote);
     return remote;
   }
 

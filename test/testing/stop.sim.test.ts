@@ -189,3 +189,20 @@ test("chaos finds a leader that resigns before its work has ended, and passes on
   await searchSeeds("two leaders work", 20, async (seed) => (await fails(seed)).includes("two leaders work"));
   for (const seed of [1, 2, 3]) await run(scenario(true), seed);
 });
+
+test("a method that a fake lacks ends the app with a warning, but only in a stop that the test didn't list", async (t) => {
+  const warn = t.mock.method(process, "emitWarning", () => undefined);
+  const stopsWith = (handler: string, kinds?: readonly "stop"[]) => {
+    const file = fileWith(`export const work = (pool) => process.on("SIGTERM", async () => { ${handler} });`);
+    return stopsIn((sim) => {
+      const pool = sim.service("pool", { query() {} });
+      sim.app("pooled", async () => (await import(file)).work(pool));
+      return sim.chaos(10_000, kinds);
+    });
+  };
+  for (const handler of ["await pool.query(); pool.end()", "pool[Symbol.asyncDispose]()"])
+    assert.equal((await stopsWith(handler)).size, 1);
+  assert.match(String(warn.mock.calls[0]?.arguments[0]), /shutdown of pooled isn't tested: pool.end is not a function/);
+  await assert.rejects(stopsWith("pool.end()", ["stop"]), /pool.end is not a function/);
+  await assert.rejects(stopsWith("pool.end?.(); [].flush()"), /flush is not a function/);
+});

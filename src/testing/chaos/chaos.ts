@@ -40,6 +40,8 @@ interface Period {
   readonly apps: ReadonlySet<string>;
   readonly draws: Draws;
   readonly mayCompact: boolean;
+  /** The test has listed the fault kinds. */
+  readonly isListed: boolean;
   /** No fault begins later. */
   readonly untilMs: number;
   overrunMs: number;
@@ -95,6 +97,7 @@ export class Chaos {
         mayStop: (app) => !this.#apps.isStopping(app) && (listed !== undefined || this.#apps.invitesStop(app)),
       }),
       mayCompact: kinds.includes("compact") && !withoutCompaction,
+      isListed: listed !== undefined,
       untilMs: run.nowMs + ms - 1,
       overrunMs: 0,
     };
@@ -131,10 +134,10 @@ export class Chaos {
   }
 
   /** The fault "stop". It is over when the app starts again. */
-  stop(name: string, graceMs: number): void {
+  stop(name: string, graceMs: number, { isListed = true } = {}): void {
     const app = this.#apps.named(name);
     const fault = this.#record(name, `gets SIGTERM, and has ${durationText(graceMs)} to exit`, graceMs);
-    this.#apps.stop(app, { graceMs, onRestart: () => (fault.endMs = this.#run.nowMs) });
+    this.#apps.stop(app, { graceMs, isListed, onRestart: () => (fault.endMs = this.#run.nowMs) });
   }
 
   #strike({ effect, mayOverrun, ms: drawnMs }: Drawn, point: Point, period: Period): void {
@@ -157,7 +160,7 @@ export class Chaos {
     };
     this.#point = point;
     if (effect.text !== undefined) this.#record(app.name, effect.text(requestText(point), durationText(ms)), ms);
-    const stop = (): void => this.stop(app.name, ms);
+    const stop = (): void => this.stop(app.name, ms, { isListed: period.isListed });
     effect.strike({ ...point, ms, run, connections: this.#connections, compactLate, stop, after: this.#after });
     this.#point = undefined;
   }

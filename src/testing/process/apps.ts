@@ -1,4 +1,5 @@
 // Apps as processes: each life has its own modules, environment and listeners, may have a supervisor, and can be stopped.
+
 import { realpathSync } from "node:fs";
 import { constants } from "node:os";
 import path from "node:path";
@@ -23,6 +24,7 @@ import { RealWorkError } from "../guards/real-work.ts";
 import type { ModuleFiles } from "../modules/module-files.ts";
 import { ModuleRegistry } from "../modules/module-registry.ts";
 import { warnOfSharedImports } from "../modules/redirect-imports.ts";
+import { MissingMethods } from "./missing-methods.ts";
 import { routeListeners, Signals } from "./signals.ts";
 
 interface Life {
@@ -35,6 +37,15 @@ interface Life {
   exit: Exit | undefined;
   /** The reasons of the aborts since it got SIGTERM. Undefined: it hasn't. */
   abortReasons?: Set<unknown>;
+  /** The app is stopping although the test didn't ask for a stop, so its fakes may lack the methods for a shutdown. */
+  isStopUnlisted?: boolean;
+}
+
+interface StopOptions {
+  readonly graceMs: number;
+  /** The test asked for the stop, with `inflict` or in the kinds of `chaos`. */
+  readonly isListed: boolean;
+  onRestart(): void;
 }
 
 type Exit = (step: Pick<Step, "text" | "site" | "isFailed" | "isCompacted">) => void;
@@ -46,6 +57,7 @@ export class Apps {
   readonly unstarted = new Set<string>();
   /** Called before the first stop of the run. */
   onFirstStop: (() => void) | undefined;
+  readonly missingMethods = new MissingMethods();
   readonly #run: SeedRun;
   readonly #log: CallLog;
   readonly #files: ModuleFiles;
@@ -120,7 +132,7 @@ export class Apps {
   }
 
   /** Sends SIGTERM, and kills the app after `graceMs`. The next life has begun by then. */
-  stop(app: VirtualProcess, { graceMs, onRestart }: { readonly graceMs: number; onRestart(): void }): void {
+  stop(app: VirtualProcess, { graceMs, isListed, onRestart }: StopOptions): void {
     const { incarnation } = app;
     const { queue } = this.#run.network.timeline;
     const deadlineMs = queue.now + graceMs;
@@ -141,6 +153,7 @@ export class Apps {
       const life = this.#lives.get(incarnation);
       if (life === undefined) return exit({ text: "is killed by SIGTERM while it starts" });
       life.exit = exit;
+      life.isStopUnlisted = !isListed;
       life.abortReasons ??= new Set();
       raise(life, "SIGTERM");
     });
@@ -183,11 +196,15 @@ export class Apps {
 
   /** Ends a life at an error that a correct program may leave uncaught. Any other error fails the seed. */
   #supervise(app: Incarnation, error: unknown): void {
-    const { exit, abortReasons } = this.#lives.get(app) ?? {};
+    const { exit, abortReasons, isStopUnlisted } = this.#lives.get(app) ?? {};
     const isRealShutdown = abortReasons !== undefined && error instanceof RealWorkError;
-    if (isRealShutdown)
-      warnOnce(`keelson/testing: the rest of the shutdown of ${app.name} isn't tested`, () => `: ${error.message}`);
-    if (isRealShutdown || isExpected(error, abortReasons))
+    const isUntestable = isRealShutdown || (isStopUnlisted && this.missingMethods.explains(app, error));
+    if (isUntestable)
+      warnOnce(
+        `keelson/testing: the rest of the shutdown of ${app.name} isn't tested`,
+        () => `: ${Object(error).message}`,
+      );
+    if (isUntestable || isExpected(error, abortReasons))
       exit?.({ ...this.#log.noteFailure(app, error), text: `exits with ${errorText(error)}` });
   }
 
