@@ -2,9 +2,11 @@
 //
 // One call may send many requests: `lock` grants a lease, joins a queue, and renews the lease for as long as it is held.
 // AsyncLocalStorage tells to which call a request belongs.
+
 import { AsyncLocalStorage } from "node:async_hooks";
 import { errorNameOf } from "../../client/internal/index.ts";
 import { currentIncarnation, errorText, type Incarnation, type Wire } from "../../lab/engine/index.ts";
+import { KeyLocks } from "./key-locks.ts";
 import type { Step } from "./step.ts";
 
 /** A moment of an app. */
@@ -44,6 +46,7 @@ export class CallLog {
   readonly renewedTtlsMs = new Set<number>();
   /** The locks and leaderships that are held, as far as their holders know. */
   readonly held = new Map<object, HeldLock>();
+  readonly keyLocks = new KeyLocks();
   hasLocks = false;
   hasSerializableReads = false;
   /** The body has read the history, or has failed to because it was compacted. */

@@ -1,5 +1,6 @@
 // The observation of the client's methods. Their prototypes are wrapped, so it covers subclasses, and clients that the
 // program creates itself. No wrapper changes a result or makes up an error.
+
 import { Client, Connection, KeptLease, Leadership, type Live, Lock, type Watcher } from "../../client/index.ts";
 import { Txn } from "../../client/internal/index.ts";
 import { currentIncarnation, failOnAssertion, type Incarnation, type Patches } from "../../lab/engine/index.ts";
@@ -17,6 +18,7 @@ import {
   txnResultText,
   valueText,
 } from "./call-text.ts";
+import { keyText } from "./key-lock-requests.ts";
 import { observeRequests } from "./requests.ts";
 import type { Step } from "./step.ts";
 
@@ -85,6 +87,7 @@ function observeMethods(patches: Patches, log: CallLog, connections: Connections
           : invocation.invoke());
         if (method === "live") observeLive(log, caller, result);
         if (method === "lease") observeLease(log, caller, result);
+        if (method === "increment") observeIncrement(log, invocation, result);
         return result as never;
       };
       return log.call(caller, call, { invoke, textOf });
@@ -149,9 +152,24 @@ function observeLive(log: CallLog, caller: Incarnation, map: Live<unknown>): voi
   Object.defineProperty(map, "onChange", { value, writable: true, configurable: true });
 }
 
-function observeLease(log: CallLog, holder: Incarnation, { lost, ttlSeconds }: KeptLease): void {
+function observeLease(log: CallLog, holder: Incarnation, { id, lost, ttlSeconds }: KeptLease): void {
+  log.keyLocks.noteRenewals(id, lost);
   log.renewedTtlsMs.add(1000 * ttlSeconds);
   lost.addEventListener("abort", () => log.add(holder, { kind: "loss", text: "learns that it has lost its lease" }));
+}
+
+/** A counter with a TTL can serve as a lock, which belongs to the caller that counts 1. */
+function observeIncrement(
+  log: CallLog,
+  { caller, args }: Invocation<Client>,
+  result: number | { value: number },
+): void {
+  const [key, options] = args as [string | Uint8Array, unknown];
+  const { by = 1, ttlSeconds } = Object(options);
+  const count = typeof result === "number" ? result : result.value;
+  if (caller.kind !== "app" || count !== 1 || by !== 1 || !Number.isFinite(ttlSeconds)) return;
+  const write = { key: keyText(key), isCreation: true, ttlSeconds: BigInt(Math.ceil(ttlSeconds)) };
+  log.keyLocks.noteWrite(caller, write);
 }
 
 /** Locks and leaderships are followed wherever they come from, also inside `elect` and `once`. */

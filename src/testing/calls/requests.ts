@@ -1,11 +1,13 @@
 // What the requests of clients show: the TTLs of a program, and the keys of each call. Arguments wouldn't do: a call such
 // as `transaction` has neither among them.
+
 import { fromBinary } from "@bufbuild/protobuf";
 import { MessageReader } from "../../base/index.ts";
 import { Connection, KV, Lease, type Operation } from "../../client/index.ts";
 import { currentIncarnation, type Patches } from "../../lab/engine/index.ts";
 import type { CallLog } from "./call-log.ts";
 import { operationsText } from "./call-text.ts";
+import { ANY_DEPTH, keyText, noteExchange } from "./key-lock-requests.ts";
 import type { Access } from "./step.ts";
 
 interface Contents {
@@ -16,8 +18,8 @@ interface Contents {
   readonly operations?: readonly Operation[];
 }
 
-/** Only a member may refuse a deeply nested transaction. */
-const ANY_DEPTH = { recursionLimit: Number.POSITIVE_INFINITY };
+/** These methods also create keys with a TTL, but those keys are not hand-made locks. */
+const LOCKING_METHODS = new Set(["lock", "tryLock", "campaign", "elect", "once"]);
 /** The fields of keelsonpb.IncrementRequest, whose schema the client doesn't export. */
 const INCREMENT_FIELDS = { key: 1, ttlSeconds: 3 };
 
@@ -30,8 +32,17 @@ export function observeRequests(patches: Patches, log: CallLog): void {
     (original) =>
       function (...args) {
         const [path, message] = args as Parameters<Connection["request"]>;
-        if (currentIncarnation() !== undefined) record(log, contentsOf(path, message));
-        return original.apply(this, args);
+        const caller = currentIncarnation();
+        if (caller !== undefined) record(log, contentsOf(path, message));
+        const pending = original.apply(this, args) as Promise<Uint8Array>;
+        const method = log.current?.method;
+        if (caller?.kind === "app" && method !== undefined && !LOCKING_METHODS.has(method)) {
+          pending.then(
+            (response) => noteExchange(log.keyLocks, caller, { path, request: message, response }),
+            () => undefined, // the caller handles the error
+          );
+        }
+        return pending;
       },
   );
 }
@@ -103,6 +114,5 @@ function accessOf(
   kind: Access["kind"],
   { key, rangeEnd }: { readonly key?: Uint8Array | undefined; readonly rangeEnd?: Uint8Array | undefined },
 ): Access {
-  const textOf = (bytes: Uint8Array = new Uint8Array()): string => Buffer.from(bytes).toString();
-  return { kind, key: textOf(key), rangeEnd: textOf(rangeEnd) };
+  return { kind, key: keyText(key), rangeEnd: keyText(rangeEnd) };
 }

@@ -110,17 +110,36 @@ export class Draws {
     const { seed, kinds, mayStop } = this.#options;
     if (kind === "stop") return kinds.includes(kind) && (seed % 2 === 0 || this.#enabled.size === 0) && mayStop(app);
     // The lock of a crashed app may stop the others for most of the run.
-    if (kind === "crash" && this.#log.hasLocks) return this.#enabled.has(kind) && !this.#enabled.has("outage");
+    if (kind === "crash" && this.#hasLocks) return this.#enabled.has(kind) && !this.#enabled.has("outage");
     if (this.#enabled.has(kind)) return true;
     if (seed % 2 === 1 || !kinds.includes(kind)) return false;
+    if (kind === "outage") return this.#log.keyLocks.releasedTtlsMs.size > 0 && !this.#enabled.has("crash");
     if (kind === "lag") return this.#log.hasSerializableReads;
     // A call may never be made again.
     return count === 1 && (kind === "loss" || kind === "crash");
   }
 
+  /** Whether the program uses the client's locks, or has acquired and released a hand-made lock. */
+  get #hasLocks(): boolean {
+    return this.#log.hasLocks || this.#log.keyLocks.releasedTtlsMs.size > 0;
+  }
+
+  #locksOf(app: Incarnation): { readonly ttlMs: number; readonly sinceMs: number }[] {
+    const handMade = this.#log.keyLocks.heldBy(app).filter(({ ttlMs }) => this.#mayExpire(ttlMs));
+    return [...this.#log.locksOf(app), ...handMade];
+  }
+
+  /** Whether an outage may outlast a TTL. A test may expect a key to outlive a shorter `chaos`, unless the key is a lock. */
+  #mayExpire(ttlMs: number): boolean {
+    const isOfLock = this.#log.renewedTtlsMs.has(ttlMs) || this.#log.keyLocks.releasedTtlsMs.has(ttlMs);
+    return ttlMs <= this.#options.ms || (isOfLock && ttlMs <= OVERRUN_TTL_MS_MAX);
+  }
+
   /** Whether the holder of a lock begins a call, after it has had time to read something. */
-  #isAtWork({ app, phase, call }: Point): boolean {
-    return phase === "request" && this.#log.locksOf(app).some(({ sinceMs }) => sinceMs < (call?.atMs ?? 0));
+  #isAtWork({ app, phase, call, rpc }: Point): boolean {
+    // The holder of a hand-made lock often reads to check that it still owns the lock. The harmful moment is after that.
+    if (rpc === "Range" && this.#log.locksOf(app).length === 0) return false;
+    return phase === "request" && this.#locksOf(app).some(({ sinceMs }) => sinceMs < (call?.atMs ?? 0));
   }
 
   #draw(effect: Effect, point: Point, leftMs: number): Drawn | undefined {
@@ -137,25 +156,24 @@ export class Draws {
 
   #outage(effect: Effect, point: Point, leftMs: number): Drawn | undefined {
     if (leftMs > this.#nextOutageLeftMs) return undefined;
-    const own = this.#log.locksOf(point.app);
+    const own = this.#locksOf(point.app);
     const isAtWork = this.#isAtWork(point);
     const chance = own.length > 0 ? OUTAGE_CHANCE.holder : OUTAGE_CHANCE.bystander;
-    if (!this.#random.chance((effect.weight ?? 1) * (this.#log.hasLocks && !isAtWork ? chance : 1))) return undefined;
-    const known = own.length > 0 ? own.map(({ ttlMs }) => ttlMs) : [...this.#log.ttlsMs];
+    const hasHolders = this.#log.hasLocks || [...this.#log.keyLocks.ttlsMs].some((ttlMs) => this.#mayExpire(ttlMs));
+    if (!this.#random.chance((effect.weight ?? 1) * (hasHolders && !isAtWork ? chance : 1))) return undefined;
+    // A key that is never released may not be a lock, so it must not hide the other TTLs of the program.
+    const known = own.length > 0 && this.#hasLocks ? own.map(({ ttlMs }) => ttlMs) : [...this.#log.ttlsMs];
     const ttlsMs = effect.outlastsTtl ? known : [];
     const drawn = this.#beyondTtl(effect, ttlsMs, leftMs) ?? this.#plain(effect);
     this.#nextOutageLeftMs = leftMs - drawn.ms - this.#gapMs;
     return drawn;
   }
 
-  /** Only a TTL that could hardly fit into the time of `chaos` may prolong it. A test may expect a key to outlive a shorter `chaos`. */
+  /** Only a TTL that could hardly fit into the time of `chaos` may prolong it. */
   #beyondTtl(effect: Effect, ttlsMs: readonly number[], leftMs: number): Drawn | undefined {
     const { ms, mayOverrun } = this.#options;
     const isLong = (ttlMs: number): boolean =>
-      mayOverrun &&
-      ttlMs > ms / 2 &&
-      ttlMs <= OVERRUN_TTL_MS_MAX &&
-      (ttlMs <= ms || this.#log.renewedTtlsMs.has(ttlMs));
+      mayOverrun && ttlMs > ms / 2 && ttlMs <= OVERRUN_TTL_MS_MAX && this.#mayExpire(ttlMs);
     const possible = ttlsMs.filter((ttlMs) => ttlMs < leftMs || isLong(ttlMs));
     if (possible.length === 0) return undefined;
     const ttlMs = this.#random.pick(possible);
