@@ -193,6 +193,9 @@ export class Replica {
         return;
       case "ClockReported":
         return this.context.clock.reported(message, now);
+      case "AppendEntries":
+        this.leases.entriesArrived(message.entries, now);
+        return this.node.step(message, now);
       case "StoreChunk":
         return receiver.receive(message);
       case "StoreChunkResponse":

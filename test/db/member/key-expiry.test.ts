@@ -53,6 +53,19 @@ scenario("a TTL runs through a rolling restart of members whose clocks are hours
   await expires();
 });
 
+scenario("a put that is committed only after a failover delays the expiry of no other key", async (run, client) => {
+  const expires = await putTimed(run, client, 15);
+  await run.sleep(1000);
+  const leader = leaderOf(run);
+  const before = lastIndexOf(run);
+  const isReplicated = (name: string) => (run.cluster.member(name).running?.replica.lastIndex ?? 0) > before;
+  const put = client.put("other", "", { ttlSeconds: 60 }).catch(() => undefined);
+  while (run.members.filter(isReplicated).length < 2) await run.sleep(0.1);
+  run.inflict({ kind: "pause", target: leader, ms: 4000 });
+  await put;
+  await expires();
+});
+
 scenario("after a crash of all members, overdue keys are gone before any request is served", async (run, client) => {
   const expires = await putTimed(run, client, 20);
   for (const target of run.members) run.inflict({ kind: "clock", target, ms: HOUR_MS });

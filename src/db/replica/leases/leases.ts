@@ -1,7 +1,8 @@
 // Lease renewals and time-to-live queries. Only the leader tracks time, so every member sends them to the leader, which
 // may be itself.
 
-import type { LogIndex, Term } from "../../../raft/index.ts";
+import type { Entry, LogIndex, Term } from "../../../raft/index.ts";
+import { timeOfEntry } from "../commands/command-codec.ts";
 import type { ReplicaContext } from "../context.ts";
 import type { Proposals } from "../writes/proposals.ts";
 import type { ClockReading } from "./cluster-clock.ts";
@@ -55,6 +56,17 @@ export class Leases {
     const { size, latestTimeMs } = this.context.watchable.store.keyLeases;
     if (size > 0 || latestTimeMs > 0) this.context.clock.committed({ term, timeMs: latestTimeMs }, now);
     this.overdueKeys.reached(term);
+  }
+
+  /**
+   * Reads the cluster's time from a leader's entries when they arrive. They may be applied only after a failover, and a
+   * reading that was taken then would set the clock back by the failover time.
+   */
+  entriesArrived(entries: readonly Entry[], now: number): void {
+    for (const entry of entries) {
+      const timeMs = timeOfEntry(entry);
+      if (timeMs !== undefined) this.context.clock.reported({ term: entry.term, timeMs }, now);
+    }
   }
 
   /** An entry with the cluster's time is being applied. */
