@@ -82,6 +82,17 @@ const withoutOtherRules: Plugin = {
   },
 };
 
+/** The playground checks only histories of keys, so it doesn't need the checker's models of queues and sets. */
+const withoutCollectionModels: Plugin = {
+  name: "without-collection-models",
+  setup({ onLoad }) {
+    onLoad({ filter: /[\\/]src[\\/]lab[\\/]checker[\\/]models[\\/](?:queue|set)\.ts$/ }, ({ path: file }) => {
+      const name = `${path.basename(file, ".ts")}Model`;
+      return { contents: `export function ${name}() { throw new Error("this page was built without ${name}"); }` };
+    });
+  },
+};
+
 const PLAYGROUND_WORKER = path.join(web, "playground", "worker.ts");
 
 /** `import { script } from "./file.ts?script"` gives the bundled file as text, and `import { style } from "./file.css?style"` a style sheet. */
@@ -119,7 +130,7 @@ export async function buildSite({ outDirectory = site } = {}): Promise<void> {
     return (await build({ ...options, entryPoints, outdir: outDirectory, write: false, plugins })).outputFiles;
   };
   const bundles = await Promise.all([
-    bundle({ playground: "playground/main.tsx" }, withoutOtherRules),
+    bundle({ playground: "playground/main.tsx" }, withoutOtherRules, withoutCollectionModels),
     bundle({ trace: "trace/main.tsx", cluster: "cluster/main.tsx", style: "shared/theme.css" }),
   ]);
   mkdirSync(outDirectory, { recursive: true });
