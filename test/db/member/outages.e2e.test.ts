@@ -1,6 +1,7 @@
 // A member that cannot serve makes each kind of client fail over. test/torture/availability has real clients and disks.
 import assert from "node:assert/strict";
 import { type TestContext, test } from "node:test";
+import { setImmediate } from "node:timers/promises";
 import { Client } from "../../../src/client/index.ts";
 import { systemClock } from "../../../src/db/adapters/index.ts";
 import { ApiServer, createApiHost } from "../../../src/db/api/index.ts";
@@ -172,14 +173,19 @@ for (const [role, index] of [
     await using cluster = await MemoryCluster.start({ size: 3, config: { strictReconfigCheck: false } });
     const [removed, other] = [cluster.at(index), cluster.at(1)];
     await using client = new Client({ endpoints: [removed.endpoint, other.endpoint], dialer: cluster.dial });
-    let puts = 0;
-    const write = async () => {
-      for (let servedBy = removed.id; servedBy === removed.id; puts++)
-        servedBy = (await client.put("a", "1")).header.memberId;
-    };
-    const writers = Array.from({ length: 8 }, write);
-    await eventually("the writers run", () => puts > 20);
-    await Promise.all([other.member.cluster.remove(removed.id, "cluster"), ...writers]);
-    assert.equal((await client.getKey("a"))?.version, puts);
+    await client.put("a", "1");
+    // A put starts in every event loop iteration, so that one arrives at each step of the removal.
+    const removal = other.member.cluster.remove(removed.id, "cluster");
+    const puts: Promise<unknown>[] = [];
+    const errors: unknown[] = [];
+    while (removed.isRunning && puts.length < 500) {
+      puts.push(client.put("a", "1").catch((error) => errors.push(error)));
+      await setImmediate();
+    }
+    await Promise.all([removal, ...puts]);
+    assert.deepEqual(errors, []);
+    await eventually("the removed member has stopped", () => !removed.isRunning);
+    assert.equal((await client.put("a", "1")).header.memberId, other.id);
+    assert.equal((await client.getKey("a"))?.version, puts.length + 2);
   });
 }
