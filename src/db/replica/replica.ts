@@ -19,14 +19,7 @@ import {
   type Term,
 } from "../../raft/index.ts";
 import { type AuthState, bucketsOf } from "../auth/index.ts";
-import {
-  type Backup,
-  type BackupTime,
-  hasTtl,
-  type LeaseId,
-  TXN_VISITS_MAX,
-  type WatchableStore,
-} from "../mvcc/index.ts";
+import type { Backup, BackupTime, LeaseId, WatchableStore } from "../mvcc/index.ts";
 import type { StorageError, Wal, Work } from "../wal/index.ts";
 import { AppliedState } from "./applied-state.ts";
 import { Applier, type ApplyListener } from "./applier.ts";
@@ -50,6 +43,7 @@ import { decodeSnapshotRef } from "./snapshots/snapshot-ref.ts";
 import type { StoreStream } from "./snapshots/snapshot-sender.ts";
 import { Snapshots } from "./snapshots/snapshots.ts";
 import type { StateHash } from "./state-hashes.ts";
+import { withLimits, withTimePlaceholder } from "./writes/complete-command.ts";
 import { Writes } from "./writes/writes.ts";
 
 /** Requests to the leader are retried after this many ticks without a response. */
@@ -257,15 +251,8 @@ export class Replica {
     if (this.state.isRemoved) return { accepted: false, reason: "removed" };
     const reason = quota.refusalOf(command);
     if (reason !== undefined) return { accepted: false, reason };
-    // Even without a TTL of its own, it reports the time that its key has left.
-    if (command.type === "increment") return proposals.enqueue({ timeMs: 0, ...command });
-    const time = (command.type === "put" || command.type === "txn") && hasTtl(command) ? { timeMs: 0 } : undefined;
-    if (command.type === "txn") return proposals.enqueue({ visitsMax: TXN_VISITS_MAX, ...command, ...time });
-    if (time !== undefined) return proposals.enqueue({ ...time, ...command });
-    if (command.type === "lease-revoke" && command.barMs !== undefined)
-      return proposals.enqueue({ timeMs: 0, ...command });
-    if (command.type !== "lease-grant") return proposals.enqueue(command);
-    return proposals.enqueue({ ...command, ttlSeconds: Math.max(command.ttlSeconds, this.leases.secondsMin) });
+    const bounded = withLimits(command, this.leases.secondsMin);
+    return proposals.enqueue(withTimePlaceholder(bounded));
   }
 
   /**

@@ -21,7 +21,7 @@ const BUGS: readonly Pick<PlantedBug, "name" | "kind" | "does" | "patches">[] = 
     does: "a member takes entries of its earlier process for its own pending proposals",
     patches: [
       {
-        file: "src/db/replica/writes/proposals.ts",
+        file: "src/db/replica/commands/command-codec.ts",
         find: "at < ORIGIN_TO; at++",
         replace: "at < ORIGIN_FROM + 8; at++",
       },

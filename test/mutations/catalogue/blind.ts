@@ -9,7 +9,7 @@ const BUGS: readonly Pick<PlantedBug, "name" | "system" | "kind" | "does" | "pat
     does: "A member recognises its own log entries by member id alone, without the incarnation.",
     patches: [
       {
-        file: "src/db/replica/writes/proposals.ts",
+        file: "src/db/replica/commands/command-codec.ts",
         find: "at < ORIGIN_TO; at++",
         replace: "at < ORIGIN_FROM + 8; at++",
       },

@@ -188,7 +188,7 @@ export const wholeMemberBugs: readonly PlantedBug[] = [
       ceiling: 300,
     },
     [
-      "db/replica/writes/proposals.ts",
+      "db/replica/commands/command-codec.ts",
       "for (let at = ORIGIN_FROM; at < ORIGIN_TO; at++)",
       "for (let at = ORIGIN_FROM; at < ORIGIN_TO - 4; at++)",
     ],

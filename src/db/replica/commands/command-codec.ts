@@ -1,5 +1,15 @@
 // The encoding of commands. A command is encoded once, where the client's request arrives; the same bytes are in the
 // log and between peers.
+//
+//   offset   bytes   field
+//   0        1       format version
+//   1        1       command type, plus the TIMED flag
+//   2        8       id of the proposing member
+//   10       4       incarnation of the proposing member
+//   14       8       proposal number
+//   22       8       cluster time in ms, only with the TIMED flag
+//
+// The command's fields follow, and finally the principal (the user who issued the command), if there is one.
 
 import {
   type AlarmType,
@@ -30,7 +40,9 @@ import {
 
 /** The first byte of every command; other formats are refused. */
 const FORMAT_VERSION = 1;
-/** Version, type; then the proposal id: member (8), incarnation (4), number (8). */
+/** The byte range of the origin: the member id and incarnation, which together identify the proposing process. */
+const ORIGIN_FROM = 2;
+const ORIGIN_TO = 14;
 const HEADER_BYTES = 22;
 /** Added to the type if the cluster's time (8) follows the header. There, the leader can set it without decoding. */
 const TIMED = 0x80;
@@ -69,6 +81,8 @@ export interface ProposalId {
   readonly number: number;
 }
 
+type Origin = Pick<ProposalId, "member" | "incarnation">;
+
 /** Shared by all proposals: copying the result is cheaper than creating a writer each time. */
 const scratch = new ByteWriter(4096);
 
@@ -79,8 +93,7 @@ export function encodeProposal(id: ProposalId, command: MemberCommand): Uint8Arr
   writer.uint8(FORMAT_VERSION);
   const timeMs = "timeMs" in command ? command.timeMs : undefined;
   writer.uint8((TYPE_NUMBERS.get(command.type) ?? 0) + (timeMs === undefined ? 0 : TIMED));
-  writer.int64(id.member);
-  writer.uint32(id.incarnation);
+  writeOrigin(writer, id);
   writer.uint64(id.number);
   if (timeMs !== undefined) writer.uint64(timeMs);
   writeCommand(writer, command);
@@ -88,11 +101,29 @@ export function encodeProposal(id: ProposalId, command: MemberCommand): Uint8Arr
   return unshared(writer.finish());
 }
 
+/** Encodes an origin as it appears in the header of a proposal, for use with `hasOrigin`. */
+export function encodeOrigin(origin: Origin): Uint8Array {
+  const writer = new ByteWriter(ORIGIN_TO - ORIGIN_FROM);
+  writeOrigin(writer, origin);
+  return writer.finish();
+}
+
+/** Whether a proposal has this encoded origin. Unlike `proposalIdOf`, it allocates nothing. */
+export function hasOrigin(proposal: Uint8Array, origin: Uint8Array): boolean {
+  for (let at = ORIGIN_FROM; at < ORIGIN_TO; at++) if (proposal[at] !== origin[at - ORIGIN_FROM]) return false;
+  return true;
+}
+
+/** Reads ProposalId.number from the header of a well-formed proposal. */
+export function proposalNumberOf(proposal: Uint8Array): number {
+  return uint64(viewOf(proposal), ORIGIN_TO);
+}
+
 /** The id of the proposal in these bytes; undefined if they aren't a proposal. */
 export function proposalIdOf(bytes: Uint8Array): ProposalId | undefined {
   if (bytes.length < HEADER_BYTES || bytes[0] !== FORMAT_VERSION) return undefined;
   const reader = new ByteReader(bytes);
-  reader.skip(2);
+  reader.skip(ORIGIN_FROM);
   const id = { member: reader.uint64AsBigInt(), incarnation: reader.uint32(), number: reader.uint64() };
   return reader.wrong === undefined ? id : undefined;
 }
@@ -136,6 +167,11 @@ export function decodeProposal(bytes: Uint8Array): MemberCommand | undefined {
     Object.assign(command, time, type === "lease-revoke" ? { barMs: reader.varint() } : undefined);
   const signed = reader.isWhole ? command : { ...command, by: readPrincipal(reader) };
   return reader.isWhole ? signed : undefined;
+}
+
+function writeOrigin(writer: ByteWriter, { member, incarnation }: Origin): void {
+  writer.int64(member);
+  writer.uint32(incarnation);
 }
 
 function writeCommand(writer: ByteWriter, command: MemberCommand): void {

@@ -12,19 +12,16 @@
 //   1         crashes. Member 3 leads in term 6; it may have the entry, or not
 //   2         applies the rest of term 5. If the put is there, the client gets its response
 //   2         applies the first entry of term 6. If the put has not come before, it goes to member 3
-import { TransientMap, uint64, viewOf } from "../../../base/index.ts";
+import { TransientMap } from "../../../base/index.ts";
 import type { NodeId, Term } from "../../../raft/index.ts";
 import { commandAt } from "../cluster/cluster-version.ts";
-import { encodeProposal } from "../commands/command-codec.ts";
+import { encodeOrigin, encodeProposal, hasOrigin, proposalNumberOf } from "../commands/command-codec.ts";
 import type { MemberCommand } from "../commands/member-command.ts";
 import type { ReplicaContext } from "../context.ts";
 import type { EnqueueResult, ProposalRefusal, RequestId } from "../outcome.ts";
 import type { ProposalsRefused } from "../peer-message.ts";
 import type { LeaderLog } from "./leader-log.ts";
 
-/** In the header of a command, the version and the type come first, then member and incarnation, then the number. */
-const ORIGIN_FROM = 2;
-const ORIGIN_TO = 14;
 /** Bytes of proposals in one message; a larger proposal is sent alone. */
 const FORWARDED_BYTES_MAX = 1_048_576;
 
@@ -50,7 +47,8 @@ export class Proposals {
   private readonly pending = new TransientMap<RequestId, Pending>();
   private pendingBytes = 0;
   private waiting: Pending[] = [];
-  private lastNumber = 0;
+  /** The last proposal number used. The first proposal has number 2, as in earlier releases. */
+  private lastNumber = 1;
   private lastBatch = 0;
   /** The leader refused. Nothing is sent until the next tick, or a new leader. */
   private isHeldBack = false;
@@ -63,7 +61,7 @@ export class Proposals {
   constructor(context: ReplicaContext, log: LeaderLog) {
     this.context = context;
     this.log = log;
-    this.origin = this.encode({ type: "lease-revoke", id: 0n }).bytes.slice(ORIGIN_FROM, ORIGIN_TO);
+    this.origin = encodeOrigin(context.self);
   }
 
   /** Proposals without an outcome. */
@@ -133,8 +131,8 @@ export class Proposals {
 
   /** Removes and returns the pending proposal that has these bytes; undefined if they aren't this replica's own. */
   claim(bytes: Uint8Array): Claim | undefined {
-    if (this.pending.size === 0 || !this.isOwn(bytes)) return undefined;
-    const pending = this.pending.get(uint64(viewOf(bytes), ORIGIN_TO));
+    if (this.pending.size === 0 || !hasOrigin(bytes, this.origin)) return undefined;
+    const pending = this.pending.get(proposalNumberOf(bytes));
     if (pending !== undefined) this.forget(pending);
     return pending;
   }
@@ -223,11 +221,6 @@ export class Proposals {
   private forget(pending: Pending): void {
     this.pending.delete(pending.id);
     this.pendingBytes -= pending.bytes.length;
-  }
-
-  private isOwn(bytes: Uint8Array): boolean {
-    for (let at = ORIGIN_FROM; at < ORIGIN_TO; at++) if (bytes[at] !== this.origin[at - ORIGIN_FROM]) return false;
-    return true;
   }
 
   private encode(command: MemberCommand): { readonly number: number; readonly bytes: Uint8Array } {
