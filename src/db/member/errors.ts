@@ -29,7 +29,7 @@ export const tooManyRequests = (): RpcError => new RpcError("resource-exhausted"
 export const notLeader = (): RpcError => new RpcError("failed-precondition", "etcdserver: not leader");
 export const badTransferee = (): RpcError => new RpcError("failed-precondition", "etcdserver: bad leader transferee");
 
-type Refusal = Extract<EnqueueResult, { accepted: false }>["reason"];
+type Refusal = Extract<EnqueueResult, { refused: string }>["refused"];
 
 const REFUSALS: Readonly<Record<Exclude<Refusal, "removed">, readonly [code: RpcCode, text: string]>> = {
   "no-space": ["resource-exhausted", "etcdserver: mvcc: database space exceeded"],

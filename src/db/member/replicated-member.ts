@@ -265,10 +265,10 @@ export class ReplicatedMember implements Member {
     });
     if (proposed === undefined) return Promise.reject(this.refusal());
     const { now, answer } = proposed;
-    if (answer.accepted) return this.waitIn(this.proposals, answer.id, now);
+    if ("id" in answer) return this.waitIn(this.proposals, answer.id, now);
     this.counts.proposalsFailed++;
-    const error = clusterRefusalError(answer.reason);
-    if (answer.reason !== "no-space") return Promise.reject(error);
+    const error = clusterRefusalError(answer.refused);
+    if (answer.refused !== "no-space") return Promise.reject(error);
     this.gate?.refused(command);
     return this.rejectUnderAlarm(error);
   }

@@ -21,9 +21,8 @@ export const PROPOSAL_REFUSALS = [
 
 export type ProposalRefusal = (typeof PROPOSAL_REFUSALS)[number];
 
-export type EnqueueResult =
-  | { readonly accepted: true; readonly id: RequestId }
-  | { readonly accepted: false; readonly reason: ProposalRefusal | "too-many-deletions" };
+/** The id under which a queued proposal's outcome will be reported, or the reason why it was not queued. */
+export type EnqueueResult = { readonly id: RequestId } | { readonly refused: ProposalRefusal | "too-many-deletions" };
 
 /** The outcome of a proposal. */
 export type ProposalOutcome =

@@ -248,9 +248,9 @@ export class Replica {
   propose(command: MemberCommand, now: number): EnqueueResult {
     this.now = now;
     const { proposals, quota } = this.writes;
-    if (this.state.isRemoved) return { accepted: false, reason: "removed" };
-    const reason = quota.refusalOf(command);
-    if (reason !== undefined) return { accepted: false, reason };
+    if (this.state.isRemoved) return { refused: "removed" };
+    const refused = quota.refusalOf(command);
+    if (refused !== undefined) return { refused };
     const bounded = withLimits(command, this.leases.secondsMin);
     return proposals.enqueue(withTimePlaceholder(bounded));
   }

@@ -64,7 +64,7 @@ test("a member that was added and has not started yet holds the version back", (
 test("a command that some members do not know is refused before it enters the log", () => {
   const { cluster } = oldCluster();
   const { replica, now } = cluster.awaitLeader();
-  assert.deepEqual(replica.propose(RAISE, now), { accepted: false, reason: "unsupported-by-members" });
+  assert.deepEqual(replica.propose(RAISE, now), { refused: "unsupported-by-members" });
 });
 
 test("the key for tokens can be replaced once every member supports version 4", () => {
@@ -74,10 +74,7 @@ test("the key for tokens can be replaced once every member supports version 4", 
   const { replica } = cluster.awaitLeader();
   cluster.run(2000);
   const rotate = { type: "auth", change: { type: "rotate-token-key", tokenKey: Buffer.from("new") } } as const;
-  assert.deepEqual(replica.propose(rotate, cluster.awaitLeader().now), {
-    accepted: false,
-    reason: "unsupported-by-members",
-  });
+  assert.deepEqual(replica.propose(rotate, cluster.awaitLeader().now), { refused: "unsupported-by-members" });
   upgrade(cluster, cluster.host(3n));
   assert.deepEqual(resultOf(cluster.propose(cluster.awaitLeader(), rotate)), { refused: "not-enabled" });
 });
@@ -89,10 +86,7 @@ test("an increment is a command once every member supports version 6", () => {
   const { replica } = cluster.awaitLeader();
   cluster.run(2000);
   const increment = { type: "increment", request: { key: Buffer.from("n"), delta: 7 } } as const;
-  assert.deepEqual(replica.propose(increment, cluster.awaitLeader().now), {
-    accepted: false,
-    reason: "unsupported-by-members",
-  });
+  assert.deepEqual(replica.propose(increment, cluster.awaitLeader().now), { refused: "unsupported-by-members" });
   upgrade(cluster, cluster.host(3n));
   const result = resultOf(cluster.propose(cluster.awaitLeader(), increment));
   assert.deepEqual(result, { type: "increment", revision: 2, value: 7, lease: 0n });

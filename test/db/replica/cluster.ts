@@ -254,7 +254,7 @@ export class Cluster {
     if (command.type === "compact") this.#system.ledger.take(host.replica.watchable.store);
     host.turn((replica, now) => {
       const proposed = replica.propose(command, now);
-      assert(proposed.accepted, `refused: ${"reason" in proposed ? proposed.reason : ""}`);
+      assert("id" in proposed, `refused: ${"refused" in proposed ? proposed.refused : ""}`);
       host.waiting.proposals.set(proposed.id, (found) => {
         outcome = found;
       });

@@ -54,7 +54,7 @@ class ScriptedRun {
     let isOver = false;
     host?.turn((replica, now) => {
       const proposed = replica.propose({ type: "put", request: { key: bytes(key), value: bytes(value) } }, now);
-      assert.ok(proposed.accepted);
+      assert.ok("id" in proposed);
       host.waiting.proposals.set(proposed.id, ({ type }) => {
         isOver = true;
         if (type !== "applied") return;

@@ -35,7 +35,7 @@ test("a large deletion causes no election, and no reader sees it half done", () 
   leader.turn((replica, now) => {
     for (const command of [{ type: "delete-range", request: range } as const, put("k", "after it")]) {
       const proposed = replica.propose(command, now);
-      assert.ok(proposed.accepted);
+      assert.ok("id" in proposed);
       leader.waiting.proposals.set(proposed.id, (outcome) => outcomes.push(outcome));
     }
   });
@@ -66,7 +66,7 @@ test("a member with one long command after the other keeps committing to its eng
   const puts = Array.from({ length: 30 }, (_, at) => put(`k${at}`, "v"));
   const long = { type: "txn", request: { compare: [], success: puts, failure: [] } } as const;
   host.turn((replica, now) => {
-    for (let count = 0; count < 100; count++) assert.ok(replica.propose(long, now).accepted);
+    for (let count = 0; count < 100; count++) assert.ok("id" in replica.propose(long, now));
   });
   const { store } = host.replica.watchable;
   const committed = new Set<number>();
@@ -83,7 +83,7 @@ test("a lease that is kept alive outlives a command that takes longer than its t
   const ttlSeconds = 2;
   cluster.propose(host, { type: "lease-grant", id: 5n, ttlSeconds });
   cluster.propose(host, put("held", "1", 5n));
-  host.turn((replica, now) => assert.ok(replica.propose(longRead(60_000), now).accepted));
+  host.turn((replica, now) => assert.ok("id" in replica.propose(longRead(60_000), now)));
   cluster.run(100);
   const began = cluster.now;
   while (host.replica.watchable.store.phase === "applying") {
@@ -104,7 +104,7 @@ test("no two members get the same peer URL while the first of them waits behind 
   const propose = (command: MemberCommand): void =>
     leader.turn((replica, now) => {
       const proposed = replica.propose(command, now);
-      assert.ok(proposed.accepted);
+      assert.ok("id" in proposed);
       leader.waiting.proposals.set(proposed.id, (outcome) => outcomes.push(outcome));
     });
   propose(longRead(10_000));
@@ -126,7 +126,7 @@ test("a member that loses power between two steps applies the whole command afte
   const leader = leaderOf(cluster);
   for (let at = 0; at < COUNT; at++) cluster.propose(leader, put(`k${at}`, "v"));
   cluster.converge();
-  leader.turn((replica, now) => assert.ok(replica.propose({ type: "delete-range", request: range }, now).accepted));
+  leader.turn((replica, now) => assert.ok("id" in replica.propose({ type: "delete-range", request: range }, now)));
   while (leader.replica.watchable.store.phase !== "applying") cluster.run(1);
   cluster.run(5);
   assert.ok(leader.replica.watchable.store.phase === "applying");

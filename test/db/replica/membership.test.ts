@@ -211,7 +211,7 @@ test("what a new voter is asked waits until it has its vote", () => {
   joiner.turn((replica, now) => {
     const read = replica.readIndex(now);
     const write = replica.propose(put("k", "v"), now);
-    assert.ok(read !== undefined && write.accepted);
+    assert.ok(read !== undefined && "id" in write);
     joiner.waiting.reads.set(read, [() => ends.push(["read", replica.voters()])]);
     joiner.waiting.proposals.set(write.id, () => ends.push(["write", replica.voters()]));
   });

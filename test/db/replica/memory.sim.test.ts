@@ -195,7 +195,7 @@ for (const outage of ["no outage", "a power loss"]) {
     apply(cluster, { type: "lease-grant", id: 7n, ttlSeconds: 3600 });
     fill(cluster, { prefix: "k", keyBytes: 5, lease: 7n });
     cluster.run(3000);
-    host.turn((replica, now) => assert.ok(replica.propose({ type: "lease-revoke", id: 7n }, now).accepted));
+    host.turn((replica, now) => assert.ok("id" in replica.propose({ type: "lease-revoke", id: 7n }, now)));
     if (outage === "a power loss") {
       const { store } = host.replica.watchable;
       const { flushedCommits } = store;

@@ -123,7 +123,7 @@ test("without a leader proposals and reads wait; a proposal that no leader recei
     const proposed = replica.propose(put("a", "1"), now);
     const other = replica.propose(put("b", "1"), now);
     const read = replica.readIndex(now);
-    assert.ok(proposed.accepted && other.accepted && read !== undefined);
+    assert.ok("id" in proposed && "id" in other && read !== undefined);
     withdrawn = other.id;
     one.waiting.proposals.set(proposed.id, (outcome) => outcomes.push(outcome));
     one.waiting.reads.set(read, [() => (served = true)]);
@@ -146,7 +146,7 @@ test("what a lost leader did not pass on is proposed again, exactly once", () =>
   const outcomes: ProposalOutcome[] = [];
   follower.turn((replica, now) => {
     const proposed = replica.propose(put("a", "1"), now);
-    assert.ok(proposed.accepted);
+    assert.ok("id" in proposed);
     follower.waiting.proposals.set(proposed.id, (outcome) => outcomes.push(outcome));
   });
   cluster.run(6000);
@@ -244,9 +244,7 @@ test("a member that runs out of memory stops the cluster's puts, also if it only
   cluster.run(3000);
   assert.equal(tryPut(cluster, leader, "more"), "no-space", "it has no more memory than before");
   const deleteAll = { type: "delete-range", request: { key: bytes("k"), rangeEnd: bytes("l") } } as const;
-  small.turn((replica, now) =>
-    assert.deepEqual(replica.propose(deleteAll, now), { accepted: false, reason: "too-many-deletions" }),
-  );
+  small.turn((replica, now) => assert.deepEqual(replica.propose(deleteAll, now), { refused: "too-many-deletions" }));
   resultOf(cluster.propose(small, { type: "delete-range", request: { key: bytes("k2"), rangeEnd: bytes("k21") } }));
   resultOf(cluster.propose(leader, deleteAll));
   resultOf(cluster.propose(leader, { type: "compact", revision: leader.replica.watchable.store.revision }));
@@ -260,7 +258,7 @@ function tryPut(cluster: Cluster, host: Host, key: string): string {
   let refused = undefined as string | undefined;
   host.turn((replica, now) => {
     const proposed = replica.propose(put(key, "x".repeat(3000)), now);
-    if (!proposed.accepted) refused = proposed.reason;
+    if ("refused" in proposed) refused = proposed.refused;
     else replica.abandon(proposed.id);
   });
   if (refused !== undefined) return refused;
@@ -284,10 +282,10 @@ test("too much, and too large, is refused before it enters the log", () => {
   const host = followerOf(cluster);
   host.turn((replica, now) => {
     const large = replica.propose(put("k", "x".repeat(1_600_000)), now);
-    assert.ok(!large.accepted && large.reason === "too-large");
-    for (let number = 0; number < 3; number++) assert.ok(replica.propose(put("k", "v"), now).accepted);
+    assert.ok("refused" in large && large.refused === "too-large");
+    for (let number = 0; number < 3; number++) assert.ok("id" in replica.propose(put("k", "v"), now));
     const more = replica.propose(put("k", "v"), now);
-    assert.ok(!more.accepted && more.reason === "too-many-requests");
+    assert.ok("refused" in more && more.refused === "too-many-requests");
   });
 });
 
@@ -365,7 +363,7 @@ test("a refusal of an earlier attempt does not make a proposal go out a second t
   const cluster = started();
   const [leader, follower] = [leaderOf(cluster), followerOf(cluster)];
   const { replica } = follower;
-  assert.ok(replica.propose(put("a", "1"), follower.now).accepted);
+  assert.ok("id" in replica.propose(put("a", "1"), follower.now));
   const sent = () =>
     replica
       .takeEffects(follower.now)

@@ -14,7 +14,7 @@ import { followerOf, leaderOf, put, requireSameStores, started, valueAt } from "
 /** Proposes a put at a follower, and intercepts the message to the leader. */
 function forward(follower: Host): { id: number; message: ProposalsForwarded; outcomes: ProposalOutcome[] } {
   const proposed = follower.replica.propose(put("own", "1"), follower.now);
-  assert.ok(proposed.accepted);
+  assert.ok("id" in proposed);
   const outcomes: ProposalOutcome[] = [];
   follower.waiting.proposals.set(proposed.id, (outcome) => outcomes.push(outcome));
   const { messages } = follower.replica.takeEffects(follower.now);

@@ -102,7 +102,7 @@ test("a change of the members is refused while the leader has not applied a chan
   const propose = (command: MemberCommand): void =>
     leader.turn((replica, now) => {
       const proposed = replica.propose(command, now);
-      assert.ok(proposed.accepted);
+      assert.ok("id" in proposed);
       leader.waiting.proposals.set(proposed.id, (outcome) => void outcomes.push(outcome));
     });
   propose({ type: "auth", change: LOST, by: "cluster" });

@@ -124,9 +124,9 @@ const bugs: readonly Omit<PlantedBug, "system">[] = [
     patches: [
       {
         file: "src/db/member/replicated-member.ts",
-        find: "if (answer.accepted) return this.waitIn(this.proposals",
+        find: 'if ("id" in answer) return this.waitIn(this.proposals',
         replace:
-          'if (command.type === "put") return Promise.resolve({});\n    if (answer.accepted) return this.waitIn(this.proposals',
+          'if (command.type === "put") return Promise.resolve({});\n    if ("id" in answer) return this.waitIn(this.proposals',
       },
     ],
     kind: "D",

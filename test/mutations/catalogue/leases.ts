@@ -14,7 +14,7 @@ export const leaseBugs: readonly PlantedBug[] = [
     [
       "db/replica/leases/leases.ts",
       "append: (command, at) => proposals.appendOwn(command, at),",
-      "append: (command) => proposals.enqueue(command, { isSilent: true }).accepted,",
+      'append: (command) => "id" in proposals.enqueue(command, { isSilent: true }),',
     ],
   ),
   memberBug(

@@ -12,7 +12,7 @@ test("defragmenting waits for a long command and its commit, instead of doing th
   const { store } = replica.watchable;
   for (let at = 0; at < 300; at++) cluster.propose(host, put(`k${at}`, "v"));
   const everything = { key: new Uint8Array(1), rangeEnd: new Uint8Array(1) };
-  host.turn((_, now) => assert.ok(replica.propose({ type: "delete-range", request: everything }, now).accepted));
+  host.turn((_, now) => assert.ok("id" in replica.propose({ type: "delete-range", request: everything }, now)));
   while (store.phase !== "applying") cluster.run(1);
 
   const seen: boolean[] = [];

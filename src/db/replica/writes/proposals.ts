@@ -73,17 +73,17 @@ export class Proposals {
   enqueue(requested: MemberCommand, { isSilent = false } = {}): EnqueueResult {
     const { config, limits, cluster } = this.context;
     const command = commandAt(cluster().version, requested);
-    if (command === undefined) return { accepted: false, reason: "unsupported-by-members" };
+    if (command === undefined) return { refused: "unsupported-by-members" };
     const { number: id, bytes } = this.encode(command);
-    if (bytes.length > config.commandBytesMax) return { accepted: false, reason: "too-large" };
+    if (bytes.length > config.commandBytesMax) return { refused: "too-large" };
     if (this.pending.size >= limits.pendingProposalsMax || this.pendingBytes + bytes.length > limits.pendingBytesMax) {
-      return { accepted: false, reason: "too-many-requests" };
+      return { refused: "too-many-requests" };
     }
     const pending: Pending = { id, command, bytes, term: 0, batch: 0, isSilent };
     this.pending.set(id, pending);
     this.pendingBytes += bytes.length;
     this.waiting.push(pending);
-    return { accepted: true, id };
+    return { id };
   }
 
   /** For the leader's own commands: appends immediately, or not at all. `version`: what all members support. */

@@ -93,7 +93,7 @@ export class CallRunner {
       ...grantedTtl(call, electionMs(this.#ports.world.settings)),
     };
     const proposed = replica.propose(command, member.clock);
-    if (!proposed.accepted) return;
+    if ("refused" in proposed) return;
     member.awaitOutcome(running, proposed.id, (outcome) => {
       const logged = outcome.type === "applied" ? this.#log.at(outcome.index).command : undefined;
       if (logged?.type !== call.type) return;

@@ -276,7 +276,7 @@ export class DatabaseSystem implements System, MemberListener {
         const { id: name, memberId: id } = member;
         const clientUrls = [`http://client-${name}`];
         const proposed = replica.propose({ type: "member-publish", id, name, clientUrls }, member.clock);
-        if (proposed.accepted) member.awaitOutcome(running, proposed.id);
+        if ("id" in proposed) member.awaitOutcome(running, proposed.id);
       });
     }
   }

@@ -88,7 +88,7 @@ export class MemberRequests {
     this.#service.signs = true;
     for (const change of USERS) {
       const proposed = running.replica.propose({ type: "auth", change, by: "cluster" }, member.clock);
-      if (!proposed.accepted) continue;
+      if ("refused" in proposed) continue;
       member.awaitOutcome(running, proposed.id, (outcome) => {
         if (
           change.type !== "enable" ||
@@ -116,7 +116,7 @@ export class MemberRequests {
     const { since } = ann;
     const request = { key: GUARDED_KEY, value: encodeText(value) };
     const proposed = replica.propose({ type: "put", request, by: { name: "ann", since } }, member.clock);
-    if (!proposed.accepted) return;
+    if ("refused" in proposed) return;
     member.awaitOutcome(running, proposed.id, (outcome) => {
       if (outcome.type !== "applied") return;
       const refused = "refused" in outcome.result ? outcome.result.refused : undefined;
@@ -142,7 +142,7 @@ export class MemberRequests {
     if (request.kind === "lease-revoke") this.#leases.givenBack(request.lease);
     const lockRevision = "lock" in request ? this.#lockRevisions.get(`${request.lock}/${request.lease}`) : undefined;
     const proposed = replica.propose(this.#service.signed(commandOf(request, lockRevision)), member.clock);
-    if (!proposed.accepted) return;
+    if ("refused" in proposed) return;
     const changed = request.kind === "permission" ? this.#permissions.changing(request.isAllowed, askedAt) : undefined;
     member.awaitOutcome(running, proposed.id, (outcome) => {
       if (outcome.type === "applied") changed?.({ now: this.#world.queue.now, isDone: isChanged(outcome) });

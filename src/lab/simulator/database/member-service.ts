@@ -77,7 +77,7 @@ export class MemberService {
   ): void {
     const { replica, incarnation } = running;
     const proposed = replica.propose(this.signed(command), member.clock);
-    if (!proposed.accepted) {
+    if ("refused" in proposed) {
       this.#answer(member, message, REFUSED);
       return;
     }
