@@ -10,22 +10,27 @@ import { RESTORED_REVISION_MAX, revisionKey, revisionOf } from "./revision.ts";
 import type { Engine, EngineView, Row, Write } from "./storage/engine.ts";
 import { encodeNumber, readNumber, type StoreNumber } from "./store-state.ts";
 
-/** The buckets "key" and "lease" have the rows of our tables. "meta" has different rows, in a different encoding. */
+/**
+ * The buckets of every backup. "key" and "lease" hold the same rows as the store's tables of those names. "meta" holds
+ * only the compaction revisions, in etcd's encoding.
+ */
 const BUCKETS = ["key", "lease", "meta"];
-/** The numbers in "meta" that etcd encodes as revision keys. */
+/** The names of the compaction revisions in "meta". etcd encodes their values as revision keys. */
 const REVISIONS: readonly StoreNumber[] = ["finishedCompactRev", "scheduledCompactRev"];
 /** A restore commits after this many bytes. */
 const COMMIT_BYTES = 4 * 1024 * 1024;
 
-/** A bucket that etcd doesn't have, and ignores. No store is filled from it. */
+/** The bucket that records where and when the backup was taken. etcd ignores it, and a restore does not copy it. */
 const ORIGIN_BUCKET = "keelson";
 
 /**
- * The leases with their deadlines, if some are key leases. In "lease", all are ordinary: etcd and earlier releases would
- * keep a deadline that they don't know, while they renew the lease or attach keys to it.
+ * A second copy of the leases that includes the deadlines of key leases (leases granted by a put with a TTL). It is
+ * written only if there are key leases. The "lease" bucket omits the deadlines, because etcd and earlier releases do
+ * not know that field, and would keep a stale deadline when they renew the lease or attach keys to it.
  */
 const DEADLINES_BUCKET = "leaseDeadlines";
 const LEASE_ROW_BYTES_MAX = 48;
+const META_ROW_BYTES_MAX = 64;
 
 /** The cluster that wrote a backup, and its revision at that moment. */
 export interface BackupOrigin {
@@ -33,7 +38,7 @@ export interface BackupOrigin {
   readonly revision: number;
 }
 
-/** One moment by the cluster's clock, on which keys with a TTL expire, and by the wall clock (ms since 1970). */
+/** The time of a backup on the cluster's clock, which expires keys with a TTL, and as Unix time in ms. */
 export interface BackupTime {
   readonly clusterMs: number;
   readonly wallMs: number;
@@ -46,8 +51,11 @@ export interface Backup {
 }
 
 /**
- * Streams the store in `view`, which has `rows` rows of `sizeBytes` in total. Closes the view at the end, even if
- * iteration stops early. `leases`: their number if some are key leases, and otherwise 0.
+ * Streams the store in `view` as a backup file, after the buckets in `others`. Closes the view at the end, even if
+ * iteration stops early.
+ *
+ * The file size is computed in advance from the store's number of `rows` and their total `sizeBytes`. `leases` is the
+ * number of rows in DEADLINES_BUCKET: pass the number of all leases if there are key leases, or 0 to omit the bucket.
  */
 export function backupOf(
   view: EngineView,
@@ -55,15 +63,16 @@ export function backupOf(
   others: readonly BucketRows[] = [],
 ): Backup {
   // `sizeBytes` counts our "meta" rows, but etcd's are written instead, and may be a few bytes longer.
-  const metaBytes = REVISIONS.length * 64;
+  const metaBytes = REVISIONS.length * META_ROW_BYTES_MAX;
   const otherRows = others.flatMap((bucket) => [...bucket.rows]);
   const otherBytes = otherRows.reduce((sum, [key, value]) => sum + key.length + value.length, 0);
+  const hasDeadlines = leases > 0;
   const pages = boltPages({
-    buckets: BUCKETS.length + others.length + Math.sign(leases),
+    buckets: BUCKETS.length + others.length + (hasDeadlines ? 1 : 0),
     rows: rows + REVISIONS.length + otherRows.length + leases,
     sizeBytes: sizeBytes + metaBytes + otherBytes + leases * LEASE_ROW_BYTES_MAX,
   });
-  const buckets = bucketsOf(view, others, { hasDeadlines: leases > 0 });
+  const buckets = bucketsOf(view, others, { hasDeadlines });
   return { totalBytes: pages * PAGE_BYTES, chunks: closing(view, writeBolt(buckets, { pages })) };
 }
 
@@ -74,10 +83,14 @@ export function originBucket({ clusterId, revision }: BackupOrigin, time: Backup
   return { name: ORIGIN_BUCKET, rows: [row("clusterId", clusterId), row("revision", revision), ...times] };
 }
 
-/** Undefined for a backup without keys that expire, of etcd, or of a release before 0.4.0. Throws BoltError. */
+/**
+ * Returns the time at which a backup was taken. Returns undefined if the backup has no expiring keys, or was written by
+ * etcd or by a release before 0.4.0. Throws BoltError if the file is corrupt.
+ */
 export function timeIn(file: BoltFile): BackupTime | undefined {
   const rows = originRows(file);
-  const [clusterMs, wallMs] = [rows.get("timeOfCluster"), rows.get("timeOfWall")];
+  const clusterMs = rows.get("timeOfCluster");
+  const wallMs = rows.get("timeOfWall");
   if (clusterMs === undefined || leaseBucketOf(file) !== DEADLINES_BUCKET) return undefined;
   if (![clusterMs, wallMs].every((text) => /^\d{1,15}$/.test(text ?? ""))) throw new BoltError("its time is damaged");
   return { clusterMs: Number(clusterMs), wallMs: Number(wallMs) };
@@ -87,11 +100,15 @@ function originRows(file: BoltFile): ReadonlyMap<string, string> {
   return new Map([...file.rows(ORIGIN_BUCKET)].map(([key, value]) => [textOf(key), textOf(value)]));
 }
 
-/** Undefined for a backup of etcd, or of a release before 0.3.0. Throws BoltError if the file is damaged. */
+/**
+ * Returns the cluster and revision from which a backup was taken. Returns undefined if it was written by etcd or by a
+ * release before 0.3.0. Throws BoltError if the file is corrupt.
+ */
 export function originIn(read: ReadFile): BackupOrigin | undefined {
   const rows = originRows(new BoltFile(read));
   if (rows.size === 0) return undefined;
-  const [clusterId = "", revision = ""] = [rows.get("clusterId"), rows.get("revision")];
+  const clusterId = rows.get("clusterId") ?? "";
+  const revision = rows.get("revision") ?? "";
   if (![clusterId, revision].every((text) => /^\d+$/.test(text))) throw new BoltError("its origin is damaged");
   return { clusterId: BigInt(clusterId), revision: Number(revision) };
 }
@@ -127,7 +144,11 @@ function* withoutDeadlines(leases: Iterable<Row>): Generator<Row, void, undefine
   }
 }
 
-/** etcd keeps unknown buckets. Once it has used the file, which its applied index shows, the deadlines are outdated. */
+/**
+ * Returns the name of the bucket to restore the leases from: DEADLINES_BUCKET if it exists and is current, otherwise
+ * "lease". etcd keeps unknown buckets without updating them, so the deadlines are stale once etcd has used the file.
+ * Such a file has etcd's applied index, "consistent_index".
+ */
 function leaseBucketOf(file: BoltFile): string {
   const [first] = file.rows(DEADLINES_BUCKET);
   const isFromEtcd = [...file.rows("meta")].some(([name]) => textOf(name) === "consistent_index");
@@ -135,12 +156,14 @@ function leaseBucketOf(file: BoltFile): string {
 }
 
 /**
- * Fills a new engine from a backup, ours or etcd's, in steps of a few MiB. Members and alarms are skipped, and
- * db/auth/backup.ts restores the users. Throws BoltError if it is damaged, or if its revisions are too high.
+ * Fills a new engine from a Keelson or etcd backup, yielding after every few MiB. Members and alarms are skipped, and
+ * db/auth/backup.ts restores the users. Throws BoltError if the file is corrupt or its revisions are too high.
  */
 export function* restoreBackup(engine: Engine, read: ReadFile): Generator<void, void, undefined> {
   const file = new BoltFile(read);
-  let [writes, bytes, revision] = [[] as Write[], 0, 1];
+  let writes: Write[] = [];
+  let bytes = 0;
+  let revision = 1;
   for (const table of ["lease", "key"] as const) {
     for (const [key, value] of file.rows(table === "lease" ? leaseBucketOf(file) : table)) {
       if (table === "key") revision = checkedRevision(key, value);
@@ -149,7 +172,8 @@ export function* restoreBackup(engine: Engine, read: ReadFile): Generator<void, 
       bytes += key.length + value.length;
       if (bytes < COMMIT_BYTES) continue;
       engine.commit(writes);
-      [writes, bytes] = [[], 0];
+      writes = [];
+      bytes = 0;
       yield;
     }
   }
@@ -161,14 +185,14 @@ export function* restoreBackup(engine: Engine, read: ReadFile): Generator<void, 
   engine.commit(writes);
 }
 
-/** The revision that `restoreBackup` would give the store, and its errors. Reads every key. */
+/** Returns the revision that `restoreBackup` would give the store. Reads and validates every key in the same way. */
 export function revisionIn(file: BoltFile): number {
   let revision = 1;
   for (const [key, value] of file.rows("key")) revision = checkedRevision(key, value);
   return Math.max(revision, ...Array.from(compactionsIn(file), ([, main]) => main));
 }
 
-/** The rows of "meta" that are in REVISIONS. */
+/** Yields the finished and the scheduled compaction revision, if the file has them. */
 function* compactionsIn(file: BoltFile): Generator<readonly [name: Uint8Array, revision: number], void, undefined> {
   for (const [name, value] of file.rows("meta")) {
     if (!REVISIONS.some((one) => compareBytes(bytesOf(one), name) === 0)) continue;
@@ -188,7 +212,10 @@ function checkedRevision(key: Uint8Array, record: Uint8Array): number {
   return main;
 }
 
-/** Throws BoltError if a counter of a backup leaves no room below 2^53. etcd counts with 63 bits. */
+/**
+ * Throws BoltError if a counter in a backup, such as a revision, is too large to keep incrementing. etcd's counters
+ * have 63 bits, but JavaScript numbers are exact only up to 2^53.
+ */
 export function requireCountable(what: string, value: number): void {
   if (value <= RESTORED_REVISION_MAX) return;
   const fault = `it has a ${what} above the limit of ${RESTORED_REVISION_MAX}`;

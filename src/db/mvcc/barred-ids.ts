@@ -1,30 +1,33 @@
-// The lease ids that no put may grant.
+// A temporary denylist of lease ids. While an id is "barred", no put may grant a lease with that id.
 //
-// Problem: a lock's put grants its own lease. If a copy of that put arrives after the release, nothing refuses it:
+// Problem: the put that acquires a lock also grants the lock's lease. A duplicate of that put could arrive after the
+// lock was released, and would succeed:
 //
 //   entry 7   the client's second attempt creates lock/5 with lease 5
 //   entry 8   the release revokes lease 5
 //   entry 9   the first attempt, delayed by a proxy, creates both again, and blocks the lock for one TTL
 //
-// Idea: a client that has an attempt of unknown outcome bars the id when it revokes it. Entry 9 is then refused.
+// Idea: if the outcome of one of its attempts is unknown, the client bars the id when it revokes the lease. Entry 9 is
+// then rejected.
 //
-// Bars are rare, so no timer ends them. Each new one removes some whose time has passed.
+// Bars are rare, so no timer removes them. Instead, adding a bar removes some of the expired ones.
 import { bytesOf, textOf } from "./bytes.ts";
 import type { LeaseId } from "./key-value.ts";
 import { sortedBy } from "./sorted-map.ts";
 import type { Row } from "./storage/engine.ts";
 import type { WriteBuffer } from "./storage/write-buffer.ts";
 
-/** The first cluster version that has them, puts that grant an ordinary lease, and `replacesLease`. */
+/** The first cluster version that supports barred ids, and the put options `grantSeconds` and `replacesLease`. */
 export const BARS_VERSION = 6;
 
-/** Rows of "meta": this prefix and the id, with the end as the value. Both are in decimal digits. */
+/** Each bar is stored as a row of the "meta" table: "bar/<id>" maps to the expiry time. Both numbers are decimal. */
 const PREFIX = "bar/";
+/** The maximum number of expired bars that one call of `add` removes. */
 const REMOVALS_MAX = 100;
 
 interface Bar {
   readonly id: LeaseId;
-  /** On the cluster's clock. */
+  /** When the bar expires, on the cluster's clock. */
   readonly untilMs: number;
 }
 
@@ -50,7 +53,7 @@ export class BarredIds {
     return this.byId.has(id);
   }
 
-  /** Takes a row of "meta" from a store that is being opened. Ignores those that aren't bars. */
+  /** Loads a bar from a "meta" row while the store is being opened. Ignores other rows. */
   restore(row: Row): void {
     const [key, value] = row;
     if (isBar(row)) this.set({ id: BigInt(textOf(key).slice(PREFIX.length)), untilMs: Number(textOf(value)) });

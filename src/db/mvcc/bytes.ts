@@ -4,11 +4,12 @@
 /** A byte string as text, one character per byte. Its order under `<` is the order of the bytes. */
 export type KeyText = string;
 
-/** Above every KeyText: the end of an unbounded range. */
+/** A string that sorts after every KeyText. It is the end of an unbounded range. */
 export const END_OF_KEYS: KeyText = "\u{ffff}";
 
 export const NO_BYTES: Uint8Array = new Uint8Array(0);
 
+/** Long keys are converted in pieces, because the number of arguments to String.fromCharCode is limited. */
 const CHARACTERS_PER_CALL = 4096;
 
 export function textOf(bytes: Uint8Array): KeyText {
@@ -20,7 +21,7 @@ export function textOf(bytes: Uint8Array): KeyText {
   return text;
 }
 
-/** V8 takes arguments from an array faster than from bytes. */
+/** Converts a short byte string. It copies the bytes first, because V8 passes a plain array as arguments faster. */
 function textOfFew(bytes: Uint8Array): KeyText {
   const codes = new Array<number>(bytes.length);
   for (let at = 0; at < bytes.length; at++) codes[at] = bytes[at] as number;

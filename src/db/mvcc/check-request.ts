@@ -1,4 +1,5 @@
-// Stateless validation of requests, before they are proposed. The rules and their order are etcd's.
+// Stateless validation of requests, before they are proposed. The rules and their order are etcd's. Each check returns
+// the reason for rejecting the request, or undefined if the request is valid.
 import { END_OF_KEYS, type KeyText, NO_BYTES, textOf } from "./bytes.ts";
 import { inRange, type KeyInterval, keyInterval } from "./key-index.ts";
 import { TTL_SECONDS_MAX } from "./lessor.ts";
@@ -16,10 +17,10 @@ import {
 } from "./requests.ts";
 import { partsOf } from "./txn-parts.ts";
 
-/** Operations in a list of a transaction, unless configured otherwise. */
+/** The default limit on the length of a transaction's compare, success and failure lists (etcd's --max-txn-ops). */
 export const TXN_OPERATIONS_MAX = 128;
 
-/** Keys that the comparisons, ranges and deletions of a transaction may visit in total. */
+/** The maximum total number of keys that the comparisons, ranges and deletions of a transaction may visit. */
 export const TXN_VISITS_MAX = 10_000_000;
 
 export function checkRange({ key }: RangeRequest): Refused | undefined {
@@ -37,6 +38,7 @@ export function checkPut(request: PutRequest): Refused | undefined {
   if (ignoreValue === true && value.length > 0) return refuse("value-provided");
   if (ignoreLease === true && lease !== 0n) return refuse("lease-provided");
   if (ttlSeconds === undefined) return undefined;
+  // A put with a TTL grants a lease, so it must supply the id for that lease.
   return lease === 0n ? refuse("lease-not-found") : checkLeaseGrant({ ttlSeconds });
 }
 
@@ -50,14 +52,17 @@ export function checkLeaseGrant({ ttlSeconds }: { readonly ttlSeconds: number })
 }
 
 /**
- * Each of the three lists has at most `operationsMax` elements; a nested transaction has what its parent left over. No
- * key is put twice, or put and deleted, by operations that may be executed together.
+ * Validates a transaction. Its compare, success and failure lists may each have `operationsMax` elements. For a nested
+ * transaction, that limit is reduced by the length of the parent's longest list. Operations that may be executed
+ * together must not put a key twice, or both put and delete it.
  */
 export function checkTxn(
   request: TxnRequest,
   { operationsMax = TXN_OPERATIONS_MAX }: { readonly operationsMax?: number } = {},
 ): Refused | undefined {
-  return checkLists(request, operationsMax) ?? checkOverlaps(request);
+  const refused = checkLists(request, operationsMax);
+  if (refused !== undefined) return refused;
+  return checkOverlaps(request);
 }
 
 /** Whether a transaction changes nothing, whatever branches are taken. */
@@ -96,7 +101,7 @@ interface Changes {
   readonly deletes: KeyInterval[];
 }
 
-const DUPLICATE: StoreRefusal = "duplicate-key";
+const DUPLICATE = "duplicate-key" satisfies StoreRefusal;
 
 function checkOverlaps({ success, failure }: TxnRequest): Refused | undefined {
   const overlaps = (ops: readonly RequestOp[]): boolean => changesOf(ops) === DUPLICATE || mayKeepDeleted(ops, []);
@@ -104,8 +109,9 @@ function checkOverlaps({ success, failure }: TxnRequest): Refused | undefined {
 }
 
 /**
- * In etcd's order: the deletions of this list, then its nested transactions one by one, then its puts. etcd misses a
- * put that overlaps an open-ended deletion, and executes both; so do we.
+ * Collects the keys that `ops` may change, or returns DUPLICATE if two of the changes overlap. The order is etcd's:
+ * first the deletions, then the nested transactions, then the puts. Like etcd, it does not detect a put that overlaps
+ * an open-ended deletion, so both are executed.
  */
 function changesOf(ops: readonly RequestOp[]): Changes | typeof DUPLICATE {
   const changes: Changes = { puts: new Set(), deletes: [] };
@@ -116,9 +122,10 @@ function changesOf(ops: readonly RequestOp[]): Changes | typeof DUPLICATE {
   }
   for (const op of ops) {
     if (op.type !== "txn") continue;
-    const [success, failure] = [changesOf(op.request.success), changesOf(op.request.failure)];
-    if (typeof success === "string" || typeof failure === "string") return DUPLICATE;
-    // The two branches exclude each other, so that both may put a key.
+    const success = changesOf(op.request.success);
+    const failure = changesOf(op.request.failure);
+    if (success === DUPLICATE || failure === DUPLICATE) return DUPLICATE;
+    // Only one of the two branches runs, so both may put the same key.
     for (const key of new Set([...success.puts, ...failure.puts])) if (!addPut(changes, key)) return DUPLICATE;
     for (const range of [...success.deletes, ...failure.deletes]) changes.deletes.push(range);
   }
@@ -126,7 +133,7 @@ function changesOf(ops: readonly RequestOp[]): Changes | typeof DUPLICATE {
   return changes;
 }
 
-/** False if the key is already put or deleted. */
+/** Records a put of `key`. Returns false if another operation already puts or deletes the key. */
 function addPut({ puts, deletes }: Changes, key: KeyText): boolean {
   if (puts.has(key) || deletes.some((range) => inRange(range, key))) return false;
   puts.add(key);
@@ -134,8 +141,9 @@ function addPut({ puts, deletes }: Changes, key: KeyText): boolean {
 }
 
 /**
- * Whether some choice of branches deletes a key, and then puts it with its old value or lease. That can't be executed:
- * etcd crashes, and we refuse it. `deleted` has the ranges that may be deleted before `ops`, and receives theirs.
+ * Returns whether some choice of branches deletes a key and then puts it with `ignoreValue` or `ignoreLease`. Such a
+ * put has no value or lease to keep: etcd crashes, and we reject the transaction. `deleted` holds the ranges that may
+ * be deleted before `ops`. The ranges that `ops` may delete are appended to it.
  */
 function mayKeepDeleted(ops: readonly RequestOp[], deleted: KeyInterval[]): boolean {
   return ops.some(({ type, request }) => {
@@ -147,7 +155,7 @@ function mayKeepDeleted(ops: readonly RequestOp[], deleted: KeyInterval[]): bool
   });
 }
 
-/** The same for the two branches of a nested transaction. Neither sees the deletions of the other. */
+/** Applies `mayKeepDeleted` to both branches of a nested transaction. Neither sees the other's deletions. */
 function mayEitherKeepDeleted({ success, failure }: TxnRequest, deleted: KeyInterval[]): boolean {
   const before = deleted.length;
   if (mayKeepDeleted(success, deleted)) return true;

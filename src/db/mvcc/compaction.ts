@@ -1,5 +1,5 @@
-// Compaction of the history. Reads below the compaction revision are refused at once, and their records are deleted
-// later, in chunks. The key index knows which revisions each key can drop, so no other record is read.
+// Compaction of the history. Reads below the compaction revision are rejected immediately, and the obsolete records are
+// deleted later, in chunks. The key index knows which revisions are obsolete, so no other record is read.
 //
 // Key "a" is put at revisions 2, 4 and 7, and key "b" is put at 3 and deleted at 5. A compaction at 6 removes a@2, b@3
 // and b's tombstone. It keeps a@4, which a reader at 6 sees, and a@7.
@@ -13,7 +13,10 @@ import { type Refused, refuse } from "./requests.ts";
 import { revisionKey } from "./revision.ts";
 import { newScan, type StoreState, writeNumber } from "./store-state.ts";
 
-/** Refuses reads below `revision` from now on. `continueCompaction` deletes the records. */
+/**
+ * Schedules a compaction: reads below `revision` are rejected from now on. `continueCompaction` deletes the records.
+ * Returns a refusal if `revision` is already compacted or in the future.
+ */
 export function startCompaction(state: StoreState, revision: number): Refused | undefined {
   if (revision <= Math.max(state.compactRevision, 0)) return refuse("compacted");
   if (revision > state.revision) return refuse("future-revision");
@@ -33,7 +36,7 @@ function hasReaderBelow({ openReads }: StoreState, revision: number): boolean {
   return false;
 }
 
-/** Whether the store still has all that a reader at `revision` sees, and all later changes. */
+/** Returns whether the history from `revision` on is intact: it is not compacted, or an open read protects it. */
 export function isRetained({ openReads, compactRevision }: StoreState, revision: number): boolean {
   if (revision >= compactRevision) return true;
   for (const { at } of openReads) if (at <= revision) return true;
@@ -41,22 +44,24 @@ export function isRetained({ openReads, compactRevision }: StoreState, revision:
 }
 
 /**
- * Visits at most `chunkSize` keys and deletes at most as many records, unless a reader holds the compaction. Returns
- * true when no scan is left. Results of reads and hashes don't change meanwhile.
+ * Performs the next chunk of the compaction: visits at most `chunkSize` keys, deletes at most as many records, and adds
+ * their number to `counts`. Does nothing while an open read needs those records. Returns true when all scheduled
+ * compactions are finished. The deletions do not affect the results of reads and hashes.
  */
 export function continueCompaction(state: StoreState, chunkSize: number, counts = { compacted: 0 }): boolean {
   if (state.compaction === undefined) return true;
   if (isCompactionHeld(state)) return false;
   let { revision, from, dropped } = state.compaction;
+  // A scan that has visited no key yet can skip ahead to the newest compaction revision.
   const isStarting = from === "";
   if (isStarting && !hasReaderBelow(state, state.compactRevision)) revision = state.compactRevision;
   if (dropped.length === 0 && from !== undefined) {
     ({ dropped, next: from } = state.index.compact(revision, { from, chunkSize }));
-    // Delete the oldest first. If a tombstone went before its puts, a store that is reopened or sent to a follower in
-    // between would resurrect the key.
+    // The loop below takes chunks from the end, so reversing deletes a key's oldest records first. If a tombstone were
+    // deleted before its puts, a store that is reopened or sent to a follower in between would resurrect the key.
     dropped.reverse();
   }
-  // One key may have a million revisions.
+  // A single key may have dropped a million revisions, so the deletions are limited separately.
   for (const record of dropped.splice(-chunkSize)) {
     deleteRecord(state, record);
     counts.compacted++;

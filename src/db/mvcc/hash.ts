@@ -11,7 +11,7 @@ import { COST, StepBudget } from "./step-budget.ts";
 import type { Row } from "./storage/engine.ts";
 import type { StoreNumber, StoreState } from "./store-state.ts";
 
-/** Equal on all members with equal stores, for the same two revisions. */
+/** The result of etcd's HashKV. Two members' hashes are comparable if both of the revisions match. */
 export interface HashKv {
   readonly hash: number;
   readonly compactRevision: number;
@@ -20,11 +20,12 @@ export interface HashKv {
 }
 
 const EVERY_KEY = keyInterval(bytesOf("\0"), bytesOf("\0"));
+/** The number of keys to visit between two checks of the step budget. */
 const VISITED_KEYS = 1000;
 
 /**
- * etcd's HashKV, in steps: CRC-32C over the name of the bucket and all records up to `revision` (0: now). Up to the
- * compaction revision, only the records that a reader at `revision` sees are included.
+ * Computes etcd's HashKV in steps: a CRC-32C over the bucket name and all records up to `revision` (0 means the current
+ * revision). A record at or below the compaction revision is included only if it is visible at `revision`.
  */
 export function* hashKv(state: StoreState, revision: number, budget = new StepBudget()): Steps<HashKv | Refused> {
   const { compactRevision } = state;
@@ -43,6 +44,7 @@ export function* hashKv(state: StoreState, revision: number, budget = new StepBu
   }
 }
 
+/** Returns whether any key exists at `revision`. */
 function* isAnyAlive({ index }: StoreState, revision: number, budget: StepBudget): Steps<boolean> {
   let isAny = false;
   for (let from: string | undefined = EVERY_KEY.from; from !== undefined && !isAny; ) {
@@ -68,7 +70,8 @@ function* hashRecords(
     for (const [row, record] of rows) {
       if (isCounted(state, [row, record], at)) hash = crc32c(record, { before: crc32c(row, { before: hash }) });
       if (!budget.spend(COST.readRecord + (record.length / 1024) * COST.perKilobyte)) continue;
-      from = concatBytes([row, new Uint8Array(1)]); // the rows may change until the next step
+      // The table may change while we yield, so the next step opens a new iterator just after this row.
+      from = concatBytes([row, new Uint8Array(1)]);
       break;
     }
     if (from !== undefined) yield;
@@ -76,6 +79,7 @@ function* hashRecords(
   return hash;
 }
 
+/** Returns whether a record is hashed: it is newer than the compaction, or is its key's version at `seenAt`. */
 function isCounted(
   { index }: StoreState,
   [row, record]: Row,
@@ -91,9 +95,9 @@ function isCounted(
 const PROGRESS: readonly StoreNumber[] = ["finishedCompactRev", "consistent_index", "revision", "clusterTimeMs"];
 
 /**
- * A hash of everything that the log determines: keys with their history, leases, the compaction revision, and the
- * values of the layers above. It is derived from the running checksum, so it takes constant time, unless a compaction
- * must be finished first.
+ * Returns a hash of all replicated state: keys with their history, leases, the compaction revision, and the metadata of
+ * other layers (`Store.putMeta`). It is derived from the running checksum, so it takes constant time, unless a
+ * compaction must be finished first.
  */
 export function hashState(state: StoreState): number {
   while (state.compaction !== undefined && !isCompactionHeld(state))
@@ -101,7 +105,10 @@ export function hashState(state: StoreState): number {
   return takeHash(state).complete();
 }
 
-/** Like `hashState`, but always takes constant time: background scans complete the result. */
+/**
+ * Like `hashState`, but always takes constant time. During a compaction, the hash becomes available only when the
+ * background scan has finished (see pending-hash.ts).
+ */
 export function deferHash(state: StoreState): DeferredHash {
   const pending = takeHash(state);
   if (state.compaction === undefined) pending.complete();

@@ -1,13 +1,14 @@
 // The histories of all keys, as a B+ tree whose nodes summarize the keys below them.
 //
-// Problem: a deleted key stays in the index until a compaction, and a lock or a queue leaves one with every use. A
-// reader must not step over each of them. Nor may each page of a list count all remaining keys one by one.
+// Problem: a deleted key stays in the index until a compaction, and every use of a lock or a queue leaves such a key.
+// Stepping over all of them would make reads slow. So would counting the remaining keys one by one for each page of a
+// paginated range.
 //
-// Idea: a node knows how many of its keys exist, and the revision since which that has been so. A reader at that
-// revision or later takes the count, and skips the node if it is 0. So a reader only pays for the keys that it wants,
-// and for those that were created or deleted after its revision.
+// Idea: each node stores the number of live keys below it, and the last revision that created or deleted one of them. A
+// read at that revision or later uses the count, and skips the node if the count is 0. A read therefore visits little
+// more than the keys that it returns, and those that were created or deleted after its revision.
 //
-// No library has such summaries. A second tree of the existing keys would take memory that a full store doesn't have.
+// B-tree libraries have no such summaries, and a second tree of only the live keys would take too much memory.
 import { assert, type Steps } from "../../base/index.ts";
 import type { KeyText } from "./bytes.ts";
 import type { KeyHistory } from "./key-history.ts";
@@ -16,11 +17,11 @@ const CHILDREN_MAX = 32;
 /** Two neighbours are merged if they have at most this many children together. */
 const MERGED_MAX = 24;
 
-/** The summary of some neighbouring keys. */
+/** Totals over the keys of a subtree. */
 export interface Summary {
-  /** The keys that have a history. */
+  /** The number of keys, including deleted keys that have not been compacted. */
   readonly size: number;
-  /** The keys that exist now. */
+  /** The number of keys that exist now. */
   readonly liveKeys: number;
   /** No key was created or deleted after this revision. */
   readonly stableSince: number;
@@ -30,11 +31,11 @@ export interface Summary {
 export interface Walk {
   readonly from: KeyText;
   readonly to: KeyText;
-  /** From the highest key to the lowest. */
+  /** Whether to walk from the highest key to the lowest. */
   readonly isDescending?: boolean;
-  /** How many histories it may still visit. */
+  /** The number of histories that may still be visited. The walk decrements it, and stops at 0. */
   left: number;
-  /** Receives keys that all lie in the range. True: their summary suffices, so they aren't visited. */
+  /** Called for a subtree that lies entirely in the range. Return true to skip the subtree's keys. */
   skips(summary: Summary): boolean;
   visit(history: KeyHistory): void;
 }
@@ -42,7 +43,7 @@ export interface Walk {
 type Child = TreeNode | KeyHistory;
 
 class TreeNode implements Summary {
-  /** All histories, or all nodes. */
+  /** The children of a leaf are histories, and the children of an inner node are nodes. */
   readonly children: Child[];
   /** Invariant: the lowest key of each child. Searching them here saves a cache miss per comparison. */
   readonly keys: KeyText[];
@@ -60,11 +61,12 @@ class TreeNode implements Summary {
     }
   }
 
+  /** The lowest key in this subtree. */
   get key(): KeyText {
     return this.keys[0] ?? "";
   }
 
-  /** The position of the last child that begins at or below `key`, or else 0. */
+  /** Returns the position of the last child whose lowest key is at most `key`, or 0 if there is no such child. */
   positionOf(key: KeyText): number {
     const { keys } = this;
     let low = 1;
@@ -87,7 +89,7 @@ class TreeNode implements Summary {
 export class HistoryTree {
   private root = new TreeNode([]);
 
-  /** Builds a tree from runs of histories that are all in order, one run per step. */
+  /** Bulk-loads a tree from batches of histories, one batch per step. The keys must ascend across all batches. */
   static *building(runs: Iterable<readonly KeyHistory[]>): Steps<HistoryTree> {
     let level: TreeNode[] = [];
     for (const run of runs) {
@@ -110,13 +112,13 @@ export class HistoryTree {
     return found?.key === key ? found : undefined;
   }
 
-  /** Adds the history of a key that had none, and has just been created. */
+  /** Adds the history of a newly created key. The key must not be in the tree yet. */
   add(history: KeyHistory): void {
     const halves = insert(this.root, history);
     if (halves !== undefined) this.root = new TreeNode(halves);
   }
 
-  /** The key of this history has just been deleted, or created again. */
+  /** Updates the summaries above a key that has just been deleted or re-created. */
   existenceChanged({ key, isLive, stableSince }: KeyHistory): void {
     let node: Child | undefined = this.root;
     for (; node instanceof TreeNode; node = node.children[node.positionOf(key)]) {
@@ -132,13 +134,16 @@ export class HistoryTree {
       this.root = this.root.children[0];
   }
 
-  /** Returns the `from` of the remaining keys (their `to`, if it descends), or undefined at the end. */
+  /**
+   * Visits the keys of a range. Returns undefined if the walk is complete. If it stopped at its limit, returns the
+   * bound with which to resume: the new `from` of an ascending walk, or the new `to` of a descending walk.
+   */
   walk(walk: Walk): KeyText | undefined {
     return walk.from < walk.to ? walkBelow(this.root, walk, false) : undefined;
   }
 }
 
-/** Full nodes take the least memory. */
+/** Groups `children` under new parent nodes. The parents are filled completely, which takes the least memory. */
 function parentsOf(children: readonly Child[]): TreeNode[] {
   const parents: TreeNode[] = [];
   for (let at = 0; at < children.length; at += CHILDREN_MAX)
@@ -146,7 +151,7 @@ function parentsOf(children: readonly Child[]): TreeNode[] {
   return parents;
 }
 
-/** Returns the two nodes that replace `node`, if it has grown too large. */
+/** Inserts a history below `node`. If the node overflows, returns the two halves that must replace it. */
 function insert(node: TreeNode, history: KeyHistory): TreeNode[] | undefined {
   const { children, keys } = node;
   const at = node.positionOf(history.key);
@@ -183,14 +188,15 @@ function remove(node: TreeNode, key: KeyText): void {
   if (at > 0) mergeIfSmall(node, at - 1);
 }
 
-/** Merges the child at `at` with the next one. */
+/** Merges the child at position `at` with its right neighbour, if together they are small enough. */
 function mergeIfSmall(node: TreeNode, at: number): void {
-  const [one, next] = [node.children[at], node.children[at + 1]];
+  const one = node.children[at];
+  const next = node.children[at + 1];
   if (one instanceof TreeNode && next instanceof TreeNode && one.children.length + next.children.length <= MERGED_MAX)
     node.splice(at, 2, new TreeNode(one.children.concat(next.children)));
 }
 
-/** `endsInRange`: all keys of the node are known to lie below `walk.to`. */
+/** Walks the subtree of `node`; see `HistoryTree.walk`. `endsInRange` means that all its keys are below `walk.to`. */
 function walkBelow(node: TreeNode, walk: Walk, endsInRange: boolean): KeyText | undefined {
   const { children, keys } = node;
   const beginsInRange = node.key >= walk.from;
@@ -204,10 +210,15 @@ function walkBelow(node: TreeNode, walk: Walk, endsInRange: boolean): KeyText | 
     if (child instanceof TreeNode) {
       const next = walkBelow(child, walk, endsInRange || at < last);
       if (next !== undefined) return next;
-    } else if ((at > first || child.key >= walk.from) && (at < last || child.key < walk.to)) {
-      if (walk.left-- <= 0) return isDescending ? `${child.key}\0` : child.key;
-      walk.visit(child);
+      continue;
     }
+    // Only the first and the last child can lie outside the range.
+    if (at === first && child.key < walk.from) continue;
+    if (at === last && child.key >= walk.to) continue;
+    // Resume at this key. `to` is exclusive, so a descending walk needs the key's immediate successor.
+    if (walk.left <= 0) return isDescending ? `${child.key}\0` : child.key;
+    walk.left--;
+    walk.visit(child);
   }
   return undefined;
 }

@@ -1,11 +1,11 @@
 // The bulk load of a key index from the records of a store.
 //
-// Records come in the order of their revisions, so their keys may come in any order. Inserting a million keys into the
-// tree one by one misses the processor's cache at almost every comparison. So the histories are first collected in hash
-// tables, one for each range of keys. Then each table is sorted, and appended to the tree as a whole.
+// Records arrive in revision order, so their keys may arrive in any order. Inserting a million keys into the tree one
+// by one would miss the CPU cache at almost every comparison. Instead, the key space is divided into partitions, each
+// of which collects its histories in a hash table. Then each partition is sorted, and appended to the tree as a whole.
 //
-// A table that fills up is sorted and split. A single table would block the event loop whenever it grows, and while it
-// is sorted. The tables aren't Maps: those miss the cache several times per key, and leave garbage as they grow.
+// A full partition is split in two, because growing or sorting one large table would block the event loop. The tables
+// are not Maps, which miss the cache several times per key and leave garbage as they grow.
 import { assert, countWhile, type Steps } from "../../base/index.ts";
 import { END_OF_KEYS, type KeyText } from "./bytes.ts";
 import { HistoryTree } from "./history-tree.ts";
@@ -21,11 +21,11 @@ const SPLIT_KEYS_MIN = PARTITION_KEYS_MAX / 8;
 
 /** A partition's hash table is at most half full. Invariant: a power of two, above PARTITION_KEYS_MAX. */
 const SLOTS = 2 * PARTITION_KEYS_MAX;
-/** The bits of a slot for a position; the others hold bits of the hash. */
+/** Selects the low bits of a slot, which hold a position. See `Partition.slots`. */
 const POSITION_MASK = SLOTS - 1;
 
 export class IndexLoader {
-  /** In the order of their keys. Every key belongs to one of them. */
+  /** The partitions in key order. Together they cover the whole key space. */
   private readonly partitions = [new Partition({ from: "", to: END_OF_KEYS }, [])];
   /** The `to` of each partition. Searching them here saves a cache miss per comparison. */
   private readonly ends = [END_OF_KEYS];
@@ -55,10 +55,11 @@ export class IndexLoader {
   }
 
   /**
-   * Call it after each `restore`. True: it has split a partition, which is the work of a whole step.
+   * Splits the partition that received the last record, if it is full. Call it after each `restore`. Returns true after
+   * a split, which takes so long that the caller should yield.
    *
-   * The split is near the newest key. Many programs write keys in order, and then most keys are left in a partition
-   * that receives no further record.
+   * The split point is near the last record's key. Many applications write keys in order, and then most keys end up in
+   * a partition that receives no further records.
    */
   splitIfFull(): boolean {
     const full = this.partitionAt(this.current);
@@ -109,8 +110,9 @@ class Partition {
   readonly to: KeyText;
   private histories: KeyHistory[];
   /**
-   * A hash table with linear probing. A slot holds 0, or a position in `histories` plus 1, below a few bits of the key's
-   * hash. Undefined until the partition receives a record; until then, `histories` is sorted.
+   * A hash table with linear probing. An empty slot holds 0. In a used slot, the low 12 bits hold a position in
+   * `histories` plus 1, and the high 4 bits hold a tag from the key's hash, which avoids most key comparisons. The
+   * table is built when the partition receives a record. Until then it is undefined, and `histories` is sorted.
    */
   private slots: Uint16Array | undefined;
 
@@ -124,7 +126,7 @@ class Partition {
     return this.histories.length;
   }
 
-  /** Adds an empty history if the key has none. */
+  /** Returns the history of `key`, after adding an empty history if the key is new. */
   historyOf(key: KeyText): KeyHistory {
     const { histories } = this;
     this.slots ??= this.hashAll();
@@ -147,7 +149,7 @@ class Partition {
     return slots;
   }
 
-  /** The position of a key. One that isn't in the table gets the position `free`. */
+  /** Returns the position of `key` in `histories`. A new key is inserted into the table with the position `free`. */
   private claim(slots: Uint16Array, key: KeyText, free: number): number {
     assert(free < POSITION_MASK, "a full partition is split");
     const hash = hashOf(key);

@@ -1,5 +1,5 @@
-// The datastore: etcd's revisions, transactions, compaction, watches and leases, as a pure library over a port to a
-// storage engine.
+// The MVCC store: etcd's revisions, transactions, compaction, watches and leases. It performs no I/O itself, and keeps
+// its rows in a storage engine (storage/engine.ts). Start reading at store.ts.
 export {
   type Backup,
   type BackupOrigin,

@@ -7,18 +7,18 @@ import { assert } from "../../base/index.ts";
 import type { KeyText } from "./bytes.ts";
 import type { Revision } from "./revision.ts";
 
-/** A version of a key, without its value: where its record is, and what the index knows about it. */
+/** One version of a key, without its value. The revision (`main`, `sub`) locates its record in the engine. */
 export interface Version {
   readonly key: KeyText;
   readonly main: number;
   readonly sub: number;
   readonly createRevision: number;
   readonly version: number;
-  /** The length of its record (lengthOfKeyValue). 0: not known, as for every version but the newest. */
+  /** The encoded length of the record, or 0 if unknown. The index keeps the length only for the newest version. */
   readonly recordBytes: number;
 }
 
-/** The numbers of a put that the index keeps, besides its revision. */
+/** What the index stores about a put besides its revision. `created` is the key's create revision. */
 export interface PutNumbers {
   readonly created: number;
   readonly version: number;
@@ -32,31 +32,31 @@ export interface Dropped extends Revision {
   readonly obsoleteAt: number;
 }
 
-/** A change in an array: main, sub, the revision that created the key, version. */
+/** In an array of changes, each change occupies WIDTH consecutive numbers. These are the offsets of its fields. */
 const MAIN = 0;
 const SUB = 1;
 const CREATED = 2;
 const VERSION = 3;
 const WIDTH = 4;
-/** The version of a deletion. */
+/** The version number that marks a change as a deletion. Puts have versions from 1. */
 const TOMBSTONE = 0;
 const DELETION: PutNumbers = { created: 0, version: TOMBSTONE, recordBytes: 0 };
 /**
- * Up to this length an array is replaced when it grows: `push` reserves room for 16 more numbers, as much as a key
- * takes.
+ * An array shorter than this grows by being copied to an array of the exact size. `push` would reserve capacity for 16
+ * more numbers, which is as much memory as the rest of the key's history.
  */
 const EXACT_LENGTH_MAX = 32;
 
 /** The changes of one key. Invariant: their revisions only grow. */
 export class KeyHistory {
   readonly key: KeyText;
-  /** The newest change; `main` 0: there is none. */
+  /** This field and the next four describe the newest change. `main` is 0 if the history is empty. */
   private main = 0;
   private sub = 0;
   private created = 0;
   private version = TOMBSTONE;
   private recordBytes = 0;
-  /** Oldest first. */
+  /** All earlier changes, oldest first, as WIDTH numbers each. Undefined if there are none. */
   private older: number[] | undefined;
 
   constructor(key: KeyText) {
@@ -67,7 +67,7 @@ export class KeyHistory {
     return this.version !== TOMBSTONE;
   }
 
-  /** Nothing is left of the key, not even a tombstone. */
+  /** Whether the history has no changes, not even a tombstone. */
   get isEmpty(): boolean {
     return this.main === 0;
   }
@@ -81,7 +81,7 @@ export class KeyHistory {
     return main === this.main && sub === this.sub;
   }
 
-  /** Whether anything is left of the key once it was compacted at `at`; the same before and after that. */
+  /** Returns whether a compaction at `at` leaves the key in the index, whether or not it has run yet. */
   outlives(at: number): boolean {
     return this.isLive || (!this.isEmpty && this.main >= at);
   }
@@ -122,14 +122,15 @@ export class KeyHistory {
     const change = endOfRevision(older, at) - WIDTH;
     const field = (place: number): number => older[change + place] ?? 0;
     if (change < 0 || field(VERSION) === TOMBSTONE) return undefined;
-    const [main, sub] = [field(MAIN), field(SUB)];
+    const main = field(MAIN);
+    const sub = field(SUB);
     return { key, main, sub, createRevision: field(CREATED), version: field(VERSION), recordBytes: 0 };
   }
 
   /**
-   * Drops what no reader at `at` or later needs: of the changes up to `at` only the newest remains, and that only if it
-   * is not a tombstone. But a tombstone at `at` itself remains, with all that follows it: a watcher that starts there
-   * must still see the deletion.
+   * Removes the changes that no read at revision `at` or later needs, and appends them to `dropped`. Of the changes up
+   * to `at`, only the newest is kept, unless it is a tombstone. A tombstone at exactly `at` is kept with everything
+   * after it, because a watcher that starts at `at` must still see the deletion.
    */
   compact(at: number, dropped: Dropped[]): void {
     if (this.older === undefined && this.outlives(at)) return;
@@ -140,11 +141,13 @@ export class KeyHistory {
       const main = changes[change + MAIN] ?? 0;
       const tombstone = changes[change + VERSION] === TOMBSTONE;
       if (tombstone) deletedAt = main;
+      // A put is obsolete from the key's next change on. But a compaction at exactly a tombstone's revision keeps the
+      // tombstone and everything after it, so those changes are obsolete one revision later at the earliest.
       const supersededAt = tombstone ? main : (changes[change + WIDTH + MAIN] ?? 0);
       const obsoleteAt = Math.max(supersededAt, deletedAt + 1);
       dropped.push({ main, sub: changes[change + SUB] ?? 0, tombstone, obsoleteAt });
     }
-    if (kept === changes.length) this.main = 0;
+    if (kept === changes.length) this.main = 0; // every change was dropped
     if (kept > 0) this.older = kept + WIDTH < changes.length ? changes.slice(kept, -WIDTH) : undefined;
   }
 
@@ -167,7 +170,8 @@ export class KeyHistory {
 
 /** The offset of the first change whose main revision is above `main`. */
 function endOfRevision(changes: readonly number[], main: number): number {
-  let [low, high] = [0, changes.length / WIDTH];
+  let low = 0;
+  let high = changes.length / WIDTH;
   while (low < high) {
     const middle = (low + high) >>> 1;
     if ((changes[middle * WIDTH + MAIN] ?? 0) <= main) low = middle + 1;
@@ -182,5 +186,7 @@ function firstKept(changes: readonly number[], at: number): number {
   for (let change = endOfRevision(changes, at - 1); change < end; change += WIDTH) {
     if (changes[change + VERSION] === TOMBSTONE) return change;
   }
-  return end === 0 || changes[end - WIDTH + VERSION] === TOMBSTONE ? end : end - WIDTH;
+  if (end === 0) return 0;
+  const newest = end - WIDTH; // the change that a read at `at` sees
+  return changes[newest + VERSION] === TOMBSTONE ? end : newest;
 }

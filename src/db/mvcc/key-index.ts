@@ -12,14 +12,17 @@ export interface KeyInterval {
   readonly to: KeyText | undefined;
 }
 
-/** etcd's convention: a missing or empty end selects one key, and an end of one zero byte makes the range unbounded. */
+/**
+ * Converts a request's `key` and `rangeEnd` to an interval. As in etcd, a missing or empty end selects a single key,
+ * and an end of one zero byte selects all keys from `key` on.
+ */
 export function keyInterval(key: Uint8Array, rangeEnd: Uint8Array | undefined): KeyInterval {
   const from = textOf(key);
   if (rangeEnd === undefined || rangeEnd.length === 0) return { from, to: undefined };
   return { from, to: rangeEnd.length === 1 && rangeEnd[0] === 0 ? END_OF_KEYS : textOf(rangeEnd) };
 }
 
-/** The same keys as a half-open interval, so that ranges can be compared. */
+/** Returns a range as a half-open interval, also if it is a single key, so that ranges can be compared. */
 export function spanOf({ from, to }: KeyInterval): { readonly from: KeyText; readonly end: KeyText } {
   return { from, end: to ?? `${from}\0` };
 }
@@ -28,14 +31,17 @@ export function inRange({ from, to }: KeyInterval, key: KeyText): boolean {
   return to === undefined ? key === from : from <= key && key < to;
 }
 
-/** The memory of a key besides its bytes and its revisions (`npm test -- mvcc/memory` compares it with the heap). */
+/**
+ * The estimated memory overhead per key, excluding the key's bytes and its revisions. `npm test -- mvcc/memory`
+ * compares the estimate with actual heap usage.
+ */
 export const HISTORY_BYTES = 110;
 
 /** One step of a walk over a range. */
 interface Chunk {
   /** The revision that is read. */
   readonly at: number;
-  /** How many keys it may visit. */
+  /** The maximum number of keys to visit in this step. */
   readonly keysMax: number;
 }
 
@@ -46,20 +52,20 @@ interface Tally {
   readonly next: KeyText | undefined;
 }
 
-/** Which keys count. */
+/** Decides which keys `tally` counts. */
 interface Criterion {
-  /** Undefined: the summary doesn't show it. */
+  /** Returns the number of matching keys in a subtree, or undefined if its keys must be checked one by one. */
   ofSummary(summary: Summary): number | undefined;
   counts(history: KeyHistory): boolean;
 }
 
-/** The index of a store. */
 export class KeyIndex {
   private histories: HistoryTree;
-  /** Of all keys that have a history. */
+  /** The total length of all keys in the index. */
   private keyBytes: number;
+  /** The value of `liveKeys` when `release` was called, and 0 before that. */
   private releasedKeys = 0;
-  /** A put looks its key up twice in a row. */
+  /** Caches the last lookup, because a put looks its key up twice in a row. */
   private recent: KeyHistory | undefined;
 
   constructor(histories = new HistoryTree(), keyBytes = 0) {
@@ -72,7 +78,7 @@ export class KeyIndex {
     return this.histories.summary.liveKeys + this.releasedKeys;
   }
 
-  /** How many keys have a history. */
+  /** The number of keys in the index, including deleted keys that have not been compacted. */
   get size(): number {
     return this.histories.summary.size;
   }
@@ -82,18 +88,20 @@ export class KeyIndex {
     return this.keyBytes + this.size * HISTORY_BYTES;
   }
 
+  /** Returns the version of `key` that is visible at `revision`, or undefined if the key did not exist then. */
   at(key: KeyText, revision: number): Version | undefined {
     return this.find(key)?.at(revision);
   }
 
-  /** Whether its key hasn't changed since this version. */
+  /** Returns whether `version` is the latest change of its key. */
   isNewest(version: Version): boolean {
     return this.find(version.key)?.isNewest(version) === true;
   }
 
   /**
-   * Calls `act` with the next versions that a reader sees in a range, in order. Returns the key to continue from, or
-   * undefined at the end. In descending order, it returns the new end of the range. The index may change between calls.
+   * Visits up to `keysMax` keys of a range in order, and calls `act` with each version that is visible at revision
+   * `at`. Returns undefined at the end of the range. Otherwise returns the bound with which to resume: the new `from`,
+   * or the new `to` in descending order. The index may change between calls.
    */
   visit(
     { from, to }: KeyInterval,
@@ -109,7 +117,10 @@ export class KeyIndex {
     return this.histories.walk({ from, to, isDescending, left: keysMax, skips, visit });
   }
 
-  /** Counts the next keys that a reader sees in a range. At the newest revision, it only visits keys near the ends. */
+  /**
+   * Counts the keys of a range that exist at revision `at`, visiting at most `keysMax` of them. At the newest revision,
+   * subtree summaries cover all keys except those near the two ends of the range.
+   */
   count(range: KeyInterval, { at, keysMax }: Chunk): Tally {
     return this.tally(range, keysMax, {
       ofSummary: ({ liveKeys, stableSince }) => (stableSince <= at ? liveKeys : undefined),
@@ -118,8 +129,8 @@ export class KeyIndex {
   }
 
   /**
-   * Counts the next keys of a range that outlive the compaction at `at`, deleted ones included. `isFinished`: that
-   * compaction has already removed all others.
+   * Like `count`, but counts the keys that a compaction at `at` leaves in the index, including deleted keys.
+   * `isFinished` means that this compaction has finished, so every key in the index counts.
    */
   countRetained(range: KeyInterval, { at, keysMax }: Chunk, { isFinished }: { readonly isFinished: boolean }): Tally {
     return this.tally(range, keysMax, {
@@ -128,7 +139,10 @@ export class KeyIndex {
     });
   }
 
-  /** Returns the index's own copy of the key. Keep that one: an equal string takes the memory again. */
+  /**
+   * Records a put, and returns the index's own copy of the key. Callers that keep the key should keep this copy, so
+   * that the string is in memory only once.
+   */
   put(key: KeyText, revision: Revision, recordBytes: number): KeyText {
     const known = this.find(key);
     const history = known ?? new KeyHistory(key);

@@ -1,40 +1,40 @@
-// The leases that puts with a TTL have granted. Each has at most one key, and a deadline on the cluster's clock
-// (db/replica/leases/cluster-clock.ts).
+// Key leases: the leases that are granted implicitly by a put with a TTL. A key lease has at most one key, and a
+// deadline on the cluster's clock (db/replica/leases/cluster-clock.ts). It becomes an "orphan" when its key is deleted
+// or detached from it. The leader revokes orphans after a grace period.
 //
-// There may be millions, so they are kept in trees: a Map copies all its entries in one turn when it grows.
+// There may be millions of key leases, so they are kept in B-trees. A Map would block the event loop whenever it grows,
+// because it copies all its entries at once.
 import type { KeyText } from "./bytes.ts";
-import type { LeaseId } from "./key-value.ts";
+import { compareLeaseIds, type LeaseId } from "./key-value.ts";
 import { sortedBy } from "./sorted-map.ts";
 
-/** The first cluster version that has them. */
+/** The first cluster version that supports key leases. */
 export const KEY_LEASES_VERSION = 5;
 
 export interface KeyLease {
   readonly id: LeaseId;
   readonly ttlSeconds: number;
   readonly deadlineMs: number;
-  /** Undefined: it is an orphan, whose key was deleted or has left it. */
+  /** The attached key, or undefined if the lease is an orphan. */
   key: KeyText | undefined;
-  /** Its number among the orphans; 0: it is none. */
+  /** The sequence number that the lease received when it became an orphan, or 0 if it is not an orphan. */
   orphan: number;
 }
 
-/** What a leader needs to end such leases. */
+/** The part of KeyLeases that the leader uses to find the leases that should expire. */
 export type KeyLeaseSchedule = Pick<
   KeyLeases,
   "size" | "latestTimeMs" | "noteTime" | "lastOrphan" | "overdueAt" | "orphansUpTo"
 >;
 
-const compareIds = (a: LeaseId, b: LeaseId): number => (a < b ? -1 : a > b ? 1 : 0);
-
 export class KeyLeases {
-  /** The newest time that the log has shown. It outlives the leases, so that the cluster's clock never starts again. */
+  /** The latest cluster time seen in the log. It is kept when all leases are gone, so that the clock never restarts. */
   latestTimeMs = 0;
-  /** Orphans are numbered from 1, as this member finds them. */
+  /** The sequence number of the newest orphan. The numbers start at 1, and are local to this member. */
   lastOrphan = 0;
-  private readonly byId = sortedBy<LeaseId, KeyLease>(compareIds);
+  private readonly byId = sortedBy<LeaseId, KeyLease>(compareLeaseIds);
   private readonly byDeadline = sortedBy<KeyLease, undefined>(
-    (a, b) => a.deadlineMs - b.deadlineMs || compareIds(a.id, b.id),
+    (a, b) => a.deadlineMs - b.deadlineMs || compareLeaseIds(a.id, b.id),
   );
   private readonly orphans = sortedBy<number, LeaseId>((a, b) => a - b);
 
@@ -46,17 +46,18 @@ export class KeyLeases {
     return this.byId.get(id);
   }
 
-  /** In the order of their ids. Takes constant time; later changes don't affect the result. */
+  /** Returns all key leases in id order. Takes constant time; later changes don't affect the result. */
   all(): Iterable<KeyLease> {
     return this.byId.clone().values();
   }
 
-  /** `replaced`: the lease with the same id, if there is one. */
+  /** Adds or updates a lease. For an update, pass the existing lease with the same id as `replaced`. */
   set(lease: KeyLease, replaced?: KeyLease): void {
     if (replaced !== undefined) this.byDeadline.delete(replaced);
     this.byId.set(lease.id, lease);
     this.byDeadline.set(lease, undefined);
-    this.noteTime(lease.deadlineMs - 1000 * lease.ttlSeconds); // a backup has no other record of the time
+    // Derive the time of the grant, because a store that was restored from a backup has no other record of the time.
+    this.noteTime(lease.deadlineMs - 1000 * lease.ttlSeconds);
   }
 
   noteTime(timeMs: number): void {
@@ -75,7 +76,9 @@ export class KeyLeases {
     this.orphans.set(lease.orphan, lease.id);
   }
 
-  /** The first leases whose deadline is before `timeMs`. The order is the same on all members. */
+  /**
+   * Returns up to `countMax` leases whose deadline is before `timeMs`, earliest first. All members agree on the order.
+   */
   overdueAt(timeMs: number, countMax: number): LeaseId[] {
     const ids: LeaseId[] = [];
     for (const { id, deadlineMs } of this.byDeadline.keys()) {
@@ -85,7 +88,7 @@ export class KeyLeases {
     return ids;
   }
 
-  /** The first orphans whose number is at most `last`. */
+  /** Returns up to `countMax` orphans whose sequence number is at most `last`, oldest first. */
   orphansUpTo(last: number, countMax: number): LeaseId[] {
     return this.orphans.getRange(0, last, true, countMax).map(([, id]) => id);
   }

@@ -1,12 +1,20 @@
-// One version of a key, and its record in the engine: protobuf's mvccpb.StoredKeyValue, byte for byte as etcd writes
-// it.
+// One version of a key, and its record in the engine. A record is the protobuf message mvccpb.KeyValue, byte for byte
+// as etcd writes it.
 import { MessageReader, MessageWriter } from "../../base/index.ts";
 import { NO_BYTES } from "./bytes.ts";
 
-/** A lease's id: 64 bits, signed. 0n is no lease. */
+/** A lease id: a signed 64-bit integer. 0n means "no lease". */
 export type LeaseId = bigint;
 
-/** One version of a key. Invariant: createRevision <= modRevision, version >= 1; a deletion has all four numbers 0. */
+export function compareLeaseIds(a: LeaseId, b: LeaseId): number {
+  if (a < b) return -1;
+  return a > b ? 1 : 0;
+}
+
+/**
+ * One version of a key. Invariant: createRevision <= modRevision and version >= 1, except in a tombstone, where only
+ * `key` is set and all numbers are 0.
+ */
 export interface StoredKeyValue {
   readonly key: Uint8Array;
   readonly value: Uint8Array;
@@ -14,12 +22,12 @@ export interface StoredKeyValue {
   readonly createRevision: number;
   /** The revision that wrote this version. */
   readonly modRevision: number;
-  /** 1 for the version that created the key; one more with every put since. */
+  /** Starts at 1 when the key is created, and increases by one with every put. */
   readonly version: number;
   readonly lease: LeaseId;
 }
 
-/** What an absent key compares as. */
+/** A record with every field empty or zero. Transactions compare a missing key as if it had this record. */
 export const ABSENT: StoredKeyValue = {
   key: NO_BYTES,
   value: NO_BYTES,
@@ -29,7 +37,7 @@ export const ABSENT: StoredKeyValue = {
   lease: 0n,
 };
 
-/** The length of what `writeKeyValue` writes. */
+/** Returns the number of bytes that `writeKeyValue` writes. */
 export function lengthOfKeyValue(kv: StoredKeyValue): number {
   return (
     MessageWriter.bytesLength(kv.key) +
@@ -41,7 +49,7 @@ export function lengthOfKeyValue(kv: StoredKeyValue): number {
   );
 }
 
-/** Writes the fields of a record. A KeyValue of etcd's API has the same ones. */
+/** Encodes a record. The same encoding serves as the KeyValue message of etcd's API. */
 export function writeKeyValue(writer: MessageWriter, kv: StoredKeyValue): void {
   writer.bytes(1, kv.key);
   writer.number(2, kv.createRevision);
@@ -51,7 +59,7 @@ export function writeKeyValue(writer: MessageWriter, kv: StoredKeyValue): void {
   writer.int64(6, kv.lease);
 }
 
-/** `key` and `value` are views of `record`. */
+/** Decodes a record without copying: the returned `key` and `value` share memory with `record`. */
 export function decodeKeyValue(record: Uint8Array): StoredKeyValue {
   const reader = new MessageReader(record);
   const kv = { ...ABSENT };

@@ -7,19 +7,23 @@ export interface Lease {
   readonly id: LeaseId;
   /** The TTL that was granted. */
   readonly ttlSeconds: number;
-  /** The time left at the last checkpoint; 0 without one: ttlSeconds. */
+  /** The remaining TTL at the last checkpoint. 0 means that there is no checkpoint, so the full TTL applies. */
   readonly remainingSeconds: number;
-  /** Set for the lease of a put with a TTL: when it ends, on the cluster's clock. */
+  /** The expiry time on the cluster's clock. Only a lease that was granted by a put with a TTL has a deadline. */
   readonly deadlineMs?: number;
 }
 
-/** Keelson's own. */
+/** The protobuf field number of `deadlineMs`. This field is Keelson's extension of etcd's message. */
 const DEADLINE_FIELD = 15;
+/** Scratch space for `leaseKey`. */
 const ID_BYTES = new Uint8Array(8);
 const ID_VIEW = new DataView(ID_BYTES.buffer);
-/** Rows are dropped when they are committed. */
+/**
+ * Allocates rows from shared buffers, which can be garbage-collected once their rows are committed.
+ */
 const slab = new Slab();
 
+/** Returns the key of a lease's row: the id as 8 big-endian bytes. */
 export function leaseKey(id: LeaseId): Uint8Array {
   const key = slab.allocate(ID_BYTES.length);
   ID_VIEW.setBigInt64(0, id);

@@ -1,8 +1,9 @@
 // The leases and their keys. The lessor has no clock: the leader decides that a lease has expired, and revokes it by a
 // command.
 //
-// The lease of a put with a TTL is a key lease (key-leases.ts). It becomes an ordinary one when it is renewed, or when a
-// put attaches a key to it.
+// There are two kinds of leases. An "ordinary" lease is etcd's: it can be renewed, and can have any number of keys. A
+// "key lease" (key-leases.ts) is granted by a put with a TTL, and has one key and a deadline. A key lease is converted
+// to an ordinary lease when it is renewed, or when a put attaches another key to it.
 import { assert } from "../../base/index.ts";
 import { BarredIds } from "./barred-ids.ts";
 import type { KeyText } from "./bytes.ts";
@@ -25,30 +26,33 @@ export interface LeaseTtl {
 
 interface HeldLease {
   lease: Lease;
-  /** The keys that are deleted with the lease. In order, so that they can be compared with ranges. */
+  /** The keys that are deleted with the lease. They are sorted, so that they can be checked against key ranges. */
   readonly keys: SortedMap<KeyText, undefined>;
 }
 
-/** Memory, estimated. */
+/** The estimated memory of an ordinary lease, a key lease, a barred id (barred-ids.ts) and an attached key. */
 export const LEASE_BYTES = 400;
 export const KEY_LEASE_BYTES = 150;
 export const BAR_BYTES = 150;
 export const ATTACHED_KEY_BYTES = 100;
 
-/** All leases. Invariant: a key is attached to at most one, and that one exists. */
+/** Holds all leases. Invariant: a key is attached to at most one lease, and that lease exists. */
 export class Lessor {
   readonly keyLeases = new KeyLeases();
   readonly barred: BarredIds;
-  /** The key leases that the current command has made ordinary, as they were before. */
+  /** The key leases that the current command has converted to ordinary leases, in their state before the conversion. */
   converted: Lease[] = [];
   /** The leases that the puts of the current command have granted. */
   granted: Omit<Lease, "remainingSeconds">[] = [];
   private readonly buffer: WriteBuffer;
   /** The ordinary leases. */
   private readonly leasesById = new Map<LeaseId, HeldLease>();
-  /** A tree, because a Map copies all its entries at once when it grows or shrinks: 60 ms for a million. */
+  /** The lease of each attached key. A Map would block for 60 ms per million entries whenever it is resized. */
   private readonly leaseByKey = sortedByText<LeaseId>();
-  /** The leases of keys before the transaction that is being applied: what readers see until `reveal`. */
+  /**
+   * For each key whose lease the current transaction has changed, the previous lease (0n for none). A transaction is
+   * applied in several steps, and readers must see the previous leases until `reveal`.
+   */
   private seen = sortedByText<LeaseId>();
 
   constructor(buffer: WriteBuffer) {
@@ -87,8 +91,8 @@ export class Lessor {
   }
 
   /**
-   * The ordinary leases in the order in which they were granted. Those that the store had when it was opened come
-   * first, by their ids. They can be read in steps: leases that are granted or revoked meanwhile may be missing.
+   * Yields the ordinary leases: first those that were loaded when the store was opened, in id order, and then the
+   * others in the order of their grants. Leases that are granted or revoked during the iteration may be missing.
    */
   *ordinary(): Generator<Lease, void, undefined> {
     for (const { lease } of this.leasesById.values()) yield lease;
@@ -99,11 +103,12 @@ export class Lessor {
   }
 
   /**
-   * The ids of all leases, in the same order, to be read in steps. Later changes don't affect the result. Those of the
-   * transaction that is being applied are left out.
+   * Returns the ids of all leases: the ordinary leases, then the key leases. Leases granted by a transaction that is
+   * still being applied are left out. Later changes don't affect the result, so it can be read in steps.
    */
   ids(): Iterable<LeaseId> {
-    const hidden = new Set(this.seen.size === 0 ? [] : this.granted.map(({ id }) => id));
+    const isTxnInProgress = this.seen.size > 0;
+    const hidden = new Set(isTxnInProgress ? this.granted.map(({ id }) => id) : []);
     return idsOf([...this.leasesById.keys()], this.keyLeases.all(), hidden);
   }
 
@@ -113,18 +118,21 @@ export class Lessor {
   }
 
   keyCount(id: LeaseId): number {
-    return this.leasesById.get(id)?.keys.size ?? this.keysOfKeyLease(id).length;
+    const held = this.leasesById.get(id);
+    return held === undefined ? this.keysOfKeyLease(id).length : held.keys.size;
   }
 
-  /** The first key of a lease that isn't below `from`. */
+  /** Returns the lease's lowest key that is greater than or equal to `from`, if there is one. */
   keyFrom(id: LeaseId, from: KeyText): KeyText | undefined {
     const held = this.leasesById.get(id);
-    return held ? held.keys.getPairOrNextHigher(from)?.[0] : this.keysOfKeyLease(id).find((key) => key >= from);
+    if (held === undefined) return this.keysOfKeyLease(id).find((key) => key >= from);
+    return held.keys.getPairOrNextHigher(from)?.[0];
   }
 
   /** The keys that are attached to a lease, sorted. Takes constant time; later changes don't affect the result. */
   keysOf(id: LeaseId): Iterable<KeyText> {
-    return this.leasesById.get(id)?.keys.clone().keys() ?? this.keysOfKeyLease(id);
+    const held = this.leasesById.get(id);
+    return held === undefined ? this.keysOfKeyLease(id) : held.keys.clone().keys();
   }
 
   /** The keys of a lease, sorted, as they were before the transaction that is being applied. */
@@ -140,7 +148,7 @@ export class Lessor {
     if (this.granted.length > 0) this.granted = [];
   }
 
-  /** The transaction is complete. */
+  /** Makes the lease changes of the current transaction visible to readers. */
   reveal(): void {
     if (this.seen.size > 0) this.seen = sortedByText();
   }
@@ -156,11 +164,15 @@ export class Lessor {
     this.buffer.put("lease", leaseKey(lease.id), encodeLease(lease));
   }
 
-  /** Why a put can't have the lease that it names. */
+  /**
+   * Checks the lease id of a put, and returns undefined if it is acceptable. With `grantSeconds`, the lease must not
+   * exist yet. A lease that does not exist is acceptable only if the put grants it and its id is not barred.
+   */
   refusalOf({ lease: id = 0n, ttlSeconds, grantSeconds }: PutRequest): Refused | undefined {
     if (id === 0n) return undefined;
     if (this.lookup(id) !== undefined) return grantSeconds === undefined ? undefined : refuse("lease-exists");
-    const mayGrant = (grantSeconds ?? ttlSeconds) !== undefined && !this.barred.has(id);
+    const hasTtl = grantSeconds !== undefined || ttlSeconds !== undefined;
+    const mayGrant = hasTtl && !this.barred.has(id);
     return mayGrant ? undefined : refuse("lease-not-found");
   }
 
@@ -172,8 +184,8 @@ export class Lessor {
   }
 
   /**
-   * Moves the deadline of the key's own lease, or grants `id` if it has none or that is replaced. Returns the id to attach
-   * the key to.
+   * Gives a key a TTL, and returns the id of the lease to which the caller must attach the key. If the key already has
+   * a key lease, that lease gets the new deadline. Otherwise, or with `replacesLease`, a key lease `id` is granted.
    */
   grantToKey(
     key: KeyText,
@@ -185,11 +197,15 @@ export class Lessor {
     this.keyLeases.set(lease, before);
     if (before === undefined) this.granted.push(lease);
     const write = { table: "lease", key: leaseKey(lease.id), value: encodeLease(asLease(lease)) } as const;
-    this.buffer.change(write, before && encodeLease(asLease(before)));
+    const previousRow = before === undefined ? undefined : encodeLease(asLease(before));
+    this.buffer.change(write, previousRow);
     return lease.id;
   }
 
-  /** 0 seconds stand for a renewal. */
+  /**
+   * Records the remaining TTL of an ordinary lease. A `remainingSeconds` of 0 means that the lease was renewed, which
+   * also converts a key lease to an ordinary lease.
+   */
   checkpoint(id: LeaseId, remainingSeconds: number): void {
     const own = this.keyLeases.get(id);
     if (own !== undefined && remainingSeconds === 0) return this.makeOrdinary(own);
@@ -211,7 +227,7 @@ export class Lessor {
     this.buffer.remove("lease", leaseKey(id));
   }
 
-  /** Attaches `key` to `id` alone; to none if that is 0n. */
+  /** Detaches `key` from its current lease, and attaches it to the lease `id`, unless `id` is 0n. */
   attach(key: KeyText, id: LeaseId): void {
     const before = this.leaseOf(key);
     if (before === id) return;
@@ -225,7 +241,7 @@ export class Lessor {
     }
     const own = this.keyLeases.get(id);
     if (own?.key === key) {
-      own.key = key; // the index's copy
+      own.key = key; // an equal string, but this copy is shared with the index, which saves memory
       this.leaseByKey.set(key, own.id);
       return;
     }
@@ -233,7 +249,7 @@ export class Lessor {
     const held = this.leasesById.get(id);
     assert(held !== undefined, "a key is attached to a lease that exists");
     held.keys.set(key, undefined);
-    this.leaseByKey.set(key, held.lease.id); // one bigint for all its keys
+    this.leaseByKey.set(key, held.lease.id); // equals `id`, but lets all keys of the lease share one bigint
   }
 
   /** Frees the memory of all leases. */

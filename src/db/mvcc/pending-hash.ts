@@ -15,11 +15,11 @@ import type { Dropped } from "./key-history.ts";
 export interface DeferredHash {
   /** The store's revision at that moment. */
   readonly revision: number;
-  /** Undefined until the compaction revision of that moment is finished. */
+  /** Undefined until the compactions that were scheduled at that moment have finished. */
   readonly hash: number | undefined;
 }
 
-/** A DeferredHash, as the compaction scan sees it. */
+/** The implementation of DeferredHash. The compaction scan updates and completes it. */
 export class PendingHash implements DeferredHash {
   readonly revision: number;
   readonly compactRevision: number;

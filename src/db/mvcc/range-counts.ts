@@ -1,17 +1,19 @@
-// The number of keys in a range, at a revision.
+// Counts the keys in a range at a revision, with a cache for paginated reads.
 //
-// Each page of a list reports how many keys remain. The index counts them at once, except those near keys that were
-// created or deleted after the list's revision. Under writes, every page would visit those again. But a finished
-// revision never changes, so a page only counts its distance from the previous one.
+// Every page of a paginated read reports how many keys remain in the range. The index counts most keys from subtree
+// summaries, but it must visit every subtree in which a key was created or deleted after the read's revision. Under a
+// write load, each page would repeat those visits. A past revision never changes, so we remember the previous page's
+// count, and count only the keys between the starts of the two pages.
 import type { Steps } from "../../base/index.ts";
 import type { KeyText } from "./bytes.ts";
 import type { KeyIndex } from "./key-index.ts";
 import { COST, type StepBudget } from "./step-budget.ts";
 
-/** Keys that are visited at once. */
+/** The number of keys to visit between two checks of the step budget. */
 const VISITED_MAX = 500;
-/** How many lists are remembered, and the maximum length of their bounds. */
+/** The number of paginated reads in the cache. */
 const LISTS_MAX = 256;
+/** A range is not cached if its start and end keys together are longer than this. */
 const BOUNDS_BYTES_MAX = 4096;
 
 interface Counted {
@@ -22,13 +24,14 @@ interface Counted {
 
 export class RangeCounts {
   private readonly index: KeyIndex;
-  /** The last page of each list, by its revision and its end; the least recently used first. */
+  /** The start key and count of each read's latest page, keyed by revision and range end. Least recently used first. */
   private readonly pages = new Map<string, { readonly from: KeyText; readonly count: number }>();
 
   constructor(index: KeyIndex) {
     this.index = index;
   }
 
+  /** Counts the keys from `from` (included) to `to` (excluded) that exist at revision `at`. */
   *counting({ from, to, at }: Counted, budget: StepBudget): Steps<number> {
     let sum = 0;
     for (let rest: KeyText | undefined = from; rest !== undefined; ) {
@@ -40,11 +43,14 @@ export class RangeCounts {
     return sum;
   }
 
-  /** The same for a page of a list. No transaction may still be writing the revision `at`. */
+  /**
+   * Like `counting`, but uses the cache. The revision `at` must be complete: no transaction may still be writing it.
+   */
   *countingPage(page: Counted, budget: StepBudget): Steps<number> {
     const { from, to, at } = page;
     if (from >= to || from.length + to.length > BOUNDS_BYTES_MAX) return yield* this.counting(page, budget);
     const list = `${at} ${to}`;
+    // Without a cached page, start from the empty range at `to`.
     const last = this.pages.get(list) ?? { from: to, count: 0 };
     const count =
       from < last.from

@@ -23,11 +23,11 @@ import { sortInSteps } from "./sort-in-steps.ts";
 import { COST, type StepBudget } from "./step-budget.ts";
 import { fetch, fetchUncached, newestKey, type StoreState } from "./store-state.ts";
 
-/** Keys visited at once to find the next versions. */
+/** The maximum number of keys to visit in one call of the index. */
 const VISITED_MAX = 500;
 /**
- * A range of more keys, or a page of it, is read past the cache. Its records would displace each other there, after
- * they have lived long enough to reach V8's old space. Only a full collection frees that.
+ * A range with more keys than this bypasses the record cache, even if it is read in pages. Its records would evict each
+ * other after living long enough to reach V8's old space, where only a full garbage collection frees them.
  */
 const CACHED_KEYS_MAX = 32_768;
 /** How much `executeRange` reads at once. */
@@ -35,7 +35,7 @@ const CHUNK = { keysMax: 100, bytesMax: 131_072 };
 
 const START = { found: [], rest: undefined };
 
-/** A version, or its record if that was read for sorting. */
+/** A key of the result: its version from the index, or its whole record if that was read to sort by value. */
 type Found = Version | StoredKeyValue;
 
 /** The size of a chunk: at most `keysMax` keys, and no further key after `bytesMax` bytes. */
@@ -53,25 +53,25 @@ export interface RevisionWindow {
 
 /** A cursor over a range at one revision. After `prepare`, `count` and `more` are known; `next` returns the records. */
 export class RangeCursor {
-  /** The store's revision when it was opened, for the header. */
+  /** The store's revision when the cursor was opened, for the response header. */
   readonly revision: number;
   /** The revision to read. */
   readonly at: number;
-  /** All keys in the range, regardless of limit and filters. */
+  /** The number of keys in the range, regardless of limit and filters. */
   count = 0;
-  /** The limit has cut keys off. */
+  /** Whether the limit has excluded keys from the result. */
   more = false;
   private readonly state: StoreState;
   private readonly request: RangeRequest;
   private readonly range: KeyInterval;
-  /** The result of `prepare`: the beginning of the answer, and the keys that follow it. */
+  /** The initial values of `found` and `rest`, which `prepare` computes and `rewind` restores. */
   private start: { readonly found: readonly Found[]; readonly rest: KeyInterval | undefined } = START;
-  /** The next part of the result; `given` of its elements were returned. */
+  /** The current batch of results from the index. `given` is the position of the next one to return. */
   private found: readonly Found[] = [];
   private given = 0;
-  /** The keys that weren't visited yet. */
+  /** The part of the range that has not been looked up in the index yet, or undefined if there is none. */
   private rest: KeyInterval | undefined;
-  /** Records that the limit still allows. */
+  /** The number of records that may still be returned. */
   private left = Number.POSITIVE_INFINITY;
 
   private constructor(state: StoreState, request: RangeRequest, { revision, at }: { revision: number; at: number }) {
@@ -98,27 +98,29 @@ export class RangeCursor {
   }
 
   /**
-   * Compaction no longer waits for this cursor. `next` still works until compaction deletes what it needs. Every cursor
-   * must be released soon after it was opened.
+   * Stops holding back compaction. Every cursor must be released soon after it was opened. `next` still works
+   * afterwards, until the cursor's revision is compacted.
    */
   release(): void {
     this.state.openReads.delete(this);
   }
 
-  /** Counts the keys, and sorts them as requested. */
+  /** Computes `count` and `more`, and filters and sorts the keys if the request asks for that. */
   *prepare(budget: StepBudget): Steps<void> {
     const { countOnly = false, limit = 0 } = this.request;
     const { from, to } = this.range;
     if (to !== undefined && (countOnly || isInOrderOfKeys(this.request))) {
+      // Nothing needs sorting or filtering, so only count the keys. `next` looks them up as it goes.
       const { counts, revision } = this.state;
       const counted = { from, to, at: this.at };
       const isPage = limit > 0 && this.at < revision;
-      this.count = yield* isPage ? counts.countingPage(counted, budget) : counts.counting(counted, budget);
+      if (isPage) this.count = yield* counts.countingPage(counted, budget);
+      else this.count = yield* counts.counting(counted, budget);
       this.more = limit > 0 && !countOnly && this.count > limit;
       if (!countOnly) this.start = { found: [], rest: this.range };
       return this.rewind();
     }
-    const wanted = countOnly ? 0 : limit > 0 && !sortsAll(this.request) ? limit + 1 : Number.POSITIVE_INFINITY;
+    const wanted = versionsNeeded(this.request);
     const noted: Version[] = [];
     const note = (version: Version): void => {
       this.count++;
@@ -129,7 +131,8 @@ export class RangeCursor {
       if (next !== undefined && budget.spend(VISITED_MAX * COST.visitKey)) yield;
     }
     this.more = limit > 0 && noted.length > limit;
-    this.start = { found: noted.length > 1 ? yield* this.sorted(noted, budget) : noted, rest: undefined };
+    const found = noted.length > 1 ? yield* this.sorted(noted, budget) : noted;
+    this.start = { found, rest: undefined };
     this.rewind();
   }
 
@@ -147,7 +150,7 @@ export class RangeCursor {
     return this.left === 0 || (this.given === this.found.length && this.rest === undefined);
   }
 
-  /** The next records. There may be none before the end, if it finds only deleted keys. */
+  /** Returns the next chunk of records. A chunk of only deleted keys is empty, so use `isDone` to detect the end. */
   next(limits: ChunkLimits): readonly StoredKeyValue[] | Refused {
     return this.advance(
       limits,
@@ -156,11 +159,15 @@ export class RangeCursor {
     );
   }
 
-  /** Like `next`, but returns the `lengthOfKeyValue` of each record. It reads only those of overwritten versions. */
+  /**
+   * Like `next`, but returns the encoded length of each record. The index knows the length of a key's newest version,
+   * so only the records of older versions are read.
+   */
   nextLengths(limits: ChunkLimits): readonly number[] | Refused {
     const lengthOf = (found: Found): number => {
-      const known = "value" in found || this.request.keysOnly === true ? 0 : found.recordBytes;
-      return known > 0 ? known : lengthOfKeyValue(this.recordOf(found));
+      const isIndexEntry = !("value" in found);
+      if (isIndexEntry && this.request.keysOnly !== true && found.recordBytes > 0) return found.recordBytes;
+      return lengthOfKeyValue(this.recordOf(found));
     };
     return this.advance(limits, lengthOf, (length) => length);
   }
@@ -189,7 +196,9 @@ export class RangeCursor {
   private recordOf(found: Found): StoredKeyValue {
     const { keysOnly = false } = this.request;
     if ("value" in found) return keysOnly ? withoutValue(found) : found;
-    return keysOnly ? (newestKey(this.state, found) ?? withoutValue(this.read(found))) : this.read(found);
+    if (!keysOnly) return this.read(found);
+    const fromMemory = newestKey(this.state, found);
+    return fromMemory ?? withoutValue(this.read(found));
   }
 
   private read(version: Version): StoredKeyValue {
@@ -226,7 +235,7 @@ export class RangeCursor {
   }
 }
 
-/** Reads a whole range. Stops early when `answer` wants no more records. */
+/** Reads a whole range in steps. Stops early if `answer` reaches the response's memory limit. */
 export function* executeRange(
   state: StoreState,
   request: RangeRequest,
@@ -241,7 +250,7 @@ export function* executeRange(
   try {
     yield* cursor.prepare(budget);
     const kvs: StoredKeyValue[] = [];
-    while (!cursor.isDone && answer?.areWanted !== false) {
+    while (!cursor.isDone && (answer === undefined || answer.areWanted)) {
       const chunk = cursor.next(CHUNK);
       if (isRefused(chunk)) return chunk;
       let cost = cursor.isDone ? 0 : CHUNK.keysMax * COST.visitKey;
@@ -260,14 +269,27 @@ export function* executeRange(
   }
 }
 
-/** In either direction. */
+/** Returns how many matching versions `prepare` must collect from the index. */
+function versionsNeeded(request: RangeRequest): number {
+  const { countOnly = false, limit = 0 } = request;
+  if (countOnly) return 0;
+  if (limit > 0 && !sortsAll(request)) return limit + 1; // the extra version decides `more`
+  return Number.POSITIVE_INFINITY;
+}
+
+/** Whether the result is unfiltered, and sorted by key in either direction. */
 function isInOrderOfKeys(request: RangeRequest): boolean {
   return (request.sortTarget ?? "key") === "key" && !hasFilter(request);
 }
 
-/** As in etcd, a target without an order also sorts, but only the keys within the limit. */
+/**
+ * Whether all keys must be collected before the limit is applied. As in etcd, that is not the case for a sort target
+ * without a sort order: such a request sorts only the keys within the limit.
+ */
 function sortsAll(request: RangeRequest): boolean {
-  return !isInOrderOfKeys(request) && ((request.sortOrder ?? "none") !== "none" || hasFilter(request));
+  if (isInOrderOfKeys(request)) return false;
+  const { sortOrder = "none" } = request;
+  return sortOrder !== "none" || hasFilter(request);
 }
 
 function compareVersions(a: Version, b: Version, target: Exclude<SortTarget, "key" | "value">): number {

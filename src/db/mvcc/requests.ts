@@ -1,4 +1,6 @@
 // The requests and results of a store, as data. The names are etcd's; omitted fields have proto3's defaults.
+//
+// Besides etcd's ordinary leases, there are "key leases": a put with a TTL grants one for its key (key-leases.ts).
 import type { CounterRefusal } from "../../base/index.ts";
 import type { LeaseId, StoredKeyValue } from "./key-value.ts";
 
@@ -8,9 +10,9 @@ export type SortTarget = "key" | "version" | "create" | "mod" | "value";
 export interface RangeRequest {
   readonly key: Uint8Array;
   readonly rangeEnd?: Uint8Array;
-  /** At most this many keys; 0 (or less) is no limit. */
+  /** The maximum number of keys to return. 0 or less means no limit. */
   readonly limit?: number;
-  /** Read as of this revision; 0 (or less) is now. */
+  /** The revision to read. 0 or less means the current revision. */
   readonly revision?: number;
   readonly sortOrder?: "none" | "ascend" | "descend";
   readonly sortTarget?: SortTarget;
@@ -23,12 +25,12 @@ export interface RangeRequest {
 }
 
 export interface StoreRangeResult {
-  /** The store's revision when it was read, for the header. */
+  /** The store's revision at the time of the read, for the response header. */
   readonly revision: number;
   readonly kvs: readonly StoredKeyValue[];
-  /** The limit cut keys off. */
+  /** Whether the limit has excluded keys from the result. */
   readonly more: boolean;
-  /** All keys in the range, regardless of limit and filters. */
+  /** The number of keys in the range, regardless of limit and filters. */
   readonly count: number;
 }
 
@@ -37,16 +39,16 @@ export interface PutRequest {
   readonly value: Uint8Array;
   readonly lease?: LeaseId;
   /**
-   * If `lease` doesn't exist, the key expires after this time. It keeps its key lease if it has one, and otherwise gets
-   * one with the id `lease`.
+   * Makes the key expire after this time. The key keeps its key lease if it has one, and otherwise gets a new key lease
+   * with the id `lease`. Ignored if a lease with that id already exists.
    */
   readonly ttlSeconds?: number;
-  /** With `ttlSeconds`: the key doesn't keep its key lease, which becomes an orphan. */
+  /** Makes `ttlSeconds` grant a new key lease even if the key has one. The old lease is left without a key. */
   readonly replacesLease?: boolean;
-  /** Instead of `ttlSeconds`: grants `lease` as an ordinary lease with this TTL. Refused if it exists. */
+  /** An alternative to `ttlSeconds`: grants `lease` as an ordinary lease with this TTL. Fails if the lease exists. */
   readonly grantSeconds?: number;
   readonly prevKv?: boolean;
-  /** Keep the key's value, or its lease; refused if the key doesn't exist. */
+  /** These two options keep the key's current value or lease. The put is rejected if the key doesn't exist. */
   readonly ignoreValue?: boolean;
   readonly ignoreLease?: boolean;
 }
@@ -67,7 +69,7 @@ export interface StorePutResult {
 export interface IncrementRequest {
   readonly key: Uint8Array;
   readonly delta: number;
-  /** The key lease of a key that the command creates. Refused if a lease has that id. */
+  /** If the increment creates the key, it also grants this key lease. It then fails if the lease id is in use. */
   readonly expiry?: { readonly lease: LeaseId; readonly ttlSeconds: number };
 }
 
@@ -104,7 +106,7 @@ export type CompareTarget =
   | { readonly target: "value"; readonly operand: Uint8Array }
   | { readonly target: "lease"; readonly operand: LeaseId };
 
-/** Executes `success` if all of `compare` hold before the transaction, otherwise `failure`; as one change. */
+/** Atomically executes `success` if all conditions in `compare` hold, and otherwise `failure`. */
 export interface TxnRequest {
   readonly compare: readonly Compare[];
   readonly success: readonly RequestOp[];
@@ -118,7 +120,7 @@ export type RequestOp =
   | { readonly type: "txn"; readonly request: TxnRequest };
 
 export interface StoreTxnResult {
-  /** For the header; 0 in a nested transaction, as in etcd. */
+  /** The revision for the response header. It is 0 in a nested transaction, as in etcd. */
   readonly revision: number;
   readonly succeeded: boolean;
   readonly responses: readonly ResponseOp[];
@@ -130,7 +132,7 @@ export type ResponseOp =
   | { readonly type: "delete-range"; readonly response: StoreDeleteResult }
   | { readonly type: "txn"; readonly response: StoreTxnResult };
 
-/** Why a request was refused. It changed nothing. */
+/** The reason why the store rejected a request. A rejected request changes nothing. */
 export type StoreRefusal =
   | "compacted"
   | "future-revision"
@@ -146,7 +148,7 @@ export type StoreRefusal =
   | CounterRefusal
   /** A transaction visits more keys than allowed. */
   | "txn-too-large"
-  /** Only for transactions that just read. */
+  /** The response of a read-only transaction exceeds the memory limit (response-records.ts). */
   | "answer-too-large"
   /** A snapshot from the leader has replaced the store during the read. */
   | "store-replaced";
@@ -174,7 +176,7 @@ export type Command =
   | { readonly type: "lease-checkpoint"; readonly checkpoints: readonly LeaseCheckpoint[] }
   | ExpireCommand;
 
-/** A command that sets or checks the deadline of a key lease, or bars an id. */
+/** The timestamp of a command that depends on time, such as one that sets or checks the deadline of a key lease. */
 interface Timed {
   /** The cluster's time, which the leader fills in. */
   readonly timeMs: number;
@@ -183,16 +185,19 @@ interface Timed {
 export interface RevokeCommand extends Partial<Timed> {
   readonly type: "lease-revoke";
   readonly id: LeaseId;
-  /** Also bars the id for at least so long (barred-ids.ts). Such a command succeeds even if there is no lease. */
+  /**
+   * Also prevents puts from granting this id for at least this long (barred-ids.ts). With this field, the command
+   * succeeds even if the lease does not exist.
+   */
   readonly barMs?: number;
 }
 
-/** Ends key leases, and deletes their keys in one revision. */
+/** Revokes expired key leases, and deletes their keys in one revision. */
 export interface ExpireCommand extends Timed {
   readonly type: "lease-expire";
-  /** It ends so many of those whose deadline is before `timeMs`, the earliest first. */
+  /** The maximum number of leases to revoke among those whose deadline is before `timeMs`, earliest first. */
   readonly countMax: number;
-  /** It also ends these, if they are still key leases without a key. */
+  /** Additional leases to revoke, provided that they are still key leases without a key. */
   readonly orphans: readonly LeaseId[];
 }
 
@@ -203,7 +208,7 @@ export interface TxnCommand extends Partial<Timed> {
   readonly visitsMax?: number;
 }
 
-/** How long a lease had left at the leader's last checkpoint; 0: it was renewed since. */
+/** The remaining TTL of a lease, as measured by the leader. 0 means that the lease was renewed to its full TTL. */
 export interface LeaseCheckpoint {
   readonly id: LeaseId;
   readonly remainingSeconds: number;
@@ -220,7 +225,7 @@ export type CommandResult =
   | { readonly type: "lease-grant"; readonly revision: number; readonly id: LeaseId; readonly ttlSeconds: number };
 
 interface Cut {
-  /** The command was executed, but the result is too large: records are missing. */
+  /** Set if the command was executed, but its result was truncated at the memory limit (response-records.ts). */
   readonly isCut?: true;
 }
 

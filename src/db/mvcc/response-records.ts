@@ -1,16 +1,18 @@
-// The memory limit for the records in a response: those of ranges in a transaction, and previous values.
+// Limits the memory of the records in one response: the results of a transaction's ranges, and previous values
+// (prevKv).
 import type { StoredKeyValue } from "./key-value.ts";
 
-/** Memory of a record besides its key and value. */
+/** The estimated memory overhead of a record, excluding its key and value. */
 const RECORD_BYTES = 400;
 const ANSWER_BYTES_MAX = 128 * 1024 * 1024;
 
 /**
- * Decides whether such records are read at all. They are skipped if no client waits for the response, as on other
- * members and during replay. They are also skipped after the first 128 MiB: the command is still executed, but its
- * response `isCut`.
+ * Tracks the size of a response's records, and tells the store whether to read more of them. No records are read if no
+ * client waits for the response (`isAnswered` is false), as on other members and during log replay. Reading also stops
+ * at the limit of 128 MiB. The command is then still executed, but its response is truncated.
  */
 export class ResponseRecords {
+  /** Whether the response has reached the limit, so that records may be missing from it. */
   isCut = false;
   private bytesLeft: number;
 
@@ -21,12 +23,14 @@ export class ResponseRecords {
     this.bytesLeft = isAnswered ? bytesMax : 0;
   }
 
+  /** Whether further records should be read for the response. */
   get areWanted(): boolean {
     return this.bytesLeft > 0;
   }
 
+  /** Counts a record that was added to the response. */
   note({ key, value }: StoredKeyValue): void {
     this.bytesLeft -= key.length + value.length + RECORD_BYTES;
-    this.isCut ||= this.bytesLeft <= 0;
+    if (this.bytesLeft <= 0) this.isCut = true;
   }
 }

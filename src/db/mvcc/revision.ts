@@ -1,7 +1,7 @@
-// Revisions: the order of all changes, and their form as keys of the engine (etcd's, byte for byte).
+// Revisions, which order all changes, and their encoding as engine keys. The encoding is identical to etcd's.
 import { assert, Slab } from "../../base/index.ts";
 
-/** One change. `main` counts the transactions that changed something; `sub` counts the changes within one, from 0. */
+/** Identifies one change. `main` is the revision of its transaction, and `sub` its position within that, from 0. */
 export interface Revision {
   readonly main: number;
   readonly sub: number;
@@ -17,10 +17,15 @@ const REVISION_BYTES = 17;
 const TOMBSTONE_MARK = 0x74; // "t"
 const SEPARATOR = 0x5f; // "_"
 const TWO_TO_32 = 2 ** 32;
-/** Keys are dropped when they are committed, or looked up. */
+/**
+ * Allocates revision keys from shared buffers. The keys are short-lived: they last for one lookup, or until a commit.
+ */
 const keys = new Slab();
 
-/** 8 bytes main, "_", 8 bytes sub, big-endian, and a "t" if the change is a deletion: sorts as revisions do. */
+/**
+ * Encodes a revision as `main` (8 bytes), "_" and `sub` (8 bytes), followed by "t" for a tombstone. The numbers are
+ * big-endian, so the keys sort in revision order.
+ */
 export function revisionKey({ main, sub }: Revision, change: "put" | "tombstone" = "put"): Uint8Array {
   const key = keys.allocate(change === "tombstone" ? REVISION_BYTES + 1 : REVISION_BYTES);
   writeUint64(key, 0, main);
@@ -52,8 +57,8 @@ function writeUint32(bytes: Uint8Array, at: number, value: number): void {
 }
 
 /**
- * V8 keeps any product with 2^32 as a float, even 0. The index would then hold each revision of each key in an object of
- * its own.
+ * Reads a big-endian 64-bit integer. It avoids the multiplication for small values, because V8 represents any product
+ * with 2^32 as a float, even 0. Every revision in the index would then be a separate heap object.
  */
 function readUint64(bytes: Uint8Array, at: number): number {
   const high = readUint32(bytes, at);

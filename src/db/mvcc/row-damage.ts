@@ -1,8 +1,8 @@
-// The search for evidence that a store's rows are not those that were written.
+// Checks whether a store's rows are corrupt, after the store has failed to open.
 //
-// Opening a store fails on damaged rows in many ways, mostly by an assertion, before it can compare the checksum. But a
-// bug, or too little memory, fails in the same ways on a sound store. So this check decides: it decodes no row, and
-// keeps none in memory.
+// Corrupt rows make opening fail in many ways, mostly with an assertion before the checksum is compared. A bug or a
+// lack of memory can cause the same failures on an intact store. This check tells the cases apart, because it neither
+// decodes the rows nor keeps them in memory.
 import type { Steps } from "../../base/index.ts";
 import { compareBytes } from "./bytes.ts";
 import { StepBudget } from "./step-budget.ts";
@@ -11,24 +11,26 @@ import { WriteBuffer } from "./storage/write-buffer.ts";
 import { costOf, ROWS_PER_STEP, WRONG_CHECKSUM } from "./store-state.ts";
 
 /**
- * Reads every row, in steps of about 1 ms, and returns what proves them damaged. Undefined: nothing does. Throws what
- * the engine throws.
+ * Verifies the order and the checksum of all rows, in steps of about 1 ms. Returns a description of the corruption, or
+ * undefined if it finds none. Errors of the engine are passed on.
  */
 export function* findingDamage(engine: Engine): Steps<string | undefined> {
   const buffer = new WriteBuffer(engine);
   const expected = buffer.committedChecksum;
   const budget = new StepBudget(ROWS_PER_STEP);
-  let isMatched = expected === undefined;
+  let isMatched = expected === undefined; // a store without a stored checksum passes
   const view = engine.view();
   try {
     for (const table of ["meta", "lease", "key"] as const) {
       let previous: Uint8Array | undefined;
       for (const row of view.range(table, {})) {
-        if (previous !== undefined && compareBytes(previous, row[0]) >= 0) return "its rows are out of order";
-        previous = row[0];
-        // The last rows of "key" may have been written ahead of a commit, and then the checksum doesn't cover them.
-        if (table === "key") isMatched ||= buffer.checksum === expected;
-        buffer.restored(table, row);
+        const [key] = row;
+        if (previous !== undefined && compareBytes(previous, key) >= 0) return "its rows are out of order";
+        previous = key;
+        // The stored checksum does not cover trailing "key" rows that were written ahead of an unfinished commit
+        // (`WriteBuffer.commitAhead`). So a match before any row of that table is sufficient.
+        if (table === "key" && buffer.checksum === expected) isMatched = true;
+        buffer.restored(table, row); // adds the row to `buffer.checksum`
         if (budget.spend(costOf(row))) yield;
       }
     }

@@ -1,4 +1,5 @@
-// A store as a stream of bytes, for members that need compacted entries. Format: docs/internals/storage-format.md.
+// Writes and loads Raft snapshots of the store, for followers that need log entries that were already compacted. The
+// format is described in docs/internals/storage-format.md.
 
 import { concatBytes, crc32c, viewOf } from "../../base/index.ts";
 import { bytesOf, compareBytes, NO_BYTES } from "./bytes.ts";
@@ -7,7 +8,7 @@ import { type Engine, type EngineView, TABLES, type Write } from "./storage/engi
 const MAGIC = bytesOf("KEELSNAP");
 const FORMAT_VERSION = 1;
 const HEADER_BYTES = 12;
-/** Before a row: its table (1 byte), the lengths of key and value (4 bytes each). */
+/** The size of a row's header: the table number (1 byte), the key length and the value length (4 bytes each). */
 const ROW_HEAD_BYTES = 9;
 const END_OF_ROWS = 0xff;
 const TRAILER_BYTES = 5;
@@ -16,8 +17,8 @@ const COMMIT_ROWS = 10_000;
 const COMMIT_BYTES = 4 * 1024 * 1024;
 
 /**
- * Streams the rows of `view` in chunks of about `chunkBytes`; of the table "key", only those below `keysTo`. Closes the
- * view at the end, even if iteration stops early.
+ * Streams the rows of `view` in chunks of about `chunkBytes`. Rows of the "key" table from `keysTo` on are left out.
+ * Closes the view at the end, even if iteration stops early.
  */
 export function* writeSnapshot(
   view: EngineView,
@@ -58,7 +59,7 @@ function* chunks(
   if (chunk.length > 0) yield encodeChunk(chunk);
 }
 
-/** The rows of a chunk, after the bytes of `start`. */
+/** A chunk that is being assembled. `start` precedes the rows: the snapshot header in the first chunk, else empty. */
 interface Chunk {
   readonly start: Uint8Array;
   readonly rows: { readonly table: number; readonly key: Uint8Array; readonly value: Uint8Array }[];
@@ -81,12 +82,13 @@ function encodeChunk({ start, rows, length }: Chunk): Uint8Array {
   return bytes;
 }
 
-/** The fault of an invalid snapshot. The rows loaded so far must be discarded. */
+/** The reason why a snapshot is invalid. The rows loaded so far must be discarded. */
 export type SnapshotFault = "not a snapshot" | "format version not known" | "damaged" | "incomplete";
 
 /** Fills a new engine from the chunks of a snapshot, whatever their boundaries. */
 export class SnapshotLoader {
   private readonly engine: Engine;
+  /** The bytes that were received but not parsed yet. */
   private rest: Uint8Array = new Uint8Array(0);
   private writes: Write[] = [];
   private writesBytes = 0;
@@ -99,7 +101,7 @@ export class SnapshotLoader {
     this.engine = engine;
   }
 
-  /** Consumes the next chunk. After a fault, further chunks are ignored. */
+  /** Consumes the next chunk. Returns a fault if the snapshot is invalid; further chunks are then ignored. */
   push(chunk: Uint8Array): SnapshotFault | undefined {
     if (this.fault !== undefined) return this.fault;
     this.rest = this.rest.length === 0 ? new Uint8Array(chunk) : concatBytes([this.rest, chunk]);
@@ -112,7 +114,8 @@ export class SnapshotLoader {
   }
 
   /**
-   * Returns a fault unless the snapshot was complete. If it was, all rows are committed, but may not be durable yet.
+   * Commits the remaining rows, which may not be durable yet. Returns a fault instead if the snapshot is invalid or
+   * incomplete.
    */
   finish(): SnapshotFault | undefined {
     if (this.fault === undefined && this.state !== "complete") this.fault = "incomplete";
@@ -120,7 +123,10 @@ export class SnapshotLoader {
     return this.fault;
   }
 
-  /** Parses the next header, rows or trailer. Returns their length; 0 if the first is incomplete or invalid. */
+  /**
+   * Parses the header, rows or trailer at the start of `rest`. Returns the number of bytes consumed, which is 0 if more
+   * input is needed or the input is invalid.
+   */
   private take(): number {
     const fields = viewOf(this.rest);
     if (this.state === "complete") return this.rest.length === 0 ? 0 : this.fail("damaged");
@@ -136,7 +142,7 @@ export class SnapshotLoader {
     return this.counted(HEADER_BYTES);
   }
 
-  /** The rows are views of the loader's copy of their chunk: memory of their own would cost more than all the rest. */
+  /** Parses all complete rows. They share the chunk's memory, because copying each row would dominate the load time. */
   private takeRows(fields: DataView): number {
     const { rest } = this;
     let at = 0;
@@ -160,6 +166,7 @@ export class SnapshotLoader {
     return TRAILER_BYTES;
   }
 
+  /** Adds the next `length` bytes to the checksum, and returns `length`. */
   private counted(length: number): number {
     this.crc = crc32c(this.rest, { before: this.crc, to: length });
     return length;

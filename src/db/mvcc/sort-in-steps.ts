@@ -3,13 +3,13 @@
 import type { Steps } from "../../base/index.ts";
 import type { StepBudget } from "./step-budget.ts";
 
-/** Elements that are sorted at once. */
+/** The length of the initial runs, each of which is sorted with Array.sort. */
 const RUN = 1024;
-/** The cost of sorting a run, and of merging an element, in units of COST. */
+/** The costs of sorting one run and of merging one element, in the units of StepBudget. */
 const RUN_COST = 2000;
 const MERGE_COST = 1;
 
-/** A new array, stably sorted: runs first, which are then merged two by two. */
+/** Returns a stably sorted copy of `elements`. It sorts short runs, and then merges them pairwise. */
 export function* sortInSteps<Element>(
   elements: readonly Element[],
   compare: (a: Element, b: Element) => number,
@@ -37,13 +37,14 @@ function* merge<Element>(
 ): Steps<readonly Element[]> {
   if (right.length === 0) return left;
   const merged: Element[] = [];
-  let [l, r] = [0, 0];
-  while (l < left.length || r < right.length) {
-    const [a, b] = [left[l] as Element, right[r] as Element]; // undefined beyond the end, but unused then
-    const isLeft = r >= right.length || (l < left.length && compare(a, b) <= 0);
-    merged.push(isLeft ? a : b);
-    if (isLeft) l++;
-    else r++;
+  let leftAt = 0;
+  let rightAt = 0;
+  while (leftAt < left.length || rightAt < right.length) {
+    let takesLeft = leftAt < left.length;
+    if (takesLeft && rightAt < right.length)
+      takesLeft = compare(left[leftAt] as Element, right[rightAt] as Element) <= 0;
+    if (takesLeft) merged.push(left[leftAt++] as Element);
+    else merged.push(right[rightAt++] as Element);
     if (budget.spend(MERGE_COST)) yield;
   }
   return merged;

@@ -2,7 +2,7 @@
 import sortedBTree from "sorted-btree";
 import { compareBytes, type KeyText } from "./bytes.ts";
 
-/** A map in the order of its keys. `clone()` takes constant time: the two share nodes until one of them changes. */
+/** A map sorted by key. `clone()` takes constant time, because the tree's nodes are copied on write. */
 export type SortedMap<K, V> = InstanceType<typeof sortedBTree.default<K, V>>;
 
 export function sortedBy<K, V>(compare: (a: K, b: K) => number): SortedMap<K, V> {
@@ -17,9 +17,12 @@ export function sortedByBytes<V>(): SortedMap<Uint8Array, V> {
   return sortedBy(compareBytes);
 }
 
-export const compareTexts = (a: KeyText, b: KeyText): number => (a < b ? -1 : a > b ? 1 : 0);
+export function compareTexts(a: KeyText, b: KeyText): number {
+  if (a < b) return -1;
+  return a > b ? 1 : 0;
+}
 
-/** The entries from `from` (included; the first if left out) to `to` (excluded; the last if left out), in order. */
+/** Yields the entries from `from` (included) to `to` (excluded) in key order. An omitted bound means no limit. */
 export function* entriesWithin<V>(
   map: SortedMap<Uint8Array, V>,
   { from, to }: { readonly from?: Uint8Array; readonly to?: Uint8Array },

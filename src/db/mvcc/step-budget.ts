@@ -7,12 +7,12 @@
 /** The costs of operations, in units of about 0.1 µs. */
 export const COST = { visitKey: 1, readRecord: 20, changeKey: 40, perKilobyte: 2 } as const;
 
-/** Cost of a step: 2 to 5 ms. */
+/** The budget of one step, which corresponds to 2 to 5 ms. */
 export const STEP_UNITS = 30_000;
-/** Cost of the first step, which is done immediately: enough for most requests. */
+/** The smaller budget of the first step, which runs immediately. It is enough for most requests. */
 const FIRST_STEP_UNITS = 5000;
 
-/** Divides work into steps, across any number of functions. */
+/** Tracks the budget of the current step. All functions that work on one request share an instance. */
 export class StepBudget {
   private readonly stepUnits: number;
   private left: number;
@@ -22,7 +22,7 @@ export class StepBudget {
     this.left = Math.min(stepUnits, FIRST_STEP_UNITS);
   }
 
-  /** Adds the cost of finished work. True: the step is full, so `yield`. */
+  /** Charges for finished work. Returns true if that uses up the step's budget, in which case the caller must yield. */
   spend(units: number): boolean {
     this.left -= units;
     if (this.left > 0) return false;

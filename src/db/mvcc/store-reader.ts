@@ -2,7 +2,7 @@
 import type { Store } from "./store.ts";
 import type { WatchableStore } from "./watch/watchable-store.ts";
 
-/** The members of a store that change no key, lease or revision, and commit nothing. */
+/** The methods and properties of Store that change no key, lease or revision, and commit nothing. */
 export type StoreReader = Readonly<
   Pick<
     Store,
@@ -38,8 +38,8 @@ export type StoreReader = Readonly<
   >
 >;
 
-/** A store to read and to watch. */
+/** A read-only view of a WatchableStore, which can also open watch streams. */
 export interface WatchableReader extends Pick<WatchableStore, "openStream" | "metrics"> {
-  /** A new object after a snapshot from the leader. */
+  /** The current store. Installing a snapshot from the leader replaces this object. */
   readonly store: StoreReader;
 }

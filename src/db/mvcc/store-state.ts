@@ -1,4 +1,4 @@
-// The parts of a store, their recovery from the engine, and the store's numbers in the table "meta".
+// The in-memory state of a store: how it is rebuilt from the engine, and how its records and counters are read.
 
 import { assert, MessageReader, MessageWriter, type Steps, unshared } from "../../base/index.ts";
 import { isBar } from "./barred-ids.ts";
@@ -17,7 +17,7 @@ import type { Engine, EngineReader, Row, Write } from "./storage/engine.ts";
 import { RecordCache } from "./storage/record-cache.ts";
 import { WriteBuffer } from "./storage/write-buffer.ts";
 
-/** The parts of a store. Everything in it follows from the rows of the engine with those of the buffer on top. */
+/** The in-memory state of a store. Its data can be rebuilt from the engine's rows and the buffered writes. */
 export interface StoreState {
   readonly buffer: WriteBuffer;
   readonly index: KeyIndex;
@@ -26,7 +26,7 @@ export interface StoreState {
   readonly lessor: Lessor;
   /** The revision of the last transaction that changed something; 1 in a new store. Never decreases. */
   revision: number;
-  /** Reads below it are refused; -1 before the first compaction. Invariant: compactRevision <= revision. */
+  /** Reads below this revision are rejected. -1 before the first compaction. Invariant: compactRevision <= revision. */
   compactRevision: number;
   /** The revision of the last finished scan, or -1. Invariant: finishedCompactRevision <= compactRevision. */
   finishedCompactRevision: number;
@@ -36,7 +36,7 @@ export interface StoreState {
   pendingHashes: PendingHash[];
   /** Reads in progress. Compaction keeps the records that they need. */
   readonly openReads: Set<{ readonly at: number }>;
-  /** Another store replaces it: index and lessor are empty, and the engine may be gone. */
+  /** Whether a snapshot has replaced this store. The index and lessor are then empty, and the engine may be closed. */
   isReplaced: boolean;
 }
 
@@ -54,7 +54,7 @@ export function newScan(revision: number): CompactionScan {
   return { revision, from: "", dropped: [] };
 }
 
-/** The store's own values in the table "meta". */
+/** The names of the numbers that the store keeps in the "meta" table. */
 export type StoreNumber =
   | "revision"
   | "scheduledCompactRev"
@@ -64,21 +64,21 @@ export type StoreNumber =
 
 export const WRONG_CHECKSUM = "the checksum of its rows is wrong: they are not those that were written";
 
-/** Memory of each revision of a key. */
+/** The estimated memory of one revision of a key. */
 const REVISION_BYTES = 48;
-/** The rows that one step of `openingState` reads: about 1 ms. */
+/** The number of rows that one step of `openingState` reads, which takes about 1 ms. */
 export const ROWS_PER_STEP = 500;
-/** A larger row counts as several. */
+/** A row larger than this counts as several rows towards ROWS_PER_STEP. */
 const ROW_BYTES = 4096;
 /**
- * The rows deleted per commit. It is large because a read-only engine keeps all commits in memory, and searches each of
- * them for every row.
+ * The number of rows per commit when `openingState` deletes the rows of an unfinished commit. It is large because a
+ * read-only engine keeps all commits in memory, and searches each of them for every row.
  */
 const COMMIT_ROWS = 20_000;
 
 /**
- * Builds the state from what the engine holds, reading every row once, in short steps. Nothing may be committed to it
- * meanwhile. Throws if the checksum of the rows is wrong. Undefined: the state needs more than `memoryBytesMax`.
+ * Rebuilds the state from the engine, reading every row once, in short steps. Nothing else may commit to the engine
+ * meanwhile. Returns undefined if the state needs more than `memoryBytesMax`. Throws if the rows' checksum is wrong.
  */
 export function* openingState(engine: Engine, memoryBytesMax: number): Steps<StoreState | undefined> {
   const buffer = new WriteBuffer(engine);
@@ -89,7 +89,7 @@ export function* openingState(engine: Engine, memoryBytesMax: number): Steps<Sto
   const budget = new StepBudget(ROWS_PER_STEP);
   const isTooLarge = (): boolean =>
     memoryBytesOf({ index: loader, lessor, buffer }) + leaseOf.size * ATTACHED_KEY_BYTES > memoryBytesMax;
-  /** Rows that were written ahead of a commit that never completed. The log still has their command. */
+  /** Deletions of the rows that `commitAhead` wrote for a commit that never completed. The log will replay them. */
   const ahead: Write[] = [];
   // Use a view: the engine may be defragmented, and switch files, between two steps.
   const view = engine.view();
@@ -102,20 +102,22 @@ export function* openingState(engine: Engine, memoryBytesMax: number): Steps<Sto
     const committed = readNumber(view, "revision") ?? 1;
     for (const row of view.range("lease", {})) {
       buffer.restored("lease", row);
-      lessor.restore(row[1]);
+      const [, record] = row;
+      lessor.restore(record);
       if (isTooLarge()) return undefined;
       if (budget.spend(1)) yield;
     }
     for (const row of view.range("key", {})) {
-      const at = revisionOf(row[0]);
+      const [rowKey, record] = row;
+      const at = revisionOf(rowKey);
       if (at.main > committed) {
-        ahead.push({ table: "key", key: row[0], value: undefined });
+        ahead.push({ table: "key", key: rowKey, value: undefined });
         if (budget.spend(costOf(row))) yield;
         continue;
       }
       buffer.restored("key", row);
-      const kv = decodeKeyValue(row[1]);
-      const tombstone = isTombstone(row[0]);
+      const kv = decodeKeyValue(record);
+      const tombstone = isTombstone(rowKey);
       const put = { created: kv.createRevision, version: kv.version, recordBytes: lengthOfKeyValue(kv) };
       const key = loader.restore(textOf(kv.key), at, tombstone ? "tombstone" : put);
       if (tombstone || kv.lease === 0n) leaseOf.delete(key);
@@ -128,7 +130,7 @@ export function* openingState(engine: Engine, memoryBytesMax: number): Steps<Sto
   } finally {
     view.close();
   }
-  requireChecksum(buffer); // first, so that a refused store stays as it was
+  requireChecksum(buffer); // before the deletions, so that a corrupt store is left unchanged
   for (let from = 0; from < ahead.length; from += COMMIT_ROWS) {
     engine.commit(ahead.slice(from, from + COMMIT_ROWS));
     yield;
@@ -137,7 +139,7 @@ export function* openingState(engine: Engine, memoryBytesMax: number): Steps<Sto
   for (const [key, id] of leaseOf) {
     lessor.restoreKey(key, id);
     if (!budget.spend(1)) continue;
-    lessor.reveal(); // otherwise it would keep a second entry for every key
+    lessor.reveal(); // otherwise the lessor would also remember the previous lease of every key
     yield;
   }
   lessor.reveal();
@@ -173,9 +175,9 @@ export function memoryBytesOf({
 }
 
 /**
- * Checks the rows as `openingState` does, but keeps none in memory. Returns an upper bound of the state's
- * `memoryBytesOf`: a key that was created several times, or has several revisions with a lease, is counted more than
- * once.
+ * Estimates the memory that opening the store would need, and verifies the checksum, without keeping any rows. The
+ * result is an upper bound of `memoryBytesOf`: a key that was created several times, or has several revisions with a
+ * lease, is counted more than once.
  */
 export function* measuringState(engine: Engine): Steps<number> {
   const buffer = new WriteBuffer(engine);
@@ -190,16 +192,18 @@ export function* measuringState(engine: Engine): Steps<number> {
     }
     for (const row of view.range("lease", {})) {
       buffer.restored("lease", row);
-      bytes += decodeLease(row[1]).deadlineMs === undefined ? LEASE_BYTES : KEY_LEASE_BYTES;
+      const [, record] = row;
+      bytes += decodeLease(record).deadlineMs === undefined ? LEASE_BYTES : KEY_LEASE_BYTES;
       if (budget.spend(1)) yield;
     }
     const compacted = readNumber(view, "scheduledCompactRev") ?? -1;
     const to = revisionKey({ main: (readNumber(view, "revision") ?? 1) + 1, sub: 0 });
     for (const row of view.range("key", { to })) {
       buffer.restored("key", row);
-      const { key, version, lease } = decodeKeyValue(row[1]);
-      // The oldest record of a key either created it, or is all that a compaction has left of its past.
-      if (version === 1 || revisionOf(row[0]).main <= compacted) bytes += key.length + HISTORY_BYTES;
+      const [rowKey, record] = row;
+      const { key, version, lease } = decodeKeyValue(record);
+      // Count a key at its oldest record, which either created the key or is at or below the compaction revision.
+      if (version === 1 || revisionOf(rowKey).main <= compacted) bytes += key.length + HISTORY_BYTES;
       if (lease !== 0n) bytes += ATTACHED_KEY_BYTES;
       if (budget.spend(costOf(row))) yield;
     }
@@ -210,17 +214,18 @@ export function* measuringState(engine: Engine): Steps<number> {
   return bytes + buffer.rows * REVISION_BYTES;
 }
 
-/** The share of a step that reading this row takes, in small rows. */
+/** Returns the cost of reading a row, where a row of up to ROW_BYTES costs 1. */
 export function costOf([, value]: Row): number {
   return Math.max(1, value.length / ROW_BYTES);
 }
 
 function requireChecksum(buffer: WriteBuffer): void {
-  const { checksum, committedChecksum = checksum } = buffer;
+  const { checksum, committedChecksum } = buffer;
+  if (committedChecksum === undefined) return;
   if (checksum !== committedChecksum) throw new Error(WRONG_CHECKSUM);
 }
 
-/** The record of a version that the index knows. */
+/** Reads the record of a version in the index, through the record cache. */
 export function fetch({ buffer, records }: StoreState, version: Version): StoredKeyValue {
   const cached = records.get(version);
   if (cached !== undefined) return cached;
@@ -229,7 +234,7 @@ export function fetch({ buffer, records }: StoreState, version: Version): Stored
   return kv;
 }
 
-/** The same past the cache. The record shares its memory with others, so it must not be kept for long. */
+/** Like `fetch`, but bypasses the cache. Don't keep the record for long: it may keep a larger buffer alive. */
 export function fetchUncached({ buffer }: StoreState, version: Version): StoredKeyValue {
   return decodeKeyValue(recordOf(buffer, version));
 }
@@ -240,7 +245,10 @@ function recordOf(buffer: WriteBuffer, version: Version): Uint8Array {
   return record;
 }
 
-/** The same without the value, from memory. Undefined for an older version, whose lease only its record has. */
+/**
+ * Builds a version's record without its value, from memory alone. Returns undefined unless it is the key's newest
+ * version, because the lease of an older version is stored only in its record.
+ */
 export function newestKey(state: StoreState, found: Version): StoredKeyValue | undefined {
   if (!state.index.isNewest(found)) return undefined;
   const { key, createRevision, main: modRevision, version } = found;
@@ -248,6 +256,7 @@ export function newestKey(state: StoreState, found: Version): StoredKeyValue | u
   return { key: bytesOf(key), value: NO_BYTES, createRevision, modRevision, version, lease };
 }
 
+/** Reads a number from the "meta" table. It is stored as field 1 of a protobuf message, which is omitted for 0. */
 export function readNumber(rows: EngineReader, name: StoreNumber): number | undefined {
   const record = rows.get("meta", bytesOf(name));
   if (record === undefined) return undefined;

@@ -1,4 +1,8 @@
-// The datastore of a member: a function from a state and a command to the next state, a result and events.
+// The MVCC store of a member: a deterministic state machine that applies commands, and returns results and events.
+//
+// Long operations are generators (`Steps`) that yield every few milliseconds, so that they don't block the event loop.
+// Most have names in -ing: `applying` is the stepwise form of `apply`. lessor.ts defines ordinary leases and key
+// leases.
 
 import { assert, finish, type Steps } from "../../base/index.ts";
 import { type Backup, type BackupTime, backupOf, originBucket } from "./backup.ts";
@@ -58,31 +62,33 @@ export interface OperationCounts {
 
 /** A store whose rows are intact, but whose keys don't fit into the memory that it may use. */
 export interface OversizedStore {
-  /** It needs at most this much. */
+  /** An upper bound of the memory that the store needs. */
   readonly memoryBytes: number;
 }
 
 export interface ApplyingOptions {
   readonly budget?: StepBudget;
-  /** Whether a client waits for the answer. If not, records that only the answer needs aren't read. */
+  /** Whether a client waits for the response. If not, records that only the response needs aren't read. */
   readonly isAnswered?: boolean;
 }
 
 /**
- * What a store is in the middle of. Commands, large commits and the opening of a successor each take several turns.
+ * The operation that a store has in progress. Applying a command, writing a large commit and opening the store of a
+ * received snapshot can each take several iterations of the event loop.
  *
- *   phase        reads of keys see   what must wait
- *   settled      the present         nothing
- *   applying     the state before    the next command, `commit`, `backup`, `hash`, `leasedKeys`
- *   committing   the present         `commit` and `backup`, which would write all remaining rows in one turn
- *   replaced     a refusal           everything: the successor takes over
+ *   phase        reads see                      what must wait
+ *   settled      the current state              nothing
+ *   applying     the state before the command   the next command, `commit`, `backup`, `hash`, `leasedKeys`
+ *   committing   the current state              `commit` and `backup`, which would write all remaining rows at once
+ *   replaced     the error "store-replaced"     everything, until the snapshot's store takes over
  *
  * A command that is applied during a large commit makes the phase "applying".
  */
 export type StorePhase = "settled" | "applying" | "committing" | "replaced";
 
-/** The prefix of values that the layers above keep in the store: alarms, members, … */
+/** The key prefix in the "meta" table for the metadata of other layers, such as alarms and members. */
 const LAYERS_ABOVE = "+";
+/** The end of that prefix's range: the character after "+". */
 const AFTER_LAYERS_ABOVE = ",";
 
 /**
@@ -107,12 +113,12 @@ export class Store {
   private durableBytes = 0;
   private _appliedIndex: number;
   private isApplying = false;
-  /** 0 after opening: a crashed process may have left its last commits in the system's page cache only. */
+  /** Starts at 0, because a crashed process may have left its last commits only in the system's page cache. */
   private _durableAppliedIndex = 0;
 
   /**
-   * Opens the store in `engine`, or creates one in an empty engine. The store must be the engine's only writer.
-   * `state`: from `opening`.
+   * Opens the store in `engine`, or creates a store if the engine is empty. The store must be the engine's only writer.
+   * Only `Store.opening` passes `state`; without it, the constructor reads all rows synchronously.
    */
   constructor(engine: Engine, state = finish(openingState(engine, Number.POSITIVE_INFINITY))) {
     assert(state !== undefined, "without a limit every store fits");
@@ -122,7 +128,10 @@ export class Store {
     this._appliedIndex = readNumber(state.buffer, "consistent_index") ?? 0;
   }
 
-  /** Opens the store in steps of about 1 ms, unless its `memoryBytes` would exceed the limit. May be stopped early. */
+  /**
+   * Opens the store in steps of about 1 ms. Returns an OversizedStore if it would need more than `memoryBytesMax`. The
+   * caller may stop the generator early.
+   */
   static *opening(engine: Engine, memoryBytesMax: number): Steps<Store | OversizedStore> {
     const state = yield* openingState(engine, memoryBytesMax);
     return state === undefined ? { memoryBytes: yield* measuringState(engine) } : new Store(engine, state);
@@ -139,7 +148,7 @@ export class Store {
     return this.state.revision;
   }
 
-  /** Reads below this revision are refused; -1 before the first compaction. */
+  /** Reads below this revision are rejected. It is -1 before the first compaction. */
   get compactRevision(): number {
     return this.state.compactRevision;
   }
@@ -149,7 +158,7 @@ export class Store {
     return this.state.finishedCompactRevision;
   }
 
-  /** The bytes of all keys and values in the engine, regardless of the space that it uses. */
+  /** The logical size of the store: the total length of all rows, excluding the engine's overhead. */
   get sizeBytes(): number {
     return this.state.buffer.sizeBytes;
   }
@@ -167,42 +176,42 @@ export class Store {
     return this.state.index.liveKeys;
   }
 
-  /** Whether a further compaction may free something: there are overwritten versions or deletions, and later revisions. */
+  /** Whether another compaction may free space: old versions or tombstones exist, and so do uncompacted revisions. */
   get isCompactable(): boolean {
     const { buffer, index, revision, compactRevision } = this.state;
     return buffer.keyRows > index.liveKeys && compactRevision < revision;
   }
 
-  /** Rows that wait for `commit`. */
+  /** The number of rows that wait for `commit`. */
   get pendingWrites(): number {
     return this.state.buffer.pendingWrites;
   }
 
-  /** Commits that the engine has made durable since it was opened. */
+  /** The number of commits that the engine has made durable since it was opened. */
   get flushedCommits(): number {
     return this.engine.flushedCommits;
   }
 
-  /** Commits that the engine hasn't made durable yet. It may hold their rows in memory. */
+  /** The number of commits that the engine hasn't made durable yet. It may hold their rows in memory. */
   get unflushedCommits(): number {
     return this.engine.commits - this.engine.flushedCommits;
   }
 
-  /** The log's index at the last `commit`; after opening, the index up to which the engine has applied the log. */
+  /** The applied log index that was saved by the last `commit`, which may have preceded a restart. */
   get appliedIndex(): number {
     return this._appliedIndex;
   }
 
   /**
-   * The engine holds everything up to this index durably, so the log may be compacted up to here. 0 until a commit
-   * since the opening is durable.
+   * The applied index of the last durable commit. The log may be compacted up to this index. It is 0 until the first
+   * commit after opening is durable.
    */
   get durableAppliedIndex(): number {
     this.noteFlushed();
     return this._durableAppliedIndex;
   }
 
-  /** The bytes of the revisions that aren't durable in the engine yet, committed or not. They are in memory. */
+  /** The size of the key records, committed or not, that are held in memory because they are not durable yet. */
   get unflushedBytes(): number {
     this.noteFlushed();
     return this.state.buffer.appendedBytes - this.durableBytes;
@@ -223,7 +232,7 @@ export class Store {
     return this.state.index.count(keyInterval(key, rangeEnd), newest).count;
   }
 
-  /** Reads a small range at once. */
+  /** Reads a range synchronously. Use it only for small ranges. */
   range(request: RangeRequest): StoreRangeResult | Refused {
     return finish(this.ranging(request));
   }
@@ -234,13 +243,13 @@ export class Store {
     return executeRange(this.state, request, { window: this.state, budget: new StepBudget() });
   }
 
-  /** Opens a range of any size, to read it in chunks. It must be released. */
+  /** Opens a cursor that reads a range of any size in chunks. The caller must release the cursor. */
   openRange(request: RangeRequest): RangeCursor | Refused {
     this.operations.ranges++;
     return RangeCursor.open(this.state, request, this.state);
   }
 
-  /** A read-only transaction, which sees one revision. Transactions with writes go through the log. */
+  /** Executes a read-only transaction at a single revision. Transactions with writes must go through the log. */
   *readTxn(request: TxnRequest): Steps<StoreTxnResult | Refused> {
     assert(isReadOnly(request), "a transaction that writes goes through the log");
     const run = { budget: new StepBudget(), answer: new ResponseRecords({ isAnswered: true }) };
@@ -256,7 +265,7 @@ export class Store {
     }
   }
 
-  /** `applying` in one call. Puts bypass the generators, which would take as long as the put itself. */
+  /** Applies a command synchronously. A put bypasses `applying`, whose generators would double its cost. */
   apply(command: Command, options: ApplyingOptions = {}): Applied {
     if (command.type !== "put") return finish(this.applying(command, options));
     const run = this.begin(command, options);
@@ -264,8 +273,8 @@ export class Store {
   }
 
   /**
-   * Applies a command, or refuses it without a change. Between two steps, readers see the store as it was before, and
-   * nothing may be applied, committed or hashed.
+   * Applies a command in steps, or rejects it without a change. Until the last step, readers see the state before the
+   * command, and nothing else may be applied, committed or hashed.
    */
   *applying(command: Command, options: ApplyingOptions = {}): Steps<Applied> {
     const run = this.begin(command, options);
@@ -302,8 +311,11 @@ export class Store {
         return answer(command.type, yield* run.txn.deleteRange(command.request));
       case "txn":
         return answer(command.type, yield* executeTxn(this.state, command, run));
-      case "compact":
-        return startCompaction(this.state, command.revision) ?? { type: command.type, revision: this.state.revision };
+      case "compact": {
+        const refused = startCompaction(this.state, command.revision);
+        if (refused !== undefined) return refused;
+        return { type: command.type, revision: this.state.revision };
+      }
       case "lease-grant":
         return this.grant(command);
       case "lease-revoke":
@@ -325,7 +337,7 @@ export class Store {
     return { type: "lease-grant", revision, id, ttlSeconds };
   }
 
-  /** Deletes all keys of a lease in one revision, in their order. */
+  /** Revokes a lease, and deletes its keys in key order, all in one revision. */
   private *revoke({ id, barMs, timeMs = 0 }: RevokeCommand, { txn }: TxnRun): Steps<CommandResult | Refused> {
     const { lessor, revision } = this.state;
     if (barMs !== undefined) lessor.barred.add(id, { timeMs, barMs });
@@ -339,13 +351,16 @@ export class Store {
   private *expire({ timeMs, countMax, orphans }: ExpireCommand, { txn, budget }: TxnRun): Steps<CommandResult> {
     const { lessor } = this.state;
     const { keyLeases } = lessor;
-    const keyless = orphans.filter((id) => (keyLeases.get(id)?.orphan ?? 0) > 0);
+    const keyless = orphans.filter((id) => {
+      const lease = keyLeases.get(id);
+      return lease !== undefined && lease.orphan > 0;
+    });
     const ended = new Set([...keyLeases.overdueAt(timeMs, countMax), ...keyless]);
     for (const id of ended) {
       yield* txn.deleteAll(lessor.keysOf(id));
       if (budget.spend(COST.changeKey)) yield;
     }
-    // In one step, because readers must find the lease of every key that they still see.
+    // Revoke the leases only in the last step: until then, readers still see the keys and must find their leases.
     for (const id of ended) lessor.revoke(id);
     return { type: "lease-expire", revision: txn.revision, expired: ended.size };
   }
@@ -354,7 +369,7 @@ export class Store {
     return this.state.lessor.keyLeases;
   }
 
-  /** The key leases that the last command has made ordinary, as they were before. */
+  /** The key leases that the last command has converted to ordinary leases, in their state before the conversion. */
   get convertedLeases(): readonly Lease[] {
     return this.state.lessor.converted;
   }
@@ -368,7 +383,7 @@ export class Store {
     return this.state.lessor.size;
   }
 
-  /** See Lessor.ordinary. */
+  /** Yields all leases except key leases. See `Lessor.ordinary` for the order. */
   ordinaryLeases(): Generator<Lease, void, undefined> {
     return this.state.lessor.ordinary();
   }
@@ -381,12 +396,12 @@ export class Store {
     return this.state.lessor.leases();
   }
 
-  /** See Lessor.ids. */
+  /** Returns the ids of all leases. Later changes don't affect the result. */
   leaseIds(): Iterable<LeaseId> {
     return this.state.lessor.ids();
   }
 
-  /** See Lessor.attachments. */
+  /** Returns every key that has a lease, with the lease's id, in key order. Later changes don't affect the result. */
   leasedKeys(): Iterable<readonly [KeyText, LeaseId]> {
     assert(!this.isApplying, "a command is read as a whole");
     return this.state.lessor.attachments();
@@ -397,8 +412,8 @@ export class Store {
   }
 
   /**
-   * The first key of a lease that isn't below `from`. A replaced store doesn't know, and answers as if the lease had
-   * every key.
+   * Returns the lease's lowest key that is greater than or equal to `from`, if there is one. A replaced store no longer
+   * knows its leases, so it reports every key as attached, which is the safe result for permission checks.
    */
   leaseKeyFrom(id: LeaseId, from: KeyInterval["from"]): KeyInterval["from"] | undefined {
     if (this.state.isReplaced) return from < END_OF_KEYS ? from : undefined;
@@ -410,14 +425,14 @@ export class Store {
     return [...this.iterateLeaseKeys(id)];
   }
 
-  /** The same, to be read in steps. Later changes don't affect the result. */
+  /** Like `leaseKeys`, but lazy, so that it can be read in steps. Later changes don't affect the result. */
   iterateLeaseKeys(id: LeaseId): Iterable<Uint8Array> {
     return asBytes(this.state.lessor.keysSeenOf(id));
   }
 
   /**
-   * A compaction deletes its records in the background, in any phase. "held": it waits for a reader of the records that
-   * it would delete next.
+   * The state of the background compaction, which is independent of `phase`. "held" means that the compaction waits for
+   * a read that needs the records that it would delete.
    */
   get compaction(): "done" | "running" | "held" {
     if (this.state.compaction === undefined) return "done";
@@ -425,8 +440,8 @@ export class Store {
   }
 
   /**
-   * Visits at most `chunkSize` keys and deletes at most as many records. True: nothing is left. Results of reads and
-   * hashes don't change.
+   * Performs the next chunk of the compaction: visits at most `chunkSize` keys and deletes at most as many records.
+   * Returns true when the compaction is finished. The deletions do not affect the results of reads and hashes.
    */
   continueCompaction(chunkSize: number): boolean {
     return continueCompaction(this.state, chunkSize, this.operations);
@@ -438,7 +453,7 @@ export class Store {
     return eventsBetween(this.state, bounds);
   }
 
-  /** Until `releaseHistory`, compaction deletes nothing that a reader at `read.at` needs. That must still be there. */
+  /** Protects the history from revision `read.at` on from compaction, until `releaseHistory`. It must still exist. */
   holdHistory(read: { readonly at: number }): void {
     assert(isRetained(this.state, read.at), "history is held before it is compacted");
     this.state.openReads.add(read);
@@ -448,30 +463,33 @@ export class Store {
     this.state.openReads.delete(read);
   }
 
-  /** A part of the history, to read it in steps. */
+  /** Reads one chunk of the history, and returns the position of the next chunk with it. */
   scanHistory(chunk: Parameters<typeof scanHistory>[1]): HistoryChunk {
     assert(isRetained(this.state, chunk.from.main), "history is read where it was not compacted");
     return scanHistory(this.state, chunk);
   }
 
-  /** The version before an event of this store; undefined if there was none, or if it was compacted. */
+  /** Returns the version of the event's key before the event, or undefined if there was none or it was compacted. */
   previousOf(event: KeyEvent): StoredKeyValue | undefined {
     return previousOf(this.state, event);
   }
 
-  /** A value of the layers above. It becomes durable together with the commands around it. */
+  /** Returns a metadata value that another layer has stored with `putMeta`. */
   getMeta(name: string): Uint8Array | undefined {
     return this.state.buffer.get("meta", bytesOf(LAYERS_ABOVE + name));
   }
 
-  /** `name` is ASCII, at most 60 characters. */
+  /**
+   * Stores a metadata value for another layer. It becomes durable atomically with the commands of the same commit.
+   * `name` must be ASCII, and at most 60 characters long.
+   */
   putMeta(name: string, value: Uint8Array): void {
     this.state.buffer.put("meta", bytesOf(LAYERS_ABOVE + name), value);
   }
 
   /**
-   * Removes and commits everything that belongs to a cluster: the values of the layers above, and the applied index.
-   * For a copy that starts a new one.
+   * Prepares a copy of a store for bootstrapping a new cluster: removes the applied index and all `putMeta` values, and
+   * commits.
    */
   forgetCluster(): void {
     const { buffer } = this.state;
@@ -483,8 +501,8 @@ export class Store {
   }
 
   /**
-   * Raises the revision by `by`, and compacts the history up to there. For a copy whose clients may have seen later
-   * revisions than it has: they receive "compacted", instead of missing events until the old revision is reached again.
+   * Raises the revision by `by`, and compacts the history up to the new revision. This is for a restored store whose
+   * clients may have seen later revisions. Their watches then fail with "compacted" instead of silently missing events.
    */
   bumpRevision(by: number): void {
     this.state.revision += by;
@@ -493,13 +511,13 @@ export class Store {
   }
 
   /**
-   * Writes `rowCount` rows of the next commit ahead of it, so that the commit doesn't block the event loop for long. A
-   * crash in between loses nothing: the log still has the commands. That also holds for rows of the command that is
-   * being applied. False: fewer rows can be written ahead.
+   * Writes `rowCount` rows of the next commit to the engine early, so that the commit itself doesn't block the event
+   * loop for long. Returns false, and writes nothing, if fewer rows are available. It may be called while a command is
+   * being applied. After a crash before the commit, these rows are discarded and the log is replayed.
    */
   commitAhead(rowCount: number): boolean {
     const isAhead = this.state.buffer.commitAhead(rowCount);
-    this.isCommitting ||= isAhead;
+    if (isAhead) this.isCommitting = true;
     return isAhead;
   }
 
@@ -523,8 +541,8 @@ export class Store {
   }
 
   /**
-   * The store as of the last `commit`, as a stream for SnapshotLoader, in chunks of about this size. The store may
-   * change meanwhile.
+   * Streams the store as of the last `commit` for a SnapshotLoader, in chunks of about `chunkBytes`. The store may
+   * change while the stream is being read.
    */
   snapshot(chunkBytes = 65_536): Generator<Uint8Array, void, undefined> {
     const keysTo = revisionKey({ main: this.committedRevision + 1, sub: 0 });
@@ -532,8 +550,11 @@ export class Store {
   }
 
   /**
-   * The store as an etcd snapshot file, after `others`: buckets whose names come before "keelson". With `clusterId`, it
-   * records its origin, and `time` if keys expire. Nothing may have changed since the last `commit`, but the store may change meanwhile.
+   * Streams the store as an etcd snapshot file. There must be no uncommitted changes at the time of the call, but the
+   * store may change while the stream is being read.
+   *
+   * `others` are additional buckets, whose names must sort before "keelson". If `clusterId` is given, the file records
+   * it with the revision, and also records `time` if there are key leases.
    */
   backup(others: readonly BucketRows[] = [], clusterId?: bigint, time?: BackupTime): Backup {
     const expiring = this.keyLeases.size > 0 ? time : undefined;
@@ -544,7 +565,8 @@ export class Store {
   }
 
   /**
-   * Another store replaces this one. Frees the memory of keys and leases, even if a slow reader still holds the store.
+   * Marks the store as replaced by a snapshot. Frees the memory of keys and leases, even if a slow reader still holds a
+   * reference to the store.
    */
   replaced(): void {
     this.state.isReplaced = true;
@@ -552,24 +574,27 @@ export class Store {
     this.state.lessor.release();
   }
 
-  /** See HashKv; `revision` 0: now. */
+  /** Computes etcd's HashKV up to `revision`, where 0 means the current revision. */
   hashKv(revision: number): Steps<HashKv | Refused> {
     return hashKv(this.state, revision);
   }
 
-  /** `deferHash`, after the command that is being applied. */
+  /** Waits until no command is being applied, and then calls `deferHash`. */
   *hashing(): Steps<DeferredHash | Refused> {
     while (this.isApplying) yield;
     return this.state.isReplaced ? refuse("store-replaced") : this.deferHash();
   }
 
-  /** Takes the current `hash` without finishing a compaction first. The result stays empty if the store is replaced. */
+  /**
+   * Like `hash`, but does not finish a running compaction first. The hash becomes available when the compaction has
+   * finished, or never if the store is replaced before that.
+   */
   deferHash(): DeferredHash {
     assert(!this.isApplying, "a command is hashed as a whole");
     return deferHash(this.state);
   }
 
-  /** A hash of everything that the log determines; equal on members at the same index. Finishes a compaction first. */
+  /** Finishes any compaction, and returns a hash of all replicated state. It is equal on members at the same index. */
   hash(): number {
     assert(!this.isApplying, "a command is hashed as a whole");
     return hashState(this.state);

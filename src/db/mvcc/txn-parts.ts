@@ -4,7 +4,7 @@ import type { Compare, PutRequest, RequestOp, TxnRequest } from "./requests.ts";
 /** A comparison, or an operation other than a transaction. */
 export type TxnPart = { readonly type: "compare"; readonly request: Compare } | Exclude<RequestOp, { type: "txn" }>;
 
-/** All parts, whatever branches are taken. */
+/** Returns all comparisons and operations of a transaction, from both branches and from nested transactions. */
 export function partsOf(request: TxnRequest): readonly TxnPart[] {
   const parts: TxnPart[] = [];
   addParts(request, parts);
@@ -17,7 +17,7 @@ export function hasTtl(op: RequestOp): boolean {
   return op.type === "put" && op.request.ttlSeconds !== undefined;
 }
 
-/** The puts of an operation, whatever branches are taken. */
+/** Returns every put that an operation may execute. For a transaction, that includes the puts of all branches. */
 export function putsOf(op: RequestOp): readonly PutRequest[] {
   const parts = op.type === "txn" ? partsOf(op.request) : [op];
   return parts.flatMap((part) => (part.type === "put" ? part.request : []));

@@ -1,11 +1,11 @@
-// Transactions, in three passes: choose the branches, check that they can be executed, and execute them. The store has
-// no rollback, so every refusal must be found before the first write. That must not rely on check-request.ts: an entry
-// may have been proposed by a release that checked less.
+// Executes transactions in three passes: choose the branches, check that they can be executed, and execute them. The
+// store has no rollback, so every error must be found before the first write. These checks cannot rely on
+// check-request.ts, because the log entry may have been proposed by an older release that validated less.
 import { assert, type Steps } from "../../base/index.ts";
 import { compareBytes, type KeyText, textOf } from "./bytes.ts";
 import type { Version } from "./key-history.ts";
 import { inRange, type KeyInterval, keyInterval } from "./key-index.ts";
-import { ABSENT } from "./key-value.ts";
+import { ABSENT, compareLeaseIds } from "./key-value.ts";
 import { executeRange, type RevisionWindow } from "./range.ts";
 import {
   type Compare,
@@ -25,14 +25,14 @@ import { COST, type StepBudget } from "./step-budget.ts";
 import { fetch, newestKey, type StoreState } from "./store-state.ts";
 import type { WriteTxn } from "./write-txn.ts";
 
-/** The keys that a comparison visits between two checks of the budget. */
+/** The number of keys that a comparison visits between two checks of the step budget. */
 const COMPARED_MAX = 100;
-/** Keys that are counted at once. */
+/** The number of keys that `visitsTooMany` visits between two checks of the step budget. */
 const VISITED_MAX = 1000;
 
 type Operation = Exclude<RequestOp, { type: "txn" }>;
 
-/** A branch that was chosen, with the choices of the transactions in it. */
+/** The branch that a transaction takes. Each nested transaction is replaced by the branch that it takes. */
 interface Branch {
   readonly succeeded: boolean;
   readonly ops: readonly (Operation | { readonly type: "txn"; readonly branch: Branch })[];
@@ -45,18 +45,19 @@ export interface TxnRun {
   readonly answer: ResponseRecords;
 }
 
-/** The keys that a transaction visits. */
+/** Tracks the keys that a transaction visits, to enforce `visitsMax`. */
 interface Visits {
   readonly max: number;
-  /** The ranges that its comparisons have covered, and the existing keys in them. */
+  /** The key ranges that the comparisons have covered so far. */
   readonly ranges: KeyInterval[];
+  /** The number of keys that have been compared so far. */
   compared: number;
 }
 
 /**
- * Executes `request` within `txn`: all of it, or nothing if it is refused. It is also refused if its comparisons,
- * ranges and deletions visit more than `visitsMax` keys. That depends only on the store and the request, so all members
- * decide the same.
+ * Executes `request` atomically within `run.txn`, or rejects it without a change. Besides etcd's reasons, it is
+ * rejected if its comparisons, ranges and deletions visit more than `visitsMax` keys. That depends only on the store
+ * and the request, so all members reach the same decision.
  */
 export function* executeTxn(
   state: StoreState,
@@ -84,7 +85,9 @@ interface Evaluation {
   readonly visits: Visits;
 }
 
-/** All comparisons, nested ones too, see the state before the transaction. */
+/**
+ * Evaluates the comparisons to choose a branch. All of them, even nested ones, see the state before the transaction.
+ */
 function* choose(state: StoreState, { compare, success, failure }: TxnRequest, by: Evaluation): Steps<Branch> {
   let succeeded = true;
   for (const condition of compare) {
@@ -98,12 +101,14 @@ function* choose(state: StoreState, { compare, success, failure }: TxnRequest, b
   return { succeeded, ops };
 }
 
-/** A condition on a range holds if it does for each of its keys. */
+/** Evaluates one comparison, and records it in `visits`. A comparison on a range must hold for every key in it. */
 function* holds(state: StoreState, compare: Compare, { window, budget, visits }: Evaluation): Steps<boolean> {
   const { from, to } = keyInterval(compare.key, compare.rangeEnd);
-  let [isEmpty, holdsForAll] = [true, true];
-  let end = to;
-  for (let next: KeyText | undefined = from; next !== undefined && holdsForAll && visits.compared <= visits.max; ) {
+  let isEmpty = true;
+  let holdsForAll = true;
+  let end = to; // the end of the visited range, which stops just after the first key that fails
+  let next: KeyText | undefined = from;
+  while (next !== undefined && holdsForAll && visits.compared <= visits.max) {
     next = state.index.visit({ from: next, to }, { at: window.revision, keysMax: COMPARED_MAX }, (version) => {
       if (!holdsForAll) return;
       visits.compared++;
@@ -119,7 +124,10 @@ function* holds(state: StoreState, compare: Compare, { window, budget, visits }:
   return holdsForAll;
 }
 
-/** Negative, zero or positive, as the key's value, revision, … is below, at or above the operand. */
+/**
+ * Compares the key's target field with the operand, and returns a negative number, zero or a positive number. `version`
+ * is undefined if the key does not exist.
+ */
 function difference(state: StoreState, compare: Compare, version: Version | undefined): number {
   switch (compare.target) {
     case "version":
@@ -128,11 +136,14 @@ function difference(state: StoreState, compare: Compare, version: Version | unde
       return (version?.createRevision ?? 0) - compare.operand;
     case "mod":
       return (version?.main ?? 0) - compare.operand;
+    case "value": {
+      const kv = version === undefined ? ABSENT : fetch(state, version);
+      return compareBytes(kv.value, compare.operand);
+    }
     default: {
-      const known = version && compare.target === "lease" ? newestKey(state, version) : undefined;
-      const kv = version === undefined ? ABSENT : (known ?? fetch(state, version));
-      if (compare.target === "value") return compareBytes(kv.value, compare.operand);
-      return kv.lease < compare.operand ? -1 : kv.lease > compare.operand ? 1 : 0;
+      if (version === undefined) return compareLeaseIds(ABSENT.lease, compare.operand);
+      const kv = newestKey(state, version) ?? fetch(state, version);
+      return compareLeaseIds(kv.lease, compare.operand);
     }
   }
 }
@@ -144,8 +155,8 @@ function matches(difference: number, { result }: Compare): boolean {
 }
 
 /**
- * Why a branch can't be executed, found before anything is written. In etcd's order: all its puts first, then all its
- * ranges.
+ * Returns the reason why the operations cannot be executed, if there is one. As in etcd, all puts are checked before
+ * all ranges.
  */
 function check(state: StoreState, ops: readonly Operation[], window: RevisionWindow): Refused | undefined {
   const named = new Set<PutRequest["lease"]>();
@@ -153,18 +164,19 @@ function check(state: StoreState, ops: readonly Operation[], window: RevisionWin
     if (op.type !== "put") continue;
     const refused = checkPut(state, op.request);
     if (refused !== undefined) return refused;
-    // An earlier put may grant the same id.
+    // A put cannot grant a lease id that an earlier put in this transaction uses, and may have granted.
     if (op.request.grantSeconds !== undefined && named.has(op.request.lease)) return refuse("lease-exists");
     named.add(op.request.lease);
   }
   for (const op of ops) {
-    const refused = op.type === "range" ? checkRevision(window, op.request.revision ?? 0) : undefined;
+    if (op.type !== "range") continue;
+    const refused = checkRevision(window, op.request.revision ?? 0);
     if (refused !== undefined) return refused;
   }
   return undefined;
 }
 
-/** The operations of a branch in their order, with those of the transactions in it. */
+/** Flattens a branch and its nested branches into a list of operations, in execution order. */
 function operationsOf({ ops }: Branch, found: Operation[] = []): readonly Operation[] {
   for (const op of ops) {
     if (op.type === "txn") operationsOf(op.branch, found);
@@ -174,8 +186,9 @@ function operationsOf({ ops }: Branch, found: Operation[] = []): readonly Operat
 }
 
 /**
- * Whether the comparisons and these operations cover too many keys. Deleted keys count, because members of earlier
- * releases must decide the same. Compacted ones don't, because members drop them at different times.
+ * Returns whether the comparisons and `ops` together cover more than `visits.max` keys. Deleted keys count, because
+ * earlier releases count them and all members must agree. Compacted keys don't count, because members remove them from
+ * the index at different times.
  */
 function* visitsTooMany(
   state: StoreState,
@@ -183,6 +196,7 @@ function* visitsTooMany(
   { window, budget, visits }: Evaluation,
 ): Steps<boolean> {
   const { index } = state;
+  // There is no need to count if the limit would hold even if every range covered the whole index.
   if ((visits.ranges.length + ops.length) * index.size <= visits.max) return false;
   const read = ops.flatMap((op) => (op.type === "put" ? [] : keyInterval(op.request.key, op.request.rangeEnd)));
   const chunk = { at: window.compactRevision, keysMax: VISITED_MAX };
@@ -200,8 +214,8 @@ function* visitsTooMany(
 }
 
 /**
- * Whether a put would keep the value or lease of a key that an earlier operation has deleted. Releases up to 0.2.0
- * crash at exactly these transactions. Refusing any other one would make their stores differ from ours.
+ * Returns whether a put would keep the value or lease of a key that an earlier operation has deleted. Releases up to
+ * 0.2.0 crash on exactly these transactions. Rejecting any other would make their stores diverge from ours.
  */
 function* keepsDeleted(ops: readonly Operation[], budget: StepBudget): Steps<boolean> {
   const deleted: KeyInterval[] = [];
@@ -212,7 +226,9 @@ function* keepsDeleted(ops: readonly Operation[], budget: StepBudget): Steps<boo
     if (type !== "put" || deleted.length === 0) continue;
     const key = textOf(request.key);
     if (needsExistingKey(request)) {
-      if (deleted.findLastIndex((range) => inRange(range, key)) >= (undone.get(key) ?? 0)) return true;
+      const lastDeletion = deleted.findLastIndex((range) => inRange(range, key));
+      const isDeleted = lastDeletion >= (undone.get(key) ?? 0);
+      if (isDeleted) return true;
       if (budget.spend(deleted.length * COST.visitKey)) yield;
     }
     undone.set(key, deleted.length);
@@ -226,7 +242,10 @@ function checkPut({ index, lessor, revision }: StoreState, request: PutRequest):
   return lessor.refusalOf(request);
 }
 
-/** Unlike a standalone range, one in a transaction treats only 0 as "now". A negative revision counts as compacted. */
+/**
+ * Checks the revision of a range in a transaction. Unlike in a standalone range, only 0 means the current revision: a
+ * negative revision is compared with the compaction revision like any other.
+ */
 function checkRevision({ revision, compactRevision }: RevisionWindow, asked: number): Refused | undefined {
   if (asked === 0) return undefined;
   if (asked > revision) return refuse("future-revision");
@@ -245,10 +264,11 @@ function* execute(
       const response = yield* execute(state, op.branch, { run, compactRevision });
       if (isRefused(response)) return response;
       responses.push({ type: op.type, response });
-    } else if (op.type === "put") responses.push({ type: op.type, response: requireAccepted(txn.put(op.request)) });
-    else if (op.type === "delete-range")
+    } else if (op.type === "put") {
+      responses.push({ type: op.type, response: requireAccepted(txn.put(op.request)) });
+    } else if (op.type === "delete-range") {
       responses.push({ type: op.type, response: yield* txn.deleteRange(op.request) });
-    else if (answer.areWanted) {
+    } else if (answer.areWanted) {
       const window = { revision: txn.revision, compactRevision };
       const response = yield* executeRange(state, op.request, { window, budget, answer });
       if (isRefused(response) && response.refused === "store-replaced") return response;

@@ -1,6 +1,6 @@
 // A write transaction: the changes of one revision, which become visible together.
 import { addToCounter, assert, encodeText, type Steps } from "../../base/index.ts";
-import { bytesOf, type KeyText, NO_BYTES, textOf } from "./bytes.ts";
+import { bytesOf, type KeyText, textOf } from "./bytes.ts";
 import { keyInterval } from "./key-index.ts";
 import { ABSENT, lengthOfKeyValue, type StoredKeyValue } from "./key-value.ts";
 import {
@@ -20,9 +20,9 @@ import { revisionKey } from "./revision.ts";
 import { COST, type StepBudget } from "./step-budget.ts";
 import { fetch, type StoreState } from "./store-state.ts";
 
-/** A larger revision keeps no events: watchers read them from the history. */
+/** A transaction with more changes than this keeps no events in memory. Watchers read them from the history instead. */
 export const EVENTS_MAX = 1000;
-/** Keys that `deleteRange` finds at a time. */
+/** The number of keys that `deleteRange` looks up at a time. */
 const DOOMED_MAX = 200;
 
 /** The changes of one command, made in steps. Readers see none of them until `finish`, which must always be called. */
@@ -49,7 +49,7 @@ export class WriteTxn {
     this.next = state.revision + 1;
   }
 
-  /** What reads within the transaction see: the next revision, as soon as something has changed. */
+  /** The revision that reads within the transaction see. It advances with the transaction's first change. */
   get revision(): number {
     return this.changes > 0 ? this.next : this.next - 1;
   }
@@ -59,7 +59,8 @@ export class WriteTxn {
   }
 
   /**
-   * Refused, without a change, if it can't have its lease, or if there is no key whose value or lease could be kept.
+   * Puts a key, and grants its lease if the request has a TTL. The put is rejected without a change if its lease id is
+   * not acceptable (`Lessor.refusalOf`), or if it has `ignoreValue` or `ignoreLease` and the key does not exist.
    */
   put(request: PutRequest): StorePutResult | Refused {
     const { index, lessor } = this.state;
@@ -67,21 +68,25 @@ export class WriteTxn {
     const prevKv = request.prevKv === true && this.answer.areWanted;
     const key = textOf(request.key);
     const before = index.at(key, this.next);
-    // Here the lease is checked first; in a transaction's checks the key is.
+    // A standalone put reports a lease error before a missing key. In a transaction (txn.ts), the order is reversed.
     const refused = lessor.refusalOf(request);
     if (refused !== undefined) return refused;
     if ((ignoreValue || ignoreLease) && before === undefined) return refuse("key-not-found");
-    const previous =
-      before !== undefined && (ignoreValue || ignoreLease || prevKv) ? fetch(this.state, before) : undefined;
+    const needsPrevious = ignoreValue || ignoreLease || prevKv;
+    const previous = needsPrevious && before !== undefined ? fetch(this.state, before) : undefined;
     if (prevKv && previous !== undefined) this.answer.note(previous);
-    let lease = (ignoreLease ? previous?.lease : request.lease) ?? 0n;
+    const value = ignoreValue && previous !== undefined ? previous.value : request.value;
+    let lease = ignoreLease && previous !== undefined ? previous.lease : id;
     const grants = id !== 0n && grantSeconds !== undefined;
-    if (grants) lessor.grantToPut(id, grantSeconds);
-    else if (id !== 0n && ttlSeconds !== undefined && lessor.lookup(id) === undefined)
-      lease = lessor.grantToKey(key, { id, ttlSeconds, deadlineMs: this.timeMs + 1000 * ttlSeconds }, request);
+    if (grants) {
+      lessor.grantToPut(id, grantSeconds);
+    } else if (id !== 0n && ttlSeconds !== undefined && lessor.lookup(id) === undefined) {
+      const deadlineMs = this.timeMs + 1000 * ttlSeconds;
+      lease = lessor.grantToKey(key, { id, ttlSeconds, deadlineMs }, request);
+    }
     this.change("put", key, {
       key: request.key,
-      value: (ignoreValue ? previous?.value : request.value) ?? NO_BYTES,
+      value,
       createRevision: before?.createRevision ?? this.next,
       modRevision: this.next,
       version: (before?.version ?? 0) + 1,
@@ -92,15 +97,18 @@ export class WriteTxn {
     return grants ? { ...result, grantedSeconds: grantSeconds } : result;
   }
 
-  /** A put of the sum. Refused, without a change, if there is no exact sum. */
+  /**
+   * Adds `delta` to the counter in a key, and creates the key if necessary. The increment is rejected without a change
+   * if the value is not a counter or the sum overflows.
+   */
   increment({ key, delta, expiry }: IncrementRequest): StoreIncrementResult | Refused {
     const { index, lessor } = this.state;
     const text = textOf(key);
     const before = index.at(text, this.next);
-    const previous = before && fetch(this.state, before);
+    const previous = before === undefined ? undefined : fetch(this.state, before);
     const value = addToCounter(previous?.value, delta);
     if (typeof value === "string") return refuse(value);
-    // The put would attach the key to that lease, for which the user may have no permission.
+    // If the id is in use, the put would attach the key to an existing lease, for which the user may lack permission.
     if (previous === undefined && expiry !== undefined && lessor.lookup(expiry.lease) !== undefined)
       return refuse("lease-exists");
     const leasing = previous === undefined ? expiry : { lease: previous.lease };
@@ -126,23 +134,28 @@ export class WriteTxn {
     return { revision: this.revision, deleted: this.deletes - before, prevKvs };
   }
 
-  /** Deletes existing keys, and adds their versions to `prevKvs`. */
+  /**
+   * Deletes `keys`, which must exist. If `prevKvs` is given, adds their last records to it, up to the response limit.
+   */
   *deleteAll(keys: Iterable<KeyText>, prevKvs?: StoredKeyValue[]): Steps<void> {
     for (const key of keys) {
-      const before = prevKvs && this.answer.areWanted ? this.state.index.at(key, this.next) : undefined;
-      const previous = before && fetch(this.state, before);
-      if (previous !== undefined) {
-        prevKvs?.push(previous);
+      const wantsPrevious = prevKvs !== undefined && this.answer.areWanted;
+      const before = wantsPrevious ? this.state.index.at(key, this.next) : undefined;
+      let readBytes = 0;
+      if (wantsPrevious && before !== undefined) {
+        const previous = fetch(this.state, before);
+        prevKvs.push(previous);
         this.answer.note(previous);
+        readBytes = previous.value.length;
       }
       this.change("delete", key, { ...ABSENT, key: bytesOf(key) });
-      const readBytes = previous?.value.length ?? 0;
       if (this.budget.spend(COST.changeKey + (readBytes / 1024) * COST.perKilobyte)) yield;
     }
   }
 
   /**
-   * Makes the changes visible as the next revision, and returns them in order; none if there are more than EVENTS_MAX.
+   * Makes the changes visible as the next revision, and returns their events in order. Returns no events if there are
+   * more than EVENTS_MAX.
    */
   finish(): readonly KeyEvent[] {
     if (this.changes > 0) this.state.revision = this.next;
@@ -155,10 +168,15 @@ export class WriteTxn {
     assert(this.state.revision < this.next, "a finished transaction changes nothing");
     const revision = { main: this.next, sub: this.changes };
     buffer.append(revisionKey(revision, type === "put" ? "put" : "tombstone"), kv);
-    if (type === "delete") index.tombstone(key, revision);
-    lessor.attach(type === "put" ? index.put(key, revision, lengthOfKeyValue(kv)) : key, kv.lease);
-    if (type === "put") this.puts++;
-    else this.deletes++;
+    if (type === "put") {
+      const internedKey = index.put(key, revision, lengthOfKeyValue(kv));
+      lessor.attach(internedKey, kv.lease);
+      this.puts++;
+    } else {
+      index.tombstone(key, revision);
+      lessor.attach(key, 0n); // detaches the key from its lease
+      this.deletes++;
+    }
     if (this.changes <= EVENTS_MAX)
       this.events.push({ type, kv: type === "put" ? kv : { ...kv, modRevision: this.next } });
     else if (this.events.length > 0) this.events = [];

@@ -31,7 +31,7 @@ export const commandBugs: readonly PlantedBug[] = [
       kind: "S",
       ceiling: 200,
     },
-    ["db/mvcc/write-txn.ts", "(ignoreLease ? previous?.lease : request.lease) ?? 0n", "request.lease ?? 0n"],
+    ["db/mvcc/write-txn.ts", "ignoreLease && previous !== undefined ? previous.lease : id", "request.lease ?? 0n"],
   ),
   memberBug(
     {
@@ -43,7 +43,7 @@ export const commandBugs: readonly PlantedBug[] = [
     },
     [
       "db/mvcc/write-txn.ts",
-      "(ignoreLease ? previous?.lease : request.lease) ?? 0n",
+      "ignoreLease && previous !== undefined ? previous.lease : id",
       "request.lease || lessor.leaseOf(key)",
     ],
   ),

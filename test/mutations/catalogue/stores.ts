@@ -58,7 +58,7 @@ export const storeBugs: readonly PlantedBug[] = [
     },
     [
       "db/mvcc/lessor.ts",
-      "return this.leasesById.get(id)?.keys.clone().keys() ?? this.keysOfKeyLease(id);",
+      "return held === undefined ? this.keysOfKeyLease(id) : held.keys.clone().keys();",
       "return [...this.attached].filter((key) => this.leaseOf(key) === id);",
     ],
     ["db/mvcc/lessor.ts", "export class Lessor {", "export class Lessor {\n  attached = new Set();"],

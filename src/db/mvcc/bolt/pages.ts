@@ -4,12 +4,13 @@ import type { Row } from "../storage/engine.ts";
 
 export const PAGE_BYTES = 4096;
 export const PAGE_HEAD_BYTES = 16;
-/** The size of an element. A page begins with one per row, which holds the row's offset and lengths. */
+/** The size of an element, which holds a row's offset and lengths. One element per row follows the page header. */
 export const ELEMENT_BYTES = 16;
 /** The size of a bucket's value: its root page, and an unused sequence number. */
 export const BUCKET_BYTES = 16;
 export const META_BYTES = 64;
 
+/** The page types, as stored in the flags of the page header. */
 export const BRANCH = 1;
 export const LEAF = 2;
 const META = 4;
@@ -24,7 +25,7 @@ const NO_FREE_LIST = 0xffff_ffff_ffff_ffffn;
 const FNV_OFFSET = 0xcbf29ce484222325n;
 const FNV_PRIME = 0x100000001b3n;
 
-/** A row of a branch page: the first key below a page, and that page. */
+/** An entry of a branch page: the first key in a child's subtree, and the child's page number. */
 export interface Child {
   readonly key: Uint8Array;
   readonly page: number;
@@ -36,7 +37,7 @@ export interface Bucket {
   readonly root: number;
 }
 
-/** One of the two meta pages at the beginning of the file. Both point to the root. */
+/** Encodes one of the two meta pages at the start of a file of `pages` pages. Both point to the same root page. */
 export function metaPage(
   number: 0 | 1,
   { root, pages }: { readonly root: number; readonly pages: number },
@@ -61,12 +62,12 @@ export function metaChecksum(meta: Uint8Array): bigint {
   return hash;
 }
 
-/** A leaf, over as many pages as its rows need. */
+/** Encodes a leaf page, with as many overflow pages as its rows need. */
 export function leafPage(number: number, rows: readonly Row[]): Uint8Array {
   return rowsPage(number, rows, 0);
 }
 
-/** The leaf that names the buckets, which are in the order of their names. */
+/** Encodes the root leaf, which maps each bucket's name to its root page. `buckets` must be sorted by name. */
 export function bucketsPage(number: number, buckets: readonly Bucket[]): Uint8Array {
   const rows = buckets.map(({ name, root }): Row => {
     const value = new Uint8Array(BUCKET_BYTES);
@@ -120,6 +121,9 @@ function pagesOf(bytes: number): number {
   return Math.ceil(bytes / PAGE_BYTES);
 }
 
+/**
+ * Allocates a page with its overflow pages, and writes the header: page number, type, element count, overflow count.
+ */
 function startPage(
   number: number,
   { flags, count, pages }: { readonly flags: number; readonly count: number; readonly pages: number },

@@ -23,7 +23,7 @@ export class BoltError extends Error {
   override readonly name = "BoltError";
 }
 
-/** Deeper than any real tree. It stops a cycle of pages in a damaged file. */
+/** A limit above the depth of any real tree. It stops the recursion if the pages of a corrupt file form a cycle. */
 const DEPTH_MAX = 32;
 const PAGE_BYTES_MIN = 512;
 const PAGE_BYTES_MAX = 65_536;
@@ -34,7 +34,7 @@ interface Meta {
   readonly transaction: bigint;
 }
 
-/** One open file. All methods throw BoltError on damage. */
+/** An open bbolt file. The constructor and all methods throw BoltError if the file is corrupt. */
 export class BoltFile {
   private readonly read: ReadFile;
   private readonly meta: Meta;
@@ -50,13 +50,14 @@ export class BoltFile {
     for (const { flags, key, value } of this.elements(this.page(this.meta.root), 0)) {
       if ((flags & IS_BUCKET) === 0 || compareBytes(key, name) !== 0) continue;
       const root = numberAt(value, 0);
-      // A small bucket has no page of its own: its only leaf follows.
+      // Root page 0 marks an inline bucket, whose only leaf follows the bucket header in the value.
       const page = root === 0 ? value.subarray(BUCKET_BYTES) : this.page(root);
       for (const row of this.elements(page, 0)) yield [row.key, row.value];
       return;
     }
   }
 
+  /** Reads a page with its overflow pages. pages.ts shows the layout of the fields. */
   private page(number: number): Uint8Array {
     const { pageBytes } = this.meta;
     const first = this.read(number * pageBytes, pageBytes);
@@ -65,10 +66,12 @@ export class BoltFile {
     return more === 0 ? first : this.read(number * pageBytes, (more + 1) * pageBytes);
   }
 
+  /** Yields the leaf elements of the subtree at `page`, in key order. */
   private *elements(page: Uint8Array, depth: number): Generator<Element, void, undefined> {
     if (page.length < PAGE_HEAD_BYTES || depth > DEPTH_MAX) throw new BoltError("the tree of pages is damaged");
     const fields = viewOf(page);
-    const [flags, count] = [fields.getUint16(8, true), fields.getUint16(10, true)];
+    const flags = fields.getUint16(8, true);
+    const count = fields.getUint16(10, true);
     if (flags !== LEAF && flags !== BRANCH) throw new BoltError(`a page of the tree is of type ${flags}`);
     for (let index = 0; index < count; index++) {
       const at = PAGE_HEAD_BYTES + index * ELEMENT_BYTES;

@@ -20,14 +20,14 @@ import {
 /** The minimum size of a full leaf. It spans many pages, so that rounding up wastes little. */
 const LEAF_BYTES = 65_536;
 /**
- * A full leaf is also this many times as long as its first key. Branches repeat that key, so they stay small in
- * comparison.
+ * A full leaf must also be at least this many times as long as its first key. Branch pages repeat that key, so this
+ * keeps the branches small compared with the leaves.
  */
 const LEAF_KEYS = 64;
 const META_PAGES = 2;
 /** With keys up to this length, a branch fits one page. Only names of users and roles can be longer. */
 const SHORT_KEY_BYTES = 64;
-/** With fewer children per branch, a level could be as long as the one below it. */
+/** The minimum number of children of a full branch. It ensures that each level is smaller than the level below. */
 const CHILDREN_MIN = 2;
 
 /** A bucket that is to be written; the rows are in the byte order of their keys. */
@@ -72,20 +72,24 @@ export function* writeBolt(
   yield bucketsPage(last, written);
 }
 
-/** The leaves of a tree from page `next` on, then the branches above them, level by level up to the root. */
+/**
+ * Yields the pages of one bucket, numbered from `next`: first the leaves, then each level of branches up to the root.
+ * Returns the root's page number and the next unused page number.
+ */
 function* writeTree(
   rows: Iterable<Row>,
   next: number,
 ): Generator<Uint8Array, { readonly root: number; readonly next: number }, undefined> {
-  let [level, free] = [[] as Child[], next];
+  let level: Child[] = [];
+  let free = next;
   for (const leaf of runs(rows, rowBytes, isLeafFull)) {
-    // A copy: the row's key would keep the memory of its neighbours alive until the end, half of the store in all.
-    level.push({ key: new Uint8Array(leaf[0]?.[0] ?? []), page: free });
+    // Copy the key, because it shares a buffer with other rows. Keeping those buffers would retain half of the store.
+    level.push({ key: new Uint8Array(firstKeyOf(leaf)), page: free });
     const page = leafPage(free, leaf);
     free += page.length / PAGE_BYTES;
     yield page;
   }
-  // The row that fills a branch is part of it, and should still fit. With a long key the branch takes more pages.
+  // A branch counts as full while one more short key still fits into its page. A longer key may need overflow pages.
   const bytesMin = PAGE_BYTES - PAGE_HEAD_BYTES - ELEMENT_BYTES - SHORT_KEY_BYTES;
   while (level.length > 1) {
     const above: Child[] = [];
@@ -101,23 +105,33 @@ function* writeTree(
   return { root: level[0]?.page ?? next, next: free };
 }
 
-function isLeafFull([first]: readonly Row[], bytes: number): boolean {
-  return bytes >= LEAF_BYTES && bytes >= LEAF_KEYS * (first?.[0].length ?? 0);
+function isLeafFull(rows: readonly Row[], bytes: number): boolean {
+  return bytes >= LEAF_BYTES && bytes >= LEAF_KEYS * firstKeyOf(rows).length;
 }
 
-/** The items in runs that end as soon as they are full; at least one run, which may be empty. */
+function firstKeyOf([first]: readonly Row[]): Uint8Array {
+  if (first === undefined) return new Uint8Array(0);
+  const [key] = first;
+  return key;
+}
+
+/** Splits `items` into consecutive groups, each of which ends as soon as it `isFull`. No items give one empty group. */
 function* runs<Item>(
   items: Iterable<Item>,
   bytesOf: (item: Item) => number,
   isFull: (run: readonly Item[], bytes: number) => boolean,
 ): Generator<readonly Item[], void, undefined> {
-  let [run, bytes, count] = [[] as Item[], 0, 0];
+  let run: Item[] = [];
+  let bytes = 0;
+  let count = 0;
   for (const item of items) {
     run.push(item);
     bytes += bytesOf(item);
     if (!isFull(run, bytes)) continue;
     yield run;
-    [run, bytes, count] = [[], 0, count + 1];
+    run = [];
+    bytes = 0;
+    count++;
   }
   if (run.length > 0 || count === 0) yield run;
 }

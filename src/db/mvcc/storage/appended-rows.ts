@@ -3,32 +3,35 @@
 // Problem: a row waits for up to a second, so it survives collections of V8's young generation. As a Write with two
 // byte arrays, it would be three objects that the collector copies twice, and then moves to the old space.
 //
-// Idea: a waiting row is only a place in a shared buffer. Its objects are created when it is read or committed.
+// Idea: store a waiting row only as an offset and two lengths in a shared buffer. Its objects are created when it is
+// read or committed.
 import { MessageWriter, partitionPoint, Slab } from "../../../base/index.ts";
 import { compareBytes } from "../bytes.ts";
 import { lengthOfKeyValue, type StoredKeyValue, writeKeyValue } from "../key-value.ts";
 import type { Bounds, Write } from "./engine.ts";
 
-/** The place of a row: its offset in its buffer, the length of its key, and that of the record behind the key. */
+/**
+ * WIDTH numbers locate a row: its offset in its buffer, the key's length, and the length of the record after the key.
+ */
 const OFFSET = 0;
 const KEY_BYTES = 1;
 const RECORD_BYTES = 2;
 const WIDTH = 3;
 
-/** Rows are dropped when they are committed. */
+/** Allocates rows from shared buffers, which can be garbage-collected once their rows are committed. */
 const slab = new Slab();
 
 export class AppendedRows {
   /** For each row, the buffer that holds it. */
   private buffers: ArrayBufferLike[] = [];
-  /** For each row, WIDTH numbers. */
+  /** The locations of all rows, as WIDTH consecutive numbers per row. */
   private places: number[] = [];
 
   get length(): number {
     return this.buffers.length;
   }
 
-  /** Adds a row with a key above all others. Returns its bytes: the key, followed by the record. */
+  /** Appends a row, whose key must sort after all existing keys. Returns its bytes: the key, followed by the record. */
   add(key: Uint8Array, kv: StoredKeyValue): Uint8Array {
     const recordBytes = lengthOfKeyValue(kv);
     const row = slab.allocate(key.length + recordBytes);

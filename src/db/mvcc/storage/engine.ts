@@ -1,14 +1,16 @@
-// The port to the storage engine: sorted tables of byte strings, changed by atomic commits that become durable in
-// order, later.
+// The interface of the storage engine: sorted tables of byte strings that are changed by atomic commits. Commits become
+// durable asynchronously, in order.
 
-/** The tables of a store: every version of every key, the leases, and single values. */
+/**
+ * The tables of a store: "key" has every version of every key, "lease" the leases, and "meta" named metadata values.
+ */
 export type Table = "key" | "lease" | "meta";
 
 export const TABLES: readonly Table[] = ["key", "lease", "meta"];
 
 export type Row = readonly [key: Uint8Array, value: Uint8Array];
 
-/** From `from` (included; the beginning if left out) to `to` (excluded; the end if left out). */
+/** The keys from `from` (included) to `to` (excluded). An omitted bound means no limit. */
 export interface Bounds {
   readonly from?: Uint8Array;
   readonly to?: Uint8Array;

@@ -18,7 +18,7 @@ type Tables = Readonly<Record<Table, SortedMap<Uint8Array, Uint8Array>>>;
 /** An engine in memory. Nothing is durable until `flush` is called. */
 export class MemoryEngine implements Engine {
   private readonly tables: Tables;
-  /** The states that a crash may leave: the last flushed one, then one per commit since. */
+  /** The states that a crash may leave: the last flushed state, followed by the state after each unflushed commit. */
   private survivable: Tables[];
   private _commits = 0;
   private _flushedCommits = 0;

@@ -1,17 +1,18 @@
-// A cache of recent records, decoded. Reading one from the engine takes ten times as long: without the cache, that is
-// half the time of a large range.
+// A cache of recently read records, in decoded form. Reading a record from the engine takes ten times as long as a
+// cache hit, and would account for half the time of a large range read.
 import type { StoredKeyValue } from "../key-value.ts";
 import type { Revision } from "../revision.ts";
 
 /** Estimated memory of a record besides its key and value. */
 const OVERHEAD_BYTES = 200;
 const BYTES_MAX = 16_777_216;
-/** Changes of one transaction that are cached; later ones aren't. */
+/** Only sub revisions below this limit are cached, so that `main * SUBS_MAX + sub` is a unique cache key. */
 const SUBS_MAX = 4096;
 
 /**
- * Two generations. A record found in the old one moves to the young one; when that is half the size of the cache, it
- * becomes the old one. Records never change, so the cache needs no invalidation.
+ * Approximates an LRU cache with two generations. New records, and hits in the old generation, are added to the young
+ * generation. When that exceeds half of `bytesMax`, it replaces the old generation. Records never change, so the cache
+ * needs no invalidation.
  */
 export class RecordCache {
   private readonly bytesMax: number;
@@ -35,7 +36,7 @@ export class RecordCache {
 
   set({ main, sub }: Revision, record: StoredKeyValue): void {
     const number = main * SUBS_MAX + sub;
-    // A restore may bump the revision so far that two records would share a number.
+    // A restore may bump the revision so far that the cache key is no longer exact, and two records would collide.
     if (sub < SUBS_MAX && Number.isSafeInteger(number)) this.keep(number, record);
   }
 

@@ -1,4 +1,4 @@
-// Sorted lists of writes to one table: searching them, and overlaying them on the rows below.
+// Functions for a list of writes to one table, sorted by key: binary search, and merging the writes with existing rows.
 import { compareBytes } from "../bytes.ts";
 import type { Bounds, Row, Write } from "./engine.ts";
 
@@ -8,19 +8,20 @@ export function findWrite(writes: readonly Write[], key: Uint8Array): Write | un
   return found !== undefined && compareBytes(found.key, key) === 0 ? found : undefined;
 }
 
-/** The rows within `bounds`, as they are after the writes. The result is lazy. */
+/** Lazily applies the writes that lie within `bounds` to `rows`, which must already be limited to those bounds. */
 export function rowsWithin(rows: Iterable<Row>, writes: readonly Write[], { from, to }: Bounds): Iterable<Row> {
   const first = from === undefined ? 0 : lowerBound(writes, from);
   const end = to === undefined ? writes.length : lowerBound(writes, to);
   return first < end ? rowsAfter(rows, between(writes, first, end)) : rows;
 }
 
-/** Rows as they are after the writes. */
+/** Merges sorted rows with sorted writes. A write inserts, replaces or deletes the row with its key. */
 export function* rowsAfter(rows: Iterable<Row>, writes: Iterable<Write>): Generator<Row, void, undefined> {
   const upper = writes[Symbol.iterator]();
   let write = upper.next();
   for (const row of rows) {
     let isCovered = false;
+    // Emit the writes up to and including this row's key.
     for (; write.done !== true && !isCovered; write = upper.next()) {
       const { key, value } = write.value;
       const order = compareBytes(key, row[0]);

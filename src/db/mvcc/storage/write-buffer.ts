@@ -11,32 +11,32 @@ type Pending = SortedMap<Uint8Array, Write>;
 
 /** The row of the table "meta" that holds the checksum of all others. */
 const CHECKSUM_KEY = bytesOf("checksum");
-/** The summaries of up to so many large versions stay in memory: about 2 MiB. */
+/** The limits of `largeVersions`: the minimum row size, and the maximum number of entries (about 2 MiB of memory). */
 const LARGE = { bytesMin: 16 * 1024, rowsMax: 20_000 };
 
-/** What a row adds to the totals. */
+/** A row's contribution to the store's total size and checksum. */
 interface RowSummary {
   readonly bytes: number;
   readonly checksum: number;
 }
 
-/** Collects writes for one large commit. Acknowledgements wait for the log, not for the engine. */
+/** Batches writes into one large commit. Clients don't wait for that commit, because the log makes writes durable. */
 export class WriteBuffer implements EngineReader {
   private readonly engine: Engine;
-  /** New rows of "key". They come in order, so they need no tree. */
+  /** The new rows of the "key" table. They arrive in revision order, so they need no tree. */
   private readonly appended = new AppendedRows();
   /**
-   * The number of those that were committed ahead. They are dropped once they are half of all, so that a chunk
-   * doesn't shift all other rows.
+   * The number of leading rows in `appended` that `commitAhead` has already written. They are removed only when they
+   * make up half of the list, because each removal copies all remaining rows.
    */
   private ahead = 0;
-  /** All other writes, on top of those. */
+  /** All other buffered writes. They take precedence over `appended`. */
   private readonly pending: Readonly<Record<Table, Pending>> = {
     key: sortedByBytes(),
     lease: sortedByBytes(),
     meta: sortedByBytes(),
   };
-  /** With its summary, a compaction removes a row of "key" without reading it. */
+  /** The summaries of large rows of the "key" table, so that compaction can remove those rows without reading them. */
   private readonly largeVersions = new Map<KeyText, RowSummary>();
   private _sizeBytes = 0;
   private _appendedBytes = 0;
@@ -44,12 +44,12 @@ export class WriteBuffer implements EngineReader {
   private _keyRows = 0;
   private _checksum = 0;
 
-  /** `engine` is empty, or each of its rows is passed to `restored` first. */
+  /** If `engine` is not empty, pass each of its rows to `restored` before using the buffer. */
   constructor(engine: Engine) {
     this.engine = engine;
   }
 
-  /** Counts a row that the engine holds. */
+  /** Adds a row that is already in the engine to the size, row count and checksum. */
   restored(table: Table, [key, value]: Row): void {
     this.count(table, key, summaryOf(table, key, value), 1);
   }
@@ -73,12 +73,11 @@ export class WriteBuffer implements EngineReader {
     return checksum >>> 0;
   }
 
-  /** `checksum` at the last commit; undefined in a new store, and in one of format version 1. */
+  /** The value of `checksum` at the last commit. Undefined in a new store, and in a store of format version 1. */
   get committedChecksum(): number | undefined {
     const value = this.engine.get("meta", CHECKSUM_KEY);
-    return value === undefined || value.length !== 4
-      ? undefined
-      : new DataView(value.buffer, value.byteOffset).getUint32(0);
+    if (value === undefined || value.length !== 4) return undefined;
+    return new DataView(value.buffer, value.byteOffset).getUint32(0);
   }
 
   /** The bytes of all keys and values, uncommitted ones included. */
@@ -110,7 +109,8 @@ export class WriteBuffer implements EngineReader {
   get(table: Table, key: Uint8Array): Uint8Array | undefined {
     const write = this.pending[table].get(key);
     if (write !== undefined) return write.value;
-    return (table === "key" ? this.appended.get(key) : undefined) ?? this.engine.get(table, key);
+    const appended = table === "key" ? this.appended.get(key) : undefined;
+    return appended ?? this.engine.get(table, key);
   }
 
   range(table: Table, bounds: Bounds): Iterable<Row> {
@@ -124,7 +124,7 @@ export class WriteBuffer implements EngineReader {
     this.change({ table, key, value }, this.get(table, key));
   }
 
-  /** A put or a removal whose caller knows the row's present value, which saves reading it. */
+  /** Buffers a put or a removal without reading the row. `before` is its current value, or undefined for a new row. */
   change(write: Write, before: Uint8Array | undefined): void {
     const { table, key, value } = write;
     if (before !== undefined) this.count(table, key, summaryOf(table, key, before), -1);
@@ -132,7 +132,7 @@ export class WriteBuffer implements EngineReader {
     this.pending[table].set(key, write);
   }
 
-  /** Adds a row to "key", with a key above all others there. */
+  /** Adds a row to the "key" table. Its key must sort after all existing keys. */
   append(key: Uint8Array, kv: StoredKeyValue): void {
     const row = this.appended.add(key, kv);
     this._appendedBytes += row.length;
@@ -141,18 +141,16 @@ export class WriteBuffer implements EngineReader {
   }
 
   remove(table: Table, key: Uint8Array): void {
-    const known = table === "key" && this.largeVersions.size > 0 ? this.largeVersions.get(textOf(key)) : undefined;
-    const value = known === undefined ? this.get(table, key) : undefined;
-    const removed = known ?? (value && summaryOf(table, key, value));
+    const removed = this.currentSummary(table, key);
     if (removed === undefined) return;
     this.count(table, key, removed, -1);
     this.pending[table].set(key, { table, key, value: undefined });
   }
 
   /**
-   * Commits the next `rowCount` appended rows early, so that the final commit is small. They are above the engine's
-   * stored revision, so a restart discards them unless that commit followed (see openingState). False: there are fewer
-   * rows.
+   * Commits the next `rowCount` appended rows early, so that the final commit is small. Returns false, and commits
+   * nothing, if fewer rows are waiting. The rows are above the revision stored in the engine, so `openingState`
+   * discards them if the process crashes before the final commit.
    */
   commitAhead(rowCount: number): boolean {
     const end = this.ahead + rowCount;
@@ -176,6 +174,17 @@ export class WriteBuffer implements EngineReader {
     this.engine.commit(writes);
   }
 
+  /** Returns the summary of a row, or undefined if the row does not exist. */
+  private currentSummary(table: Table, key: Uint8Array): RowSummary | undefined {
+    if (table === "key" && this.largeVersions.size > 0) {
+      const cached = this.largeVersions.get(textOf(key));
+      if (cached !== undefined) return cached;
+    }
+    const value = this.get(table, key);
+    return value === undefined ? undefined : summaryOf(table, key, value);
+  }
+
+  /** Adds a row to the totals (`sign` 1), or subtracts it (`sign` -1). */
   private count(table: Table, key: Uint8Array, row: RowSummary, sign: 1 | -1): void {
     this._sizeBytes += sign * row.bytes;
     this._rows += sign;
@@ -201,7 +210,7 @@ function summaryOf(table: Table, key: Uint8Array, value: Uint8Array): RowSummary
   return { bytes: key.length + value.length, checksum: checksumOf(table, key, value) };
 }
 
-/** The CRC of the key followed by the value; it begins with the table's number. 0 for the row that holds the sum. */
+/** Returns the CRC of a row's key and value, seeded with the table number. The checksum row itself counts as 0. */
 function checksumOf(table: Table, key: Uint8Array, value: Uint8Array): number {
   if (table === "meta" && compareBytes(key, CHECKSUM_KEY) === 0) return 0;
   return crc32c(value, { before: crc32c(key, { before: TABLES.indexOf(table) }) });

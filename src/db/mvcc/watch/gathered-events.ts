@@ -1,17 +1,18 @@
 // The events of one revision for one watcher, collected while the history is read in parts.
 //
-// A revision is delivered as a whole, and one deletion can have a million events. As objects they would take half a
-// gigabyte of the heap, and each pass over them would block the event loop. So only the revision's first events are
-// kept as objects, however many watchers share them. The others are encoded as they are read: a deleted key then takes
-// its length plus 10 bytes, outside the heap.
+// A revision is delivered as a whole, and one range deletion can have a million events. As objects they would take half
+// a gigabyte of heap, and each pass over them would block the event loop. So only the first events of a revision are
+// kept as objects. That limit is per revision, not per watcher. The remaining events are encoded as they are read,
+// after which a deletion takes the length of its key plus 10 bytes, outside the heap.
 import type { EncodedEvents, EventsEncoder, EventsResponse, WatcherEvent } from "./watch.ts";
 
-/** A revision is long once this many of its events have been read. */
+/** After this many events of a revision have been read, the revision counts as long, and further events are encoded. */
 export const LONG_REVISION_EVENTS = 1000;
 
 export class GatheredEvents {
   private readonly encode: EventsEncoder | undefined;
   private readonly events: WatcherEvent[] = [];
+  /** The encoded events that follow `events`. */
   private rest: EncodedEvents[] | undefined;
 
   /** Without `encode`, all events are kept as objects. */
@@ -29,6 +30,7 @@ export class GatheredEvents {
   }
 
   get all(): Pick<EventsResponse, "events" | "rest"> {
-    return { events: this.events, ...(this.rest !== undefined && { rest: this.rest }) };
+    const { events, rest } = this;
+    return rest === undefined ? { events } : { events, rest };
   }
 }

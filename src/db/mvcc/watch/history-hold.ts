@@ -1,10 +1,12 @@
-// The hold on the history for watchers that a large revision has left behind.
+// Delays compaction for watchers that became unsynced only because a revision was very large.
 //
-// Problem: a revision with many events isn't announced at once. All watchers read it from the history, in chunks, even
-// those of other keys. A compaction in between would end them, although their clients have kept up.
+// Problem: a revision with many events is not delivered immediately. All watchers, even those of other keys, become
+// unsynced and read it from the history in chunks. A compaction in the meantime would cancel them, although their
+// clients have kept up.
 //
-// Idea: such watchers count as one open read. Compaction refuses new readers as always, but deletes no record until
-// these watchers have passed it. The hold keeps no events in memory, and a watcher that takes too long loses it.
+// Idea: register these watchers with the store as one open read, the "hold". A compaction rejects new readers as usual,
+// but deletes no records until these watchers have read them. The hold keeps no events in memory, and a watcher that
+// takes too long loses its protection.
 //
 //   revision 7 deletes 20,000 keys   the watcher of "config" is unsynced, at position 7
 //   revision 8 puts "config"
@@ -15,7 +17,7 @@ import type { Watcher } from "./watch-stream.ts";
 
 /** How long a watcher may delay compaction while its client doesn't read. It is below etcdctl's timeout of 5 s. */
 const STALLED_MS_MAX = 3000;
-/** The same for any reason: writes may arrive faster than the history is read. */
+/** How long a watcher may delay compaction in total. It may never catch up if writes arrive faster than it reads. */
 const DELAY_MS_MAX = 60_000;
 
 /** The time for which a watcher has delayed compaction, and the part of it in which its stream was full. */
@@ -24,11 +26,10 @@ interface Delay {
   stalledMs: number;
 }
 
-/** The hold on one store. */
 export class HistoryHold {
   private readonly store: Store;
   private readonly holders = new Map<Watcher, Delay>();
-  /** Open while there are holders. Invariant: `at` is not above what any of them needs. */
+  /** The open read that the store knows while there are holders. Invariant: no holder needs a revision below `at`. */
   private readonly read = { at: Number.POSITIVE_INFINITY };
 
   constructor(store: Store) {
@@ -55,7 +56,7 @@ export class HistoryHold {
     if (this.holders.delete(watcher) && this.holders.size === 0) this.advance();
   }
 
-  /** Time has passed. Releases what the watchers have read meanwhile, and drops those that have taken too long. */
+  /** Advances time. Removes the watchers that have delayed compaction for too long, and releases unneeded history. */
   tick(elapsedMs: number): void {
     for (const [watcher, delay] of this.holders) {
       if (oldestNeededBy(watcher) >= this.store.compactRevision) continue;
@@ -66,6 +67,7 @@ export class HistoryHold {
     this.advance();
   }
 
+  /** Moves the hold to the oldest revision that a holder still needs, or releases it if there are no holders. */
   private advance(): void {
     this.read.at = Number.POSITIVE_INFINITY;
     for (const watcher of this.holders.keys()) this.read.at = Math.min(this.read.at, oldestNeededBy(watcher));
@@ -73,7 +75,7 @@ export class HistoryHold {
   }
 }
 
-/** The revision before its position has the previous versions of its next events. */
+/** Returns the oldest revision that a watcher needs. The prevKv of its next event is read one revision earlier. */
 function oldestNeededBy({ next }: Watcher): number {
   return next - 1;
 }

@@ -18,14 +18,11 @@ export interface RevisionEvents {
 /** A part of the history. */
 export interface HistoryChunk {
   readonly revisions: readonly RevisionEvents[];
-  /** Where the next chunk begins, maybe within the last of `revisions`; undefined at the end. */
+  /** Where the next chunk begins, which may be in the middle of this chunk's last revision. Undefined at the end. */
   readonly next: Revision | undefined;
 }
 
-/**
- * The revisions from `from` to `to` (both included) that changed something; what compaction has removed is not among
- * them.
- */
+/** Yields the events of the revisions from `from` to `to` (both included), except those that compaction has removed. */
 export function* eventsBetween(
   state: StoreState,
   { from, to }: { readonly from: number; readonly to: number },
@@ -34,17 +31,22 @@ export function* eventsBetween(
   yield* revisions;
 }
 
-/** At most `eventsMax` changes from `from` to the end of revision `to`. */
+/**
+ * Reads the changes from `from` to the end of revision `to`. Stops after `eventsMax` changes or CHUNK_BYTES bytes. An
+ * infinite `eventsMax` disables both limits.
+ */
 export function scanHistory(
   { buffer }: StoreState,
   { from, to, eventsMax }: { readonly from: Revision; readonly to: number; readonly eventsMax: number },
 ): HistoryChunk {
   const revisions: { readonly revision: number; readonly events: KeyEvent[] }[] = [];
-  let [left, bytesLeft] = [eventsMax, eventsMax < Number.POSITIVE_INFINITY ? CHUNK_BYTES : eventsMax];
+  let eventsLeft = eventsMax;
+  let bytesLeft = Number.isFinite(eventsMax) ? CHUNK_BYTES : Number.POSITIVE_INFINITY;
   const bounds = { from: revisionKey(from), to: revisionKey({ main: to + 1, sub: 0 }) };
   for (const [row, record] of buffer.range("key", bounds)) {
     const at = revisionOf(row);
-    if (left-- <= 0 || bytesLeft <= 0) return { revisions, next: at };
+    if (eventsLeft <= 0 || bytesLeft <= 0) return { revisions, next: at };
+    eventsLeft--;
     bytesLeft -= record.length;
     const kv = decodeKeyValue(record);
     const event: KeyEvent = isTombstone(row)
@@ -58,8 +60,8 @@ export function scanHistory(
 }
 
 /**
- * The version of the event's key before it; undefined if there was none, or compaction has removed it. A put that
- * creates its key has none, even where the same transaction deleted the key before.
+ * Returns an event's prevKv: the key's version in the preceding revision, or undefined if there was none or it was
+ * compacted. A put that creates its key has no prevKv, even if the same transaction deleted the key earlier.
  */
 export function previousOf(state: StoreState, { type, kv }: KeyEvent): StoredKeyValue | undefined {
   if (type === "put" && kv.createRevision === kv.modRevision) return undefined;

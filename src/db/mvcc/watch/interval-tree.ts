@@ -1,7 +1,7 @@
 // A map from ranges of keys to values, which finds the ranges that contain a key without looking at the others.
 //
-// It is a treap in the order of the ranges' beginnings. Each node knows the highest end below it, so a search skips
-// every subtree that ends before the key (Cormen et al., "Interval trees").
+// It is a treap (a randomized binary search tree), ordered by range start. Each node stores the highest range end in
+// its subtree, so a search skips every subtree that ends before the key (Cormen et al., "Interval trees").
 import { Prng, partitionPoint } from "../../../base/index.ts";
 import type { KeyText } from "../bytes.ts";
 
@@ -13,7 +13,7 @@ export interface Span {
 
 interface TreapNode<Value> extends Span {
   readonly value: Value;
-  /** Invariant: not below that of its children. Random priorities keep the tree balanced. */
+  /** A random number that keeps the tree balanced. Invariant: no child has a higher priority than its parent. */
   readonly priority: number;
   highestEnd: KeyText;
   left: Treap<Value>;
@@ -32,10 +32,10 @@ export class IntervalTree<Value> {
     return node?.value;
   }
 
-  /** The tree must not have this range yet. */
+  /** Adds a range, which must not be in the tree yet. */
   add({ from, to }: Span, value: Value): void {
     const node = { from, to, value, priority: this.random.float(), highestEnd: to, left: undefined, right: undefined };
-    const [lower, upper] = split(this.root, node);
+    const { lower, upper } = split(this.root, node);
     this.root = join(join(lower, node), upper);
   }
 
@@ -55,7 +55,10 @@ export class IntervalTree<Value> {
   }
 }
 
-/** The keys before position `first` lie below all ranges of `node`. */
+/**
+ * Adds to `found` the values of all ranges in the subtree that contain one of `keys`. The keys before position `first`
+ * are known to sort before every range in the subtree.
+ */
 function collect<Value>(
   node: Treap<Value>,
   search: { readonly keys: readonly KeyText[]; readonly found: Value[] },
@@ -66,7 +69,8 @@ function collect<Value>(
   if (node === undefined || lowest === undefined || node.highestEnd <= lowest) return;
   collect(node.left, search, first);
   const within = partitionPoint(keys.length, (at) => (keys[at] as KeyText) < node.from);
-  if ((keys[within] ?? node.to) < node.to) found.push(node.value);
+  const candidate = keys[within]; // the lowest key at or after the start of this node's range
+  if (candidate !== undefined && candidate < node.to) found.push(node.value);
   collect(node.right, search, within);
 }
 
@@ -78,15 +82,18 @@ function precedes(one: Span, other: Span): boolean {
   return one.from === other.from ? one.to < other.to : one.from < other.from;
 }
 
-/** The nodes that precede `span`, and the others. */
-function split<Value>(node: Treap<Value>, span: Span): readonly [Treap<Value>, Treap<Value>] {
-  if (node === undefined) return [undefined, undefined];
-  const isLower = precedes(node, span);
-  const [lower, upper] = split(isLower ? node.right : node.left, span);
-  return isLower ? [link(node.left, node, lower), upper] : [lower, link(upper, node, node.right)];
+/** Splits a tree in two: the nodes that precede `span`, and all other nodes. */
+function split<Value>(node: Treap<Value>, span: Span): { lower: Treap<Value>; upper: Treap<Value> } {
+  if (node === undefined) return { lower: undefined, upper: undefined };
+  if (precedes(node, span)) {
+    const { lower, upper } = split(node.right, span);
+    return { lower: link(node.left, node, lower), upper };
+  }
+  const { lower, upper } = split(node.left, span);
+  return { lower, upper: link(upper, node, node.right) };
 }
 
-/** All nodes of `lower` precede those of `upper`. */
+/** Joins two trees. All nodes of `lower` must precede all nodes of `upper`. */
 function join<Value>(lower: Treap<Value>, upper: Treap<Value>): Treap<Value> {
   if (lower === undefined || upper === undefined) return lower ?? upper;
   return lower.priority > upper.priority
@@ -102,6 +109,7 @@ function without<Value>(node: Treap<Value>, span: Span): Treap<Value> {
     : link(node.left, node, without(node.right, span));
 }
 
+/** Sets the children of `node`, recomputes its `highestEnd`, and returns the node. */
 function link<Value>(left: Treap<Value>, node: TreapNode<Value>, right: Treap<Value>): TreapNode<Value> {
   node.left = left;
   node.right = right;

@@ -5,7 +5,7 @@ import type { KeyEvent } from "../requests.ts";
 import { IntervalTree } from "./interval-tree.ts";
 import { type WatchFilter, wantsType } from "./watch.ts";
 
-/** Watchers of a single key are found by the key; those of ranges by an interval tree. */
+/** Keeps single-key watchers in a map by key, and range watchers in an interval tree. */
 export class SyncedWatchers<Watcher extends WatchFilter> {
   private readonly ofKeys = new Map<KeyText, Set<Watcher>>();
   private readonly ofRanges = new Set<Watcher>();
@@ -15,8 +15,9 @@ export class SyncedWatchers<Watcher extends WatchFilter> {
     const { from, to } = watcher.range;
     if (to !== undefined) {
       this.ofRanges.add(watcher);
-      if (this.byRange.get({ from, to })?.add(watcher) === undefined)
-        this.byRange.add({ from, to }, new Set([watcher]));
+      const same = this.byRange.get({ from, to });
+      if (same === undefined) this.byRange.add({ from, to }, new Set([watcher]));
+      else same.add(watcher);
       return;
     }
     const others = this.ofKeys.get(from);
@@ -29,11 +30,15 @@ export class SyncedWatchers<Watcher extends WatchFilter> {
     if (to !== undefined) {
       this.ofRanges.delete(watcher);
       const same = this.byRange.get({ from, to });
-      if (same?.delete(watcher) === true && same.size === 0) this.byRange.delete({ from, to });
+      if (same === undefined) return;
+      same.delete(watcher);
+      if (same.size === 0) this.byRange.delete({ from, to });
       return;
     }
     const others = this.ofKeys.get(from);
-    if (others?.delete(watcher) === true && others.size === 0) this.ofKeys.delete(from);
+    if (others === undefined) return;
+    others.delete(watcher);
+    if (others.size === 0) this.ofKeys.delete(from);
   }
 
   has(watcher: Watcher): boolean {
@@ -52,8 +57,8 @@ export class SyncedWatchers<Watcher extends WatchFilter> {
   }
 
   /**
-   * Calls `notify` for each watcher that wants some of `events`, with those events in order; with `events` itself if it
-   * wants all. `notify` may delete the watcher.
+   * Calls `notify` for each watcher that matches some of `events`, with the matching events in order. A watcher that
+   * matches all events receives the `events` array itself, not a copy. `notify` may delete the watcher.
    */
   forMatching(events: readonly KeyEvent[], notify: (watcher: Watcher, wanted: readonly KeyEvent[]) => void): void {
     if (this.ofKeys.size === 0 && this.ofRanges.size === 0) return;
@@ -88,8 +93,8 @@ export class SyncedWatchers<Watcher extends WatchFilter> {
 }
 
 /**
- * Finds the events that the watcher of a range wants. A part of a long deletion has neighbouring keys, so most ranges
- * contain all of them, and the lowest and the highest key decide.
+ * Returns a function that selects the events that match a range watcher. If the range contains both the lowest and the
+ * highest key, no other key needs checking. That is the usual case for the adjacent keys of a large deletion.
  */
 function selectorOf(
   events: readonly KeyEvent[],

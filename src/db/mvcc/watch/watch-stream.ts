@@ -17,18 +17,17 @@ export interface Watcher {
   readonly stream: WatchStream;
   readonly range: KeyInterval;
   readonly request: WatchRequest;
-  /** Everything that it wants below this revision has been queued. */
+  /** The first revision that the watcher may still need. All its events below this revision have been queued. */
   next: number;
 }
 
-/** How the owner of a stream is notified. */
 export interface StreamOptions {
   /**
    * Called when the queue was empty and gets its first response. It is called during the change, so it must not call
    * the store.
    */
   readonly onResponses?: () => void;
-  /** Lets the stream hold a long revision in little memory: see gathered-events.ts. */
+  /** Encodes the events of a very large revision early, so that they take little memory. See gathered-events.ts. */
   readonly encode?: EventsEncoder;
 }
 
@@ -79,20 +78,22 @@ export class WatchStream {
     return this.queue.length > 0;
   }
 
+  /** Whether the queue is below its size limit, and so accepts more events. */
   get writable(): boolean {
     return this.queuedBytes < this.bytesMax;
   }
 
+  /** Creates a watcher, and returns its id with the current revision, or the reason why the request is invalid. */
   watch(request: WatchRequest): WatchCreated {
     const { startRevision = 0, watchId } = request;
     const { revision } = this.watchable.store;
+    // As in etcd, an empty key means the smallest key, "\0".
     const key = request.key.length === 0 ? new Uint8Array(1) : request.key;
     const range = keyInterval(key, request.rangeEnd);
     if (range.to !== undefined && range.from >= range.to) return { refused: "empty-range" };
     if (watchId !== undefined && this._watchers.has(watchId)) return { refused: "duplicate-watch-id" };
     if (startRevision < 0) return { refused: "compacted" };
-    while (watchId === undefined && this._watchers.has(this.nextId)) this.nextId++;
-    const id = watchId ?? this.nextId++;
+    const id = watchId ?? this.allocateId();
     const watcher: Watcher = {
       id,
       stream: this,
@@ -105,7 +106,7 @@ export class WatchStream {
     return { watchId: id, revision };
   }
 
-  /** Removes a watcher and its queued responses. False: there is none with this id. */
+  /** Removes a watcher and its queued responses. Returns false if there is no watcher with this id. */
   cancel(watchId: number): boolean {
     const watcher = this._watchers.get(watchId);
     if (watcher === undefined) return false;
@@ -129,11 +130,11 @@ export class WatchStream {
   }
 
   /**
-   * Queues a progress response, for one watcher or for all. False if there is no watcher, if one is unsynced, or if its
-   * first revision is still to come.
+   * Queues a progress response for one watcher or for all watchers. Returns false, and queues nothing, if there is no
+   * such watcher, or if one of the watchers is unsynced or starts at a future revision.
    */
   progress(watchId: number = ALL_WATCHERS): boolean {
-    const asked = watchId === ALL_WATCHERS ? [...this._watchers.values()] : [this._watchers.get(watchId) ?? []].flat();
+    const asked = this.select(watchId);
     const { revision } = this.watchable.store;
     const isUpToDate = (watcher: Watcher): boolean =>
       this.watchable.isSynced(watcher) && (watcher.request.startRevision ?? 0) <= revision;
@@ -150,16 +151,27 @@ export class WatchStream {
     this.queuedBytes = 0;
   }
 
-  /** For the store: queues a response. */
+  /** Queues a response. WatchableStore calls this to deliver events. */
   push(response: WatchResponse): void {
     this.queue.push(response);
     this.queuedBytes += watchResponseBytes(response);
     if (this.queue.length === 1) this.onResponses?.();
   }
 
-  /** For the store: ends a watcher, because what it needs next was compacted. */
+  /** Cancels a watcher with a "compacted" response. WatchableStore calls this if its next revision was compacted. */
   end(watchId: number, compactRevision: number): void {
     this._watchers.delete(watchId);
     this.push({ type: "compacted", watchId, compactRevision });
+  }
+
+  private allocateId(): number {
+    while (this._watchers.has(this.nextId)) this.nextId++;
+    return this.nextId++;
+  }
+
+  private select(watchId: number): readonly Watcher[] {
+    if (watchId === ALL_WATCHERS) return [...this._watchers.values()];
+    const watcher = this._watchers.get(watchId);
+    return watcher === undefined ? [] : [watcher];
   }
 }

@@ -6,9 +6,9 @@ import type { KeyEvent, Refused } from "../requests.ts";
 export interface WatchRequest {
   readonly key: Uint8Array;
   readonly rangeEnd?: Uint8Array;
-  /** The first revision to watch; 0: the next one. */
+  /** The first revision to watch. 0 means the revision after the current one. */
   readonly startRevision?: number;
-  /** Chosen by the client; by the stream if omitted. */
+  /** The id that the client has chosen for the watcher. If omitted, the stream assigns an id. */
   readonly watchId?: number;
   readonly prevKv?: boolean;
   readonly noPut?: boolean;
@@ -21,22 +21,24 @@ export type WatchCreated =
   | { readonly refused: "duplicate-watch-id" | "empty-range" };
 
 export interface WatcherEvent extends KeyEvent {
-  /** The version before, if it was requested, exists and isn't compacted. */
+  /** The key's previous version, if it was requested, exists and isn't compacted. */
   readonly prevKv?: StoredKeyValue;
 }
 
-/** Consecutive events, in the form in which their stream sends them. */
+/** Consecutive events that are already encoded in the stream's wire format. */
 export interface EncodedEvents {
   readonly count: number;
   readonly bytes: Uint8Array;
 }
 
-/** Gets the same array for all watchers that want the same events. */
+/**
+ * Encodes events for a stream. Watchers of the same events often pass the same array, so results can be cached by it.
+ */
 export type EventsEncoder = (events: readonly WatcherEvent[]) => readonly EncodedEvents[];
 
 /**
- * "compacted": the watcher has ended, because what it needs next is gone. "progress": everything up to `revision` was
- * delivered.
+ * A response on a watch stream. "compacted" means that the watcher was cancelled because its next revision was
+ * compacted. "progress" means that all events up to `revision` have been delivered.
  */
 export type WatchResponse =
   | {
@@ -44,12 +46,12 @@ export type WatchResponse =
       readonly watchId: number;
       /** The revision of the events. */
       readonly revision: number;
-      /** The store's revision when they were read, for the header. */
+      /** The store's revision when the events were read, for the response header. */
       readonly storeRevision: number;
       readonly events: readonly WatcherEvent[];
-      /** The events after `events`, in a long revision. Only on a stream that has an EventsEncoder. */
+      /** The remaining events of a very large revision, if the stream has an EventsEncoder (gathered-events.ts). */
       readonly rest?: readonly EncodedEvents[];
-      /** More events of the same revision follow. */
+      /** Whether more events of the same revision follow in another response. */
       readonly fragment: boolean;
     }
   | { readonly type: "compacted"; readonly watchId: number; readonly compactRevision: number }
@@ -65,7 +67,7 @@ export interface WatchFilter {
 }
 
 export function wantsType({ noPut, noDelete }: WatchRequest, type: KeyEvent["type"]): boolean {
-  return (type === "put" ? noPut : noDelete) !== true;
+  return type === "put" ? !noPut : !noDelete;
 }
 
 const EVENT_OVERHEAD_BYTES = 64;
@@ -84,15 +86,15 @@ function watchEventBytes({ kv, prevKv }: WatcherEvent): number {
 }
 
 /**
- * Splits a response into fragments of about `bytesMax`, with at least one event each, for clients that allow it. Each
- * part of `rest` is one.
+ * Splits a response into fragments of about `bytesMax`, for clients that accept fragments. Every fragment has at least
+ * one event. Each element of `rest` becomes a separate fragment.
  */
 export function fragmentResponse(
   { rest = [], ...response }: EventsResponse,
   bytesMax: number,
 ): readonly EventsResponse[] {
   const pieces: WatcherEvent[][] = [];
-  let bytes = Number.POSITIVE_INFINITY;
+  let bytes = Number.POSITIVE_INFINITY; // makes the first event start a new fragment
   for (const event of response.events) {
     const size = watchEventBytes(event);
     if (bytes + size > bytesMax) {

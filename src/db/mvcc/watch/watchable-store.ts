@@ -25,18 +25,19 @@ import { type StreamOptions, type Watcher, WatchStream } from "./watch-stream.ts
  * `syncWatchers`.
  */
 interface Pass {
+  /** The watcher at whose position the pass started. */
   readonly first: Watcher;
   /** The next change to read. */
   readonly from: Revision;
-  /** Only shrinks: a watcher that came later would have missed the beginning of the revision. */
+  /** The watchers that this pass serves. None is added later, because it would have missed part of a revision. */
   readonly served: Set<Watcher>;
-  /** Those that were served at the beginning. */
+  /** Finds the watchers of an event. It keeps all initial watchers, even those that have since left `served`. */
   readonly index: SyncedWatchers<Watcher>;
-  /** What they want of the revision that is being read. */
+  /** Each watcher's events so far in the revision that is being read. */
   readonly gathered: Map<Watcher, GatheredEvents>;
 }
 
-/** Whether LONG_REVISION_EVENTS of a revision were read before this part. */
+/** `isLong` is true if earlier chunks already had LONG_REVISION_EVENTS events of the revision (gathered-events.ts). */
 interface Length {
   readonly isLong: boolean;
 }
@@ -45,31 +46,34 @@ interface Length {
 export interface WatchMetrics {
   readonly streams: number;
   readonly watchers: number;
-  /** Unsynced watchers. */
+  /** The number of unsynced watchers. */
   readonly behind: number;
-  /** Events in the queues of the streams. */
+  /** The number of events that are queued in all streams. */
   readonly pendingEvents: number;
-  /** Events that have left those queues, since the start. */
+  /** The total number of events that have been taken from those queues. */
   readonly takenEvents: number;
 }
 
 interface WatchLimits {
   /** A stream with this many bytes of queued events receives no more until they are taken. */
   readonly streamBytesMax?: number;
-  /** Watchers read a revision with more events from the history. A value above the default has no effect. */
+  /**
+   * The maximum number of events in a revision that is delivered immediately. Watchers read a larger revision from the
+   * history. A value above the default has no effect.
+   */
   readonly announcedEventsMax?: number;
 }
 
 /** Applies commands and notifies watchers. */
 export class WatchableStore {
   private readonly synced = new SyncedWatchers<Watcher>();
-  /** In round-robin order. */
+  /** The watchers that must catch up from the history, in the round-robin order in which they are served. */
   private readonly unsynced = new Set<Watcher>();
   private readonly streams = new Set<WatchStream>();
   private readonly streamBytesMax: number;
   private readonly announcedEventsMax: number;
   private readonly withPrev = new WeakMap<readonly KeyEvent[], readonly WatcherEvent[]>();
-  /** A pass that has read only a part of a revision. */
+  /** The pass that stopped in the middle of a revision, if any. The next `syncWatchers` resumes it. */
   private begun: Pass | undefined;
   private takenEvents = 0;
   private _store: Store;
@@ -87,7 +91,7 @@ export class WatchableStore {
     return this._store;
   }
 
-  /** `applying` in one call. */
+  /** Applies a command synchronously, and notifies the watchers. */
   apply(command: Command, options?: ApplyingOptions): Applied {
     const { revision } = this._store;
     return this.announce(this._store.apply(command, options), revision);
@@ -99,6 +103,7 @@ export class WatchableStore {
     return this.announce(yield* this._store.applying(command, options), revision);
   }
 
+  /** Notifies the watchers of a command's changes. A new revision without events had too many to keep in memory. */
   private announce(applied: Applied, revisionBefore: number): Applied {
     const { events } = applied;
     if (events.length > 0 && events.length <= this.announcedEventsMax) this.notify(events);
@@ -106,19 +111,22 @@ export class WatchableStore {
     return applied;
   }
 
-  /** The newest revision is too large to announce. The synced watchers read it later, and compaction waits for them. */
+  /**
+   * Handles a revision that is too large to deliver immediately: the synced watchers become unsynced and read it from
+   * the history, and compaction waits for them.
+   */
   private deferRevision(): void {
     const watchers = [...this.synced.all()];
     this.unsyncAll(this._store.revision);
     for (const watcher of watchers) this.hold.add(watcher);
   }
 
-  /** Whether a compaction waits for watchers. That ends by itself if `syncWatchers` and `tick` are called. */
+  /** Whether a compaction waits for watchers. The wait is bounded as long as `syncWatchers` and `tick` are called. */
   get delaysCompaction(): boolean {
     return this.hold.delaysCompaction;
   }
 
-  /** Time has passed; see history-hold.ts. */
+  /** Advances the timers that limit how long watchers may delay compaction (history-hold.ts). */
   tick(elapsedMs: number): void {
     this.hold.tick(elapsedMs);
   }
@@ -129,7 +137,7 @@ export class WatchableStore {
     return stream;
   }
 
-  /** For the stream: it is closed. */
+  /** Unregisters a stream. WatchStream calls this when it is closed. */
   forget(stream: WatchStream): void {
     this.streams.delete(stream);
   }
@@ -143,20 +151,20 @@ export class WatchableStore {
     return { ...metrics, takenEvents: this.takenEvents };
   }
 
-  /** For the stream: this many events have left its queue. */
+  /** Updates the metrics. WatchStream calls this when events are taken from its queue. */
   countTaken(events: number): void {
     this.takenEvents += events;
   }
 
   /**
-   * Calls `listener` when syncWatchers has work. It is called during a change, so it must not call the store. There is
-   * one listener: the caller of syncWatchers.
+   * Sets the listener that is called when `syncWatchers` has work, replacing any previous listener. The listener runs
+   * in the middle of a change, so it must not call the store.
    */
   onBehind(listener: () => void): void {
     this.behindListener = listener;
   }
 
-  /** Continues with another store, received from the leader. The watchers read what they missed. */
+  /** Switches to the store of a snapshot from the leader. The watchers catch up from that store's history. */
   replaceStore(store: Store): void {
     this.unsyncAll(this._store.revision + 1);
     this._store.replaced();
@@ -167,8 +175,9 @@ export class WatchableStore {
   }
 
   /**
-   * Reads at most `eventsMax` changes of the history for the unsynced watchers, in turn. True: no unsynced watcher with
-   * a writable stream is left. Call it again until then, and whenever responses were taken.
+   * Lets unsynced watchers catch up by reading at most `eventsMax` changes from the history. Returns true if no
+   * unsynced watcher with a writable stream is left. Call it until it returns true, and again after responses were
+   * taken from a stream.
    */
   syncWatchers(eventsMax: number): boolean {
     const first = this.firstWritable();
@@ -178,7 +187,7 @@ export class WatchableStore {
     return this.firstWritable() === undefined;
   }
 
-  /** For the stream: adds a watcher. */
+  /** Registers a stream's new watcher. It starts unsynced if it asks for past revisions. */
   add(watcher: Watcher): void {
     if (watcher.next > this._store.revision) {
       this.synced.add(watcher);
@@ -197,7 +206,7 @@ export class WatchableStore {
     this.synced.delete(watcher);
     this.unsynced.delete(watcher);
     this.hold.delete(watcher);
-    if (this.begun?.first === watcher) this.begun = undefined; // it would keep its events in memory
+    if (this.begun?.first === watcher) this.begun = undefined; // frees the events that the pass has gathered
   }
 
   isSynced(watcher: Watcher): boolean {
@@ -217,7 +226,9 @@ export class WatchableStore {
   private notify(events: readonly KeyEvent[]): void {
     const { revision } = this._store;
     this.synced.forMatching(events, (watcher, wanted) => {
-      if (revision < watcher.next || this.deliver(watcher, wanted)) return;
+      if (revision < watcher.next) return; // the watcher starts at a future revision
+      const isDelivered = this.deliver(watcher, wanted);
+      if (isDelivered) return;
       watcher.next = revision;
       this.synced.delete(watcher);
       this.unsynced.add(watcher);
@@ -238,7 +249,7 @@ export class WatchableStore {
     return undefined;
   }
 
-  /** One pass over the history serves all unsynced watchers, except those behind `first`. */
+  /** Reads a chunk of the history from the position of `first`, for all unsynced watchers at or after that position. */
   private syncFrom(first: Watcher, eventsMax: number): void {
     const pass = this.begun?.first === first ? this.begun : this.beginPass(first);
     this.begun = undefined;
@@ -253,19 +264,22 @@ export class WatchableStore {
     for (const part of revisions) {
       const isLong = part.revision === pass.from.main && pass.from.sub >= LONG_REVISION_EVENTS;
       this.gather(pass, part, { isLong });
-      if (part.revision !== next?.main) this.deliverGathered(pass, part.revision, { isLong });
+      const isComplete = part.revision !== next?.main;
+      if (isComplete) this.deliverGathered(pass, part.revision, { isLong });
     }
     const reached = next === undefined ? this._store.revision : next.main - 1;
     for (const watcher of served) {
       watcher.next = Math.max(watcher.next, reached + 1);
       if (watcher.next <= this._store.revision) continue;
-      // If the large revision has filled the stream, the next event would leave the watcher behind without a hold.
+      // Keep the hold while the stream is full. Otherwise the next event would make the watcher unsynced again, this
+      // time without protection from compaction.
       if (this.hold.has(watcher) && !watcher.stream.writable) continue;
       this.hold.delete(watcher);
       this.unsynced.delete(watcher);
       this.synced.add(watcher);
     }
-    if (next !== undefined && revisions.at(-1)?.revision === next.main) this.begun = { ...pass, from: next };
+    const stoppedMidRevision = next !== undefined && revisions.at(-1)?.revision === next.main;
+    if (stoppedMidRevision) this.begun = { ...pass, from: next };
     else if (this.unsynced.delete(first)) this.unsynced.add(first); // to the back of the queue
   }
 
@@ -290,8 +304,9 @@ export class WatchableStore {
   }
 
   /**
-   * A long revision may overfill a stream: its events are in memory already, and each further round would read all of
-   * it again.
+   * Queues the gathered events of a complete revision. A watcher whose stream is full leaves the pass, and reads the
+   * revision again later. A long revision is queued even on a full stream, because its events are already in memory and
+   * reading it again would be expensive.
    */
   private deliverGathered({ served, gathered }: Pass, revision: number, { isLong }: Length): void {
     const { revision: storeRevision } = this._store;
@@ -307,7 +322,7 @@ export class WatchableStore {
     gathered.clear();
   }
 
-  /** Queues what a synced watcher wants of the newest revision. False: its stream is full. */
+  /** Queues a synced watcher's events of the newest revision. Returns false if the watcher's stream is full. */
   private deliver(watcher: Watcher, wanted: readonly KeyEvent[]): boolean {
     const { id: watchId, stream } = watcher;
     if (!stream.writable) return false;
@@ -318,8 +333,8 @@ export class WatchableStore {
   }
 
   /**
-   * Adds the previous versions if the watcher wants them. Watchers of the same array get the same result, so that it is
-   * encoded once.
+   * Adds `prevKv` to the events if the watcher has requested it. The result is cached per input array, so that watchers
+   * of the same events share one array, which is then encoded only once.
    */
   private asRequested({ request }: Watcher, events: readonly KeyEvent[]): readonly WatcherEvent[] {
     if (request.prevKv !== true) return events;
