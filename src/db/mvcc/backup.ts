@@ -16,7 +16,7 @@ import { encodeNumber, readNumber, type StoreNumber } from "./store-state.ts";
  */
 const BUCKETS = ["key", "lease", "meta"];
 /** The names of the compaction revisions in "meta". etcd encodes their values as revision keys. */
-const REVISIONS: readonly StoreNumber[] = ["finishedCompactRev", "scheduledCompactRev"];
+const COMPACTION_NAMES: readonly StoreNumber[] = ["finishedCompactRev", "scheduledCompactRev"];
 /** A restore commits after this many bytes. */
 const COMMIT_BYTES = 4 * 1024 * 1024;
 
@@ -63,13 +63,13 @@ export function backupOf(
   others: readonly BucketRows[] = [],
 ): Backup {
   // `sizeBytes` counts our "meta" rows, but etcd's are written instead, and may be a few bytes longer.
-  const metaBytes = REVISIONS.length * META_ROW_BYTES_MAX;
+  const metaBytes = COMPACTION_NAMES.length * META_ROW_BYTES_MAX;
   const otherRows = others.flatMap((bucket) => [...bucket.rows]);
   const otherBytes = otherRows.reduce((sum, [key, value]) => sum + key.length + value.length, 0);
   const hasDeadlines = leases > 0;
   const pages = boltPages({
     buckets: BUCKETS.length + others.length + (hasDeadlines ? 1 : 0),
-    rows: rows + REVISIONS.length + otherRows.length + leases,
+    rows: rows + COMPACTION_NAMES.length + otherRows.length + leases,
     sizeBytes: sizeBytes + metaBytes + otherBytes + leases * LEASE_ROW_BYTES_MAX,
   });
   const buckets = bucketsOf(view, others, { hasDeadlines });
@@ -130,7 +130,7 @@ function* bucketsOf(
   yield { name: "key", rows: view.range("key", {}) };
   yield { name: "lease", rows: withoutDeadlines(view.range("lease", {})) };
   if (hasDeadlines) yield { name: DEADLINES_BUCKET, rows: view.range("lease", {}) };
-  const meta = REVISIONS.flatMap((name): readonly Row[] => {
+  const meta = COMPACTION_NAMES.flatMap((name): readonly Row[] => {
     const main = readNumber(view, name);
     return main === undefined ? [] : [[bytesOf(name), revisionKey({ main, sub: 0 })]];
   });
@@ -195,7 +195,7 @@ export function revisionIn(file: BoltFile): number {
 /** Yields the finished and the scheduled compaction revision, if the file has them. */
 function* compactionsIn(file: BoltFile): Generator<readonly [name: Uint8Array, revision: number], void, undefined> {
   for (const [name, value] of file.rows("meta")) {
-    if (!REVISIONS.some((one) => compareBytes(bytesOf(one), name) === 0)) continue;
+    if (!COMPACTION_NAMES.some((one) => compareBytes(bytesOf(one), name) === 0)) continue;
     const { main } = revisionOf(value);
     requireCountable("revision", main);
     yield [name, main];

@@ -68,7 +68,7 @@ function* hashRecords(
     const rows: Iterable<Row> = state.buffer.range("key", { from, to });
     from = undefined;
     for (const [row, record] of rows) {
-      if (isCounted(state, [row, record], at)) hash = crc32c(record, { before: crc32c(row, { before: hash }) });
+      if (isHashed(state, [row, record], at)) hash = crc32c(record, { before: crc32c(row, { before: hash }) });
       if (!budget.spend(COST.readRecord + (record.length / 1024) * COST.perKilobyte)) continue;
       // The table may change while we yield, so the next step opens a new iterator just after this row.
       from = concatBytes([row, new Uint8Array(1)]);
@@ -80,7 +80,7 @@ function* hashRecords(
 }
 
 /** Returns whether a record is hashed: it is newer than the compaction, or is its key's version at `seenAt`. */
-function isCounted(
+function isHashed(
   { index }: StoreState,
   [row, record]: Row,
   { compactRevision, seenAt }: { readonly compactRevision: number; readonly seenAt: number },

@@ -34,7 +34,7 @@ export interface Walk {
   /** Whether to walk from the highest key to the lowest. */
   readonly isDescending?: boolean;
   /** The number of histories that may still be visited. The walk decrements it, and stops at 0. */
-  left: number;
+  visitsLeft: number;
   /** Called for a subtree that lies entirely in the range. Return true to skip the subtree's keys. */
   skips(summary: Summary): boolean;
   visit(history: KeyHistory): void;
@@ -216,8 +216,8 @@ function walkBelow(node: TreeNode, walk: Walk, endsInRange: boolean): KeyText | 
     if (at === first && child.key < walk.from) continue;
     if (at === last && child.key >= walk.to) continue;
     // Resume at this key. `to` is exclusive, so a descending walk needs the key's immediate successor.
-    if (walk.left <= 0) return isDescending ? `${child.key}\0` : child.key;
-    walk.left--;
+    if (walk.visitsLeft <= 0) return isDescending ? `${child.key}\0` : child.key;
+    walk.visitsLeft--;
     walk.visit(child);
   }
   return undefined;

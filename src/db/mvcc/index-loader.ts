@@ -130,7 +130,7 @@ class Partition {
   historyOf(key: KeyText): KeyHistory {
     const { histories } = this;
     this.slots ??= this.hashAll();
-    const position = this.claim(this.slots, key, histories.length);
+    const position = this.findOrInsert(this.slots, key, histories.length);
     histories[position] ??= new KeyHistory(key);
     return histories[position];
   }
@@ -145,12 +145,12 @@ class Partition {
 
   private hashAll(): Uint16Array {
     const slots = new Uint16Array(SLOTS);
-    for (const [position, { key }] of this.histories.entries()) this.claim(slots, key, position);
+    for (const [position, { key }] of this.histories.entries()) this.findOrInsert(slots, key, position);
     return slots;
   }
 
   /** Returns the position of `key` in `histories`. A new key is inserted into the table with the position `free`. */
-  private claim(slots: Uint16Array, key: KeyText, free: number): number {
+  private findOrInsert(slots: Uint16Array, key: KeyText, free: number): number {
     assert(free < POSITION_MASK, "a full partition is split");
     const hash = hashOf(key);
     const tag = hash & ~POSITION_MASK;

@@ -114,7 +114,7 @@ export class KeyIndex {
     };
     if (to === undefined) return visit(this.find(from));
     const skips = ({ liveKeys, stableSince }: Summary): boolean => liveKeys === 0 && stableSince <= at;
-    return this.histories.walk({ from, to, isDescending, left: keysMax, skips, visit });
+    return this.histories.walk({ from, to, isDescending, visitsLeft: keysMax, skips, visit });
   }
 
   /**
@@ -186,9 +186,9 @@ export class KeyIndex {
     const visit = (history: KeyHistory): void => {
       history.compact(at, dropped);
       if (history.isEmpty) empty.push(history.key);
-      if (dropped.length >= chunkSize) walk.left = 0;
+      if (dropped.length >= chunkSize) walk.visitsLeft = 0;
     };
-    const walk = { from, to: END_OF_KEYS, left: chunkSize, skips: () => false, visit };
+    const walk = { from, to: END_OF_KEYS, visitsLeft: chunkSize, skips: () => false, visit };
     const next = this.histories.walk(walk);
     this.recent = undefined;
     for (const key of empty) {
@@ -214,7 +214,7 @@ export class KeyIndex {
     const visit = (history: KeyHistory): void => {
       if (counts(history)) count++;
     };
-    const next = this.histories.walk({ from, to, left: keysMax, skips, visit });
+    const next = this.histories.walk({ from, to, visitsLeft: keysMax, skips, visit });
     return { count, next };
   }
 }

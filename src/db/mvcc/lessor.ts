@@ -51,9 +51,9 @@ export class Lessor {
   private readonly leaseByKey = sortedByText<LeaseId>();
   /**
    * For each key whose lease the current transaction has changed, the previous lease (0n for none). A transaction is
-   * applied in several steps, and readers must see the previous leases until `reveal`.
+   * applied in several steps, and readers must see the previous leases until `endTxn`.
    */
-  private seen = sortedByText<LeaseId>();
+  private leaseBeforeTxn = sortedByText<LeaseId>();
 
   constructor(buffer: WriteBuffer) {
     this.buffer = buffer;
@@ -70,8 +70,8 @@ export class Lessor {
 
   /** Attaches a key of a store that is being opened. */
   restoreKey(key: KeyText, id: LeaseId): void {
-    const own = this.keyLeases.get(id);
-    if (own !== undefined) own.key = key;
+    const keyLease = this.keyLeases.get(id);
+    if (keyLease !== undefined) keyLease.key = key;
     this.attach(key, id);
   }
 
@@ -82,8 +82,8 @@ export class Lessor {
   }
 
   lookup(id: LeaseId): Lease | undefined {
-    const own = this.keyLeases.get(id);
-    return own === undefined ? this.leasesById.get(id)?.lease : asLease(own);
+    const keyLease = this.keyLeases.get(id);
+    return keyLease === undefined ? this.leasesById.get(id)?.lease : asLease(keyLease);
   }
 
   get size(): number {
@@ -107,7 +107,7 @@ export class Lessor {
    * still being applied are left out. Later changes don't affect the result, so it can be read in steps.
    */
   ids(): Iterable<LeaseId> {
-    const isTxnInProgress = this.seen.size > 0;
+    const isTxnInProgress = this.leaseBeforeTxn.size > 0;
     const hidden = new Set(isTxnInProgress ? this.granted.map(({ id }) => id) : []);
     return idsOf([...this.leasesById.keys()], this.keyLeases.all(), hidden);
   }
@@ -137,9 +137,9 @@ export class Lessor {
 
   /** The keys of a lease, sorted, as they were before the transaction that is being applied. */
   keysSeenOf(id: LeaseId): Iterable<KeyText> {
-    if (this.seen.size === 0) return this.keysOf(id);
-    const unchanged = [...this.keysOf(id)].filter((key) => !this.seen.has(key));
-    const changed = this.seen.toArray().flatMap(([key, before]) => (before === id ? [key] : []));
+    if (this.leaseBeforeTxn.size === 0) return this.keysOf(id);
+    const unchanged = [...this.keysOf(id)].filter((key) => !this.leaseBeforeTxn.has(key));
+    const changed = this.leaseBeforeTxn.toArray().flatMap(([key, before]) => (before === id ? [key] : []));
     return [...unchanged, ...changed].sort(compareTexts);
   }
 
@@ -149,8 +149,8 @@ export class Lessor {
   }
 
   /** Makes the lease changes of the current transaction visible to readers. */
-  reveal(): void {
-    if (this.seen.size > 0) this.seen = sortedByText();
+  endTxn(): void {
+    if (this.leaseBeforeTxn.size > 0) this.leaseBeforeTxn = sortedByText();
   }
 
   /** The lease that a key is attached to, 0n if none. */
@@ -207,8 +207,8 @@ export class Lessor {
    * also converts a key lease to an ordinary lease.
    */
   checkpoint(id: LeaseId, remainingSeconds: number): void {
-    const own = this.keyLeases.get(id);
-    if (own !== undefined && remainingSeconds === 0) return this.makeOrdinary(own);
+    const keyLease = this.keyLeases.get(id);
+    if (keyLease !== undefined && remainingSeconds === 0) return this.makeOrdinary(keyLease);
     const held = this.leasesById.get(id);
     if (held === undefined) return; // it was revoked meanwhile
     held.lease = { ...held.lease, remainingSeconds };
@@ -216,12 +216,15 @@ export class Lessor {
   }
 
   revoke(id: LeaseId): void {
-    const own = this.keyLeases.get(id);
-    const isEmpty = own === undefined ? this.leasesById.get(id)?.keys.size === 0 : own.key === undefined;
+    const keyLease = this.keyLeases.get(id);
+    const isEmpty = keyLease === undefined ? this.leasesById.get(id)?.keys.size === 0 : keyLease.key === undefined;
     assert(isEmpty, "a lease is revoked after its keys were deleted");
-    if (own !== undefined) {
-      this.keyLeases.delete(own);
-      return this.buffer.change({ table: "lease", key: leaseKey(id), value: undefined }, encodeLease(asLease(own)));
+    if (keyLease !== undefined) {
+      this.keyLeases.delete(keyLease);
+      return this.buffer.change(
+        { table: "lease", key: leaseKey(id), value: undefined },
+        encodeLease(asLease(keyLease)),
+      );
     }
     this.leasesById.delete(id);
     this.buffer.remove("lease", leaseKey(id));
@@ -231,21 +234,21 @@ export class Lessor {
   attach(key: KeyText, id: LeaseId): void {
     const before = this.leaseOf(key);
     if (before === id) return;
-    this.seen.setIfNotPresent(key, before);
+    this.leaseBeforeTxn.setIfNotPresent(key, before);
     this.leasesById.get(before)?.keys.delete(key);
-    const left = before === 0n ? undefined : this.keyLeases.get(before);
-    if (left !== undefined) this.keyLeases.markOrphan(left);
+    const previousKeyLease = before === 0n ? undefined : this.keyLeases.get(before);
+    if (previousKeyLease !== undefined) this.keyLeases.markOrphan(previousKeyLease);
     if (id === 0n) {
       this.leaseByKey.delete(key);
       return;
     }
-    const own = this.keyLeases.get(id);
-    if (own?.key === key) {
-      own.key = key; // an equal string, but this copy is shared with the index, which saves memory
-      this.leaseByKey.set(key, own.id);
+    const keyLease = this.keyLeases.get(id);
+    if (keyLease?.key === key) {
+      keyLease.key = key; // an equal string, but this copy is shared with the index, which saves memory
+      this.leaseByKey.set(key, keyLease.id);
       return;
     }
-    if (own !== undefined) this.makeOrdinary(own);
+    if (keyLease !== undefined) this.makeOrdinary(keyLease);
     const held = this.leasesById.get(id);
     assert(held !== undefined, "a key is attached to a lease that exists");
     held.keys.set(key, undefined);
@@ -265,10 +268,10 @@ export class Lessor {
     return key === undefined ? [] : [key];
   }
 
-  private makeOrdinary(own: KeyLease): void {
-    const { id, ttlSeconds, key } = own;
-    this.keyLeases.delete(own);
-    this.converted.push(asLease(own));
+  private makeOrdinary(keyLease: KeyLease): void {
+    const { id, ttlSeconds, key } = keyLease;
+    this.keyLeases.delete(keyLease);
+    this.converted.push(asLease(keyLease));
     this.grant({ id, ttlSeconds, remainingSeconds: 0 });
     if (key !== undefined) this.leasesById.get(id)?.keys.set(key, undefined);
   }

@@ -12,11 +12,11 @@ import { COST, type StepBudget } from "./step-budget.ts";
 /** The number of keys to visit between two checks of the step budget. */
 const VISITED_MAX = 500;
 /** The number of paginated reads in the cache. */
-const LISTS_MAX = 256;
+const CACHED_READS_MAX = 256;
 /** A range is not cached if its start and end keys together are longer than this. */
 const BOUNDS_BYTES_MAX = 4096;
 
-interface Counted {
+interface RangeAtRevision {
   readonly from: KeyText;
   readonly to: KeyText;
   readonly at: number;
@@ -32,7 +32,7 @@ export class RangeCounts {
   }
 
   /** Counts the keys from `from` (included) to `to` (excluded) that exist at revision `at`. */
-  *counting({ from, to, at }: Counted, budget: StepBudget): Steps<number> {
+  *counting({ from, to, at }: RangeAtRevision, budget: StepBudget): Steps<number> {
     let sum = 0;
     for (let rest: KeyText | undefined = from; rest !== undefined; ) {
       const { count, next } = this.index.count({ from: rest, to }, { at, keysMax: VISITED_MAX });
@@ -46,20 +46,20 @@ export class RangeCounts {
   /**
    * Like `counting`, but uses the cache. The revision `at` must be complete: no transaction may still be writing it.
    */
-  *countingPage(page: Counted, budget: StepBudget): Steps<number> {
+  *countingPage(page: RangeAtRevision, budget: StepBudget): Steps<number> {
     const { from, to, at } = page;
     if (from >= to || from.length + to.length > BOUNDS_BYTES_MAX) return yield* this.counting(page, budget);
-    const list = `${at} ${to}`;
+    const cacheKey = `${at} ${to}`;
     // Without a cached page, start from the empty range at `to`.
-    const last = this.pages.get(list) ?? { from: to, count: 0 };
+    const last = this.pages.get(cacheKey) ?? { from: to, count: 0 };
     const count =
       from < last.from
         ? last.count + (yield* this.counting({ from, to: last.from, at }, budget))
         : last.count - (yield* this.counting({ from: last.from, to: from, at }, budget));
-    this.pages.delete(list);
+    this.pages.delete(cacheKey);
     const [oldest] = this.pages.keys();
-    if (oldest !== undefined && this.pages.size >= LISTS_MAX) this.pages.delete(oldest);
-    this.pages.set(list, { from, count });
+    if (oldest !== undefined && this.pages.size >= CACHED_READS_MAX) this.pages.delete(oldest);
+    this.pages.set(cacheKey, { from, count });
     return count;
   }
 }

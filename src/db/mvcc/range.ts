@@ -33,7 +33,7 @@ const CACHED_KEYS_MAX = 32_768;
 /** How much `executeRange` reads at once. */
 const CHUNK = { keysMax: 100, bytesMax: 131_072 };
 
-const START = { found: [], rest: undefined };
+const NO_RESULTS = { found: [], rest: undefined };
 
 /** A key of the result: its version from the index, or its whole record if that was read to sort by value. */
 type Found = Version | StoredKeyValue;
@@ -65,14 +65,14 @@ export class RangeCursor {
   private readonly request: RangeRequest;
   private readonly range: KeyInterval;
   /** The initial values of `found` and `rest`, which `prepare` computes and `rewind` restores. */
-  private start: { readonly found: readonly Found[]; readonly rest: KeyInterval | undefined } = START;
-  /** The current batch of results from the index. `given` is the position of the next one to return. */
+  private start: { readonly found: readonly Found[]; readonly rest: KeyInterval | undefined } = NO_RESULTS;
+  /** The current batch of results from the index. `position` is the position of the next one to return. */
   private found: readonly Found[] = [];
-  private given = 0;
+  private position = 0;
   /** The part of the range that has not been looked up in the index yet, or undefined if there is none. */
   private rest: KeyInterval | undefined;
   /** The number of records that may still be returned. */
-  private left = Number.POSITIVE_INFINITY;
+  private remaining = Number.POSITIVE_INFINITY;
 
   private constructor(state: StoreState, request: RangeRequest, { revision, at }: { revision: number; at: number }) {
     this.revision = revision;
@@ -121,17 +121,17 @@ export class RangeCursor {
       return this.rewind();
     }
     const wanted = versionsNeeded(this.request);
-    const noted: Version[] = [];
-    const note = (version: Version): void => {
+    const matching: Version[] = [];
+    const collect = (version: Version): void => {
       this.count++;
-      if (noted.length < wanted && passes(version, this.request)) noted.push(version);
+      if (matching.length < wanted && passesFilters(version, this.request)) matching.push(version);
     };
     for (let next: KeyText | undefined = from; next !== undefined; ) {
-      next = this.state.index.visit({ from: next, to }, { at: this.at, keysMax: VISITED_MAX }, note);
+      next = this.state.index.visit({ from: next, to }, { at: this.at, keysMax: VISITED_MAX }, collect);
       if (next !== undefined && budget.spend(VISITED_MAX * COST.visitKey)) yield;
     }
-    this.more = limit > 0 && noted.length > limit;
-    const found = noted.length > 1 ? yield* this.sorted(noted, budget) : noted;
+    this.more = limit > 0 && matching.length > limit;
+    const found = matching.length > 1 ? yield* this.sorted(matching, budget) : matching;
     this.start = { found, rest: undefined };
     this.rewind();
   }
@@ -141,13 +141,13 @@ export class RangeCursor {
     const { limit = 0 } = this.request;
     this.found = this.start.found;
     this.rest = this.start.rest;
-    this.given = 0;
-    this.left = limit > 0 ? Math.min(limit, this.count) : this.count;
+    this.position = 0;
+    this.remaining = limit > 0 ? Math.min(limit, this.count) : this.count;
   }
 
   /** Whether `next` has returned everything. */
   get isDone(): boolean {
-    return this.left === 0 || (this.given === this.found.length && this.rest === undefined);
+    return this.remaining === 0 || (this.position === this.found.length && this.rest === undefined);
   }
 
   /** Returns the next chunk of records. A chunk of only deleted keys is empty, so use `isDone` to detect the end. */
@@ -180,12 +180,12 @@ export class RangeCursor {
     const { isReplaced, compactRevision, openReads } = this.state;
     if (isReplaced) return refuse("store-replaced");
     if (this.at < compactRevision && !openReads.has(this)) return refuse("compacted");
-    if (this.given === this.found.length) this.findMore();
+    if (this.position === this.found.length) this.findMore();
     const items: Item[] = [];
-    for (let bytes = 0; items.length < keysMax && bytes < bytesMax && this.left > 0; this.left--) {
-      const found = this.found[this.given];
+    for (let bytes = 0; items.length < keysMax && bytes < bytesMax && this.remaining > 0; this.remaining--) {
+      const found = this.found[this.position];
       if (found === undefined) break;
-      this.given++;
+      this.position++;
       const item = itemOf(found);
       bytes += bytesOf(item);
       items.push(item);
@@ -222,7 +222,7 @@ export class RangeCursor {
   }
 
   private findMore(): void {
-    if (this.rest === undefined || this.left === 0) return;
+    if (this.rest === undefined || this.remaining === 0) return;
     const { from, to } = this.rest;
     const isDescending = this.request.sortOrder === "descend";
     const found: Version[] = [];
@@ -231,32 +231,32 @@ export class RangeCursor {
     if (next === undefined) this.rest = undefined;
     else this.rest = isDescending ? { from, to: next } : { from: next, to };
     this.found = found;
-    this.given = 0;
+    this.position = 0;
   }
 }
 
-/** Reads a whole range in steps. Stops early if `answer` reaches the response's memory limit. */
+/** Reads a whole range in steps. Stops early if `responseRecords` reaches the response's memory limit. */
 export function* executeRange(
   state: StoreState,
   request: RangeRequest,
   {
     window,
     budget,
-    answer,
-  }: { readonly window: RevisionWindow; readonly budget: StepBudget; readonly answer?: ResponseRecords },
+    responseRecords,
+  }: { readonly window: RevisionWindow; readonly budget: StepBudget; readonly responseRecords?: ResponseRecords },
 ): Steps<StoreRangeResult | Refused> {
   const cursor = RangeCursor.open(state, request, window);
   if (isRefused(cursor)) return cursor;
   try {
     yield* cursor.prepare(budget);
     const kvs: StoredKeyValue[] = [];
-    while (!cursor.isDone && (answer === undefined || answer.areWanted)) {
+    while (!cursor.isDone && (responseRecords === undefined || responseRecords.areWanted)) {
       const chunk = cursor.next(CHUNK);
       if (isRefused(chunk)) return chunk;
       let cost = cursor.isDone ? 0 : CHUNK.keysMax * COST.visitKey;
       for (const kv of chunk) {
         kvs.push(kv);
-        answer?.note(kv);
+        responseRecords?.add(kv);
         cost += COST.readRecord + (COST.perKilobyte * kv.value.length) / 1024;
       }
       if (budget.spend(cost)) yield;
@@ -302,7 +302,7 @@ function hasFilter(request: RangeRequest): boolean {
   return minModRevision !== 0 || maxModRevision !== 0 || minCreateRevision !== 0 || maxCreateRevision !== 0;
 }
 
-function passes({ main, createRevision }: Version, request: RangeRequest): boolean {
+function passesFilters({ main, createRevision }: Version, request: RangeRequest): boolean {
   const { minModRevision = 0, maxModRevision = 0, minCreateRevision = 0, maxCreateRevision = 0 } = request;
   return (
     (maxModRevision === 0 || main <= maxModRevision) &&

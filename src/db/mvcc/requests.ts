@@ -160,8 +160,8 @@ export interface Refused {
 export const refuse = (refused: StoreRefusal): Refused => ({ refused });
 
 /** Whether a result is a refusal. */
-export function isRefused(answer: object): answer is Refused {
-  return "refused" in answer;
+export function isRefused(result: object): result is Refused {
+  return "refused" in result;
 }
 
 /** A command in the log. Applying it is a function of the state and the command. */
@@ -218,13 +218,13 @@ export interface LeaseCheckpoint {
 export type CommandResult =
   | ({ readonly type: "put" } & StorePutResult)
   | ({ readonly type: "increment" } & StoreIncrementResult)
-  | ({ readonly type: "delete-range" } & StoreDeleteResult & Cut)
-  | ({ readonly type: "txn" } & StoreTxnResult & Cut)
+  | ({ readonly type: "delete-range" } & StoreDeleteResult & Truncatable)
+  | ({ readonly type: "txn" } & StoreTxnResult & Truncatable)
   | { readonly type: "compact" | "lease-revoke" | "lease-checkpoint"; readonly revision: number }
   | { readonly type: "lease-expire"; readonly revision: number; readonly expired: number }
   | { readonly type: "lease-grant"; readonly revision: number; readonly id: LeaseId; readonly ttlSeconds: number };
 
-interface Cut {
+interface Truncatable {
   /** Set if the command was executed, but its result was truncated at the memory limit (response-records.ts). */
   readonly isCut?: true;
 }

@@ -4,7 +4,7 @@ import type { StoredKeyValue } from "./key-value.ts";
 
 /** The estimated memory overhead of a record, excluding its key and value. */
 const RECORD_BYTES = 400;
-const ANSWER_BYTES_MAX = 128 * 1024 * 1024;
+const RESPONSE_BYTES_MAX = 128 * 1024 * 1024;
 
 /**
  * Tracks the size of a response's records, and tells the store whether to read more of them. No records are read if no
@@ -18,7 +18,7 @@ export class ResponseRecords {
 
   constructor({
     isAnswered,
-    bytesMax = ANSWER_BYTES_MAX,
+    bytesMax = RESPONSE_BYTES_MAX,
   }: { readonly isAnswered: boolean; readonly bytesMax?: number }) {
     this.bytesLeft = isAnswered ? bytesMax : 0;
   }
@@ -29,7 +29,7 @@ export class ResponseRecords {
   }
 
   /** Counts a record that was added to the response. */
-  note({ key, value }: StoredKeyValue): void {
+  add({ key, value }: StoredKeyValue): void {
     this.bytesLeft -= key.length + value.length + RECORD_BYTES;
     if (this.bytesLeft <= 0) this.isCut = true;
   }

@@ -139,7 +139,7 @@ export class SnapshotLoader {
     if (compareBytes(this.rest.subarray(0, MAGIC.length), MAGIC) !== 0) return this.fail("not a snapshot");
     if (fields.getUint32(MAGIC.length) !== FORMAT_VERSION) return this.fail("format version not known");
     this.state = "rows";
-    return this.counted(HEADER_BYTES);
+    return this.addToChecksum(HEADER_BYTES);
   }
 
   /** Parses all complete rows. They share the chunk's memory, because copying each row would dominate the load time. */
@@ -157,7 +157,7 @@ export class SnapshotLoader {
       if (this.writes.length >= COMMIT_ROWS || this.writesBytes >= COMMIT_BYTES) this.commit();
       at = end;
     }
-    return this.counted(at);
+    return this.addToChecksum(at);
   }
 
   private takeTrailer(fields: DataView): number {
@@ -167,7 +167,7 @@ export class SnapshotLoader {
   }
 
   /** Adds the next `length` bytes to the checksum, and returns `length`. */
-  private counted(length: number): number {
+  private addToChecksum(length: number): number {
     this.crc = crc32c(this.rest, { before: this.crc, to: length });
     return length;
   }

@@ -139,10 +139,10 @@ export function* openingState(engine: Engine, memoryBytesMax: number): Steps<Sto
   for (const [key, id] of leaseOf) {
     lessor.restoreKey(key, id);
     if (!budget.spend(1)) continue;
-    lessor.reveal(); // otherwise the lessor would also remember the previous lease of every key
+    lessor.endTxn(); // otherwise the lessor would also remember the previous lease of every key
     yield;
   }
-  lessor.reveal();
+  lessor.endTxn();
   lessor.keyLeases.noteTime(readNumber(buffer, "clusterTimeMs") ?? 0);
   for (const lease of lessor.keyLeases.all()) {
     if (lease.key === undefined) lessor.keyLeases.markOrphan(lease);

@@ -87,9 +87,9 @@ export interface ApplyingOptions {
 export type StorePhase = "settled" | "applying" | "committing" | "replaced";
 
 /** The key prefix in the "meta" table for the metadata of other layers, such as alarms and members. */
-const LAYERS_ABOVE = "+";
+const META_PREFIX = "+";
 /** The end of that prefix's range: the character after "+". */
-const AFTER_LAYERS_ABOVE = ",";
+const META_PREFIX_END = ",";
 
 /**
  * The datastore. Commands are applied in the order of the log. Reads see their changes immediately; the engine receives
@@ -252,14 +252,14 @@ export class Store {
   /** Executes a read-only transaction at a single revision. Transactions with writes must go through the log. */
   *readTxn(request: TxnRequest): Steps<StoreTxnResult | Refused> {
     assert(isReadOnly(request), "a transaction that writes goes through the log");
-    const run = { budget: new StepBudget(), answer: new ResponseRecords({ isAnswered: true }) };
+    const run = { budget: new StepBudget(), responseRecords: new ResponseRecords({ isAnswered: true }) };
     const reading = { at: this.state.compactRevision };
     this.state.openReads.add(reading);
     try {
       const bounded = { request, visitsMax: TXN_VISITS_MAX };
       const result = yield* executeTxn(this.state, bounded, { ...run, txn: new WriteTxn(this.state, run) });
       if (this.state.isReplaced) return refuse("store-replaced");
-      return run.answer.isCut ? refuse("answer-too-large") : result;
+      return run.responseRecords.isCut ? refuse("answer-too-large") : result;
     } finally {
       this.state.openReads.delete(reading);
     }
@@ -269,7 +269,7 @@ export class Store {
   apply(command: Command, options: ApplyingOptions = {}): Applied {
     if (command.type !== "put") return finish(this.applying(command, options));
     const run = this.begin(command, options);
-    return this.end(run, answer(command.type, run.txn.put(command.request)));
+    return this.end(run, withType(command.type, run.txn.put(command.request)));
   }
 
   /**
@@ -286,14 +286,14 @@ export class Store {
   private begin(command: Command, { budget = new StepBudget(), isAnswered = true }: ApplyingOptions): TxnRun {
     assert(!this.isApplying, "commands are applied one after the other");
     this.isApplying = true;
-    const answer = new ResponseRecords({ isAnswered });
+    const responseRecords = new ResponseRecords({ isAnswered });
     this.state.lessor.beginCommand();
     const timeMs = "timeMs" in command ? command.timeMs : undefined;
-    return { budget, answer, txn: new WriteTxn(this.state, { budget, answer }, timeMs) };
+    return { budget, responseRecords, txn: new WriteTxn(this.state, { budget, responseRecords }, timeMs) };
   }
 
-  private end({ txn, answer }: TxnRun, whole: CommandResult | Refused): Applied {
-    const result = answer.isCut ? { ...whole, isCut: true as const } : whole;
+  private end({ txn, responseRecords }: TxnRun, executed: CommandResult | Refused): Applied {
+    const result = responseRecords.isCut ? { ...executed, isCut: true as const } : executed;
     const events = txn.finish();
     this.isApplying = false;
     this.operations.puts += txn.puts;
@@ -304,13 +304,13 @@ export class Store {
   private *execute(command: Command, run: TxnRun): Steps<CommandResult | Refused> {
     switch (command.type) {
       case "put":
-        return answer(command.type, run.txn.put(command.request));
+        return withType(command.type, run.txn.put(command.request));
       case "increment":
-        return answer(command.type, run.txn.increment(command.request));
+        return withType(command.type, run.txn.increment(command.request));
       case "delete-range":
-        return answer(command.type, yield* run.txn.deleteRange(command.request));
+        return withType(command.type, yield* run.txn.deleteRange(command.request));
       case "txn":
-        return answer(command.type, yield* executeTxn(this.state, command, run));
+        return withType(command.type, yield* executeTxn(this.state, command, run));
       case "compact": {
         const refused = startCompaction(this.state, command.revision);
         if (refused !== undefined) return refused;
@@ -355,14 +355,14 @@ export class Store {
       const lease = keyLeases.get(id);
       return lease !== undefined && lease.orphan > 0;
     });
-    const ended = new Set([...keyLeases.overdueAt(timeMs, countMax), ...keyless]);
-    for (const id of ended) {
+    const expired = new Set([...keyLeases.overdueAt(timeMs, countMax), ...keyless]);
+    for (const id of expired) {
       yield* txn.deleteAll(lessor.keysOf(id));
       if (budget.spend(COST.changeKey)) yield;
     }
     // Revoke the leases only in the last step: until then, readers still see the keys and must find their leases.
-    for (const id of ended) lessor.revoke(id);
-    return { type: "lease-expire", revision: txn.revision, expired: ended.size };
+    for (const id of expired) lessor.revoke(id);
+    return { type: "lease-expire", revision: txn.revision, expired: expired.size };
   }
 
   get keyLeases(): KeyLeaseSchedule {
@@ -476,7 +476,7 @@ export class Store {
 
   /** Returns a metadata value that another layer has stored with `putMeta`. */
   getMeta(name: string): Uint8Array | undefined {
-    return this.state.buffer.get("meta", bytesOf(LAYERS_ABOVE + name));
+    return this.state.buffer.get("meta", bytesOf(META_PREFIX + name));
   }
 
   /**
@@ -484,7 +484,7 @@ export class Store {
    * `name` must be ASCII, and at most 60 characters long.
    */
   putMeta(name: string, value: Uint8Array): void {
-    this.state.buffer.put("meta", bytesOf(LAYERS_ABOVE + name), value);
+    this.state.buffer.put("meta", bytesOf(META_PREFIX + name), value);
   }
 
   /**
@@ -493,8 +493,8 @@ export class Store {
    */
   forgetCluster(): void {
     const { buffer } = this.state;
-    const ofLayersAbove = buffer.range("meta", { from: bytesOf(LAYERS_ABOVE), to: bytesOf(AFTER_LAYERS_ABOVE) });
-    for (const [key] of [...ofLayersAbove]) buffer.remove("meta", key);
+    const metadata = buffer.range("meta", { from: bytesOf(META_PREFIX), to: bytesOf(META_PREFIX_END) });
+    for (const [key] of [...metadata]) buffer.remove("meta", key);
     buffer.remove("meta", bytesOf("consistent_index"));
     buffer.commit();
     this._appliedIndex = 0;
@@ -605,7 +605,7 @@ function* asBytes(keys: Iterable<KeyText>): Generator<Uint8Array, void, undefine
   for (const key of keys) yield bytesOf(key);
 }
 
-function answer<Type extends CommandResult["type"], Result extends object>(
+function withType<Type extends CommandResult["type"], Result extends object>(
   type: Type,
   result: Result | Refused,
 ): ({ readonly type: Type } & Result) | Refused {

@@ -42,7 +42,7 @@ interface Branch {
 export interface TxnRun {
   readonly txn: WriteTxn;
   readonly budget: StepBudget;
-  readonly answer: ResponseRecords;
+  readonly responseRecords: ResponseRecords;
 }
 
 /** Tracks the keys that a transaction visits, to enforce `visitsMax`. */
@@ -67,12 +67,12 @@ export function* executeTxn(
   const { revision, compactRevision } = state;
   const window = { revision, compactRevision };
   const visits = { max: visitsMax, ranges: [], compared: 0 };
-  const by = { window, budget: run.budget, visits };
-  const branch = yield* choose(state, request, by);
+  const evaluation = { window, budget: run.budget, visits };
+  const branch = yield* choose(state, request, evaluation);
   const ops = operationsOf(branch);
   const refused = check(state, ops, window);
   if (refused !== undefined) return refused;
-  if (yield* visitsTooMany(state, ops, by)) return refuse("txn-too-large");
+  if (yield* visitsTooMany(state, ops, evaluation)) return refuse("txn-too-large");
   if (yield* keepsDeleted(ops, run.budget)) return refuse("duplicate-key");
   const result = yield* execute(state, branch, { run, compactRevision });
   if (isRefused(result)) return result;
@@ -88,15 +88,15 @@ interface Evaluation {
 /**
  * Evaluates the comparisons to choose a branch. All of them, even nested ones, see the state before the transaction.
  */
-function* choose(state: StoreState, { compare, success, failure }: TxnRequest, by: Evaluation): Steps<Branch> {
+function* choose(state: StoreState, { compare, success, failure }: TxnRequest, evaluation: Evaluation): Steps<Branch> {
   let succeeded = true;
   for (const condition of compare) {
-    succeeded = yield* holds(state, condition, by);
+    succeeded = yield* holds(state, condition, evaluation);
     if (!succeeded) break;
   }
   const ops: Branch["ops"][number][] = [];
   for (const op of succeeded ? success : failure) {
-    ops.push(op.type === "txn" ? { type: op.type, branch: yield* choose(state, op.request, by) } : op);
+    ops.push(op.type === "txn" ? { type: op.type, branch: yield* choose(state, op.request, evaluation) } : op);
   }
   return { succeeded, ops };
 }
@@ -159,14 +159,14 @@ function matches(difference: number, { result }: Compare): boolean {
  * all ranges.
  */
 function check(state: StoreState, ops: readonly Operation[], window: RevisionWindow): Refused | undefined {
-  const named = new Set<PutRequest["lease"]>();
+  const usedLeases = new Set<PutRequest["lease"]>();
   for (const op of ops) {
     if (op.type !== "put") continue;
     const refused = checkPut(state, op.request);
     if (refused !== undefined) return refused;
     // A put cannot grant a lease id that an earlier put in this transaction uses, and may have granted.
-    if (op.request.grantSeconds !== undefined && named.has(op.request.lease)) return refuse("lease-exists");
-    named.add(op.request.lease);
+    if (op.request.grantSeconds !== undefined && usedLeases.has(op.request.lease)) return refuse("lease-exists");
+    usedLeases.add(op.request.lease);
   }
   for (const op of ops) {
     if (op.type !== "range") continue;
@@ -220,18 +220,18 @@ function* visitsTooMany(
 function* keepsDeleted(ops: readonly Operation[], budget: StepBudget): Steps<boolean> {
   const deleted: KeyInterval[] = [];
   /** For each key, the number of deletions before its last put. */
-  const undone = new Map<KeyText, number>();
+  const deletionsBeforePut = new Map<KeyText, number>();
   for (const { type, request } of ops) {
     if (type === "delete-range") deleted.push(keyInterval(request.key, request.rangeEnd));
     if (type !== "put" || deleted.length === 0) continue;
     const key = textOf(request.key);
     if (needsExistingKey(request)) {
       const lastDeletion = deleted.findLastIndex((range) => inRange(range, key));
-      const isDeleted = lastDeletion >= (undone.get(key) ?? 0);
+      const isDeleted = lastDeletion >= (deletionsBeforePut.get(key) ?? 0);
       if (isDeleted) return true;
       if (budget.spend(deleted.length * COST.visitKey)) yield;
     }
-    undone.set(key, deleted.length);
+    deletionsBeforePut.set(key, deleted.length);
   }
   return false;
 }
@@ -257,7 +257,7 @@ function* execute(
   { succeeded, ops }: Branch,
   { run, compactRevision }: { readonly run: TxnRun; readonly compactRevision: number },
 ): Steps<StoreTxnResult | Refused> {
-  const { txn, budget, answer } = run;
+  const { txn, budget, responseRecords } = run;
   const responses: ResponseOp[] = [];
   for (const op of ops) {
     if (op.type === "txn") {
@@ -268,9 +268,9 @@ function* execute(
       responses.push({ type: op.type, response: requireAccepted(txn.put(op.request)) });
     } else if (op.type === "delete-range") {
       responses.push({ type: op.type, response: yield* txn.deleteRange(op.request) });
-    } else if (answer.areWanted) {
+    } else if (responseRecords.areWanted) {
       const window = { revision: txn.revision, compactRevision };
-      const response = yield* executeRange(state, op.request, { window, budget, answer });
+      const response = yield* executeRange(state, op.request, { window, budget, responseRecords });
       if (isRefused(response) && response.refused === "store-replaced") return response;
       responses.push({ type: op.type, response: requireAccepted(response) });
     }
@@ -279,7 +279,7 @@ function* execute(
   return { revision: 0, succeeded, responses };
 }
 
-function requireAccepted<T extends object>(answer: T | Refused): T {
-  assert(!isRefused(answer), "a transaction is checked before it is executed");
-  return answer;
+function requireAccepted<T extends object>(result: T | Refused): T {
+  assert(!isRefused(result), "a transaction is checked before it is executed");
+  return result;
 }

@@ -23,14 +23,14 @@ import { fetch, type StoreState } from "./store-state.ts";
 /** A transaction with more changes than this keeps no events in memory. Watchers read them from the history instead. */
 export const EVENTS_MAX = 1000;
 /** The number of keys that `deleteRange` looks up at a time. */
-const DOOMED_MAX = 200;
+const DELETE_BATCH_KEYS = 200;
 
 /** The changes of one command, made in steps. Readers see none of them until `finish`, which must always be called. */
 export class WriteTxn {
   private readonly state: StoreState;
   private readonly budget: StepBudget;
-  private readonly answer: ResponseRecords;
-  private readonly next: number;
+  private readonly responseRecords: ResponseRecords;
+  private readonly nextRevision: number;
   /** The cluster's time, from which TTLs count. */
   private readonly timeMs: number;
   private events: KeyEvent[] = [];
@@ -39,19 +39,19 @@ export class WriteTxn {
 
   constructor(
     state: StoreState,
-    { budget, answer }: { readonly budget: StepBudget; readonly answer: ResponseRecords },
+    { budget, responseRecords }: { readonly budget: StepBudget; readonly responseRecords: ResponseRecords },
     timeMs = 0,
   ) {
     this.timeMs = timeMs;
     this.state = state;
     this.budget = budget;
-    this.answer = answer;
-    this.next = state.revision + 1;
+    this.responseRecords = responseRecords;
+    this.nextRevision = state.revision + 1;
   }
 
   /** The revision that reads within the transaction see. It advances with the transaction's first change. */
   get revision(): number {
-    return this.changes > 0 ? this.next : this.next - 1;
+    return this.changes > 0 ? this.nextRevision : this.nextRevision - 1;
   }
 
   private get changes(): number {
@@ -65,16 +65,16 @@ export class WriteTxn {
   put(request: PutRequest): StorePutResult | Refused {
     const { index, lessor } = this.state;
     const { lease: id = 0n, ttlSeconds, grantSeconds, ignoreValue = false, ignoreLease = false } = request;
-    const prevKv = request.prevKv === true && this.answer.areWanted;
+    const prevKv = request.prevKv === true && this.responseRecords.areWanted;
     const key = textOf(request.key);
-    const before = index.at(key, this.next);
+    const before = index.at(key, this.nextRevision);
     // A standalone put reports a lease error before a missing key. In a transaction (txn.ts), the order is reversed.
     const refused = lessor.refusalOf(request);
     if (refused !== undefined) return refused;
     if ((ignoreValue || ignoreLease) && before === undefined) return refuse("key-not-found");
     const needsPrevious = ignoreValue || ignoreLease || prevKv;
     const previous = needsPrevious && before !== undefined ? fetch(this.state, before) : undefined;
-    if (prevKv && previous !== undefined) this.answer.note(previous);
+    if (prevKv && previous !== undefined) this.responseRecords.add(previous);
     const value = ignoreValue && previous !== undefined ? previous.value : request.value;
     let lease = ignoreLease && previous !== undefined ? previous.lease : id;
     const grants = id !== 0n && grantSeconds !== undefined;
@@ -87,13 +87,15 @@ export class WriteTxn {
     this.change("put", key, {
       key: request.key,
       value,
-      createRevision: before?.createRevision ?? this.next,
-      modRevision: this.next,
+      createRevision: before?.createRevision ?? this.nextRevision,
+      modRevision: this.nextRevision,
       version: (before?.version ?? 0) + 1,
       lease,
     });
     const result =
-      prevKv && previous !== undefined ? { revision: this.next, prevKv: previous } : { revision: this.next };
+      prevKv && previous !== undefined
+        ? { revision: this.nextRevision, prevKv: previous }
+        : { revision: this.nextRevision };
     return grants ? { ...result, grantedSeconds: grantSeconds } : result;
   }
 
@@ -104,7 +106,7 @@ export class WriteTxn {
   increment({ key, delta, expiry }: IncrementRequest): StoreIncrementResult | Refused {
     const { index, lessor } = this.state;
     const text = textOf(key);
-    const before = index.at(text, this.next);
+    const before = index.at(text, this.nextRevision);
     const previous = before === undefined ? undefined : fetch(this.state, before);
     const value = addToCounter(previous?.value, delta);
     if (typeof value === "string") return refuse(value);
@@ -124,12 +126,11 @@ export class WriteTxn {
     const prevKvs: StoredKeyValue[] = [];
     const before = this.deletes;
     for (let next: KeyText | undefined = from; next !== undefined; ) {
-      const doomed: KeyText[] = [];
-      next = this.state.index.visit({ from: next, to }, { at: this.next, keysMax: DOOMED_MAX }, ({ key }) =>
-        doomed.push(key),
-      );
-      if (this.budget.spend(DOOMED_MAX * COST.visitKey)) yield;
-      yield* this.deleteAll(doomed, request.prevKv === true ? prevKvs : undefined);
+      const keys: KeyText[] = [];
+      const chunk = { at: this.nextRevision, keysMax: DELETE_BATCH_KEYS };
+      next = this.state.index.visit({ from: next, to }, chunk, ({ key }) => keys.push(key));
+      if (this.budget.spend(DELETE_BATCH_KEYS * COST.visitKey)) yield;
+      yield* this.deleteAll(keys, request.prevKv === true ? prevKvs : undefined);
     }
     return { revision: this.revision, deleted: this.deletes - before, prevKvs };
   }
@@ -139,13 +140,13 @@ export class WriteTxn {
    */
   *deleteAll(keys: Iterable<KeyText>, prevKvs?: StoredKeyValue[]): Steps<void> {
     for (const key of keys) {
-      const wantsPrevious = prevKvs !== undefined && this.answer.areWanted;
-      const before = wantsPrevious ? this.state.index.at(key, this.next) : undefined;
+      const wantsPrevious = prevKvs !== undefined && this.responseRecords.areWanted;
+      const before = wantsPrevious ? this.state.index.at(key, this.nextRevision) : undefined;
       let readBytes = 0;
       if (wantsPrevious && before !== undefined) {
         const previous = fetch(this.state, before);
         prevKvs.push(previous);
-        this.answer.note(previous);
+        this.responseRecords.add(previous);
         readBytes = previous.value.length;
       }
       this.change("delete", key, { ...ABSENT, key: bytesOf(key) });
@@ -158,15 +159,15 @@ export class WriteTxn {
    * more than EVENTS_MAX.
    */
   finish(): readonly KeyEvent[] {
-    if (this.changes > 0) this.state.revision = this.next;
-    this.state.lessor.reveal();
+    if (this.changes > 0) this.state.revision = this.nextRevision;
+    this.state.lessor.endTxn();
     return this.events;
   }
 
   private change(type: KeyEvent["type"], key: KeyText, kv: StoredKeyValue): void {
     const { buffer, index, lessor } = this.state;
-    assert(this.state.revision < this.next, "a finished transaction changes nothing");
-    const revision = { main: this.next, sub: this.changes };
+    assert(this.state.revision < this.nextRevision, "a finished transaction changes nothing");
+    const revision = { main: this.nextRevision, sub: this.changes };
     buffer.append(revisionKey(revision, type === "put" ? "put" : "tombstone"), kv);
     if (type === "put") {
       const internedKey = index.put(key, revision, lengthOfKeyValue(kv));
@@ -178,7 +179,7 @@ export class WriteTxn {
       this.deletes++;
     }
     if (this.changes <= EVENTS_MAX)
-      this.events.push({ type, kv: type === "put" ? kv : { ...kv, modRevision: this.next } });
+      this.events.push({ type, kv: type === "put" ? kv : { ...kv, modRevision: this.nextRevision } });
     else if (this.events.length > 0) this.events = [];
   }
 }

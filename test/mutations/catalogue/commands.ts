@@ -21,7 +21,7 @@ export const commandBugs: readonly PlantedBug[] = [
       kind: "S",
       ceiling: 200,
     },
-    ["db/mvcc/write-txn.ts", "visit({ from: next, to }, { at", 'visit({ from: next, to: to?.concat("\\0") }, { at'],
+    ["db/mvcc/write-txn.ts", "visit({ from: next, to }, chunk", 'visit({ from: next, to: to?.concat("\\0") }, chunk'],
   ),
   memberBug(
     {

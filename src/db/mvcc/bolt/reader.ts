@@ -62,8 +62,8 @@ export class BoltFile {
     const { pageBytes } = this.meta;
     const first = this.read(number * pageBytes, pageBytes);
     if (first.length < pageBytes || numberAt(first, 0) !== number) throw new BoltError(`page ${number} is damaged`);
-    const more = viewOf(first).getUint32(12, true);
-    return more === 0 ? first : this.read(number * pageBytes, (more + 1) * pageBytes);
+    const overflowPages = viewOf(first).getUint32(12, true);
+    return overflowPages === 0 ? first : this.read(number * pageBytes, (overflowPages + 1) * pageBytes);
   }
 
   /** Yields the leaf elements of the subtree at `page`, in key order. */

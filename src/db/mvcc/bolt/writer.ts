@@ -81,12 +81,12 @@ function* writeTree(
   next: number,
 ): Generator<Uint8Array, { readonly root: number; readonly next: number }, undefined> {
   let level: Child[] = [];
-  let free = next;
+  let nextPage = next;
   for (const leaf of runs(rows, rowBytes, isLeafFull)) {
     // Copy the key, because it shares a buffer with other rows. Keeping those buffers would retain half of the store.
-    level.push({ key: new Uint8Array(firstKeyOf(leaf)), page: free });
-    const page = leafPage(free, leaf);
-    free += page.length / PAGE_BYTES;
+    level.push({ key: new Uint8Array(firstKeyOf(leaf)), page: nextPage });
+    const page = leafPage(nextPage, leaf);
+    nextPage += page.length / PAGE_BYTES;
     yield page;
   }
   // A branch counts as full while one more short key still fits into its page. A longer key may need overflow pages.
@@ -95,14 +95,14 @@ function* writeTree(
     const above: Child[] = [];
     const isFull = (children: readonly Child[], bytes: number) => bytes >= bytesMin && children.length >= CHILDREN_MIN;
     for (const children of runs(level, ({ key }) => ELEMENT_BYTES + key.length, isFull)) {
-      above.push({ key: children[0]?.key ?? new Uint8Array(0), page: free });
-      const page = branchPage(free, children);
-      free += page.length / PAGE_BYTES;
+      above.push({ key: children[0]?.key ?? new Uint8Array(0), page: nextPage });
+      const page = branchPage(nextPage, children);
+      nextPage += page.length / PAGE_BYTES;
       yield page;
     }
     level = above;
   }
-  return { root: level[0]?.page ?? next, next: free };
+  return { root: level[0]?.page ?? next, next: nextPage };
 }
 
 function isLeafFull(rows: readonly Row[], bytes: number): boolean {

@@ -26,22 +26,22 @@ export class RecordCache {
 
   get({ main, sub }: Revision): StoredKeyValue | undefined {
     if (sub >= SUBS_MAX) return undefined;
-    const number = main * SUBS_MAX + sub;
-    const young = this.young.get(number);
+    const cacheKey = main * SUBS_MAX + sub;
+    const young = this.young.get(cacheKey);
     if (young !== undefined) return young;
-    const old = this.old.get(number);
-    if (old !== undefined) this.keep(number, old);
+    const old = this.old.get(cacheKey);
+    if (old !== undefined) this.keep(cacheKey, old);
     return old;
   }
 
   set({ main, sub }: Revision, record: StoredKeyValue): void {
-    const number = main * SUBS_MAX + sub;
+    const cacheKey = main * SUBS_MAX + sub;
     // A restore may bump the revision so far that the cache key is no longer exact, and two records would collide.
-    if (sub < SUBS_MAX && Number.isSafeInteger(number)) this.keep(number, record);
+    if (sub < SUBS_MAX && Number.isSafeInteger(cacheKey)) this.keep(cacheKey, record);
   }
 
-  private keep(number: number, record: StoredKeyValue): void {
-    this.young.set(number, record);
+  private keep(cacheKey: number, record: StoredKeyValue): void {
+    this.young.set(cacheKey, record);
     this.youngBytes += record.key.length + record.value.length + OVERHEAD_BYTES;
     if (2 * this.youngBytes <= this.bytesMax) return;
     this.old = this.young;

@@ -17,21 +17,21 @@ export function rowsWithin(rows: Iterable<Row>, writes: readonly Write[], { from
 
 /** Merges sorted rows with sorted writes. A write inserts, replaces or deletes the row with its key. */
 export function* rowsAfter(rows: Iterable<Row>, writes: Iterable<Write>): Generator<Row, void, undefined> {
-  const upper = writes[Symbol.iterator]();
-  let write = upper.next();
+  const iterator = writes[Symbol.iterator]();
+  let write = iterator.next();
   for (const row of rows) {
-    let isCovered = false;
+    let isOverwritten = false;
     // Emit the writes up to and including this row's key.
-    for (; write.done !== true && !isCovered; write = upper.next()) {
+    for (; write.done !== true && !isOverwritten; write = iterator.next()) {
       const { key, value } = write.value;
       const order = compareBytes(key, row[0]);
       if (order > 0) break;
-      isCovered = order === 0;
+      isOverwritten = order === 0;
       if (value !== undefined) yield [key, value];
     }
-    if (!isCovered) yield row;
+    if (!isOverwritten) yield row;
   }
-  for (; write.done !== true; write = upper.next()) {
+  for (; write.done !== true; write = iterator.next()) {
     const { key, value } = write.value;
     if (value !== undefined) yield [key, value];
   }

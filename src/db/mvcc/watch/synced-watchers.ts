@@ -15,30 +15,30 @@ export class SyncedWatchers<Watcher extends WatchFilter> {
     const { from, to } = watcher.range;
     if (to !== undefined) {
       this.ofRanges.add(watcher);
-      const same = this.byRange.get({ from, to });
-      if (same === undefined) this.byRange.add({ from, to }, new Set([watcher]));
-      else same.add(watcher);
+      const group = this.byRange.get({ from, to });
+      if (group === undefined) this.byRange.add({ from, to }, new Set([watcher]));
+      else group.add(watcher);
       return;
     }
-    const others = this.ofKeys.get(from);
-    if (others === undefined) this.ofKeys.set(from, new Set([watcher]));
-    else others.add(watcher);
+    const group = this.ofKeys.get(from);
+    if (group === undefined) this.ofKeys.set(from, new Set([watcher]));
+    else group.add(watcher);
   }
 
   delete(watcher: Watcher): void {
     const { from, to } = watcher.range;
     if (to !== undefined) {
       this.ofRanges.delete(watcher);
-      const same = this.byRange.get({ from, to });
-      if (same === undefined) return;
-      same.delete(watcher);
-      if (same.size === 0) this.byRange.delete({ from, to });
+      const group = this.byRange.get({ from, to });
+      if (group === undefined) return;
+      group.delete(watcher);
+      if (group.size === 0) this.byRange.delete({ from, to });
       return;
     }
-    const others = this.ofKeys.get(from);
-    if (others === undefined) return;
-    others.delete(watcher);
-    if (others.size === 0) this.ofKeys.delete(from);
+    const group = this.ofKeys.get(from);
+    if (group === undefined) return;
+    group.delete(watcher);
+    if (group.size === 0) this.ofKeys.delete(from);
   }
 
   has(watcher: Watcher): boolean {
@@ -72,13 +72,13 @@ export class SyncedWatchers<Watcher extends WatchFilter> {
     const ofKeys = new Map<Watcher, KeyEvent[]>();
     for (const { event, key } of keyed) {
       for (const watcher of this.ofKeys.get(key) ?? [])
-        if (wantsType(watcher.request, event.type)) note(ofKeys, watcher, event);
+        if (wantsType(watcher.request, event.type)) addMatch(ofKeys, watcher, event);
     }
     for (const [watcher, wanted] of ofKeys) notify(watcher, wanted.length === events.length ? events : wanted);
     if (this.ofRanges.size === 0) return;
     const keys = keyed.map(({ key }) => key).sort();
     const wantedBy = selectorOf(events, keyed, { lowest: keys[0] ?? "", highest: keys.at(-1) ?? "" });
-    for (const watcher of this.byRange.containing(keys).flatMap((same) => [...same])) {
+    for (const watcher of this.byRange.containing(keys).flatMap((group) => [...group])) {
       const wanted = wantedBy(watcher);
       if (wanted.length > 0) notify(watcher, wanted.length === events.length ? events : wanted);
     }
@@ -87,8 +87,8 @@ export class SyncedWatchers<Watcher extends WatchFilter> {
   private forEach({ type, kv }: KeyEvent, act: (watcher: Watcher) => void): void {
     const key = textOf(kv.key);
     for (const watcher of this.ofKeys.get(key) ?? []) if (wantsType(watcher.request, type)) act(watcher);
-    for (const same of this.byRange.containing([key]))
-      for (const watcher of same) if (wantsType(watcher.request, type)) act(watcher);
+    for (const group of this.byRange.containing([key]))
+      for (const watcher of group) if (wantsType(watcher.request, type)) act(watcher);
   }
 }
 
@@ -110,7 +110,7 @@ function selectorOf(
   };
 }
 
-function note<Watcher>(matching: Map<Watcher, KeyEvent[]>, watcher: Watcher, event: KeyEvent): void {
+function addMatch<Watcher>(matching: Map<Watcher, KeyEvent[]>, watcher: Watcher, event: KeyEvent): void {
   const wanted = matching.get(watcher);
   if (wanted === undefined) matching.set(watcher, [event]);
   else wanted.push(event);

@@ -38,7 +38,7 @@ interface Pass {
 }
 
 /** `isLong` is true if earlier chunks already had LONG_REVISION_EVENTS events of the revision (gathered-events.ts). */
-interface Length {
+interface RevisionLength {
   readonly isLong: boolean;
 }
 
@@ -74,7 +74,7 @@ export class WatchableStore {
   private readonly announcedEventsMax: number;
   private readonly withPrev = new WeakMap<readonly KeyEvent[], readonly WatcherEvent[]>();
   /** The pass that stopped in the middle of a revision, if any. The next `syncWatchers` resumes it. */
-  private begun: Pass | undefined;
+  private unfinishedPass: Pass | undefined;
   private takenEvents = 0;
   private _store: Store;
   private hold: HistoryHold;
@@ -168,7 +168,7 @@ export class WatchableStore {
   replaceStore(store: Store): void {
     this.unsyncAll(this._store.revision + 1);
     this._store.replaced();
-    this.begun = undefined;
+    this.unfinishedPass = undefined;
     this._store = store;
     this.hold = new HistoryHold(store);
     this.checkUnsynced();
@@ -206,7 +206,7 @@ export class WatchableStore {
     this.synced.delete(watcher);
     this.unsynced.delete(watcher);
     this.hold.delete(watcher);
-    if (this.begun?.first === watcher) this.begun = undefined; // frees the events that the pass has gathered
+    if (this.unfinishedPass?.first === watcher) this.unfinishedPass = undefined; // frees the events that the pass has gathered
   }
 
   isSynced(watcher: Watcher): boolean {
@@ -251,8 +251,8 @@ export class WatchableStore {
 
   /** Reads a chunk of the history from the position of `first`, for all unsynced watchers at or after that position. */
   private syncFrom(first: Watcher, eventsMax: number): void {
-    const pass = this.begun?.first === first ? this.begun : this.beginPass(first);
-    this.begun = undefined;
+    const pass = this.unfinishedPass?.first === first ? this.unfinishedPass : this.beginPass(first);
+    this.unfinishedPass = undefined;
     const { served, gathered } = pass;
     // A watcher that misses this part of a revision must not get the rest: it reads the whole revision again later.
     for (const watcher of served) {
@@ -279,7 +279,7 @@ export class WatchableStore {
       this.synced.add(watcher);
     }
     const stoppedMidRevision = next !== undefined && revisions.at(-1)?.revision === next.main;
-    if (stoppedMidRevision) this.begun = { ...pass, from: next };
+    if (stoppedMidRevision) this.unfinishedPass = { ...pass, from: next };
     else if (this.unsynced.delete(first)) this.unsynced.add(first); // to the back of the queue
   }
 
@@ -294,12 +294,16 @@ export class WatchableStore {
     return { first, from: { main: first.next, sub: 0 }, served, index, gathered: new Map() };
   }
 
-  private gather({ served, index, gathered }: Pass, { revision, events }: RevisionEvents, length: Length): void {
+  private gather(
+    { served, index, gathered }: Pass,
+    { revision, events }: RevisionEvents,
+    length: RevisionLength,
+  ): void {
     index.forMatching(events, (watcher, wanted) => {
       if (!served.has(watcher) || watcher.next > revision) return;
-      const own = gathered.get(watcher) ?? new GatheredEvents(watcher.stream.encode);
-      gathered.set(watcher, own);
-      own.add(this.asRequested(watcher, wanted), length);
+      const watcherEvents = gathered.get(watcher) ?? new GatheredEvents(watcher.stream.encode);
+      gathered.set(watcher, watcherEvents);
+      watcherEvents.add(this.asRequested(watcher, wanted), length);
     });
   }
 
@@ -308,7 +312,7 @@ export class WatchableStore {
    * revision again later. A long revision is queued even on a full stream, because its events are already in memory and
    * reading it again would be expensive.
    */
-  private deliverGathered({ served, gathered }: Pass, revision: number, { isLong }: Length): void {
+  private deliverGathered({ served, gathered }: Pass, revision: number, { isLong }: RevisionLength): void {
     const { revision: storeRevision } = this._store;
     for (const [watcher, { all }] of gathered) {
       const { id: watchId, stream } = watcher;
