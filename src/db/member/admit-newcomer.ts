@@ -1,4 +1,4 @@
-// The leader's handling of a request to join. db/join/admission.ts decides each step.
+// Handles a join request on the leader. db/join/admission.ts decides each step, and this file executes the steps.
 
 import { type Clock, messageOf } from "../../base/index.ts";
 import { isAtSize, type JoinOutcome, type JoinRequest, nextJoinStep } from "../join/index.ts";
@@ -16,12 +16,17 @@ interface AdmissionParts {
   readonly peers: Pick<MemberPeers, "activeForMs" | "askForHashes">;
   readonly epoch: bigint | undefined;
   readonly log: EventLog;
+  /** Generates a random member id. */
   readonly drawId: () => bigint;
   /** Aborts when the member stops. */
   readonly signal: AbortSignal;
 }
 
-/** Never rejects. After a refusal, some of the steps may have been committed. */
+/**
+ * Adds the joining member to the cluster, after removing its former id if necessary.
+ *
+ * Never rejects: an error becomes a "refused" outcome. In that case, some steps may already have been committed.
+ */
 export async function admitNewcomer(
   member: ReplicatedMember,
   request: JoinRequest,
@@ -32,10 +37,13 @@ export async function admitNewcomer(
   const note = (id: bigint, message: string): void =>
     log.info({ member: idText(id), name: request.name, peerUrls: request.peerUrls }, message);
   try {
+    // A member that still has data under a listed id would lose that data by rejoining, so the decision needs to know
+    // which members have the same state hashes as the leader.
     const hasData = replica.members().some(({ id }) => id === request.formerId);
     const agreeing = hasData && !signal.aborted ? await agreeingMembers(member, peers, signal) : undefined;
     await member.linearize();
-    for (let warning: string | undefined; ; ) {
+    let warning: string | undefined;
+    for (;;) {
       const health = clusterHealth(member, peers, { agreeing });
       const isFull = isAtSize(health, { clusterSize, dead: deadMembers.observe(health, clock.now()) });
       const step = nextJoinStep(request, { clusterId, epoch, replica, isConnected, health, isFull, newId: drawId() });
@@ -44,7 +52,7 @@ export async function admitNewcomer(
       if (step.command.type === "member-remove") note(step.command.id, "removed the former id of a member that joins");
       if (step.command.type === "member-add" && isFull && !request.isLearner)
         warning = `the cluster has more voters than --cluster-size ${clusterSize} once ${request.name} has caught up; stop one member, or raise that flag`;
-      if (step.admits === undefined) continue;
+      if (step.admits === undefined) continue; // only the last step names the admitted id
       if (warning !== undefined) log.warn(warning);
       note(step.admits, "admitted a member");
       return { type: "admitted", id: step.admits, members: replica.members(), warning };

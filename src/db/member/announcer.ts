@@ -1,51 +1,58 @@
-// The announcements of a member with --initial-cluster-state=auto. db/join/newcomer.ts explains why a peer that has
-// lost its disk needs them.
+// With --initial-cluster-state=auto, a member periodically announces itself to the peers that it doesn't hear from. A
+// peer that has lost its disk thereby learns that the cluster exists, and doesn't bootstrap a second cluster (see
+// db/join/newcomer.ts).
 //
-// The applied members aren't enough as addressees. A seed is in no list between the removal of its former id and the
-// addition of its new one. And a member that has just joined or restarted may have data in its log, but no member in
-// its store.
+// Announcements also go to the seeds, which are the members named in --initial-cluster, because the member list in the
+// store can be incomplete. A rejoining seed is missing from the list between the removal of its former id and the
+// addition of its new id. And a member that has just joined or restarted may have data in its log while its store lists
+// no members yet.
 import type { Clock, MemberAttributes, MemberId, Timer } from "../../base/index.ts";
 import { ANNOUNCE_INTERVAL_MS, type Announcement, JOIN_VERSION, type Peer, sharesUrl } from "../join/index.ts";
 import type { PeerListener } from "./ports.ts";
 
 /**
- * One and a half intervals of pings. The connection to a machine that has vanished stays open for longer than a seed
- * listens.
+ * A peer counts as silent after 1.5 ping intervals without a message. Waiting for the connection to close would be too
+ * slow: a connection to a vanished machine stays open for longer than an empty seed listens for announcements.
  */
 const SILENT_MS = 1500;
 
 interface AnnouncerOptions {
   readonly memberId: MemberId;
   readonly name: string;
-  /** --initial-cluster. */
+  /** The members named in --initial-cluster. */
   readonly seeds: readonly Peer[];
-  /** The members that the transport calls, and this one. */
+  /** Returns the members that the transport connects to, plus this member. */
   readonly members: () => readonly (Pick<MemberAttributes, "id" | "peerUrls"> & { readonly name?: string })[];
   readonly clock: Pick<Clock, "every">;
-  /** The time since a member last sent anything; undefined: it has no connection. */
+  /** Returns the time since a member last sent anything, or undefined if the member is not connected. */
   readonly silentForMs: (id: MemberId) => number | undefined;
-  /** Resolves at the answer or its timeout, and never rejects. */
+  /** Sends one announcement. Resolves when the peer responds or the request times out, and never rejects. */
   readonly announce: (peer: Pick<Peer, "peerUrls">, announcement: Announcement) => Promise<void>;
 }
 
-/** Announces the member to each member and seed that is silent, until the result is cancelled. */
+/** Periodically announces this member to every silent member and seed, until the returned timer is cancelled. */
 export function startAnnouncing(
   replica: Pick<PeerListener["replica"], "members" | "clusterVersion">,
   { memberId, name, seeds, members, clock, silentForMs, announce }: AnnouncerOptions,
 ): Timer {
   const inFlight = new Set<string>();
+  const isSilent = (id: MemberId): boolean => {
+    const silenceMs = silentForMs(id);
+    return silenceMs === undefined || silenceMs >= SILENT_MS;
+  };
   return clock.every(ANNOUNCE_INTERVAL_MS, () => {
-    // Until the store lists this member, it doesn't have the cluster's version either.
+    // Clusters below JOIN_VERSION don't use announcements. The stored cluster version can be trusted only once the
+    // store lists this member.
     if (replica.clusterVersion < JOIN_VERSION && replica.members().some(({ id }) => id === memberId)) return;
     const known = members();
     const own = known.findLast(({ id }) => id === memberId);
     if (own === undefined) return;
-    const reached = known.filter(({ id }) => id === memberId || (silentForMs(id) ?? SILENT_MS) < SILENT_MS);
+    const reached = known.filter(({ id }) => id === memberId || !isSilent(id));
     for (const peer of [...known, ...seeds.filter((seed) => seed.name !== name)]) {
       const urls = peer.peerUrls.join();
       if (inFlight.has(urls) || reached.some((member) => sharesUrl(member, peer))) continue;
       inFlight.add(urls);
-      // A member has no name before its first start.
+      // The member list has no name for a member that has never started, so fall back to its name as a seed.
       const to = peer.name || seeds.find((seed) => sharesUrl(seed, peer))?.name;
       void announce(peer, { name, peerUrls: own.peerUrls, to }).then(() => inFlight.delete(urls));
     }

@@ -1,4 +1,4 @@
-// The leader's view of its members, as db/join/repair.ts takes it.
+// Collects the leader's view of the members, which is the input for the decisions in db/join/repair.ts.
 import type { MemberId } from "../../base/index.ts";
 import type { ClusterHealth } from "../join/index.ts";
 import { areEqual, membersWithFault } from "./duties/hash-check.ts";
@@ -9,9 +9,9 @@ type Leader = Pick<ReplicatedMember, "memberId" | "replica">;
 
 /** What the leader has learned by asking its peers. */
 interface Answers {
-  /** The result of `agreeingMembers`; without it, no other member counts as equal. */
+  /** The members whose state hashes match the leader's (see `agreeingMembers`). Default: only the leader. */
   readonly agreeing?: readonly MemberId[] | undefined;
-  /** The result of `askForForked`. */
+  /** The members that report that their committed log has diverged (see MemberPeers.askForForked). */
   readonly forked?: readonly MemberId[] | undefined;
 }
 
@@ -27,7 +27,8 @@ export function clusterHealth(
     leader: memberId,
     members,
     voters,
-    joining: listed.flatMap(({ id, isLearner }) => (isLearner || voters.includes(id) ? [] : id)),
+    // Members that were added as voters, but get their vote only when they have caught up.
+    joining: listed.filter(({ id, isLearner }) => !isLearner && !voters.includes(id)).map(({ id }) => id),
     connected: members.filter((id) => id === memberId || peers.activeForMs(id) !== undefined),
     rolledBack: membersWithFault(replica, "lost-log"),
     forked: [...new Set([...membersWithFault(replica, "other-log"), ...forked])],
@@ -36,16 +37,18 @@ export function clusterHealth(
   };
 }
 
-/** Asks the peers for their hashes. Returns this member, and those whose data is equal to its own. */
+/** Requests the peers' state hashes. Returns the ids of this member and of the peers whose hashes match its own. */
 export async function agreeingMembers(
   { memberId, replica }: Leader,
   peers: Pick<MemberPeers, "askForHashes">,
   signal: AbortSignal,
 ): Promise<readonly MemberId[]> {
-  // The peers answer at an index between these two moments.
+  // Hashes are comparable only at equal log indexes, and the log advances during the request. So take this member's
+  // hashes both before and after the request.
   const before = replica.stateHashes();
   const others = await peers.askForHashes();
   if (signal.aborted) return [memberId]; // the store may be closed by now
   const own = [...before, ...replica.stateHashes()];
-  return [memberId, ...[...others].flatMap(([id, hashes]) => (areEqual(own, hashes) === true ? id : []))];
+  const matching = [...others].filter(([, hashes]) => areEqual(own, hashes) === true);
+  return [memberId, ...matching.map(([id]) => id)];
 }

@@ -1,5 +1,5 @@
-// Changes of the cluster's members, with etcd's checks: no change may cost the quorum, unless
-// --strict-reconfig-check=false.
+// Handles requests for membership changes and leadership transfers. As in etcd, a change that would endanger the quorum
+// is rejected, unless --strict-reconfig-check=false.
 
 import type { Clock } from "../../base/index.ts";
 import type { Member } from "../api/index.ts";
@@ -27,7 +27,7 @@ interface Parts {
 /** See ReplicatedMember.execute. */
 type Execute = (command: ClusterCommand & Attributed) => Promise<unknown>;
 
-/** A member is healthy when it has been connected for this long, a cluster when it has had a leader for this long. */
+/** How long a member must have been connected, or a cluster must have had its leader, to count as healthy. */
 const HEALTHY_MS = 5000;
 
 export class ClusterRequests {
@@ -68,7 +68,9 @@ export class ClusterRequests {
     await this.execute({ type: "member-promote", id, by });
   }
 
-  /** Resolves when `target` leads. Any member may be asked: it forwards the request to the leader. */
+  /**
+   * Transfers leadership to `target`, and resolves when it is elected. A follower forwards the request to the leader.
+   */
   async moveLeader(target: bigint): Promise<void> {
     const { replica, loop, peers, memberId, leader, settings } = this.parts;
     const { leader: current } = leader;
@@ -113,7 +115,7 @@ export class ClusterRequests {
     if (!isSafe) throw unhealthy();
   }
 
-  /** Removing a healthy member must leave a quorum of healthy ones. */
+  /** Throws if the remaining voters would lack a healthy quorum. Removing a disconnected member is always allowed. */
   private requireSafeToRemove(id: bigint): void {
     const voters = this.parts.replica.voters();
     if (voters.length === 1 || !voters.includes(id)) return; // the leader checks these cases

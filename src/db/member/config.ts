@@ -1,4 +1,4 @@
-// The settings of a member, and the options of its replica that follow from them.
+// The settings of a member, and their translation to replica options.
 import type { MemberId, Prng } from "../../base/index.ts";
 import { nodeIdOf, type ReplicaLimits, type ReplicaOptions } from "../replica/index.ts";
 
@@ -12,57 +12,63 @@ export type AutoCompaction =
 export interface MemberConfig {
   readonly name: string;
   readonly advertiseClientUrls: readonly string[];
-  /** Part of the ids of added members. */
+  /** An input to the hash from which the ids of added members are derived. */
   readonly initialClusterToken: string;
-  /** Under "auto", the leader has damaged members replaced, and the first election after a restart waits for all voters. */
+  /**
+   * With "auto", the leader asks corrupt or rolled-back members to replace themselves, and the first election after a
+   * restart waits for all voters.
+   */
   readonly initialClusterState?: "new" | "existing" | "auto";
-  /** The leader removes a dead voter when this many others answer. Undefined: never. */
+  /** If set, the leader removes a dead voter as soon as this many other voters are responding. */
   readonly clusterSize?: number | undefined;
   readonly heartbeatIntervalMs: number;
   readonly electionTimeoutMs: number;
-  /** Under "auto", how long the first election after a restart waits for all voters. Default: ten election timeouts. */
+  /** With "auto", how long the first election after a restart waits for all voters. Default: ten election timeouts. */
   readonly firstElectionWaitMs?: number | undefined;
   readonly snapshotCount: number;
   /** See ReplicaLimits.logBytesMax. Default: `memory.writeBytes`. */
   readonly logBytesMax?: number;
   readonly strictReconfigCheck: boolean;
   readonly learnersMax: number;
-  /** Infinity: no quota. */
+  /** The size limit of the store, or Infinity for no limit. */
   readonly quotaBytes: number;
   readonly requestBytesMax: number;
   readonly autoCompaction: AutoCompaction;
   /**
-   * Whether the oldest history is compacted before it fills the quota or the memory. "if-new": only if the cluster began
-   * with this setting, see MemberStorage.beganUnderPressureCompaction.
+   * Whether the oldest history is compacted automatically before it fills the quota, the memory or the disk. "if-new"
+   * means "on" only if the cluster was bootstrapped with this feature (see MemberStorage.beganUnderPressureCompaction).
    */
   readonly compactionUnderPressure: "on" | "off" | "if-new";
-  /** A NOSPACE alarm that a member raised itself ends when there is room. Compaction under pressure implies it. */
+  /**
+   * Whether a member disarms a NOSPACE alarm that it raised automatically, once there is free space again.
+   * `compactionUnderPressure` implies this.
+   */
   readonly endsSpaceAlarm?: boolean;
-  /** The interval of the leader's hash checks; 0: only when a member starts. */
+  /** The interval between the leader's corruption checks. If 0, hashes are compared only when a member starts. */
   readonly corruptCheckMs: number;
-  /** The store is defragmented after the start if it has this many unused bytes; 0: never. */
+  /** The store is defragmented at startup if it has at least this many unused bytes. 0 disables this. */
   readonly startDefragmentBytesMin: number;
-  /** A turn that takes this long is logged. */
+  /** A warning is logged if the replica blocks the event loop for this long. */
   readonly warningApplyMs: number;
   readonly memory: {
-    /** SpaceLimits.memoryBytesMax. */
+    /** The memory limit of the store. See SpaceLimits.memoryBytesMax. */
     readonly storeBytes: number;
-    /** For each of the pending proposals, the log, and the rows that aren't durable. */
+    /** A memory limit that applies separately to pending proposals, the in-memory log, and unflushed rows. */
     readonly writeBytes: number;
   };
   /** See ReplicaOptions.isAlone. */
   readonly isAlone?: boolean;
-  /** Overrides the replica's limits. Small ones let a short test reach rare paths. */
+  /** Overrides the replica's limits. Small limits let a short test reach rare code paths. */
   readonly replicaLimits?: Partial<ReplicaLimits>;
 }
 
-/** Bytes around a request in the log. */
+/** The allowance for what encoding adds to a request when it becomes a log entry. */
 const COMMAND_OVERHEAD_BYTES = 64 * 1024;
 
 /** The default of `firstElectionWaitMs`, in election timeouts. */
 const UNANIMOUS_START_TIMEOUTS = 10;
 
-/** The shortest election timeout in ticks. Each timeout is drawn from one to two times this. */
+/** Returns the minimum election timeout in ticks. Actual timeouts are random, between one and two times this value. */
 export function electionTicksOf({ electionTimeoutMs, heartbeatIntervalMs }: MemberConfig): number {
   return Math.ceil(electionTimeoutMs / heartbeatIntervalMs);
 }
@@ -72,7 +78,7 @@ function unanimousStartTicksOf(config: MemberConfig): number {
   return Math.ceil(config.firstElectionWaitMs / config.heartbeatIntervalMs);
 }
 
-/** The settings of a member whose cluster is known, so that "if-new" is decided. */
+/** Resolves `compactionUnderPressure: "if-new"` to "on" or "off", depending on how the cluster was bootstrapped. */
 export function configFor(
   config: MemberConfig,
   { beganUnderPressureCompaction }: { readonly beganUnderPressureCompaction?: boolean },
@@ -81,13 +87,17 @@ export function configFor(
   return { ...config, compactionUnderPressure: beganUnderPressureCompaction === true ? "on" : "off" };
 }
 
-/** Draws the seed of the election timeouts, and the incarnation, from `random`. */
+/**
+ * Builds the replica's options. `random` supplies the seed for election timeouts, and the incarnation number, which
+ * distinguishes this start of the member from earlier ones.
+ */
 export function replicaOptions(
   config: MemberConfig,
   { memberId, isFirstStart }: { readonly memberId: MemberId; readonly isFirstStart?: boolean },
   random: Pick<Prng, "uint32">,
 ): ReplicaOptions {
-  // A new cluster has no older volumes.
+  // A disk that was restored from an old snapshot could help elect a leader that lacks acknowledged writes, so the
+  // first election waits for all voters. A new cluster cannot have such a disk.
   const distrustsVolumes = config.initialClusterState === "auto" && !isFirstStart;
   const { quotaBytes, snapshotCount, learnersMax, strictReconfigCheck } = config;
   const { storeBytes, writeBytes } = config.memory;

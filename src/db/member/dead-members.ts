@@ -1,4 +1,4 @@
-// The leader's list of members that have been silent for longer than a restart takes.
+// Tracks, on the leader, which members have been disconnected for longer than a normal restart takes.
 import type { MemberId } from "../../base/index.ts";
 import type { ClusterHealth } from "../join/index.ts";
 
@@ -13,14 +13,14 @@ export class DeadMembers {
     this.deadAfterMs = DEAD_TIMEOUTS * electionTimeoutMs;
   }
 
-  /** Returns the dead members. The leader must call it at short intervals. */
+  /** Records which members are disconnected now, and returns the dead ones. Call this at short intervals. */
   observe({ members, connected }: ClusterHealth, now: number): readonly MemberId[] {
     const silent = members.filter((id) => !connected.includes(id));
     this.silentSince = new Map(silent.map((id) => [id, this.silentSince.get(id) ?? now]));
-    return [...this.silentSince].flatMap(([id, since]) => (now - since >= this.deadAfterMs ? id : []));
+    return [...this.silentSince].filter(([, since]) => now - since >= this.deadAfterMs).map(([id]) => id);
   }
 
-  /** This member doesn't lead, so its connections say nothing. */
+  /** Resets the tracking. Call this while the member is not the leader, because only the leader's connections count. */
   forget(): void {
     this.silentSince.clear();
   }

@@ -1,4 +1,4 @@
-// A member's refusals and timeouts, with etcd's codes and texts.
+// The errors with which a member rejects requests or reports timeouts. Codes and texts follow etcd.
 
 import { type RpcCode, RpcError, UNSUPPORTED_BY_MEMBERS } from "../../protocol/etcd/index.ts";
 import { LateError, MemberRemovedError } from "../api/index.ts";
@@ -8,7 +8,7 @@ const TIMED_OUT = "etcdserver: request timed out";
 
 export type TimeoutCause = "unknown" | "leader-failure" | "connection-lost";
 
-/** Outcome unknown: the request was not answered in time, and may still be executed. */
+/** The error for a request that timed out. The outcome is unknown: the request may still be executed. */
 export function timedOut(cause: TimeoutCause = "unknown"): RpcError {
   const why = {
     unknown: "",
@@ -18,7 +18,7 @@ export function timedOut(cause: TimeoutCause = "unknown"): RpcError {
   return new LateError("unavailable", TIMED_OUT + why[cause], { write: "indeterminate" });
 }
 
-/** No leader received the request, or ever will: clients may use another member. */
+/** The error for a request that never reached a leader and never will, so it is safe to retry on another member. */
 export const noLeader = (): RpcError => new RpcError("unavailable", "etcdserver: no leader");
 export const diskFull = (): RpcError =>
   new RpcError("resource-exhausted", "etcdserver: the disk of this member is full; it only serves reads");
@@ -61,14 +61,17 @@ const REFUSALS: Readonly<Record<Exclude<Refusal, "removed">, readonly [code: Rpc
   ],
 };
 
-/** A refusal by the cluster; nothing was changed. */
+/** Returns the error for a command that the cluster rejected without changing anything. */
 export function clusterRefusalError(reason: Refusal): RpcError {
   if (reason === "removed") return new MemberRemovedError();
   const [code, text] = REFUSALS[reason];
   return new RpcError(code, text);
 }
 
-/** Whether the cluster refused the request. Refusals of the datastore are results of a command. */
+/**
+ * Whether `reason` is a cluster-level rejection, which becomes an error here. Rejections by the key-value store, such
+ * as a missing lease, are instead returned to the caller as command results.
+ */
 export function isClusterRefusal(reason: string): reason is Refusal {
   return reason === "removed" || Object.hasOwn(REFUSALS, reason);
 }

@@ -1,4 +1,5 @@
-// The rounds of a member with --initial-cluster-state=auto and no usable identity. db/join decides after each.
+// Cluster discovery for a member that starts with --initial-cluster-state=auto and has no usable identity on disk. The
+// member polls its peers in rounds. After each round, db/join decides whether to wait, bootstrap, join or resume.
 import type { Clock, MemberAttributes, MemberId } from "../../base/index.ts";
 import {
   type JoinOutcome,
@@ -14,46 +15,50 @@ import {
 import { sleep } from "./sleep.ts";
 
 /**
- * A refused request costs the leader a round of heartbeats, and a removal needs the former member's connections to time
- * out.
+ * The extra delay after a failed join attempt. Each rejected request costs the leader a round of heartbeats, and the
+ * leader can remove this member's former id only after the old connections have timed out.
  */
 const REFUSED_PAUSE_MS = 300;
 
-/** Both requests resolve with undefined if the peer doesn't answer in time. An error of any port ends the search. */
+/** The I/O that discovery needs. If any of these methods throws, `findCluster` rejects with that error. */
 interface SearchPorts {
   readonly clock: Clock;
+  /** Requests a peer's state. Resolves with undefined on a timeout. */
   ask(peer: Peer): Promise<PeerReport | undefined>;
-  /** A leader could admit the member. False: it must wait all the same. */
+  /** Checks the local preconditions for joining, once a leader has been found. If false, the member keeps waiting. */
   mayJoin(): Promise<boolean>;
+  /** Asks the leader to add this member. Resolves with undefined on a timeout. */
   requestJoin(leader: Peer, request: JoinRequest): Promise<JoinOutcome | undefined>;
-  /** A round has decided nothing. */
+  /** Called when a round ends with the decision to keep waiting. */
   waits(cause: WaitCause, peers: readonly Peer[]): void;
-  /** `refusal` is undefined if the leader didn't answer. */
+  /** Called when a join request has failed. `refusal` is undefined if the leader didn't respond. */
   refused(leader: Peer, refusal: JoinRefusal | undefined): void;
 }
 
-/** A member's place in a cluster. It must be on disk before the member starts. */
+/** The cluster and the member id that discovery has found. They must be saved to disk before the member starts. */
 export interface FoundPlace {
   /**
-   * "begin": the cluster is new. "late": another seed has begun it with the drawn id. "admitted": the id is from the
-   * leader.
+   * - "begin": this member bootstraps a new cluster, under the id that it chose.
+   * - "late": another initial member has already bootstrapped the cluster, and included the id that this member chose.
+   * - "admitted": the leader of an existing cluster has added this member, and assigned its id.
    */
   readonly how: "begin" | "late" | "admitted";
   readonly clusterId: bigint;
   readonly epoch?: bigint | undefined;
   readonly memberId: MemberId;
-  /** Exactly one of these is empty. `foundMembers` serve until the log has the members' addresses. */
+  /** The initial membership with which to bootstrap the log. Empty if and only if `foundMembers` is not. */
   readonly firstMembers: readonly Pick<MemberAttributes, "id" | "peerUrls">[];
+  /** The members that a peer reported. Their addresses are used until the replicated log supplies the member list. */
   readonly foundMembers: readonly Pick<MemberAttributes, "id" | "peerUrls">[];
-  /** The former id that the last request named. */
+  /** This member's former id, if the successful join request asked to replace one. */
   readonly replaces?: MemberId | undefined;
-  /** From the leader that admitted it. */
+  /** A warning for the operator from the leader that admitted this member. */
   readonly warning?: string | undefined;
 }
 
 /**
- * Asks the peers until the member has a place or may resume its old one, however long that takes. `drawnId` is the
- * newcomer's own.
+ * Polls the peers, without a time limit, until the member has a new identity or may resume with its old one. `drawnId`
+ * is the random id that the member has chosen for the case that a new cluster is bootstrapped.
  */
 export async function findCluster(
   newcomer: Newcomer,
@@ -82,6 +87,7 @@ export async function findCluster(
       case "join": {
         const { leader, request, mustLeave } = decision;
         if (!(await ports.mayJoin())) {
+          // A CORRUPT alarm on the former id blocks all writes, so have that id removed even before rejoining.
           if (mustLeave) await ports.requestJoin(leader, { ...request, onlyLeaves: true });
           await sleep(clock, REFUSED_PAUSE_MS);
           break;

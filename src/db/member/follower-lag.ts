@@ -21,13 +21,13 @@ const UNFILLED_GAP_TIMEOUTS = 2;
 export class FollowerLag {
   private readonly follower: Follower;
   private readonly electionTimeoutMs: number;
-  /** The last message of the current leader. `hasGap`: it didn't connect to this log. */
+  /** The last message from the current leader. `hasGap` means that it showed this log to lack committed entries. */
   private last:
     | { readonly term: number; readonly leaderCommit: number; readonly hasGap: boolean; readonly at: number }
     | undefined;
-  /** While catching up: the index to apply, and when it was chosen. */
+  /** The current catch-up round: the index that must be applied, and when the round began. */
   private round: { readonly target: number; readonly since: number } | undefined;
-  /** For how long the leader has sent only appends that don't connect. */
+  /** How long every AppendEntries message from the leader has shown a gap. */
   private unfilledGapMs = 0;
 
   constructor(follower: Follower, { electionTimeoutMs }: { readonly electionTimeoutMs: number }) {
@@ -35,19 +35,19 @@ export class FollowerLag {
     this.electionTimeoutMs = electionTimeoutMs;
   }
 
-  /** Call it after the replica has handled the message. */
+  /** Records the leader's commit index, and any gap. Call this after the replica has handled the message. */
   received(message: PeerMessage, now: number): void {
     if (message.type !== "AppendEntries" && message.type !== "InstallSnapshot") return;
     const { leader, term, commitIndex } = this.follower;
     if (message.from !== leader || message.term !== term) return;
     const isAppend = message.type === "AppendEntries";
     const leaderCommit = isAppend ? message.leaderCommit : message.lastIncludedIndex;
-    // An append that connects raises the commit index at least this far.
+    // An accepted AppendEntries raises the commit index at least this far, so a lower commit index implies a gap.
     const hasGap = !isAppend || commitIndex < Math.min(leaderCommit, message.prevLogIndex);
     const previous = this.last?.term === term ? this.last : undefined;
     if (hasGap || previous === undefined) this.round = { target: leaderCommit, since: now };
     if (isAppend && hasGap && previous?.hasGap === true) {
-      // A longer pause means that one of the processes didn't run, so the leader had no chance to react.
+      // Cap each interval: a long pause means that a process was suspended, so the leader had no chance to react.
       this.unfilledGapMs += Math.min(now - previous.at, this.electionTimeoutMs / 4);
     } else {
       this.unfilledGapMs = 0;
@@ -55,10 +55,14 @@ export class FollowerLag {
     this.last = { term, leaderCommit, hasGap, at: now };
   }
 
-  /** Returns undefined if the member keeps up, leads, or has no leader. Call it after each turn. */
+  /**
+   * Returns how the follower lags, or undefined if it keeps up, is the leader, or has no leader. Call this after each
+   * turn of ReplicaLoop.
+   */
   observe(now: number): Lag | undefined {
     const { role, leader, appliedIndex, hasForked } = this.follower;
-    if (hasForked) return "catching-up"; // it never will, and is about to stop
+    // A member whose committed log has diverged can never catch up. It rejects requests until it stops shortly after.
+    if (hasForked) return "catching-up";
     if (role === "leader" || leader === undefined) this.last = undefined;
     const { last, round } = this;
     if (last === undefined || round === undefined) return undefined;

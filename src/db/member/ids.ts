@@ -2,17 +2,18 @@
 import { createHash } from "node:crypto";
 
 /**
- * The id of a member: the first 8 bytes of the SHA-1 over its sorted peer URLs, the cluster's token, and, for a member
- * that is added to a running cluster, the time of that in whole seconds since 1970.
+ * Derives a member id from the first 8 bytes of a SHA-1 hash over the sorted peer URLs and the cluster token. For a
+ * member that is added to a running cluster, the hash also covers the Unix time of the addition.
  */
 export function deriveMemberId(peerUrls: readonly string[], token: string, addedAtSeconds?: number): bigint {
   return firstBytes(peerUrls.toSorted().join("") + token + (addedAtSeconds ?? ""));
 }
 
 /**
- * The id of a cluster: the first 8 bytes of the SHA-1 over the sorted ids of its first members, 8 bytes each. The hash
- * of the backup that it was restored from, if any, follows them: members restored from different backups are not of one
- * cluster.
+ * Derives a cluster id from the first 8 bytes of a SHA-1 hash over the sorted ids of the initial members.
+ *
+ * For a restored cluster, `backup` is the backup's hash in hexadecimal. It is hashed too, so that members restored from
+ * different backups cannot form one cluster.
  */
 export function deriveClusterId(memberIds: readonly bigint[], backup = ""): bigint {
   const bytes = Buffer.alloc(memberIds.length * 8);
@@ -21,7 +22,7 @@ export function deriveClusterId(memberIds: readonly bigint[], backup = ""): bigi
   return firstBytes(Buffer.concat([bytes, Buffer.from(backup, "hex")]));
 }
 
-/** As etcd prints ids, and as Raft names its nodes: lower-case hexadecimal without leading zeros. */
+/** Formats an id as etcd does: lower-case hexadecimal without leading zeros. Raft node ids have the same format. */
 export function idText(id: bigint): string {
   return id.toString(16);
 }

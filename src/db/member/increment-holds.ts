@@ -19,7 +19,7 @@ import type { MemberCommand, MemberCommandResult, ReplicaObserver } from "../rep
 import type { WriteGate } from "./replicated-member.ts";
 import { sleep } from "./sleep.ts";
 
-/** Far below a request timeout. */
+/** The longest duration of a hold. It is far below the request timeout. */
 const HOLD_MS_MAX = 500;
 /** The cooldown is this many times as long as the hold, so a counter is held for at most a quarter of the time. */
 const COOLDOWN_FACTOR = 3;
@@ -49,7 +49,10 @@ export class IncrementHolds {
     this.#isPermitted = isPermitted;
   }
 
-  /** Returns an observer that tracks conflicts, and passes all events on to `observer`, a plain object. */
+  /**
+   * Returns an observer that tracks conflicts, and forwards all events to `observer`. That must be a plain object,
+   * because its methods are copied with a spread.
+   */
   observing(observer: ReplicaObserver | undefined): ReplicaObserver {
     return {
       ...observer,
@@ -65,7 +68,8 @@ export class IncrementHolds {
     return {
       roomFor: (command) => {
         const hold = command.type === "increment" ? this.#find(command.request.key)?.hold : undefined;
-        return hold?.isActive ? hold.ended().then(() => next?.roomFor(command)) : next?.roomFor(command);
+        if (hold?.isActive) return hold.ended().then(() => next?.roomFor(command));
+        return next?.roomFor(command);
       },
       refused: (command) => next?.refused(command),
     };
@@ -91,13 +95,18 @@ export class IncrementHolds {
       .map(({ key }) => key)
       // Only a user who could increment a key may affect its increments.
       .filter((key) => this.#isPermitted({ ...command, type: "increment", request: { key, delta: 0 } }));
-    if (result.succeeded) for (const key of keys) this.#find(key)?.hold?.release();
-    else this.#conflicted(keys);
+    if (result.succeeded) {
+      for (const key of keys) this.#find(key)?.hold?.release();
+    } else {
+      this.#conflicted(keys);
+    }
   }
 
+  /** Handles a failed compare-and-swap of `keys`, by starting a hold on those that are being incremented. */
   #conflicted(keys: readonly Uint8Array[]): void {
-    const counters = keys.flatMap((key) => this.#track(key) ?? []).filter(({ wasIncremented }) => wasIncremented);
-    // A transaction needs a gap in all of its counters at once.
+    const tracked = keys.map((key) => this.#track(key)).filter((each) => each !== undefined);
+    const counters = tracked.filter(({ wasIncremented }) => wasIncremented);
+    // The transaction needs a gap in all of its counters at once, so holding only some of them would not help.
     if (counters.some(({ hold }) => hold?.isCoolingDown)) return;
     for (const counter of counters) {
       if (counter.hold?.isActive) continue;
@@ -111,7 +120,7 @@ export class IncrementHolds {
     if (key.length > KEY_BYTES_MAX) return undefined;
     const name = nameOf(key);
     const tracked = this.#keys.get(name) ?? { lastConflictMs: 0, wasIncremented: false, hold: undefined };
-    this.#keys.delete(name);
+    this.#keys.delete(name); // inserting the key again moves it to the end of the map's order
     if (this.#keys.size >= TRACKED_KEYS_MAX) return undefined;
     tracked.lastConflictMs = this.#clock.now();
     this.#keys.set(name, tracked);
@@ -171,6 +180,7 @@ function expectsUnchangedKey({ target, result, operand, rangeEnd }: Compare): bo
   return target === "mod" || target === "version" || target === "value";
 }
 
+/** Converts a key to a string, for use in a Map. */
 function nameOf(key: Uint8Array): string {
   return keyInterval(key, undefined).from;
 }

@@ -1,4 +1,5 @@
-// A member of the database, assembled on the clock, storage and peers of its host. Begin with start-member.ts.
+// A database member: a replica with its event loop, pending requests and background tasks. The host (the server, the
+// simulator or a test) supplies the clock, the storage and the network. Start reading at start-member.ts.
 export { startAnnouncing } from "./announcer.ts";
 export type { AutoCompaction, MemberConfig } from "./config.ts";
 export { backupTimeOf, CLOCK_NOTE, notedClock, restoredClockNote } from "./duties/clock-note.ts";

@@ -1,4 +1,7 @@
-// The leader that a member knows, with the time of its election, and listeners for changes.
+// Tracks the leader that this member knows of and when it was elected, and notifies listeners of changes.
+
+/** As in etcd, the leader id is 0 while no leader is known. */
+export const NO_LEADER = 0n;
 
 /** The previous leader is assumed lost this many election timeouts before the current one was elected, as in etcd. */
 const LOST_BEFORE_TIMEOUTS = 2;
@@ -6,7 +9,7 @@ const LOST_BEFORE_TIMEOUTS = 2;
 export class LeaderTracker {
   private readonly electionTimeoutMs: number;
   private readonly listeners = new Set<(leader: bigint) => void>();
-  private _leader = 0n;
+  private _leader = NO_LEADER;
   /** When the current leader became known, in ms of the monotonic clock. */
   private electedAt = Number.NEGATIVE_INFINITY;
 
@@ -14,23 +17,23 @@ export class LeaderTracker {
     this.electionTimeoutMs = electionTimeoutMs;
   }
 
-  /** 0n: none is known. */
+  /** The leader's member id, or NO_LEADER. */
   get leader(): bigint {
     return this._leader;
   }
 
   /** How long the current leader has been known; 0 while there is none. */
   knownForMs(now: number): number {
-    return this._leader === 0n ? 0 : now - this.electedAt;
+    return this._leader === NO_LEADER ? 0 : now - this.electedAt;
   }
 
-  /** Records the current leader, 0n for none. Returns true if a new one was elected. */
+  /** Records the current leader, which may be NO_LEADER. Returns true if a new leader was elected. */
   changed(leader: bigint, now: number): boolean {
     if (leader === this._leader) return false;
     this._leader = leader;
-    if (leader !== 0n) this.electedAt = now;
+    if (leader !== NO_LEADER) this.electedAt = now;
     for (const listener of this.listeners) listener(leader);
-    return leader !== 0n;
+    return leader !== NO_LEADER;
   }
 
   listen(listener: (leader: bigint) => void): () => void {
@@ -38,7 +41,7 @@ export class LeaderTracker {
     return () => this.listeners.delete(listener);
   }
 
-  /** Whether a request that started then may have failed because the previous leader was lost. */
+  /** Whether a request that began at `startedAt` may have failed because the previous leader was lost. */
   wasLostAround(startedAt: number): boolean {
     const lostAt = this.electedAt - LOST_BEFORE_TIMEOUTS * this.electionTimeoutMs;
     return startedAt > lostAt && startedAt < this.electedAt;

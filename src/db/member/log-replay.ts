@@ -1,15 +1,15 @@
-// The replay of a member's own log after a crash.
+// Holds back client calls after a restart, until the member has replayed its own log.
 //
 // Problem: the store on disk lags the log by up to a second. Entry 5 writes a secret, and entry 9 turns authentication
 // on. The member applies both, and crashes while its store has only entry 5. After the restart it would serve the
 // secret to every caller until it reaches entry 9 again.
 //
-// So calls wait until the member has applied every entry that its log knows to be committed. That needs no other
-// member.
+// So calls wait until the member has applied its log up to the saved commit index. This needs no other member.
 //
-// A member records the commit of a change of users before it applies it (ready-pipeline.ts). But its log may end with
-// such a change whose outcome it doesn't know: the leader may have acknowledged it, or this member under release 0.2.0.
-// Only then do calls also wait for a leader, which commits the entry or removes it.
+// A member saves the commit index before it applies an authentication change (ready-pipeline.ts). Even so, the log may
+// contain such a change beyond the saved commit index, and a client may have seen it acknowledged: by the leader, or by
+// this member while it ran release 0.2.0. Only in that case do calls also wait for a leader, which either commits the
+// entry or truncates it.
 import type { Clock } from "../../base/index.ts";
 import { isAuthEntry, type ReplicaView } from "../replica/index.ts";
 import { sleep } from "./sleep.ts";
@@ -25,13 +25,13 @@ interface ReplayOptions {
 }
 
 export class LogReplay {
-  /** Resolves when it is done, when calls have waited for `timeoutMs`, or when the member stops. */
+  /** Resolves when the replay is done, when `timeoutMs` has passed, or when the member stops. */
   readonly awaited: Promise<void>;
   private readonly replica: Indexes;
-  /** The index that must be applied. It falls when a leader truncates the log. */
+  /** The index that must be applied. It is lowered if a leader truncates the log below it. */
   private target: number;
 
-  /** `replica` has received no message yet. */
+  /** Must be called before `replica` receives its first message. */
   constructor(replica: Indexes, options: ReplayOptions) {
     this.replica = replica;
     this.target = lastUncommittedAuthIndex(replica) ?? replica.commitIndex;

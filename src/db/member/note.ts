@@ -1,22 +1,25 @@
-// A value that a member keeps for its next start, as a checksum and JSON in a file of its own.
+// A note is a small local file in which a member keeps one value across restarts. It contains a checksum and JSON.
 import { crc32c, messageOf } from "../../base/index.ts";
 import type { EventLog, NoteFiles } from "./ports.ts";
 
-/** A note only saves time or an operator's command, so a member continues without one that is damaged or not written. */
+/**
+ * Reads and writes one note. Losing a note costs only time or a manual step by the operator, so read and write errors
+ * are logged and otherwise ignored.
+ */
 export class Note<Value> {
   private readonly name: string;
   private readonly files: NoteFiles;
   private readonly log: Pick<EventLog, "warn">;
   private hasFailed = false;
 
-  /** Another form of `Value` needs another name. */
+  /** `name` is the file name. Notes are not versioned, so use a new name if the format of `Value` changes. */
   constructor(name: string, files: NoteFiles, log: Pick<EventLog, "warn">) {
     this.name = name;
     this.files = files;
     this.log = log;
   }
 
-  /** Undefined: there is none, or it is damaged. */
+  /** Returns the saved value, or undefined if the file is missing, unreadable or corrupt. */
   read(): Value | undefined {
     try {
       const text = this.files.read(this.name);
@@ -27,7 +30,7 @@ export class Note<Value> {
     }
   }
 
-  /** Returns before the note is durable. Of several failures in a row, the first is logged. */
+  /** Saves the value in the background. Only the first of several consecutive failures is logged. */
   write(value: Value): void {
     this.files.write(this.name, noteText(value)).then(
       () => {
@@ -42,12 +45,12 @@ export class Note<Value> {
   }
 }
 
-/** The content of the file of a note. */
+/** Encodes a value as the content of a note file. */
 export function noteText(value: unknown): string {
   return lineOf(JSON.stringify(value));
 }
 
-/** The value in the file of a note. Throws if that is damaged. */
+/** Decodes the content of a note file. Throws if the checksum doesn't match. */
 export function parseNote<Value>(text: string): Value {
   const json = text.slice(text.indexOf(" ") + 1, -1);
   if (text !== lineOf(json)) throw new Error("its checksum is wrong");

@@ -1,4 +1,4 @@
-// The ports between a member and its host. A member reaches disks, networks and its log only through them.
+// The interfaces (ports) that a host provides to a member. All disk access, networking and logging goes through them.
 //
 // src/server implements them with Node's timers, files and TCP; test/support/memory-host.ts does so in memory.
 import type { MemberId } from "../../base/index.ts";
@@ -15,10 +15,10 @@ import type {
 import type { StorageError, Work } from "../wal/index.ts";
 import type { RepairKind } from "./repair-kind.ts";
 
-/** The member's log for operators, not Raft's. pino's Logger is one. */
+/** The diagnostic log for operators, as opposed to the Raft log. A pino Logger satisfies this type. */
 export type EventLog = Readonly<Record<"info" | "warn" | "error" | "fatal", LogMethod>>;
 
-/** The field `event` of the lines that a program acts on. The sentence beside it is for people. */
+/** Values of the `event` field, by which code can recognize certain log lines without matching their text. */
 export type LogEvent = "removed" | "no-leader" | "transfer-failed" | "peer-unreachable";
 
 interface LogMethod {
@@ -26,64 +26,75 @@ interface LogMethod {
   (fields: object, message: string): void;
 }
 
-/** The data of a member. The host has opened the log, and performed its repairs. */
+/** A member's persistent state. The host has already opened the write-ahead log and completed its crash recovery. */
 export interface MemberStorage extends ReplicaStorage {
   readonly clusterId: bigint;
-  /** See db/join/epoch.ts. */
+  /** Distinguishes histories that share a cluster id, as after --force-new-cluster. See db/join/epoch.ts. */
   readonly epoch?: bigint | undefined;
   readonly memberId: MemberId;
   readonly engines: Engines & EngineMaintenance;
   /** The storage was empty, and the cluster is new according to the settings. */
   readonly isFirstStart: boolean;
-  /** The member began empty in a cluster that had data, and has never caught up: see duties/first-catch-up.ts. */
+  /** The member joined an existing cluster without data, and has not yet caught up. See duties/first-catch-up.ts. */
   readonly needsCatchUp: boolean;
-  /** The cluster began with compaction under pressure, so none of its users counts on a complete history. */
+  /** The cluster was bootstrapped with --auto-compaction-under-pressure, so no client relies on a complete history. */
   readonly beganUnderPressureCompaction?: boolean;
-  /** The new peer URLs of members that have moved together, if the store may lack them. */
+  /**
+   * Set if the voters have moved to new peer URLs that the store may not list yet. Call `markRecorded` once the store
+   * has them. See duties/record-relocation.ts.
+   */
   readonly relocation?: { readonly movers: Relocation; markRecorded(): void } | undefined;
   /** Resolves when a write to an engine has failed. */
   readonly engineFailure?: Promise<StorageError>;
   /**
-   * Hands over the result of `recoveringStore`, if the host has opened the store in chunks. Otherwise it is opened in
-   * one turn. The storage must not keep it: a snapshot may replace that store, and its caches would stay in memory.
+   * Transfers ownership of the store, if the host has already opened it incrementally with `recoveringStore`. Otherwise
+   * the replica opens the store in one blocking step. The implementation must drop its own reference, or the store's
+   * caches would stay in memory after a snapshot has replaced it.
    */
   takeStore?(): RecoveredStore | undefined;
   readonly notes: NoteFiles;
-  /** Only for a member without peers and ports. See duties/lease-note.ts. */
+  /** The file for lease expiry times (duties/lease-note.ts). Set only for a member without peers and TCP ports. */
   readonly bootFile?: BootFile | undefined;
   openDisk(events: LogDiskEvents): LogDisk;
   /** Durably resets `needsCatchUp`. */
   markCaughtUp(): void;
   /** Durably records that the cluster has removed this member. */
   markRemoved(): void;
-  /** Durably records that this member must be replaced, and not vote again. */
+  /** Durably records that this member's data is corrupt or rolled back, so it must be replaced and never vote again. */
   markUnfit?(unfitness: Unfitness): void;
-  /** Durably records that a leader has contradicted this member's committed log. */
+  /** Durably records that this member's committed log has diverged (forked) from a leader's log. */
   markForked?(): void;
 }
 
-/** Small texts that a member keeps for its next start. They aren't replicated, and no data depends on them. */
+/**
+ * Small text files (notes) that a member keeps across restarts. They aren't replicated, and no data depends on them.
+ */
 export interface NoteFiles {
-  /** Undefined: there is none. */
+  /** Returns the text of the note, or undefined if it doesn't exist. */
   read(name: string): string | undefined;
   /** Replaces the text atomically and durably, in the background. Rejects with a system error. */
   write(name: string, text: string): Promise<void>;
 }
 
-/** A small text that outlasts the process, but perhaps not a reboot, and the clock of the machine's current boot. */
+/** A small text file that survives a process crash but not necessarily a reboot, with a clock that counts from boot. */
 export interface BootFile {
-  /** Equal for two processes only if `bootMs` is the same clock for both. Undefined: it isn't known. */
+  /** Identifies the current boot, or is undefined if unknown. Processes with equal values share the `bootMs` clock. */
   readonly boot: string | undefined;
-  /** It never runs faster than the clocks of the member's clients. */
+  /**
+   * Returns the time since the machine booted. This clock never runs faster than the clocks of the member's clients.
+   */
   bootMs(): number;
-  /** Undefined: there is none. */
+  /** Returns the text of the file, or undefined if it doesn't exist. */
   read(): string | undefined;
-  /** When it returns, no later process of this boot reads the former text. It doesn't sync. Throws a system error. */
+  /**
+   * Replaces the text without an fsync. Once this returns, no process reads the old text until the next reboot. Throws
+   * a system error on failure.
+   */
   write(text: string): void;
 }
 
 export interface EngineMaintenance {
-  /** The free bytes of the engines' file system. Default: it has no limit. */
+  /** Returns the free space on the engines' file system. If the method is absent, space is unlimited. */
   freeBytes?(): number;
   sizes(): { readonly bytesOnDisk: number; readonly bytesInUse: number };
   /** Returns unused space to the file system. Rejects if the copy would leave less than `reserveBytes` free. */
@@ -91,15 +102,15 @@ export interface EngineMaintenance {
 }
 
 /**
- * Performs the log's operations in two lanes: appends, and background work. Each lane has at most one piece of work in
- * flight.
+ * Performs the file operations of the write-ahead log. At most one append and one background operation are in flight at
+ * a time, independently of each other.
  */
 export interface LogDisk {
-  /** Starts the work, and returns. The replica calls its `done`, not the disk. */
+  /** Starts the work without waiting for it. The disk must not call `Work.done`, because the replica does that. */
   perform(work: { readonly append: Work | undefined; readonly background: Work | undefined }): void;
   /**
-   * Finishes an append before it returns, if that is quick, and returns how many ms it took. Undefined: nothing was
-   * done.
+   * Performs an append synchronously if that is expected to be fast, and returns its duration in ms. Otherwise does
+   * nothing, and returns undefined.
    */
   appendNow(work: Work): number | undefined;
   readonly isWorking: boolean;
@@ -107,11 +118,11 @@ export interface LogDisk {
   idle(): Promise<void>;
 }
 
-/** The results of LogDisk.perform. They arrive in a later turn. */
+/** The completion callbacks of LogDisk.perform. They are called in a later event loop iteration. */
 export interface LogDiskEvents {
   readonly appended: (ms: number) => void;
   readonly backgroundDone: () => void;
-  /** It isn't known what is durable. No event follows. */
+  /** An operation has failed, so it is unknown which writes are durable. No further events follow. */
   readonly failed: (error: StorageError) => void;
 }
 
@@ -119,11 +130,14 @@ export type TransferOutcome = ReturnType<Replica["transferLeadership"]>;
 
 /** The state of the connections to other members, and requests to them outside of Raft. */
 export interface PeerLinks {
-  /** For how many ms a member has responded without interruption; undefined: it doesn't respond. */
+  /** Returns how long a member has been responding without interruption, or undefined if it is not responding. */
   activeForMs(member: MemberId): number | undefined;
   /** Asks the leader, which is another member, to transfer leadership. */
   askToTransfer(transfer: { readonly leader: MemberId; readonly target: MemberId }): Promise<TransferOutcome>;
-  /** Why this member must not be ready: another cluster claims it. See db/join/rival.ts. */
+  /**
+   * Checks whether another cluster lists this member and takes precedence (db/join/rival.ts). If so, resolves with an
+   * explanation, and the member must not report itself as ready.
+   */
   conflict?(): Promise<string | undefined>;
 }
 
@@ -133,18 +147,18 @@ export interface MemberPeers extends PeerLinks {
   connect(listener: PeerListener): void;
   /** Delivers each message at most once, and never throws. */
   send(messages: readonly PeerMessage[]): void;
-  /** The replica's members or its cluster version have changed. */
+  /** Called when the replica's member list or cluster version has changed. */
   membersChanged(): void;
-  /** The state hashes of the other members that respond. Members of the first release have none. */
+  /** Requests the state hashes of the other members. Omits those that don't respond or run the first release. */
   askForHashes(): Promise<ReadonlyMap<MemberId, readonly StateHash[]>>;
-  /** The other members that report a fork of their log. */
+  /** Queries the other members, and returns those that report that their committed log has diverged. */
   askForForked?(): Promise<readonly MemberId[]>;
-  /** Asks a member to have itself replaced. Resolves at the answer or its timeout. */
+  /** Tells a corrupt or rolled-back member that it must be replaced. Resolves on a response or a timeout. */
   notifyUnfit?(member: MemberId, unfitness: Unfitness): Promise<void>;
   close(): void;
 }
 
-/** A member as its peers see it. */
+/** The interface through which the peer transport delivers events to the local member, and reads its state. */
 export interface PeerListener {
   readonly replica: Pick<
     Replica,
@@ -169,29 +183,29 @@ export interface PeerListener {
   removed(): void;
   /** The leader has found that this member must be replaced. */
   unfit(unfitness: Unfitness): void;
-  /** A newcomer asks to join, and has proved that it may. Never rejects. */
+  /** Handles the join request of a peer that the transport has already authenticated. Never rejects. */
   admit(request: JoinRequest): Promise<JoinOutcome>;
-  /** See Replica.transferLeadership; undefined: this member has stopped. */
+  /** See Replica.transferLeadership. Returns undefined if this member has stopped. */
   transferLeadership(target: MemberId): TransferOutcome | undefined;
 }
 
-/** Events for metrics and displays. The first four are as frequent as turns, so they must be cheap. */
+/** Callbacks for metrics and displays. The first four run on the hot path, so they must be cheap. */
 export interface MemberObserver {
   sent?(messages: readonly PeerMessage[]): void;
   received?(message: PeerMessage): void;
-  /** The replica's role, term and indexes may have changed. */
+  /** A turn of ReplicaLoop has finished, so the replica's role, term and indexes may have changed. */
   turnEnded?(): void;
-  /** An append to the log became durable after this time. */
+  /** Reports how long an append to the log took to become durable. */
   appended?(seconds: number): void;
-  /** A turn took at least `warningApplyMs`. */
+  /** The replica blocked the event loop for at least `warningApplyMs`. */
   slowTurn?(): void;
   /** This leader's tick was late by at least one interval. */
   lateHeartbeat?(): void;
-  /** 0n: no leader is known. */
+  /** Reports a leader change. `leader` is 0n if no leader is known. */
   leaderChanged?(leader: MemberId, term: number): void;
   /** The cluster has a leader, and knows this member's name and client URLs. */
   ready?(): void;
-  /** The member has made a repair by itself. The caller logs it. */
+  /** The member has performed an automatic repair. The observer need not log it, because the caller does. */
   repaired?(kind: RepairKind): void;
   readonly replica?: ReplicaObserver;
 }

@@ -1,4 +1,5 @@
-// A member that serves its data without changing it. It has no loop and no peers, so it takes no part in its cluster.
+// A member that only serves reads from its local data, for use when the disk is full. It runs no replica loop and has
+// no peer connections, so it doesn't participate in Raft.
 
 import { type MemberId, Prng } from "../../base/index.ts";
 import {
@@ -26,8 +27,8 @@ interface ReadOnlyHost extends Pick<MemberHost, "clock" | "api"> {
 const NO_PEERS: PeerLinks = { activeForMs: () => undefined, askToTransfer: () => Promise.resolve("not-leader") };
 
 /**
- * Linearizable reads are possible only if no other member has a vote: then this member's log has every acknowledged
- * write.
+ * Replays the log, and starts serving reads. Linearizable reads are available only if this member is the only voter,
+ * because only then is its log certain to contain every acknowledged write.
  */
 export function startReadOnlyMember(config: MemberConfig, { clock, storage, api }: ReadOnlyHost): RunningMember {
   const { clusterId, memberId, engines } = storage;
@@ -35,10 +36,10 @@ export function startReadOnlyMember(config: MemberConfig, { clock, storage, api 
   const recovered = isAlone ? withAllCommitted(storage.recovered) : storage.recovered;
   const replica = offlineReplica(config, { ...storage, recovered }, notedClock(storage.notes, clock));
   replayLog(replica);
-  // Without its peers it can never catch up.
+  // A member that still needs its initial catch-up cannot complete it without peers, so calls should not wait for it.
   const firstCatchUp = storage.needsCatchUp ? { isDone: isAlone, awaited: Promise.resolve() } : undefined;
   const loop = { handle: () => undefined, isEnded: true };
-  // The clients of the only voter have no member to fail over to.
+  // Report an outage so that clients fail over, unless there is no other voter to fail over to.
   const availability = fixedAvailability(isAlone ? undefined : "disk-full");
   const member = new ReplicatedMember(
     { clusterId, memberId, replica, loop, clock, peers: NO_PEERS, engines, firstCatchUp, availability },
@@ -57,20 +58,21 @@ export function startReadOnlyMember(config: MemberConfig, { clock, storage, api 
   };
 }
 
-/** A replica that has applied nothing beyond its store yet. Pass it to `replayLog`; it must receive no events. */
+/** Creates a replica for reading only. Call `replayLog` to bring its store up to date, and never pass it any events. */
 export function offlineReplica(
   config: MemberConfig,
   storage: ReplicaStorage & { readonly memberId: MemberId },
   clock?: ClockState,
 ): Replica {
-  // It starts no election and sends nothing, so any seed will do.
+  // The replica starts no election and sends no messages, so the random seed doesn't matter.
   return new Replica({ ...replicaOptions(config, storage, new Prng(0)), clock }, storage, 0);
 }
 
-/** Applies the committed entries. Throws if one can't be applied; the store may then hold a part of it. */
+/** Applies all committed entries. Throws if an entry can't be applied, which may leave that entry partly applied. */
 export function replayLog(replica: Replica): void {
+  const now = 0; // time doesn't pass for an offline replica
   while (replica.appliedIndex < replica.commitIndex) {
-    replica.takeEffects(0);
-    replica.flush(0); // finishes a command that is applied in chunks
+    replica.takeEffects(now);
+    replica.flush(now); // finishes a command that is applied in chunks
   }
 }

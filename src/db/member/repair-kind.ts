@@ -1,12 +1,15 @@
-// The kinds of repair that a member makes without an operator. Each is a label of keelson_repairs_total.
+// The kinds of automatic repair. Each is a label value of the metric keelson_repairs_total.
 
-/** Listed, so that each series exists from the start: Prometheus sees no increase in a series' first sample. */
+/**
+ * All kinds, so that each time series can be initialized to zero at startup. Otherwise Prometheus would miss the first
+ * repair, because it doesn't count the first sample of a series as an increase.
+ */
 export const REPAIR_KINDS = [
-  // A self-signed certificate was damaged or about to expire, and was created again.
+  // A self-signed certificate was corrupt or about to expire, and was regenerated.
   "certificate",
-  // This member led while its disk hung or was much slower than the others, and gave up leadership.
+  // This member resigned as leader, because its disk hung or was much slower than those of the other members.
   "leader-disk",
-  // This member only served reads because its disk was full, and started normally when there was room.
+  // This member was read-only because its disk was full, and resumed normal operation when space became free.
   "disk-freed",
   // This member compacted the oldest history, because the quota, the memory or the disk was filling up.
   "compaction",
@@ -14,13 +17,14 @@ export const REPAIR_KINDS = [
   "defragmentation",
   // This member disarmed a NOSPACE alarm whose cause was gone.
   "space-alarm",
-  // This member's data was damaged, rolled back, corrupt or moved. It was set aside, and the member joined under a new id.
+  // This member's data was unreadable, rolled back, corrupt, or moved to another address. The data was quarantined, and
+  // the member rejoined under a new id.
   "member-replaced",
-  // All voters had moved to new peer URLs, and this one continued with them.
+  // All voters had moved to new peer URLs, and this member adopted the new URLs.
   "addresses",
-  // As the leader, this member ended the CORRUPT alarm of a member that had left or forked.
+  // As the leader, this member disarmed the CORRUPT alarm of a member that had been removed or whose log had diverged.
   "corrupt-alarm",
-  // As the leader, this member removed a dead voter beyond --cluster-size.
+  // As the leader, this member removed a dead voter, because --cluster-size other voters were responding.
   "dead-voter",
 ] as const;
 

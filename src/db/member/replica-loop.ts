@@ -1,4 +1,5 @@
-// The event loop of a replica: it collects the events of one turn, then performs their effects together.
+// Drives a replica on the event loop. It passes events to the replica as they arrive, and performs their effects in one
+// batch per event loop iteration. Such a batch is called a turn.
 import type { Clock, Timer } from "../../base/index.ts";
 import { Driver, type Effects, type PeerMessage, type Replica } from "../replica/index.ts";
 import type { LogDisk, LogDiskEvents } from "./ports.ts";
@@ -11,19 +12,19 @@ export interface LoopPorts {
   readonly send: (messages: readonly PeerMessage[]) => void;
   /** Receives the outcomes, reads and changes of a turn. */
   readonly deliver: (effects: Effects) => void;
-  /** The replica must not be used any more: an invariant is broken, or the disk has failed. */
+  /** Called on a fatal error: a broken invariant or a disk failure. The replica must not be used afterwards. */
   readonly fail: (error: unknown) => void;
-  /** The duration of a write and sync of the log. */
+  /** Reports how long a write and sync of the log took. */
   readonly observeAppend: (seconds: number) => void;
-  /** An event or a turn blocked the event loop for this long, at least `slowMs`. */
+  /** Reports how long an event or a turn blocked the event loop, if that was at least `slowMs`. */
   readonly observeSlow: (ms: number) => void;
-  /** A tick was this late, at least `tickMs`. */
+  /** Reports how late a tick was, if that was at least `tickMs`. */
   readonly observeLateTick: (ms: number) => void;
 }
 
 /**
- * Events reach the replica through `handle`. Their effects are taken after all events that had already arrived, so
- * requests that arrive together share one record of the log, and one message per peer.
+ * Events reach the replica through `handle`. Their effects are deferred until all events that have already arrived are
+ * handled, so concurrent requests share one log record and one message per peer.
  */
 export class ReplicaLoop {
   private readonly ports: LoopPorts;
@@ -85,8 +86,8 @@ export class ReplicaLoop {
   }
 
   /**
-   * Passes an event to the replica; its effects follow at the end of the turn. Returns undefined once the loop has
-   * ended.
+   * Runs `event`, which calls into the replica, and schedules a turn for its effects. Returns the result of `event`, or
+   * undefined if the loop has ended. An exception from `event` is fatal: it ends the loop, and goes to `ports.fail`.
    */
   handle<Answer>(event: (now: number) => Answer): Answer | undefined {
     if (this.ended) return undefined;
@@ -139,10 +140,12 @@ export class ReplicaLoop {
     }
   }
 
+  /** If the replica is delaying reads, schedules a turn for the time at which they are due. */
   private planReads(now: number): void {
-    const { readsDueAt = now } = this.replica;
-    if (readsDueAt <= now || this.ended) return;
-    this.readTimer ??= this.clock.after(Math.ceil(readsDueAt - now), () => {
+    const { readsDueAt } = this.replica;
+    if (readsDueAt === undefined || readsDueAt <= now) return;
+    if (this.ended || this.readTimer !== undefined) return;
+    this.readTimer = this.clock.after(Math.ceil(readsDueAt - now), () => {
       this.readTimer = undefined;
       this.schedule();
     });

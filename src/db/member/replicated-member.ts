@@ -1,5 +1,5 @@
-// The member that the API's services use: requests become events of the replica, outcomes become answers with etcd's
-// texts.
+// Implements the Member interface that the API services call. It passes each request to the replica, keeps the caller's
+// promise pending, and settles that promise with the outcome or with an etcd-compatible error.
 
 import { assert, type Clock, type Timer } from "../../base/index.ts";
 import { RpcError } from "../../protocol/etcd/index.ts";
@@ -34,7 +34,7 @@ import {
   timedOut,
   tooManyRequests,
 } from "./errors.ts";
-import { LeaderTracker } from "./leader-tracker.ts";
+import { LeaderTracker, NO_LEADER } from "./leader-tracker.ts";
 import { LogReplay } from "./log-replay.ts";
 import type { EngineMaintenance, PeerLinks } from "./ports.ts";
 import type { ReplicaLoop } from "./replica-loop.ts";
@@ -50,9 +50,9 @@ interface MemberParts {
   readonly clock: Clock;
   readonly engines: EngineMaintenance;
   readonly peers: PeerLinks;
-  /** Undefined: the member caught up before this start. */
+  /** Undefined if the member needs no initial catch-up. */
   readonly firstCatchUp?: Pick<FirstCatchUp, "isDone" | "awaited"> | undefined;
-  /** Undefined: the member writes nothing. */
+  /** Absent for a read-only member. */
   readonly disk?: WatchedDisk;
   /** Default: the member never has an outage. */
   readonly availability?: Member["availability"];
@@ -66,19 +66,22 @@ interface MemberSettings
   extends ClusterSettings,
     Pick<MemberConfig, "name" | "advertiseClientUrls" | "initialClusterState"> {
   readonly quotaBytes: number;
-  /** Set for a member that only serves its data. `isAlone`: no other member has a vote, so its data is complete. */
+  /** Set for a read-only member. `isAlone` means that it is the only voter, so it has every acknowledged write. */
   readonly readOnly?: { readonly isAlone: boolean };
 }
 
-/** Sees the commands of a member before they are proposed. */
+/** Admission control for commands: a gate can delay or reject a command before it is proposed. */
 export interface WriteGate {
-  /** Undefined: the command is proposed now. Otherwise it waits, and a rejection refuses it. */
+  /**
+   * Returns undefined if the command can be proposed immediately. Otherwise returns a promise that resolves when the
+   * command may proceed, or rejects with the error for the client.
+   */
   roomFor(command: MemberCommand): Promise<void> | undefined;
-  /** The command didn't fit into the store. */
+  /** Called when the replica has rejected the command for lack of space. */
   refused(command: MemberCommand): void;
 }
 
-/** Counted for the metrics. */
+/** Counters that are exported as metrics. */
 interface MemberCounts {
   proposalsFailed: number;
   readIndexesFailed: number;
@@ -86,12 +89,12 @@ interface MemberCounts {
   leaderChanges: number;
 }
 
-/** etcd's timeout of a request, without the time for two elections. */
+/** The base of the request timeout. As in etcd, two election timeouts are added to it. */
 const REQUEST_TIMEOUT_MS = 5000;
 const SWEEP_INTERVAL_MS = 100;
 const POLL_MS = 2;
 
-/** A member on top of a replica. Its owner calls `deliver` with the effects of the loop that drives the replica. */
+/** Serves requests from a replica. The owner must call `deliver` with the effects of each turn of ReplicaLoop. */
 export class ReplicatedMember implements Member {
   readonly clusterId: bigint;
   readonly memberId: bigint;
@@ -105,10 +108,10 @@ export class ReplicatedMember implements Member {
   readonly disk: WatchedDisk;
   readonly availability: Member["availability"];
   readonly replica: ReplicaView;
-  /** Set by the member's owner, before the first request. */
+  /** `startMember` sets `gate` and `leaseNote` before the first request. */
   gate: WriteGate | undefined;
   leaseNote: Pick<LeaseNote, "proposing" | "touch"> | undefined;
-  /** The same replica, for the events that the loop passes to it. */
+  /** The same object as `replica`, including the mutating methods that the public view hides. */
   private readonly driven: Replica;
   private readonly clock: Clock;
   private readonly loop: Pick<ReplicaLoop, "handle" | "isEnded">;
@@ -119,19 +122,19 @@ export class ReplicatedMember implements Member {
   private readonly replay: LogReplay;
   private readonly proposals: Waiters<MemberCommandResult>;
   private readonly reads: Waiters<void>;
-  /** The batch that accepts reads, and the promise that they share. */
+  /** The latest ReadIndex batch. All reads that join the batch share its promise. */
   private readBatch: { readonly id: number; readonly done: Promise<void> } | undefined;
   private readonly leaseRequests: Waiters<LeaseOutcome>;
-  /** The activation of the alarm NOSPACE that refused writes wait for. */
+  /** The pending proposal of a NOSPACE alarm. Writes that were rejected for lack of space wait for it. */
   private spaceAlarm: Promise<void> | undefined;
   private readonly _leader: LeaderTracker;
-  /** Runs only while requests are pending, so that an idle member sleeps. */
+  /** Times out pending requests. The timer runs only while there are any, to avoid waking an idle member. */
   private sweep: Timer | undefined;
   private compactionWaiters: { readonly revision: number; readonly resolve: () => void }[] = [];
   private readonly writeListeners = new Set<() => void>();
   private readonly usersListeners = new Set<() => void>();
-  /** The revision of users and permissions that the listeners know, negative while authentication is off. */
-  private usersState = 0;
+  /** The authentication state of which `usersListeners` were last notified. */
+  private notifiedAuth = { isEnabled: false, revision: 0 };
   /** The applied index at the end of the last turn. */
   private deliveredIndex = 0;
   private stopped = false;
@@ -167,6 +170,7 @@ export class ReplicatedMember implements Member {
       leader: this._leader,
     });
     this.alarms = {
+      // A read-only member cannot commit an alarm for its full disk, so it adds one to the list locally.
       list: () =>
         settings.readOnly === undefined
           ? this.replica.alarms()
@@ -185,7 +189,8 @@ export class ReplicatedMember implements Member {
 
   get leader(): bigint {
     const { leader } = this._leader;
-    return leader === 0n && this.settings.readOnly?.isAlone === true ? this.memberId : leader;
+    // A read-only member holds no election. If it is the only voter, it reports itself as the leader.
+    return leader === NO_LEADER && this.settings.readOnly?.isAlone === true ? this.memberId : leader;
   }
 
   get raftTerm(): number {
@@ -221,7 +226,10 @@ export class ReplicatedMember implements Member {
     return own?.name !== name || own.clientUrls.join() !== advertiseClientUrls.join();
   }
 
-  /** Whether a CORRUPT alarm makes this member unready. Under `auto`, one that names only others doesn't. */
+  /**
+   * Whether a CORRUPT alarm makes this member unready. Normally any such alarm does. With --initial-cluster-state=auto,
+   * the member stays ready if the alarms identify other members as the corrupt ones.
+   */
   get isSuspect(): boolean {
     const alarms = this.replica.alarms().filter(({ type }) => type === "corrupt");
     const named = alarms.filter(({ memberId }) => memberId !== UNKNOWN_MEMBER);
@@ -248,13 +256,15 @@ export class ReplicatedMember implements Member {
   }
 
   /**
-   * Proposes a command, and waits for its outcome. Rejects with RpcError if the cluster refuses it, or if the outcome
-   * is unknown.
+   * Proposes a command, and waits for its outcome. Rejects with RpcError if the cluster rejects the command, or if the
+   * outcome is unknown.
    */
   execute(command: Command & Attributed): Promise<CommandResult | Refused>;
   execute(command: MemberCommand): Promise<MemberCommandResult>;
   execute(command: MemberCommand): Promise<MemberCommandResult> {
-    return this.gate?.roomFor(command)?.then(() => this.propose(command)) ?? this.propose(command);
+    const admission = this.gate?.roomFor(command);
+    if (admission === undefined) return this.propose(command);
+    return admission.then(() => this.propose(command));
   }
 
   private propose(command: MemberCommand): Promise<MemberCommandResult> {
@@ -282,11 +292,13 @@ export class ReplicatedMember implements Member {
     return () => this.usersListeners.delete(listener);
   }
 
+  /** Resolves when this member has applied everything that was committed at the time of the call (ReadIndex). */
   linearize(): Promise<void> {
     if (this.stopped) return Promise.reject(stopped());
     const { outage } = this.availability;
     if (outage?.reason !== undefined)
       return Promise.reject(new RpcError("unavailable", `etcdserver: ${outage.reason}`));
+    // A sole voter that has applied its whole log needs no ReadIndex round.
     if (this.settings.readOnly?.isAlone === true) return Promise.resolve();
     if (!this.loop.isEnded && this.driven.isCurrent(this.clock.now())) return Promise.resolve();
     const asked = this.loop.handle((now) => ({ now, id: this.driven.readIndex(now) }));
@@ -298,8 +310,8 @@ export class ReplicatedMember implements Member {
   }
 
   /**
-   * Resolves when the store has everything on disk that is applied now. Rejects with RpcError if the member stops
-   * first.
+   * Resolves when everything that has been applied so far is durable in the store. Rejects with RpcError if the member
+   * stops first.
    */
   async persist(): Promise<void> {
     const { appliedIndex } = this.replica;
@@ -310,6 +322,7 @@ export class ReplicatedMember implements Member {
     }
   }
 
+  /** Runs the current compaction at full speed, and resolves when it has finished or the member stops. */
   compacted(): Promise<void> {
     const { compaction, compactRevision: revision } = this.watchable.store;
     if (compaction === "done" || this.stopped) return Promise.resolve();
@@ -317,7 +330,7 @@ export class ReplicatedMember implements Member {
     return new Promise((resolve) => this.compactionWaiters.push({ revision, resolve }));
   }
 
-  /** Calls `listener` when a write to keys that this member proposed is applied. Returns a function that removes it. */
+  /** Calls `listener` after key writes proposed by this member are applied. Returns a function that unsubscribes. */
   onWrite(listener: () => void): () => void {
     this.writeListeners.add(listener);
     return () => this.writeListeners.delete(listener);
@@ -327,7 +340,7 @@ export class ReplicatedMember implements Member {
     return this._leader.listen(listener);
   }
 
-  /** Answers the requests that the effects of a turn complete. */
+  /** Settles the requests that completed in one turn of ReplicaLoop, and notifies the listeners of changes. */
   deliver(effects: Effects): void {
     const { appliedIndex } = this.replica;
     assert(appliedIndex >= this.deliveredIndex, "clients never see the store go back");
@@ -338,17 +351,21 @@ export class ReplicatedMember implements Member {
     for (const outcome of effects.leases) this.leaseRequests.resolve(outcome.id, outcome);
     if (effects.leaderChange !== undefined) {
       const { leader } = effects.leaderChange;
-      if (this._leader.changed(leader === undefined ? 0n : memberIdOf(leader), this.clock.now()))
-        this.counts.leaderChanges++;
+      const leaderId = leader === undefined ? NO_LEADER : memberIdOf(leader);
+      const isNewLeader = this._leader.changed(leaderId, this.clock.now());
+      if (isNewLeader) this.counts.leaderChanges++;
     }
     if (effects.compacted || effects.storeReplaced)
       this.releaseCompaction(this.watchable.store.finishedCompactRevision);
     if (this.writeListeners.size > 0 && effects.outcomes.some(isKeyWrite))
       for (const listener of this.writeListeners) listener();
+    this.notifyIfAuthChanged();
+  }
+
+  private notifyIfAuthChanged(): void {
     const { isEnabled, revision } = this.auth;
-    const state = isEnabled ? revision : -revision;
-    if (state === this.usersState) return;
-    this.usersState = state;
+    if (isEnabled === this.notifiedAuth.isEnabled && revision === this.notifiedAuth.revision) return;
+    this.notifiedAuth = { isEnabled, revision };
     for (const listener of this.usersListeners) listener();
   }
 
@@ -363,19 +380,20 @@ export class ReplicatedMember implements Member {
   }
 
   /**
-   * Executes a change of members or users. A new cluster answers reads one commit before its log names its members and
-   * its version, and would refuse the change in between.
+   * Executes a membership or authentication change, after waiting for the bootstrap to finish. A new cluster starts
+   * serving reads one commit before it records its members and its version, and would reject the change until then.
    */
   private async administer(command: (ClusterCommand | AuthCommand) & Attributed): Promise<void> {
     const deadline = this.clock.now() + this.requestTimeoutMs;
-    while (!this.driven.isBootstrapped && this.leader !== 0n && !this.stopped && this.clock.now() < deadline)
+    while (!this.driven.isBootstrapped && this.leader !== NO_LEADER && !this.stopped && this.clock.now() < deadline)
       await sleep(this.clock, POLL_MS);
     await this.execute(command);
   }
 
   /**
-   * As in etcd, a client that is told of a full store finds the alarm raised. The replica proposes the alarm too, but
-   * reports no outcome. If the alarm fails, the refusal is still true.
+   * Raises the NOSPACE alarm, and then rejects with `refusal`. As in etcd, a client that receives this error can rely
+   * on seeing the alarm. The replica also proposes the alarm, but offers no way to wait for it. If the alarm cannot be
+   * raised, the write is rejected all the same.
    */
   private async rejectUnderAlarm(refusal: RpcError): Promise<never> {
     if (this.replica.alarms().some(({ type }) => type === "nospace")) throw refusal;
@@ -387,7 +405,7 @@ export class ReplicatedMember implements Member {
     throw refusal;
   }
 
-  /** Why the replica accepts no events. */
+  /** Returns the error for a request that arrives while the replica loop is not running. */
   private refusal(): RpcError {
     return this.settings.readOnly === undefined ? stopped() : diskFull();
   }
@@ -426,8 +444,8 @@ export class ReplicatedMember implements Member {
   }
 
   /**
-   * After a compaction, a defragmentation is expected to free the space, even on a member that learns of the compaction
-   * last.
+   * Defragments the store. It first catches up with the leader and finishes any compaction, because operators expect
+   * "compact, then defragment" to free the space even on a member that has not yet applied the compaction.
    */
   private async defragment(): Promise<void> {
     if (this.settings.readOnly !== undefined) throw diskFull();
@@ -438,7 +456,8 @@ export class ReplicatedMember implements Member {
   }
 
   private async flush(): Promise<void> {
-    // `flush` would do the rest of a long command, or of its commit, in one turn.
+    // Wait for a large command that is being applied or committed in chunks. Replica.flush would finish it in one step,
+    // and block the event loop.
     while (this.watchable.store.phase !== "settled" && !this.stopped) await nextTurn(this.clock);
     this.loop.handle((now) => this.driven.flush(now));
   }
@@ -470,15 +489,20 @@ export class ReplicatedMember implements Member {
     this.sweep = undefined;
   }
 
-  /** As in etcd, guesses the cause: an election meanwhile, or no connection. */
+  /** Returns a timeout error. As in etcd, its text names the likely cause: a leader failure or a lost connection. */
   private timeout(startedAt: number): RpcError {
     if (this._leader.wasLostAround(startedAt)) return timedOut("leader-failure");
     const { leader } = this;
-    if (leader === 0n) return timedOut();
-    const asked = leader === this.memberId ? this.others() : [leader];
+    if (leader === NO_LEADER) return timedOut();
+    // A follower depends on its connection to the leader. A leader depends on enough followers to form a quorum.
+    const isLeader = leader === this.memberId;
+    const peerIds = isLeader ? this.others() : [leader];
+    const needed = isLeader ? Math.floor((peerIds.length + 1) / 2) : 1;
     const ageMs = this.clock.now() - startedAt;
-    const connected = asked.filter((id) => (this.peers.activeForMs(id) ?? -1) >= ageMs);
-    const needed = leader === this.memberId ? Math.floor((this.others().length + 1) / 2) : 1;
+    const connected = peerIds.filter((id) => {
+      const activeMs = this.peers.activeForMs(id);
+      return activeMs !== undefined && activeMs >= ageMs;
+    });
     return timedOut(connected.length < needed ? "connection-lost" : "unknown");
   }
 
@@ -498,8 +522,8 @@ function isKeyWrite(outcome: ProposalOutcome): boolean {
 }
 
 /**
- * Converts a refusal of the cluster or of authentication into the error that rejects the proposal. Returns undefined
- * for all other results. That includes the datastore's refusals, which the caller receives as results.
+ * Returns the error for a command that was rejected by the cluster or by access control. Returns undefined for all
+ * other results, including rejections by the key-value store, which the caller receives as ordinary results.
  */
 function errorOf(result: MemberCommandResult): RpcError | undefined {
   if (!("refused" in result)) return undefined;

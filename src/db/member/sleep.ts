@@ -1,4 +1,4 @@
-// Promises for a given clock, in place of node:timers/promises.
+// Equivalents of node:timers/promises that use an injected clock, so that they also work in simulated time.
 import type { Clock } from "../../base/index.ts";
 
 /** Resolves after `ms`, or as soon as `signal` aborts. It never rejects, and leaves no timer behind. */
@@ -15,7 +15,7 @@ export function sleep(clock: Clock, ms: number, signal?: AbortSignal): Promise<v
   });
 }
 
-/** Resolves after the events that have already arrived. */
+/** Yields to the event loop like `setImmediate`: resolves after the events that have already arrived are handled. */
 export function nextTurn(clock: Clock): Promise<void> {
   return new Promise((resolve) => clock.nextTurn(resolve));
 }

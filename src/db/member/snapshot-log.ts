@@ -1,4 +1,4 @@
-// Writes snapshot transfers, and the problems of log compaction, to the member's log.
+// Reports snapshot transfers and Raft log compaction problems in the member's diagnostic log.
 import { type Clock, RepeatFilter } from "../../base/index.ts";
 import type { LogLimit, ReplicaObserver, SnapshotTransfer } from "../replica/index.ts";
 import type { EventLog } from "./ports.ts";
@@ -16,12 +16,17 @@ const DOES_NOT_FIT =
   "cannot catch up: not enough free space for the leader's snapshot, which needs the size of the leader's store (see keelson endpoint status) plus 40 MiB; free up space or enlarge the volume";
 const SKIPPED = "log compaction is postponed, because the disk has no space for a snapshot file; free up disk space";
 
-/** Returns an observer that logs snapshot events, and passes all events on to `observer`, a plain object. */
+/**
+ * Returns an observer that logs snapshot events, and forwards all events to `observer`. That must be a plain object,
+ * because its methods are copied with a spread.
+ */
 export function withSnapshotLog(
   observer: ReplicaObserver | undefined,
   { log, clock }: { readonly log: Pick<EventLog, "info" | "warn">; readonly clock: Pick<Clock, "now"> },
 ): ReplicaObserver {
-  /** The current transfer of each peer, or its last one if that was aborted. */
+  /**
+   * The current transfer for each peer and direction. An aborted transfer stays here, so that retries are recognized.
+   */
   const transfers = new Map<string, { readonly startedAt: number; readonly isLogged: boolean }>();
   const keyOf = ({ direction, peer }: SnapshotTransfer): string => `${direction} ${peer}`;
   const repeats = new RepeatFilter();
@@ -30,7 +35,8 @@ export function withSnapshotLog(
     transferBegan(transfer) {
       observer?.transferBegan?.(transfer);
       const key = keyOf(transfer);
-      // A transfer that the follower rejects is retried several times per second.
+      // Rate-limit the messages about retries: a transfer that the follower rejects is retried several times per
+      // second.
       const isLogged = !transfers.has(key) || repeats.admits(key, clock.now());
       transfers.set(key, { startedAt: clock.now(), isLogged });
       if (isLogged) log.info({ peer: transfer.peer }, `started ${ACTIVITIES[transfer.direction]}`);

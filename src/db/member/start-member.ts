@@ -1,5 +1,5 @@
-// The assembly of a member: its replica, the loop that drives it, the member that the API serves, and its duties in the
-// background.
+// Assembles a member from a replica, the loop that drives the replica, the ReplicatedMember that the API calls, and the
+// background tasks (duties).
 //
 //   clients ── api ──> ReplicatedMember ──> ReplicaLoop ──> Replica
 //                            ^                │   │   ^
@@ -37,7 +37,7 @@ export interface MemberHost {
   readonly random: Pick<Prng, "uint32">;
   readonly storage: MemberStorage;
   readonly peers: MemberPeers;
-  /** The server of the API. It exists before its member, so that it can answer probes during a long start. */
+  /** The API server. It is created before the member, so that it can respond to health probes during a slow startup. */
   readonly api: {
     /** Binds the services to the member. Called before the member has handled an event or logged a line. */
     serve(member: ReplicatedMember): void;
@@ -45,7 +45,7 @@ export interface MemberHost {
   };
   readonly log: EventLog;
   readonly observer?: MemberObserver;
-  /** The text of a fatal error, to which a host may add advice. Default: its message. */
+  /** Formats a fatal error for the log, possibly with advice for the operator. Default: the error's message. */
   readonly explain?: (error: unknown) => string;
   /** See ReplicaOptions.createNode. */
   readonly createNode?: NonNullable<ReplicaOptions["createNode"]>;
@@ -54,15 +54,15 @@ export interface MemberHost {
 export interface RunningMember {
   readonly member: ReplicatedMember;
   /**
-   * Resolves when the member can't continue. Call `stop` then, unless it has failed: after a failure, nothing more may
-   * be written.
+   * Resolves when the member can't continue. The host should then call `stop`, unless the reason is "failed": after a
+   * fatal error, nothing more may be written to disk.
    */
   readonly exited: Promise<ExitReason>;
-  /** Resolves at a failure, also at one that follows a removal. */
+  /** Resolves on a fatal error, even if `exited` has already resolved for another reason. */
   readonly failed: Promise<void>;
   /**
-   * Transfers leadership, answers the calls in flight, writes everything to disk, and closes the API and the peers.
-   * Call it once.
+   * Transfers leadership, finishes the calls in flight, flushes everything to disk, and closes the API server and the
+   * peer connections. Call this only once.
    */
   stop(): Promise<void>;
 }
@@ -73,8 +73,8 @@ const DRAIN_MS = 500;
 const REMOVAL_TIMEOUTS = 3;
 
 /**
- * Starts a member. It serves clients when this returns, which is before there is a leader. Throws what Replica's
- * constructor throws.
+ * Starts a member. When this returns, the member accepts client requests, but may not know a leader yet. Errors from
+ * the Replica constructor are passed on.
  */
 export function startMember(configured: MemberConfig, host: MemberHost): RunningMember {
   const config = configFor(configured, host.storage);
@@ -156,8 +156,8 @@ interface Parts extends MemberHost {
   readonly deadMembers: DeadMembers;
 }
 
-/** Routes the replica's effects. `answer` passes them to the requests that wait. */
-function loopPorts(parts: Parts, answer: (effects: Effects) => void): LoopPorts {
+/** Connects the replica loop to the host. `onTurn` receives the effects of each turn, to settle pending requests. */
+function loopPorts(parts: Parts, onTurn: (effects: Effects) => void): LoopPorts {
   const { config, replica, termination, clock, storage, peers, log, observer } = parts;
   const logAlarms = alarmLog(replica, config, log);
   let isRemovalRecorded = false;
@@ -171,7 +171,7 @@ function loopPorts(parts: Parts, answer: (effects: Effects) => void): LoopPorts 
     deliver(effects) {
       if (effects.membersChanged) peers.membersChanged();
       if (effects.alarmsChanged) logAlarms();
-      answer(effects);
+      onTurn(effects);
       observer.turnEnded?.();
       if (effects.storeReplaced)
         log.info({ revision: replica.watchable.store.revision }, "installed a snapshot from the leader");
@@ -200,7 +200,10 @@ function loopPorts(parts: Parts, answer: (effects: Effects) => void): LoopPorts 
   };
 }
 
-/** A voter forgets a silent leader at its election timeout. Any other member never does, so its connection decides. */
+/**
+ * Whether this member is in contact with a leader. A voter forgets a silent leader after its election timeout. A
+ * non-voter never does, so its connection to the leader is checked instead.
+ */
 function hasLeader({ replica, peers }: Parts): boolean {
   const { leader } = replica;
   if (leader === undefined) return false;
@@ -208,7 +211,7 @@ function hasLeader({ replica, peers }: Parts): boolean {
   return leader === id || membership.voters.includes(id) || peers.activeForMs(memberIdOf(leader)) !== undefined;
 }
 
-/** Turns the events of the network into events of the replica. */
+/** Returns the listener that passes events from the peer transport to the replica. */
 function peerListener(
   parts: Parts,
   loop: ReplicaLoop,
@@ -224,6 +227,7 @@ function peerListener(
     replica,
     received(message) {
       observer.received?.(message);
+      // A replica has forked if its committed log contradicts the leader's. It must not take part in Raft any more.
       if (replica.hasForked) return undefined;
       const fault = loop.handle((now) => replica.receive(message, now));
       if (fault === undefined) availability.received(message);
@@ -232,16 +236,19 @@ function peerListener(
     },
     connected: (peer, version) => void loop.handle((now) => replica.peerConnected(peer, version, now)),
     died: (peer) => void loop.handle((now) => replica.peerDied(peer, now)),
-    // A peer's report counts only if no leader can confirm it. Nothing is written to disk for it.
+    // A member normally learns of its removal from the leader, through the log. It trusts a peer's report only if that
+    // is impossible, and then shuts down without recording the removal on disk.
     removed() {
       if (!hasLeader(parts) || termination.awaitsRemoval) termination.removed();
     },
     unfit(unfitness) {
-      // A member that has applied the alarm has the leader's log. One that hasn't may be about to find its fork.
-      const isNamed = replica
+      if (signal.aborted || replica.hasForked) return;
+      // Accept "corrupt" only after applying the alarm, which proves that this member has the leader's log. Until then,
+      // its data may differ because of a fork that it is about to detect.
+      const hasOwnAlarm = replica
         .alarms()
         .some(({ type, memberId }) => type === "corrupt" && memberId === storage.memberId);
-      if (signal.aborted || replica.hasForked || (unfitness === "corrupt" && !isNamed)) return;
+      if (unfitness === "corrupt" && !hasOwnAlarm) return;
       termination.unfit(() => storage.markUnfit?.(unfitness));
     },
     admit: (request) => admitNewcomer(member, request, { ...parts, epoch: storage.epoch, drawId, signal }),

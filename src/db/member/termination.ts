@@ -1,12 +1,17 @@
-// The termination of a member that stops by itself: it was removed from its cluster, must be replaced, has forked, or failed.
+// Tells the host when a member must shut down: it was removed from the cluster, its data can no longer be trusted, or a
+// fatal error has occurred.
 //
-// kubeadm deletes the data directory as soon as `member remove` has returned. The member may then miss its files before
-// or after it learns of its removal. Neither is a failure: the cluster doesn't need the data any more.
+// Missing files get special treatment, because kubeadm deletes the data directory as soon as `member remove` returns.
+// The member may notice the deletion before or after it learns of its removal. In both cases it exits as "removed",
+// because the cluster no longer needs the data.
 import { type Clock, isSystemError, type Timer } from "../../base/index.ts";
 import { StorageError } from "../wal/index.ts";
 import type { EventLog, LogEvent } from "./ports.ts";
 
-/** Why a member stopped by itself. "unfit": its data has a mark that its next start deals with, see db/join/standing.ts. */
+/**
+ * Why a member must shut down. "unfit" means that its data is corrupt, rolled back, or diverged from the leader's log.
+ * This is recorded on disk, and handled at the next startup (see db/join/standing.ts).
+ */
 export type ExitReason = "removed" | "unfit" | "failed";
 
 interface TerminationParts {
@@ -30,17 +35,19 @@ export class MemberTermination {
     this.log = log;
   }
 
-  /** Resolves at the first of these. */
+  /** Resolves with the first reason to shut down. */
   get exited(): Promise<ExitReason> {
     return this._exited.promise;
   }
 
-  /** Resolves at a failure, also after a removal. */
+  /** Resolves on a fatal error, even if `exited` has already resolved for another reason. */
   get failed(): Promise<void> {
     return this._failed.promise;
   }
 
-  /** The replica has stopped, and only a peer can still report a removal. */
+  /**
+   * Whether the replica has stopped because of missing files, and the member waits for a peer to report its removal.
+   */
   get awaitsRemoval(): boolean {
     return this.removalDeadline !== undefined;
   }
@@ -54,7 +61,7 @@ export class MemberTermination {
     this._exited.resolve("removed");
   }
 
-  /** `mark` records why, durably. */
+  /** Calls `mark`, which must durably record what is wrong with the data, and then exits as "unfit". */
   unfit(mark: () => void): void {
     try {
       mark();
@@ -74,8 +81,8 @@ export class MemberTermination {
   }
 
   /**
-   * `fail`, for a replica that has stopped. If a file is missing, its peers first have `removalMs` to report that it
-   * was removed.
+   * Handles an error that has stopped the replica. If the cause is a missing file, waits up to `removalMs` for a peer
+   * to report that this member was removed, and fails only if none does. Other errors fail immediately.
    */
   failUnlessRemoved(error: unknown, { removalMs }: { readonly removalMs: number }): void {
     if (this.isRemoved || removalMs === 0 || !isMissingFile(error)) return this.fail(error);

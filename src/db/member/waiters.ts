@@ -8,7 +8,7 @@ interface Waiter<Value> {
   readonly reject: (error: Error) => void;
 }
 
-/** Times in ms of the monotonic clock. */
+/** Tracks requests that wait for a result. All times are in ms on the monotonic clock. */
 export class Waiters<Value> {
   private readonly waiting = new TransientMap<number, Waiter<Value>>();
   private readonly timeoutMs: number;
@@ -28,7 +28,7 @@ export class Waiters<Value> {
     });
   }
 
-  /** Does nothing if no promise is pending for `id`. */
+  /** Resolves and removes the promise for `id`, if one is pending. */
   resolve(id: number, value: Value): void {
     this.waiting.delete(id)?.resolve(value);
   }

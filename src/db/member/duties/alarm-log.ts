@@ -1,4 +1,4 @@
-// Log lines for alarms that are raised or disarmed, with advice for the operator.
+// Logs alarms when they are raised or disarmed, with advice for the operator.
 import type { Alarm, ReplicaView } from "../../replica/index.ts";
 import type { MemberConfig } from "../config.ts";
 import { idText } from "../ids.ts";
@@ -22,7 +22,7 @@ export function alarmLog(replica: ReplicaView, { quotaBytes, memory }: MemberCon
       const { sizeBytes, memoryBytes } = replica.watchable.store;
       const space = { sizeBytes, quotaBytes, memoryBytes, memoryBytesMax: memory.storeBytes };
       const member = idText(alarm.memberId);
-      log.warn({ member, ...(alarm.type === "nospace" && space) }, TEXTS[alarm.type]);
+      log.warn(alarm.type === "nospace" ? { member, ...space } : { member }, TEXTS[alarm.type]);
     }
     for (const { memberId, type } of known.filter((each) => !includes(alarms, each)))
       log.info({ member: idText(memberId) }, `${type.toUpperCase()} alarm disarmed`);

@@ -1,8 +1,8 @@
-// Automatic compaction of revisions that are older than a period, or beyond a number of revisions. Only the leader
-// proposes it.
+// Automatic compaction of the revision history, which retains either a time period or a number of revisions. Only the
+// leader proposes the compactions.
 //
-// Revisions have no time. So each member samples its revision, and keeps the samples for its next start: otherwise a
-// member that is restarted more often than once per period would never compact.
+// Revisions have no timestamps, so each member periodically samples its current revision. The samples are saved in a
+// file (see ../note.ts). Otherwise a member that restarts more often than once per period would never compact.
 
 import type { Clock, Timer } from "../../../base/index.ts";
 import type { AutoCompaction } from "../config.ts";
@@ -15,10 +15,10 @@ const REVISION_CHECK_MS = 300_000;
 /** As in etcd, revisions are sampled ten times per period, and at least every six minutes. */
 const SAMPLES_PER_PERIOD = 10;
 const SAMPLE_MS_MAX = 360_000;
-/** Short, so that a member that runs only briefly compacts, too. */
+/** The longest interval between checks in periodic mode. It is short, so that short-lived members also compact. */
 const PERIOD_CHECK_MS_MAX = 1000;
 
-/** Returns the revision to compact, or 0. Called at every check, with the store's revision. */
+/** Takes the store's current revision, and returns the revision to compact, or 0 if no compaction is due. */
 type Policy = (revision: number) => number;
 
 /** The store had `revision` at the time `atMs`. */
@@ -27,7 +27,7 @@ interface Sample {
   readonly revision: number;
 }
 
-/** Keeps the last `revisions`. */
+/** Returns a policy that retains the given number of most recent revisions. */
 export function byRevisions(revisions: number): Policy {
   return (revision) => Math.max(0, revision - revisions);
 }
@@ -35,13 +35,18 @@ export function byRevisions(revisions: number): Policy {
 interface PeriodOptions {
   readonly periodMs: number;
   readonly clock: Pick<Clock, "now" | "wallMs">;
-  /** Its times are those of the wall clock, which therefore measures only how long the member was down. */
+  /**
+   * Stores the samples across restarts, with wall-clock times. In memory the samples use the monotonic clock, so the
+   * wall clock measures only how long the member was down.
+   */
   readonly note: Pick<Note<readonly Sample[]>, "read" | "write">;
 }
 
 /**
- * Keeps what was written during the last `periodMs`. It names a revision at most once per sample. After a start it
- * names none before the first write, or the first interval: a program that only opens its store drops nothing.
+ * Returns a policy that retains everything written during the last `periodMs`.
+ *
+ * The policy requests at most one compaction per sampling interval. The first compaction waits for a write or for one
+ * interval, whichever comes first, so that an application that only opens its store briefly loses no history.
  */
 export function byPeriod({ periodMs, clock, note }: PeriodOptions): Policy {
   const intervalMs = sampleIntervalMs(periodMs);
@@ -52,24 +57,26 @@ export function byPeriod({ periodMs, clock, note }: PeriodOptions): Policy {
     ...sample,
     atMs: Math.min(sample.atMs, startMs), // the wall clock may have been set back
   }));
-  let namedMs = startMs;
-  /** The revision at the first check, until a revision was named. */
-  let opened: number | undefined;
+  let lastCompactionMs = startMs;
+  let hasCompacted = false;
+  let initialRevision: number | undefined;
   return (revision) => {
     const now = clock.now();
     const isOverdue = ({ atMs }: Sample): boolean => now - atMs >= periodMs;
+    // Of the samples that are older than the period, only the newest is still needed.
     samples = samples.slice(Math.max(0, samples.findLastIndex(isOverdue)));
     const last = samples.at(-1);
     if (last === undefined || (revision > last.revision && now - last.atMs >= intervalMs)) {
       samples.push({ atMs: now, revision });
       note.write(shifted(samples, clock.wallMs() - now));
     }
-    opened ??= revision;
-    if (now - namedMs < intervalMs && revision <= opened) return 0;
+    initialRevision ??= revision;
+    const mayCompactEarly = !hasCompacted && revision > initialRevision;
+    if (now - lastCompactionMs < intervalMs && !mayCompactEarly) return 0;
     const [oldest] = samples;
     if (oldest === undefined || !isOverdue(oldest) || oldest.revision > revision) return 0;
-    namedMs = now;
-    opened = Number.POSITIVE_INFINITY;
+    lastCompactionMs = now;
+    hasCompacted = true;
     return oldest.revision;
   };
 }
@@ -85,19 +92,21 @@ interface CompactionOptions {
   readonly log: Pick<EventLog, "info" | "warn">;
 }
 
-/** Compacts until the timer is cancelled. Undefined: the mode is "off". */
+/** Runs automatic compaction until the returned timer is cancelled. Returns undefined if the mode is "off". */
 export function startAutoCompaction(
   member: Pick<ReplicatedMember, "watchable" | "leader" | "memberId" | "execute" | "onWrite">,
   { setting, notes, clock, log }: CompactionOptions,
 ): Timer | undefined {
   if (setting.mode === "off") return undefined;
-  const [everyMs, policy] =
-    setting.mode === "revision"
-      ? [REVISION_CHECK_MS, byRevisions(setting.revisions)]
-      : [
-          Math.min(sampleIntervalMs(setting.periodMs) / 2, PERIOD_CHECK_MS_MAX),
-          byPeriod({ periodMs: setting.periodMs, clock, note: new Note("revision-times", notes, log) }),
-        ];
+  let everyMs: number;
+  let policy: Policy;
+  if (setting.mode === "revision") {
+    everyMs = REVISION_CHECK_MS;
+    policy = byRevisions(setting.revisions);
+  } else {
+    everyMs = Math.min(sampleIntervalMs(setting.periodMs) / 2, PERIOD_CHECK_MS_MAX);
+    policy = byPeriod({ periodMs: setting.periodMs, clock, note: new Note("revision-times", notes, log) });
+  }
   const openedRevision = member.watchable.store.revision;
   policy(openedRevision); // takes the first sample
   const check = (): void => {

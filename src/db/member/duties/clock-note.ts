@@ -1,7 +1,8 @@
-// The note that carries the cluster's clock (db/replica/leases/cluster-clock.ts) through a restart.
+// Saves the cluster clock (db/replica/leases/cluster-clock.ts) across restarts, so that key TTLs keep running while the
+// member is down. The clock is saved in a note, which is a small local file (see ../note.ts).
 //
-// It holds the difference between that clock and this machine's wall clock. So the wall clock only measures how long the
-// member was down. If it jumps while the member runs, the note is corrected.
+// The note stores the offset between the cluster clock and this machine's wall clock. It is rewritten if the wall clock
+// jumps while the member runs, so the wall clock measures only the downtime.
 
 import type { Clock } from "../../../base/index.ts";
 import type { BackupTime } from "../../mvcc/index.ts";
@@ -10,22 +11,30 @@ import { Note, noteText } from "../note.ts";
 import type { NoteFiles } from "../ports.ts";
 
 /**
- * The note also vouches for the leader's readings of this much later. Otherwise a follower would have to write it for
- * every put, or lose its downtime when it applies the last ones again.
+ * How far the saved `timeMs` is set ahead of the newest timestamp received from the leader.
+ *
+ * A member resets its clock to any leader timestamp that is newer than `timeMs`. After a restart, replaying such a
+ * timestamp from the log would undo the downtime that was just added. Setting `timeMs` ahead prevents this without
+ * rewriting the note for every put.
  */
 const VOUCHED_MS = 10_000;
-/** The noted time lags by at least this much, for the drift of clocks meanwhile, and by at most that much. */
+/**
+ * The saved clock deliberately lags the running clock, so that clock drift doesn't make keys expire early. It is
+ * written with a lag of `noted`, and rewritten when the lag leaves the range from `min` to `max`.
+ */
 const LAG_MS = { min: 10, noted: 50, max: 500 };
 const CHECK_MS = 100;
+/** The term of a clock that has never received the cluster time from a leader. */
+const UNSET_TERM = 0;
 
 export const CLOCK_NOTE = "cluster-clock";
 
 export class ClockNote {
   private readonly note: Pick<Note<ClockState>, "read" | "write">;
   private readonly clock: Pick<Clock, "now" | "wallMs">;
-  /** Its offset is that from the wall clock. */
+  /** The content of the note. Its `offsetMs` is relative to the wall clock, not the monotonic clock. */
   private noted: ClockState | undefined;
-  /** The clock with which the replica starts. */
+  /** The saved clock, advanced by the downtime. The replica starts with this state. */
   readonly restored: ClockState | undefined;
   private checkedAt = Number.NEGATIVE_INFINITY;
 
@@ -36,14 +45,16 @@ export class ClockNote {
     this.restored = this.noted && { ...this.noted, offsetMs: this.noted.offsetMs + clock.wallMs() - clock.now() };
   }
 
-  /** Writes the note if it no longer fits. Called after each turn. */
+  /** Rewrites the note if it is out of date with the replica's clock. Call this after each turn of ReplicaLoop. */
   keep({ term, timeMs, offsetMs }: ClockState): void {
     const { noted, restored, clock } = this;
     const now = clock.now();
-    if (term === 0 || (term === noted?.term && now - this.checkedAt < CHECK_MS)) return;
+    if (term === UNSET_TERM) return;
+    if (term === noted?.term && now - this.checkedAt < CHECK_MS) return;
     this.checkedAt = now;
     const fromWallMs = offsetMs + now - clock.wallMs();
-    // A restored clock has its lag already, and no new reading to vouch from.
+    // Until a newer timestamp arrives, the replica runs on the restored state, which already includes the lag and
+    // VOUCHED_MS.
     const isRestored = term === restored?.term && timeMs === restored.timeMs;
     if (term === noted?.term) {
       const lagMs = fromWallMs - noted.offsetMs + (isRestored ? LAG_MS.noted : 0);
@@ -55,21 +66,21 @@ export class ClockNote {
   }
 }
 
-/** The time that a backup records now. Undefined: the member has never learned the cluster's time. */
+/** Returns the timestamp for a backup taken now, or undefined if the member has never learned the cluster time. */
 export function backupTimeOf(state: ClockState | undefined, clock: ClockNote["clock"]): BackupTime | undefined {
-  if (state === undefined || state.term === 0) return undefined;
+  if (state === undefined || state.term === UNSET_TERM) return undefined;
   return { clusterMs: Math.max(0, Math.floor(clock.now() + state.offsetMs)), wallMs: Math.ceil(clock.wallMs()) };
 }
 
-/** The clock of a member that isn't running, for the monotonic time of `clock`. */
+/** Reads the saved clock of a stopped member. The returned offset is relative to the monotonic time of `clock`. */
 export function notedClock(notes: Pick<NoteFiles, "read">, clock: ClockNote["clock"]): ClockState | undefined {
   const readOnly = { read: notes.read, write: () => Promise.resolve() };
   return new ClockNote(new Note(CLOCK_NOTE, readOnly, { warn: () => undefined }), clock).restored;
 }
 
 /**
- * The note of a member that is restored at `wallMs`. The backup's age counts as its downtime, or as none if the backup
- * seems to be from the future.
+ * Returns the content of the clock note for a member that is restored from a backup at `wallMs`. The age of the backup
+ * counts as downtime. A backup whose timestamp is in the future has an age of zero.
  */
 export function restoredClockNote(backup: BackupTime, wallMs: number): string {
   const offsetMs = backup.clusterMs - Math.min(backup.wallMs, wallMs);

@@ -1,5 +1,5 @@
-// A member's response to a disk that hangs or is slow: it gives up leadership, leaves elections to others, and sends
-// its clients elsewhere. src/db/replica/disk/ has the decisions.
+// Reacts to a hung or slow disk: the member resigns as leader, avoids campaigning, and makes its clients fail over to
+// other members. The detection and the choice of a successor are in src/db/replica/disk/.
 import { type Clock, unreachable } from "../../../base/index.ts";
 import type { MemberDisk } from "../../api/index.ts";
 import { type DiskFault, DiskHealth, memberIdOf, nextResignationStep, type Replica } from "../../replica/index.ts";
@@ -7,10 +7,10 @@ import type { MemberConfig } from "../config.ts";
 import type { EventLog, MemberObserver } from "../ports.ts";
 
 /**
- * The pause after a resignation, in election timeouts. It doubles while the fault keeps returning, so a slowness that
- * comes with leadership can't keep the cluster electing.
+ * The backoff after a resignation attempt, in election timeouts. It doubles while the fault keeps returning, so that
+ * slowness caused by the leader's own workload cannot trigger endless elections.
  */
-const REST = { first: 10, last: 640 };
+const BACKOFF_TIMEOUTS = { min: 10, max: 640 };
 
 const TEXTS: Readonly<Record<DiskFault, string>> = {
   "log hangs": "the disk of the log hangs",
@@ -34,10 +34,11 @@ export class DiskWatch implements MemberDisk {
   private fault: DiskFault | undefined;
   /** The member has given up leadership because of the current fault. */
   private hasResigned = false;
-  /** The resignation in progress. */
+  /** The resignation in progress. `tried` lists the nodes to which a leadership transfer was already attempted. */
   private attempt: { readonly fault: DiskFault; readonly tried: readonly string[] } | undefined;
   private rest = { ms: 0, until: Number.NEGATIVE_INFINITY };
   private nextStepAt = Number.NEGATIVE_INFINITY;
+  /** The number of `excuse` calls in progress. */
   private excuses = 0;
 
   constructor(parts: DiskWatchParts) {
@@ -45,32 +46,36 @@ export class DiskWatch implements MemberDisk {
     this.health = new DiskHealth(parts.config);
   }
 
-  /** A slow member that never led keeps its clients: it may have been slow since its first day. */
+  /**
+   * The disk problem for which clients should use another member, if any. A hung log always counts. Other faults count
+   * only if they made this member resign, because a follower's disk may always have been slower than the others.
+   */
   get trouble(): MemberDisk["trouble"] {
     const { fault } = this;
     if (fault === undefined) return undefined;
     if (fault === "log hangs") return { reason: TEXTS[fault], isHung: true };
-    return this.hasResigned && this.parts.replica.role !== "leader"
-      ? { reason: TEXTS[fault], isHung: false }
-      : undefined;
+    if (!this.hasResigned || this.parts.replica.role === "leader") return undefined;
+    return { reason: TEXTS[fault], isHung: false };
   }
 
-  /** Awaits work during which the store's commits wait on purpose. */
+  /** Suspends the monitoring of the store during `work` that deliberately delays commits, such as a defragmentation. */
   async excuse(work: Promise<void>): Promise<void> {
     this.excuses++;
     await work.finally(() => this.excuses--);
   }
 
-  /** Call it after each turn. */
+  /** Checks the disk, and advances the resignation of a faulty leader. Call this after each turn of ReplicaLoop. */
   observe(): void {
     const { replica, clock, config, handle } = this.parts;
     const now = clock.now();
-    const fault = this.health.observe(replica, this.excuses > 0 ? undefined : replica.watchable.store, now);
+    const monitoredStore = this.excuses > 0 ? undefined : replica.watchable.store;
+    const fault = this.health.observe(replica, monitoredStore, now);
     if (fault !== this.fault) this.changeTo(fault);
     if (replica.role !== "leader") {
       if (this.attempt !== undefined) this.resigned(this.attempt.fault, now);
     } else if (fault !== undefined && now >= this.nextStepAt) {
-      this.nextStepAt = now + config.heartbeatIntervalMs / 2; // each step causes another turn
+      // Each step causes another turn, which calls this method again. The delay prevents a busy loop.
+      this.nextStepAt = now + config.heartbeatIntervalMs / 2;
       clock.nextTurn(() => handle((at) => this.step(at)));
     }
   }
@@ -118,8 +123,10 @@ export class DiskWatch implements MemberDisk {
 
   private endAttempt(now: number): void {
     const { electionTimeoutMs } = this.parts.config;
-    const [firstMs, lastMs] = [REST.first * electionTimeoutMs, REST.last * electionTimeoutMs];
-    const ms = now - this.rest.until > lastMs ? firstMs : Math.min(lastMs, 2 * this.rest.ms);
+    const minMs = BACKOFF_TIMEOUTS.min * electionTimeoutMs;
+    const maxMs = BACKOFF_TIMEOUTS.max * electionTimeoutMs;
+    const isRecurring = now - this.rest.until <= maxMs;
+    const ms = isRecurring ? Math.min(maxMs, 2 * this.rest.ms) : minMs;
     this.rest = { ms, until: now + ms };
     this.attempt = undefined;
   }

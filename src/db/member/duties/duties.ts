@@ -1,9 +1,10 @@
-// The work that a member does without being asked, from its start until it stops.
+// Starts a member's background tasks, which the code calls duties.
 
 import type { Clock } from "../../../base/index.ts";
 import type { MemberConfig } from "../config.ts";
 import type { DeadMembers } from "../dead-members.ts";
 import { idText } from "../ids.ts";
+import { NO_LEADER } from "../leader-tracker.ts";
 import type { EventLog, LogEvent, MemberObserver, MemberPeers, MemberStorage } from "../ports.ts";
 import type { ReplicatedMember } from "../replicated-member.ts";
 import type { MemberTermination } from "../termination.ts";
@@ -24,11 +25,11 @@ interface DutyParts {
   readonly observer: MemberObserver;
   readonly deadMembers: DeadMembers;
   readonly termination: MemberTermination;
-  /** Undefined: the member caught up before this start. */
+  /** Undefined if the member needs no initial catch-up. */
   readonly firstCatchUp: FirstCatchUp | undefined;
 }
 
-/** Returns a function that stops them. */
+/** Starts the background tasks, and returns a function that stops them. */
 export function startDuties(member: ReplicatedMember, parts: DutyParts): () => void {
   const { config, clock, peers, log, observer } = parts;
   const abort = new AbortController();
@@ -45,7 +46,7 @@ export function startDuties(member: ReplicatedMember, parts: DutyParts): () => v
   });
   const stopReporting = member.onLeaderChange((leader) => {
     observer.leaderChanged?.(leader, member.raftTerm);
-    if (leader === 0n)
+    if (leader === NO_LEADER)
       log.warn({ event: "no-leader" satisfies LogEvent }, "no leader: requests wait until one is elected");
     else if (leader === member.memberId) log.info({ term: member.raftTerm }, `${idText(leader)} became leader`);
     else log.info({ leader: idText(leader), term: member.raftTerm }, "found the leader");
@@ -57,7 +58,10 @@ export function startDuties(member: ReplicatedMember, parts: DutyParts): () => v
   };
 }
 
-/** Catches up if the member never has, publishes it, and reports that it is ready. */
+/**
+ * Runs the startup steps: the initial catch-up and the recording of changed peer URLs, where needed, and then the
+ * publication of the member's name and client URLs. Finally reports that the member is ready.
+ */
 async function becomeReady(member: ReplicatedMember, parts: DutyParts, signal: AbortSignal): Promise<void> {
   const { config, clock, storage, log, observer, firstCatchUp } = parts;
   if (firstCatchUp !== undefined) {

@@ -3,15 +3,15 @@
 // Problem: the member replays the cluster's history. Entry 5 writes a secret, and entry 900 turns authentication on.
 // Between the two, the member has the secret and no users, and would serve it to every caller.
 //
-// So it serves no calls until it has applied everything that the leader had committed at some moment after its start.
-// Its storage records that, but only once the store is durable up to there: a crash must not take a member that counts
-// as caught up back to entry 5.
+// So the member serves no calls until it has applied everything that the leader had committed at some moment after the
+// member started. The completed catch-up is recorded on disk, but only once the store is durable up to that index.
+// Otherwise a crash could take a member that is marked as caught up back to entry 5.
 import type { Clock, Timer } from "../../../base/index.ts";
 import { sleep } from "../sleep.ts";
 
 /**
- * Calls wait for the catch-up during this many election timeouts after the start. Later ones are refused at once, so
- * that clients move on.
+ * For this many election timeouts after startup, client calls wait for the catch-up. After that they are rejected
+ * immediately, so that clients fail over to another member.
  */
 const WAIT_TIMEOUTS = 3;
 const RETRY_MS = 100;
@@ -19,7 +19,7 @@ const RETRY_MS = 100;
 interface CatchUpSteps {
   /** See Member.linearize. */
   linearize(): Promise<void>;
-  /** Resolves when a restart would find everything that is applied now. */
+  /** Resolves when everything that has been applied so far is durable in the store. */
   persist(): Promise<void>;
 }
 
@@ -38,12 +38,15 @@ export class FirstCatchUp {
     return this._isDone;
   }
 
-  /** Resolves when it is done, or when calls have waited long enough. */
+  /** Resolves when client calls should stop waiting: the catch-up is over, or WAIT_TIMEOUTS has passed. */
   get awaited(): Promise<void> {
     return this.wait.promise;
   }
 
-  /** Catches up, however long that takes, unless `signal` aborts. Rejects with what `record` throws. */
+  /**
+   * Retries until the member has caught up or `signal` aborts. On success, calls `record` to save that fact on disk.
+   * Rejects only if `record` throws.
+   */
   async run(member: CatchUpSteps, record: () => void, signal: AbortSignal): Promise<void> {
     while (!signal.aborted) {
       try {

@@ -1,4 +1,4 @@
-// The transfer of leadership before a leader shuts down. It spares the cluster an election timeout.
+// Transfers leadership before a leader shuts down, so that the cluster doesn't have to wait for an election timeout.
 import { type Clock, messageOf } from "../../../base/index.ts";
 import { memberIdOf, successorsOf } from "../../replica/index.ts";
 import type { EventLog, LogEvent, PeerLinks } from "../ports.ts";
@@ -10,14 +10,14 @@ interface HandOverParts {
   readonly replica: { readonly role: string; raftStatus(): Parameters<typeof successorsOf>[0] };
   readonly peers: Pick<PeerLinks, "activeForMs">;
   readonly clock: Clock;
-  /** Resolves when the member leads. */
+  /** Starts a leadership transfer, and resolves when the member `to` is the leader. */
   readonly moveLeader: (to: bigint) => Promise<void>;
   readonly log: Pick<EventLog, "info" | "warn">;
 }
 
 /**
- * Transfers leadership to the connected voter that has most of the log. Resolves when that voter leads, or when the
- * transfer has failed: the shutdown continues in any case.
+ * Transfers leadership to the connected voter with the most up-to-date log. Resolves when that voter is the leader. A
+ * failed transfer is only logged, because the shutdown must continue in any case.
  */
 export async function handOver({ replica, peers, clock, moveLeader, log }: HandOverParts): Promise<void> {
   if (replica.role !== "leader") return;
@@ -25,7 +25,7 @@ export async function handOver({ replica, peers, clock, moveLeader, log }: HandO
   const to = successorsOf(replica.raftStatus()).find(isConnected);
   if (to === undefined) return;
   const settled = new AbortController();
-  // When a whole cluster shuts down, the other member may stop, too, and would never respond.
+  // When the whole cluster shuts down, the target may stop too, and would never respond.
   const watchConnection = async (): Promise<void> => {
     while (!settled.signal.aborted) {
       if (!isConnected(to)) throw new Error("it has closed its connection");

@@ -1,26 +1,31 @@
-// The corruption check, as in etcd: it compares the members' state hashes, and raises the alarm CORRUPT for those that
-// differ.
+// The corruption check. As in etcd, it compares the members' state hashes, and raises a CORRUPT alarm for each member
+// that differs from the majority.
 import { type Clock, messageOf } from "../../../base/index.ts";
 import { UNKNOWN_MEMBER } from "../../join/index.ts";
 import { memberIdOf, type ReplicaView, type StateHash } from "../../replica/index.ts";
 import { idText } from "../ids.ts";
+import { NO_LEADER } from "../leader-tracker.ts";
 import type { EventLog, MemberPeers } from "../ports.ts";
 import type { ReplicatedMember } from "../replicated-member.ts";
 import { sleep } from "../sleep.ts";
 
-/** How long to retry while members have just started, or lag, and can't be compared. */
+/** The retry interval of the startup check, while there is no leader or a peer's hashes are not yet comparable. */
 const RETRY_MS = 1000;
 
-/** By member. */
+/** The recent state hashes of each member, by member id. */
 type Hashes = ReadonlyMap<bigint, readonly StateHash[]>;
 
-/** The members that differ from a majority of all `members`; UNKNOWN_MEMBER if they differ without a majority. */
+/**
+ * Returns the members whose hashes differ from those of a majority, in a cluster of size `members`. If hashes differ
+ * but no majority agrees, the corrupt member cannot be identified, and the result is `[UNKNOWN_MEMBER]`.
+ */
 export function findCorrupt(hashes: Hashes, members: number): readonly bigint[] {
   let isAnyDifferent = false;
   for (const reference of hashes.values()) {
     const compared = [...hashes].map(([id, noted]) => ({ id, isEqual: areEqual(reference, noted) }));
     const different = compared.filter(({ isEqual }) => isEqual === false);
-    if (compared.filter(({ isEqual }) => isEqual === true).length * 2 > members) return different.map(({ id }) => id);
+    const matching = compared.filter(({ isEqual }) => isEqual === true);
+    if (matching.length * 2 > members) return different.map(({ id }) => id);
     isAnyDifferent ||= different.length > 0;
   }
   return isAnyDifferent ? [UNKNOWN_MEMBER] : [];
@@ -33,18 +38,21 @@ export function areEqual(some: readonly StateHash[], others: readonly StateHash[
   return common.length === 0 ? undefined : common.every(({ index, hash }) => expected.get(index) === hash);
 }
 
-/** The followers whose answers have shown this leader that their disks don't fit its log. */
+/**
+ * Returns the followers in which this leader has detected `fault`. With "lost-log", a follower has lost entries that it
+ * had acknowledged. With "other-log", its committed log has diverged from the leader's.
+ */
 export function membersWithFault(
   replica: Pick<ReplicaView, "raftStatus">,
   fault: "lost-log" | "other-log",
 ): readonly bigint[] {
-  return [...replica.raftStatus().progress].flatMap(([node, progress]) =>
-    progress.fault === fault ? memberIdOf(node) : [],
-  );
+  return [...replica.raftStatus().progress]
+    .filter(([, progress]) => progress.fault === fault)
+    .map(([node]) => memberIdOf(node));
 }
 
 interface HashCheckOptions {
-  /** The interval of the leader's checks; 0: only after the start. */
+  /** The interval between the leader's checks. If 0, only the startup check runs. */
   readonly everyMs: number;
   readonly peers: Pick<MemberPeers, "askForHashes">;
   readonly clock: Clock;
@@ -52,7 +60,9 @@ interface HashCheckOptions {
   readonly signal: AbortSignal;
 }
 
-/** Compares once after the start, and then regularly while this member leads, until `signal` aborts. */
+/**
+ * Compares the hashes once at startup, and then periodically while this member is the leader, until `signal` aborts.
+ */
 export async function checkHashes(
   member: ReplicatedMember,
   { everyMs, peers, clock, log, signal }: HashCheckOptions,
@@ -60,22 +70,23 @@ export async function checkHashes(
   let isStarting = true;
   while (!signal.aborted && (isStarting || everyMs > 0)) {
     const { leader } = member;
-    if (leader !== 0n && (isStarting || leader === member.memberId)) {
+    if (leader !== NO_LEADER && (isStarting || leader === member.memberId)) {
       const others = new Map(await peers.askForHashes());
       if (signal.aborted) return; // the store may be closed by now
-      // The data of a member that has forked differs without being corrupt.
+      // A member whose log has diverged (forked) has different data, but that is not corruption.
       for (const id of membersWithFault(member.replica, "other-log")) others.delete(id);
       if (member.replica.hasForked) return;
       const own = member.replica.stateHashes();
       const corrupt = findCorrupt(new Map(others).set(member.memberId, own), member.cluster.members().length);
       for (const id of corrupt) await raiseAlarm(member, id, log);
-      isStarting &&= [...others.values()].some((noted) => areEqual(own, noted) === undefined);
+      // The startup check repeats until every responding peer has a hash at an index that this member also has.
+      if (isStarting) isStarting = [...others.values()].some((noted) => areEqual(own, noted) === undefined);
     }
     await sleep(clock, isStarting ? RETRY_MS : everyMs, signal);
   }
 }
 
-/** alarm-log.ts logs the advice for the operator. */
+/** Raises a CORRUPT alarm for the member, unless one is active. alarm-log.ts then logs advice for the operator. */
 async function raiseAlarm({ alarms }: ReplicatedMember, memberId: bigint, log: EventLog): Promise<void> {
   if (alarms.list().some((alarm) => alarm.memberId === memberId && alarm.type === "corrupt")) return;
   try {

@@ -1,39 +1,48 @@
-// The note that lets the leases of a lone member run on from one start to the next.
+// Preserves lease expiry times across restarts of a single-member cluster, in a small local file called the lease note.
 //
-// Problem: a new leader gives each lease its whole TTL, because renewals aren't in the log. A script starts its member
-// for a second every minute, and one run is killed while it holds a lock. No later run lasts a TTL, so that lock stays.
+// Problem: renewals aren't in the log, so a new leader resets every lease to its full TTL. Suppose that a script runs
+// an embedded member for one second every minute, and one run is killed while it holds a lock. No later run lasts as
+// long as the TTL, so the lock would never expire.
 //
-// Idea: a member without peers has seen every grant and renewal itself. Before it handles one, it notes that none comes
-// after a time shortly ahead. So the next start knows when each holder gives its lease up at the latest:
+// Solution: a member without peers handles every grant and renewal itself. Before it handles one, it makes sure that
+// the note has a time limit, slightly in the future, after which no lease was granted or renewed. From that limit, the
+// next run can compute the latest time at which each lease expires:
 //
-//   at  0 s   run 1 notes "nothing after 1 s", grants a lease of 8 s, and is killed
-//   at  4 s   run 2 finds that the lease ends at 9 s. It notes that, and "nothing else after 5 s"
-//   at 10 s   run 3 revokes the lease before it serves
+//   at  0 s   run 1 saves "no grant or renewal after 1 s", grants a lease with a TTL of 8 s, and is killed
+//   at  4 s   run 2 computes that the lease expires at 9 s. It saves that, and "no other grant or renewal after 5 s"
+//   at 10 s   run 3 revokes the lease before it serves clients
 //
-// The times are those of the machine's boot, so the note needs no sync: a power loss may leave an outdated one, but that
-// belongs to another boot. Only the note of a clean stop counts after a reboot, and then as if no time had passed.
+// Times are measured since the machine booted, and the note identifies that boot. So the note needs no fsync: a power
+// loss may leave an outdated note, but a note from an earlier boot is ignored. The exception is a note written at a
+// clean shutdown, which is used after a reboot as if no time had passed.
 import { assert, type Clock, messageOf } from "../../../base/index.ts";
 import type { LeaseId } from "../../mvcc/index.ts";
 import type { KnownExpiry, MemberCommand, ReplicaView } from "../../replica/index.ts";
 import { noteText, parseNote } from "../note.ts";
 import type { BootFile, EventLog } from "../ports.ts";
 
-/** A busy member writes the note this often, and after a kill its leases end up to this much late. */
+/**
+ * How far ahead the time limit is set. A busy member rewrites the note at this interval, and after a crash, leases
+ * expire up to this much too late.
+ */
 const AHEAD_MS = 1000;
-/** The leases that end first are listed. The others are listed by later runs, when these have ended. */
+/** The note lists at most this many leases, those that expire first. Later runs list the others as these expire. */
 const LISTED_MAX = 1000;
 
-/** Its times are by the clock of `boot`. */
+/** The content of the note. All times are in ms since the machine boot that `boot` identifies. */
 interface Noted {
   readonly boot: string | undefined;
-  /** Any later run that has served had a higher term, whether or not it kept this note. */
+  /**
+   * The Raft term of the run that wrote the note. Every run that serves clients has a new term, so a mismatch reveals
+   * that a later run did not update the note.
+   */
   readonly term: number;
   /** No lease was granted or renewed after this time. */
   readonly untilMs: number;
-  /** The member had stopped serving at `untilMs`. */
+  /** Whether the note was written at a clean shutdown, which happened at `untilMs`. */
   readonly isFinal: boolean;
-  /** When these leases end, by their id in decimal digits. */
-  readonly ends: readonly (readonly [string, number])[];
+  /** The expiry times of the listed leases. Any other lease expires one TTL after `untilMs`. */
+  readonly ends: readonly (readonly [decimalLeaseId: string, expiryMs: number])[];
 }
 
 type LeadingReplica = Pick<ReplicaView, "term" | "leaseExpiries" | "watchable">;
@@ -45,35 +54,44 @@ interface Parts {
 }
 
 export class LeaseNote {
-  /** For the replica. Undefined: no note of the last run counts. */
+  /** Gives the replica the expiry time of each existing lease. Undefined if the previous run left no valid note. */
   readonly knownExpiry: KnownExpiry | undefined;
   private readonly parts: Parts;
-  /** The term in which the note is written. Undefined until the replica has taken over the leases. */
+  /** The term in which the note is written. Undefined until the replica is the leader and tracks lease expiry. */
   private term: number | undefined;
-  /** The earliest first. They were neither renewed nor granted again since they were listed. */
+  /** The expiry times in the note, earliest first. A lease is removed when it is renewed, revoked or granted again. */
   private ends = new Map<LeaseId, number>();
-  /** The leases that calls have named before the first listing. Those calls still wait for the leader. */
+  /**
+   * The leases that requests have referred to before the note was first written. Those requests are still waiting for a
+   * leader and may change the expiry times, so these leases must not be listed.
+   */
   private readonly touched = new Set<LeaseId>();
   private untilMs = Number.NEGATIVE_INFINITY;
 
-  /** `lastTerm` is the term in the log that this start has found. */
+  /** `lastTerm` is the Raft term that was recovered from the log at startup. */
   constructor(parts: Parts, lastTerm: number) {
     this.parts = parts;
     const noted = this.read();
     this.knownExpiry = noted?.term === lastTerm ? this.expiryBy(noted) : undefined;
   }
 
-  /** Call it after each turn, before its results are delivered. */
+  /**
+   * Writes this run's first note as soon as the replica is the leader. Call this after each turn of ReplicaLoop, before
+   * responding to clients.
+   */
   keep(replica: LeadingReplica): void {
     if (this.term === undefined && replica.leaseExpiries !== undefined) this.list(replica, { isFinal: false });
   }
 
-  /** Call it before a command is proposed. Any write may grant a lease, or make that of a key an ordinary one. */
+  /**
+   * Updates the note before a command is proposed. Every command extends the time limit, because any write may grant a
+   * lease, or turn the implicit lease of a key with a TTL into an ordinary lease.
+   */
   proposing(command: MemberCommand): void {
     this.touch(command.type === "lease-revoke" || command.type === "lease-grant" ? command.id : undefined);
   }
 
-  /** Call it before a lease is renewed. */
+  /** Extends the time limit if necessary, and drops the saved expiry of lease `id`. Call this before a renewal. */
   touch(id: LeaseId | undefined): void {
     if (this.term === undefined) {
       if (id !== undefined) this.touched.add(id);
@@ -82,7 +100,7 @@ export class LeaseNote {
     const nowMs = this.parts.file.bootMs();
     const listed = this.ends.size;
     if (id !== undefined) this.ends.delete(id);
-    // The id of a lease that has ended may be granted again.
+    // Drop expired leases too, because their ids may be granted again.
     for (const [ended, endMs] of this.ends) {
       if (endMs > nowMs) break;
       this.ends.delete(ended);
@@ -92,23 +110,25 @@ export class LeaseNote {
     this.write({ isFinal: false });
   }
 
-  /** Call it when the member has answered its last call. */
+  /** Writes the final note of a clean shutdown. Call this after the member has responded to its last request. */
   stopped(replica: LeadingReplica): void {
     if (replica.term === this.term && replica.leaseExpiries !== undefined) this.list(replica, { isFinal: true });
   }
 
+  /** Rewrites the note from the leader's current expiry times. */
   private list({ term, leaseExpiries, watchable }: LeadingReplica, { isFinal }: { readonly isFinal: boolean }): void {
     assert(leaseExpiries !== undefined, "only a leader knows when leases end");
     assert(this.term === undefined || this.term === term, "a run writes its note in one term");
     const { file, clock } = this.parts;
     const now = clock.now();
     const nowMs = Math.ceil(file.bootMs());
-    const ends = Array.from(
-      watchable.store.ordinaryLeases(),
-      ({ id }) => [id, nowMs + Math.ceil((leaseExpiries.expiryOf(id) ?? now) - now)] as const,
-    );
+    const ends = Array.from(watchable.store.ordinaryLeases(), ({ id }) => {
+      const remainingMs = (leaseExpiries.expiryOf(id) ?? now) - now;
+      return [id, nowMs + Math.ceil(remainingMs)] as const;
+    });
     const untouched = ends.filter(([id, endMs]) => isFinal || (endMs > nowMs && !this.touched.has(id)));
-    this.ends = new Map(untouched.sort(([, one], [, other]) => one - other).slice(0, LISTED_MAX));
+    untouched.sort(([, oneEndMs], [, otherEndMs]) => oneEndMs - otherEndMs);
+    this.ends = new Map(untouched.slice(0, LISTED_MAX));
     this.touched.clear();
     this.term = term;
     this.untilMs = nowMs;
@@ -132,6 +152,7 @@ export class LeaseNote {
     }
   }
 
+  /** Converts a note to expiry times on this run's monotonic clock. Returns undefined if the note may be outdated. */
   private expiryBy({ boot, untilMs, isFinal, ends }: Noted): KnownExpiry | undefined {
     const { file, clock } = this.parts;
     const isSameBoot = boot !== undefined && boot === file.boot;

@@ -1,4 +1,4 @@
-// The publication of a member's name and client URLs in its cluster. Until then the member counts as not started.
+// Publishes a member's name and client URLs to the cluster. As in etcd, a member is listed as unstarted until then.
 import type { Clock } from "../../../base/index.ts";
 import type { ReplicatedMember } from "../replicated-member.ts";
 import { sleep } from "../sleep.ts";
@@ -10,7 +10,7 @@ interface Attributes {
   readonly clientUrls: readonly string[];
 }
 
-/** Retries the proposal until it is applied, or `signal` aborts. Does nothing if the cluster knows them already. */
+/** Proposes the attributes until they are applied or `signal` aborts. Proposes nothing if they are already current. */
 export async function publish(
   member: ReplicatedMember,
   { name, clientUrls }: Attributes,

@@ -1,4 +1,4 @@
-// The entry of new peer URLs into the log, after all voters have moved (db/join/move.ts).
+// Commits the new peer URLs to the member list after all voters have moved to new addresses (db/join/move.ts).
 import type { Clock } from "../../../base/index.ts";
 import type { Relocation } from "../../join/index.ts";
 import type { ReplicatedMember } from "../replicated-member.ts";
@@ -6,7 +6,10 @@ import { sleep } from "../sleep.ts";
 
 const RETRY_MS = 500;
 
-/** Retries until this member's store has all new URLs on disk, or `signal` aborts. Every mover does this. */
+/**
+ * Proposes a member update for each moved member, and retries until the new URLs are durable in this member's store or
+ * `signal` aborts. Every member that has moved runs this.
+ */
 export async function recordRelocation(
   member: ReplicatedMember,
   relocation: Relocation,
@@ -16,7 +19,7 @@ export async function recordRelocation(
     try {
       await member.linearize();
       for (const { id, from, to } of relocation) {
-        // Any other URL is newer than the move.
+        // Replace only the old URLs. Any other value was written after the move, and must be kept.
         const listed = member.cluster.members().find((each) => each.id === id)?.peerUrls;
         if (listed?.join() === from.join()) await member.cluster.update(id, to, "cluster");
       }

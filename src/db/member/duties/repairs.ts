@@ -1,4 +1,4 @@
-// The leader's repairs of its cluster. db/join/repair.ts decides each.
+// The leader's automatic repair loop. db/join/repair.ts chooses each repair, and this file performs it.
 
 import { type Clock, unreachable } from "../../../base/index.ts";
 import { nextRepair, type Repair } from "../../join/index.ts";
@@ -11,7 +11,10 @@ import type { ReplicatedMember } from "../replicated-member.ts";
 import { sleep } from "../sleep.ts";
 
 const INTERVAL_MS = 300;
-/** Without `auto` and --cluster-size, only the alarm of a fork can be due. */
+/**
+ * The interval without --initial-cluster-state=auto and --cluster-size. The only possible repair is then to disarm a
+ * CORRUPT alarm that was caused by a diverged (forked) log.
+ */
 const RARE_INTERVAL_MS = 1000;
 
 interface RepairParts {
@@ -38,15 +41,16 @@ export async function repairCluster(member: ReplicatedMember, parts: RepairParts
     const policy = { isAuto, clusterSize, dead: deadMembers.observe(health, clock.now()) };
     const isCorrupt = health.alarms.some(({ type }) => type === "corrupt");
     let repair = nextRepair(health, policy);
-    // Only these decisions are worth a question to every peer.
+    // Querying every peer is expensive, so do it only to handle a CORRUPT alarm or to confirm a removal.
     if (isCorrupt || repair?.type === "remove") {
       const forked = await peers.askForForked?.();
-      const mustCompare = isCorrupt && !signal.aborted && (isAuto || [...health.forked, ...(forked ?? [])].length > 0);
+      const hasForkedMember = health.forked.length > 0 || (forked ?? []).length > 0;
+      const mustCompare = isCorrupt && !signal.aborted && (isAuto || hasForkedMember);
       const agreeing = mustCompare ? await agreeingMembers(member, peers, signal) : undefined;
       repair = nextRepair(clusterHealth(member, peers, { agreeing, forked }), policy);
     }
     if (repair === undefined || signal.aborted || member.replica.role !== "leader") continue;
-    // A refusal or a timeout needs no handling: the next round decides from the state of the log.
+    // A rejection or a timeout can be ignored, because the next iteration decides again from the current state.
     await perform(repair, member, parts).catch(() => undefined);
   }
 }

@@ -1,14 +1,14 @@
-// One defragmentation after a start, if it frees enough space: --bootstrap-defrag-threshold-megabytes.
+// Implements --bootstrap-defrag-threshold-megabytes.
 import type { Member } from "../../api/index.ts";
 import type { EventLog } from "../ports.ts";
 
 interface StartDefragmentOptions {
-  /** The store is defragmented if its files have at least this many unused bytes; 0: never. */
+  /** The store is defragmented if its files have at least this many unused bytes. 0 disables this. */
   readonly bytesMin: number;
   readonly log: Pick<EventLog, "info" | "warn">;
 }
 
-/** The member serves clients meanwhile. */
+/** Defragments the store once at startup if that frees enough space. The member serves clients in the meantime. */
 export async function defragmentAfterStart(
   member: Pick<Member, "status" | "maintenance">,
   { bytesMin, log }: StartDefragmentOptions,

@@ -1,4 +1,5 @@
-// The step that manual, automatic and startup defragmentation share: copying the store without starving the log.
+// Copies the store into a compact file, while leaving enough disk space for the write-ahead log. Manual, automatic and
+// startup defragmentation all use this step.
 import { isSystemError } from "../../../base/index.ts";
 import { RpcError } from "../../../protocol/etcd/index.ts";
 import type { Replica } from "../../replica/index.ts";

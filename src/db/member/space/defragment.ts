@@ -1,10 +1,11 @@
-// Defragmentation after compactions, by one member at a time.
+// Automatic defragmentation, which returns the space that compactions have freed to the file system.
 //
-// A member that copies its store answers more slowly, and needs room for the copy on a disk that others may share. So
-// it first takes a lease with a fixed id. The cluster grants an id only once at a time, in every release, and the lease
-// of a member that crashed expires.
+// Only one member defragments at a time, because copying the store slows the member down, and needs space on a disk
+// that other members may share. A lease with a fixed id serves as the lock: every release rejects the grant of an id
+// that already exists, and the lease expires if its holder crashes.
 
 import { messageOf } from "../../../base/index.ts";
+import { NO_LEADER } from "../leader-tracker.ts";
 import { sleep } from "../sleep.ts";
 import { NoSpaceToDefragmentError } from "./defragment-engines.ts";
 import type { DiskSpace } from "./disk-space.ts";
@@ -16,37 +17,42 @@ const DEFRAGMENTATION_LEASE = 0x6b65_656c_6466_7267n;
 const LEASE_SECONDS = 30;
 const RENEW_MS = 5000;
 const LOOK_MS = 1000;
-/** The pauses after a defragmentation, and after one that failed. */
+/** The delays before the next check, after a successful and after a failed defragmentation. */
 const PAUSE_MS = 10_000;
 const FAILED_PAUSE_MS = 60_000;
-/** In a fuller store, the lease itself might raise the alarm. */
+/** Above this fraction of the quota or memory limit, granting the lease might itself raise the NOSPACE alarm. */
 const USED_SHARE_MAX = 0.9;
 
-/** Runs until the member stops. */
+/** Periodically checks whether the store should be defragmented, and does so. Runs until the member stops. */
 export async function defragmentWhenDue(
   parts: SpaceParts,
   disk: Pick<DiskSpace, "isShort" | "freeBytes" | "reserveFor">,
 ): Promise<void> {
   const { clock, log, signal } = parts;
-  for (let pauseMs = LOOK_MS; ; ) {
+  let pauseMs = LOOK_MS;
+  for (;;) {
     await sleep(clock, pauseMs, signal);
     if (signal.aborted) return;
     let isUrgent = false;
     try {
       pauseMs = LOOK_MS;
-      // Writes wait for this room, so no longer pause follows.
       isUrgent = winsRoom(parts, disk);
-      if (isUrgent) await disk.reserveFor(() => defragment(parts));
-      else if (isDue(parts) && (await defragmentInTurn(parts))) pauseMs = PAUSE_MS;
+      if (isUrgent) {
+        // Writes are waiting for disk space, so the short check interval stays in effect.
+        await disk.reserveFor(() => defragment(parts));
+      } else if (isDue(parts)) {
+        const hasRun = await defragmentInTurn(parts);
+        if (hasRun) pauseMs = PAUSE_MS;
+      }
     } catch (error) {
       if (!signal.aborted) log.warn({ error: messageOf(error) }, "cannot defragment the store");
-      // The log may have needed the space only briefly, and writes are waiting for the next attempt.
+      // Retry soon if writes are waiting and the copy didn't fit: the log may have needed the space only briefly.
       pauseMs = isUrgent && error instanceof NoSpaceToDefragmentError ? LOOK_MS : FAILED_PAUSE_MS;
     }
   }
 }
 
-/** Whether a defragmentation gives a lone member room to write again. */
+/** Whether this is a single-member cluster with a nearly full disk, on which a defragmentation would reclaim space. */
 export function winsRoom(
   { member, config, storage: { engines } }: SpaceParts,
   disk: Pick<DiskSpace, "isShort" | "freeBytes">,
@@ -62,35 +68,38 @@ export function winsRoom(
 
 function isDue({ member, config, storage: { engines } }: SpaceParts): boolean {
   const { store } = member.watchable;
-  if (member.leader === 0n || member.isCatchingUp || member.replica.alarms().length > 0) return false;
+  if (member.leader === NO_LEADER || member.isCatchingUp || member.replica.alarms().length > 0) return false;
   if (usedShare(member) > USED_SHARE_MAX || store.lease(DEFRAGMENTATION_LEASE) !== undefined) return false;
   const sizes = { ...engines.sizes(), quotaBytes: config.quotaBytes };
-  // The file system is asked last: on a disk that hangs, that may block.
-  const isDueWith = (freeBytes = Number.POSITIVE_INFINITY): boolean => isDefragmentationDue({ ...sizes, freeBytes });
-  return isDueWith() && isDueWith(engines.freeBytes?.());
+  // Check the sizes alone first, because querying the free space can block if the disk hangs.
+  if (!isDefragmentationDue({ ...sizes, freeBytes: Number.POSITIVE_INFINITY })) return false;
+  return isDefragmentationDue({ ...sizes, freeBytes: engines.freeBytes?.() ?? Number.POSITIVE_INFINITY });
 }
 
-/** False: it is another member's turn. */
+/** Defragments while holding the cluster-wide lease. Returns false, without defragmenting, if the lease is taken. */
 async function defragmentInTurn(parts: SpaceParts): Promise<boolean> {
   const { member, clock } = parts;
-  if (member.cluster.members().length === 1) return await defragment(parts);
+  if (member.cluster.members().length === 1) {
+    await defragment(parts);
+    return true;
+  }
   const id = DEFRAGMENTATION_LEASE;
-  if ("refused" in (await member.execute({ type: "lease-grant", id, ttlSeconds: LEASE_SECONDS, by: "cluster" })))
-    return false;
-  // A renewal or a revocation that fails only costs time.
+  const grant = await member.execute({ type: "lease-grant", id, ttlSeconds: LEASE_SECONDS, by: "cluster" });
+  if ("refused" in grant) return false;
+  // Failures to renew or revoke the lease are ignored. They only make the next member start earlier or later.
   const renewing = clock.every(RENEW_MS, () => void member.leases.keepAlive(id).catch(() => undefined));
   try {
-    return await defragment(parts);
+    await defragment(parts);
+    return true;
   } finally {
     renewing.cancel();
     await member.execute({ type: "lease-revoke", id, by: "cluster" }).catch(() => undefined);
   }
 }
 
-async function defragment({ member, log, observer, signal }: SpaceParts): Promise<true> {
+async function defragment({ member, log, observer, signal }: SpaceParts): Promise<void> {
   const bytesBefore = member.status().dbSize;
   await member.maintenance.defragment();
   if (!signal.aborted) log.info({ bytesBefore, bytes: member.status().dbSize }, "defragmented the store");
   observer.repaired?.("defragmentation");
-  return true;
 }

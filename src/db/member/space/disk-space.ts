@@ -1,47 +1,53 @@
-// The room on a member's disk, as a third limit beside the quota and the memory.
+// Tracks free disk space, which limits the size of the store in addition to the quota and the memory limit.
 //
-// Problem: a volume of 400 MiB is full long before a quota of 2 GiB, and a member that can't write stops for good.
+// Problem: a 400 MiB volume fills up long before a 2 GiB quota is reached, and a failed disk write is fatal.
 //
-// Idea: the disk counts as under pressure when the store has taken half of what it could, so that the other half is
-// left for the log and for a defragmentation. A lone member also refuses writes before the disk is full. In a cluster
-// that would stop all members for one disk, while the others can continue without this one.
+// Solution: compaction starts when the store uses half of the space available to it, which leaves the other half for
+// the log and for a defragmentation. A single-member cluster also rejects writes before its disk is full. Larger
+// clusters don't, because one full disk would then block all writes, although the other members can continue.
 import { assert, isSystemError } from "../../../base/index.ts";
 import type { SpaceParts } from "./parts.ts";
 import { diskPressure } from "./pressure.ts";
 
 const MIB = 1024 * 1024;
-/** For the pages that a deletion or a compaction copies, and for the small files. */
+/** Space reserved for small files, and for the pages that the store copies during a deletion or a compaction. */
 const MARGIN_BYTES = 8 * MIB;
-/** A deletion adds a row for each key, and no deletion or expiry can be refused. */
+/** Space reserved per live key for its tombstone, because deletions and expirations cannot be rejected. */
 const DELETION_BYTES = 128;
-/** Enough for the largest write, or for the defragmentation of a store that has been emptied. */
+/** The minimum free space: enough for the largest write, or for defragmenting a store that has been emptied. */
 const FREE_BYTES_MIN = 6 * MIB;
-/** The writes that fit into this room are less than half a segment of the log. */
+/**
+ * The cap on `roomBytes` while another log segment would not fit on the disk. The writes that this amount admits fill
+ * less than half a segment.
+ */
 const ROTATION_BYTES = 12 * MIB;
-/** A write takes its bytes once in the log, and up to twice in the store's pages. */
+/** The disk space that a write needs, as a multiple of its size: once in the log, and up to twice in the store. */
 const WRITE_FACTOR = 3;
 const MEASURE_MS = 1000;
-/** It is measured earlier when the log or the store has grown by this share of the room. */
+/** The disk is measured before MEASURE_MS is over if the log or the store grows by this fraction of `certainBytes`. */
 const GROWTH_SHARE = 1 / 32;
 
 type Parts = Pick<SpaceParts, "member" | "replica" | "clock" | "storage">;
 
 export class DiskSpace {
-  /** On the scale of the other limits: see `diskPressure`. */
+  /** Disk usage from 0 to 1, scaled to be comparable with quota and memory usage. See `diskPressure`. */
   used = 0;
-  /** What stays free once the store has the writes that were in flight at the last measurement. */
+  /** The free space at the last measurement, minus what the writes then in flight will need in the store. */
   freeBytes = Number.POSITIVE_INFINITY;
   private readonly parts: Parts;
-  /** What the store could still take. */
+  /** How much more data the store can hold, counting both free disk space and the free pages in its file. */
   private roomBytes = Number.POSITIVE_INFINITY;
   /**
-   * The part of it that writes in flight can rely on. The log can't use the free pages of the store's file, and the
-   * store may not: a large value needs adjacent pages, and a page is reused only some commits after it was freed.
+   * The part of `roomBytes` that doesn't depend on reusing free pages. The log can never use the store's free pages,
+   * and the store cannot always: a large value needs adjacent pages, and a page becomes reusable only a few commits
+   * after it was freed.
    */
   private certainBytes = Number.POSITIVE_INFINITY;
-  /** The writes that the last measurement doesn't show: those in flight then, and those admitted since. */
+  /**
+   * The size of the writes that the last measurement missed: those in flight at that time, and those admitted since.
+   */
   private unmeasuredBytes = 0;
-  /** The last measurement has seen every change of the store, also the pages that a compaction frees. */
+  /** Whether the store had no unflushed writes and no running compaction at the last measurement. */
   private wasSettled = true;
   private isReserved = false;
   private measured = { atMs: Number.NEGATIVE_INFINITY, sizeBytes: 0, appendedBytes: 0, appliedIndex: -1 };
@@ -50,12 +56,15 @@ export class DiskSpace {
     this.parts = parts;
   }
 
-  /** Whether a lone member is at the end of its disk. */
+  /** Whether this is a single-member cluster whose disk is nearly full. */
   get isShort(): boolean {
     return this.certainBytes <= MARGIN_BYTES && this.isAlone;
   }
 
-  /** Call it after each turn. An idle member measures nothing, unless an alarm or a write waits for room. */
+  /**
+   * Measures the disk again if necessary. Call this after each turn of ReplicaLoop. An idle member skips the
+   * measurement, unless a NOSPACE alarm (`isAlarmed`) or a delayed write (`isHolding`) is waiting for free space.
+   */
   check({ isAlarmed, isHolding }: { readonly isAlarmed: boolean; readonly isHolding: boolean }): void {
     const { member, clock } = this.parts;
     const { measured } = this;
@@ -68,10 +77,14 @@ export class DiskSpace {
     const hasGrown = grownBytes > GROWTH_SHARE * Math.max(this.certainBytes, MIB);
     const mayHaveChanged = isAlarmed || member.replica.appliedIndex !== measured.appliedIndex;
     if (isHolding || hasGrown || (isOld && mayHaveChanged)) this.measure();
+    // Delayed writes may be waiting for earlier writes to reach the disk (see `isBusy`), so commit those early.
     if (isHolding && this.isAlone && Number.isFinite(this.roomBytes)) this.parts.replica.commitSoon();
   }
 
-  /** Whether a write of `bytes` must wait until earlier changes have reached the disk, which shows what they take. */
+  /**
+   * Whether a write of `bytes` must wait. It must during `reserveFor`, and when it might not fit together with earlier
+   * changes, whose real size on disk is known only after they are flushed and measured.
+   */
   isBusy(bytes: number): boolean {
     if (this.isReserved) return true;
     if (this.parts.clock.now() - this.measured.atMs >= MEASURE_MS) this.measure();
@@ -79,6 +92,7 @@ export class DiskSpace {
     return isPending && WRITE_FACTOR * (this.unmeasuredBytes + bytes) >= this.certainBytes && this.isAlone;
   }
 
+  /** Accounts for a write that was allowed to proceed, until the next measurement includes it. */
   admitted(bytes: number): void {
     this.unmeasuredBytes += bytes;
   }
@@ -91,7 +105,7 @@ export class DiskSpace {
       return await work();
     } finally {
       this.isReserved = false;
-      this.measured.atMs = Number.NEGATIVE_INFINITY;
+      this.measured.atMs = Number.NEGATIVE_INFINITY; // marks the measurement as outdated
     }
   }
 
@@ -115,11 +129,12 @@ export class DiskSpace {
     const { reserveBytes, nextSegmentBytes } = replica.logNeeds;
     const beyondLog = freeBytes - reserveBytes;
     const marginBytes = MARGIN_BYTES + DELETION_BYTES * member.watchable.store.liveKeys;
-    // The log must not outrun the deletion of its old segments.
+    // If there is no space for another segment, throttle writes so that old segments are deleted before one is needed.
     const roomBytesMax = freeBytes < nextSegmentBytes + FREE_BYTES_MIN ? ROTATION_BYTES : Number.POSITIVE_INFINITY;
     this.roomBytes = beyondLog < FREE_BYTES_MIN ? 0 : Math.min(roomBytesMax, beyondLog + unusedBytes - marginBytes);
     this.certainBytes = Math.min(this.roomBytes, beyondLog - FREE_BYTES_MIN);
     this.freeBytes = freeBytes - (WRITE_FACTOR - 1) * replica.unstoredBytes;
+    // On a small disk the log's reserve can exceed the free space, so count at least a quarter of it for the store.
     this.used = diskPressure({ bytesInUse, roomBytes: Math.max(freeBytes / 4, beyondLog) + unusedBytes });
     this.unmeasuredBytes = replica.unstoredBytes;
     const { pendingWrites, unflushedCommits, compaction } = member.watchable.store;
@@ -130,7 +145,10 @@ export class DiskSpace {
     });
   }
 
-  /** Undefined if the disk has no limit, or the directory is gone, which the member's next write reports. */
+  /**
+   * Returns the free bytes on the disk, or undefined if space is unlimited or the query fails. A failure, such as a
+   * deleted directory, can be ignored here because the member's next write reports it.
+   */
   private askFileSystem(): number | undefined {
     try {
       const bytes = this.parts.storage.engines.freeBytes?.();

@@ -1,4 +1,4 @@
-// The parts that a member's duties about space share.
+// Dependencies and helpers shared by the background tasks that manage storage space (see space-keeper.ts).
 import type { Clock } from "../../../base/index.ts";
 import type { Replica } from "../../replica/index.ts";
 import type { MemberConfig } from "../config.ts";
@@ -17,10 +17,10 @@ export interface SpaceParts {
   readonly signal: AbortSignal;
 }
 
-/** The pause after a command of these duties has failed. */
+/** How long these tasks wait before they retry a failed proposal. */
 export const RETRY_MS = 1000;
 
-/** The used share of the tighter limit, quota or memory. */
+/** Returns the used fraction of the quota or of the memory limit, whichever is higher. */
 export function usedShare({ replica }: ReplicatedMember): number {
   const { quota, memory } = replica.space.used;
   return Math.max(quota, memory);

@@ -1,17 +1,22 @@
-// --auto-compaction-under-pressure: a member compacts the oldest history before it fills the quota, the memory or the disk,
-// and holds back the writes that are faster than that. pressure.ts has the rules.
+// Implements --auto-compaction-under-pressure. The member compacts the oldest history before it fills the quota, the
+// memory or the disk, and holds back writes that arrive faster than compaction frees space. The thresholds are in
+// pressure.ts.
 //
-// Any member may propose the compaction, because their limits may differ.
+// Any member may propose the compaction, not only the leader, because members can have different limits.
 
 import { assert, messageOf } from "../../../base/index.ts";
 import { noLeader, tooManyRequests } from "../errors.ts";
+import { NO_LEADER } from "../leader-tracker.ts";
 import { nextTurn, sleep } from "../sleep.ts";
 import { winsRoom } from "./defragment.ts";
 import type { DiskSpace } from "./disk-space.ts";
 import { RETRY_MS, type SpaceParts, usedShare } from "./parts.ts";
 import { isCompactionDue, revisionToCompact } from "./pressure.ts";
 
-/** A long read can hold a compaction up. A write is then refused as one that is safe to retry. */
+/**
+ * How long a write is held back before it is rejected with an error that is safe to retry. The limit is needed because
+ * a long-running read can delay a compaction.
+ */
 const WAIT_MS_MAX = 5000;
 
 interface HeldWrite extends PromiseWithResolvers<void> {
@@ -25,17 +30,19 @@ export class PressureCompaction {
   private held: HeldWrite[] = [];
   private heldBytes = 0;
   private isProposing = false;
-  /** The lowest used share since the log was replayed, or since the last deep compaction finished. */
+  /** The lowest usage, from 0 to 1, since the log was replayed or the last deep compaction (see below) finished. */
   private lowest = 0;
   /**
-   * A compaction is deep if it reaches this revision, as every compaction under pressure does. Other compactions
-   * neither delay the next one nor raise its threshold: a steady series of them would prevent it forever.
+   * A compaction counts as deep if it reaches this revision, which every compaction under pressure does. Only a deep
+   * compaction delays the next compaction under pressure and resets `lowest`. Otherwise a client that keeps requesting
+   * small compactions would prevent compaction under pressure forever.
    */
   private deepRevision = Number.NEGATIVE_INFINITY;
   /** The revision of a deep compaction whose scan hasn't finished. */
   private awaitedRevision: number | undefined;
-  /** The revision after the replay of the log. */
+  /** The store's revision after the log replay at startup, or Infinity until the replay has finished. */
   private openedRevision = Number.POSITIVE_INFINITY;
+  /** Whether this member has received a write request since it started. */
   private hasWriters = false;
 
   constructor(parts: SpaceParts, disk: DiskSpace) {
@@ -47,8 +54,9 @@ export class PressureCompaction {
   }
 
   /**
-   * Undefined: a write of `bytes` fits, or no compaction will make it fit. Otherwise the promise resolves when one of
-   * these is true, or rejects with RpcError.
+   * Holds back a write of `bytes` while space is being freed for it. Returns undefined if the write can be proposed
+   * immediately. Otherwise returns a promise that resolves when it can, or rejects with RpcError if the queue is full,
+   * the wait times out, or the member stops.
    */
   roomFor(bytes: number): Promise<void> | undefined {
     const { config, clock, signal } = this.parts;
@@ -61,7 +69,10 @@ export class PressureCompaction {
     return write.promise;
   }
 
-  /** Call it after each turn. `isAlarmed`: a NOSPACE alarm waits for room on this member. */
+  /**
+   * Releases held writes, and starts a compaction if one is due. Call this after each turn of ReplicaLoop. `isAlarmed`
+   * means that this member must free space before it can disarm a NOSPACE alarm.
+   */
   check({ isAlarmed }: { readonly isAlarmed: boolean }): void {
     const { member } = this.parts;
     const { store } = member.watchable;
@@ -71,24 +82,39 @@ export class PressureCompaction {
     const used = Math.max(usedShare(member), this.disk.used);
     this.openedRevision = Math.min(this.openedRevision, store.revision);
     if (store.compactRevision >= this.deepRevision) {
+      // Wait until the deep compaction has finished, and take the usage that remains as the new baseline.
       this.awaitedRevision ??= store.compactRevision;
       if (store.finishedCompactRevision < this.awaitedRevision) return;
       this.awaitedRevision = undefined;
+      // With a usage of 0, this is the smallest compaction that this class would propose.
       this.deepRevision = Math.max(revisionToCompact(store, 0), store.compactRevision + 1);
       this.lowest = used;
     }
     this.lowest = Math.min(this.lowest, used);
-    if (this.isProposing || member.leader === 0n || !store.isCompactable || !member.replica.space.expectsRoom) return;
-    // Under the alarm the store can't grow, but deletions can turn live keys into history.
-    const isInUse = this.hasWriters || store.revision > this.openedRevision;
-    const isNeeded =
-      this.held.some(({ bytes }) => !member.replica.space.hasRoom(bytes) && !this.disk.isBusy(bytes)) ||
-      (isAlarmed && isInUse);
-    if (isNeeded || isCompactionDue({ used, lowest: this.lowest, isLeader: member.leader === member.memberId }))
-      void this.compact(revisionToCompact(store, isNeeded && this.disk.isShort ? 1 : used), used);
+    this.compactIfDue(used, { isAlarmed });
   }
 
-  /** False: the write must wait. Otherwise it fits, or will be refused. */
+  private compactIfDue(used: number, { isAlarmed }: { readonly isAlarmed: boolean }): void {
+    const { member } = this.parts;
+    const { store } = member.watchable;
+    const { space } = member.replica;
+    if (this.isProposing || member.leader === NO_LEADER || !store.isCompactable || !space.expectsRoom) return;
+    const hasBlockedWrite = this.held.some(({ bytes }) => !space.hasRoom(bytes) && !this.disk.isBusy(bytes));
+    // During an alarm, usage cannot grow to the next threshold, but deletions can create history that is worth
+    // compacting. A store that was only opened and read keeps its history.
+    const isInUse = this.hasWriters || store.revision > this.openedRevision;
+    const isUrgent = hasBlockedWrite || (isAlarmed && isInUse);
+    const isLeader = member.leader === member.memberId;
+    if (!isUrgent && !isCompactionDue({ used, lowest: this.lowest, isLeader })) return;
+    // Treating a nearly full disk as completely full drops as much history as the rules allow.
+    const assumedUsage = isUrgent && this.disk.isShort ? 1 : used;
+    void this.compact(revisionToCompact(store, assumedUsage), used);
+  }
+
+  /**
+   * Whether a write should be proposed now, either because it fits or because waiting cannot make it fit. In the second
+   * case, the replica will reject the write.
+   */
   private admits(bytes: number): boolean {
     const { space } = this.parts.member.replica;
     if (this.disk.isBusy(bytes)) return false;
@@ -96,15 +122,19 @@ export class PressureCompaction {
       this.disk.admitted(bytes);
       return true;
     }
-    return bytes >= this.parts.config.quotaBytes || !(space.expectsRoom || winsRoom(this.parts, this.disk));
+    if (bytes >= this.parts.config.quotaBytes) return true;
+    const maySpaceBeFreed = space.expectsRoom || winsRoom(this.parts, this.disk);
+    return !maySpaceBeFreed;
   }
 
+  /** Releases the held writes that can proceed, and rejects those whose deadline has passed. */
   private release(): void {
     const now = this.parts.clock.now();
     this.held = this.held.filter((write) => {
-      if (this.admits(write.bytes)) write.resolve();
-      else if (now >= write.deadline) write.reject(this.parts.member.leader === 0n ? noLeader() : tooManyRequests());
-      else return true;
+      const isAdmitted = this.admits(write.bytes);
+      if (!isAdmitted && now < write.deadline) return true;
+      if (isAdmitted) write.resolve();
+      else write.reject(this.parts.member.leader === NO_LEADER ? noLeader() : tooManyRequests());
       this.heldBytes -= write.bytes;
       return false;
     });
@@ -116,9 +146,9 @@ export class PressureCompaction {
     assert(!this.isProposing, "one compaction is proposed at a time");
     this.isProposing = true;
     try {
-      await nextTurn(clock); // `check` runs within a turn
+      await nextTurn(clock); // don't re-enter the replica from the turn that called `check`
       const result = await member.execute({ type: "compact", revision, by: "cluster" });
-      if ("refused" in result) return; // another member was first
+      if ("refused" in result) return; // another member has already compacted this revision
       const usedPercent = Math.round(100 * used);
       log.info(
         { revision, usedPercent },

@@ -1,30 +1,39 @@
-// The rules of compaction under pressure. Sizes are shares of the tightest limit, quota, memory or disk: writes stop at 1.
+// Decides when to compact and defragment a store that is running out of space. Usage (`used`) is a fraction of the
+// tightest limit among quota, memory and disk. Writes are rejected when it reaches 1.
 //
 // Problem: the store doesn't know how much of it is history, and finding out means reading every row. A fixed threshold
 // would drop all history at every write once the live keys alone exceed it.
 //
-// Idea: each compaction drops only the older part of the revisions, and the next one waits until a quarter of the
-// remaining room is used. So the threshold rises until a compaction frees as much as was written since the last one:
+// Solution: each compaction drops only the older revisions, and the next compaction waits until a quarter of the
+// remaining space has been used. So the threshold rises until each compaction frees as much as was written since the
+// previous one. For example, usage settles at these values:
 //
 //   live keys   compacts at   leaves
 //     0 %          75 %        37 %
 //    80 %          88 %        84 %
 //
-// Opening a store counts as a compaction that freed nothing. So only further writes drop history.
+// Opening a store counts as a compaction that freed nothing, so history is dropped only after further writes.
 
-/** Below the 80 % at which operators are alerted. */
+/** The lowest usage that triggers a compaction. It is below the 80 % at which operators are alerted. */
 const THRESHOLD_MIN = 0.75;
+/** The fraction of the remaining space that must be used up before the next compaction. */
 const ROOM_SHARE = 1 / 4;
+/** The bounds on the fraction of the revisions that a compaction keeps. */
 const KEPT_SHARE_MAX = 1 / 2;
 const KEPT_SHARE_MIN = 1 / 8;
 
-/** A smaller file isn't worth a defragmentation. */
+/** A defragmentation is worthwhile if it reclaims this much, or a quarter of the quota if that is less. */
 const UNUSED_BYTES_MIN = 64 * 1024 * 1024;
-/** Between two compactions half of the file is unused, and will be used again. */
+/**
+ * The fraction of the file that must be unused. It is more than half, because a compaction routinely frees half of the
+ * file, and new writes then reuse that space.
+ */
 const UNUSED_SHARE_MIN = 2 / 3;
 
-/** On a disk that is short of room, this much is worth it, and must stay free beside the copy. */
+/** On a nearly full disk, a defragmentation must reclaim this much, and must leave this much free while it copies. */
 const SHORT_BYTES_MIN = 4 * 1024 * 1024;
+/** The disk space that is budgeted for the copy, as a multiple of the bytes in use. */
+const COPY_FACTOR = { normal: 2, nearlyFull: 1.25 };
 
 interface Pressure {
   readonly used: number;
@@ -33,7 +42,10 @@ interface Pressure {
   readonly isLeader: boolean;
 }
 
-/** A follower waits longer, so that members with equal limits leave the compaction to their leader. */
+/**
+ * Whether usage has reached the compaction threshold. Followers use a higher threshold, so that the leader compacts
+ * first when all members have the same limits.
+ */
 export function isCompactionDue({ used, lowest, isLeader }: Pressure): boolean {
   const threshold = Math.max(THRESHOLD_MIN, intoRoom(lowest));
   return used > lowest && used >= (isLeader ? threshold : intoRoom(threshold));
@@ -43,7 +55,10 @@ function intoRoom(used: number): number {
   return used + ROOM_SHARE * (1 - used);
 }
 
-/** The used share of a disk, scaled so that half of it counts as the threshold of a compaction. */
+/**
+ * Returns the disk usage from 0 to 1, where `roomBytes` is the space still available to the store. The scale is
+ * quadratic, so that a half-full disk yields 0.75, which is THRESHOLD_MIN.
+ */
 export function diskPressure({
   bytesInUse,
   roomBytes,
@@ -54,7 +69,10 @@ export function diskPressure({
   return 1 - (roomBytes / (bytesInUse + roomBytes)) ** 2;
 }
 
-/** Keeps the newer half of the revisions, and fewer as the room ends. Above `compactRevision` if `revision` is. */
+/**
+ * Returns the revision to compact to. It keeps the newer half of the revisions, and fewer as usage approaches 1. The
+ * result is above `compactRevision` whenever `revision` is.
+ */
 export function revisionToCompact(
   { revision, compactRevision }: { readonly revision: number; readonly compactRevision: number },
   used: number,
@@ -66,17 +84,22 @@ export function revisionToCompact(
 interface FileSizes {
   readonly bytesOnDisk: number;
   readonly bytesInUse: number;
-  /** Of the file system. */
+  /** The free space on the file system. */
   readonly freeBytes: number;
-  /** Infinity: no quota. */
+  /** Infinity if there is no quota. */
   readonly quotaBytes: number;
-  /** The member refuses writes for lack of room, so the log needs none meanwhile. */
+  /** The disk is so full that the member accepts no writes, so the log needs no space during the copy. */
   readonly isShort?: boolean;
 }
 
-/** Whether most of the file is unused, and its copy leaves room for the log: a full disk would stop the member. */
+/**
+ * Whether a defragmentation would reclaim enough space, and the copy would fit. The copy must leave space for the log,
+ * because a full disk would stop the member.
+ */
 export function isDefragmentationDue({ bytesOnDisk, bytesInUse, freeBytes, quotaBytes, isShort }: FileSizes): boolean {
-  if (isShort) return bytesOnDisk - bytesInUse >= SHORT_BYTES_MIN && freeBytes >= 1.25 * bytesInUse + SHORT_BYTES_MIN;
+  const unusedBytes = bytesOnDisk - bytesInUse;
+  if (isShort)
+    return unusedBytes >= SHORT_BYTES_MIN && freeBytes >= COPY_FACTOR.nearlyFull * bytesInUse + SHORT_BYTES_MIN;
   const unusedBytesMin = Math.max(UNUSED_SHARE_MIN * bytesOnDisk, Math.min(UNUSED_BYTES_MIN, quotaBytes / 4));
-  return bytesOnDisk - bytesInUse >= unusedBytesMin && freeBytes >= 2 * bytesInUse + UNUSED_BYTES_MIN;
+  return unusedBytes >= unusedBytesMin && freeBytes >= COPY_FACTOR.normal * bytesInUse + UNUSED_BYTES_MIN;
 }

@@ -1,21 +1,27 @@
-// The end of a NOSPACE alarm that a member raised itself. An operator's alarm stays.
+// Disarms a NOSPACE alarm that a member raised automatically, once there is free space again. An alarm that an operator
+// raised is left alone.
 //
-// Problem: the store has only an alarm's type and member. It can't say who raised it, because members of earlier
-// releases must compute the same store.
+// Problem: the store records only an alarm's type and member id. The alarm's origin cannot be added, because members of
+// earlier releases must compute an identical store.
 //
-// Idea: the command in the log does say it, and each member notes that for itself. A member disarms its own alarm when
-// it has room. Any member with room does so for one that was removed. A member that has missed the command, because of
-// a snapshot or an upgrade, takes the alarm for a member's only if it is full itself: it would have raised it anyway.
+// Solution: the alarm command in the log does name its proposer, so each member saves the origin in a local file (see
+// ../note.ts). A member with free space disarms its own alarm, and the alarms of removed members.
+//
+// A member can miss the command because of a snapshot or an upgrade. It then treats the alarm as automatic only if its
+// own store is full, because in that case it would have raised the alarm anyway.
 import { type MemberId, messageOf } from "../../../base/index.ts";
 import type { AlarmCommand } from "../../replica/index.ts";
 import { idText } from "../ids.ts";
+import { NO_LEADER } from "../leader-tracker.ts";
 import { Note } from "../note.ts";
 import { nextTurn, sleep } from "../sleep.ts";
 import { RETRY_MS, type SpaceParts } from "./parts.ts";
 
-/** This share of each limit must be free, so that the next few writes don't raise the alarm again. */
+/**
+ * This fraction of each limit must be free before disarming, so that the next few writes don't raise the alarm again.
+ */
 const SPARE_SHARE = 0.01;
-/** A write of more than this share of the quota doesn't keep the alarm up. */
+/** A rejected write counts as at most this fraction of the quota, so that a huge write cannot block disarming. */
 const REFUSED_SHARE_MAX = 0.5;
 /** Before this cluster version, commands don't say who proposed them. */
 const SIGNED_VERSION = 3;
@@ -23,8 +29,8 @@ const SIGNED_VERSION = 3;
 type Origin = "member" | "operator";
 
 interface AlarmNote {
-  /** By the id of the member that the alarm names. */
-  readonly origins: readonly (readonly [string, Origin])[];
+  /** Who raised the alarm of each member. */
+  readonly origins: readonly (readonly [memberId: string, origin: Origin])[];
   readonly refusedBytes: number;
 }
 
@@ -32,7 +38,7 @@ export class SpaceAlarm {
   private readonly parts: SpaceParts;
   private readonly note: Note<AlarmNote>;
   private readonly origins: Map<string, Origin>;
-  /** The largest write that this member has refused since it last had room. It must fit before the alarm ends. */
+  /** The size of the largest write rejected for lack of space. The alarm is disarmed only when such a write fits. */
   private refusedBytes: number;
   private isDisarming = false;
 
@@ -45,7 +51,7 @@ export class SpaceAlarm {
     parts.replica.onAlarmCommand((command) => this.applied(command));
   }
 
-  /** This member has refused a write of `bytes` for lack of space. */
+  /** Records that this member has rejected a write of `bytes` for lack of space. */
   refused(bytes: number): void {
     const counted = this.counted(bytes);
     if (counted <= this.refusedBytes) return;
@@ -53,7 +59,7 @@ export class SpaceAlarm {
     this.save();
   }
 
-  /** A snapshot has replaced the store, and may have skipped the end of an alarm. */
+  /** Forgets the origins of inactive alarms. Call this after installing a snapshot, which can skip a disarm command. */
   storeReplaced(): void {
     const raised = this.raised().map(idText);
     const ended = [...this.origins.keys()].filter((id) => !raised.includes(id));
@@ -61,26 +67,36 @@ export class SpaceAlarm {
     if (ended.length > 0) this.save();
   }
 
-  /** Call it after each turn. True: an alarm waits for room on this member. */
+  /**
+   * Starts disarming an automatic alarm if there is enough space. Returns true if such an alarm must stay because this
+   * member is still full. Call this after each turn of ReplicaLoop.
+   */
   check(): boolean {
-    const { member, config } = this.parts;
-    if ((member.replica.alarms().length === 0 && this.refusedBytes === 0) || member.isCatchingUp) return false;
-    if (member.watchable.store.phase === "replaced") return false;
+    const { member } = this.parts;
+    if (member.replica.alarms().length === 0 && this.refusedBytes === 0) return false;
+    if (member.isCatchingUp || member.watchable.store.phase === "replaced") return false;
     const isFull = !this.hasRoom();
-    const unknown = this.inCare().filter((id) => !this.origins.has(idText(id)));
-    if (unknown.length > 0 && (this.refusedBytes > 0 || !this.hasRoom(this.counted(config.requestBytesMax)))) {
-      for (const id of unknown) this.origins.set(idText(id), "member");
-      this.save();
-    }
+    this.inferUnknownOrigins();
     if (!isFull && this.refusedBytes > 0 && this.raised().length === 0) {
       this.refusedBytes = 0;
       this.save();
     }
     if (this.endable().length === 0) return false;
-    if (!isFull && !this.isDisarming && member.leader !== 0n) void this.disarm();
+    if (!isFull && !this.isDisarming && member.leader !== NO_LEADER) void this.disarm();
     return isFull;
   }
 
+  /** Treats alarms whose command this member has missed as automatic, if its own store is full. */
+  private inferUnknownOrigins(): void {
+    const unknown = this.inCare().filter((id) => !this.origins.has(idText(id)));
+    if (unknown.length === 0) return;
+    const isFull = this.refusedBytes > 0 || !this.hasRoom(this.counted(this.parts.config.requestBytesMax));
+    if (!isFull) return;
+    for (const id of unknown) this.origins.set(idText(id), "member");
+    this.save();
+  }
+
+  /** Records the origin of an applied alarm command. Members propose their automatic alarms as "cluster". */
   private applied({ action, alarm, by }: AlarmCommand): void {
     if (alarm.type !== "nospace") return;
     const id = idText(alarm.memberId);
@@ -95,9 +111,10 @@ export class SpaceAlarm {
     const { member, clock, log, observer, signal } = this.parts;
     this.isDisarming = true;
     try {
-      await nextTurn(clock); // `check` runs within a turn
-      await member.linearize(); // a member that lags may have room, or an alarm, that the cluster no longer has
-      const [memberId] = this.hasRoom() ? this.endable() : [];
+      await nextTurn(clock); // don't re-enter the replica from the turn that called `check`
+      await member.linearize(); // a lagging member has an outdated view of the free space and the alarms
+      if (!this.hasRoom()) return;
+      const [memberId] = this.endable();
       if (memberId === undefined) return;
       await member.alarms.deactivate({ memberId, type: "nospace" }, "cluster");
       log.warn({ member: idText(memberId) }, "there is room again: disarmed the NOSPACE alarm");
@@ -118,16 +135,18 @@ export class SpaceAlarm {
     return this.parts.member.replica.space.hasRoom(bytes, SPARE_SHARE);
   }
 
-  /** The members that NOSPACE alarms name. */
+  /** Returns the members that have an active NOSPACE alarm. */
   private raised(): readonly MemberId[] {
     return this.parts.member.replica.alarms().flatMap(({ type, memberId }) => (type === "nospace" ? [memberId] : []));
   }
 
+  /** Returns the alarmed members that this member is responsible for: itself, and removed members. */
   private inCare(): readonly MemberId[] {
     const { member } = this.parts;
     return this.raised().filter((id) => id === member.memberId || member.replica.wasRemoved(id));
   }
 
+  /** Narrows `inCare` to the members whose alarm was raised automatically. */
   private endable(): readonly MemberId[] {
     return this.inCare().filter((id) => this.origins.get(idText(id)) === "member");
   }

@@ -1,5 +1,5 @@
-// The duties that keep a store writable without an operator: compaction under pressure, defragmentation, and the end of
-// the NOSPACE alarm.
+// Coordinates the background tasks that keep the store writable without an operator: compacting when space runs low,
+// defragmenting, and disarming the NOSPACE alarm.
 
 import { type Effects, type MemberCommand, spaceFor } from "../../replica/index.ts";
 import type { WriteGate } from "../replicated-member.ts";
@@ -14,7 +14,7 @@ export class SpaceKeeper implements WriteGate {
   private readonly compaction: PressureCompaction | undefined;
   private readonly stopping = new AbortController();
 
-  /** Call it before the member's first turn. Undefined: the settings ask for none of these duties. */
+  /** Starts the tasks, or returns undefined if none is enabled. Call this before the first turn of ReplicaLoop. */
   static start(parts: Omit<SpaceParts, "signal">): SpaceKeeper | undefined {
     const { compactionUnderPressure, endsSpaceAlarm } = parts.config;
     return compactionUnderPressure === "on" || endsSpaceAlarm === true ? new SpaceKeeper(parts) : undefined;
@@ -29,6 +29,7 @@ export class SpaceKeeper implements WriteGate {
     void defragmentWhenDue(parts, disk);
   }
 
+  /** Delays a command while space is being freed for it. See WriteGate. */
   roomFor(command: MemberCommand): Promise<void> | undefined {
     if (this.compaction === undefined) return undefined;
     const bytes = spaceFor(command);
