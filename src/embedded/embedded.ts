@@ -1,4 +1,4 @@
-// `open`, and the client that owns its member.
+// The public API of keelson/embedded: `open` starts a member process, and returns an `Embedded` client connected to it.
 import { connect, type Socket } from "node:net";
 import { messageOf } from "../base/index.ts";
 import { type Cancellable, Client, type Credentials, RpcError } from "../client/index.ts";
@@ -21,16 +21,24 @@ import { SharedMember } from "./shared/shared-member.ts";
 
 type MemberHandle = Pick<MemberProcess, "socket" | "failed" | "listening" | "ready" | "stop">;
 
-/** A client gives up a slow member for another one. This client has no other, so it waits as long as a call does. */
+/**
+ * The dial and keepalive timeout. An ordinary client gives up on a slow member early in order to fail over. An embedded
+ * client has no other member, so it waits as long as the default call timeout.
+ */
 const SLOW_MEMBER_MS = 10_000;
 
-/** One for all calls of `open`, so that a thread records one series in a directory however often it opens that. */
+/**
+ * Issues the lease ids for `releaseOnExit` (see run/holders.ts). All `open` calls share it, so that reopening a
+ * directory doesn't record another range of ids each time.
+ */
 const lockLeases = new LockLeases();
 
 /**
- * Starts a member, or attaches to a shared one, and resolves with its client. Alone, the member is ready then. In a
- * cluster it listens for its peers, which may start later: see `ready`. Rejects with one line if the options are invalid
- * or the member can't start.
+ * Starts a member, or attaches to a shared member, and resolves with a client for it.
+ *
+ * Without the `cluster` option, the member is ready when this resolves. With `cluster`, it is only listening for its
+ * peers, which may start later; use `ready` to wait for a leader. Rejects with a one-line error message if the options
+ * are invalid or the member can't start.
  */
 export async function open(options: OpenOptions<string | URL> = {}): Promise<Embedded> {
   requireNode(process.versions.node);
@@ -51,7 +59,7 @@ export async function open(options: OpenOptions<string | URL> = {}): Promise<Emb
   }
 }
 
-/** In `keelson/testing`, the simulated cluster stands for the program's members. */
+/** Implements `open` under `keelson/testing`: no process is started, and the client uses the simulated cluster. */
 function simulated(): Embedded {
   const ready = async (signal?: AbortSignal): Promise<void> => {
     await retryThroughOutages(db, signal, () => db.get("ready", { countOnly: true, signal }));
@@ -63,20 +71,20 @@ function simulated(): Embedded {
 }
 
 /**
- * The client of a member that runs in another process. Like every client, it keeps the program alive only while calls
- * are pending.
+ * A client for an embedded member, which runs in a separate process. Like any client, it keeps your application alive
+ * only while calls are pending.
  */
 export class Embedded extends Client {
   /**
-   * Aborted if the member fails, or exits without `stop`. The reason is an Error. The client is closed then. A shared
-   * member is restarted instead, until three starts in a row have failed.
+   * Aborts with an Error if the member fails or exits without a call to `stop`. The client is then closed. A shared
+   * member is restarted instead, and the signal aborts after three consecutive failed starts.
    */
   readonly failed: AbortSignal;
   readonly #member: MemberHandle;
-  /** For each open connection: resolves when it is closed. */
+  /** One promise per open connection, which resolves when the connection closes. */
   readonly #connections = new Set<Promise<unknown>>();
 
-  /** Programs call `open` instead. */
+  /** For internal use. Call `open` to create an instance. */
   constructor(member: MemberHandle, credentials: Credentials | undefined) {
     super({
       endpoints: [EMBEDDED_ENDPOINT],
@@ -100,8 +108,9 @@ export class Embedded extends Client {
   }
 
   /**
-   * Saves the member's store for `restoreFrom` or `keelson snapshot restore`. An existing file is replaced only by a
-   * complete, checked and synced one. Rejects with RpcError, or with an Error whose cause is the file system's.
+   * Saves a backup for use with `restoreFrom` or `keelson snapshot restore`. An existing file is replaced only after
+   * the new backup is complete, verified and synced. Rejects with RpcError, or with an Error whose `cause` is the file
+   * system error.
    */
   async backup(target: string | URL, options: Cancellable = {}): Promise<void> {
     const file = pathOf(target);
@@ -109,7 +118,8 @@ export class Embedded extends Client {
     checkOptions("db.backup", options, { signal: is.signal });
     let saved: SnapshotFile | undefined;
     try {
-      saved = await SnapshotFile.create({ file, part: `${file}.${crypto.randomUUID()}.part` }); // workers may save at once
+      // The temporary name is unique, because several workers may save to the same file concurrently.
+      saved = await SnapshotFile.create({ file, part: `${file}.${crypto.randomUUID()}.part` });
       for await (const { blob, remainingBytes } of this.maintenance.snapshot(options)) {
         if (saved.bytes === 0) saved.requireSpace(blob.length + Number(remainingBytes));
         await saved.write(blob);
@@ -117,21 +127,20 @@ export class Embedded extends Client {
       if (options.signal?.aborted) throw new RpcError("cancelled", "the program gave up the backup");
       await saved.finish();
     } catch (cause) {
-      throw cause instanceof RpcError
-        ? cause
-        : new Error(`cannot save a backup at ${file}: ${messageOf(cause)}`, { cause });
+      if (cause instanceof RpcError) throw cause;
+      throw new Error(`cannot save a backup at ${file}: ${messageOf(cause)}`, { cause });
     } finally {
       await saved?.close();
     }
   }
 
   /**
-   * Closes the client, and resolves when the member has transferred its leadership and exited. A shared member exits
-   * only with its last program. Never rejects: see `failed`.
+   * Closes the client, and resolves when the member has transferred its leadership and exited. A shared member keeps
+   * running if other applications are attached to it. Never rejects; failures are reported through `failed`.
    */
   stop(): Promise<void> {
     super.close();
-    // A connection closes when the client's last requests, such as a lock's release, are answered.
+    // The member must keep serving until the connections close, so that final requests such as lock releases complete.
     return this.#member.stop(Promise.all(this.#connections));
   }
 

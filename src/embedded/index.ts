@@ -1,5 +1,5 @@
-// A database inside a program (docs/use/embedded.md): `open` starts a member in another process, and returns a client of
-// it.
+// Embeds the database in an application (docs/use/embedded.md). `open` starts a member in a separate process, and
+// returns a client connected to it.
 /// <reference types="node" preserve="true" />
 export { Embedded, open } from "./embedded.ts";
 export type { OpenOptions } from "./options.ts";

@@ -1,4 +1,5 @@
-// The process of an embedded member, as one program knows it from the member's reports and its log.
+// The application's handle on a member process. It tracks the member's state from the reports that the member sends
+// (see protocol.ts), and prints the member's log. PrivateMember and SharedMember extend it.
 import { EventEmitter, once } from "node:events";
 import { realpathSync } from "node:fs";
 import { inTermsOfOptions } from "./options.ts";
@@ -10,12 +11,16 @@ export abstract class MemberProcess {
   readonly #failed = new AbortController();
   readonly #ended = new AbortController();
   readonly #changes = new EventEmitter().setMaxListeners(0);
-  /** The program's own texts, which the member's messages may quote. */
+  /** The paths and flag values of the launch. `inTermsOfOptions` leaves them unchanged where a message quotes them. */
   readonly #given: readonly string[];
   #hasListened = false;
   #isReady = false;
+  /** The latest log line that explains why the member is exiting. */
   #fatalLine: string | undefined;
-  /** The data directory. Once the member listens, it has no links, which a deployment may point elsewhere. */
+  /**
+   * The data directory. Symbolic links are resolved once the member listens, because a later deployment may point them
+   * elsewhere.
+   */
   dir: string;
   /** See Greeting.readsLists. */
   readsLists = true;
@@ -25,10 +30,10 @@ export abstract class MemberProcess {
     this.#given = [dir, realPathOf(dir), restoreFrom, ...flags.map((flag) => flag.slice(flag.indexOf("=") + 1))];
   }
 
-  /** The member serves until `drained` has resolved. Never rejects. */
+  /** Stops or detaches from the member, after waiting for `drained` so that requests can finish. Never rejects. */
   abstract stop(drained?: Promise<unknown>): Promise<void>;
 
-  /** Where the member serves clients now. Throws a system error if its directory is gone. */
+  /** The current path of the member's client socket. Throws a system error if the data directory no longer exists. */
   get socket(): string {
     return socketOf(this.dir, "client");
   }
@@ -37,7 +42,7 @@ export abstract class MemberProcess {
     return this.#failed.signal;
   }
 
-  /** Aborted by a failure or by `stopped`. */
+  /** Aborts when `fail` or `stopped` is called. */
   protected get ended(): AbortSignal {
     return this.#ended.signal;
   }
@@ -64,21 +69,22 @@ export abstract class MemberProcess {
   protected print(report: LogReport): void {
     if (report.stream === "stdout") return void process.stdout.write(`${report.line}\n`);
     const topic = topicOf(report);
-    if (topic === "peer-gone" && this.ended.aborted) return; // that doesn't concern a member that stops, too
+    // Warnings about lost peers are irrelevant while this member is shutting down too.
+    if (topic === "peer-gone" && this.ended.aborted) return;
     const isJson = report.line.startsWith("{");
     const line = isJson ? report.line : inTermsOfOptions(report.line, this.#given);
     if (topic === "exit") this.#fatalLine = line;
     console.error(isJson ? line : `keelson: ${line}`);
   }
 
-  /** A member's refusal as a problem for `fail`. */
+  /** Formats the reason why the member could not start, as an argument for `fail`. */
   protected problemOf(refusal: Refusal): string {
     const isInUse = codeOf(refusal) === "in-use";
     const advice = isInUse ? "; to share a directory, every program must open it with `shared: true`" : "";
     return cannotStart(`${inTermsOfOptions(refusal.reason, this.#given)}${advice}`);
   }
 
-  /** The process has ended. Returns `how` with the line that explains it, if there was one. */
+  /** Records that the process has exited. Returns the description `how`, followed by the fatal log line, if any. */
   protected exited(how: string): string {
     const line = this.#fatalLine;
     this.#fatalLine = undefined;
@@ -86,11 +92,15 @@ export abstract class MemberProcess {
     return line === undefined ? how : `${how}: ${line}`;
   }
 
-  /** Only the first problem counts: an exit follows a refusal. */
+  /**
+   * Marks the member as failed. `problem` completes the sentence "the embedded member ...". Only the first call has an
+   * effect, so that a startup error is not replaced by the less informative exit that follows it.
+   */
   protected fail(problem: string): void {
     if (this.failed.aborted) return;
     const error = new Error(`the embedded member ${problem}`);
-    if (this.#hasListened) console.error(`keelson: ${error.message}`); // until then, `open` rejects with it
+    // A failure before the member listens needs no printing, because `open` rejects with the error.
+    if (this.#hasListened) console.error(`keelson: ${error.message}`);
     this.#end(error);
     this.#failed.abort(error);
   }
@@ -114,7 +124,7 @@ export abstract class MemberProcess {
   }
 
   async #until(isMet: () => boolean, signal?: AbortSignal): Promise<void> {
-    // The member doesn't keep the program alive, but a caller that waits for it does.
+    // The handles of the member process are unreferenced, so a dummy timer keeps the application alive while it waits.
     const keepAlive = setInterval(() => undefined, 3_600_000);
     try {
       for (;;) {
@@ -129,7 +139,7 @@ export abstract class MemberProcess {
   }
 }
 
-/** A problem for `fail`. */
+/** Formats a startup failure as an argument for `MemberProcess.fail`. */
 export function cannotStart(reason: string): string {
   return `cannot start: ${reason}`;
 }

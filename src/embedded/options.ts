@@ -10,29 +10,34 @@ import { checkOptions, checkValue, is, isOn, type OptionRules, rule, warnOnce } 
 import { type Fingerprint, type Launch, SOCKET_URL } from "./protocol.ts";
 import { newTemporaryPath } from "./run/index.ts";
 
-/** `open` also takes a `file:` URL for each `Path`. */
+/** The options of `open`. Each path may be given as a string or as a `file:` URL. */
 export interface OpenOptions<Path = string> {
   /** The data directory. Default: a temporary one, which is removed when the member stops. */
   readonly dir?: Path | undefined;
   /** Attaches to the member that runs in `dir`, or starts one that other programs can attach to. Default: false. */
   readonly shared?: boolean | undefined;
-  /** Frees this program's locks and elections when its process has ended, instead of after their TTL. Default: `shared`. */
+  /**
+   * Releases this process's locks and election leaderships as soon as it exits, instead of after their TTL. Default:
+   * the value of `shared`.
+   */
   readonly releaseOnExit?: boolean | undefined;
-  /** A backup with which an empty `dir` begins. If `dir` has data, it is ignored with a warning. */
+  /** A backup file from which to initialize an empty `dir`. If `dir` has data, the backup is ignored with a warning. */
   readonly restoreFrom?: Path | undefined;
   /** This member's name in `cluster`. */
   readonly name?: string | undefined;
-  /** The peer addresses of all members, as `host:port` by name. Default: the member is alone, and opens no port. */
+  /** Maps each member's name to its peer address, as `host:port`. Default: a single member that opens no TCP port. */
   readonly cluster?: Readonly<Record<string, string>> | undefined;
-  /** A secret of at least 32 characters, by which the members recognize each other. It doesn't encrypt. */
+  /**
+   * A shared secret of at least 32 characters, with which members authenticate each other. It doesn't encrypt traffic.
+   */
   readonly secret?: string | undefined;
-  /** TLS between the members. Each needs a certificate from `ca` for its address. */
+  /** Enables TLS between the members. Each member needs a certificate for its address, signed by `ca`. */
   readonly tls?: { readonly ca: PemSource; readonly cert: PemSource; readonly key: PemSource } | undefined;
   /** Flags of `keelson serve`, without their dashes. */
   readonly flags?: Readonly<Record<string, string>> | undefined;
-  /** The limit of the member's heap in MiB. Default: Node's. */
+  /** The heap limit of the member process in MiB. Default: Node's default limit. */
   readonly heapMb?: number | undefined;
-  /** For a cluster with authentication. */
+  /** The credentials with which the client logs in, if the cluster has authentication enabled. */
   readonly credentials?: Credentials | undefined;
 }
 
@@ -56,7 +61,7 @@ const RULES: OptionRules<OpenOptions> = {
   credentials: RECORD,
 };
 
-/** The flags that options stand for. */
+/** Maps each server flag that is derived from an option to the name of that option. */
 const OPTION_OF_FLAG: ReadonlyMap<string, string> = new Map([
   ["data-dir", "dir"],
   ["name", "name"],
@@ -68,18 +73,27 @@ const OPTION_OF_FLAG: ReadonlyMap<string, string> = new Map([
   ["peer-key-file", "tls.key"],
 ]);
 
-/** A flag or the heap's limit, as a word of a message. */
+/** Matches a setting in a server message: a `--flag`, whose name is captured, or Node's heap limit option. */
 const SETTING = /(?<![^\s(])(?:--([a-z-]+)(?![\w/])|NODE_OPTIONS=--max-old-space-size)/g;
 
-/** No operator reads a log file. */
+/** The member's log appears in the application's console, so it shows only warnings and errors, as plain text. */
 const DEFAULT_FLAGS: Flags = { "log-level": "warn", "log-format": "console" };
-/** Nor does one compact the history. A program that names a retention gets all of that history. */
+/**
+ * An embedded database has no operator to compact it, so compaction is automatic. If the application sets its own
+ * retention, neither default applies, so that all of the requested history is kept.
+ */
 const COMPACTION_FLAGS: Flags = { "auto-compaction-retention": "1h", "auto-compaction-under-pressure": "true" };
 
-/** A slow turn of a member without peers causes no election, and is normal on a busy machine. */
+/**
+ * Effectively disables the slow-apply warning for a member without peers. A stall cannot cause an election there, and
+ * is normal on a busy machine.
+ */
 const ALONE_FLAGS: Flags = { "warning-apply-duration": "24h" };
 
-/** Warns of doubtful options. Throws TypeError or EndpointError for those that are invalid or contradict each other. */
+/**
+ * Validates the options, and converts them to the settings for the member process. Warns about likely mistakes. Throws
+ * TypeError or EndpointError if options are invalid or contradict each other.
+ */
 export function prepareLaunch(unchecked: OpenOptions<string | URL>): Launch {
   const options = checkAndNormalize(unchecked);
   const { dir, heapMb, restoreFrom } = options;
@@ -107,18 +121,26 @@ function flagsOf(options: OpenOptions, security: Flags): Flags {
     if (Object.hasOwn(own, flag) || option === "cluster" || option === "dir")
       throw invalid(`the flag ${flag} conflicts with the option ${option}; set only the option`);
   }
-  const defaults = {
-    ...DEFAULT_FLAGS,
-    ...(!("auto-compaction-retention" in given) && COMPACTION_FLAGS),
-    ...(options.cluster === undefined && !("experimental-warning-apply-duration" in given) && ALONE_FLAGS),
-    "initial-cluster-state": (options.secret ?? options.tls) === undefined ? "new" : "auto",
+  const defaults = { ...DEFAULT_FLAGS };
+  if (!("auto-compaction-retention" in given)) Object.assign(defaults, COMPACTION_FLAGS);
+  if (options.cluster === undefined && !("experimental-warning-apply-duration" in given))
+    Object.assign(defaults, ALONE_FLAGS);
+  const authenticatesPeers = options.secret !== undefined || options.tls !== undefined;
+  return {
+    ...defaults,
+    "initial-cluster-state": authenticatesPeers ? "auto" : "new",
     "listen-peer-urls": peerUrl,
     "listen-client-urls": SOCKET_URL,
+    ...given,
+    ...own,
+    ...cluster,
   };
-  return { ...defaults, ...given, ...own, ...cluster };
 }
 
-/** Defaults are left out, because they may differ between releases. So are certificates, which are renewed. */
+/**
+ * Hashes the options, so that applications that share a member can detect a mismatch. Default flags are left out
+ * because they may differ between releases, and certificates because they get renewed.
+ */
 function fingerprintOf(options: OpenOptions, flags: Flags): Fingerprint {
   const hashOf = (...parts: readonly unknown[]) => createHash("sha256").update(JSON.stringify(parts)).digest("hex");
   const { cluster, name, secret, heapMb, restoreFrom } = options;
@@ -129,10 +151,13 @@ function fingerprintOf(options: OpenOptions, flags: Flags): Fingerprint {
 }
 
 /**
- * Replaces the settings that a member's message names by the options that stand for them. The message may quote the
- * `given` paths and values, or their parent directories. Those stay as they are, even "/srv/my --name".
+ * Rewrites a server message so that it names options of `open` instead of flags: "--data-dir" becomes "`dir`".
+ *
+ * `given` lists the user's paths and values. Where the message quotes one of them, or a parent directory, the text is
+ * left unchanged even if it looks like a flag, as in "/srv/my --name".
  */
 export function inTermsOfOptions(message: string, given: readonly string[]): string {
+  // The path components that contain something that looks like a flag.
   const names = given.flatMap((text) => text.split("/")).filter((name) => name.search(SETTING) > 0);
   const isQuoted = (at: number): boolean =>
     names.some((name) => message.slice(Math.max(0, at - name.length + 1), at + name.length).includes(name));
@@ -141,16 +166,18 @@ export function inTermsOfOptions(message: string, given: readonly string[]): str
       const option = flag === undefined ? "heapMb" : OPTION_OF_FLAG.get(flag);
       return option === undefined || isQuoted(at) ? text : `\`${option}\``;
     })
-    .replace("`cluster` and `cluster`", "`cluster`") // it stands for two flags
-    .replace(/^--listen-peer-urls: /, ""); // the program hasn't set it, as a rule
+    .replace("`cluster` and `cluster`", "`cluster`") // two flags map to this option
+    .replace(/^--listen-peer-urls: /, ""); // this flag is usually derived, so the user wouldn't recognize it
 }
 
-/** The path of a `file:` URL. Any other value stays as it is, for its check. */
+/** Converts a `file:` URL to a path. Any other value is returned unchanged, for the caller to validate. */
 export function pathOf(file: string | URL): string {
   return isFileUrl(file) ? fileURLToPath(file.href) : (file as string);
 }
 
-/** Not by `instanceof`: a test runner or a bundler may have its own class. */
+/**
+ * Whether `value` is a `file:` URL. Avoids `instanceof`, because a test runner or bundler may have its own URL class.
+ */
 function isFileUrl(value: unknown): value is URL {
   return typeof value === "object" && value !== null && "href" in value && String(value.href).startsWith("file:");
 }
@@ -188,7 +215,8 @@ function clusterFlags({ name, cluster, tls }: OpenOptions, given: Flags): Flags 
   const own = name === undefined ? undefined : urls.get(name);
   if (own === undefined)
     throw invalid(`name is ${JSON.stringify(name)}; allowed: a member of cluster (${[...urls.keys()].join(", ")})`);
-  // A host name may not resolve yet, or to another address than the one that peers reach.
+  // Given a host name, listen on all interfaces. The name may not resolve yet, or may resolve locally to a different
+  // address than the one that peers connect to.
   const hostname = URL.parse(own)?.hostname ?? "";
   const isAddress = hostname === "localhost" || hostname.startsWith("[") || isIP(hostname) !== 0;
   return {
@@ -206,12 +234,18 @@ function urlOf(member: string, address: string, isSecure: boolean): string {
   return `${isSecure || /^https:/i.test(address) ? "https" : "http"}://${addressOf(address)}`;
 }
 
-/** The member reads secrets from files. Those that the options give as text get their option's name. */
+/**
+ * Converts `secret` and `tls` to flags. These flags take file names, so a value given inline gets a placeholder name
+ * such as "<tls.key>", and `secrets` maps that name to the content.
+ */
 function securityOf({ secret, tls }: OpenOptions): { readonly flags: Flags; readonly secrets: Flags } {
-  const sources = {
-    ...(secret !== undefined && { "peer-secret-file": secret }),
-    ...(tls && { "peer-trusted-ca-file": tls.ca, "peer-cert-file": tls.cert, "peer-key-file": tls.key }),
-  };
+  const sources: Record<string, PemSource> = {};
+  if (secret !== undefined) sources["peer-secret-file"] = secret;
+  if (tls !== undefined) {
+    sources["peer-trusted-ca-file"] = tls.ca;
+    sources["peer-cert-file"] = tls.cert;
+    sources["peer-key-file"] = tls.key;
+  }
   const flags: Flags = {};
   const secrets: Flags = {};
   for (const [flag, source] of Object.entries(sources)) {

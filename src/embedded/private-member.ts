@@ -1,7 +1,7 @@
-// A member that belongs to one program, as its child process.
+// A private member belongs to a single application, and runs as its child process.
 //
-// A worker thread would share libuv's four threads with the program, so the log's writes would wait behind the
-// program's work.
+// A worker thread is not used because it would share libuv's four-thread pool with the application, so writes to the
+// Raft log would queue behind the application's work.
 import type { ChildProcess } from "node:child_process";
 import { once } from "node:events";
 import { rm } from "node:fs/promises";
@@ -12,10 +12,10 @@ import { ownProgram, spawnMember } from "./spawn.ts";
 
 export class PrivateMember extends MemberProcess {
   readonly #child: ChildProcess;
-  /** Resolves when the process has exited, and a temporary directory is removed. */
+  /** Resolves when the process has exited and its temporary directory, if any, has been removed. */
   readonly #gone: Promise<void>;
 
-  /** Starts the process. Throws if its program is missing. */
+  /** Starts the member process. Throws if the member's entry script is missing. */
   constructor(launch: Launch) {
     super(launch);
     this.#child = spawnMember(launch, ownProgram());
@@ -39,15 +39,19 @@ export class PrivateMember extends MemberProcess {
     if (problem !== undefined) this.fail(problem);
   }
 
-  /** Forwards the output until the process has exited. Resolves with the problem; with undefined after a clean stop. */
+  /**
+   * Forwards the member's output until it exits. Resolves with a failure description, or undefined after a clean stop.
+   */
   async #exit(): Promise<string | undefined> {
     const child = this.#child;
-    // There are no pipes if the system has refused to start a process.
+    // The pipes are missing if the process could not be spawned.
     child.stdout?.on("data", (bytes: Buffer) => process.stdout.write(bytes));
     const printed = child.stderr && readLines(child.stderr, (line) => this.print(decodeStderr(line)));
-    // No report matters after `stop`, and Deno emits no "disconnect" if the member exits without reading that request.
+    // Wait for the IPC channel to close, so that all reports have arrived. Skip that wait after `stop`: reports no
+    // longer matter, and Deno emits no "disconnect" if the member exits without reading the stop request.
     const reported = Promise.race([once(child, "disconnect"), once(this.ended, "abort")]);
-    const [[status, signal]] = await Promise.all([once(child, "exit"), reported, printed]);
+    const [exitEvent] = await Promise.all([once(child, "exit"), reported, printed]);
+    const [status, signal] = exitEvent;
     if (status === 0 && this.ended.aborted) return undefined;
     return this.exited(signal === null ? `exited with status ${status}` : `was killed by ${signal}`);
   }

@@ -1,12 +1,15 @@
-// The protocol between programs and the process of their member, which reads a Launch from its standard input.
+// The protocol between applications and a member process. The member reads a Launch from its standard input at startup.
+// After that, it sends Reports and receives Requests.
 //
-// A private member reports on the IPC channel, and stops when that closes. The kernel closes the channel when the
-// program ends, however it ends. The reports of its log go to its standard error instead, whose queue is bounded.
+// A private member uses Node's IPC channel, and stops when the channel closes. The kernel closes the channel when the
+// application exits for any reason. Log reports go to standard error instead, because that queue is bounded.
 //
-// A shared member exchanges lines of JSON with each program on its control socket, and begins with a Greeting. Until it
-// has that socket, it reports on its standard output. Programs of different releases share a member, and start each
-// other's: only add to these types, and ignore unknown messages. Programs of version 0.3.0 read no `code` or `topic`, so
-// the sentences in uncoded-texts.ts must stay.
+// A shared member exchanges JSON lines with each application over its control socket, starting with a Greeting. Until
+// that socket is open, the member sends its reports to standard output.
+//
+// An application can attach to, or start, a member of a different release. So only ever add to these types, and ignore
+// unknown messages. Applications on version 0.3.0 match message texts instead of `code` and `topic`, so the texts
+// listed in uncoded-texts.ts must not change.
 import type { Readable } from "node:stream";
 import type { ProcessIdentity } from "./run/index.ts";
 
@@ -15,37 +18,48 @@ export interface Launch {
   readonly flags: readonly string[];
   /** The data directory, as an absolute path. */
   readonly dir: string;
-  /** The member creates `dir`, and removes it at its end. */
+  /** If true, the member creates `dir`, and removes it on exit. */
   readonly isTemporary: boolean;
-  /** Texts by the file names that the flags give them. They are never written to disk. */
+  /** Inline secrets and certificates, keyed by their placeholder file names in `flags`. Never written to disk. */
   readonly secrets: Readonly<Record<string, string>>;
-  /** There is no `cluster`, so the start ends only when the member is ready. */
+  /**
+   * True without the `cluster` option. Startup then counts as complete when the member is ready, not just listening.
+   */
   readonly isAlone: boolean;
   readonly heapMb: number | undefined;
   readonly restoreFrom: string | undefined;
-  /** The member must not begin an empty database: its directory may have been deleted since the program looked. */
+  /**
+   * If true, the member exits instead of creating an empty database. The directory may have been deleted since the
+   * application last checked it.
+   */
   readonly isRestart?: boolean;
-  /** Undefined for a private member. */
+  /** The fingerprint of a shared member's options. Undefined for a private member. */
   readonly shared: Fingerprint | undefined;
-  /** The process that starts a shared member. Version 0.3.0 doesn't name it. */
+  /** The process that starts a shared member. Version 0.3.0 doesn't send this field. */
   readonly starter?: ProcessIdentity;
-  /** The program of a private member reads log reports on standard error. Earlier releases print each line as it is. */
+  /**
+   * Set if the application decodes LogReports on a private member's standard error. Earlier releases don't set it, and
+   * print each line unchanged.
+   */
   readonly readsLogReports?: true;
 }
 
+/** A placeholder in flags for the member's Unix socket, whose path is known only once the member has started. */
 export const SOCKET_URL = "unix://embedded";
 
-/** Hashes of the options. Programs that share a member must agree on `cluster`, and should on `others`. */
+/** Hashes of the options of `open`. A mismatch with a shared member is an error in `cluster`, a warning in `others`. */
 export interface Fingerprint {
+  /** Covers `cluster`, `name` and `secret`. */
   readonly cluster: string;
+  /** Covers `flags`, `heapMb` and `restoreFrom`. */
   readonly others: string;
 }
 
-/** The member's program in one installation of the package. */
+/** The entry script of the member process, in one particular installation of the package. */
 export interface MemberProgram {
   readonly version: string;
   readonly file: string;
-  /** The options of Node with which it finds its dependencies. */
+  /** The NODE_OPTIONS that the script needs to resolve its dependencies. */
   readonly nodeOptions: string;
 }
 
@@ -54,21 +68,22 @@ export interface Greeting {
   readonly pid: number;
   readonly program: MemberProgram;
   readonly fingerprint: Fingerprint;
-  /** Its programs have all gone, and it is about to exit. */
+  /** True if all applications have detached, and the member is about to exit. */
   readonly isIdle: boolean;
-  /** It reads the lists in run/holders.ts. Version 0.3.0 doesn't. */
+  /** Set if the member can read holder files that list several lease id ranges (run/holders.ts). 0.3.0 cannot. */
   readonly readsLists?: true;
 }
 
+/** Reports that the member cannot start. */
 export interface Refusal {
   /**
-   * "refused": the member can't start, or must not continue to. "in-use": another embedded member has locked the
-   * directory, so this one exits.
+   * "in-use" means that this process exits because another embedded member has locked the directory. "refused" covers
+   * every other reason why startup has failed or must be abandoned.
    */
   readonly type: "refused" | "in-use";
-  /** One line. */
+  /** A one-line explanation for the user. */
   readonly reason: string;
-  /** "in-use": any other process has the directory, such as `keelson serve`. Earlier releases send no code. */
+  /** "in-use" if any other process, including `keelson serve`, is using the directory. Earlier releases omit this. */
   readonly code?: "in-use" | "other";
 }
 
@@ -77,8 +92,8 @@ export interface LogReport {
   readonly line: string;
   readonly stream: "stdout" | "stderr";
   /**
-   * "exit": the line explains the exit that follows. "peer-gone": other members cause this warning by stopping. Earlier
-   * releases send no topic.
+   * "exit" marks a line that explains why the member is about to exit. "peer-gone" marks a warning that is expected
+   * when other members shut down. Earlier releases omit this field.
    */
   readonly topic?: "exit" | "peer-gone" | "other";
 }
@@ -88,9 +103,9 @@ export type Report =
   | Refusal
   /** The member exits, and must not be restarted. `problem` completes "the embedded member ...". */
   | { readonly type: "failed"; readonly problem: string }
-  /** The member exits for a newer package, whose program starts the next one. */
+  /** The member exits so that the application that requested an upgrade can start a newer version. */
   | { readonly type: "upgrading" }
-  /** The member exits with the service that started it, and the other programs start the next one. */
+  /** The member exits together with the service that started it. The remaining applications start a new member. */
   | { readonly type: "handing-over" }
   /** The peer port is open. */
   | { readonly type: "listening" }
@@ -99,15 +114,18 @@ export type Report =
   | LogReport;
 
 export type Request =
-  /** The program accepts the greeting. `process` is the name of its ProcessIdentity. */
+  /** The application wants to use this member. `process` is its ProcessIdentity, formatted by `nameOf`. */
   | { readonly type: "attach"; readonly process?: string }
-  /** The program no longer needs the member. If it was the last, the connection closes only with the member's exit. */
+  /** The application detaches. If it was the last one, the connection stays open until the member has exited. */
   | { readonly type: "stop" }
-  /** The program has a newer package. */
+  /** The application has a newer version of the package, and asks the member to exit so that it can be replaced. */
   | { readonly type: "upgrade" };
 
-/** A member that needs longer to stop is killed. Nothing that it has acknowledged is lost. */
+/** A member that takes longer than this to stop is killed. No acknowledged write is lost. */
 export const STOP_MS_MAX = 10_000;
+
+/** The exit status of a member process that cannot start. */
+export const EXIT_CANNOT_START = 2;
 
 export function encode(message: Report | Request): string {
   return `${JSON.stringify(message)}\n`;
@@ -124,12 +142,12 @@ export function readLines(stream: Readable, receive: (line: string) => void): Pr
   return new Promise((resolve) => stream.on("error", () => undefined).once("close", () => resolve()));
 }
 
-/** Like `readLines`. A line that is no message closes the stream. */
+/** Like `readLines`, but parses each line as JSON. Invalid JSON closes the stream. */
 export function readMessages<Message>(stream: Readable, receive: (message: Message) => void): Promise<void> {
   return readLines(stream, (line) => {
     let message: Message;
     try {
-      message = { ...JSON.parse(line) };
+      message = { ...JSON.parse(line) }; // the spread turns `null` and other primitives into objects
     } catch {
       return void stream.destroy();
     }
@@ -137,7 +155,7 @@ export function readMessages<Message>(stream: Readable, receive: (message: Messa
   });
 }
 
-/** A line of a member's standard error. Node writes there too, so not every line is a report. */
+/** Decodes a line of a member's standard error. Node itself writes plain text there, which is wrapped in a report. */
 export function decodeStderr(line: string): LogReport {
   try {
     const report: LogReport = JSON.parse(line);
@@ -148,7 +166,7 @@ export function decodeStderr(line: string): LogReport {
   return { type: "log", line, stream: "stderr" };
 }
 
-/** The problem of a member whose directory is gone. */
+/** Describes the loss of a data directory. The text completes the sentence "the embedded member ...". */
 export function lostDirectory(directory: string): string {
   return `has lost its data: ${directory} was deleted or moved; restore it from a backup, or move it back`;
 }

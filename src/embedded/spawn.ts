@@ -1,54 +1,73 @@
-// The start of a member's process: its program, its environment, and its separation from the owner's process.
+// Spawns a member process: locates its entry script, builds its environment, and detaches it from the application.
 import { type ChildProcess, spawn } from "node:child_process";
 import { existsSync, readFileSync } from "node:fs";
 import path from "node:path";
 import { assert } from "../base/index.ts";
 import type { Launch, MemberProgram } from "./protocol.ts";
 
-/** These are meant for the owner: a debugger's port, a loader, the settings of another member, systemd's socket. */
+/**
+ * Environment variables that the member must not inherit from the application. They configure things such as a debugger
+ * port, a module loader, a different etcd member, or systemd's notification socket.
+ */
 const OWNERS_VARIABLE = /^((NODE|BUN)_OPTIONS|BUN_INSPECT.*|NOTIFY_SOCKET|WATCH_REPORT_DEPENDENCIES|ETCD_.*)$/;
-/** Under Yarn's Plug'n'Play, no package is found without these. */
+/** The parts of NODE_OPTIONS that the member does inherit, because Yarn Plug'n'Play needs them to resolve packages. */
 const YARN_OPTION = /--(require|experimental-loader|loader)[ =]("[^"]*\/\.pnp\.[\w.]+"|\S*\/\.pnp\.[\w.]+)/g;
 
-/** Paths from this file in a clone's sources, and from the package's chunk in dist/library, which `keelson/testing` shares. */
+/**
+ * Paths relative to this module. `source` applies in a source checkout. `bundle` applies in the published package,
+ * where this module is part of a chunk in dist/library that `keelson/testing` also uses.
+ */
 const FILES = {
   member: { source: "member/main.ts", bundle: "../programs/keelson-member.mjs" },
   detach: { source: "member/detach.ts", bundle: "../programs/keelson-detach.mjs" },
   manifest: { source: "../../package.json", bundle: "../../package.json" },
 };
 
-/** The program that is on disk now, which an installation may have replaced since this one was loaded. */
+/**
+ * Returns the member's entry script and version in this installation. The version is read from disk on every call,
+ * because the package may have been upgraded since the application loaded it.
+ */
 export function ownProgram(): MemberProgram {
   const file = fileOf("member");
   const { version } = JSON.parse(readFileSync(fileOf("manifest"), "utf8"));
-  return { version, file, nodeOptions: process.env["NODE_OPTIONS"]?.match(YARN_OPTION)?.join(" ") ?? "" };
+  const yarnOptions = process.env["NODE_OPTIONS"]?.match(YARN_OPTION) ?? [];
+  return { version, file, nodeOptions: yarnOptions.join(" ") };
 }
 
-/** The process doesn't keep its owner alive. For a shared member it exits at once, and leaves its pipes to the member. */
+/**
+ * Spawns a member process, which doesn't keep the application alive. For a shared member, the returned child is an
+ * intermediate process (member/detach.ts) that passes its pipes on to the member, and exits immediately.
+ */
 export function spawnMember(launch: Launch, { file, nodeOptions }: MemberProgram): ChildProcess {
   assert(path.isAbsolute(launch.dir), "a member's directory doesn't depend on the working directory");
   assert(!launch.isTemporary || launch.shared === undefined, "a directory that is removed at the end isn't shared");
   assert(!launch.isRestart || launch.restoreFrom === undefined, "a restart never goes back to a backup");
   const heap = launch.heapMb === undefined ? [] : [`--max-old-space-size=${launch.heapMb}`];
-  // The last word only labels the process.
+  // The member ignores the --data-dir argument. It is there to identify the process in the output of `ps`.
   const words = ["--max-semi-space-size=16", ...heap, file, `--data-dir=${launch.dir}`];
-  // In its own process group, so that Ctrl-C and Ctrl-Z in the terminal reach only the owner.
+  const env = environment();
+  if (nodeOptions !== "") env["NODE_OPTIONS"] = nodeOptions;
+  // `detached` gives the member its own process group, so that Ctrl-C and Ctrl-Z reach only the application.
   const child = spawn(process.execPath, launch.shared ? [fileOf("detach"), ...words] : words, {
     detached: true,
-    env: { ...environment(), ...(nodeOptions !== "" && { NODE_OPTIONS: nodeOptions }) },
+    env,
     stdio: launch.shared ? "pipe" : ["pipe", "pipe", "pipe", "ipc"],
   });
-  child.stdin?.on("error", () => undefined).end(JSON.stringify(launch)); // an early exit is reported as such
+  // A write error means that the process has exited early, which the caller detects and reports.
+  child.stdin?.on("error", () => undefined).end(JSON.stringify(launch));
   for (const handle of [child, child.channel, child.stdout, child.stderr]) unref(handle);
   return child;
 }
 
-/** Bun's channel has no such method. */
+/** Calls `handle.unref()` if that method exists. Bun's IPC channel lacks it. */
 function unref(handle: object | null | undefined): void {
   if (handle && "unref" in handle && typeof handle.unref === "function") handle.unref();
 }
 
-/** In a program's own bundle this file has another place, or none. */
+/**
+ * Returns the absolute path of one of FILES. Throws if it is missing, which happens when the application's bundler has
+ * inlined this module: `import.meta.filename` then points elsewhere, or is undefined.
+ */
 function fileOf(name: keyof typeof FILES): string {
   const here: string | undefined = import.meta.filename;
   const relative = FILES[name][here?.endsWith("/embedded/spawn.ts") ? "source" : "bundle"];
@@ -61,7 +80,7 @@ function fileOf(name: keyof typeof FILES): string {
   );
 }
 
-/** The owner's environment, with the defaults that bin/keelson gives a member. */
+/** Returns the application's environment without OWNERS_VARIABLE, plus the allocator defaults that bin/keelson sets. */
 function environment(): NodeJS.ProcessEnv {
   return {
     MALLOC_ARENA_MAX: "1",

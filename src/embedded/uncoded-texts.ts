@@ -1,8 +1,11 @@
-// The meaning of texts that come without a code: those of members before version 0.4.0, and those that Node itself
-// writes to a member's standard error. No other file of this layer decides anything by a member's sentences.
+// Classifies reports that have no `topic` or `code` field by matching their text. Such reports come from members older
+// than version 0.4.0, and from Node itself writing to standard error. No other file in this layer depends on the
+// wording of a member's messages.
 import type { LogReport, Refusal } from "./protocol.ts";
 
-/** The member's own lines, V8's when the heap is full, and an uncaught error. */
+/**
+ * Matches lines that explain an exit: a fatal log line, V8's out-of-memory message, an uncaught error, or a removal.
+ */
 const EXIT_LINE = /^(\S+ )?FATAL |^\{"level":"fatal"|^\w*Error\b|removed from the cluster; shutting down/;
 const PEER_GONE_LINE =
   /^\S+ WARN +(lost the connection to peer|cannot connect to peer|cannot transfer leadership|no leader)/;

@@ -1,4 +1,5 @@
-// The programs of a shared member. Each holds a connection to the control socket, and the member runs while one does.
+// Tracks the applications (programs) that use a shared member. Each program holds a connection to the control socket,
+// and the member runs for as long as at least one is connected. ../protocol.ts defines the messages.
 import type { Socket } from "node:net";
 import { assert } from "../../base/index.ts";
 import type { LogReader } from "../../server/index.ts";
@@ -8,9 +9,9 @@ import { logReportOf } from "./log-report.ts";
 import type { Owner } from "./owner.ts";
 import { Starter } from "./starter.ts";
 
-/** A program that is restarted finds its member still running. */
+/** How long the member keeps running without connections, so that a program that restarts can attach to it again. */
 const LINGER_MS = 3000;
-/** A program that doesn't read misses log lines beyond this. */
+/** Log lines are dropped for a program whose socket has this much unsent output. */
 const UNREAD_BYTES_MAX = 1024 * 1024;
 const BACKLOG_LINES_MAX = 100;
 
@@ -19,13 +20,15 @@ export class AttachedPrograms implements Owner {
   readonly #fingerprint: Fingerprint;
   readonly #starter: Starter | undefined;
   readonly #gone = Promise.withResolvers<"released" | "broken">();
-  /** The connections that keep the member running, and those of them whose programs have accepted the greeting. */
+  /** The connections that have been sent a greeting. They keep the member running. */
   readonly #greeted = new Set<Socket>();
+  /** The subset of `#greeted` that has responded with "attach". These connections receive the reports. */
   readonly #attached = new Set<Socket>();
   /** The last report of each type, for programs that attach later. */
   readonly #state = new Map<Report["type"], Report>();
-  /** The log lines since the last program has gone, for the next one. */
+  /** The lines logged while no program is attached. They are sent to the next program that attaches. */
   readonly #backlog: Report[] = [];
+  /** "new" until the first program attaches, then "used", and "leaving" once the member has decided to exit. */
   #phase: "new" | "used" | "leaving" = "new";
   #linger = this.#leaveLater();
   #onBreak = (): void => undefined;
@@ -34,7 +37,7 @@ export class AttachedPrograms implements Owner {
     this.#program = program;
     this.#fingerprint = fingerprint;
     this.#starter = starter && new Starter(starter, () => this.#handOver());
-    // These lead to the program that has started this process, which may end first.
+    // Ignore broken pipes: these streams lead to the program that started this process, which may exit first.
     for (const stream of [process.stdout, process.stderr]) stream.on("error", () => undefined);
   }
 
@@ -44,7 +47,8 @@ export class AttachedPrograms implements Owner {
 
   readonly accept = (socket: Socket): void => {
     void readMessages<Request>(socket, (request) => this.#receive(socket, request)).then(() => this.#closed(socket));
-    if (this.#phase === "leaving") return; // the exit closes the connection, and its program then starts a successor
+    // Send no greeting during shutdown. The program starts a new member when this process exits and the socket closes.
+    if (this.#phase === "leaving") return;
     clearTimeout(this.#linger);
     this.#greeted.add(socket);
     assert(this.#phase === "used" || this.#attached.size === 0, "a new member has no attached programs");
@@ -58,6 +62,7 @@ export class AttachedPrograms implements Owner {
   async report(report: Report): Promise<void> {
     this.#state.set(report.type, report);
     for (const socket of this.#attached) socket.write(encode(report));
+    // A startup failure also goes to standard output, because the starting program may not have attached yet.
     if ("reason" in report) await new Promise((resolve) => process.stdout.write(encode(report), resolve));
   }
 
@@ -66,7 +71,10 @@ export class AttachedPrograms implements Owner {
   }
 
   #forward(report: Report): void {
-    if (this.#attached.size === 0 && this.#backlog.push(report) > BACKLOG_LINES_MAX) this.#backlog.shift();
+    if (this.#attached.size === 0) {
+      this.#backlog.push(report);
+      if (this.#backlog.length > BACKLOG_LINES_MAX) this.#backlog.shift();
+    }
     for (const socket of this.#attached) if (socket.writableLength < UNREAD_BYTES_MAX) socket.write(encode(report));
   }
 
@@ -100,16 +108,22 @@ export class AttachedPrograms implements Owner {
     this.#starter?.left(socket);
   }
 
+  /** Exits together with the service that started this member (see starter.ts). Another program starts the next one. */
   #handOver(): void {
     if (this.#phase === "leaving") return;
     void this.report({ type: "handing-over" });
-    // Without a successor, only this member can release the locks of a starter that has just ended.
+    // If no program is left to start a new member, this member must release the exiting starter's locks itself, which
+    // "broken" makes it do.
     this.#leave(this.#attached.size === 0 ? "broken" : "released");
   }
 
-  /** After a stall of the event loop, the connections that have arrived meanwhile come first. */
+  /** Schedules the exit for LINGER_MS from now, unless a program is connected by then. */
   #leaveLater(): NodeJS.Timeout {
-    return setTimeout(() => setImmediate(() => this.#greeted.size === 0 && this.#leave()), LINGER_MS);
+    const leaveIfUnused = (): void => {
+      if (this.#greeted.size === 0) this.#leave();
+    };
+    // If the event loop has stalled, setImmediate lets it accept the waiting connections before the check.
+    return setTimeout(() => setImmediate(leaveIfUnused), LINGER_MS);
   }
 
   #leave(how: "released" | "broken" = "released"): void {
@@ -120,6 +134,6 @@ export class AttachedPrograms implements Owner {
 
 /** Makes a shared member in `dir` exit now, if it has no programs left. */
 export function dismissIdleMember(dir: string): void {
-  const socket = connectToMember(dir, "control").on("error", () => undefined); // usually there is none
+  const socket = connectToMember(dir, "control").on("error", () => undefined); // usually no member is running
   socket.resume().write(encode({ type: "stop" }));
 }

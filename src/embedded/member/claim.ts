@@ -1,21 +1,28 @@
-// The first half of an embedded member's program: it reads its settings and claims the directory, or exits.
+// The first stage of a member process, which runs when main.ts imports this file. It reads the launch settings from
+// standard input, locks the data directory and opens the sockets. If that fails, the process exits.
 import { existsSync, mkdirSync, readFileSync, rmSync } from "node:fs";
 import path from "node:path";
 import { messageOf } from "../../base/index.ts";
 import { inUse, makeDirectory } from "../../db/adapters/files/index.ts";
 import { packageVersion } from "../../platform/package/index.ts";
-import { type Launch, STOP_MS_MAX } from "../protocol.ts";
+import { EXIT_CANNOT_START, type Launch, STOP_MS_MAX } from "../protocol.ts";
 import { AttachedPrograms, dismissIdleMember } from "./attached-programs.ts";
 import { type Owner, parentProgram } from "./owner.ts";
 import { MemberSockets } from "./sockets.ts";
 
-/** Enough for a predecessor's shutdown whose transfer of leadership times out. */
+/**
+ * How long a private member waits for the directory lock. This is long enough for the previous member to shut down,
+ * even if its leadership transfer times out.
+ */
 const PREDECESSOR_MS = 2000;
-/** Enough for one of several processes that try at the same moment to win. Their programs then retry. */
+/**
+ * How long a shared member waits for the directory lock. This is long enough for one of several competing processes to
+ * get the lock. The others exit, and their applications retry.
+ */
 const RACE_MS = 50;
 
-// A service manager and nodemon signal all processes of a service. The program still needs its member then, to release
-// locks. See also starter.ts.
+// Ignore termination signals. Service managers and nodemon signal every process of a service, but the application still
+// needs the member during its own shutdown, to release locks. See also starter.ts.
 for (const signal of ["SIGINT", "SIGTERM", "SIGUSR2", "SIGHUP"]) process.on(signal, () => undefined);
 
 export const launch: Launch = JSON.parse(readFileSync(0, "utf8"));
@@ -36,18 +43,24 @@ const claimed = await claimDirectory().catch((error: unknown) => {
   const subject = launch.isTemporary ? "cannot use a temporary directory; check TMPDIR" : `--data-dir ${launch.dir}`;
   return owner.report({ type: "refused", code: "other", reason: `${subject}: ${messageOf(error)}` });
 });
-if (!claimed) process.exit(2);
+if (!claimed) process.exit(EXIT_CANNOT_START);
 export const sockets: MemberSockets = claimed;
 
-/** The programs notice the cause themselves. */
+/**
+ * Exits if this is a restart and the data has been deleted, instead of creating an empty database. No report is needed,
+ * because the applications detect the deletion themselves.
+ */
 export function exitIfDataIsGone(): void {
-  if (launch.isRestart && !existsSync(path.join(launch.dir, "member"))) process.exit(2);
+  if (launch.isRestart && !existsSync(path.join(launch.dir, "member"))) process.exit(EXIT_CANNOT_START);
 }
 
-/** Undefined if another process has it. */
+/**
+ * Locks the directory, and opens the sockets. If another process holds the lock, reports that and returns undefined.
+ */
 async function claimDirectory(): Promise<MemberSockets | undefined> {
   const { dir, isTemporary, shared } = launch;
-  // The program could be killed between creating a temporary directory and starting a process that removes it.
+  // The member creates a temporary directory itself. If the application did, and were killed before it had started the
+  // member, nothing would remove the directory.
   if (isTemporary) {
     mkdirSync(dir, { mode: 0o700 });
     cleanups.defer(() => rmSync(dir, { recursive: true, force: true, maxRetries: 3 }));
@@ -61,7 +74,9 @@ async function claimDirectory(): Promise<MemberSockets | undefined> {
   return undefined;
 }
 
-/** `process.exit` would wait for a write that hangs. */
+/**
+ * Kills this process when its shutdown takes too long. `process.exit` is not enough: it would wait for a hung write.
+ */
 function abort(): void {
   cleanups.dispose();
   process.kill(process.pid, "SIGKILL");

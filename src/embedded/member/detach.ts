@@ -1,5 +1,6 @@
-// A program that starts Node with its arguments, and exits. So a shared member is no program's descendant: pm2 and
-// nodemon signal whole process trees. A shell would be quicker, but some images have none.
+// An intermediate process that starts Node with the given arguments and exits immediately (a double fork). This takes a
+// shared member out of the application's process tree, all of which pm2 and nodemon would signal. A shell would start
+// faster, but some container images have no shell.
 import { spawn } from "node:child_process";
 
 spawn(process.execPath, process.argv.slice(2), { detached: true, stdio: "inherit" }).unref();

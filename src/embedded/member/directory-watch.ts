@@ -1,5 +1,5 @@
-// The check that a member's directories and sockets are still in place. Open files outlive their names, so the member
-// would otherwise acknowledge writes that no later start can find.
+// Periodically checks that a member's directories and sockets still exist. Writes to an open file succeed even after it
+// has been deleted, so without this check the member would acknowledge writes that are lost at the next restart.
 //
 // The checks are synchronous, and share one timer: most of an idle member's CPU time is the cost of waking up, and each
 // call to the thread pool adds two wake-ups.
@@ -14,16 +14,20 @@ const POLL_MS = 250;
 export class DirectoryWatch {
   #pinned: readonly PinnedDirectory[] = [];
 
-  /** Replaces the directories that must stay. After a system error, the earlier ones remain. */
+  /** Sets the directories to watch. If one cannot be opened, throws a system error and keeps the previous set. */
   pin(directories: readonly string[]): void {
     const earlier = this.#pinned;
     this.#pinned = directories.map((directory) => new PinnedDirectory(directory));
     for (const directory of earlier) directory.close();
   }
 
-  /** Replaces deleted sockets, and resolves with the first problem that it can't repair. Calls `alsoPoll` twice per second. */
+  /**
+   * Polls until it finds a problem that it cannot repair, and resolves with a description of the problem. Deleted
+   * sockets are recreated. `alsoPoll` is called twice per second, so that other checks can share this timer.
+   */
   async run(sockets: MemberSockets, alsoPoll: () => void): Promise<string> {
-    for (let round = 1, wereMissing = false; ; round++, await delay(POLL_MS)) {
+    let wereMissing = false;
+    for (let round = 1; ; round++) {
       for (const directory of this.#pinned) {
         if (!directory.isGone()) continue;
         sockets.abandon();
@@ -31,13 +35,15 @@ export class DirectoryWatch {
       }
       const areMissing = !sockets.areInPlace();
       try {
-        // Not at once: new files would make a deletion of the whole directory fail halfway.
+        // Wait one round before recreating the sockets. If the whole directory is being deleted, new files would make
+        // that deletion fail halfway.
         if (areMissing && wereMissing) await sockets.open({ waitMs: 0 });
       } catch (error) {
         return `cannot replace its deleted sockets: ${messageOf(error)}`;
       }
       wereMissing = areMissing;
       if (round % 2 === 0) alsoPoll();
+      await delay(POLL_MS);
     }
   }
 }

@@ -1,4 +1,4 @@
-// A line of the server's log as a report for the programs.
+// Converts a server log line into the LogReport message that the member sends to its applications.
 import type { LogEvent } from "../../db/member/index.ts";
 import type { LogLine } from "../../server/index.ts";
 import type { LogReport } from "../protocol.ts";
@@ -10,7 +10,12 @@ const TOPIC_BY_EVENT: Readonly<Record<LogEvent, NonNullable<LogReport["topic"]>>
   "peer-unreachable": "peer-gone",
 };
 
-export function logReportOf({ text, stream, level, event }: LogLine): LogReport {
-  const topic = level === "fatal" ? "exit" : event && TOPIC_BY_EVENT[event];
-  return { type: "log", line: text, stream, topic: topic ?? "other" };
+export function logReportOf(line: LogLine): LogReport {
+  return { type: "log", line: line.text, stream: line.stream, topic: topicOf(line) };
+}
+
+function topicOf({ level, event }: LogLine): NonNullable<LogReport["topic"]> {
+  if (level === "fatal") return "exit";
+  if (event === undefined) return "other";
+  return TOPIC_BY_EVENT[event] ?? "other";
 }

@@ -1,34 +1,40 @@
-// The programs for which a member runs, as the member sees them.
+// The member's view of its owner: the parent application of a private member, or all applications that are attached to
+// a shared member (see attached-programs.ts).
 import type { Socket } from "node:net";
 import type { LogLine, LogReader } from "../../server/index.ts";
 import { encode, type Launch, type Report } from "../protocol.ts";
 import { logReportOf } from "./log-report.ts";
 
 export interface Owner {
-  /** Resolves when the member must stop. "broken": a program has just gone without `stop`, and is probably ending. */
+  /**
+   * Resolves when the member must stop. "released" is an orderly stop. "broken" means that an application has just
+   * disconnected without calling `stop`, and is probably exiting.
+   */
   readonly gone: Promise<"released" | "broken">;
-  /** Resolves when the report is sent, or can't be. */
+  /** Sends a report to the applications. Resolves when it has been sent, or when sending has failed. */
   report(report: Report): Promise<void>;
-  /** Takes the connections of the control socket, if there is one. */
+  /** Handles a new connection to the control socket. Only a shared member has that socket. */
   readonly accept?: (socket: Socket) => void;
-  /** Undefined: the log goes to the standard streams as it is. */
+  /** Formats or forwards the member's log lines. If undefined, they go to the standard streams unchanged. */
   readonly logReader: LogReader | undefined;
-  /** Calls `listener` whenever a program has gone without `stop`, and the member continues. */
+  /** Registers a listener that is called whenever an application disconnects from a shared member without `stop`. */
   onBreak?(listener: () => void): void;
 }
 
-/** The one program of a private member. */
+/** Returns the owner of a private member, which is the parent process at the other end of the IPC channel. */
 export function parentProgram({ readsLogReports }: Launch): Owner {
   const frame = (line: LogLine): string => (line.stream === "stderr" ? encode(logReportOf(line)) : `${line.text}\n`);
   return {
-    logReader: readsLogReports && { frame },
+    logReader: readsLogReports ? { frame } : undefined,
     gone: new Promise((resolve) => {
+      // The only message that the parent ever sends is "stop".
       process.once("message", () => resolve("released")).once("disconnect", () => resolve("broken"));
       if (!process.connected) resolve("broken");
     }),
     report: (report) =>
-      new Promise((resolve) =>
-        process.connected ? process.send?.(report, undefined, {}, () => resolve()) : resolve(),
-      ),
+      new Promise((resolve) => {
+        if (process.connected) process.send?.(report, undefined, {}, () => resolve());
+        else resolve();
+      }),
   };
 }

@@ -1,5 +1,5 @@
-// A comparison of the option `cluster` with the members that the data directory records. The option counts only at the
-// first start.
+// Checks the `cluster` option against the membership recorded in the data directory. The option takes effect only at
+// the first start, so the two can differ later.
 import type { RecordedCluster, ServerConfig } from "../../server/index.ts";
 
 type Settings = Pick<
@@ -8,8 +8,8 @@ type Settings = Pick<
 >;
 
 /**
- * An `error` keeps the member from starting. A mere difference is a `warning`: it is normal while members are added or
- * removed.
+ * Returns an `error` if the member must not start with these options. Other differences yield only a `warning`, because
+ * they are normal while members are being added or removed.
  */
 export function compareCluster(
   { dataDir, name, isAlone, initialCluster, initialClusterState, forceNewCluster }: Settings,
@@ -17,19 +17,23 @@ export function compareCluster(
 ): { readonly error?: string; readonly warning?: string } {
   if (forceNewCluster) return {};
   const recorded = [...ownUrls, ...otherUrls].sort().join(", ");
-  // It would wait for a leader forever.
-  if (isAlone)
-    return otherUrls.length === 0
-      ? {}
-      : { error: `${dataDir} holds a member of the cluster ${recorded}; open it with its \`name\` and \`cluster\`` };
+  if (isAlone) {
+    if (otherUrls.length === 0) return {};
+    // Opened without `cluster`, a member of a larger cluster would wait for a leader forever.
+    return { error: `${dataDir} holds a member of the cluster ${recorded}; open it with its \`name\` and \`cluster\`` };
+  }
+  // The directory holds a single-member cluster, but the option now lists several members.
   if (beganAndIsAlone && initialCluster.length > 1) {
-    if (initialClusterState === "auto") return {}; // it grows
-    // Each copy of the program would lead a cluster of its own, and each would get every lock.
+    if (initialClusterState === "auto") return {}; // the other members join automatically
+    // Otherwise each application instance would lead a separate cluster, and all could hold the same lock at once.
     return {
       error: `${dataDir} holds a member that is alone; to grow it into the cluster, give all members a \`secret\`, and the others an empty \`dir\``,
     };
   }
-  if (initialCluster.some((member) => member.name === name && member.peerUrls.some((url) => otherUrls.includes(url))))
+  const namesOtherMember = initialCluster.some(
+    (member) => member.name === name && member.peerUrls.some((url) => otherUrls.includes(url)),
+  );
+  if (namesOtherMember)
     return {
       error: `${dataDir} holds the member at ${ownUrls.join(", ")}, not "${name}"; correct \`name\` or \`dir\``,
     };

@@ -1,4 +1,5 @@
-// The server of an embedded member, and the work that it does in the place of an operator.
+// Runs the server inside an embedded member's process. It also restores backups, releases the locks of exited
+// applications, and reports the server's state to the owner (the applications that use the member).
 import { existsSync, realpathSync } from "node:fs";
 import { setTimeout as delay } from "node:timers/promises";
 import { DirectoryInUseError } from "../../db/adapters/files/index.ts";
@@ -13,14 +14,17 @@ import {
   ServerConfigError,
   type ServerEvents,
 } from "../../server/index.ts";
-import { type Launch, SOCKET_URL } from "../protocol.ts";
+import { EXIT_CANNOT_START, type Launch, SOCKET_URL } from "../protocol.ts";
 import { DeadHolders } from "./dead-holders.ts";
 import { DirectoryWatch } from "./directory-watch.ts";
 import type { Owner } from "./owner.ts";
 import { compareCluster } from "./recorded-cluster.ts";
 import type { MemberSockets } from "./sockets.ts";
 
-/** Without a leader no lock can be released, and a successor waits for the directory. */
+/**
+ * How long the shutdown waits for the locks of an exited application to be released. The wait is limited because the
+ * release cannot succeed without a leader, and the next member process may be waiting for the directory.
+ */
 const LAST_RELEASE_MS = 800;
 
 interface Host {
@@ -34,7 +38,7 @@ interface Parts extends Host {
   readonly watch: DirectoryWatch;
 }
 
-/** Runs the member until its owner has gone, and resolves with the exit status. */
+/** Runs the member until its owner stops it or disconnects, and resolves with the exit status for the process. */
 export async function serve(launch: Launch, host: Host): Promise<number> {
   reserveBcrypt();
   try {
@@ -50,10 +54,11 @@ export async function serve(launch: Launch, host: Host): Promise<number> {
     if (!(error instanceof ServerConfigError)) throw error;
     const code = error.cause instanceof DirectoryInUseError ? "in-use" : "other";
     await host.owner.report({ type: "refused", code, reason: error.message });
-    return 2;
+    return EXIT_CANNOT_START;
   }
 }
 
+/** Adapts the parsed flags for embedded use. The server doesn't listen on SOCKET_URL, because MemberSockets does. */
 function embeddedConfig(loaded: ServerConfig, { secrets }: Launch, { clientSocket }: MemberSockets): ServerConfig {
   const inMemory = new Map(Object.entries(secrets).map(([name, text]) => [name, Buffer.from(text)]));
   const socketUrl = `unix://${encodeURI(clientSocket)}`;
@@ -97,17 +102,20 @@ async function run(config: ServerConfig, warnings: readonly string[], parts: Par
   owner.onBreak?.(() => void holders.releaseSoon());
   const { logReader } = owner;
   const options = { warnings, version, events: eventsOf(config, parts), ownerGone, isEmbedded: true, logReader };
+  // The server resolves with an exit status, and the directory watch with the description of a problem.
   const ending = await Promise.race([runServer(config, options), watch.run(sockets, () => void holders.poll())]);
   if (typeof ending === "string") {
     await owner.report({ type: "failed", problem: ending });
     return 1;
   }
-  // Its cluster has removed it. After a restart, it would join again.
-  if (ending === 0 && !isOwnerGone && owner.accept !== undefined)
-    await owner.report({ type: "failed", problem: "exited with status 0" });
+  // A clean exit that the owner didn't request means that the member was removed from the cluster. Report that as a
+  // failure, or the applications of a shared member would restart it, and it would rejoin.
+  const isShared = owner.accept !== undefined;
+  if (ending === 0 && !isOwnerGone && isShared) await owner.report({ type: "failed", problem: "exited with status 0" });
   return ending;
 }
 
+/** Returns the handlers that translate the server's lifecycle events into reports for the owner. */
 function eventsOf(config: ServerConfig, { owner, sockets, holders, watch }: Parts): ServerEvents {
   const layout = dataLayout(config);
   const state = { wasReady: false, hasLeader: false };
@@ -117,13 +125,15 @@ function eventsOf(config: ServerConfig, { owner, sockets, holders, watch }: Part
       sockets.acceptClient = adopt;
       holders.member = undefined;
       if (state.wasReady) {
-        Object.assign(state, { wasReady: false, hasLeader: false }); // the next member may have to wait for a person
+        // The server is restarting within this process, and may need manual intervention before it is ready again.
+        Object.assign(state, { wasReady: false, hasLeader: false });
         reportReadiness();
       }
-      watch.pin([config.dataDir]); // a start may move the store aside
+      watch.pin([config.dataDir]); // not the log and store directories yet, because startup may quarantine them
     },
     waiting: () => void owner.report({ type: "listening" }),
-    // The wrong `name` or `dir` looks like a move, which would replace a member.
+    // A wrong `name` or `dir` looks as if the member had moved to another address. Reject it here, before the server
+    // reacts by replacing a member.
     moved(cluster) {
       const { error } = compareCluster(config, cluster);
       if (error !== undefined) throw new ServerConfigError(error);
@@ -143,10 +153,11 @@ function eventsOf(config: ServerConfig, { owner, sockets, holders, watch }: Part
       reportReadiness();
     },
     leader(member) {
-      state.hasLeader = member !== "0";
+      state.hasLeader = member !== "0"; // the id 0 means that no leader is known
       reportReadiness();
     },
-    // A program's first `tryLock` must not find the lock of its predecessor.
+    // Release the locks of exited processes before reporting readiness, so that a restarted application's first
+    // `tryLock` doesn't fail on the lock from its previous run.
     async ready() {
       state.hasLeader = true;
       await holders.release();

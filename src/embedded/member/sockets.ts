@@ -1,6 +1,7 @@
-// The sockets of an embedded member, and the kernel lock that entitles one process to them.
+// Manages the Unix sockets of an embedded member, and the file lock that ensures that only one process opens them.
 //
-// They outlast a member that starts again within its process, and are opened again if a cleaner deletes them.
+// The sockets stay open when the server restarts within this process. They are recreated if something deletes them,
+// such as a cleaner of temporary files.
 import { once } from "node:events";
 import { chmodSync, existsSync, mkdirSync, rmdirSync, rmSync, statSync } from "node:fs";
 import { createServer, type Server, type Socket } from "node:net";
@@ -17,15 +18,16 @@ import {
   socketIn,
 } from "../run/index.ts";
 
-/** On macOS. Node may cut a longer path off without an error. */
+/** The longest socket path on macOS. Node may silently truncate a longer path. */
 const PATH_BYTES_MAX = 103;
 const POLL_MS = 20;
 
 type Accept = (socket: Socket) => void;
 
 export class MemberSockets implements Disposable {
+  /** The path of the run directory, which contains the lock and normally the sockets. See ../run/run-directory.ts. */
   readonly run: string;
-  /** Takes the connections of clients. Until it is set, they must retry. */
+  /** Handles a new client connection. Until the server sets this, connections are closed, and clients retry. */
   acceptClient: Accept = (socket) => socket.destroy();
   readonly #acceptors = new Map<SocketName, Accept>([["client", (socket) => this.acceptClient(socket)]]);
   readonly #servers: Server[] = [];
@@ -42,14 +44,21 @@ export class MemberSockets implements Disposable {
     return socketIn(this.#directory, "client");
   }
 
-  /** False if another process has the lock for `waitMs`. Rejects with StorageError, and with system errors. */
+  /**
+   * Acquires the lock, and listens on the sockets. Returns false if another process still holds the lock after
+   * `waitMs`. Rejects with StorageError or a system error.
+   */
   async open({ waitMs }: { readonly waitMs: number }): Promise<boolean> {
     const { run } = this;
     makeDirectory(run);
-    for (const endMs = performance.now() + waitMs; !this.#tryLock(); await delay(Math.random() * POLL_MS))
-      if (performance.now() >= endMs) return false;
+    const deadline = performance.now() + waitMs;
+    while (!this.#tryLock()) {
+      if (performance.now() >= deadline) return false;
+      await delay(Math.random() * POLL_MS);
+    }
     for (const directory of [socketDirectoryOf(run), this.#directory]) this.#removeSockets(directory);
     await this.#listenIn(run).catch(() => {
+      // The run directory is unsuitable for sockets, so use a private temporary directory.
       const directory = newTemporaryPath();
       mkdirSync(directory, { mode: 0o700 });
       inheritOwnerNow(directory, run);
@@ -65,18 +74,23 @@ export class MemberSockets implements Disposable {
     return this.#directory === this.run || socketDirectoryOf(this.run) === this.#directory;
   }
 
-  /** The data directory is gone, so the path of `run` may be another member's by now. */
+  /**
+   * Prevents the cleanup of the run directory at exit. Call this when the data directory has been deleted or moved,
+   * because the same path may now belong to another member.
+   */
   abandon(): void {
     this.#lock = undefined;
   }
 
-  /** For the exit of the process. */
+  /** Removes the sockets, and releases the lock. Called when the process exits. */
   [Symbol.dispose](): void {
     if (this.#lock !== undefined || this.#directory !== this.run) this.#removeSockets(this.#directory);
     this.#lock?.release();
   }
 
-  /** The file of an earlier lock may have been deleted along with the sockets. */
+  /**
+   * Tries to acquire the lock. A lock that is already held is released first, because its file may have been deleted.
+   */
   #tryLock(): boolean {
     this.#lock?.release();
     this.#lock = undefined;
@@ -93,7 +107,7 @@ export class MemberSockets implements Disposable {
     if (Buffer.byteLength(socketIn(directory, "control")) > PATH_BYTES_MAX)
       throw new Error(`the path ${directory} is too long for a socket`);
     for (const [name, accept] of this.#acceptors) {
-      // Once it listens, an error concerns only the connection that it couldn't accept.
+      // Errors after `listen` has succeeded are ignored, because each affects only one incoming connection.
       const server = createServer(accept).on("error", () => undefined);
       await once(server.listen({ path: socketIn(directory, name) }), "listening");
       this.#servers.push(server);
@@ -107,7 +121,7 @@ export class MemberSockets implements Disposable {
       for (const name of ["client", "control"] as const) rmSync(socketIn(directory, name), { force: true });
       if (directory !== this.run && existsSync(directory)) rmdirSync(directory);
     } catch {
-      // The next start then listens elsewhere.
+      // If a stale socket cannot be removed, `open` falls back to a new temporary directory.
     }
   }
 }

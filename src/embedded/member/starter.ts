@@ -1,25 +1,26 @@
-// The process that has started a shared member, and the moment at which the member must follow it.
+// Decides when a shared member must exit together with its starter, the application process that started it.
 //
-// Problem: the services web and worker share a member, which web has started. So it is in web's control group. To stop
-// web, systemd sends SIGTERM to both processes, and waits for both. But the member keeps running for worker.
+// Problem: two systemd services, `web` and `worker`, share a member. `web` started it, so the member is in the control
+// group of `web`. To stop `web`, systemd sends SIGTERM to every process in that group, and waits for all of them to
+// exit. But the member would keep running for `worker`.
 //
-// Idea: after SIGTERM, the member exits as soon as web has left, and worker starts the next one. It doesn't exit earlier,
-// because web needs it to release its locks.
+// Solution: after SIGTERM, the member exits as soon as `web` has disconnected, and `worker` starts a new member. The
+// member doesn't exit earlier, because `web` needs it to release its locks.
 import type { Socket } from "node:net";
 import { nameOf, ownIdentity, type ProcessIdentity, stateOf } from "../run/index.ts";
 
-/** For a starter that ends before it has attached. */
+/** How often to check whether the starter has exited, if it has not attached and so has no connection to watch. */
 const POLL_MS = 500;
 
 export class Starter {
   readonly #identity: ProcessIdentity;
   readonly #onDue: () => void;
-  /** Each `open` of each thread has one. */
+  /** The starter's control connections: one for each `open` call in any of its threads. */
   readonly #connections = new Set<Socket>();
   #hasAttached = false;
   #isTerminating = false;
 
-  /** Calls `onDue`, at least once, when SIGTERM has arrived and the starter has left. */
+  /** Calls `onDue`, possibly more than once, when SIGTERM has arrived and the starter has disconnected or exited. */
   constructor(identity: ProcessIdentity, onDue: () => void) {
     this.#identity = identity;
     this.#onDue = onDue;
@@ -30,7 +31,7 @@ export class Starter {
     });
   }
 
-  /** A program has attached. `name` is that of its process. */
+  /** Records a newly attached connection if it is the starter's. `name` identifies the connecting process. */
   attached(socket: Socket, name: string | undefined): void {
     if (name !== nameOf(this.#identity)) return;
     this.#hasAttached = true;

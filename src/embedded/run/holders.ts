@@ -1,13 +1,13 @@
-// The record of which process holds which locks, for `releaseOnExit`.
+// Records which application process (holder) owns which lock leases, so that `releaseOnExit` can revoke them.
 //
-// Problem: a program and its member may be killed together, so the record must be in a file. But a write for each lock
-// would be slow.
+// Problem: an application and its member may be killed together, so the record must be in a file. But writing to a file
+// for every lock would be slow.
 //
-// Idea: a thread takes the ids of its locks' leases from a series, in which all ids have the same 43 random high bits.
-// Before the first grant, it appends the series to a file that is named after its process. The file isn't synced:
-// without it, the locks expire after their TTL.
+// Solution: each thread takes its lease ids from a series, a range of ids that share 43 random high bits and differ in
+// a 20-bit counter. Before using a series, the thread appends it to the file `holder-PROCESS`. The file isn't synced,
+// because if it is lost, the locks still expire after their TTL.
 //
-// Version 0.3.0 has an empty file for each series instead, with the series in its name.
+// Members of version 0.3.0 instead expect one file per series, named `holder-SERIES-PROCESS`, and ignore its content.
 import { appendFileSync, type BigIntStats, readdirSync, statSync } from "node:fs";
 import { readFile } from "node:fs/promises";
 import path from "node:path";
@@ -21,8 +21,11 @@ export interface Holder extends ProcessIdentity {
 }
 
 const COUNTER_BITS = 20n;
-const NAME = /^holder-(?:([0-9a-f]{1,11})-)?([1-9]\d{0,8})-(\d+)-([0-9a-f]+)$/;
-/** A full disk may cut a line off, so each has a fixed length, and begins with its line break. */
+const FILE_NAME = /^holder-(?:(?<series>[0-9a-f]{1,11})-)?(?<pid>[1-9]\d{0,8})-(?<startedAt>\d+)-(?<scope>[0-9a-f]+)$/;
+/**
+ * A full disk may truncate a line. The fixed length makes that detectable, and writing the line break first keeps a
+ * truncated line from corrupting the next one.
+ */
 const SERIES_DIGITS = 11;
 const LINE = /^[0-9a-f]{11}$/gm;
 
@@ -30,12 +33,15 @@ export function seriesOf(lease: bigint): bigint {
   return lease >> COUNTER_BITS;
 }
 
-/** The source of one thread's lease ids. */
+/** Issues the lease ids for one thread's locks. */
 export class LockLeases {
   #next = 0n;
   #series = "";
   #process = "";
-  /** The files that have the series, by path. After a deletion, another thread may create one without it. */
+  /**
+   * The files in which the current series is recorded, as a map from path to file identity. The path alone is not
+   * enough: if a file is deleted, another thread may recreate it without this series.
+   */
   readonly #recorded = new Map<string, string>();
   readonly #firstCount: bigint;
 
@@ -44,11 +50,17 @@ export class LockLeases {
     this.#firstCount = firstCount;
   }
 
-  /** A new id, whose series is recorded in the directory `run`; without `readsLists`, as a member of 0.3.0 needs it. */
+  /**
+   * Returns a new lease id, after making sure that its series is recorded in the directory `run`. If `readsLists` is
+   * false, uses the file name that a member of version 0.3.0 expects.
+   */
   issueId(run: string, { readsLists }: { readonly readsLists: boolean }): bigint {
-    if (BigInt.asUintN(Number(COUNTER_BITS), this.#next) === 0n) this.#beginSeries();
+    // The counter is zero on the first call, and after it has overflowed.
+    const counter = BigInt.asUintN(Number(COUNTER_BITS), this.#next);
+    if (counter === 0n) this.#beginSeries();
+    const name = readsLists ? `holder-${this.#process}` : `holder-${this.#series}-${this.#process}`;
     try {
-      this.#record(path.join(run, `holder-${readsLists ? "" : `${this.#series}-`}${this.#process}`));
+      this.#record(path.join(run, name));
     } catch (error) {
       warnOnce("releaseOnExit: a lock would stay until its TTL", () => `: ${messageOf(error)}`);
     }
@@ -69,6 +81,7 @@ export class LockLeases {
 
   #beginSeries(): void {
     const [random = 0n] = crypto.getRandomValues(new BigUint64Array(1));
+    // Lease ids are positive 64-bit integers, so clear the sign bit, and avoid series 0, which contains the id 0.
     const series = seriesOf(random >> 1n) || 1n;
     this.#next = (series << COUNTER_BITS) + this.#firstCount;
     this.#series = series.toString(16).padStart(SERIES_DIGITS, "0");
@@ -82,17 +95,22 @@ function incarnationOf({ ino, birthtimeNs }: BigIntStats): string {
   return `${ino} ${birthtimeNs}`;
 }
 
-/** Throws system errors. */
+/** Lists the holders that have a file in the directory `run`. Throws a system error if it cannot be read. */
 export function holdersIn(run: string): readonly Holder[] {
   return readdirSync(run).flatMap((name) => {
-    const [, , pid, startedAt = "", scope = ""] = NAME.exec(name) ?? [];
+    const { pid, startedAt = "", scope = "" } = FILE_NAME.exec(name)?.groups ?? {};
     return pid === undefined ? [] : { pid: Number(pid), startedAt, scope, file: path.join(run, name) };
   });
 }
 
-/** The series that a holder has recorded. Rejects with system errors. */
+/** Returns all series that a holder has recorded. Rejects with a system error if its file cannot be read. */
 export async function readSeries({ file }: Holder): Promise<readonly bigint[]> {
-  const [, named] = NAME.exec(path.basename(file)) ?? [];
-  const texts = named === undefined ? ((await readFile(file, "latin1")).match(LINE) ?? []) : [named];
+  const seriesInName = FILE_NAME.exec(path.basename(file))?.groups?.["series"];
+  if (seriesInName !== undefined) return parseSeries([seriesInName]);
+  const content = await readFile(file, "latin1");
+  return parseSeries(content.match(LINE) ?? []);
+}
+
+function parseSeries(texts: readonly string[]): readonly bigint[] {
   return texts.map((text) => BigInt(`0x${text}`)).filter((series) => series !== 0n);
 }

@@ -1,4 +1,5 @@
-// A directory whose deletion or replacement can be noticed. It stays open, so that no new one gets its inode's number.
+// Detects whether a directory has been deleted, moved or replaced, by comparing inode numbers. The directory is kept
+// open (pinned), so that the file system cannot reuse its inode number for a new directory.
 import { type BigIntStats, closeSync, fstatSync, openSync, statSync } from "node:fs";
 import { assert, isSystemError } from "../../base/index.ts";
 
@@ -8,14 +9,17 @@ export class PinnedDirectory {
   readonly #pinned: BigIntStats;
   #isOpen = true;
 
-  /** Throws system errors. */
+  /** Opens the directory. Throws a system error if that fails. */
   constructor(path: string) {
     this.path = path;
     this.#descriptor = openSync(path, "r");
     this.#pinned = fstatSync(this.#descriptor, { bigint: true });
   }
 
-  /** Whether its path certainly no longer leads to it. The kernel caches an open directory, so no disk is read. */
+  /**
+   * Whether the path no longer refers to the pinned directory. Returns false if an error leaves that uncertain. The
+   * check doesn't read the disk, because the kernel caches an open directory.
+   */
   isGone(): boolean {
     assert(this.#isOpen, "only an open directory keeps its inode's number");
     try {

@@ -1,7 +1,7 @@
-// The place of an embedded member's sockets.
+// Locates the Unix sockets of an embedded member.
 //
-// They are in `run`, unless its path is too long for a socket, or its file system has none. Then they are in a temporary
-// directory, which the file `run/sockets` names.
+// The sockets are normally in the run directory, `DATA_DIR/run`. If that path is too long for a socket, or the file
+// system doesn't support sockets, they are in a temporary directory, whose path is stored in the file `run/sockets`.
 import { once } from "node:events";
 import {
   existsSync,
@@ -21,48 +21,57 @@ import { inheritOwnerNow } from "../../platform/files/index.ts";
 /** "client" serves etcd's API. Only a shared member has "control" (../protocol.ts). */
 export type SocketName = "client" | "control";
 
-/** Only a name, for messages. */
+/** The endpoint that messages show for an embedded member. It is never resolved or dialed. */
 export const EMBEDDED_ENDPOINT = "embedded:2379";
 
 const POINTER_FILE = "sockets";
-/** Leaves room for the rest of a socket's path. */
+/** Matches a temporary directory whose path has no special characters, and is short enough to contain a socket. */
 const USABLE_TMPDIR = /^\/[\w./+@-]{0,59}$/;
 
-/** `run`, unless the program has used that name itself. Throws a system error if `dir` doesn't exist. */
+/**
+ * Returns the run directory for the data directory `dir`. Its name is `run`, or `run.keelson` if the application uses
+ * `run` for its own files. Throws a system error if `dir` doesn't exist.
+ */
 export function runDirectoryOf(dir: string): string {
   const run = path.join(realpathSync(dir), "run");
   const other = `${run}.keelson`;
   return existsSync(other) || isForeign(run) ? other : run;
 }
 
+/** Whether the path `run` is taken by a file or directory that Keelson did not create. */
 function isForeign(run: string): boolean {
   const found = statSync(run, { throwIfNoEntry: false });
-  if (found === undefined || !found.isDirectory()) return found !== undefined;
-  const names = (found.mode & 0o077) === 0 ? [] : readdirSync(run);
+  if (found === undefined) return false;
+  if (!found.isDirectory()) return true;
+  // A member makes its run directory accessible only to the owner, and keeps its lock file there.
+  const isPrivate = (found.mode & 0o077) === 0;
+  if (isPrivate) return false;
+  const names = readdirSync(run);
   return names.length > 0 && !names.includes("lock.db");
 }
 
-/** An unused name in the temporary directory. */
+/** Returns a new random path in the system's temporary directory, without creating it. */
 export function newTemporaryPath(): string {
   const name = Buffer.from(crypto.getRandomValues(new Uint8Array(8))).toString("hex");
   return path.join(USABLE_TMPDIR.test(tmpdir()) ? tmpdir() : "/tmp", `keelson-${name}`);
 }
 
-/** The directory that has the sockets, or had them last. */
+/** Returns the directory that contains the sockets, or contained them when the member last ran. */
 export function socketDirectoryOf(run: string): string {
   try {
     const pointer = path.join(run, POINTER_FILE);
     const [inode, directory = ""] = readFileSync(pointer, "utf8").split("\n");
-    // The file of a copied directory names the original's sockets. After a reboot, any user can take a temporary name.
-    const isOwn =
-      inode === inodeOf(run) && [process.getuid?.(), statSync(pointer).uid].includes(lstatSync(directory).uid);
-    return isOwn ? directory : run;
+    // In a copy of a data directory, the pointer file still refers to the sockets of the original.
+    if (inode !== inodeOf(run)) return run;
+    // After a reboot, any user could have created a temporary directory with the recorded name.
+    const trustedUids = [process.getuid?.(), statSync(pointer).uid];
+    return trustedUids.includes(lstatSync(directory).uid) ? directory : run;
   } catch {
-    return run; // no file, or the directory that it names is gone
+    return run; // there is no pointer file, or the directory that it refers to is gone
   }
 }
 
-/** For the process that has locked `run`. Throws system errors. */
+/** Records that the sockets are in `directory`. The caller must hold the lock on `run`. Throws system errors. */
 export function recordSocketDirectory({ run, directory }: Record<"run" | "directory", string>): void {
   const pointer = path.join(run, POINTER_FILE);
   rmSync(pointer, { force: true });
@@ -75,12 +84,14 @@ export function socketIn(directory: string, name: SocketName): string {
   return path.join(directory, `${name}.sock`);
 }
 
-/** A socket of the member in the data directory `dir`. Throws a system error if that doesn't exist. */
+/**
+ * Returns the path of a socket of the member in the data directory `dir`. Throws a system error if `dir` is missing.
+ */
 export function socketOf(dir: string, name: SocketName): string {
   return socketIn(socketDirectoryOf(runDirectoryOf(dir)), name);
 }
 
-/** Like `net.connect`. Throws as `socketOf` does. */
+/** Connects to a socket of the member in the data directory `dir`. Throws a system error if `dir` is missing. */
 export function connectToMember(dir: string, name: SocketName): Socket {
   return connect({ path: socketOf(dir, name) });
 }

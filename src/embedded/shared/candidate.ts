@@ -1,4 +1,5 @@
-// A process that a program has started to be the shared member. The directory's lock picks one among all candidates.
+// A candidate is a process that an application has started to become the shared member (unrelated to Raft candidates).
+// Several applications may start one at the same time. The candidate that locks the directory wins, and the rest exit.
 import { messageOf } from "../../base/index.ts";
 import {
   decodeStderr,
@@ -13,9 +14,10 @@ import { spawnMember } from "../spawn.ts";
 
 export class Candidate {
   hasExited = false;
+  /** Why the process could not start, if it has reported a reason or could not be spawned. */
   refusal: Refusal | undefined;
 
-  /** `print` gets the lines that bypass the member's log, such as those of a crash. */
+  /** Starts the process. `print` receives the output that bypasses the member's log, such as a crash's stack trace. */
   constructor(launch: Launch, program: MemberProgram, print: (report: LogReport) => void) {
     const { stdout, stderr } = spawnMember(launch, program).on("error", (error) => {
       this.refusal = { type: "refused", code: "other", reason: messageOf(error) };
@@ -24,7 +26,7 @@ export class Candidate {
       this.refusal = refusal;
     };
     const printed = stderr && readLines(stderr, (line) => print(decodeStderr(line)));
-    // It isn't this program's child, so only its pipes show its exit.
+    // The member is detached, so there is no "exit" event for it. It has exited when both of its pipes have closed.
     void Promise.all([stdout && readMessages(stdout, refused), printed]).then(() => {
       this.hasExited = true;
     });

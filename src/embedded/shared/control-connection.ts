@@ -1,28 +1,31 @@
-// A program's connection to the control socket of a shared member.
+// An application's connection to the control socket of a shared member. ../protocol.ts defines the messages.
 import type { Socket } from "node:net";
 import { assert } from "../../base/index.ts";
 import { encode, type Greeting, type Report, type Request, readMessages } from "../protocol.ts";
 import { connectToMember, nameOf, ownIdentity } from "../run/index.ts";
 
-/** A member that reads a large store may be slow to answer. */
+/** The timeout for the greeting. It is long, because a member that is loading a large store may be slow to respond. */
 const GREETING_MS_MAX = 60_000;
 
-/** It doesn't keep the program alive. */
+/** The socket and the timer are unreferenced, so the connection doesn't keep the application alive. */
 export class ControlConnection {
-  /** Undefined: no member runs, or it was leaving, and has exited. Rejects if it is silent. */
+  /**
+   * Resolves with the member's greeting, or with undefined if the connection closes first because no member is running
+   * or the member was shutting down. Rejects after GREETING_MS_MAX.
+   */
   readonly greeting: Promise<Greeting | undefined>;
   readonly closed: Promise<void>;
-  /** Takes the reports that follow an "attach". */
+  /** The handler for the reports that the member sends after an "attach" request. */
   receive: (report: Report) => void = () => undefined;
   isGreeted = false;
   readonly #socket: Socket;
 
-  /** Throws a system error if `dir` doesn't exist. */
+  /** Connects to the member in the data directory `dir`. Throws a system error if `dir` doesn't exist. */
   constructor(dir: string) {
     const { promise, resolve, reject } = Promise.withResolvers<Greeting | undefined>();
     const silent = `the member that runs in ${dir} has not answered for ${GREETING_MS_MAX / 1000} s; resume or kill it`;
     this.#socket = connectToMember(dir, "control").unref();
-    // After a stall of this program, the socket is read first.
+    // If the event loop has stalled, setImmediate lets it read a greeting that has already arrived before timing out.
     const deadline = setTimeout(() => setImmediate(() => reject(new Error(silent))), GREETING_MS_MAX).unref();
     this.greeting = promise.finally(() => clearTimeout(deadline));
     const receive = (report: Report): void => {
@@ -37,7 +40,7 @@ export class ControlConnection {
     return !this.#socket.destroyed;
   }
 
-  /** Resolves when the connection has closed. */
+  /** Sends a request. The returned promise resolves only when the connection closes, not when the request is sent. */
   send(type: Request["type"]): Promise<void> {
     assert(this.isGreeted, "the member speaks first");
     const request = type === "attach" ? { type, process: nameOf(ownIdentity()) } : { type };

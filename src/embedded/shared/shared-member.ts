@@ -1,11 +1,13 @@
-// A member that belongs to its directory. Every program runs the same loop: attach to the member, or start a candidate.
+// An application's handle on a shared member, which serves all applications that open the same data directory. Every
+// application runs the same loop: attach to the running member, or else start a candidate, which is a process that
+// becomes the member if it gets the directory lock.
 //
-// Programs 1 and 2 are attached, and 3 has a newer package:
+// For example, applications 1 and 2 are attached, and application 3 arrives with a newer version of the package:
 //
-//   3        reads the version in the greeting, and asks for an upgrade
-//   member   notifies 1 and 2, answers the calls in flight, and exits. New calls wait in their clients
-//   3        starts its own member. 1 and 2 start none for a while, and attach to that
-//   member   is killed. All three start a candidate, each from the newest package that it has seen running
+//   - Application 3 sees the older version in the member's greeting, and requests an upgrade.
+//   - The member notifies 1 and 2, finishes the calls in flight, and exits. New calls wait in the clients.
+//   - Application 3 starts a new member. Applications 1 and 2 hold back their own candidates, and attach to it.
+//   - If that member is killed, all three start a candidate, each from the newest package that it has seen running.
 import { existsSync, statSync } from "node:fs";
 import path from "node:path";
 import { setTimeout as delay } from "node:timers/promises";
@@ -29,18 +31,27 @@ import { ControlConnection } from "./control-connection.ts";
 
 const POLL_MS = 10;
 const FAILED_STARTS_MAX = 3;
-/** The cause of a failed start may pass, as when the package is being installed. */
+/** The delay after a failed start. The cause may be temporary, such as a package installation in progress. */
 const RETRY_MS = 1000;
-/** How long a program leaves the next start to one with a newer package, or with the options of the last member. */
+/**
+ * How long an application delays its candidate, so that another application can start the member first: one with a
+ * newer package, or one with the same options as the previous member.
+ */
 const YIELD_MS = 3000;
-/** A candidate can lose to a process that hasn't opened its sockets yet, or to a private member that is exiting. */
+/**
+ * If a candidate finds the directory locked, a new one is started after `retryMs`. The retries continue for `privateMs`
+ * if the lock holder accepts clients (a private member, which may be exiting), and otherwise for `silentMs` (a process
+ * that hasn't opened its sockets yet).
+ */
 const IN_USE = { retryMs: 250, privateMs: 2000, silentMs: 10_000 };
 
-/** The end of one attempt. `problem`: the member didn't start. `isFinal`: its options are wrong. */
+/** The result of one attempt to find or start a member and stay attached to it. */
 interface Outcome {
+  /** Why the member failed to start. Undefined if there was no such failure. */
   readonly problem?: string;
+  /** True if retrying is unlikely to help, for example because the options are wrong. */
   readonly isFinal?: boolean;
-  /** How long this program starts no candidate. */
+  /** How long the next attempt waits before it starts a candidate. */
   readonly pauseMs?: number;
 }
 
@@ -49,15 +60,18 @@ export class SharedMember extends MemberProcess {
   readonly #supervised: Promise<void>;
   readonly #launch: Launch;
   #connection: ControlConnection | undefined;
-  /** Set once a member has started. Without it, a restart after a deletion would begin an empty database. */
+  /**
+   * The member's data, pinned once a member has started. It reveals a deletion, after which a restart would otherwise
+   * create an empty database.
+   */
   #data: PinnedDirectory | undefined;
-  /** The program of the last member that has started. */
+  /** The entry script and version of the last member that this application has seen running. */
   #lastProgram: MemberProgram | undefined;
   #version: string;
   #isStopOverdue = false;
   #stopped: Promise<void> | undefined;
 
-  /** Throws if the member's program is missing. */
+  /** Starts looking for the member in the background. Throws if the member's entry script is missing. */
   constructor(launch: Launch, fingerprint: Fingerprint) {
     super(launch);
     this.#version = ownProgram().version;
@@ -73,7 +87,8 @@ export class SharedMember extends MemberProcess {
 
   async #detach(drained: Promise<unknown> | undefined): Promise<void> {
     this.stopped();
-    const attached = this.#connection?.isGreeted ? this.#connection : undefined; // otherwise `#visit` leaves it
+    // If the greeting has not arrived yet, `#visit` sends the stop request when it does.
+    const attached = this.#connection?.isGreeted ? this.#connection : undefined;
     const deadline = setTimeout(() => {
       this.#isStopOverdue = true;
       this.#connection?.destroy();
@@ -84,28 +99,39 @@ export class SharedMember extends MemberProcess {
     clearTimeout(deadline);
   }
 
+  /** Keeps this application attached to a member, restarting the member as needed, until `stop` or a failure. */
   async #supervise(): Promise<void> {
-    for (let failures = 0, pauseMs = 0; !this.ended.aborted; ) {
+    let failures = 0;
+    let pauseMs = 0;
+    while (!this.ended.aborted) {
       const outcome = await this.#attempt(pauseMs).catch((error: unknown) => refusal(messageOf(error)));
       this.#connection?.destroy();
       const { problem, isFinal } = outcome;
-      failures = problem === undefined ? 0 : failures + 1;
-      pauseMs = outcome.pauseMs ?? (problem === undefined ? 0 : RETRY_MS);
-      if (problem === undefined || this.ended.aborted) continue;
-      if (isFinal && this.#data === undefined) this.fail(problem);
+      if (problem === undefined) {
+        failures = 0;
+        pauseMs = outcome.pauseMs ?? 0;
+        continue;
+      }
+      if (this.ended.aborted) return;
+      failures++;
+      pauseMs = outcome.pauseMs ?? RETRY_MS;
+      const isFirstStart = this.#data === undefined;
+      if (isFinal && isFirstStart) this.fail(problem);
       else if (failures >= FAILED_STARTS_MAX) this.fail(`${problem} (${failures} starts have failed)`);
     }
   }
 
-  /** Finds or starts one member, and resolves when this program's connection to it has ended. */
+  /** Finds or starts one member. Resolves when the connection to that member has closed, or its start has failed. */
   async #attempt(pauseMs: number): Promise<Outcome> {
     const firstStartMs = performance.now() + pauseMs;
     let startMs = firstStartMs;
     let candidate: Candidate | undefined;
     for (; ; await delay(POLL_MS, undefined, { ref: false })) {
       if (this.#data?.isGone()) this.receive({ type: "failed", problem: lostDirectory(this.dir) });
-      // A member that this program has started would otherwise outlast its `stop`.
-      if (this.ended.aborted && (candidate?.hasExited !== false || this.#isStopOverdue)) return {};
+      // After `stop`, keep polling until a running candidate can be told to stop too. Otherwise it would be left
+      // behind.
+      const isCandidateRunning = candidate !== undefined && !candidate.hasExited;
+      if (this.ended.aborted && (!isCandidateRunning || this.#isStopOverdue)) return {};
       const outcome = await this.#visit();
       if (outcome !== undefined)
         return candidate?.refusal?.type === "refused" ? this.#refusedBy(candidate.refusal) : outcome;
@@ -113,16 +139,23 @@ export class SharedMember extends MemberProcess {
         const refused = candidate.refusal;
         if (refused === undefined) return { problem: this.exited("exited during its start") };
         const waitMs = (await hasRunningMember(this.dir)) ? IN_USE.privateMs : IN_USE.silentMs;
-        if (refused.type === "refused" || performance.now() > firstStartMs + waitMs)
-          return (await this.#visit()) ?? this.#refusedBy(refused);
+        if (refused.type === "refused" || performance.now() > firstStartMs + waitMs) {
+          // Before giving up, check whether another application has started a member in the meantime.
+          const lastOutcome = await this.#visit();
+          return lastOutcome ?? this.#refusedBy(refused);
+        }
         candidate = undefined;
         startMs = performance.now() + IN_USE.retryMs;
       }
-      if (performance.now() >= startMs && !this.ended.aborted) candidate ??= this.#startCandidate();
+      if (candidate === undefined && performance.now() >= startMs && !this.ended.aborted)
+        candidate = this.#startCandidate();
     }
   }
 
-  /** Undefined if no member greets. */
+  /**
+   * Connects to the control socket, and responds to the greeting. If that means attaching, resolves only when the
+   * connection closes. Resolves with undefined if no member sends a greeting.
+   */
   async #visit(): Promise<Outcome | undefined> {
     if (this.#isStopOverdue || !existsSync(this.dir)) return undefined;
     assert(this.#connection?.isOpen !== true, "a program has one connection: a second would keep the member running");
@@ -130,6 +163,7 @@ export class SharedMember extends MemberProcess {
     this.#connection = connection;
     const greeting = await connection.greeting;
     if (greeting === undefined) return undefined;
+    // Attach before stopping, because a member to which no application has ever attached doesn't exit on "stop".
     if (this.ended.aborted) return Promise.all([connection.send("attach"), connection.send("stop")]).then(() => ({}));
     const answer = answerTo(greeting, { ...this.#fingerprint, version: this.#version });
     if (answer === "attach") return await this.#attach(connection, greeting);
@@ -139,10 +173,11 @@ export class SharedMember extends MemberProcess {
       );
     this.#noteProgram(greeting);
     await connection.send(answer);
-    await delay(POLL_MS); // another program may keep the member running
+    await delay(POLL_MS); // avoids a busy loop if another application keeps the member running
     return {};
   }
 
+  /** Attaches to the member, and handles its reports until the connection closes. */
   async #attach(connection: ControlConnection, greeting: Greeting): Promise<Outcome> {
     const hasOwnOptions = isSameFingerprint(greeting.fingerprint, this.#fingerprint);
     if (!hasOwnOptions)
@@ -163,13 +198,16 @@ export class SharedMember extends MemberProcess {
       }
       this.receive(report);
       if (report.type === "listening" && !hasStarted) this.#started(greeting);
-      hasStarted ||= this.#launch.isAlone ? report.type === "ready" && report.isReady : report.type === "listening";
+      const isReady = report.type === "ready" && report.isReady;
+      const completesStart = this.#launch.isAlone ? isReady : report.type === "listening";
+      if (completesStart) hasStarted = true;
     };
-    await connection.send("attach");
+    await connection.send("attach"); // resolves when the connection closes
     const exit = this.exited(hasStarted ? "has exited" : "exited during its start");
-    if (outcome === undefined && hasStarted && !this.ended.aborted)
-      console.error(`keelson: restarting the embedded member, which ${exit}`);
-    return outcome ?? (hasStarted ? restart : { problem: exit });
+    if (outcome !== undefined) return outcome;
+    if (!hasStarted) return { problem: exit };
+    if (!this.ended.aborted) console.error(`keelson: restarting the embedded member, which ${exit}`);
+    return restart;
   }
 
   #refusedBy(report: Refusal): Outcome {
@@ -185,7 +223,10 @@ export class SharedMember extends MemberProcess {
     }
   }
 
-  /** A script that runs as root must not start a file that another user's process has named. */
+  /**
+   * Remembers the member's entry script for restarts, but only if this user owns the run directory. Otherwise an
+   * application that runs as root could be made to execute a file chosen by another user's process.
+   */
   #noteProgram({ program }: Greeting): void {
     if (statSync(runDirectoryOf(this.dir)).uid === process.getuid?.()) this.#lastProgram = program;
   }
@@ -195,7 +236,7 @@ export class SharedMember extends MemberProcess {
     const last = this.#lastProgram;
     const program = last !== undefined && isNewer(last, own) && existsSync(last.file) ? last : own;
     this.#version = own.version;
-    const restart = this.#data && { isRestart: true, restoreFrom: undefined };
+    const restart = this.#data === undefined ? {} : { isRestart: true, restoreFrom: undefined };
     const launch = { ...this.#launch, dir: this.dir, starter: ownIdentity(), ...restart };
     return new Candidate(launch, program, (report) => this.print(report));
   }
