@@ -61,9 +61,9 @@ export interface MemberStorage extends ReplicaStorage {
   /** Durably records that the cluster has removed this member. */
   markRemoved(): void;
   /** Durably records that this member's data is corrupt or rolled back, so it must be replaced and never vote again. */
-  markUnfit?(unfitness: Unfitness): void;
+  markUnfit(unfitness: Unfitness): void;
   /** Durably records that this member's committed log has diverged (forked) from a leader's log. */
-  markForked?(): void;
+  markForked(): void;
 }
 
 /**
@@ -138,7 +138,7 @@ export interface PeerLinks {
    * Checks whether another cluster lists this member and takes precedence (db/join/rival.ts). If so, resolves with an
    * explanation, and the member must not report itself as ready.
    */
-  conflict?(): Promise<string | undefined>;
+  conflict(): Promise<string | undefined>;
 }
 
 /** The network between members. */
@@ -152,9 +152,9 @@ export interface MemberPeers extends PeerLinks {
   /** Requests the state hashes of the other members. Omits those that don't respond or run the first release. */
   askForHashes(): Promise<ReadonlyMap<MemberId, readonly StateHash[]>>;
   /** Queries the other members, and returns those that report that their committed log has diverged. */
-  askForForked?(): Promise<readonly MemberId[]>;
+  askForForked(): Promise<readonly MemberId[]>;
   /** Tells a corrupt or rolled-back member that it must be replaced. Resolves on a response or a timeout. */
-  notifyUnfit?(member: MemberId, unfitness: Unfitness): Promise<void>;
+  notifyUnfit(member: MemberId, unfitness: Unfitness): Promise<void>;
   close(): void;
 }
 

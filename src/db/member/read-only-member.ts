@@ -24,7 +24,11 @@ interface ReadOnlyHost extends Pick<MemberHost, "clock" | "api"> {
     };
 }
 
-const NO_PEERS: PeerLinks = { activeForMs: () => undefined, askToTransfer: () => Promise.resolve("not-leader") };
+const NO_PEERS: PeerLinks = {
+  activeForMs: () => undefined,
+  askToTransfer: () => Promise.resolve("not-leader"),
+  conflict: () => Promise.resolve(undefined),
+};
 
 /**
  * Replays the log, and starts serving reads. Linearizable reads are available only if this member is the only voter,

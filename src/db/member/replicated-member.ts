@@ -239,7 +239,7 @@ export class ReplicatedMember implements Member {
 
   /** See PeerLinks.conflict. */
   async conflict(): Promise<string | undefined> {
-    return await this.peers.conflict?.();
+    return await this.peers.conflict();
   }
 
   status(): MemberStatus {

@@ -231,7 +231,7 @@ function peerListener(
       if (replica.hasForked) return undefined;
       const fault = loop.handle((now) => replica.receive(message, now));
       if (fault === undefined) availability.received(message);
-      if (replica.hasForked) termination.unfit(() => storage.markForked?.());
+      if (replica.hasForked) termination.unfit(() => storage.markForked());
       return fault;
     },
     connected: (peer, version) => void loop.handle((now) => replica.peerConnected(peer, version, now)),
@@ -249,7 +249,7 @@ function peerListener(
         .alarms()
         .some(({ type, memberId }) => type === "corrupt" && memberId === storage.memberId);
       if (unfitness === "corrupt" && !hasOwnAlarm) return;
-      termination.unfit(() => storage.markUnfit?.(unfitness));
+      termination.unfit(() => storage.markUnfit(unfitness));
     },
     admit: (request) => admitNewcomer(member, request, { ...parts, epoch: storage.epoch, drawId, signal }),
     transferLeadership: (target) => loop.handle((now) => replica.transferLeadership(target, now)),

@@ -89,7 +89,7 @@ const BUGS: readonly Pick<PlantedBug, "name" | "kind" | "does" | "patches">[] = 
     name: "fork-forgotten-at-restart",
     kind: "S",
     does: "a member whose log has forked starts like any other",
-    patches: [{ file: "src/db/member/start-member.ts", find: "storage.markForked?.()", replace: "undefined" }],
+    patches: [{ file: "src/db/member/start-member.ts", find: "storage.markForked()", replace: "undefined" }],
   },
   {
     name: "late-volume-not-noticed",

@@ -23,7 +23,11 @@ test("defragmenting waits for a long command and its commit, instead of doing th
       replica,
       clock: systemClock,
       engines: { sizes: () => ({ bytesOnDisk: 0, bytesInUse: 0 }), defragment: () => Promise.resolve() },
-      peers: { activeForMs: () => undefined, askToTransfer: () => Promise.resolve("not-leader") },
+      peers: {
+        activeForMs: () => undefined,
+        askToTransfer: () => Promise.resolve("not-leader"),
+        conflict: () => Promise.resolve(undefined),
+      },
       loop: {
         isEnded: false,
         // The first event is the read index, the second the flush.

@@ -62,6 +62,9 @@ export class MemberDisk {
       markRemoved: () => {
         this.#isRemoved = true;
       },
+      // Only the server's startup reads these marks, and this host doesn't run it. src/lab/join covers them.
+      markUnfit() {},
+      markForked() {},
       [Symbol.dispose]: () => flushing.cancel(),
     };
   }

@@ -42,6 +42,10 @@ export class MemoryNetwork {
       askToTransfer: async ({ leader, target }) => linked(leader)?.listener.transferLeadership(target) ?? "not-leader",
       askForHashes: async () =>
         new Map([...links.keys()].map((peer) => [peer, linked(peer)?.listener.replica.stateHashes() ?? []])),
+      // This network has only one cluster, and doesn't model the replacement of members.
+      conflict: async () => undefined,
+      askForForked: async () => [],
+      notifyUnfit: async () => undefined,
       close: () => {
         if (this.#nodes.get(id)?.links !== links) return;
         this.#unlink(id);

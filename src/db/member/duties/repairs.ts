@@ -43,8 +43,8 @@ export async function repairCluster(member: ReplicatedMember, parts: RepairParts
     let repair = nextRepair(health, policy);
     // Querying every peer is expensive, so do it only to handle a CORRUPT alarm or to confirm a removal.
     if (isCorrupt || repair?.type === "remove") {
-      const forked = await peers.askForForked?.();
-      const hasForkedMember = health.forked.length > 0 || (forked ?? []).length > 0;
+      const forked = await peers.askForForked();
+      const hasForkedMember = health.forked.length > 0 || forked.length > 0;
       const mustCompare = isCorrupt && !signal.aborted && (isAuto || hasForkedMember);
       const agreeing = mustCompare ? await agreeingMembers(member, peers, signal) : undefined;
       repair = nextRepair(clusterHealth(member, peers, { agreeing, forked }), policy);
@@ -59,7 +59,7 @@ async function perform(repair: Repair, member: ReplicatedMember, parts: RepairPa
   const { config, peers, log, observer } = parts;
   switch (repair.type) {
     case "notify":
-      return await peers.notifyUnfit?.(repair.id, repair.unfitness);
+      return await peers.notifyUnfit(repair.id, repair.unfitness);
     case "hand-over":
       return await member.cluster.moveLeader(repair.to);
     case "disarm":

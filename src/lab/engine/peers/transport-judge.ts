@@ -102,9 +102,9 @@ export class TransportJudge {
       activeForMs: (member) => peers.activeForMs(member),
       askToTransfer: (transfer) => peers.askToTransfer(transfer),
       askForHashes: () => peers.askForHashes(),
-      askForForked: async () => (await peers.askForForked?.()) ?? [],
-      conflict: async () => await peers.conflict?.(),
-      notifyUnfit: async (member, unfitness) => await peers.notifyUnfit?.(member, unfitness),
+      askForForked: async () => await peers.askForForked(),
+      conflict: async () => await peers.conflict(),
+      notifyUnfit: async (member, unfitness) => await peers.notifyUnfit(member, unfitness),
     };
   }
 
