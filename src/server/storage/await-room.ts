@@ -1,4 +1,4 @@
-// The wait of a read-only member for room on its disks.
+// Lets a read-only member wait until its disks have free space again.
 
 import { fsync } from "node:fs";
 import { open, rm, writeFile } from "node:fs/promises";
@@ -13,10 +13,10 @@ const MIB = 1024 * 1024;
 const LOOK_MS = 1000;
 const PROBE_MS = 5000;
 
-/** Resolves with true when each of the directories has room, and with false when `signal` aborts. */
+/** Resolves with true when every directory has ROOM_MIB free, and with false when `signal` aborts. */
 export async function awaitRoom(directories: readonly string[], clock: Clock, signal: AbortSignal): Promise<boolean> {
-  // The file system doesn't show a user's quota or `ulimit -f`; only a write does. But a write is the last resort: on a
-  // shared disk it takes the room of the members that have just resumed.
+  // The reported free space doesn't reflect a user quota or `ulimit -f`, which only a test write can detect. That is a
+  // last resort, because on a shared disk it takes space from members that have just resumed.
   const isLimitHidden = directories.every(showsRoom);
   for (;;) {
     await sleep(clock, isLimitHidden ? PROBE_MS : LOOK_MS, signal);
@@ -44,7 +44,7 @@ async function acceptWrites(directories: readonly string[]): Promise<boolean> {
   }
 }
 
-/** The file loses its name before it is filled, so that a crash leaves no large file behind. */
+/** Writes a test file. The file is unlinked before it is filled, so that a crash leaves no large file behind. */
 async function writeProbe(file: string): Promise<void> {
   await using probe = await open(file, "w", 0o600);
   await rm(file);

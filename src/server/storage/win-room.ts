@@ -1,5 +1,5 @@
-// The room that a stopped member can win on its full disk without losing data: the pages of a commit that failed, the
-// spare segment of its log, and the entries that its store already has.
+// Reclaims space on the nearly full disk of a stopped member, without losing data. It frees the pages of a failed
+// commit, the spare log segment, and the log entries that the store already contains.
 import { randomBytes } from "node:crypto";
 import { existsSync, globSync, rmSync, truncateSync } from "node:fs";
 import path from "node:path";
@@ -15,14 +15,16 @@ import { readStores } from "./read-only-files.ts";
 import { ROOM_MIB } from "./room.ts";
 
 const MIB = 1024 * 1024;
+/** The free space that a full-size log segment needs. */
 const SEGMENT_ROOM_BYTES = 17 * MIB;
 const TIGHT_SEGMENT_BYTES = 64 * 1024;
 /** An entry usually takes at most this multiple of its bytes in the store. */
 const STORED_FACTOR = 1.5;
 
 /**
- * Does nothing unless the disk is short of room. False: the store still can't take the rest of the log, so the member
- * would fail. Errors of the files are left for the start to report.
+ * Reclaims disk space if less than ROOM_MIB is free. Returns false if the store still has no space for the unapplied
+ * log entries, so that a normal startup would fail. After a file error it returns true, and leaves the error for the
+ * startup to report.
  */
 export async function winRoom(layout: DataLayout, log: Pick<EventLog, "warn">): Promise<boolean> {
   if (!existsSync(layout.store) || freeBytes(layout.store) >= ROOM_MIB * MIB) return true;
@@ -44,7 +46,7 @@ export async function winRoom(layout: DataLayout, log: Pick<EventLog, "warn">): 
   }
 }
 
-/** Returns the free bytes that the store needs for the entries that it lacks. */
+/** Deletes temporary files, and trims the store and the log. Returns the free bytes that the unapplied entries need. */
 async function trim(layout: DataLayout, identity: MemberIdentity, resources: AsyncDisposableStack): Promise<number> {
   for (const file of globSync("*.new", { cwd: layout.wal })) rmSync(path.join(layout.wal, file));
   for (const file of globSync("*/*.mdb.new", { cwd: layout.store })) rmSync(path.join(layout.store, file));
