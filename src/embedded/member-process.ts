@@ -60,7 +60,7 @@ export abstract class MemberProcess {
     if (this.ended.aborted) return;
     if ("reason" in report) this.fail(this.problemOf(report));
     if (report.type === "failed") this.fail(this.exited(report.problem));
-    if (report.type === "listening" && !this.#hasListened) this.#listens();
+    if (report.type === "listening" && !this.#hasListened) this.#onListening();
     if (report.type === "ready") this.#isReady = report.isReady;
     this.#changes.emit("change");
   }
@@ -109,7 +109,7 @@ export abstract class MemberProcess {
     this.#end(new Error("the embedded member was stopped"));
   }
 
-  #listens(): void {
+  #onListening(): void {
     try {
       this.dir = realpathSync(this.dir);
       this.#hasListened = true;

@@ -43,8 +43,11 @@ export interface OpenOptions<Path = string> {
 
 type Flags = Record<string, string>;
 
-const WORD = rule("a string that is not empty", (value) => typeof value === "string" && value !== "");
-const PATH = rule("a string that is not empty, or a file: URL", (value) => WORD.accepts(value) || isFileUrl(value));
+const NON_EMPTY_STRING = rule("a string that is not empty", (value) => typeof value === "string" && value !== "");
+const PATH = rule(
+  "a string that is not empty, or a file: URL",
+  (value) => NON_EMPTY_STRING.accepts(value) || isFileUrl(value),
+);
 const RECORD = rule("a plain object", (value) => Object.prototype.toString.call(value) === "[object Object]");
 const FLAG_VALUE = rule("a string", (value) => ["string", "number", "bigint", "boolean"].includes(typeof value));
 const RULES: OptionRules<OpenOptions> = {
@@ -52,9 +55,9 @@ const RULES: OptionRules<OpenOptions> = {
   shared: is.plainFlag,
   releaseOnExit: is.plainFlag,
   restoreFrom: PATH,
-  name: WORD,
+  name: NON_EMPTY_STRING,
   cluster: RECORD,
-  secret: WORD,
+  secret: NON_EMPTY_STRING,
   tls: RECORD,
   flags: RECORD,
   heapMb: rule("a whole number of at least 64", (value) => is.integer.accepts(value) && Number(value) >= 64),
@@ -229,7 +232,7 @@ function clusterFlags({ name, cluster, tls }: OpenOptions, given: Flags): Flags 
 function urlOf(member: string, address: string, isSecure: boolean): string {
   if (!/^[^\s,=]+$/.test(member))
     throw invalid(`the name ${JSON.stringify(member)} in cluster must be one word, without "," and "="`);
-  checkValue("open", `cluster.${member}`, address, WORD);
+  checkValue("open", `cluster.${member}`, address, NON_EMPTY_STRING);
   if (isSecure && /^http:/i.test(address)) throw invalid(`cluster.${member} begins with http://, but tls is set`);
   return `${isSecure || /^https:/i.test(address) ? "https" : "http"}://${addressOf(address)}`;
 }

@@ -9,7 +9,7 @@ import type { Launch, MemberProgram } from "./protocol.ts";
  * Environment variables that the member must not inherit from the application. They configure things such as a debugger
  * port, a module loader, a different etcd member, or systemd's notification socket.
  */
-const OWNERS_VARIABLE = /^((NODE|BUN)_OPTIONS|BUN_INSPECT.*|NOTIFY_SOCKET|WATCH_REPORT_DEPENDENCIES|ETCD_.*)$/;
+const EXCLUDED_VARIABLE = /^((NODE|BUN)_OPTIONS|BUN_INSPECT.*|NOTIFY_SOCKET|WATCH_REPORT_DEPENDENCIES|ETCD_.*)$/;
 /** The parts of NODE_OPTIONS that the member does inherit, because Yarn Plug'n'Play needs them to resolve packages. */
 const YARN_OPTION = /--(require|experimental-loader|loader)[ =]("[^"]*\/\.pnp\.[\w.]+"|\S*\/\.pnp\.[\w.]+)/g;
 
@@ -44,11 +44,11 @@ export function spawnMember(launch: Launch, { file, nodeOptions }: MemberProgram
   assert(!launch.isRestart || launch.restoreFrom === undefined, "a restart never goes back to a backup");
   const heap = launch.heapMb === undefined ? [] : [`--max-old-space-size=${launch.heapMb}`];
   // The member ignores the --data-dir argument. It is there to identify the process in the output of `ps`.
-  const words = ["--max-semi-space-size=16", ...heap, file, `--data-dir=${launch.dir}`];
+  const args = ["--max-semi-space-size=16", ...heap, file, `--data-dir=${launch.dir}`];
   const env = environment();
   if (nodeOptions !== "") env["NODE_OPTIONS"] = nodeOptions;
   // `detached` gives the member its own process group, so that Ctrl-C and Ctrl-Z reach only the application.
-  const child = spawn(process.execPath, launch.shared ? [fileOf("detach"), ...words] : words, {
+  const child = spawn(process.execPath, launch.shared ? [fileOf("detach"), ...args] : args, {
     detached: true,
     env,
     stdio: launch.shared ? "pipe" : ["pipe", "pipe", "pipe", "ipc"],
@@ -80,11 +80,11 @@ function fileOf(name: keyof typeof FILES): string {
   );
 }
 
-/** Returns the application's environment without OWNERS_VARIABLE, plus the allocator defaults that bin/keelson sets. */
+/** Returns the application's environment without EXCLUDED_VARIABLE, plus the allocator defaults of bin/keelson. */
 function environment(): NodeJS.ProcessEnv {
   return {
     MALLOC_ARENA_MAX: "1",
     MIMALLOC_ARENA_RESERVE: "0",
-    ...Object.fromEntries(Object.entries(process.env).filter(([name]) => !OWNERS_VARIABLE.test(name))),
+    ...Object.fromEntries(Object.entries(process.env).filter(([name]) => !EXCLUDED_VARIABLE.test(name))),
   };
 }

@@ -10,7 +10,7 @@ import { dataLayout, lockData, readIdentity } from "./identity/index.ts";
 import type { MemberServer, StartOptions } from "./member-server.ts";
 import { memoryBudget } from "./process/memory-limit.ts";
 import { notifyServiceManager } from "./process/service-manager.ts";
-import { awaitRoom } from "./storage/await-room.ts";
+import { awaitFreeSpace } from "./storage/await-room.ts";
 import { readLog, readNotes, readStores } from "./storage/read-only-files.ts";
 import { ROOM_MIB } from "./storage/room.ts";
 
@@ -54,7 +54,7 @@ export async function startReadOnlyServer(config: ServerConfig, options: StartOp
     const stopping = new AbortController();
     return {
       exited: running.exited,
-      hasRoom: awaitRoom([layout.wal, layout.store], systemClock, stopping.signal).then((hasRoom) => {
+      hasRoom: awaitFreeSpace([layout.wal, layout.store], systemClock, stopping.signal).then((hasRoom) => {
         if (!hasRoom) return undefined;
         log.warn({ dataDir: config.dataDir }, "the disk has room again; starting normally");
         options.repairs.count("disk-freed");

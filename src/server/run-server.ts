@@ -15,7 +15,7 @@ import { configureV8 } from "./process/v8-settings.ts";
 import { startReadOnlyServer } from "./read-only-server.ts";
 import { runAndRejoin } from "./start/index.ts";
 import { isDiskFull, requireStorageEngine, startError } from "./storage/errors.ts";
-import { winRoom } from "./storage/win-room.ts";
+import { reclaimDiskSpace } from "./storage/win-room.ts";
 
 export interface RunOptions {
   /** Ignored settings, for the log. */
@@ -63,7 +63,7 @@ export async function runServer(
 }
 
 async function startOwnServer(config: ServerConfig, options: StartOptions): Promise<MemberServer> {
-  const hasRoom = config.compactionUnderPressure === "off" || (await winRoom(dataLayout(config), options.log));
+  const hasRoom = config.compactionUnderPressure === "off" || (await reclaimDiskSpace(dataLayout(config), options.log));
   return await startOrRead(config, options, { hasRoom });
 }
 
@@ -75,7 +75,7 @@ async function startOwnServer(config: ServerConfig, options: StartOptions): Prom
 async function startEmbeddedServer(config: ServerConfig, options: StartOptions): Promise<MemberServer> {
   const layout = dataLayout(config);
   await awaitUnlocked(layout, { waitMs: PREDECESSOR_MS });
-  const hasRoom = await winRoom(layout, options.log);
+  const hasRoom = await reclaimDiskSpace(layout, options.log);
   return await (config.isAlone ? startOrRead(config, options, { hasRoom }) : startServer(config, options));
 }
 

@@ -17,7 +17,7 @@ interface AdmissionParts {
   readonly epoch: bigint | undefined;
   readonly log: EventLog;
   /** Generates a random member id. */
-  readonly drawId: () => bigint;
+  readonly randomId: () => bigint;
   /** Aborts when the member stops. */
   readonly signal: AbortSignal;
 }
@@ -30,11 +30,11 @@ interface AdmissionParts {
 export async function admitNewcomer(
   member: ReplicatedMember,
   request: JoinRequest,
-  { config: { clusterSize }, clock, deadMembers, peers, epoch, log, drawId, signal }: AdmissionParts,
+  { config: { clusterSize }, clock, deadMembers, peers, epoch, log, randomId, signal }: AdmissionParts,
 ): Promise<JoinOutcome> {
   const { clusterId, replica, memberId } = member;
   const isConnected = (id: bigint): boolean => id === memberId || peers.activeForMs(id) !== undefined;
-  const note = (id: bigint, message: string): void =>
+  const logStep = (id: bigint, message: string): void =>
     log.info({ member: idText(id), name: request.name, peerUrls: request.peerUrls }, message);
   try {
     // A member that still has data under a listed id would lose that data by rejoining, so the decision needs to know
@@ -46,15 +46,16 @@ export async function admitNewcomer(
     for (;;) {
       const health = clusterHealth(member, peers, { agreeing });
       const isFull = isAtSize(health, { clusterSize, dead: deadMembers.observe(health, clock.now()) });
-      const step = nextJoinStep(request, { clusterId, epoch, replica, isConnected, health, isFull, newId: drawId() });
+      const step = nextJoinStep(request, { clusterId, epoch, replica, isConnected, health, isFull, newId: randomId() });
       if (step.type === "refused") return step;
       await member.execute(step.command);
-      if (step.command.type === "member-remove") note(step.command.id, "removed the former id of a member that joins");
+      if (step.command.type === "member-remove")
+        logStep(step.command.id, "removed the former id of a member that joins");
       if (step.command.type === "member-add" && isFull && !request.isLearner)
         warning = `the cluster has more voters than --cluster-size ${clusterSize} once ${request.name} has caught up; stop one member, or raise that flag`;
       if (step.admits === undefined) continue; // only the last step names the admitted id
       if (warning !== undefined) log.warn(warning);
-      note(step.admits, "admitted a member");
+      logStep(step.admits, "admitted a member");
       return { type: "admitted", id: step.admits, members: replica.members(), warning };
     }
   } catch (error) {

@@ -8,7 +8,7 @@ import type { ReplicatedMember } from "./replicated-member.ts";
 type Leader = Pick<ReplicatedMember, "memberId" | "replica">;
 
 /** What the leader has learned by asking its peers. */
-interface Answers {
+interface PeerFindings {
   /** The members whose state hashes match the leader's (see `agreeingMembers`). Default: only the leader. */
   readonly agreeing?: readonly MemberId[] | undefined;
   /** The members that report that their committed log has diverged (see MemberPeers.askForForked). */
@@ -18,7 +18,7 @@ interface Answers {
 export function clusterHealth(
   { memberId, replica }: Leader,
   peers: Pick<PeerLinks, "activeForMs">,
-  { agreeing = [memberId], forked = [] }: Answers = {},
+  { agreeing = [memberId], forked = [] }: PeerFindings = {},
 ): ClusterHealth {
   const listed = replica.members();
   const members = listed.map(({ id }) => id);

@@ -82,10 +82,10 @@ export class ClusterRequests {
         : await peers.askToTransfer({ leader: current, target });
     if (started === "not-leader") throw notLeader();
     if (started !== "started") throw badTransferee();
-    await this.leads(target, settings.electionTimeoutMs);
+    await this.waitForLeader(target, settings.electionTimeoutMs);
   }
 
-  private leads(target: bigint, timeoutMs: number): Promise<void> {
+  private waitForLeader(target: bigint, timeoutMs: number): Promise<void> {
     const { leader, clock } = this.parts;
     return new Promise((resolve, reject) => {
       const done = (settle: () => void): void => {

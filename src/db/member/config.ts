@@ -98,7 +98,7 @@ export function replicaOptions(
 ): ReplicaOptions {
   // A disk that was restored from an old snapshot could help elect a leader that lacks acknowledged writes, so the
   // first election waits for all voters. A new cluster cannot have such a disk.
-  const distrustsVolumes = config.initialClusterState === "auto" && !isFirstStart;
+  const waitsForAllVoters = config.initialClusterState === "auto" && !isFirstStart;
   const { quotaBytes, snapshotCount, learnersMax, strictReconfigCheck } = config;
   const { storeBytes, writeBytes } = config.memory;
   const commandBytesMax = config.requestBytesMax + COMMAND_OVERHEAD_BYTES;
@@ -110,7 +110,7 @@ export function replicaOptions(
       heartbeatTicks: 1,
       transport: "stream",
       electionTimeoutTicks: electionTicksOf(config),
-      unanimousStartTicks: distrustsVolumes ? unanimousStartTicksOf(config) : 0,
+      unanimousStartTicks: waitsForAllVoters ? unanimousStartTicksOf(config) : 0,
       commandBytesMax,
     },
     incarnation: random.uint32(),

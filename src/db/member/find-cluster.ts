@@ -21,7 +21,7 @@ import { sleep } from "./sleep.ts";
 const REFUSED_PAUSE_MS = 300;
 
 /** The I/O that discovery needs. If any of these methods throws, `findCluster` rejects with that error. */
-interface SearchPorts {
+interface DiscoveryPorts {
   readonly clock: Clock;
   /** Requests a peer's state. Resolves with undefined on a timeout. */
   ask(peer: Peer): Promise<PeerReport | undefined>;
@@ -57,13 +57,13 @@ export interface FoundPlace {
 }
 
 /**
- * Polls the peers, without a time limit, until the member has a new identity or may resume with its old one. `drawnId`
+ * Polls the peers, without a time limit, until the member has a new identity or may resume with its old one. `chosenId`
  * is the random id that the member has chosen for the case that a new cluster is bootstrapped.
  */
 export async function findCluster(
   newcomer: Newcomer,
-  drawnId: MemberId,
-  ports: SearchPorts,
+  chosenId: MemberId,
+  ports: DiscoveryPorts,
 ): Promise<FoundPlace | Resumption> {
   const { clock } = ports;
   for (; ; await sleep(clock, ROUND_INTERVAL_MS)) {
@@ -78,11 +78,11 @@ export async function findCluster(
         return decision;
       case "begin": {
         const { clusterId, epoch, firstMembers, isLate } = decision;
-        return { how: isLate ? "late" : "begin", clusterId, epoch, memberId: drawnId, firstMembers, foundMembers: [] };
+        return { how: isLate ? "late" : "begin", clusterId, epoch, memberId: chosenId, firstMembers, foundMembers: [] };
       }
       case "catch-up": {
         const { clusterId, epoch, members: foundMembers } = decision;
-        return { how: "late", clusterId, epoch, memberId: drawnId, firstMembers: [], foundMembers };
+        return { how: "late", clusterId, epoch, memberId: chosenId, firstMembers: [], foundMembers };
       }
       case "join": {
         const { leader, request, mustLeave } = decision;

@@ -6,7 +6,7 @@ import { createHash } from "node:crypto";
  * member that is added to a running cluster, the hash also covers the Unix time of the addition.
  */
 export function deriveMemberId(peerUrls: readonly string[], token: string, addedAtSeconds?: number): bigint {
-  return firstBytes(peerUrls.toSorted().join("") + token + (addedAtSeconds ?? ""));
+  return sha1Prefix(peerUrls.toSorted().join("") + token + (addedAtSeconds ?? ""));
 }
 
 /**
@@ -19,7 +19,7 @@ export function deriveClusterId(memberIds: readonly bigint[], backup = ""): bigi
   const bytes = Buffer.alloc(memberIds.length * 8);
   const sorted = memberIds.toSorted((a, b) => (a < b ? -1 : 1));
   for (const [at, id] of sorted.entries()) bytes.writeBigUInt64BE(id, at * 8);
-  return firstBytes(Buffer.concat([bytes, Buffer.from(backup, "hex")]));
+  return sha1Prefix(Buffer.concat([bytes, Buffer.from(backup, "hex")]));
 }
 
 /** Formats an id as etcd does: lower-case hexadecimal without leading zeros. Raft node ids have the same format. */
@@ -27,6 +27,6 @@ export function idText(id: bigint): string {
   return id.toString(16);
 }
 
-function firstBytes(content: string | Buffer): bigint {
+function sha1Prefix(content: string | Buffer): bigint {
   return createHash("sha1").update(content).digest().readBigUInt64BE(0);
 }

@@ -89,14 +89,14 @@ export class ReplicaLoop {
    * Runs `event`, which calls into the replica, and schedules a turn for its effects. Returns the result of `event`, or
    * undefined if the loop has ended. An exception from `event` is fatal: it ends the loop, and goes to `ports.fail`.
    */
-  handle<Answer>(event: (now: number) => Answer): Answer | undefined {
+  handle<Result>(event: (now: number) => Result): Result | undefined {
     if (this.ended) return undefined;
     try {
       const now = this.clock.now();
-      const answer = event(now);
+      const result = event(now);
       this.schedule();
-      this.noteTime(now);
-      return answer;
+      this.reportIfSlow(now);
+      return result;
     } catch (error) {
       this.fail(error);
       return undefined;
@@ -133,15 +133,15 @@ export class ReplicaLoop {
     try {
       const now = this.clock.now();
       this.driver.turn();
-      this.planReads(now);
-      this.noteTime(now);
+      this.scheduleReads(now);
+      this.reportIfSlow(now);
     } catch (error) {
       this.fail(error);
     }
   }
 
   /** If the replica is delaying reads, schedules a turn for the time at which they are due. */
-  private planReads(now: number): void {
+  private scheduleReads(now: number): void {
     const { readsDueAt } = this.replica;
     if (readsDueAt === undefined || readsDueAt <= now) return;
     if (this.ended || this.readTimer !== undefined) return;
@@ -151,7 +151,7 @@ export class ReplicaLoop {
     });
   }
 
-  private noteTime(began: number): void {
+  private reportIfSlow(began: number): void {
     const ms = this.clock.now() - began;
     if (ms >= this.slowMs) this.ports.observeSlow(ms);
   }

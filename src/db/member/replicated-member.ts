@@ -58,9 +58,9 @@ interface MemberParts {
   readonly availability?: Member["availability"];
 }
 
-type WatchedDisk = Pick<DiskWatch, "trouble" | "excuse">;
+type WatchedDisk = Pick<DiskWatch, "trouble" | "suspendDuring">;
 
-const UNUSED_DISK: WatchedDisk = { trouble: undefined, excuse: (work) => work };
+const UNUSED_DISK: WatchedDisk = { trouble: undefined, suspendDuring: (work) => work };
 
 interface MemberSettings
   extends ClusterSettings,
@@ -112,7 +112,7 @@ export class ReplicatedMember implements Member {
   gate: WriteGate | undefined;
   leaseNote: Pick<LeaseNote, "proposing" | "touch"> | undefined;
   /** The same object as `replica`, including the mutating methods that the public view hides. */
-  private readonly driven: Replica;
+  private readonly mutableReplica: Replica;
   private readonly clock: Clock;
   private readonly loop: Pick<ReplicaLoop, "handle" | "isEnded">;
   private readonly settings: MemberSettings;
@@ -144,7 +144,7 @@ export class ReplicatedMember implements Member {
     this.memberId = parts.memberId;
     this.watchable = parts.replica.watchable;
     this.replica = parts.replica;
-    this.driven = parts.replica;
+    this.mutableReplica = parts.replica;
     this.clock = parts.clock;
     this.engines = parts.engines;
     this.peers = parts.peers;
@@ -182,7 +182,7 @@ export class ReplicatedMember implements Member {
       defragment: () => this.defragment(),
       snapshot: () => {
         assert(this.watchable.store.phase === "settled", "a backup waits until the store is settled");
-        return this.driven.backup(this.clusterId, backupTimeOf(this.driven.clockState, this.clock));
+        return this.mutableReplica.backup(this.clusterId, backupTimeOf(this.mutableReplica.clockState, this.clock));
       },
     };
   }
@@ -198,7 +198,7 @@ export class ReplicatedMember implements Member {
   }
 
   get auth(): AuthReader {
-    return this.driven.auth;
+    return this.mutableReplica.auth;
   }
 
   get isLearner(): boolean {
@@ -271,9 +271,9 @@ export class ReplicatedMember implements Member {
     if (this.stopped) return Promise.reject(stopped());
     const proposed = this.loop.handle((now) => {
       this.leaseNote?.proposing(command);
-      return { now, answer: this.driven.propose(command, now) };
+      return { now, answer: this.mutableReplica.propose(command, now) };
     });
-    if (proposed === undefined) return Promise.reject(this.refusal());
+    if (proposed === undefined) return Promise.reject(this.notRunningError());
     const { now, answer } = proposed;
     if ("id" in answer) return this.waitIn(this.proposals, answer.id, now);
     this.counts.proposalsFailed++;
@@ -300,8 +300,8 @@ export class ReplicatedMember implements Member {
       return Promise.reject(new RpcError("unavailable", `etcdserver: ${outage.reason}`));
     // A sole voter that has applied its whole log needs no ReadIndex round.
     if (this.settings.readOnly?.isAlone === true) return Promise.resolve();
-    if (!this.loop.isEnded && this.driven.isCurrent(this.clock.now())) return Promise.resolve();
-    const asked = this.loop.handle((now) => ({ now, id: this.driven.readIndex(now) }));
+    if (!this.loop.isEnded && this.mutableReplica.isCurrent(this.clock.now())) return Promise.resolve();
+    const asked = this.loop.handle((now) => ({ now, id: this.mutableReplica.readIndex(now) }));
     if (asked === undefined) return Promise.reject(stopped());
     const { now, id } = asked;
     if (id === undefined) return Promise.reject(tooManyRequests());
@@ -326,7 +326,7 @@ export class ReplicatedMember implements Member {
   compacted(): Promise<void> {
     const { compaction, compactRevision: revision } = this.watchable.store;
     if (compaction === "done" || this.stopped) return Promise.resolve();
-    this.loop.handle(() => this.driven.expediteCompaction());
+    this.loop.handle(() => this.mutableReplica.expediteCompaction());
     return new Promise((resolve) => this.compactionWaiters.push({ revision, resolve }));
   }
 
@@ -385,7 +385,12 @@ export class ReplicatedMember implements Member {
    */
   private async administer(command: (ClusterCommand | AuthCommand) & Attributed): Promise<void> {
     const deadline = this.clock.now() + this.requestTimeoutMs;
-    while (!this.driven.isBootstrapped && this.leader !== NO_LEADER && !this.stopped && this.clock.now() < deadline)
+    while (
+      !this.mutableReplica.isBootstrapped &&
+      this.leader !== NO_LEADER &&
+      !this.stopped &&
+      this.clock.now() < deadline
+    )
       await sleep(this.clock, POLL_MS);
     await this.execute(command);
   }
@@ -406,7 +411,7 @@ export class ReplicatedMember implements Member {
   }
 
   /** Returns the error for a request that arrives while the replica loop is not running. */
-  private refusal(): RpcError {
+  private notRunningError(): RpcError {
     return this.settings.readOnly === undefined ? stopped() : diskFull();
   }
 
@@ -423,22 +428,22 @@ export class ReplicatedMember implements Member {
   }
 
   private async keepAlive(id: LeaseId): Promise<number> {
-    const outcome = await this.askLease((now) => {
+    const outcome = await this.requestLease((now) => {
       this.leaseNote?.touch(id);
-      return this.driven.leaseKeepAlive(id, now);
+      return this.mutableReplica.leaseKeepAlive(id, now);
     });
     return outcome.time?.remainingSeconds ?? 0;
   }
 
   private async timeToLive(id: LeaseId): Promise<LeaseTtl | undefined> {
-    const { time } = await this.askLease((now) => this.driven.leaseTimeToLive(id, now));
+    const { time } = await this.requestLease((now) => this.mutableReplica.leaseTimeToLive(id, now));
     return time;
   }
 
-  private askLease(ask: (now: number) => number | undefined): Promise<LeaseOutcome> {
+  private requestLease(ask: (now: number) => number | undefined): Promise<LeaseOutcome> {
     if (this.stopped) return Promise.reject(stopped());
     const asked = this.loop.handle((now) => ({ now, id: ask(now) }));
-    if (asked === undefined) return Promise.reject(this.refusal());
+    if (asked === undefined) return Promise.reject(this.notRunningError());
     const { now, id } = asked;
     return id === undefined ? Promise.reject(tooManyRequests()) : this.waitIn(this.leaseRequests, id, now);
   }
@@ -452,14 +457,14 @@ export class ReplicatedMember implements Member {
     if (this.replica.leader !== undefined) await this.linearize().catch(() => undefined);
     await this.compacted();
     await this.flush();
-    await this.disk.excuse(defragmentEngines(this.engines, this.driven));
+    await this.disk.suspendDuring(defragmentEngines(this.engines, this.mutableReplica));
   }
 
   private async flush(): Promise<void> {
     // Wait for a large command that is being applied or committed in chunks. Replica.flush would finish it in one step,
     // and block the event loop.
     while (this.watchable.store.phase !== "settled" && !this.stopped) await nextTurn(this.clock);
-    this.loop.handle((now) => this.driven.flush(now));
+    this.loop.handle((now) => this.mutableReplica.flush(now));
   }
 
   private waitIn<Value>(waiters: Waiters<Value>, id: number, now: number): Promise<Value> {
@@ -472,17 +477,17 @@ export class ReplicatedMember implements Member {
     const now = this.clock.now();
     this.proposals.expire(now, (id, startedAt) => {
       this.counts.proposalsFailed++;
-      return this.driven.abandon(id) === "withdrawn" ? noLeader() : this.timeout(startedAt);
+      return this.mutableReplica.abandon(id) === "withdrawn" ? noLeader() : this.timeoutError(startedAt);
     });
     this.reads.expire(now, (id, startedAt) => {
-      this.driven.abandonRead(id);
+      this.mutableReplica.abandonRead(id);
       this.counts.readIndexesFailed++;
       this.counts.slowReadIndexes++;
-      return this.timeout(startedAt);
+      return this.timeoutError(startedAt);
     });
     this.leaseRequests.expire(now, (id, startedAt) => {
-      this.driven.abandonLease(id);
-      return this.timeout(startedAt);
+      this.mutableReplica.abandonLease(id);
+      return this.timeoutError(startedAt);
     });
     if (this.proposals.size + this.reads.size + this.leaseRequests.size > 0) return;
     this.sweep?.cancel();
@@ -490,13 +495,13 @@ export class ReplicatedMember implements Member {
   }
 
   /** Returns a timeout error. As in etcd, its text names the likely cause: a leader failure or a lost connection. */
-  private timeout(startedAt: number): RpcError {
+  private timeoutError(startedAt: number): RpcError {
     if (this._leader.wasLostAround(startedAt)) return timedOut("leader-failure");
     const { leader } = this;
     if (leader === NO_LEADER) return timedOut();
     // A follower depends on its connection to the leader. A leader depends on enough followers to form a quorum.
     const isLeader = leader === this.memberId;
-    const peerIds = isLeader ? this.others() : [leader];
+    const peerIds = isLeader ? this.otherVoters() : [leader];
     const needed = isLeader ? Math.floor((peerIds.length + 1) / 2) : 1;
     const ageMs = this.clock.now() - startedAt;
     const connected = peerIds.filter((id) => {
@@ -506,7 +511,7 @@ export class ReplicatedMember implements Member {
     return timedOut(connected.length < needed ? "connection-lost" : "unknown");
   }
 
-  private others(): readonly bigint[] {
+  private otherVoters(): readonly bigint[] {
     return this.replica.voters().filter((id) => id !== this.memberId);
   }
 

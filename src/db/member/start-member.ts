@@ -222,7 +222,7 @@ function peerListener(
   }: { readonly member: ReplicatedMember; readonly availability: Availability; readonly signal: AbortSignal },
 ): PeerListener {
   const { replica, storage, termination, observer, random } = parts;
-  const drawId = (): bigint => (BigInt(random.uint32()) << 32n) | BigInt(random.uint32());
+  const randomId = (): bigint => (BigInt(random.uint32()) << 32n) | BigInt(random.uint32());
   return {
     replica,
     received(message) {
@@ -251,7 +251,7 @@ function peerListener(
       if (unfitness === "corrupt" && !hasOwnAlarm) return;
       termination.unfit(() => storage.markUnfit(unfitness));
     },
-    admit: (request) => admitNewcomer(member, request, { ...parts, epoch: storage.epoch, drawId, signal }),
+    admit: (request) => admitNewcomer(member, request, { ...parts, epoch: storage.epoch, randomId, signal }),
     transferLeadership: (target) => loop.handle((now) => replica.transferLeadership(target, now)),
   };
 }

@@ -31,7 +31,7 @@ export class AttachedPrograms implements Owner {
   /** "new" until the first program attaches, then "used", and "leaving" once the member has decided to exit. */
   #phase: "new" | "used" | "leaving" = "new";
   #linger = this.#leaveLater();
-  #onBreak = (): void => undefined;
+  #onDisconnect = (): void => undefined;
 
   constructor(program: MemberProgram, fingerprint: Fingerprint, starter: ProcessIdentity | undefined) {
     this.#program = program;
@@ -66,8 +66,8 @@ export class AttachedPrograms implements Owner {
     if ("reason" in report) await new Promise((resolve) => process.stdout.write(encode(report), resolve));
   }
 
-  onBreak(listener: () => void): void {
-    this.#onBreak = listener;
+  onDisconnect(listener: () => void): void {
+    this.#onDisconnect = listener;
   }
 
   #forward(report: Report): void {
@@ -98,7 +98,7 @@ export class AttachedPrograms implements Owner {
   }
 
   #closed(socket: Socket): void {
-    if (this.#attached.has(socket)) this.#onBreak();
+    if (this.#attached.has(socket)) this.#onDisconnect();
     this.#remove(socket);
   }
 

@@ -18,7 +18,7 @@ export interface Owner {
   /** Formats or forwards the member's log lines. If undefined, they go to the standard streams unchanged. */
   readonly logReader: LogReader | undefined;
   /** Registers a listener that is called whenever an application disconnects from a shared member without `stop`. */
-  onBreak?(listener: () => void): void;
+  onDisconnect?(listener: () => void): void;
 }
 
 /** Returns the owner of a private member, which is the parent process at the other end of the IPC channel. */

@@ -99,7 +99,7 @@ async function run(config: ServerConfig, warnings: readonly string[], parts: Par
     isOwnerGone = true;
     if (how === "broken") await Promise.race([holders.releaseSoon(), delay(LAST_RELEASE_MS)]);
   });
-  owner.onBreak?.(() => void holders.releaseSoon());
+  owner.onDisconnect?.(() => void holders.releaseSoon());
   const { logReader } = owner;
   const options = { warnings, version, events: eventsOf(config, parts), ownerGone, isEmbedded: true, logReader };
   // The server resolves with an exit status, and the directory watch with the description of a problem.

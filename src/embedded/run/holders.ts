@@ -70,13 +70,13 @@ export class LockLeases {
 
   #record(file: string): void {
     const found = statSync(file, { bigint: true, throwIfNoEntry: false });
-    if (found !== undefined && this.#recorded.get(file) === incarnationOf(found)) return;
+    if (found !== undefined && this.#recorded.get(file) === fileIdentityOf(found)) return;
     try {
       appendFileSync(file, `\n${this.#series}`);
     } finally {
       inheritOwnerNow(file);
     }
-    this.#recorded.set(file, incarnationOf(statSync(file, { bigint: true })));
+    this.#recorded.set(file, fileIdentityOf(statSync(file, { bigint: true })));
   }
 
   #beginSeries(): void {
@@ -91,7 +91,7 @@ export class LockLeases {
   }
 }
 
-function incarnationOf({ ino, birthtimeNs }: BigIntStats): string {
+function fileIdentityOf({ ino, birthtimeNs }: BigIntStats): string {
   return `${ino} ${birthtimeNs}`;
 }
 

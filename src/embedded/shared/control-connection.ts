@@ -23,10 +23,10 @@ export class ControlConnection {
   /** Connects to the member in the data directory `dir`. Throws a system error if `dir` doesn't exist. */
   constructor(dir: string) {
     const { promise, resolve, reject } = Promise.withResolvers<Greeting | undefined>();
-    const silent = `the member that runs in ${dir} has not answered for ${GREETING_MS_MAX / 1000} s; resume or kill it`;
+    const timeoutMessage = `the member that runs in ${dir} has not answered for ${GREETING_MS_MAX / 1000} s; resume or kill it`;
     this.#socket = connectToMember(dir, "control").unref();
     // If the event loop has stalled, setImmediate lets it read a greeting that has already arrived before timing out.
-    const deadline = setTimeout(() => setImmediate(() => reject(new Error(silent))), GREETING_MS_MAX).unref();
+    const deadline = setTimeout(() => setImmediate(() => reject(new Error(timeoutMessage))), GREETING_MS_MAX).unref();
     this.greeting = promise.finally(() => clearTimeout(deadline));
     const receive = (report: Report): void => {
       this.isGreeted = true;

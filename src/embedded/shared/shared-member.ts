@@ -87,7 +87,7 @@ export class SharedMember extends MemberProcess {
 
   async #detach(drained: Promise<unknown> | undefined): Promise<void> {
     this.stopped();
-    // If the greeting has not arrived yet, `#visit` sends the stop request when it does.
+    // If the greeting has not arrived yet, `#tryConnect` sends the stop request when it does.
     const attached = this.#connection?.isGreeted ? this.#connection : undefined;
     const deadline = setTimeout(() => {
       this.#isStopOverdue = true;
@@ -132,7 +132,7 @@ export class SharedMember extends MemberProcess {
       // behind.
       const isCandidateRunning = candidate !== undefined && !candidate.hasExited;
       if (this.ended.aborted && (!isCandidateRunning || this.#isStopOverdue)) return {};
-      const outcome = await this.#visit();
+      const outcome = await this.#tryConnect();
       if (outcome !== undefined)
         return candidate?.refusal?.type === "refused" ? this.#refusedBy(candidate.refusal) : outcome;
       if (candidate?.hasExited) {
@@ -141,7 +141,7 @@ export class SharedMember extends MemberProcess {
         const waitMs = (await hasRunningMember(this.dir)) ? IN_USE.privateMs : IN_USE.silentMs;
         if (refused.type === "refused" || performance.now() > firstStartMs + waitMs) {
           // Before giving up, check whether another application has started a member in the meantime.
-          const lastOutcome = await this.#visit();
+          const lastOutcome = await this.#tryConnect();
           return lastOutcome ?? this.#refusedBy(refused);
         }
         candidate = undefined;
@@ -156,7 +156,7 @@ export class SharedMember extends MemberProcess {
    * Connects to the control socket, and responds to the greeting. If that means attaching, resolves only when the
    * connection closes. Resolves with undefined if no member sends a greeting.
    */
-  async #visit(): Promise<Outcome | undefined> {
+  async #tryConnect(): Promise<Outcome | undefined> {
     if (this.#isStopOverdue || !existsSync(this.dir)) return undefined;
     assert(this.#connection?.isOpen !== true, "a program has one connection: a second would keep the member running");
     const connection = new ControlConnection(this.dir);
@@ -171,7 +171,7 @@ export class SharedMember extends MemberProcess {
       return refusal(
         `process ${greeting.pid} runs in ${this.dir} with another \`cluster\`, \`name\` or \`secret\`; use the same, or stop all its programs first`,
       );
-    this.#noteProgram(greeting);
+    this.#rememberProgram(greeting);
     await connection.send(answer);
     await delay(POLL_MS); // avoids a busy loop if another application keeps the member running
     return {};
@@ -179,13 +179,13 @@ export class SharedMember extends MemberProcess {
 
   /** Attaches to the member, and handles its reports until the connection closes. */
   async #attach(connection: ControlConnection, greeting: Greeting): Promise<Outcome> {
-    const hasOwnOptions = isSameFingerprint(greeting.fingerprint, this.#fingerprint);
-    if (!hasOwnOptions)
+    const hasSameOptions = isSameFingerprint(greeting.fingerprint, this.#fingerprint);
+    if (!hasSameOptions)
       console.error(
         `keelson: the member in ${this.dir} keeps the package, \`flags\`, \`heapMb\` and \`restoreFrom\` of the program that started it; to change them, stop all its programs`,
       );
     this.readsLists = greeting.readsLists === true;
-    const restart = { pauseMs: hasOwnOptions ? 0 : YIELD_MS };
+    const restart = { pauseMs: hasSameOptions ? 0 : YIELD_MS };
     let hasStarted = false;
     let outcome: Outcome | undefined;
     connection.receive = (report: Report): void => {
@@ -193,7 +193,7 @@ export class SharedMember extends MemberProcess {
       if (report.type === "upgrading") outcome = { pauseMs: YIELD_MS };
       if (report.type === "handing-over") outcome = restart;
       if (report.type === "refused") {
-        outcome = { ...this.#refusedBy(report), isFinal: hasOwnOptions };
+        outcome = { ...this.#refusedBy(report), isFinal: hasSameOptions };
         return void connection.send("stop");
       }
       this.receive(report);
@@ -217,7 +217,7 @@ export class SharedMember extends MemberProcess {
   #started(greeting: Greeting): void {
     try {
       this.#data ??= new PinnedDirectory(path.join(this.dir, "member"));
-      this.#noteProgram(greeting);
+      this.#rememberProgram(greeting);
     } catch (error) {
       this.fail(cannotStart(messageOf(error)));
     }
@@ -227,7 +227,7 @@ export class SharedMember extends MemberProcess {
    * Remembers the member's entry script for restarts, but only if this user owns the run directory. Otherwise an
    * application that runs as root could be made to execute a file chosen by another user's process.
    */
-  #noteProgram({ program }: Greeting): void {
+  #rememberProgram({ program }: Greeting): void {
     if (statSync(runDirectoryOf(this.dir)).uid === process.getuid?.()) this.#lastProgram = program;
   }
 

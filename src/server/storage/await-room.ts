@@ -10,22 +10,27 @@ import { sleep } from "../../db/member/index.ts";
 import { ROOM_MIB } from "./room.ts";
 
 const MIB = 1024 * 1024;
-const LOOK_MS = 1000;
+const POLL_MS = 1000;
 const PROBE_MS = 5000;
 
 /** Resolves with true when every directory has ROOM_MIB free, and with false when `signal` aborts. */
-export async function awaitRoom(directories: readonly string[], clock: Clock, signal: AbortSignal): Promise<boolean> {
+export async function awaitFreeSpace(
+  directories: readonly string[],
+  clock: Clock,
+  signal: AbortSignal,
+): Promise<boolean> {
   // The reported free space doesn't reflect a user quota or `ulimit -f`, which only a test write can detect. That is a
   // last resort, because on a shared disk it takes space from members that have just resumed.
-  const isLimitHidden = directories.every(showsRoom);
+  const isLimitHidden = directories.every(reportsFreeSpace);
   for (;;) {
-    await sleep(clock, isLimitHidden ? PROBE_MS : LOOK_MS, signal);
+    await sleep(clock, isLimitHidden ? PROBE_MS : POLL_MS, signal);
     if (signal.aborted) return false;
-    if (directories.every(showsRoom) && (!isLimitHidden || (await acceptWrites(directories)))) return !signal.aborted;
+    if (directories.every(reportsFreeSpace) && (!isLimitHidden || (await acceptWrites(directories))))
+      return !signal.aborted;
   }
 }
 
-function showsRoom(directory: string): boolean {
+function reportsFreeSpace(directory: string): boolean {
   try {
     return freeBytes(directory) >= ROOM_MIB * MIB;
   } catch (error) {

@@ -16,7 +16,7 @@ import { ROOM_MIB } from "./room.ts";
 
 const MIB = 1024 * 1024;
 /** The free space that a full-size log segment needs. */
-const SEGMENT_ROOM_BYTES = 17 * MIB;
+const FULL_SEGMENT_BYTES = 17 * MIB;
 const TIGHT_SEGMENT_BYTES = 64 * 1024;
 /** An entry usually takes at most this multiple of its bytes in the store. */
 const STORED_FACTOR = 1.5;
@@ -26,7 +26,7 @@ const STORED_FACTOR = 1.5;
  * log entries, so that a normal startup would fail. After a file error it returns true, and leaves the error for the
  * startup to report.
  */
-export async function winRoom(layout: DataLayout, log: Pick<EventLog, "warn">): Promise<boolean> {
+export async function reclaimDiskSpace(layout: DataLayout, log: Pick<EventLog, "warn">): Promise<boolean> {
   if (!existsSync(layout.store) || freeBytes(layout.store) >= ROOM_MIB * MIB) return true;
   const bytesBefore = freeBytes(layout.store);
   await using resources = new AsyncDisposableStack();
@@ -53,7 +53,7 @@ async function trim(layout: DataLayout, identity: MemberIdentity, resources: Asy
   for (const file of globSync("*/*.mdb", { cwd: layout.store })) truncateUnused(path.join(layout.store, file));
   const disk = resources.adopt(new NodeDisk(layout.wal), (opened) => opened.close());
   // After a crash, the last segment is copied. Without room for a whole one, the copy gets no padding.
-  const isTight = freeBytes(layout.wal) < SEGMENT_ROOM_BYTES;
+  const isTight = freeBytes(layout.wal) < FULL_SEGMENT_BYTES;
   const options = {
     identity,
     nonce: randomBytes(4).readUInt32LE(),

@@ -17,7 +17,7 @@ import type { NoteFiles } from "../ports.ts";
  * timestamp from the log would undo the downtime that was just added. Setting `timeMs` ahead prevents this without
  * rewriting the note for every put.
  */
-const VOUCHED_MS = 10_000;
+const AHEAD_MS = 10_000;
 /**
  * The saved clock deliberately lags the running clock, so that clock drift doesn't make keys expire early. It is
  * written with a lag of `noted`, and rewritten when the lag leaves the range from `min` to `max`.
@@ -52,16 +52,16 @@ export class ClockNote {
     if (term === UNSET_TERM) return;
     if (term === noted?.term && now - this.checkedAt < CHECK_MS) return;
     this.checkedAt = now;
-    const fromWallMs = offsetMs + now - clock.wallMs();
+    const wallOffsetMs = offsetMs + now - clock.wallMs();
     // Until a newer timestamp arrives, the replica runs on the restored state, which already includes the lag and
-    // VOUCHED_MS.
+    // AHEAD_MS.
     const isRestored = term === restored?.term && timeMs === restored.timeMs;
     if (term === noted?.term) {
-      const lagMs = fromWallMs - noted.offsetMs + (isRestored ? LAG_MS.noted : 0);
-      const isVouched = isRestored || timeMs + VOUCHED_MS / 2 < noted.timeMs;
-      if (isVouched && lagMs >= LAG_MS.min && lagMs <= LAG_MS.max) return;
+      const lagMs = wallOffsetMs - noted.offsetMs + (isRestored ? LAG_MS.noted : 0);
+      const isFarEnoughAhead = isRestored || timeMs + AHEAD_MS / 2 < noted.timeMs;
+      if (isFarEnoughAhead && lagMs >= LAG_MS.min && lagMs <= LAG_MS.max) return;
     }
-    this.noted = { term, timeMs: isRestored ? timeMs : timeMs + VOUCHED_MS, offsetMs: fromWallMs - LAG_MS.noted };
+    this.noted = { term, timeMs: isRestored ? timeMs : timeMs + AHEAD_MS, offsetMs: wallOffsetMs - LAG_MS.noted };
     this.note.write(this.noted);
   }
 }

@@ -36,10 +36,10 @@ export class DiskWatch implements MemberDisk {
   private hasResigned = false;
   /** The resignation in progress. `tried` lists the nodes to which a leadership transfer was already attempted. */
   private attempt: { readonly fault: DiskFault; readonly tried: readonly string[] } | undefined;
-  private rest = { ms: 0, until: Number.NEGATIVE_INFINITY };
+  private backoff = { ms: 0, until: Number.NEGATIVE_INFINITY };
   private nextStepAt = Number.NEGATIVE_INFINITY;
-  /** The number of `excuse` calls in progress. */
-  private excuses = 0;
+  /** The number of `suspendDuring` calls in progress. */
+  private suspensions = 0;
 
   constructor(parts: DiskWatchParts) {
     this.parts = parts;
@@ -59,16 +59,16 @@ export class DiskWatch implements MemberDisk {
   }
 
   /** Suspends the monitoring of the store during `work` that deliberately delays commits, such as a defragmentation. */
-  async excuse(work: Promise<void>): Promise<void> {
-    this.excuses++;
-    await work.finally(() => this.excuses--);
+  async suspendDuring(work: Promise<void>): Promise<void> {
+    this.suspensions++;
+    await work.finally(() => this.suspensions--);
   }
 
   /** Checks the disk, and advances the resignation of a faulty leader. Call this after each turn of ReplicaLoop. */
   observe(): void {
     const { replica, clock, config, handle } = this.parts;
     const now = clock.now();
-    const monitoredStore = this.excuses > 0 ? undefined : replica.watchable.store;
+    const monitoredStore = this.suspensions > 0 ? undefined : replica.watchable.store;
     const fault = this.health.observe(replica, monitoredStore, now);
     if (fault !== this.fault) this.changeTo(fault);
     if (replica.role !== "leader") {
@@ -97,7 +97,12 @@ export class DiskWatch implements MemberDisk {
     const { fault } = this;
     if (fault === undefined || replica.role !== "leader") return;
     const tried = this.attempt?.tried ?? [];
-    const step = nextResignationStep({ fault, status: replica.raftStatus(), tried, isResting: now < this.rest.until });
+    const step = nextResignationStep({
+      fault,
+      status: replica.raftStatus(),
+      tried,
+      isResting: now < this.backoff.until,
+    });
     switch (step.type) {
       case "stay":
         return;
@@ -125,9 +130,9 @@ export class DiskWatch implements MemberDisk {
     const { electionTimeoutMs } = this.parts.config;
     const minMs = BACKOFF_TIMEOUTS.min * electionTimeoutMs;
     const maxMs = BACKOFF_TIMEOUTS.max * electionTimeoutMs;
-    const isRecurring = now - this.rest.until <= maxMs;
-    const ms = isRecurring ? Math.min(maxMs, 2 * this.rest.ms) : minMs;
-    this.rest = { ms, until: now + ms };
+    const isRecurring = now - this.backoff.until <= maxMs;
+    const ms = isRecurring ? Math.min(maxMs, 2 * this.backoff.ms) : minMs;
+    this.backoff = { ms, until: now + ms };
     this.attempt = undefined;
   }
 }

@@ -22,7 +22,7 @@ type Hashes = ReadonlyMap<bigint, readonly StateHash[]>;
 export function findCorrupt(hashes: Hashes, members: number): readonly bigint[] {
   let isAnyDifferent = false;
   for (const reference of hashes.values()) {
-    const compared = [...hashes].map(([id, noted]) => ({ id, isEqual: areEqual(reference, noted) }));
+    const compared = [...hashes].map(([id, theirs]) => ({ id, isEqual: areEqual(reference, theirs) }));
     const different = compared.filter(({ isEqual }) => isEqual === false);
     const matching = compared.filter(({ isEqual }) => isEqual === true);
     if (matching.length * 2 > members) return different.map(({ id }) => id);
@@ -80,7 +80,7 @@ export async function checkHashes(
       const corrupt = findCorrupt(new Map(others).set(member.memberId, own), member.cluster.members().length);
       for (const id of corrupt) await raiseAlarm(member, id, log);
       // The startup check repeats until every responding peer has a hash at an index that this member also has.
-      if (isStarting) isStarting = [...others.values()].some((noted) => areEqual(own, noted) === undefined);
+      if (isStarting) isStarting = [...others.values()].some((theirs) => areEqual(own, theirs) === undefined);
     }
     await sleep(clock, isStarting ? RETRY_MS : everyMs, signal);
   }

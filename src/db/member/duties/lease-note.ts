@@ -30,7 +30,7 @@ const AHEAD_MS = 1000;
 const LISTED_MAX = 1000;
 
 /** The content of the note. All times are in ms since the machine boot that `boot` identifies. */
-interface Noted {
+interface NoteContent {
   readonly boot: string | undefined;
   /**
    * The Raft term of the run that wrote the note. Every run that serves clients has a new term, so a mismatch reveals
@@ -72,7 +72,7 @@ export class LeaseNote {
   constructor(parts: Parts, lastTerm: number) {
     this.parts = parts;
     const noted = this.read();
-    this.knownExpiry = noted?.term === lastTerm ? this.expiryBy(noted) : undefined;
+    this.knownExpiry = noted?.term === lastTerm ? this.expiryFrom(noted) : undefined;
   }
 
   /**
@@ -80,7 +80,7 @@ export class LeaseNote {
    * responding to clients.
    */
   keep(replica: LeadingReplica): void {
-    if (this.term === undefined && replica.leaseExpiries !== undefined) this.list(replica, { isFinal: false });
+    if (this.term === undefined && replica.leaseExpiries !== undefined) this.saveExpiries(replica, { isFinal: false });
   }
 
   /**
@@ -112,11 +112,15 @@ export class LeaseNote {
 
   /** Writes the final note of a clean shutdown. Call this after the member has responded to its last request. */
   stopped(replica: LeadingReplica): void {
-    if (replica.term === this.term && replica.leaseExpiries !== undefined) this.list(replica, { isFinal: true });
+    if (replica.term === this.term && replica.leaseExpiries !== undefined)
+      this.saveExpiries(replica, { isFinal: true });
   }
 
   /** Rewrites the note from the leader's current expiry times. */
-  private list({ term, leaseExpiries, watchable }: LeadingReplica, { isFinal }: { readonly isFinal: boolean }): void {
+  private saveExpiries(
+    { term, leaseExpiries, watchable }: LeadingReplica,
+    { isFinal }: { readonly isFinal: boolean },
+  ): void {
     assert(leaseExpiries !== undefined, "only a leader knows when leases end");
     assert(this.term === undefined || this.term === term, "a run writes its note in one term");
     const { file, clock } = this.parts;
@@ -139,10 +143,10 @@ export class LeaseNote {
     const { term = 0, untilMs } = this;
     const { file } = this.parts;
     const ends = Array.from(this.ends, ([id, endMs]) => [`${id}`, endMs] as const);
-    file.write(noteText({ boot: file.boot, term, untilMs, isFinal, ends } satisfies Noted));
+    file.write(noteText({ boot: file.boot, term, untilMs, isFinal, ends } satisfies NoteContent));
   }
 
-  private read(): Noted | undefined {
+  private read(): NoteContent | undefined {
     try {
       const text = this.parts.file.read();
       return text === undefined ? undefined : parseNote(text);
@@ -153,7 +157,7 @@ export class LeaseNote {
   }
 
   /** Converts a note to expiry times on this run's monotonic clock. Returns undefined if the note may be outdated. */
-  private expiryBy({ boot, untilMs, isFinal, ends }: Noted): KnownExpiry | undefined {
+  private expiryFrom({ boot, untilMs, isFinal, ends }: NoteContent): KnownExpiry | undefined {
     const { file, clock } = this.parts;
     const isSameBoot = boot !== undefined && boot === file.boot;
     if (!isSameBoot && !isFinal) return undefined;

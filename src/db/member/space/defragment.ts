@@ -16,7 +16,7 @@ import { isDefragmentationDue } from "./pressure.ts";
 const DEFRAGMENTATION_LEASE = 0x6b65_656c_6466_7267n;
 const LEASE_SECONDS = 30;
 const RENEW_MS = 5000;
-const LOOK_MS = 1000;
+const CHECK_MS = 1000;
 /** The delays before the next check, after a successful and after a failed defragmentation. */
 const PAUSE_MS = 10_000;
 const FAILED_PAUSE_MS = 60_000;
@@ -29,31 +29,31 @@ export async function defragmentWhenDue(
   disk: Pick<DiskSpace, "isShort" | "freeBytes" | "reserveFor">,
 ): Promise<void> {
   const { clock, log, signal } = parts;
-  let pauseMs = LOOK_MS;
+  let pauseMs = CHECK_MS;
   for (;;) {
     await sleep(clock, pauseMs, signal);
     if (signal.aborted) return;
     let isUrgent = false;
     try {
-      pauseMs = LOOK_MS;
-      isUrgent = winsRoom(parts, disk);
+      pauseMs = CHECK_MS;
+      isUrgent = canReclaimDiskSpace(parts, disk);
       if (isUrgent) {
         // Writes are waiting for disk space, so the short check interval stays in effect.
         await disk.reserveFor(() => defragment(parts));
       } else if (isDue(parts)) {
-        const hasRun = await defragmentInTurn(parts);
+        const hasRun = await defragmentExclusively(parts);
         if (hasRun) pauseMs = PAUSE_MS;
       }
     } catch (error) {
       if (!signal.aborted) log.warn({ error: messageOf(error) }, "cannot defragment the store");
       // Retry soon if writes are waiting and the copy didn't fit: the log may have needed the space only briefly.
-      pauseMs = isUrgent && error instanceof NoSpaceToDefragmentError ? LOOK_MS : FAILED_PAUSE_MS;
+      pauseMs = isUrgent && error instanceof NoSpaceToDefragmentError ? CHECK_MS : FAILED_PAUSE_MS;
     }
   }
 }
 
 /** Whether this is a single-member cluster with a nearly full disk, on which a defragmentation would reclaim space. */
-export function winsRoom(
+export function canReclaimDiskSpace(
   { member, config, storage: { engines } }: SpaceParts,
   disk: Pick<DiskSpace, "isShort" | "freeBytes">,
 ): boolean {
@@ -77,7 +77,7 @@ function isDue({ member, config, storage: { engines } }: SpaceParts): boolean {
 }
 
 /** Defragments while holding the cluster-wide lease. Returns false, without defragmenting, if the lease is taken. */
-async function defragmentInTurn(parts: SpaceParts): Promise<boolean> {
+async function defragmentExclusively(parts: SpaceParts): Promise<boolean> {
   const { member, clock } = parts;
   if (member.cluster.members().length === 1) {
     await defragment(parts);

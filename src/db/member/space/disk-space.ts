@@ -24,7 +24,7 @@ const ROTATION_BYTES = 12 * MIB;
 /** The disk space that a write needs, as a multiple of its size: once in the log, and up to twice in the store. */
 const WRITE_FACTOR = 3;
 const MEASURE_MS = 1000;
-/** The disk is measured before MEASURE_MS is over if the log or the store grows by this fraction of `certainBytes`. */
+/** The disk is measured ahead of schedule if the log or the store grows by this fraction of `guaranteedBytes`. */
 const GROWTH_SHARE = 1 / 32;
 
 type Parts = Pick<SpaceParts, "member" | "replica" | "clock" | "storage">;
@@ -42,7 +42,7 @@ export class DiskSpace {
    * and the store cannot always: a large value needs adjacent pages, and a page becomes reusable only a few commits
    * after it was freed.
    */
-  private certainBytes = Number.POSITIVE_INFINITY;
+  private guaranteedBytes = Number.POSITIVE_INFINITY;
   /**
    * The size of the writes that the last measurement missed: those in flight at that time, and those admitted since.
    */
@@ -58,7 +58,7 @@ export class DiskSpace {
 
   /** Whether this is a single-member cluster whose disk is nearly full. */
   get isShort(): boolean {
-    return this.certainBytes <= MARGIN_BYTES && this.isAlone;
+    return this.guaranteedBytes <= MARGIN_BYTES && this.isAlone;
   }
 
   /**
@@ -74,7 +74,7 @@ export class DiskSpace {
       member.watchable.store.sizeBytes - measured.sizeBytes,
       member.replica.appendedBytes - measured.appendedBytes,
     );
-    const hasGrown = grownBytes > GROWTH_SHARE * Math.max(this.certainBytes, MIB);
+    const hasGrown = grownBytes > GROWTH_SHARE * Math.max(this.guaranteedBytes, MIB);
     const mayHaveChanged = isAlarmed || member.replica.appliedIndex !== measured.appliedIndex;
     if (isHolding || hasGrown || (isOld && mayHaveChanged)) this.measure();
     // Delayed writes may be waiting for earlier writes to reach the disk (see `isBusy`), so commit those early.
@@ -89,7 +89,7 @@ export class DiskSpace {
     if (this.isReserved) return true;
     if (this.parts.clock.now() - this.measured.atMs >= MEASURE_MS) this.measure();
     const isPending = this.unmeasuredBytes > 0 || !this.wasSettled;
-    return isPending && WRITE_FACTOR * (this.unmeasuredBytes + bytes) >= this.certainBytes && this.isAlone;
+    return isPending && WRITE_FACTOR * (this.unmeasuredBytes + bytes) >= this.guaranteedBytes && this.isAlone;
   }
 
   /** Accounts for a write that was allowed to proceed, until the next measurement includes it. */
@@ -122,20 +122,23 @@ export class DiskSpace {
       appendedBytes: replica.appendedBytes,
       appliedIndex: replica.appliedIndex,
     };
-    const freeBytes = this.askFileSystem();
+    const freeBytes = this.queryFreeBytes();
     if (freeBytes === undefined) return;
     const { bytesOnDisk, bytesInUse } = storage.engines.sizes();
     const unusedBytes = bytesOnDisk - bytesInUse;
     const { reserveBytes, nextSegmentBytes } = replica.logNeeds;
-    const beyondLog = freeBytes - reserveBytes;
+    const freeAfterLogReserve = freeBytes - reserveBytes;
     const marginBytes = MARGIN_BYTES + DELETION_BYTES * member.watchable.store.liveKeys;
     // If there is no space for another segment, throttle writes so that old segments are deleted before one is needed.
     const roomBytesMax = freeBytes < nextSegmentBytes + FREE_BYTES_MIN ? ROTATION_BYTES : Number.POSITIVE_INFINITY;
-    this.roomBytes = beyondLog < FREE_BYTES_MIN ? 0 : Math.min(roomBytesMax, beyondLog + unusedBytes - marginBytes);
-    this.certainBytes = Math.min(this.roomBytes, beyondLog - FREE_BYTES_MIN);
+    this.roomBytes =
+      freeAfterLogReserve < FREE_BYTES_MIN
+        ? 0
+        : Math.min(roomBytesMax, freeAfterLogReserve + unusedBytes - marginBytes);
+    this.guaranteedBytes = Math.min(this.roomBytes, freeAfterLogReserve - FREE_BYTES_MIN);
     this.freeBytes = freeBytes - (WRITE_FACTOR - 1) * replica.unstoredBytes;
     // On a small disk the log's reserve can exceed the free space, so count at least a quarter of it for the store.
-    this.used = diskPressure({ bytesInUse, roomBytes: Math.max(freeBytes / 4, beyondLog) + unusedBytes });
+    this.used = diskPressure({ bytesInUse, roomBytes: Math.max(freeBytes / 4, freeAfterLogReserve) + unusedBytes });
     this.unmeasuredBytes = replica.unstoredBytes;
     const { pendingWrites, unflushedCommits, compaction } = member.watchable.store;
     this.wasSettled = pendingWrites === 0 && unflushedCommits === 0 && compaction === "done";
@@ -149,7 +152,7 @@ export class DiskSpace {
    * Returns the free bytes on the disk, or undefined if space is unlimited or the query fails. A failure, such as a
    * deleted directory, can be ignored here because the member's next write reports it.
    */
-  private askFileSystem(): number | undefined {
+  private queryFreeBytes(): number | undefined {
     try {
       const bytes = this.parts.storage.engines.freeBytes?.();
       return Number.isFinite(bytes) ? bytes : undefined;

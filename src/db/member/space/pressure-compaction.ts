@@ -8,7 +8,7 @@ import { assert, messageOf } from "../../../base/index.ts";
 import { noLeader, tooManyRequests } from "../errors.ts";
 import { NO_LEADER } from "../leader-tracker.ts";
 import { nextTurn, sleep } from "../sleep.ts";
-import { winsRoom } from "./defragment.ts";
+import { canReclaimDiskSpace } from "./defragment.ts";
 import type { DiskSpace } from "./disk-space.ts";
 import { RETRY_MS, type SpaceParts, usedShare } from "./parts.ts";
 import { isCompactionDue, revisionToCompact } from "./pressure.ts";
@@ -123,7 +123,7 @@ export class PressureCompaction {
       return true;
     }
     if (bytes >= this.parts.config.quotaBytes) return true;
-    const maySpaceBeFreed = space.expectsRoom || winsRoom(this.parts, this.disk);
+    const maySpaceBeFreed = space.expectsRoom || canReclaimDiskSpace(this.parts, this.disk);
     return !maySpaceBeFreed;
   }
 

@@ -17,7 +17,7 @@
 /** The lowest usage that triggers a compaction. It is below the 80 % at which operators are alerted. */
 const THRESHOLD_MIN = 0.75;
 /** The fraction of the remaining space that must be used up before the next compaction. */
-const ROOM_SHARE = 1 / 4;
+const THRESHOLD_STEP_SHARE = 1 / 4;
 /** The bounds on the fraction of the revisions that a compaction keeps. */
 const KEPT_SHARE_MAX = 1 / 2;
 const KEPT_SHARE_MIN = 1 / 8;
@@ -47,12 +47,12 @@ interface Pressure {
  * first when all members have the same limits.
  */
 export function isCompactionDue({ used, lowest, isLeader }: Pressure): boolean {
-  const threshold = Math.max(THRESHOLD_MIN, intoRoom(lowest));
-  return used > lowest && used >= (isLeader ? threshold : intoRoom(threshold));
+  const threshold = Math.max(THRESHOLD_MIN, nextThreshold(lowest));
+  return used > lowest && used >= (isLeader ? threshold : nextThreshold(threshold));
 }
 
-function intoRoom(used: number): number {
-  return used + ROOM_SHARE * (1 - used);
+function nextThreshold(used: number): number {
+  return used + THRESHOLD_STEP_SHARE * (1 - used);
 }
 
 /**

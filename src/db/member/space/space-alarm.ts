@@ -24,7 +24,7 @@ const SPARE_SHARE = 0.01;
 /** A rejected write counts as at most this fraction of the quota, so that a huge write cannot block disarming. */
 const REFUSED_SHARE_MAX = 0.5;
 /** Before this cluster version, commands don't say who proposed them. */
-const SIGNED_VERSION = 3;
+const PROPOSER_VERSION = 3;
 
 type Origin = "member" | "operator";
 
@@ -53,15 +53,15 @@ export class SpaceAlarm {
 
   /** Records that this member has rejected a write of `bytes` for lack of space. */
   refused(bytes: number): void {
-    const counted = this.counted(bytes);
-    if (counted <= this.refusedBytes) return;
-    this.refusedBytes = counted;
+    const capped = this.capped(bytes);
+    if (capped <= this.refusedBytes) return;
+    this.refusedBytes = capped;
     this.save();
   }
 
   /** Forgets the origins of inactive alarms. Call this after installing a snapshot, which can skip a disarm command. */
   storeReplaced(): void {
-    const raised = this.raised().map(idText);
+    const raised = this.alarmedMembers().map(idText);
     const ended = [...this.origins.keys()].filter((id) => !raised.includes(id));
     for (const id of ended) this.origins.delete(id);
     if (ended.length > 0) this.save();
@@ -77,20 +77,20 @@ export class SpaceAlarm {
     if (member.isCatchingUp || member.watchable.store.phase === "replaced") return false;
     const isFull = !this.hasRoom();
     this.inferUnknownOrigins();
-    if (!isFull && this.refusedBytes > 0 && this.raised().length === 0) {
+    if (!isFull && this.refusedBytes > 0 && this.alarmedMembers().length === 0) {
       this.refusedBytes = 0;
       this.save();
     }
-    if (this.endable().length === 0) return false;
+    if (this.disarmableMembers().length === 0) return false;
     if (!isFull && !this.isDisarming && member.leader !== NO_LEADER) void this.disarm();
     return isFull;
   }
 
   /** Treats alarms whose command this member has missed as automatic, if its own store is full. */
   private inferUnknownOrigins(): void {
-    const unknown = this.inCare().filter((id) => !this.origins.has(idText(id)));
+    const unknown = this.managedMembers().filter((id) => !this.origins.has(idText(id)));
     if (unknown.length === 0) return;
-    const isFull = this.refusedBytes > 0 || !this.hasRoom(this.counted(this.parts.config.requestBytesMax));
+    const isFull = this.refusedBytes > 0 || !this.hasRoom(this.capped(this.parts.config.requestBytesMax));
     if (!isFull) return;
     for (const id of unknown) this.origins.set(idText(id), "member");
     this.save();
@@ -101,7 +101,7 @@ export class SpaceAlarm {
     if (alarm.type !== "nospace") return;
     const id = idText(alarm.memberId);
     if (action === "deactivate") this.origins.delete(id);
-    else if (this.parts.member.clusterVersion < SIGNED_VERSION) return;
+    else if (this.parts.member.clusterVersion < PROPOSER_VERSION) return;
     else if (by !== "cluster") this.origins.set(id, "operator");
     else if (!this.origins.has(id)) this.origins.set(id, "member");
     this.save();
@@ -114,7 +114,7 @@ export class SpaceAlarm {
       await nextTurn(clock); // don't re-enter the replica from the turn that called `check`
       await member.linearize(); // a lagging member has an outdated view of the free space and the alarms
       if (!this.hasRoom()) return;
-      const [memberId] = this.endable();
+      const [memberId] = this.disarmableMembers();
       if (memberId === undefined) return;
       await member.alarms.deactivate({ memberId, type: "nospace" }, "cluster");
       log.warn({ member: idText(memberId) }, "there is room again: disarmed the NOSPACE alarm");
@@ -127,7 +127,7 @@ export class SpaceAlarm {
     }
   }
 
-  private counted(bytes: number): number {
+  private capped(bytes: number): number {
     return Math.min(bytes, REFUSED_SHARE_MAX * this.parts.config.quotaBytes);
   }
 
@@ -136,19 +136,19 @@ export class SpaceAlarm {
   }
 
   /** Returns the members that have an active NOSPACE alarm. */
-  private raised(): readonly MemberId[] {
+  private alarmedMembers(): readonly MemberId[] {
     return this.parts.member.replica.alarms().flatMap(({ type, memberId }) => (type === "nospace" ? [memberId] : []));
   }
 
   /** Returns the alarmed members that this member is responsible for: itself, and removed members. */
-  private inCare(): readonly MemberId[] {
+  private managedMembers(): readonly MemberId[] {
     const { member } = this.parts;
-    return this.raised().filter((id) => id === member.memberId || member.replica.wasRemoved(id));
+    return this.alarmedMembers().filter((id) => id === member.memberId || member.replica.wasRemoved(id));
   }
 
-  /** Narrows `inCare` to the members whose alarm was raised automatically. */
-  private endable(): readonly MemberId[] {
-    return this.inCare().filter((id) => this.origins.get(idText(id)) === "member");
+  /** Narrows `managedMembers` to the members whose alarm was raised automatically. */
+  private disarmableMembers(): readonly MemberId[] {
+    return this.managedMembers().filter((id) => this.origins.get(idText(id)) === "member");
   }
 
   private save(): void {
