@@ -23,7 +23,7 @@ import { sleep } from "./sleep.ts";
 const HOLD_MS_MAX = 500;
 /** The cooldown is this many times as long as the hold, so a counter is held for at most a quarter of the time. */
 const COOLDOWN_FACTOR = 3;
-/** How long a key is tracked after a conflict. It exceeds a hold with its cooldown, and the client's longest backoff. */
+/** How long a key is tracked after a conflict. Longer than a hold plus its cooldown, and than any client backoff. */
 const TRACKING_MS = 5000;
 /** These limit the memory for tracked keys. */
 const TRACKED_KEYS_MAX = 2048;
@@ -139,7 +139,7 @@ export class IncrementHolds {
   }
 }
 
-/** One period in which a key's increments wait, and the cooldown after it. It has a timer only if an increment waits. */
+/** One period in which a key's increments wait, and the cooldown after it. The timer is created on first use. */
 class Hold {
   readonly #clock: Clock;
   readonly #released = new AbortController();

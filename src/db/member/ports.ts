@@ -81,7 +81,7 @@ export interface BootFile {
   /** Identifies the current boot, or is undefined if unknown. Processes with equal values share the `bootMs` clock. */
   readonly boot: string | undefined;
   /**
-   * Returns the time since the machine booted. This clock never runs faster than the clocks of the member's clients.
+   * Reads the machine's monotonic clock, which never runs faster than the clocks of the member's clients.
    */
   bootMs(): number;
   /** Returns the text of the file, or undefined if it doesn't exist. */
