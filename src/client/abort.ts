@@ -5,13 +5,14 @@
 // listener here, and its waiters are kept in a set.
 
 /**
- * The reason for aborting work that is no longer needed. Without a reason, Node builds an error with a stack each time.
+ * The abort reason for work that is no longer needed. It is shared because `abort()` without a reason creates a new
+ * error, with a stack trace, on every call.
  */
 export const UNNEEDED = new DOMException("This operation was aborted", "AbortError");
 
-/** The single listener of a signal, registered while it has waiters. */
+/** The callbacks that wait for one signal. `notify` is registered on the signal while the set is not empty. */
 class Waiters extends Set<() => void> {
-  /** A function, because some polyfills of AbortSignal take no object with `handleEvent`. */
+  /** Calls every waiter. The listener is a function because some AbortSignal polyfills don't support `handleEvent`. */
   readonly notify = (): void => {
     for (const waiter of this) waiter();
   };
@@ -20,9 +21,9 @@ class Waiters extends Set<() => void> {
 const waitersBySignal = new WeakMap<AbortSignal, Waiters>();
 
 /**
- * Calls `listener` when `signal` is aborted; as with `addEventListener`, never if it is aborted already. Returns the
- * function that removes the listener. Both take constant time. `listener` must not throw, and is registered at most
- * once per signal.
+ * Calls `listener` when `signal` is aborted, and returns a function that removes the listener. Adding and removing take
+ * constant time. As with `addEventListener`, the listener is not called if the signal is already aborted, and is
+ * registered at most once per signal. The listener must not throw.
  */
 export function onAbort(signal: AbortSignal, listener: () => void): () => void {
   const waiters = waitersBySignal.get(signal) ?? new Waiters();
@@ -36,7 +37,7 @@ export function onAbort(signal: AbortSignal, listener: () => void): () => void {
   };
 }
 
-/** Makes the signal's `aborted` and `throwIfAborted` call `check` first, which may abort it. */
+/** Patches `signal.aborted` and `signal.throwIfAborted` to call `check` first, so that `check` can abort the signal. */
 export function checkBeforeReads(signal: AbortSignal, check: () => void): void {
   const isAborted = (): boolean => {
     check();
@@ -51,8 +52,8 @@ export function checkBeforeReads(signal: AbortSignal, check: () => void): void {
 }
 
 /**
- * An AbortController that also aborts with any of its sources, and with that source's reason. Disposing of it aborts
- * it.
+ * An abort controller that also aborts when any of its source signals does, with that source's reason. Disposing of the
+ * controller aborts its signal.
  */
 export class LinkedAbort implements Disposable {
   readonly #controller = new AbortController();

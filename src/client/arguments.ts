@@ -1,35 +1,38 @@
-// Run-time checks of arguments and options, for programs that no compiler has checked.
+// Run-time validation of arguments and options, for applications that are not type-checked.
 //
-// A value of the wrong kind is a TypeError. An unknown option is only a warning: programs pass objects that have other
-// fields, too.
+// An invalid value throws a TypeError. An unknown option only causes a warning, because applications often pass objects
+// that have additional fields.
 import { types } from "node:util";
 import { didYouMean, similarNames } from "../base/index.ts";
 
 /** The values that an argument or an option may have. */
 export interface ValueRule {
-  /** Completes "limit must be ...". */
+  /** Describes the valid values in error messages, as in "limit must be <expected>". */
   readonly expected: string;
   readonly accepts: (value: unknown) => boolean;
-  /** Messages don't offer this option. */
+  /** If true, the option is omitted from the suggestions in warnings and error messages. */
   readonly isInternal?: boolean;
 }
 
-/** The id of a lease or a member, or an object that has it. */
+/** The id of a lease or a member, or an object with such an `id` property. */
 export type Identified = bigint | { readonly id: bigint };
 
 /** A rule for each option of `T`. The compiler rejects a table that lacks one. */
 export type OptionRules<T> = { readonly [Name in keyof T]-?: ValueRule };
 
-/** The common rules. Numbers may be bigints or decimal strings, as environment variables are. */
+/** The common rules. Numeric rules also accept bigints and numeric strings, such as environment variables. */
 export const is = {
-  /** For a value that is checked where it is used. */
+  /** Accepts every value. Use it for an option that is validated later, by the code that reads it. */
   anything: rule("anything", () => true),
-  /** Read it with `isOn`. */
+  /** A boolean option that accepts most truthy and falsy values. Convert the value with `isOn`. */
   flag: rule("true or false", (value) => typeof value !== "function" && !(value instanceof Promise)),
-  /** A flag that does harm if it is on by mistake: `delete("", { prefix: "users/" })` must not delete all keys. */
+  /**
+   * A stricter `flag` that accepts only explicit spellings of true, for options that are harmful if enabled by mistake.
+   * For example, `delete("", { prefix: "users/" })` must not delete all keys.
+   */
   plainFlag: rule("true or false", (value) => !isOn(value) || /^(1|true|yes|on)$/i.test(String(value))),
   text: rule("a string", (value) => typeof value === "string"),
-  /** A name or a password. YAML yields numbers, and `readFile` a Buffer; the encoder converts both to text. */
+  /** A name or a password. Numbers (from YAML) and Buffers (from `readFile`) are accepted and encoded as text. */
   printable: rule("a string", (value) => typeof value === "string" || Number.isFinite(value) || Buffer.isBuffer(value)),
   bytes: rule("a string or a Uint8Array", (value) => typeof value === "string" || types.isUint8Array(value)),
   object: rule("an object", isObject),
@@ -46,7 +49,7 @@ export const is = {
 /** The options of a method that only takes a signal. */
 export const CANCELLABLE = { signal: is.signal };
 
-/** Options, and the names that other libraries have for them. The first match is suggested. */
+/** Maps each option to a pattern that matches its names in other libraries. Warnings suggest the first match. */
 const SYNONYMS = Object.entries({
   endpoints: /^(host|url|server|address|node|port)/i,
   ttlSeconds: /ttl|expir|duration|^(ex|px|maxAge)$/i,
@@ -65,13 +68,16 @@ const SYNONYMS = Object.entries({
   when: /^(if|compare)$/,
 });
 
-/** Limits the memory and the output of a program that passes its data as options. */
+/** The maximum number of warnings. It bounds memory and output if an application passes arbitrary data as options. */
 const WARNINGS_MAX = 1000;
 const warned = new Set<string>();
+/** The longest value, in characters, that an error message quotes. */
+const SHOWN_LENGTH_MAX = 40;
 
 /**
- * Warns of each unknown option, once per method and name. Throws TypeError if an option has a value of the wrong kind;
- * undefined and null mean that it isn't given. `method` is the name in the messages: "client.lock".
+ * Validates an options object. Throws TypeError if an option has an invalid value, and warns about each unknown option
+ * once per method. Options that are undefined or null count as absent. `method` names the caller in messages, for
+ * example "client.lock".
  */
 export function checkOptions<T extends object>(method: string, options: T, rules: NoInfer<OptionRules<T>>): void {
   if (!isObject(options) || Array.isArray(options) || options instanceof AbortSignal || options instanceof Promise) {
@@ -89,9 +95,9 @@ export function checkOptions<T extends object>(method: string, options: T, rules
 }
 
 /**
- * Like `checkOptions`, but a primitive, an array or a signal in the place of the options is ignored, with a warning
- * unless it is falsy. Working programs pass those: `keys.map(client.getKey, client)`,
- * `client.get(key, isDeep && { prefix: true })`.
+ * Validates options like `checkOptions`, but tolerates a primitive, an array or a signal instead of the options object.
+ * Such a value is ignored, and causes a warning unless it is falsy. Working applications pass these values, as in
+ * `keys.map(client.getKey, client)` and `client.get(key, isDeep && { prefix: true })`.
  */
 export function checkLeniently<T extends object>(method: string, options: T, rules: NoInfer<OptionRules<T>>): void {
   const isStray = isObject(options)
@@ -112,7 +118,7 @@ export function checkValue(method: string, name: string, value: unknown, { accep
     throw new TypeError(`${method}: ${name} must be ${expected}, not ${describeArgument(value, name)}`);
 }
 
-/** Checks the options of a method that only takes a signal, and returns that. */
+/** Validates the options of a method whose only option is `signal`, and returns the signal. */
 export function signalOf(
   method: string,
   options: { readonly signal?: AbortSignal | undefined },
@@ -121,7 +127,7 @@ export function signalOf(
   return options.signal;
 }
 
-/** Throws TypeError if the value is no id. */
+/** Converts a lease or member argument to its id. Throws TypeError if the argument is not a valid id. */
 export function idOf(method: string, name: string, value: Identified): bigint {
   checkValue(method, name, value, is.id);
   return BigInt(isObject(value) ? value.id : value);
@@ -134,15 +140,18 @@ export function warnOnce(subject: string, advice: () => string): void {
   process.emitWarning(subject + advice(), "KeelsonWarning");
 }
 
-/** A value in an error message, on one line. Long strings and the value of a password are left out. */
+/** Describes a value on one line, for an error message. For long values and secrets, only the type is shown. */
 export function describeArgument(value: unknown, name = ""): string {
   if (typeof value === "function") return "a function";
   if (value === undefined || value === null) return String(value);
   if (isObject(value)) {
     const type = value.constructor?.name || "Object";
-    return type === "Promise" ? "a Promise (is an await missing?)" : `${/^[AEIO]/.test(type) ? "an" : "a"} ${type}`;
+    if (type === "Promise") return "a Promise (is an await missing?)";
+    const article = /^[AEIO]/.test(type) ? "an" : "a";
+    return `${article} ${type}`;
   }
-  if (/password|credentials|secret/.test(name) || String(value).length > 40) return `a ${typeof value}`;
+  const isSecret = /password|credentials|secret/.test(name);
+  if (isSecret || String(value).length > SHOWN_LENGTH_MAX) return `a ${typeof value}`;
   return typeof value === "string" ? JSON.stringify(value) : String(value);
 }
 
@@ -151,19 +160,19 @@ export function rule(expected: string, accepts: ValueRule["accepts"]): ValueRule
 }
 
 /**
- * For an option that programs write as `limit: isPaged && 10`, or take from an empty variable. Its reader must take
- * those for 0.
+ * Extends a rule to accept `false` and "", which result from `limit: isPaged && 10` or an empty environment variable.
+ * The code that reads the option must treat both as 0, meaning "not set".
  */
 export function orNone({ expected, accepts }: ValueRule): ValueRule {
   return rule(expected, (value) => value === false || value === "" || accepts(value));
 }
 
-/** The value of a flag: its truthiness, except for the words with which environment variables say no. */
+/** Converts a flag to a boolean by truthiness, except that the strings "0", "false", "no" and "off" are false. */
 export function isOn(flag: unknown): boolean {
   return typeof flag === "string" ? !/^(|0|false|no|off)$/i.test(flag) : Boolean(flag);
 }
 
-/** The items of an array or another iterable, or the single item that was passed in its place. */
+/** Copies an iterable object to an array, or wraps a single item in an array. */
 export function itemsOf<T>(items: T | Iterable<T>): T[] {
   return isObject(items) && Symbol.iterator in items ? [...items] : [items as T];
 }
@@ -183,7 +192,10 @@ function warnOfOption(method: string, name: string, known: readonly string[]): v
   );
 }
 
-/** The options that `name` stands for in other libraries, misspells, or overlaps with: "leaseId" contains "lease". */
+/**
+ * Returns the known options to suggest for the unknown option `name`. It tries synonyms from other libraries, then
+ * similar spellings, then substrings ("leaseId" suggests "lease").
+ */
 function nearestOptions(name: string, known: readonly string[]): readonly string[] {
   const [synonym] = SYNONYMS.find(([option, pattern]) => known.includes(option) && pattern.test(name)) ?? [];
   if (synonym !== undefined) return [synonym];
@@ -193,13 +205,13 @@ function nearestOptions(name: string, known: readonly string[]): readonly string
   return known.filter((option) => contains(option, name) || contains(name, option));
 }
 
-/** A number above 2^53 has lost digits, so it names another lease or member. */
+/** Whether the value is a valid id. Unsafe integers are rejected: after rounding, they would be a different id. */
 function isId(value: unknown): boolean {
   if (typeof value === "string") return /^(-?\d+|0x[\da-f]+)$/i.test(value);
   return typeof value === "bigint" || Number.isSafeInteger(value);
 }
 
-/** NaN for anything but a number, a bigint or the text of one. */
+/** Converts a number, a bigint or a numeric string to a number. Returns NaN for any other value. */
 function numberOf(value: unknown): number {
   if (typeof value === "string") return value.trim() === "" ? Number.NaN : Number(value);
   return typeof value === "number" || typeof value === "bigint" ? Number(value) : Number.NaN;

@@ -9,7 +9,7 @@ export type PermissionType = "read" | "write" | "readwrite";
 export interface Permission {
   readonly type: PermissionType;
   readonly key: Uint8Array;
-  /** Empty: only this key. */
+  /** The exclusive end of the key range, or an empty array if the permission covers only `key`. */
   readonly rangeEnd: Uint8Array;
 }
 
@@ -17,10 +17,14 @@ interface NewUserOptions extends Cancellable {
   readonly password?: string | undefined;
 }
 
+/** The permission types, indexed by their value in the protobuf enum. */
 const TYPES: readonly PermissionType[] = ["read", "write", "readwrite"];
 const RANGE_OPTIONS = { ...KEY_SELECTION, ...CANCELLABLE };
 
-/** `client.auth`. With authentication on, all but `user` and `role` need the role root. */
+/**
+ * Manages users, roles and permissions. Available as `client.auth`. While authentication is enabled, all methods except
+ * `user` and `role` require the root role.
+ */
 export class AuthCalls {
   readonly #connection: Connection;
 
@@ -31,9 +35,9 @@ export class AuthCalls {
 
   /**
    * Turns authentication on.
-   * @throws RpcError in an outage, or after a refusal: "failed-precondition" if there is no user root with the role
-   * root.
-   * @throws IndeterminateError if the write may have been applied.
+   * @throws RpcError if the cluster is unavailable or rejects the request. The code is "failed-precondition" if there
+   * is no user root with the role root.
+   * @throws IndeterminateError if it is unknown whether the write was applied.
    */
   async enable(options: Cancellable = {}): Promise<void> {
     const call = callOf("enable", "write", options);
@@ -42,8 +46,8 @@ export class AuthCalls {
 
   /**
    * Turns authentication off. Users and roles remain.
-   * @throws RpcError in an outage, or after a refusal.
-   * @throws IndeterminateError if the write may have been applied.
+   * @throws RpcError if the cluster is unavailable or rejects the request.
+   * @throws IndeterminateError if it is unknown whether the write was applied.
    */
   async disable(options: Cancellable = {}): Promise<void> {
     const call = callOf("disable", "write", options);
@@ -52,9 +56,9 @@ export class AuthCalls {
 
   /**
    * Replaces the key that tokens are signed with. All tokens become invalid; clients with a password sign in again.
-   * @throws RpcError in an outage, or after a refusal: "failed-precondition" if authentication is off, "unimplemented"
-   * on etcd.
-   * @throws IndeterminateError if the write may have been applied.
+   * @throws RpcError if the cluster is unavailable or rejects the request. The code is "failed-precondition" if
+   * authentication is off, or "unimplemented" on etcd.
+   * @throws IndeterminateError if it is unknown whether the write was applied.
    */
   async rotateTokenKey(options: Cancellable = {}): Promise<void> {
     const call = callOf("rotateTokenKey", "write", options);
@@ -62,8 +66,8 @@ export class AuthCalls {
   }
 
   /**
-   * Whether authentication is on, and the revision of the users and roles.
-   * @throws RpcError in an outage, or after a refusal.
+   * Returns whether authentication is enabled, and the current revision of the auth store.
+   * @throws RpcError if the cluster is unavailable or rejects the request.
    */
   async status(options: Cancellable = {}): Promise<{ readonly isEnabled: boolean; readonly revision: number }> {
     const call = callOf("status", "read", options);
@@ -72,28 +76,31 @@ export class AuthCalls {
   }
 
   /**
-   * Adds a user. Takes the password, or options with it. A user without a password signs in by certificate.
-   * @throws RpcError in an outage, or after a refusal: "failed-precondition" if the user exists.
-   * @throws IndeterminateError if the write may have been applied.
+   * Adds a user. Pass the password either as a string or as the `password` option. A user without a password can
+   * authenticate only with a client certificate.
+   * @throws RpcError if the cluster is unavailable or rejects the request. The code is "failed-precondition" if the
+   * user exists.
+   * @throws IndeterminateError if it is unknown whether the write was applied.
    */
   async addUser(user: string, given?: string | NewUserOptions, more: Cancellable = {}): Promise<void> {
-    const isIndex = Array.isArray(more); // of `users.map(auth.addUser, auth)`
-    const options: NewUserOptions = isIndex ? {} : userOptionsOf(given, more);
+    // `users.map(auth.addUser, auth)` passes an index and the array. The index must not become the password.
+    const isArrayCallback = Array.isArray(more);
+    const options: NewUserOptions = isArrayCallback ? {} : userOptionsOf(given, more);
     checkLeniently("auth.addUser", options, { password: is.printable, signal: is.signal });
     const { password, signal } = options;
     const request = {
       name: user,
       password: password ?? "",
-      options: { noPassword: (password ?? undefined) === undefined },
+      options: { noPassword: password === undefined || password === null },
     };
     await this.#connection.unary(Auth.method.userAdd, request, callOf("addUser", "write", { signal }, { user }));
   }
 
   /**
    * Removes a user.
-   * @throws RpcError in an outage, or after a refusal: "failed-precondition" if the user is unknown, "invalid-argument"
-   * for root while authentication is on.
-   * @throws IndeterminateError if the write may have been applied.
+   * @throws RpcError if the cluster is unavailable or rejects the request. The code is "failed-precondition" if the
+   * user is unknown, or "invalid-argument" for root while authentication is on.
+   * @throws IndeterminateError if it is unknown whether the write was applied.
    */
   async removeUser(user: string, options: Cancellable = {}): Promise<void> {
     const call = callOf("removeUser", "write", options, { user });
@@ -102,8 +109,9 @@ export class AuthCalls {
 
   /**
    * Sets a password, and invalidates all tokens of the user.
-   * @throws RpcError in an outage, or after a refusal: "failed-precondition" if the user is unknown.
-   * @throws IndeterminateError if the write may have been applied.
+   * @throws RpcError if the cluster is unavailable or rejects the request. The code is "failed-precondition" if the
+   * user is unknown.
+   * @throws IndeterminateError if it is unknown whether the write was applied.
    */
   async changePassword(user: string, password: string, options: Cancellable = {}): Promise<void> {
     const call = callOf("changePassword", "write", options, { user, password });
@@ -111,8 +119,8 @@ export class AuthCalls {
   }
 
   /**
-   * The names of all users.
-   * @throws RpcError in an outage, or after a refusal.
+   * Returns the names of all users.
+   * @throws RpcError if the cluster is unavailable or rejects the request.
    */
   async users(options: Cancellable = {}): Promise<readonly string[]> {
     const call = callOf("users", "read", options);
@@ -120,8 +128,9 @@ export class AuthCalls {
   }
 
   /**
-   * A user's roles.
-   * @throws RpcError in an outage, or after a refusal: "failed-precondition" if the user is unknown.
+   * Returns the names of the roles granted to a user.
+   * @throws RpcError if the cluster is unavailable or rejects the request. The code is "failed-precondition" if the
+   * user is unknown.
    */
   async user(user: string, options: Cancellable = {}): Promise<{ readonly roles: readonly string[] }> {
     const call = callOf("user", "read", options, { user });
@@ -130,9 +139,10 @@ export class AuthCalls {
   }
 
   /**
-   * Gives a user a role.
-   * @throws RpcError in an outage, or after a refusal: "failed-precondition" if the user or the role is unknown.
-   * @throws IndeterminateError if the write may have been applied.
+   * Grants a role to a user.
+   * @throws RpcError if the cluster is unavailable or rejects the request. The code is "failed-precondition" if the
+   * user or the role is unknown.
+   * @throws IndeterminateError if it is unknown whether the write was applied.
    */
   async grantRole(user: string, role: string, options: Cancellable = {}): Promise<void> {
     const call = callOf("grantRole", "write", options, { user, role });
@@ -140,10 +150,10 @@ export class AuthCalls {
   }
 
   /**
-   * Takes a role from a user.
-   * @throws RpcError in an outage, or after a refusal: "failed-precondition" if the user is unknown, or doesn't have
-   * the role.
-   * @throws IndeterminateError if the write may have been applied.
+   * Revokes a role from a user.
+   * @throws RpcError if the cluster is unavailable or rejects the request. The code is "failed-precondition" if the
+   * user is unknown, or doesn't have the role.
+   * @throws IndeterminateError if it is unknown whether the write was applied.
    */
   async revokeRole(user: string, role: string, options: Cancellable = {}): Promise<void> {
     const call = callOf("revokeRole", "write", options, { user, role });
@@ -152,8 +162,9 @@ export class AuthCalls {
 
   /**
    * Adds a role without permissions.
-   * @throws RpcError in an outage, or after a refusal: "failed-precondition" if the role exists.
-   * @throws IndeterminateError if the write may have been applied.
+   * @throws RpcError if the cluster is unavailable or rejects the request. The code is "failed-precondition" if the
+   * role exists.
+   * @throws IndeterminateError if it is unknown whether the write was applied.
    */
   async addRole(role: string, options: Cancellable = {}): Promise<void> {
     const call = callOf("addRole", "write", options, { role });
@@ -161,10 +172,10 @@ export class AuthCalls {
   }
 
   /**
-   * Removes a role, also from its users.
-   * @throws RpcError in an outage, or after a refusal: "failed-precondition" if the role is unknown, "invalid-argument"
-   * for root while authentication is on.
-   * @throws IndeterminateError if the write may have been applied.
+   * Deletes a role, and revokes it from all users.
+   * @throws RpcError if the cluster is unavailable or rejects the request. The code is "failed-precondition" if the
+   * role is unknown, or "invalid-argument" for root while authentication is on.
+   * @throws IndeterminateError if it is unknown whether the write was applied.
    */
   async removeRole(role: string, options: Cancellable = {}): Promise<void> {
     const call = callOf("removeRole", "write", options, { role });
@@ -172,8 +183,8 @@ export class AuthCalls {
   }
 
   /**
-   * The names of all roles.
-   * @throws RpcError in an outage, or after a refusal.
+   * Returns the names of all roles.
+   * @throws RpcError if the cluster is unavailable or rejects the request.
    */
   async roles(options: Cancellable = {}): Promise<readonly string[]> {
     const call = callOf("roles", "read", options);
@@ -181,8 +192,9 @@ export class AuthCalls {
   }
 
   /**
-   * A role's permissions.
-   * @throws RpcError in an outage, or after a refusal: "failed-precondition" if the role is unknown.
+   * Returns the permissions granted to a role.
+   * @throws RpcError if the cluster is unavailable or rejects the request. The code is "failed-precondition" if the
+   * role is unknown.
    */
   async role(role: string, options: Cancellable = {}): Promise<readonly Permission[]> {
     const call = callOf("role", "read", options, { role });
@@ -191,9 +203,10 @@ export class AuthCalls {
   }
 
   /**
-   * Gives a role a permission for a key or a range. It replaces the role's permission for exactly this range.
-   * @throws RpcError in an outage, or after a refusal: "failed-precondition" if the role is unknown.
-   * @throws IndeterminateError if the write may have been applied.
+   * Grants a role access to a key or a key range. An existing permission for exactly the same range is replaced.
+   * @throws RpcError if the cluster is unavailable or rejects the request. The code is "failed-precondition" if the
+   * role is unknown.
+   * @throws IndeterminateError if it is unknown whether the write was applied.
    * @example
    * ```ts
    * await client.auth.addRole("app");
@@ -209,10 +222,10 @@ export class AuthCalls {
   }
 
   /**
-   * Takes a permission from a role. The range must be exactly that of a `grant`.
-   * @throws RpcError in an outage, or after a refusal: "failed-precondition" if the role is unknown, or has no such
-   * permission.
-   * @throws IndeterminateError if the write may have been applied.
+   * Revokes a permission from a role. The key range must exactly match the range that was granted.
+   * @throws RpcError if the cluster is unavailable or rejects the request. The code is "failed-precondition" if the
+   * role is unknown, or has no such permission.
+   * @throws IndeterminateError if it is unknown whether the write was applied.
    */
   async revoke(role: string, key: Bytes, options: KeySelection & Cancellable = {}): Promise<void> {
     checkLeniently("auth.revoke", options, RANGE_OPTIONS);
@@ -222,13 +235,16 @@ export class AuthCalls {
   }
 }
 
-/** An empty password argument is none: it is what `password && { password }` yields. */
+/**
+ * Merges the arguments of `addUser` into one options object. An empty string means "no password", because that is what
+ * `password && { password }` evaluates to.
+ */
 function userOptionsOf(given: string | NewUserOptions | undefined, more: Cancellable): NewUserOptions {
   if (isObject(given) && !Buffer.isBuffer(given)) return given;
   return { ...more, password: (given as string | undefined) || undefined };
 }
 
-/** Checks a method's options and its strings, and returns the options of its call. */
+/** Validates a method's options and string arguments, and returns the options for its RPC. */
 function callOf(
   method: string,
   kind: "read" | "write",

@@ -1,4 +1,4 @@
-// The Client class: the methods that programs call.
+// The Client class, which is the entry point of the public API.
 
 import { KV, Lease } from "../protocol/etcd/proto/index.ts";
 import {
@@ -73,22 +73,31 @@ const CLIENT_GET_RULES = { ...GET_RULES, ...CANCELLABLE };
 const CLIENT_DELETE_RULES = { ...DELETE_RULES, ...CANCELLABLE };
 
 /**
- * A client of a Keelson or etcd cluster: `await using client = new Client({ endpoints: ["127.0.0.1:2379"] })`.
+ * A client for a Keelson or etcd cluster: `await using client = new Client({ endpoints: ["127.0.0.1:2379"] })`.
  *
- * Calls reject with RpcError, which has a code and etcd's text. Reads are retried at other members. A write that may
- * have been applied is never sent again: it rejects with IndeterminateError. An argument of the wrong kind is a
- * TypeError, and nothing is sent.
+ * A failed call rejects with RpcError, which has a gRPC status code and etcd's error message. Reads are retried
+ * automatically on other members. A write that may have been applied is never sent again, and rejects with
+ * IndeterminateError instead. An invalid argument causes a TypeError before anything is sent.
  */
 export class Client implements AsyncDisposable {
-  /** For calls that have no method here, with etcd's own messages. */
+  /** The underlying connection. Use it to call RPCs that have no method here, with etcd's protobuf messages. */
   readonly connection: Connection;
+  /** Lists and changes the members of the cluster. */
   readonly cluster: ClusterCalls;
+  /** Manages users, roles and permissions. */
   readonly auth: AuthCalls;
+  /** Provides member status, backups, defragmentation and leadership transfer. */
   readonly maintenance: MaintenanceCalls;
   readonly #updates: KeyQueues;
   readonly #counters: Counters;
 
-  /** Connects with the first call. Throws EndpointError, TlsOptionsError, and an Error if Node.js is too old. */
+  /**
+   * Creates a client. It does not connect until the first call.
+   * @throws EndpointError if the endpoints are missing or malformed.
+   * @throws TlsOptionsError if a certificate or private key cannot be used.
+   * @throws TypeError if an option is invalid.
+   * @throws Error if the Node.js version is too old.
+   */
   constructor(options: ClientOptions | ClientOptions["endpoints"]) {
     requireNode(process.versions.node);
     this.connection = new Connection(options);
@@ -100,7 +109,8 @@ export class Client implements AsyncDisposable {
   }
 
   /**
-   * Ends all calls, watches and renewals. Leases and locks that are still held expire after their TTL. Never throws.
+   * Closes the client, and cancels all pending calls, watches and lease renewals. Leases and locks that are still held
+   * expire after their TTL. Never throws.
    * @example
    * ```ts
    * await client.put("users/1", "Ada");
@@ -117,10 +127,11 @@ export class Client implements AsyncDisposable {
   }
 
   /**
-   * Writes a key. With `ttlSeconds` or a `lease` it expires; otherwise it becomes permanent.
-   * @throws RpcError in an outage, or after a refusal: "not-found" if the lease is gone, "invalid-argument" if the
-   * request is too large, "resource-exhausted" if the database is full.
-   * @throws IndeterminateError if the write may have been applied.
+   * Sets the value of a key. If you pass `ttlSeconds` or `lease`, the key is deleted when that time or lease expires.
+   * By default the key does not expire, even if it had a lease before.
+   * @throws RpcError if the cluster is unavailable or rejects the request. The code is "not-found" if the lease does
+   * not exist, "invalid-argument" if the request is too large, or "resource-exhausted" if the database is full.
+   * @throws IndeterminateError if it is unknown whether the write was applied.
    * @example
    * ```ts
    * await client.put("users/1", JSON.stringify({ name: "Ada" }));
@@ -135,8 +146,10 @@ export class Client implements AsyncDisposable {
   }
 
   /**
-   * Reads the key, or the keys that the options select. The read is linearizable, unless `serializable` is set.
-   * @throws RpcError in an outage, or after a refusal: "out-of-range" if `revision` is compacted or in the future.
+   * Reads a key, or a range of keys if you pass `prefix`, `fromKey` or `rangeEnd`. The read is linearizable unless
+   * `serializable` is set.
+   * @throws RpcError if the cluster is unavailable or rejects the request. The code is "out-of-range" if `revision` is
+   * compacted or in the future.
    * @example
    * ```ts
    * await client.put("users/1", "Ada");
@@ -150,8 +163,9 @@ export class Client implements AsyncDisposable {
   }
 
   /**
-   * Reads one key. Undefined if it doesn't exist.
-   * @throws RpcError in an outage, or after a refusal: "out-of-range" if `revision` is compacted or in the future.
+   * Reads a single key. Resolves with undefined if the key does not exist.
+   * @throws RpcError if the cluster is unavailable or rejects the request. The code is "out-of-range" if `revision` is
+   * compacted or in the future.
    * @example
    * ```ts
    * await client.put("users/1", "Ada");
@@ -163,9 +177,10 @@ export class Client implements AsyncDisposable {
   }
 
   /**
-   * Yields the keys under `prefix` in order, read in pages at one revision.
-   * @throws RpcError in an outage, or after a refusal: "out-of-range" if that revision is compacted before the last
-   * page.
+   * Iterates over all keys that start with `prefix`, in key order. The keys are fetched in pages, all at the same
+   * revision, so they form a consistent snapshot.
+   * @throws RpcError if the cluster is unavailable or rejects the request. The code is "out-of-range" if that revision
+   * is compacted before the last page.
    * @example
    * ```ts
    * await client.put("users/1", "Ada");
@@ -180,9 +195,10 @@ export class Client implements AsyncDisposable {
   }
 
   /**
-   * Deletes the key, or the keys that the options select. A missing key is no error.
-   * @throws RpcError in an outage, or after a refusal.
-   * @throws IndeterminateError if the write may have been applied.
+   * Deletes a key, or a range of keys if you pass `prefix`, `fromKey` or `rangeEnd`. Deleting a key that does not exist
+   * is not an error.
+   * @throws RpcError if the cluster is unavailable or rejects the request.
+   * @throws IndeterminateError if it is unknown whether the write was applied.
    * @example
    * ```ts
    * await client.put("users/1", "Ada");
@@ -195,13 +211,15 @@ export class Client implements AsyncDisposable {
   }
 
   /**
-   * Computes a key's new value from its current one, and resolves with the key's resulting state. Runs `change` again
-   * if the key changed concurrently. If `change` returns undefined, nothing is written. Without `ttlSeconds`, the key
-   * keeps its lease. An update waits for the client's earlier updates and increments of the key, and later ones wait
-   * for it. Conflicts never time out, so pass `signal` to limit the wait.
-   * @throws The error of `change`; nothing is written then.
-   * @throws RpcError in an outage, or after a refusal.
-   * @throws IndeterminateError if the write may have been applied.
+   * Atomically replaces a key's value with the result of `change`, and resolves with the key's resulting state.
+   * `change` receives the current state, or undefined if the key does not exist, and runs again if the key is modified
+   * concurrently. If it returns undefined, nothing is written. The key keeps its lease unless you pass `ttlSeconds`.
+   *
+   * An update waits for this client's earlier updates and increments of the same key, and later ones wait for it.
+   * Conflicts are retried indefinitely, so pass `signal` to limit the total time.
+   * @throws Any error that `change` throws. In that case, nothing is written.
+   * @throws RpcError if the cluster is unavailable or rejects the request.
+   * @throws IndeterminateError if it is unknown whether the write was applied.
    * @example
    * ```ts
    * const kv = await client.update("tags", (kv) => JSON.stringify([...(kv?.json<string[]>() ?? []), "new"]));
@@ -217,11 +235,12 @@ export class Client implements AsyncDisposable {
   }
 
   /**
-   * With `withExpiry: true`, resolves with the counter's new value and the time at which its key expires.
-   * @throws TypeError if the key's value is no whole number.
-   * @throws RangeError if the value or the sum is no safe integer.
-   * @throws RpcError in an outage, or after a refusal.
-   * @throws IndeterminateError if the call may have counted.
+   * Atomically adds `by` (default: 1) to a counter. With `withExpiry: true`, resolves with both the new value and the
+   * time at which the key expires.
+   * @throws TypeError if the key's value is not an integer.
+   * @throws RangeError if the value or the sum is not a safe integer.
+   * @throws RpcError if the cluster is unavailable or rejects the request.
+   * @throws IndeterminateError if it is unknown whether the increment was applied.
    * @example
    * ```ts
    * const { value, expiresAt } = await client.increment("hits/ada", { ttlSeconds: 60, withExpiry: true });
@@ -233,11 +252,12 @@ export class Client implements AsyncDisposable {
     options: IncrementOptions & { readonly withExpiry: WithExpiry },
   ): Promise<WithExpiry extends true ? Counter : number>;
   /**
-   * Adds to a counter atomically, and resolves with its new value. A missing key counts as 0.
-   * @throws TypeError if the key's value is no whole number.
-   * @throws RangeError if the value or the sum is no safe integer.
-   * @throws RpcError in an outage, or after a refusal.
-   * @throws IndeterminateError if the call may have counted.
+   * Atomically adds `by` (default: 1) to a counter, and resolves with the new value. A counter is a key whose value is
+   * a decimal integer. A missing key counts as 0.
+   * @throws TypeError if the key's value is not an integer.
+   * @throws RangeError if the value or the sum is not a safe integer.
+   * @throws RpcError if the cluster is unavailable or rejects the request.
+   * @throws IndeterminateError if it is unknown whether the increment was applied.
    * @example
    * ```ts
    * await client.increment("hits/ada", { ttlSeconds: 60 }); // => 1
@@ -250,11 +270,12 @@ export class Client implements AsyncDisposable {
   }
 
   /**
-   * Reads and writes several keys atomically, and resolves with the result of `action`. Runs it again if a key that it
-   * read changes before the commit, so it should have no other effects.
-   * @throws The error of `action`; nothing is written then.
-   * @throws RpcError in an outage, or after a refusal: "invalid-argument" for too many keys, by default more than 128.
-   * @throws IndeterminateError if the write may have been applied.
+   * Reads and writes several keys atomically, and resolves with the result of `action`. If a key that `action` has read
+   * changes before the commit, `action` runs again, so it should have no other side effects.
+   * @throws Any error that `action` throws. In that case, nothing is written.
+   * @throws RpcError if the cluster is unavailable or rejects the request. The code is "invalid-argument" for too many
+   * keys, by default more than 128.
+   * @throws IndeterminateError if it is unknown whether the write was applied.
    * @example
    * ```ts
    * await client.transaction(async (tx) => {
@@ -269,8 +290,9 @@ export class Client implements AsyncDisposable {
   }
 
   /**
-   * Builds a transaction, beginning with `parts`. Nothing is sent before `commit()`.
-   * @throws TypeError for an unknown part.
+   * Returns a builder for an etcd transaction, initialized with the conditions and operations in `parts`. Nothing is
+   * sent until you call `commit()`.
+   * @throws TypeError if `parts` is not an object.
    * @example
    * ```ts
    * const create = client.txn().when(compare.version("k", "=", 0)).do(op.put("k", "v"));
@@ -283,9 +305,11 @@ export class Client implements AsyncDisposable {
   }
 
   /**
-   * Discards the history before `revision`. With `physical`, resolves when it is removed from the member's disk.
-   * @throws RpcError in an outage, or after a refusal: "out-of-range" if `revision` is compacted or in the future.
-   * @throws IndeterminateError if the write may have been applied.
+   * Discards the history before `revision`. With `physical: true`, the call also waits until that history has been
+   * removed from the member's disk.
+   * @throws RpcError if the cluster is unavailable or rejects the request. The code is "out-of-range" if `revision` is
+   * compacted or in the future.
+   * @throws IndeterminateError if it is unknown whether the write was applied.
    * @example
    * ```ts
    * const { header } = await client.put("users/1", "Ada");
@@ -304,8 +328,8 @@ export class Client implements AsyncDisposable {
   }
 
   /**
-   * The changes of a key or a range, oldest first, from the last compaction until now.
-   * @throws RpcError in an outage, or after a refusal.
+   * Iterates over the past changes of a key or a range, oldest first, from the last compaction until now.
+   * @throws RpcError if the cluster is unavailable or rejects the request.
    * @example
    * ```ts
    * await client.put("users/1", "Ada");
@@ -321,8 +345,9 @@ export class Client implements AsyncDisposable {
 
   /**
    * Watches a key or a range. The iteration resumes after an outage, without missing a change.
-   * @throws CompactedError from the iteration, if the next revision was compacted; RestoredError after a restore.
-   * @throws RpcError from the iteration, after a refusal such as "permission-denied".
+   * @throws CompactedError from the iteration, if the next revision was compacted, or RestoredError if the cluster was
+   * restored from a backup.
+   * @throws RpcError from the iteration, if the cluster rejects the watch, for example with "permission-denied".
    * @example
    * ```ts
    * const { header } = await client.put("users/1", "Ada");
@@ -341,9 +366,10 @@ export class Client implements AsyncDisposable {
   }
 
   /**
-   * Grants a lease, and renews it until it is revoked, closed or lost.
-   * @throws RpcError in an outage, or after a refusal: "failed-precondition" if the `id` is taken.
-   * @throws IndeterminateError if the lease may have been granted.
+   * Grants a lease with a time to live in seconds, and renews it in the background until it is revoked, closed or lost.
+   * @throws RpcError if the cluster is unavailable or rejects the request. The code is "failed-precondition" if the
+   * `id` is taken.
+   * @throws IndeterminateError if it is unknown whether the lease was granted.
    * @example
    * ```ts
    * await using lease = await client.lease(10);
@@ -357,9 +383,11 @@ export class Client implements AsyncDisposable {
   }
 
   /**
-   * Grants a lease that isn't renewed. The granted TTL may be longer than the requested one.
-   * @throws RpcError in an outage, or after a refusal: "failed-precondition" if the `id` is taken.
-   * @throws IndeterminateError if the lease may have been granted.
+   * Grants a lease with a time to live in seconds, without renewing it. The cluster may grant a longer TTL than
+   * requested.
+   * @throws RpcError if the cluster is unavailable or rejects the request. The code is "failed-precondition" if the
+   * `id` is taken.
+   * @throws IndeterminateError if it is unknown whether the lease was granted.
    * @example
    * ```ts
    * const lease = await client.grantLease(60);
@@ -375,9 +403,10 @@ export class Client implements AsyncDisposable {
   }
 
   /**
-   * Ends a lease and deletes its keys.
-   * @throws RpcError in an outage, or after a refusal: "not-found" if the lease is gone.
-   * @throws IndeterminateError if the write may have been applied.
+   * Revokes a lease, and deletes all keys that are attached to it.
+   * @throws RpcError if the cluster is unavailable or rejects the request. The code is "not-found" if the lease does
+   * not exist.
+   * @throws IndeterminateError if it is unknown whether the write was applied.
    * @example
    * ```ts
    * const lease = await client.grantLease(60);
@@ -394,8 +423,9 @@ export class Client implements AsyncDisposable {
   }
 
   /**
-   * A lease's remaining and granted TTL in seconds, and with `keys` its keys. If it is gone, `ttlSeconds` is -1.
-   * @throws RpcError in an outage, or after a refusal.
+   * Returns the remaining and the granted TTL of a lease, in seconds. With `keys: true`, also returns the attached
+   * keys. If the lease does not exist, `ttlSeconds` is -1.
+   * @throws RpcError if the cluster is unavailable or rejects the request.
    * @example
    * ```ts
    * const lease = await client.grantLease(60);
@@ -414,8 +444,8 @@ export class Client implements AsyncDisposable {
   }
 
   /**
-   * The ids of all leases.
-   * @throws RpcError in an outage, or after a refusal.
+   * Returns the ids of all leases.
+   * @throws RpcError if the cluster is unavailable or rejects the request.
    * @example
    * ```ts
    * const lease = await client.grantLease(60);
@@ -429,10 +459,12 @@ export class Client implements AsyncDisposable {
   }
 
   /**
-   * Waits for the lock `name`, which is renewed until it is released. `ttlSeconds` defaults to 60.
+   * Acquires the distributed lock `name`, waiting until it is free. The lock's lease is renewed in the background until
+   * you release the lock. If this process crashes, the lock expires after `ttlSeconds` (default: 60).
    * @throws The signal's reason if it aborts the wait.
-   * @throws RpcError in an outage, or after a refusal: "not-found" if an outage outlasts the TTL.
-   * @throws IndeterminateError if a write got no answer; the caller doesn't hold the lock.
+   * @throws RpcError if the cluster is unavailable or rejects the request. The code is "not-found" if an outage
+   * outlasts the TTL.
+   * @throws IndeterminateError if a write received no response. In that case, the caller doesn't hold the lock.
    * @example
    * ```ts
    * await using lock = await client.lock("locks/backup", { ttlSeconds: 15 });
@@ -441,8 +473,8 @@ export class Client implements AsyncDisposable {
    */
   lock(name: Bytes, options?: LockOptions): Promise<Lock>;
   /**
-   * Waits for the lock `name`, runs `action`, and releases the lock. Settles as `action` does.
-   * @throws The error of `action`, or what the form without an action throws.
+   * Acquires the lock `name`, runs `action`, and releases the lock. Resolves with the result of `action`.
+   * @throws Any error that `action` throws, or any error of the overload without `action`.
    * @example
    * ```ts
    * await client.lock("locks/backup", async ({ signal }) => (signal.aborted ? "lost" : "done")); // => "done"
@@ -450,8 +482,8 @@ export class Client implements AsyncDisposable {
    */
   lock<T>(name: Bytes, action: LockedAction<T>, options?: LockOptions): Promise<T>;
   /**
-   * The same, with the options before the action.
-   * @throws The error of `action`, or what the form without an action throws.
+   * Acquires the lock `name`, runs `action`, and releases the lock. This overload takes the options first.
+   * @throws Any error that `action` throws, or any error of the overload without `action`.
    */
   lock<T>(name: Bytes, options: LockOptions | undefined, action: LockedAction<T>): Promise<T>;
   async lock(name: Bytes, ...rest: readonly LockArgument[]): Promise<unknown> {
@@ -461,10 +493,10 @@ export class Client implements AsyncDisposable {
   }
 
   /**
-   * Takes the lock `name` if it is free. Otherwise resolves with undefined, without waiting; `lockHolder` names the
-   * holder.
-   * @throws RpcError in an outage, or after a refusal.
-   * @throws IndeterminateError if a write got no answer; the caller doesn't hold the lock.
+   * Acquires the lock `name` if it is free, and otherwise resolves with undefined without waiting. Use `lockHolder` to
+   * find out who holds the lock.
+   * @throws RpcError if the cluster is unavailable or rejects the request.
+   * @throws IndeterminateError if a write received no response. In that case, the caller doesn't hold the lock.
    * @example
    * ```ts
    * await using lock = await client.tryLock("locks/backup");
@@ -473,27 +505,28 @@ export class Client implements AsyncDisposable {
    */
   tryLock(name: Bytes, options?: LockOptions): Promise<Lock | undefined>;
   /**
-   * Runs `action` under the lock `name`, and settles as it does. If the lock isn't free, resolves with undefined
-   * instead.
-   * @throws The error of `action`, or what the form without an action throws.
+   * Acquires the lock `name` if it is free, runs `action`, and releases the lock. Resolves with the result of `action`,
+   * or with undefined if the lock is already held.
+   * @throws Any error that `action` throws, or any error of the overload without `action`.
    */
   tryLock<T>(name: Bytes, action: LockedAction<T>, options?: LockOptions): Promise<T | undefined>;
   /**
-   * The same, with the options before the action.
-   * @throws The error of `action`, or what the form without an action throws.
+   * Runs `action` while holding the lock `name`, if the lock is free. This overload takes the options first.
+   * @throws Any error that `action` throws, or any error of the overload without `action`.
    */
   tryLock<T>(name: Bytes, options: LockOptions | undefined, action: LockedAction<T>): Promise<T | undefined>;
   async tryLock(name: Bytes, ...rest: readonly LockArgument[]): Promise<unknown> {
     const { options, action } = lockArguments("client.tryLock", name, rest);
     const { signal } = options;
-    if ((await this.lockHolder(name, { signal })) !== undefined) return undefined; // a busy lock costs no write
+    // Read first, so that trying a lock that is already held causes no write.
+    if ((await this.lockHolder(name, { signal })) !== undefined) return undefined;
     const lock = await Lock.tryAcquire(this.connection, { name, lease: this.#contenderLease(options), signal });
     return lock === undefined || action === undefined ? lock : whileHeld(lock, action);
   }
 
   /**
-   * The holder of the lock `name`. Undefined if it is free.
-   * @throws RpcError in an outage, or after a refusal.
+   * Returns the current holder of the lock `name`, or undefined if the lock is free.
+   * @throws RpcError if the cluster is unavailable or rejects the request.
    * @example
    * ```ts
    * await using lock = await client.lock("locks/backup");
@@ -505,10 +538,12 @@ export class Client implements AsyncDisposable {
   }
 
   /**
-   * Waits to become leader of the election `name`. Observers see `value`.
+   * Joins the election `name`, and resolves when this candidate has become the leader. Other clients can read `value`
+   * with `leader` or `observe`. If this process crashes, the leadership expires after `ttlSeconds` (default: 60).
    * @throws The signal's reason if it aborts the wait.
-   * @throws RpcError in an outage, or after a refusal: "not-found" if an outage outlasts the TTL.
-   * @throws IndeterminateError if a write got no answer; the caller doesn't lead.
+   * @throws RpcError if the cluster is unavailable or rejects the request. The code is "not-found" if an outage
+   * outlasts the TTL.
+   * @throws IndeterminateError if a write received no response. In that case, the caller is not the leader.
    * @example
    * ```ts
    * await using leadership = await client.campaign("indexer", "host-1");
@@ -524,8 +559,8 @@ export class Client implements AsyncDisposable {
   }
 
   /**
-   * The key and value of the leader of the election `name`. Undefined if there is none.
-   * @throws RpcError in an outage, or after a refusal.
+   * Returns the key and value of the current leader of the election `name`, or undefined if there is no leader.
+   * @throws RpcError if the cluster is unavailable or rejects the request.
    * @example
    * ```ts
    * await using leadership = await client.campaign("indexer", "host-1");
@@ -537,8 +572,9 @@ export class Client implements AsyncDisposable {
   }
 
   /**
-   * Yields the leader of the election `name`, now and after changes. It may skip a value that is already replaced.
-   * @throws RpcError if the first read fails, or after a refusal. Later outages are retried.
+   * Yields the current leader of the election `name`, and yields again when the leader or its value changes. A value
+   * that has already been replaced may be skipped.
+   * @throws RpcError if the first read fails, or if the cluster rejects a request. Later outages are retried.
    * @example
    * ```ts
    * await using leadership = await client.campaign("indexer", "host-1");
@@ -554,10 +590,14 @@ export class Client implements AsyncDisposable {
   }
 
   /**
-   * Runs `job` unless a caller with the same key has. Waits through outages. By default the job runs at most once; with
-   * `ifInterrupted: "rerun"` it runs until one run has returned. `ttlSeconds` defaults to 15.
+   * Runs `job` unless any client has already run a job with the same key. If the cluster is unavailable, the call waits
+   * until it recovers.
+   *
+   * By default the job runs at most once. With `ifInterrupted: "rerun"`, another caller may run it again until one run
+   * has returned successfully. That mode uses a lock, whose `ttlSeconds` defaults to 15.
    * @throws The job's error, or the signal's reason.
-   * @throws RpcError "cancelled" after `close()`, or after a refusal such as "permission-denied".
+   * @throws RpcError with code "cancelled" if the client is closed, or with a non-retryable code such as
+   * "permission-denied".
    * @example
    * ```ts
    * await client.once("report/2030-01-01", () => "sent"); // => { ran: true, value: "sent" }
@@ -569,11 +609,14 @@ export class Client implements AsyncDisposable {
   }
 
   /**
-   * Waits for the lock `name`, also through outages, runs `duty`, releases the lock, and settles as the duty did. If
-   * the duty rejects after the lock was lost, waits for another turn instead. `signal` also aborts the duty; the call
-   * then rejects. `ttlSeconds` defaults to 15.
+   * Runs a leader task in one process at a time. Acquires the lock `name`, waiting through any outage, then runs
+   * `duty`, releases the lock, and resolves with the result of `duty`. The lock's `ttlSeconds` defaults to 15.
+   *
+   * If `duty` rejects after the lock was lost, the call acquires the lock again and reruns `duty`. Aborting `signal`
+   * also aborts the signal that `duty` receives, and makes the call reject.
    * @throws The duty's error, or the signal's reason.
-   * @throws RpcError "cancelled" after `close()`, or after a refusal such as "permission-denied".
+   * @throws RpcError with code "cancelled" if the client is closed, or with a non-retryable code such as
+   * "permission-denied".
    * @example
    * ```ts
    * await client.elect("indexer", async ({ signal }) => (signal.aborted ? "deposed" : "done")); // => "done"
@@ -585,7 +628,7 @@ export class Client implements AsyncDisposable {
 
   /**
    * Reads the keys under `prefix` into a map, and keeps it up to date.
-   * @throws RpcError if the first read fails. A later error that stops the updates aborts `failed`.
+   * @throws RpcError if the first read fails. If a later error stops the updates, the map's `failed` signal is aborted.
    * @example
    * ```ts
    * await client.put("flags/beta", "true");
@@ -598,15 +641,16 @@ export class Client implements AsyncDisposable {
   }
 
   /**
-   * For methods that build on their reads. With a subclass's `get` that caches, or prefixes keys, comparisons would
-   * never hold, and pages wouldn't continue each other.
+   * Returns a view of this client that bypasses a subclass's `get` and `txn`, for methods that build requests from
+   * earlier reads. If an overridden `get` cached results or prefixed keys, compare-and-swap would never succeed, and
+   * pagination would continue at the wrong key.
    */
   #withoutOverrides(): KvClient {
     const { get, txn } = Client.prototype;
     return { connection: this.connection, get: get.bind(this), txn: txn.bind(this) };
   }
 
-  /** The lease of a lock or a leadership. It is granted when its contender enters the queue. */
+  /** Prepares the lease for a lock or a campaign. It is granted later, when the caller joins the wait queue. */
   #contenderLease(options: LockOptions): KeptLease {
     const { ttlSeconds } = grantOptionsOf("client.lease", options.ttlSeconds ?? LOCK_TTL_SECONDS, {});
     warnOfMilliseconds(ttlSeconds);

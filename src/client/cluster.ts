@@ -5,7 +5,7 @@ import { checkLeniently, checkValue, type Identified, idOf, is, isOn, itemsOf, s
 import type { Cancellable, Connection } from "./connection/connection.ts";
 import { withJsonIds } from "./json-ids.ts";
 
-/** A member that was added but never started has an empty name and no client URLs. */
+/** A member of the cluster. If it was added but has never started, it has an empty name and no client URLs. */
 export interface ClusterMember {
   readonly id: bigint;
   readonly name: string;
@@ -14,7 +14,7 @@ export interface ClusterMember {
   readonly isLearner: boolean;
 }
 
-/** `client.cluster`. */
+/** Lists and changes the members of the cluster. Available as `client.cluster`. */
 export class ClusterCalls {
   readonly #connection: Connection;
 
@@ -24,8 +24,8 @@ export class ClusterCalls {
   }
 
   /**
-   * All members, with the learners.
-   * @throws RpcError in an outage, or after a refusal.
+   * Returns all members, including learners.
+   * @throws RpcError if the cluster is unavailable or rejects the request.
    */
   async members(options: Cancellable = {}): Promise<readonly ClusterMember[]> {
     const request = { linearizable: true };
@@ -34,10 +34,11 @@ export class ClusterCalls {
   }
 
   /**
-   * Adds a member; start it afterwards. A learner has no vote until it is promoted.
-   * @throws RpcError in an outage, or after a refusal: "failed-precondition" if a peer URL is taken, or too few members
-   * are started.
-   * @throws IndeterminateError if the write may have been applied.
+   * Adds a member, and resolves with the new member and the full member list. Start the member's process afterwards.
+   * With `isLearner: true`, the member does not vote until it is promoted.
+   * @throws RpcError if the cluster is unavailable or rejects the request. The code is "failed-precondition" if a peer
+   * URL is taken, or too few members are started.
+   * @throws IndeterminateError if it is unknown whether the write was applied.
    */
   async add(
     peerUrls: string | readonly string[],
@@ -56,9 +57,9 @@ export class ClusterCalls {
 
   /**
    * Removes a member, and resolves with the remaining ones.
-   * @throws RpcError in an outage, or after a refusal: "not-found" if the member is unknown, "failed-precondition" if
-   * too few started members would remain.
-   * @throws IndeterminateError if the write may have been applied.
+   * @throws RpcError if the cluster is unavailable or rejects the request. The code is "not-found" if the member is
+   * unknown, or "failed-precondition" if too few started members would remain.
+   * @throws IndeterminateError if it is unknown whether the write was applied.
    */
   async remove(member: Identified, options: Cancellable = {}): Promise<readonly ClusterMember[]> {
     const request = { ID: idOf("cluster.remove", "the member", member) };
@@ -68,9 +69,9 @@ export class ClusterCalls {
 
   /**
    * Changes a member's peer URLs, and resolves with all members.
-   * @throws RpcError in an outage, or after a refusal: "not-found" if the member is unknown, "failed-precondition" if a
-   * peer URL is taken.
-   * @throws IndeterminateError if the write may have been applied.
+   * @throws RpcError if the cluster is unavailable or rejects the request. The code is "not-found" if the member is
+   * unknown, or "failed-precondition" if a peer URL is taken.
+   * @throws IndeterminateError if it is unknown whether the write was applied.
    */
   async update(
     member: Identified,
@@ -84,9 +85,9 @@ export class ClusterCalls {
 
   /**
    * Makes a learner a voter, and resolves with all members.
-   * @throws RpcError in an outage, or after a refusal: "not-found" if the member is unknown, "failed-precondition" if
-   * it is no learner, or hasn't caught up.
-   * @throws IndeterminateError if the write may have been applied.
+   * @throws RpcError if the cluster is unavailable or rejects the request. The code is "not-found" if the member is
+   * unknown, or "failed-precondition" if it is not a learner, or hasn't caught up.
+   * @throws IndeterminateError if it is unknown whether the write was applied.
    */
   async promote(member: Identified, options: Cancellable = {}): Promise<readonly ClusterMember[]> {
     const request = { ID: idOf("cluster.promote", "the member", member) };

@@ -5,8 +5,8 @@
 // loses its lock. Leases that were granted together are renewed together, with the same effect on a lease with a
 // shorter TTL.
 //
-// Idea: only a few hundred requests of each kind are unanswered at a time. The others wait here, the earliest deadline
-// first. Each kind has its own limiter, so a renewal never waits for a watcher's slot.
+// Idea: only a few hundred renewals and a few hundred watch creations are in flight at a time. The others wait here,
+// earliest deadline first. Renewals and watches have separate limiters, so a renewal never waits for a watcher's slot.
 import { Heap } from "../base/index.ts";
 import { clearTimeout, setTimeout } from "./real-time.ts";
 import { within } from "./within.ts";
@@ -14,8 +14,8 @@ import { within } from "./within.ts";
 export interface ConcurrencyLimits {
   readonly inFlightMax: number;
   /**
-   * A request that is unanswered for this long frees its slot: it must not block requests that another member would
-   * answer.
+   * The maximum time for which a request holds its slot. A request to a hung member must not block requests that
+   * another member could serve.
    */
   readonly slotMsMax: number;
 }
@@ -23,14 +23,14 @@ export interface ConcurrencyLimits {
 /** Enough requests to keep a member busy, and few enough to send within tens of milliseconds. */
 export const CONCURRENCY_LIMITS: ConcurrencyLimits = { inFlightMax: 256, slotMsMax: 1000 };
 
-/** The permission to send one request. Dispose of it when the answer arrives; doing so again has no effect. */
+/** Permission to send one request. Dispose of the slot when the response arrives. Disposal is idempotent. */
 export type Slot = Disposable;
 
 interface Waiter {
   readonly deadlineMs: number;
   /** Orders waiters with equal deadlines. */
   readonly arrival: number;
-  /** Undefined once the waiter has given up. */
+  /** Hands a slot to the waiter. It is cleared when the waiter has been admitted or has given up. */
   admit: ((slot: Slot) => void) | undefined;
 }
 
@@ -45,7 +45,10 @@ export class ConcurrencyLimiter {
     this.#limits = limits;
   }
 
-  /** Waits for a slot. Undefined: `deadlineMs` (of performance.now) has passed or a signal was aborted first. */
+  /**
+   * Waits for a free slot. Resolves with undefined if a signal is aborted first, or if `deadlineMs` (a
+   * `performance.now` timestamp) passes.
+   */
   async acquire({
     deadlineMs,
     signals,
@@ -60,8 +63,9 @@ export class ConcurrencyLimiter {
     });
     this.#waiters.push(waiter);
     await within(admitted, { timeMs: deadlineMs, signals });
-    // Also if the wait ended in the same turn: the slot must not leak.
-    if (waiter.admit === undefined) return await admitted;
+    // A slot may have been assigned just as the wait was cancelled or timed out. Return it anyway, or it would leak.
+    const wasAdmitted = waiter.admit === undefined;
+    if (wasAdmitted) return await admitted;
     waiter.admit = undefined;
     return undefined;
   }

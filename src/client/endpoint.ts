@@ -7,13 +7,13 @@ export class EndpointError extends Error {
 
 /** An address of one or more members. */
 export interface Endpoint {
-  /** As the program gave it. */
+  /** The endpoint string exactly as the application passed it. */
   readonly text: string;
   /** Whether to speak TLS. */
   readonly isSecure: boolean;
   /**
-   * A name or an address, without brackets. A name may stand for several members, as that of a headless service in
-   * Kubernetes does.
+   * A host name, or an IP address without brackets. A host name may resolve to several members, for example the name of
+   * a headless service in Kubernetes.
    */
   readonly host: string;
   readonly port: number;
@@ -39,7 +39,7 @@ export function endpointOf(text: string, { hasTls = false }: { readonly hasTls?:
   return { text, isSecure, host: host.replaceAll(/[[\]]/g, ""), port, authority: `${host}:${port}` };
 }
 
-/** @internal The "host:port" of an endpoint. Throws EndpointError. */
+/** @internal Returns the "host:port" part of an endpoint. Throws EndpointError if the endpoint is invalid. */
 export function addressOf(text: string): string {
   return endpointOf(text).authority;
 }

@@ -1,15 +1,17 @@
-// The points at which a simulation takes the place of the machine, for clients that a program creates itself.
+// Hooks that let a simulation intercept the clients that the application under test creates.
 import type { Duplex } from "node:stream";
 import type { ConnectionOptions } from "./connection/connection-options.ts";
 
 export interface Environment {
-  /** The options that replace those of a new client. Undefined: the calling code isn't simulated. */
+  /**
+   * Returns the options that direct a new client to the simulated cluster, or undefined if the caller is not simulated.
+   */
   redirection(): Pick<ConnectionOptions, "endpoints" | "dialer" | "holderName"> | undefined;
   /** Called before each attempt of a call is written to `socket`. `path` is "/package.Service/Method". */
   sending(socket: Duplex, path: string): void;
 }
 
-/** Undefined outside simulations. */
+/** The hooks of the running simulation, or undefined if no simulation is running. */
 export let environment: Environment | undefined;
 
 /** Sets the environment of all clients in this process, until the result is disposed. */

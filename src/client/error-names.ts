@@ -1,5 +1,5 @@
-// The names of the errors that members send. On the wire only its text identifies an error, because many share a status
-// code. Other files ask for the name, and compare no text.
+// Symbolic names for the errors that members send. Many errors share a status code, so only the message identifies an
+// error on the wire. Use these names instead of repeating the messages in other files.
 import {
   COUNTER_OVERFLOW,
   NOT_A_COUNTER,
@@ -9,7 +9,7 @@ import {
   WAS_APPLIED,
 } from "../protocol/etcd/index.ts";
 
-/** The codes, and the texts after "etcdserver: ", of api/v3rpc/rpctypes in etcd. */
+/** The status code and message of each error in etcd's api/v3rpc/rpctypes, without the "etcdserver: " prefix. */
 const ETCD_ERRORS = {
   "empty-key": ["invalid-argument", "key is not provided"],
   "key-not-found": ["invalid-argument", "key not found"],
@@ -65,7 +65,7 @@ const ETCD_ERRORS = {
   "invalid-token": ["unauthenticated", "invalid auth token"],
 } as const satisfies Record<string, readonly [code: RpcCode, text: string]>;
 
-/** Other errors, by the start of their text. */
+/** Errors that are recognized by the start of their message, as pairs of name and prefix. */
 const PREFIXES = [
   ["applied", WAS_APPLIED],
   ["not-capable", "etcdserver: not capable: "],
@@ -75,7 +75,7 @@ const PREFIXES = [
   ["message-too-large", "grpc: received message larger than max"],
 ] as const;
 
-/** A member of Keelson stops decoding such a request, so it hasn't applied it. */
+/** Matches Keelson's error for a request that is nested too deeply to decode. Such a request was not applied. */
 const TOO_DEEP = /^grpc: error unmarshalling request: .*nested too deeply$/;
 
 type EtcdErrorName = keyof typeof ETCD_ERRORS;
@@ -83,23 +83,31 @@ export type ErrorName = EtcdErrorName | (typeof PREFIXES)[number][0] | "nested-t
 
 const NAME_BY_TEXT = new Map((Object.keys(ETCD_ERRORS) as EtcdErrorName[]).map((name) => [etcdTextOf(name), name]));
 
-/** Undefined for any other error. */
+/** Returns the symbolic name of a known RpcError, or undefined for any other error. */
 export function errorNameOf(error: unknown): ErrorName | undefined {
   if (!(error instanceof RpcError)) return undefined;
   const { message } = error;
   if (TOO_DEEP.test(message)) return "nested-too-deeply";
-  return NAME_BY_TEXT.get(message) ?? PREFIXES.find(([, prefix]) => message.startsWith(prefix))?.[0];
+  const exactMatch = NAME_BY_TEXT.get(message);
+  if (exactMatch !== undefined) return exactMatch;
+  for (const [name, prefix] of PREFIXES) {
+    if (message.startsWith(prefix)) return name;
+  }
+  return undefined;
 }
 
 export function etcdTextOf(name: EtcdErrorName): string {
-  return `etcdserver: ${ETCD_ERRORS[name][1]}`;
+  const [, text] = ETCD_ERRORS[name];
+  return `etcdserver: ${text}`;
 }
 
 /**
- * The code with which a member sends this text; undefined: the text isn't one of etcd's. etcd's gRPC proxy passes on
- * these texts, but replaces their code with UNKNOWN.
+ * Returns the status code that belongs to an etcd error message, or undefined if the message is not known. etcd's gRPC
+ * proxy forwards these messages, but replaces their code with UNKNOWN.
  */
 export function etcdCodeOf(text: string): RpcCode | undefined {
   const name = NAME_BY_TEXT.get(text);
-  return name && ETCD_ERRORS[name][0];
+  if (name === undefined) return undefined;
+  const [code] = ETCD_ERRORS[name];
+  return code;
 }

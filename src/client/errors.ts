@@ -1,11 +1,11 @@
-// The client's errors, and the classification of failed calls that decides about retries.
+// The client's error classes, and the classification of failures that determines whether a call is retried.
 import { RPC_CODES, type RpcCode, RpcError, WAS_APPLIED } from "../protocol/etcd/index.ts";
 import { etcdCodeOf, etcdTextOf } from "./error-names.ts";
 import type { CallFailure } from "./grpc/outcome.ts";
 
 /**
- * A write whose outcome is unknown: it was sent, and may have been applied or may still be. Send it again only if it is
- * idempotent. `message` and `code` give the reason why there is no answer, or why a repeated attempt was refused.
+ * Thrown when the outcome of a write is unknown. The write was sent, and may have been applied or may be applied later.
+ * Retry it only if it is idempotent. `message` and `code` explain why no response arrived, or why a retry was rejected.
  */
 export class IndeterminateError extends RpcError {
   override readonly name = "IndeterminateError";
@@ -38,11 +38,15 @@ export class RestoredError extends CompactedError {
   }
 }
 
-/** Why an endpoint wasn't reached. "refused-locally": by a loopback address. "silent": a timeout, or no route. */
+/**
+ * The category of a connection failure. "refused-locally" means that a loopback address refused the connection.
+ * "silent" means that the attempt timed out, or that there is no route to the host.
+ */
 export type Obstacle = "not-http2" | "unknown-host" | "refused-locally" | "refused" | "silent" | "other";
 
+/** A failed attempt to connect to one endpoint. */
 export interface Unreached {
-  /** As the program gave it. */
+  /** The endpoint string exactly as the application passed it. */
   readonly endpoint: string;
   readonly reason: string;
   readonly obstacle: Obstacle;
@@ -50,7 +54,7 @@ export interface Unreached {
 
 /** No endpoint could be reached in time: nothing was sent. */
 export class UnreachableError extends RpcError {
-  /** One per endpoint. */
+  /** The category of each endpoint's failure. */
   readonly obstacles: readonly Obstacle[];
 
   constructor(endpoints: readonly Unreached[]) {
@@ -60,7 +64,7 @@ export class UnreachableError extends RpcError {
   }
 }
 
-/** The error of a call on a closed client. `ended`: see `Connection.ended`. */
+/** Returns the error for a call on a closed client. `ended` is the signal `Connection.ended`. */
 export function closedError(ended: AbortSignal): RpcError {
   return new RpcError("cancelled", ended.reason instanceof RpcError ? ended.reason.message : "the client is closed");
 }
@@ -71,19 +75,23 @@ export type FailureMeaning =
   | "unsent"
   /** The member did nothing. A retry may succeed, at another member or later. */
   | "not-now"
-  /** A final refusal: every member would give it. */
+  /** The member rejected the request, and every other member would do the same. */
   | "refused"
   /** The request may or may not have been applied. */
   | "unknown";
 
 const { cancelled, unknown, internal, unavailable, "deadline-exceeded": deadlineExceeded } = RPC_CODES;
+/** gRPC's ABORTED status code. */
 const ABORTED = 10;
-/** Members send these before they propose anything. "leader changed" and "request timed out" come after. */
 const LEARNER = etcdTextOf("learner");
+/**
+ * Errors that a member returns before it proposes the request, so a retry is safe. "leader changed" and "request timed
+ * out" are not listed, because they can follow a proposal.
+ */
 const NOT_NOW = [etcdTextOf("no-leader"), etcdTextOf("not-capable"), LEARNER];
-/** Sent by members that are cut off or about to exit. etcd may append ", possibly due to connection lost". */
+/** Errors from members that are partitioned or shutting down. etcd may append ", possibly due to connection lost". */
 const DISCONNECTED = [etcdTextOf("timeout"), etcdTextOf("stopped")];
-/** etcd sends these with the code UNKNOWN, also after it has proposed the request. */
+/** Errors that leave the outcome unknown. etcd sends them with the code UNKNOWN, even after proposing the request. */
 const UNDECIDED = [etcdTextOf("timeout"), "etcdserver: request cancelled"];
 
 const CODE_BY_STATUS = new Map<number, RpcCode>(
@@ -91,8 +99,8 @@ const CODE_BY_STATUS = new Map<number, RpcCode>(
 );
 
 /**
- * Whether a read failed because no member answered in time, so that a caller with more time may retry. A learner's
- * refusal has the same code, but doesn't count.
+ * Whether a call failed because the cluster was unavailable or too slow, so that a read may succeed later. A learner's
+ * rejection also has the code "unavailable", but is not an outage.
  */
 export function isOutage(error: unknown): boolean {
   if (!(error instanceof RpcError) || error.message === LEARNER) return false;
@@ -106,19 +114,20 @@ export function rpcErrorOf(failure: CallFailure | { readonly code: number; reado
   return new RpcError(CODE_BY_STATUS.get(statusOf(failure)) ?? "unknown", message);
 }
 
-/** The status code that the member sent, also if etcd's gRPC proxy has replaced it. */
+/** Returns the member's original status code, recovering it from the message if etcd's gRPC proxy has replaced it. */
 function statusOf({ code, details }: { readonly code: number; readonly details: string }): number {
   return code === unknown ? RPC_CODES[etcdCodeOf(details) ?? "unknown"] : code;
 }
 
-/** Classifies a failure; the default is "unknown". `isOnlyOne`: the client knows no other member. */
+/** Classifies a failure, as "unknown" if in doubt. `isOnlyOne` means that the client has no other address to try. */
 export function meaningOf(failure: CallFailure, { isOnlyOne }: { readonly isOnlyOne: boolean }): FailureMeaning {
   if (failure.type !== "status") return failure.type === "unsent" ? "unsent" : "unknown";
   const { details } = failure;
   const code = statusOf(failure);
-  // A learner remains one until an operator promotes it, so retrying there is pointless.
+  // A learner rejects the request until an operator promotes it, so retrying on the same member is pointless.
   if (isOnlyOne && details === LEARNER) return "refused";
-  if (NOT_NOW.includes(details)) return "not-now"; // whatever the code: etcd 3.6 has another one for learners
+  // Match only the message, because etcd 3.6 uses a different code for the learner error.
+  if (NOT_NOW.includes(details)) return "not-now";
   if (code === unavailable) return details === etcdTextOf("unhealthy") ? "refused" : "unknown";
   if (details.startsWith(WAS_APPLIED)) return "unknown";
   if (UNDECIDED.some((text) => details.startsWith(text))) return "unknown";
@@ -126,7 +135,7 @@ export function meaningOf(failure: CallFailure, { isOnlyOne }: { readonly isOnly
   return [cancelled, deadlineExceeded, internal, ABORTED].some((one) => one === code) ? "unknown" : "refused";
 }
 
-/** Whether this answer makes the client switch to another member. A lost connection does so in any case. */
+/** Whether this error status should make the client switch members. Lost connections are handled by PickFirst. */
 export function leavesMember(failure: CallFailure): boolean {
   return failure.type === "status" && [...NOT_NOW, ...DISCONNECTED].some((text) => failure.details.startsWith(text));
 }

@@ -1,8 +1,9 @@
 // Puts with a time to live. Each key has a lease of its own, which the client never renews.
 //
-// Such a put names a lease that doesn't exist, and a TTL. Keelson grants that lease in the same entry, or moves the
-// deadline of the key's last one. etcd, an earlier release or a proxy doesn't know the TTL, and refuses the put for its
-// missing lease. So the key can't become permanent: the client grants the lease, and sends the put again.
+// Such a put carries a TTL and the id of a lease that does not exist yet. Keelson grants that lease in the same log
+// entry, or resets the deadline of the lease from the key's previous put with a TTL. etcd, earlier releases and proxies
+// ignore the TTL, and reject the put because its lease is missing, so the key can never become permanent by accident.
+// The client then falls back to granting the lease separately and sending the put again.
 import { RpcError } from "../protocol/etcd/index.ts";
 import { checkValue, is, isOn, type OptionRules, orNone, rule, warnOnce } from "./arguments.ts";
 import type { Cancellable, Connection } from "./connection/connection.ts";
@@ -15,7 +16,10 @@ import type { Operation, Txn } from "./kv/txn.ts";
 import { isLeaseMissing, requestLease, revokeLease } from "./lease.ts";
 
 export interface ClientPutOptions extends PutOperationOptions, Cancellable {
-  /** Deletes the key after this time, unless it is written again. `lease` and `ignoreLease` take precedence. */
+  /**
+   * Deletes the key after this many seconds, unless it is written again. Fractions are rounded up. The option is
+   * ignored if `lease` or `ignoreLease` is set.
+   */
   readonly ttlSeconds?: number | undefined;
 }
 
@@ -27,15 +31,16 @@ export const CLIENT_PUT_RULES: OptionRules<ClientPutOptions> = {
 
 const NOT_NEGATIVE = rule("above 0", (value) => Number(value) >= 0);
 
-/** The TTL of a put in whole seconds, if it has one. Throws TypeError if it is invalid. */
+/** Returns a put's TTL in whole seconds, or undefined if no TTL applies. Throws TypeError if the TTL is invalid. */
 export function ttlOf(method: string, options: ClientPutOptions): number | undefined {
   const { ttlSeconds = Number.POSITIVE_INFINITY, lease, ignoreLease } = options;
   if (ttlSeconds === Number.POSITIVE_INFINITY || ttlSeconds === null) return undefined;
   if (lease || isOn(ignoreLease)) return ignoreTtl(method, "beside lease or ignoreLease", "pass only one of them");
   checkValue(method, "ttlSeconds", ttlSeconds, orNone(is.seconds));
   checkValue(method, "ttlSeconds", ttlSeconds, NOT_NEGATIVE);
-  // Some stores take 0 as "never expires", and others as "expires now".
+  // Warn about 0 because it is ambiguous: some stores treat it as "never expires", and others as "expires now".
   if (Number(ttlSeconds) === 0) return ignoreTtl(method, "if it is 0", "the key never expires");
+  // Detect `put(key, value, lease)`: a lease object has a `ttlSeconds` property, so it looks like valid options.
   if ("id" in options && typeof options.id === "bigint") {
     throw new TypeError(`${method}: a lease is an option: put(key, value, { lease })`);
   }
@@ -46,15 +51,20 @@ function ignoreTtl(method: string, when: string, advice: string): undefined {
   warnOnce(`${method}: ttlSeconds is ignored ${when}`, () => `; ${advice}`);
 }
 
-/** The lease that a put with a TTL names. */
+/** The lease that is created for a single key by a put with a TTL. */
 export interface KeyLease {
   readonly id: bigint;
   readonly ttlSeconds: number;
-  /** A revocation must be able to stop a late put. So only a cluster that can bar the id grants it with the put. */
+  /**
+   * Set this if revoking the lease must also stop a delayed put. The put then grants the lease only on a cluster that
+   * can bar the id, which means blocking later puts from granting it (see db/mvcc/barred-ids.ts).
+   */
   readonly isBarrable?: boolean;
 }
 
-/** Above every member's limit, so that a longer TTL is refused instead of overflowing. */
+/**
+ * TTLs are clamped to this value to avoid an int64 overflow. It exceeds every member's limit, so it is still rejected.
+ */
 const TTL_SECONDS_MAX = Number.MAX_SAFE_INTEGER;
 
 export function newKeyLease({ keyLeases }: Connection, ttlSeconds: number): KeyLease {
@@ -72,12 +82,12 @@ export function putExpiring(
   return writeExpiring(connection, [lease], { send: () => put(connection, request, { signal }), signal });
 }
 
-/** A put for `commitExpiring`. */
+/** Returns a put operation with a TTL. Its transaction must be committed with `commitExpiring`. */
 export function expiringPut(key: Bytes, value: Bytes, lease: KeyLease): Operation {
   return { request: { case: "requestPut", value: withLease(toPutRequest(key, value, {}), lease) } };
 }
 
-/** Commits a transaction that has the puts of these leases in its first branch. */
+/** Commits a transaction whose success branch contains an `expiringPut` for each of `leases`. */
 export function commitExpiring(
   connection: Connection,
   txn: Txn,
@@ -96,6 +106,7 @@ interface Write<Result> extends Cancellable {
   send(): Promise<Result>;
 }
 
+/** Sends a write that grants its own leases, and falls back to separate grants if the cluster does not support that. */
 async function writeExpiring<Result extends PutResult | TxnResult>(
   connection: Connection,
   leases: readonly KeyLease[],
@@ -109,14 +120,16 @@ async function writeExpiring<Result extends PutResult | TxnResult>(
     if (!isLeaseMissing(error) || error instanceof IndeterminateError) throw error;
   }
   const result = await grantAndWrite(connection, leases, write);
-  // Only now is it clear that no other lease of a transaction was missing.
+  // The first attempt might have failed because another lease in the transaction was missing. Only a successful
+  // fallback proves that the cluster lacks the feature.
   if (hasWritten(result)) support.refused();
   return result;
 }
 
 /**
- * If the keys are certainly not written, the leases are revoked. If that is unknown, they are left to expire: revoking
- * them would delete keys that may have been written.
+ * Grants the leases with separate requests, and then sends the write. If the keys were certainly not written, the
+ * leases are revoked. If the outcome is unknown, they are left to expire, because revoking them would delete keys that
+ * may have been written.
  */
 async function grantAndWrite<Result extends PutResult | TxnResult>(
   connection: Connection,
@@ -142,7 +155,7 @@ function hasWritten(result: PutResult | TxnResult): boolean {
   return !("succeeded" in result) || result.succeeded;
 }
 
-/** Whatever the outcome of the grant, the key wasn't written. */
+/** Rethrows a lease grant's error as a definite failure. Even if the lease was granted, the write was never sent. */
 function notWritten(error: unknown): never {
   if (!(error instanceof IndeterminateError)) throw error;
   throw Object.assign(new RpcError(error.code, error.message), { call: error.call });

@@ -1,9 +1,10 @@
-// The client of a cluster (docs/use/client.md).
+// The public API of the client library (see docs/use/client.md).
 //
-// Exports whose declarations are marked `@internal`, such as `addressOf` and `watchMessages`, serve the command line.
-// The manual doesn't name them. Releases have exported them, so they stay, with their types.
+// Exports whose declarations are marked `@internal`, such as `addressOf` and `watchMessages`, exist for the CLI and are
+// not documented. Earlier releases exported them, so they and their types must remain available.
 //
-// The types use Node's, such as AbortSignal. The reference below loads those for projects that list their own `types`.
+// The declarations use Node.js types such as AbortSignal. The directive below loads these types even in projects whose
+// tsconfig.json restricts `types`.
 /// <reference types="node" preserve="true" />
 export { RPC_CODES, type RpcCode, RpcError } from "../protocol/etcd/index.ts";
 export { Auth, Cluster, KV, Lease, Maintenance, Watch } from "../protocol/etcd/proto/index.ts";

@@ -1,4 +1,4 @@
-// The abort signal of a lease's expiry.
+// Provides an AbortSignal that is aborted when a lease expires.
 //
 // A timer alone would fire too late. Suppose a program holds a lock with a TTL of 15 s, and its event loop stalls for
 // 20 s. The next line of the program runs before any timer, and would find the lock still held. So the signal reads the
@@ -8,16 +8,19 @@ import { checkBeforeReads } from "./abort.ts";
 import { clearTimeout, performance, RealDate, setTimeout } from "./real-time.ts";
 import { TIMER_MS_MAX } from "./within.ts";
 
-/** Tracks how long a lease certainly lasts, by this machine's clocks. */
+/** Tracks the time until which a lease is guaranteed to be valid, according to this machine's clocks. */
 export class LeaseExpiry {
   readonly #controller = new AbortController();
-  /** The deadline, on both clocks: `performance.now` stops while the machine sleeps. */
+  /**
+   * The deadline is kept on both the monotonic and the wall clock, because `performance.now` stops while the machine
+   * sleeps. Infinity means that no deadline is set.
+   */
   #monotonicMs = Number.POSITIVE_INFINITY;
   #wallMs = Number.POSITIVE_INFINITY;
   #timer: NodeJS.Timeout | undefined;
   /**
    * Aborted with an RpcError when the lease is lost. `aborted` and `throwIfAborted` are always accurate. Listeners and
-   * derived signals may follow one turn of the event loop later.
+   * derived signals may be notified one event loop iteration later.
    */
   readonly signal: AbortSignal;
 
@@ -26,7 +29,7 @@ export class LeaseExpiry {
     checkBeforeReads(this.signal, () => this.#checkClocks());
   }
 
-  /** Sets the deadline to `ttlMs` after `askedMs`: the `performance.now` at which the successful request was sent. */
+  /** Sets the deadline to `askedMs + ttlMs`. `askedMs` is when the grant or renewal was sent, by `performance.now`. */
   extend(askedMs: number, ttlMs: number): void {
     const leftMs = askedMs + ttlMs - performance.now();
     this.#monotonicMs = askedMs + ttlMs;
@@ -55,6 +58,7 @@ export class LeaseExpiry {
   #schedule(): void {
     clearTimeout(this.#timer);
     const leftMs = Math.max(0, Math.min(this.#monotonicMs - performance.now(), TIMER_MS_MAX));
+    // The extra millisecond allows for timers that fire early.
     this.#timer = setTimeout(() => {
       this.#checkClocks();
       if (!this.#controller.signal.aborted) this.#schedule();

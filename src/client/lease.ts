@@ -18,8 +18,9 @@ import { performance } from "./real-time.ts";
 import { expectAnswer, within } from "./within.ts";
 
 export interface LeaseTime {
-  /** The remaining time; -1 if there is no such lease. */
+  /** The remaining time to live in seconds, or -1 if the lease does not exist. */
   readonly ttlSeconds: number;
+  /** The time to live, in seconds, with which the lease was granted. */
   readonly grantedTtlSeconds: number;
   /** The attached keys, if they were requested. */
   readonly keys: readonly Uint8Array[];
@@ -29,31 +30,32 @@ export interface LeaseTime {
 export interface RenewedLease {
   readonly id: bigint;
   readonly ttlSeconds: number;
-  /** The `performance.now` at which that request was sent. The member starts the TTL later, never earlier. */
+  /** When the grant or renewal was sent, by `performance.now`. The TTL cannot have started before this time. */
   readonly askedMs: number;
 }
 
-/** A lease is renewed when this share of its TTL has passed. */
+/** A lease is renewed when this fraction of its TTL has passed. */
 const RENEWAL_SHARE = 1 / 3;
+const RENEWAL_TIMEOUT_MS_MIN = 500;
 const RETRY_PAUSE_MS = 100;
-/** The codes of a refused renewal that are no reason to switch members: every member would send the same. */
+/** Renewal errors that don't cause a switch to another member, because every member would return the same error. */
 const REFUSALS: readonly RpcCode[] = ["not-found", "permission-denied", "unauthenticated"];
 
-/** Whether a member has refused a request because its lease doesn't exist. */
+/** Whether a request was rejected because its lease does not exist. */
 export function isLeaseMissing(error: unknown): boolean {
   return errorNameOf(error) === "lease-not-found";
 }
 
-/** Whether a member has refused to grant a lease because its id is taken. */
+/** Whether a lease grant was rejected because the id is already in use. */
 export function isLeaseTaken(error: unknown): boolean {
   return errorNameOf(error) === "lease-exists";
 }
 
 /**
- * @internal Renews a lease once. Rejects with RpcError "not-found" if there is no such lease.
+ * @internal Renews a lease once. Rejects with RpcError "not-found" if the lease does not exist.
  *
- * A member reads a connection in order, so the request may wait behind thousands of earlier calls. If its answer is
- * late, it is also sent on a second connection. The first answer counts.
+ * A member reads each connection in order, so the request may wait behind thousands of earlier calls. If the response
+ * is overdue, the request is hedged: it is also sent on a second connection, and the first response wins.
  */
 export async function renewLease(
   connection: Connection,
@@ -63,7 +65,7 @@ export async function renewLease(
   const { promise, resolve, reject } = Promise.withResolvers<LeaseKeepAliveResponse>();
   requestRenewal(connection, id, { timeoutMs, bypass: false }).then(resolve, reject);
   const answered = expectAnswer(connection.lateAfterMs, () => {
-    // The first request reports failures.
+    // Errors of the hedged request are ignored. Only the original request can reject the promise.
     requestRenewal(connection, id, { timeoutMs, bypass: true }).then(resolve, () => undefined);
   });
   return await promise.finally(answered);
@@ -128,7 +130,7 @@ async function* keptAlive(
   for (;;) {
     await within(undefined, { timeMs: Math.min(nextMs, expiresMs), signals });
     if (signals.some(({ aborted }) => aborted)) return;
-    const timeoutMs = Math.min(connection.requestTimeoutMs, Math.max(500, ttlMs * RENEWAL_SHARE));
+    const timeoutMs = Math.min(connection.requestTimeoutMs, Math.max(RENEWAL_TIMEOUT_MS_MIN, ttlMs * RENEWAL_SHARE));
     const renewal = await renewOnce(connection, id, { timeoutMs, expiresMs, signals });
     if (renewal !== undefined) {
       ttlMs = Number(renewal.response.TTL) * 1000;
@@ -142,8 +144,9 @@ async function* keptAlive(
 }
 
 /**
- * One attempt, after those of leases that expire sooner. Undefined if it failed, the lease has expired, or a signal was
- * aborted.
+ * Makes one renewal attempt through the concurrency limiter, which gives priority to leases that expire sooner.
+ * Resolves with undefined if the attempt can be retried, `expiresMs` has passed, or a signal was aborted. Rejects if
+ * the lease does not exist.
  */
 async function renewOnce(
   connection: Connection,
@@ -160,7 +163,8 @@ async function renewOnce(
     const response = await within(renewLease(connection, id, { timeoutMs }), { timeMs: expiresMs, signals });
     return response && { response, askedMs };
   } catch (error) {
-    connection.refusesToken(error, token); // the next attempt signs in again
+    // Discard the token if it was rejected, so that the next attempt authenticates again.
+    connection.refusesToken(error, token);
     if (error instanceof RpcError && error.code !== "not-found") return undefined;
     throw error;
   } finally {
@@ -170,7 +174,7 @@ async function renewOnce(
 
 export interface GrantOptions extends Pick<CallOptions, "signal" | "timeoutMs"> {
   readonly ttlSeconds: number;
-  /** 0n or undefined: a random id. */
+  /** The id of the new lease. If it is 0n or undefined, a random id is chosen. */
   readonly id?: bigint | undefined;
 }
 
@@ -180,7 +184,8 @@ export interface LeaseOptions extends Cancellable {
 }
 
 /**
- * The checked arguments of a method that grants a lease. TTLs are whole seconds; rounding up never ends a lease early.
+ * Validates and normalizes the arguments of a method that grants a lease. The TTL is rounded up to whole seconds, so
+ * that the lease never expires earlier than requested.
  */
 export function grantOptionsOf(method: string, ttlSeconds: number, options: LeaseOptions): GrantOptions {
   checkValue(method, "ttlSeconds", ttlSeconds, is.seconds);
@@ -192,7 +197,10 @@ export function grantOptionsOf(method: string, ttlSeconds: number, options: Leas
   };
 }
 
-/** A lease that is renewed needs no long TTL, and other lock libraries count in milliseconds. */
+/**
+ * Warns if a TTL looks like a number of milliseconds, the unit that other lock libraries use. A lease that is renewed
+ * automatically does not need such a long TTL.
+ */
 export function warnOfMilliseconds(ttlSeconds: number): void {
   if (ttlSeconds < 1000 || ttlSeconds % 1000 !== 0) return;
   warnOnce(
@@ -201,7 +209,9 @@ export function warnOfMilliseconds(ttlSeconds: number): void {
   );
 }
 
-/** Grants a lease. Its TTL counts from the first request that may have been applied. */
+/**
+ * Grants a lease. The result's `askedMs` is the time of the first attempt, because any attempt may have been applied.
+ */
 export async function requestLease(
   connection: Connection,
   { ttlSeconds, id: chosen = 0n, ...call }: GrantOptions,
@@ -216,14 +226,14 @@ export async function requestLease(
     });
     return { id, ttlSeconds: Number(TTL), askedMs };
   } catch (error) {
-    // The lease exists because an earlier attempt was applied, whose answer was lost.
+    // "lease already exists" after an attempt whose response was lost means that the earlier attempt succeeded.
     const isOurs = error instanceof IndeterminateError && isLeaseTaken(error);
     if (!isOurs) throw error;
     return { id, ttlSeconds, askedMs };
   }
 }
 
-/** Positive, like the ids that servers choose. */
+/** Returns a random lease id. It is a positive int64, like the ids that servers choose. */
 export function randomLeaseId(): bigint {
   const [random = 0n] = crypto.getRandomValues(new BigUint64Array(1));
   return (random >> 1n) | 1n;
@@ -232,16 +242,25 @@ export function randomLeaseId(): bigint {
 /** A lease that is kept alive until it is revoked or closed. */
 export class KeptLease implements AsyncDisposable {
   readonly id: bigint;
+  /** The time to live that the cluster granted, in seconds. */
   readonly ttlSeconds: number;
   readonly #connection: Connection;
   readonly #end = new AbortController();
   readonly #expiry = new LeaseExpiry();
-  /** @internal False while a contender's put has yet to grant it (recipes/contender-put.ts). */
+  /**
+   * @internal Whether the lease has been granted. Locks and elections defer the grant (see recipes/contender-put.ts).
+   */
   isGranted = false;
-  /** @internal A put that grants it has had no answer, and may still arrive. So a revocation must bar the id. */
+  /**
+   * @internal True if a put that grants this lease received no response, and may still be applied. Revoking the lease
+   * must then bar its id (see `Barring`).
+   */
   mayBeGrantedLate = false;
 
-  /** @internal Without `askedMs`, the lease doesn't exist yet, and `granted` must follow. */
+  /**
+   * @internal Starts renewing a granted lease. For a lease that does not exist yet, omit `askedMs` and call `granted`
+   * later.
+   */
   constructor(
     connection: Connection,
     { id, ttlSeconds, askedMs }: Omit<RenewedLease, "askedMs"> & Partial<RenewedLease>,
@@ -252,8 +271,12 @@ export class KeptLease implements AsyncDisposable {
     if (askedMs !== undefined) this.granted({ ttlSeconds, askedMs });
   }
 
-  /** @internal Begins to renew it. The cluster may have raised its TTL. */
+  /**
+   * @internal Records the grant, and starts renewing. `ttlSeconds` is the granted TTL, which may exceed the requested
+   * TTL.
+   */
   granted({ ttlSeconds, askedMs }: Omit<RenewedLease, "id">): void {
+    // `Object.assign` is needed because `ttlSeconds` is declared readonly.
     Object.assign(this, { ttlSeconds, isGranted: true });
     this.#expiry.extend(askedMs, ttlSeconds * 1000);
     this.#keepAlive({ id: this.id, ttlSeconds, askedMs }).catch((error: unknown) => this.#expiry.end(error));
@@ -268,14 +291,16 @@ export class KeptLease implements AsyncDisposable {
   }
 
   /**
-   * Aborted with an RpcError when the lease is lost: another client may hold its locks by now. Also aborted when the
-   * client is closed, because renewals stop. Not aborted by `revoke`.
+   * A signal that is aborted with an RpcError when the lease is lost, after which other clients may hold its locks. It
+   * is also aborted when the client is closed, because renewals stop. Calling `revoke` does not abort it.
    */
   get lost(): AbortSignal {
     return this.#expiry.signal;
   }
 
-  /** @internal Stops renewing, and aborts `lost`: what the lease protected is gone. */
+  /**
+   * @internal Stops renewing, and aborts `lost`. It is called when the lock or leadership that uses the lease is lost.
+   */
   lose(reason: RpcError): void {
     this.close();
     this.#expiry.end(reason);
@@ -288,18 +313,20 @@ export class KeptLease implements AsyncDisposable {
   }
 
   /**
-   * Ends the lease and deletes its keys. A lease that is gone is no error.
-   * @throws RpcError in an outage, or after a refusal.
-   * @throws IndeterminateError if it may have ended. If it has not, it expires after its TTL.
+   * Revokes the lease, and deletes all keys attached to it. It is not an error if the lease no longer exists.
+   * @throws RpcError if the cluster is unavailable or rejects the request.
+   * @throws IndeterminateError if it is unknown whether the lease was revoked. If the lease still exists, it expires
+   * after its TTL.
    */
   async revoke(options: Cancellable = {}): Promise<void> {
     const signal = signalOf("lease.revoke", options);
     this.detach();
-    const cancelCleanup = this.revokeAtClose(); // closing the client ends the call in flight
+    // Closing the client cancels the call below, so `client.close()` must then send the revocation itself.
+    const cancelCleanup = this.revokeAtClose();
     await revokeLease(this.#connection, this.id, { signal, bars: this.mayBeGrantedLate }).finally(cancelCleanup);
   }
 
-  /** @internal Stops renewing, and reports no loss from now on. */
+  /** @internal Stops renewing, and prevents the lease's expiry from aborting `lost`. */
   detach(): void {
     this.close();
     this.#expiry.release();
@@ -311,8 +338,8 @@ export class KeptLease implements AsyncDisposable {
   }
 
   /**
-   * Revokes it.
-   * @throws What `revoke` throws.
+   * Revokes the lease at the end of an `await using` block.
+   * @throws The same errors as `revoke`.
    */
   async [Symbol.asyncDispose](): Promise<void> {
     await this.revoke();
@@ -320,7 +347,8 @@ export class KeptLease implements AsyncDisposable {
 
   async #keepAlive(lease: RenewedLease): Promise<void> {
     for await (const { askedMs, response } of keptAlive(this.#connection, { ...lease, signal: this.#end.signal })) {
-      // A loss that was reported after an event-loop stall is final. A revoked lease must not get a new deadline.
+      // Ignore the renewal if the lease was revoked or closed, or was already reported as lost (for example after an
+      // event-loop stall). A reported loss is final.
       if (this.lost.aborted || this.#end.signal.aborted) return;
       this.#expiry.extend(askedMs, Number(response.TTL) * 1000);
     }
@@ -329,7 +357,10 @@ export class KeptLease implements AsyncDisposable {
 }
 
 interface Barring {
-  /** For a minute, no put can grant the id. etcd and cluster versions below 6 ignore this. */
+  /**
+   * If true, the revocation also bars the id: for one minute, a delayed put cannot grant the lease again. etcd and
+   * cluster versions below 6 ignore this.
+   */
   readonly bars?: boolean;
 }
 
@@ -338,8 +369,8 @@ function revocationOf(id: bigint, { bars }: Barring): { readonly ID: bigint; rea
 }
 
 /**
- * Revokes a lease, unless it is gone already. Retried until a member answers: otherwise the waiters of a lock would
- * wait for the whole TTL.
+ * Revokes a lease, and succeeds if it no longer exists. The request is retried even if its outcome is unknown, because
+ * clients that wait for a lock would otherwise have to wait for the whole TTL.
  */
 export async function revokeLease(connection: Connection, id: bigint, options: Cancellable & Barring): Promise<void> {
   const call = { kind: "idempotent write", signal: options.signal } as const;

@@ -1,4 +1,4 @@
-// Maintenance calls. Each concerns the member in use; to choose the member, give the client a single endpoint.
+// The RPCs of etcd's Maintenance service.
 
 import { Maintenance, type SnapshotResponse } from "../protocol/etcd/proto/index.ts";
 import { checkValue, type Identified, idOf, is, signalOf } from "./arguments.ts";
@@ -7,14 +7,16 @@ import { responsesOf } from "./connection/server-stream.ts";
 import { withJsonIds } from "./json-ids.ts";
 import { type Header, toHeader } from "./kv/key-value.ts";
 
-/** A member's state. Sizes in bytes. */
+/** The status of one member. */
 export interface EndpointStatus {
   readonly header: Header;
   /** The version of etcd that the member is compatible with. */
   readonly version: string;
+  /** The size of the member's database, in bytes. */
   readonly dbSize: number;
+  /** The part of `dbSize` that is in use, in bytes. */
   readonly dbSizeInUse: number;
-  /** 0n if the member knows no leader. */
+  /** The member id of the leader, or 0n if this member does not know of a leader. */
   readonly leader: bigint;
   readonly raftTerm: number;
   readonly raftIndex: number;
@@ -23,7 +25,10 @@ export interface EndpointStatus {
   readonly errors: readonly string[];
 }
 
-/** `client.maintenance`. */
+/**
+ * Maintenance operations, available as `client.maintenance`. Each applies to the member that the client is connected
+ * to. To target a specific member, create a client with only that endpoint.
+ */
 export class MaintenanceCalls {
   readonly #connection: Connection;
 
@@ -33,8 +38,8 @@ export class MaintenanceCalls {
   }
 
   /**
-   * The state of the member in use. It needs no leader.
-   * @throws RpcError in an outage, or after a refusal.
+   * Returns the status of the connected member. This works even if the cluster has no leader.
+   * @throws RpcError if the cluster is unavailable or rejects the request.
    */
   async status(options: Cancellable = {}): Promise<EndpointStatus> {
     const signal = signalOf("maintenance.status", options);
@@ -54,8 +59,10 @@ export class MaintenanceCalls {
   }
 
   /**
-   * A hash of the history up to `revision` (0: the current one). It is equal on all members of a healthy cluster.
-   * @throws RpcError in an outage, or after a refusal: "out-of-range" if `revision` is compacted or in the future.
+   * Returns a hash of the key-value history up to `revision`. The default, 0, means the current revision. All members
+   * of a healthy cluster return the same hash.
+   * @throws RpcError if the cluster is unavailable or rejects the request. The code is "out-of-range" if `revision` is
+   * compacted or in the future.
    */
   async hashKv(
     revision = 0,
@@ -72,9 +79,9 @@ export class MaintenanceCalls {
   }
 
   /**
-   * Returns unused space in the member's files to the file system. It has no timeout.
-   * @throws RpcError in an outage, or after a refusal.
-   * @throws IndeterminateError if the member may have begun.
+   * Releases unused space in the connected member's files to the file system. This call has no timeout.
+   * @throws RpcError if the cluster is unavailable or rejects the request.
+   * @throws IndeterminateError if it is unknown whether the member started to defragment.
    */
   async defragment(options: Cancellable = {}): Promise<void> {
     const signal = signalOf("maintenance.defragment", options);
@@ -87,8 +94,8 @@ export class MaintenanceCalls {
 
   /**
    * Transfers leadership to `target`.
-   * @throws RpcError in an outage, or after a refusal: "failed-precondition" if the member in use doesn't lead, or
-   * `target` is no voter.
+   * @throws RpcError if the cluster is unavailable or rejects the request. The code is "failed-precondition" if the
+   * connected member is not the leader, or `target` is not a voter.
    * @throws IndeterminateError if the transfer may have happened.
    */
   async moveLeader(target: Identified, options: Cancellable = {}): Promise<void> {
@@ -99,12 +106,13 @@ export class MaintenanceCalls {
 
   /**
    * Yields a backup of the member's store in chunks.
-   * @throws RpcError if the backup is refused or incomplete.
+   * @throws RpcError if the member rejects the request, or the transfer is interrupted.
    */
   snapshot(options: Cancellable = {}): AsyncGenerator<SnapshotResponse, void, undefined> {
     return this.#snapshot(signalOf("maintenance.snapshot", options));
   }
 
+  /** Streams the snapshot, and retries once if the auth token is rejected before the first chunk. */
   async *#snapshot(signal: AbortSignal | undefined): AsyncGenerator<SnapshotResponse, void, undefined> {
     let hasBegun = false;
     const token = this.#connection.token();

@@ -1,8 +1,9 @@
-// The check of Node's version. Without it, calls on an older Node would fail with "no connection in time".
+// Checks the Node.js version. Without this check, calls on an older version would fail with the misleading error "no
+// connection in time".
 
 const MAJOR_MIN = 24;
 
-/** Throws if the program runs on an older Node.js. npm only warns about that. */
+/** Throws if `version` is older than the minimum supported version. npm only warns about an unsupported version. */
 export function requireNode(version: string): void {
   if (Number.parseInt(version, 10) < MAJOR_MIN)
     throw new Error(`keelson needs Node ${MAJOR_MIN} or newer, but this program runs on Node ${version}`);

@@ -1,10 +1,10 @@
-// The client's clocks and timers. No other file of the client imports Node's, so a simulation has one place to replace
-// them.
+// The client's clocks and timers. All client code imports them from here, so a simulation can replace them in one
+// place.
 //
-// They come from Node's modules, because test frameworks replace the global ones, and `AbortSignal.timeout`. A server
-// answers in real time, also while a test uses Jest's fake timers. With those, a call would never retry or time out,
-// and advancing them would expire calls and leases. `process.nextTick` and `queueMicrotask` are replaced as well, so
-// the client uses promises in their place.
+// They come from Node's modules, because test frameworks replace the global timers and `AbortSignal.timeout`. A server
+// responds in real time even while a test uses Jest's fake timers. If the client used fake timers, a call would never
+// retry or time out, and advancing them would expire calls and leases. Frameworks also replace `process.nextTick` and
+// `queueMicrotask`, so the client uses promises instead.
 import { performance as realPerformance } from "node:perf_hooks";
 import * as timers from "node:timers";
 
@@ -28,8 +28,8 @@ let current: ClientClock = {
 export let { performance, RealDate, setTimeout, clearTimeout, setInterval, clearInterval, setImmediate } = current;
 
 /**
- * Replaces the clock of all clients in this process, until the result is disposed. To give each simulated program its
- * own time, `clock` must dispatch on the running program, as replacements of the global timers do.
+ * Replaces the clock of all clients in this process, until the result is disposed. To give each simulated process its
+ * own time, `clock` must look up which one is calling, as the simulator's replacements for the global timers do.
  */
 export function useClock(clock: ClientClock): Disposable {
   const previous = current;

@@ -1,7 +1,8 @@
 // Periodic callbacks that share their timers.
 //
-// Requests that are sent in one turn share a packet, and so do their answers. With a timer each, 10,000 quiet watchers
-// would wake the program and its member 2,500 times per second.
+// Requests that are sent in the same event loop iteration share a packet, and so do their responses. If each watcher
+// had its own timer for progress requests, 10,000 idle watchers would wake the client and the server 2,500 times per
+// second.
 import { clearInterval, setInterval } from "./real-time.ts";
 
 /** Limits the work of one timer. */
@@ -13,12 +14,12 @@ interface Batch {
 }
 
 export class SharedIntervals {
-  /** The batch that new callbacks join, by its period in ms. */
+  /** Maps each period, in milliseconds, to the batch that new callbacks join. */
   readonly #newest = new Map<number, Batch>();
 
   /**
-   * Calls `callback` every `periodMs`, until the result is called. The first call may come earlier. Doesn't keep the
-   * process alive.
+   * Calls `callback` every `periodMs`, and returns a function that stops the calls. The first call may come early,
+   * because the shared timer may already be running. The timer does not keep the process alive.
    */
   add(callback: () => void, periodMs: number): () => void {
     const { timer, callbacks } = this.#batchFor(periodMs);

@@ -1,4 +1,4 @@
-// The file of a snapshot that is being saved: written under a temporary name, checked, synced, then renamed.
+// Saves a snapshot atomically: the file is written under a temporary name, verified, synced, and then renamed.
 import { createHash } from "node:crypto";
 import { fsync } from "node:fs";
 import { type FileHandle, open, rename, rm } from "node:fs/promises";
@@ -7,17 +7,18 @@ import { promisify } from "node:util";
 import { requireFreeBytes } from "../platform/files/index.ts";
 import { RpcError } from "../protocol/etcd/index.ts";
 
-/** The stream ends with the hash of all preceding bytes. */
+/** The size of the SHA-256 hash at the end of a snapshot, which covers all preceding bytes. */
 const HASH_BYTES = 32;
 const CHUNK_BYTES = 1 << 20;
 
 interface Names {
+  /** The final path of the snapshot. */
   readonly file: string;
-  /** Its name until it is complete. A file of that name is overwritten. */
+  /** The temporary path that is used until the snapshot is complete. An existing file at this path is overwritten. */
   readonly part: string;
 }
 
-/** All methods reject with the file system's errors. */
+/** A snapshot file that is being written. All methods propagate file system errors. */
 export class SnapshotFile {
   readonly #names: Names;
   readonly #handle: FileHandle;
@@ -37,13 +38,19 @@ export class SnapshotFile {
     return this.#bytes;
   }
 
-  /** Call it before the first write, with the snapshot's size without its hash. Throws ENOSPC if it would not fit. */
+  /**
+   * Throws ENOSPC if the snapshot would not fit on the disk. Call it before writing. `contentBytes` excludes the hash.
+   */
   requireSpace(contentBytes: number): void {
     requireFreeBytes(path.dirname(this.#names.part), contentBytes + HASH_BYTES);
   }
 
   async write(bytes: Uint8Array): Promise<void> {
-    for (let at = 0; at < bytes.length; ) at += (await this.#handle.write(bytes, at, bytes.length - at)).bytesWritten;
+    let offset = 0;
+    while (offset < bytes.length) {
+      const { bytesWritten } = await this.#handle.write(bytes, offset, bytes.length - offset);
+      offset += bytesWritten;
+    }
     this.#bytes += bytes.length;
   }
 
@@ -77,7 +84,7 @@ export class SnapshotFile {
   }
 }
 
-/** Yarn's file handles have no `sync`. */
+/** Flushes a file to disk through its descriptor, because file handles under Yarn lack the `sync` method. */
 function sync({ fd }: FileHandle): Promise<void> {
   return promisify(fsync)(fd);
 }

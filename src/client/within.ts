@@ -1,4 +1,4 @@
-// Timeouts for promises and for expected answers.
+// Timeouts for promises and for pending responses.
 import { onAbort } from "./abort.ts";
 import { clearTimeout, performance, setImmediate, setTimeout } from "./real-time.ts";
 
@@ -6,8 +6,8 @@ import { clearTimeout, performance, setImmediate, setTimeout } from "./real-time
 export const TIMER_MS_MAX = 2 ** 31 - 1;
 
 /**
- * The value of `promise`, or undefined as soon as `timeMs` (of performance.now) is reached or one of the signals is
- * aborted. Without a promise, it is a cancellable sleep.
+ * Waits for `promise`, but resolves with undefined as soon as a signal is aborted or the deadline `timeMs` (a
+ * `performance.now` timestamp) is reached. If `promise` is undefined, this is a cancellable sleep.
  */
 export function within<T>(
   promise: Promise<T> | undefined,
@@ -32,22 +32,27 @@ export function within<T>(
 }
 
 /**
- * Calls `late` if an answer takes longer than `timeoutMs`; returns the function to call when it arrives. After an
- * event-loop stall the answer may be in the socket already. So the sockets are read first, which happens between a
- * timer and an immediate.
+ * Starts a timeout for a response, and returns a function that cancels it. Calls `late` if the timeout expires first.
+ * After an event-loop stall, the response may already be in the socket, so `setImmediate` lets Node poll for I/O before
+ * the timeout is reported.
  */
 export function expectAnswer(timeoutMs: number, late: () => void): () => void {
   let isAnswered = false;
-  const timer = setTimeout(() => setImmediate(() => isAnswered || late()), Math.min(timeoutMs, TIMER_MS_MAX));
+  const expire = (): void => {
+    if (!isAnswered) late();
+  };
+  const timer = setTimeout(() => setImmediate(expire), Math.min(timeoutMs, TIMER_MS_MAX));
   return () => {
     isAnswered = true;
     clearTimeout(timer);
   };
 }
 
-/** A signal for work that outlasts a cancellation. It aborts `delayMs` after its source, and never after disposal. */
+/**
+ * Gives work a grace period after a cancellation. `signal` aborts `delayMs` after the source, unless disposed first.
+ */
 export class DelayedAbort implements Disposable {
-  /** Undefined without a source. */
+  /** The delayed signal, or undefined if there is no source signal. */
   readonly signal: AbortSignal | undefined;
   #cancel: (() => void) | undefined;
 

@@ -4,7 +4,8 @@ import type { UnreachableError } from "../errors.ts";
 /** A call's place in the queue. */
 export interface QueuedCall {
   /**
-   * Resolves when a stream is free, or with the reason why no member was found. Another call may take the stream first.
+   * Resolves with undefined when an HTTP/2 stream becomes free, or with an error if no member could be reached. The
+   * stream is not reserved, so another call may take it first.
    */
   readonly admitted: Promise<UnreachableError | undefined>;
   leave(): void;
@@ -12,7 +13,7 @@ export interface QueuedCall {
 
 type Wake = (failure: UnreachableError | undefined) => void;
 
-/** First in, first out; urgent calls before all others. */
+/** A FIFO queue in which urgent calls go ahead of all others. */
 export class CallQueue {
   readonly #urgent = new Set<Wake>();
   readonly #others = new Set<Wake>();
@@ -33,7 +34,7 @@ export class CallQueue {
     if (!this.isEmpty) this.#wake(streams, undefined);
   }
 
-  /** Wakes all calls. */
+  /** Wakes all queued calls with the error that explains why no member could be reached. */
   fail(failure: UnreachableError): void {
     this.#wake(Number.POSITIVE_INFINITY, failure);
   }

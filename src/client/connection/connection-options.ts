@@ -1,4 +1,4 @@
-// The options of a client, and their check.
+// The client's options, and their validation.
 import { checkOptions, is, isObject, type OptionRules, rule } from "../arguments.ts";
 import { EndpointError } from "../endpoint.ts";
 import type { TlsOptions } from "../tls/tls-options.ts";
@@ -7,26 +7,29 @@ import type { Credentials } from "./sign-in.ts";
 
 export interface ConnectionOptions {
   /**
-   * `host:port`, `http://host:port` or `https://host:port` of some or all members of one cluster. The first that
-   * answers is used. An endpoint without a scheme uses TLS if the option `tls` is given.
+   * The addresses of some or all members of one cluster, as `host:port`, `http://host:port` or `https://host:port`. The
+   * client uses the first member that responds. An endpoint without a scheme uses TLS if `tls` is set.
    */
   readonly endpoints: readonly string[];
-  /** For members that speak TLS. */
+  /** The certificates and verification settings for TLS connections. */
   readonly tls?: TlsOptions | undefined;
-  /** For clusters with authentication. Signs in with the first call, and again when a token is refused. */
+  /**
+   * The user name and password for a cluster with authentication. The client authenticates on the first call, and again
+   * whenever its token is rejected.
+   */
   readonly credentials?: Credentials | undefined;
-  /** The timeout for finding a member that can be reached. Default: 2000. */
+  /** How long to try to reach a member, in milliseconds. Default: 2000. */
   readonly dialTimeoutMs?: number | undefined;
   /**
-   * The timeout of a call, including retries. Default: 10,000, so that a member's own "request timed out" arrives
-   * first.
+   * The timeout of a call in milliseconds, including retries. Default: 10,000, which is long enough for a member's own
+   * "request timed out" error to arrive first.
    */
   readonly requestTimeoutMs?: number | undefined;
-  /** The client pings a member whose answer is outstanding for this long. Default: 300. */
+  /** How long to wait for a response before pinging the member, in milliseconds. Default: 300. */
   readonly dialKeepAliveTimeMs?: number | undefined;
-  /** The client switches members if nothing arrives for this long after a ping. Default: 500. */
+  /** How long to wait for any data after a ping before switching members, in milliseconds. Default: 500. */
   readonly dialKeepAliveTimeoutMs?: number | undefined;
-  /** @internal Replaces DNS, TCP and TLS. Excludes `tls`. */
+  /** @internal A custom transport that replaces DNS, TCP and TLS. It cannot be combined with `tls`. */
   readonly dialer?: Dialer | undefined;
   /**
    * @internal The name that `lockHolder` reports for this client's locks. Default: host name and process id, which
@@ -35,11 +38,11 @@ export interface ConnectionOptions {
   readonly holderName?: string | undefined;
 }
 
-/** The options of `new Client`: those of ConnectionOptions, and `endpoints` may be a string. */
+/** The options of `new Client`. They are the same as ConnectionOptions, except that `endpoints` may be a string. */
 export interface ClientOptions extends Omit<ConnectionOptions, "endpoints"> {
   /**
-   * `host:port`, `http://host:port` or `https://host:port` of some or all members: a list, or one string with commas
-   * between them.
+   * The addresses of some or all members, as an array or a comma-separated string. Each has the form `host:port`,
+   * `http://host:port` or `https://host:port`.
    */
   readonly endpoints: string | readonly string[];
 }
@@ -69,7 +72,8 @@ const TLS_OPTIONS: OptionRules<TlsOptions> = {
 };
 
 /**
- * Checks the options, and converts the other forms that JavaScript programs pass. Throws TypeError or EndpointError.
+ * Validates the options, and normalizes shorthands such as a bare endpoint string or `tls: true`. Throws TypeError for
+ * an invalid option, and EndpointError if there is no endpoint.
  */
 export function connectionOptionsOf(given: ClientOptions | ClientOptions["endpoints"] = []): ConnectionOptions {
   const options: ClientOptions =
@@ -93,7 +97,7 @@ export function connectionOptionsOf(given: ClientOptions | ClientOptions["endpoi
   };
 }
 
-/** The text of a number would be appended to a time, not added. */
+/** Converts a duration to a number. JavaScript callers may pass a numeric string, which `+` would concatenate. */
 export function msOf(value: number | undefined): number | undefined {
   return value === undefined || value === null ? undefined : Number(value);
 }

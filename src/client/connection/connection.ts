@@ -1,4 +1,5 @@
-// A connection to a cluster: unary calls and streams, with sign-in, sent to the member in use.
+// A logical connection to a cluster. It authenticates, and sends unary calls and streams to the currently selected
+// member.
 import { types } from "node:util";
 import {
   create,
@@ -48,15 +49,15 @@ export interface Cancellable {
 
 export interface CallOptions extends Cancellable {
   /**
-   * Decides about retries. Reads and idempotent writes are also retried when their outcome is unknown; other writes
-   * only if they were certainly not applied.
+   * Determines when the call is retried. Reads and idempotent writes are retried even if their outcome is unknown.
+   * Other writes are retried only if they were certainly not applied.
    */
   readonly kind: "read" | "idempotent write" | "write";
-  /** Overrides the connection's `requestTimeoutMs`. Infinity: no timeout. */
+  /** The timeout in milliseconds, or Infinity for no timeout. Default: the connection's `requestTimeoutMs`. */
   readonly timeoutMs?: number | undefined;
   /**
-   * Whether a member without a leader refuses immediately, so that the call is retried elsewhere. Default: true if the
-   * answer needs a leader.
+   * Whether a member that has no leader rejects the call immediately, so that it is retried on another member. Default:
+   * true, except for maintenance calls and serializable reads.
    */
   readonly requireLeader?: boolean | undefined;
   /** Additional gRPC metadata, with names in lower case. */
@@ -65,12 +66,16 @@ export interface CallOptions extends Cancellable {
 
 export type RequestOptions = CallOptions & Pick<Request, "onUnknown">;
 
+/** `Connection.duplex` describes these options. */
 interface StreamOptions extends Omit<CallOptions, "kind"> {
   readonly owesAnswer?: boolean | undefined;
   readonly bypass?: boolean | undefined;
 }
 
-/** The part of a link that a program passes back. Programs' types must not depend on the rest of a channel. */
+/**
+ * The subset of MemberLink that callers of `duplex` pass back to `moveOn` and `versionOf`. It is narrow so that
+ * applications' types don't depend on the rest of Channel.
+ */
 interface StreamLink extends Omit<MemberLink, "channel" | "text"> {
   readonly channel: { readonly canOpen: boolean; call(...args: Parameters<Channel["call"]>): void };
 }
@@ -91,32 +96,39 @@ const DIAL_TIMEOUT_MS = 2000;
 const REQUEST_TIMEOUT_MS = 10_000;
 const KEEP_ALIVE_TIME_MS = 300;
 const KEEP_ALIVE_TIMEOUT_MS = 500;
-/** The first version of etcd that reports its version only to root. From 3.5.32 on, all users may ask again. */
+/**
+ * The version assumed for a member that denies the Status RPC. etcd 3.5.28 restricted that RPC to root, and 3.5.32
+ * opened it to all users again.
+ */
 const DENYING_VERSION = "3.5.28";
 
+/** A connection to a cluster, with authentication, retries and failover. Available as `client.connection`. */
 export class Connection {
   readonly #members: PickFirst;
-  /** For urgent streams that must not wait behind the calls of `#members`. Connects with the first of them. */
+  /** A second connection, opened on first use, for urgent streams that must not wait behind calls on `#members`. */
   readonly #bypass: PickFirst;
   readonly #dialTimeoutMs: number;
-  /** The default timeout of a call. */
+  /** The default timeout of a call, in milliseconds. */
   readonly requestTimeoutMs: number;
-  /** @internal An answer that takes longer is late. */
+  /** @internal The time after which a response is overdue. It is set by the `dialKeepAliveTimeMs` option. */
   readonly lateAfterMs: number;
-  /** @internal The option of that name. */
+  /** @internal See `ConnectionOptions.holderName`. */
   readonly holderName: string | undefined;
-  /** @internal The simulation whose cluster it reaches. Undefined: it reaches its own endpoints. */
+  /** @internal The simulation to whose cluster this connection is redirected, or undefined if it is not redirected. */
   readonly simulatedIn: Environment | undefined;
   /** @internal Shared by all leases and watchers of this connection. */
   readonly limiters = {
     renewals: new ConcurrencyLimiter(CONCURRENCY_LIMITS),
     watches: new ConcurrencyLimiter(CONCURRENCY_LIMITS),
   };
-  /** @internal The timers of its watchers' progress requests. */
+  /** @internal The timers that this connection's watchers share for their progress requests. */
   readonly intervals = new SharedIntervals();
-  /** @internal */
+  /** @internal Tracks whether the cluster supports puts with a TTL, and generates their lease ids. */
   readonly keyLeases = new KeyLeaseSupport();
-  /** @internal Whether the cluster grants the leases of locks and claims with their puts, and can bar their ids. */
+  /**
+   * @internal Tracks whether the cluster supports barrable leases, which `lock` and `once` use. Such a lease is granted
+   * by the put that uses it. Revoking it can bar (block) its id, so that a delayed put cannot grant it again.
+   */
   readonly barrableLeases = new FeatureSupport();
   /** @internal Chooses the id of the lease of each lock and election. Default: a random one. */
   lockLeaseId: (() => bigint) | undefined;
@@ -129,8 +141,8 @@ export class Connection {
   readonly #versions = new WeakMap<StreamLink["channel"], Promise<string | undefined>>();
 
   /**
-   * Throws EndpointError for an invalid endpoint, and TlsOptionsError for unusable certificates. Connects with the
-   * first call.
+   * Creates a connection, which does not dial until the first call. Throws EndpointError for an invalid endpoint, and
+   * TlsOptionsError for unusable certificates.
    */
   constructor(given: ClientOptions | ClientOptions["endpoints"]) {
     const own = connectionOptionsOf(given);
@@ -154,27 +166,27 @@ export class Connection {
     this.#bypass = new PickFirst(dialing);
   }
 
-  /** @internal The token of a stream that is opened now. Undefined without credentials. */
+  /** @internal Returns the current auth token, authenticating if necessary. Returns undefined without credentials. */
   token(): Token | undefined {
     return this.#signIn?.current();
   }
 
   /**
-   * @internal Whether the error says that `token` is invalid. If so, the next call signs in again, unless another has
-   * done so already. Default: the current token.
+   * @internal Returns whether `error` means that `token` (default: the current token) is invalid. If so, the token is
+   * discarded and the next call authenticates again, unless another call has already replaced the token.
    */
   refusesToken(error: unknown, token?: Token): boolean {
     return this.#signIn?.refuses(error, token) === true;
   }
 
-  /** Aborted by `close()`. After a failure, the reason is an RpcError. */
+  /** A signal that is aborted when the connection is closed. If a failure closed it, the reason is an RpcError. */
   get ended(): AbortSignal {
     return this.#end.signal;
   }
 
   /**
-   * Ends all pending calls. Writes that were sent reject with IndeterminateError, all others with "cancelled". Never
-   * throws.
+   * Closes the connection, and cancels all pending calls. Writes that were already sent reject with IndeterminateError,
+   * and all other calls with RpcError "cancelled". Never throws.
    */
   close(): void {
     this.#end.abort();
@@ -183,7 +195,10 @@ export class Connection {
     this.#bypass.close([]);
   }
 
-  /** @internal Closes the connection because its only member has failed. Calls then name `cause`, and watches throw. */
+  /**
+   * @internal Closes the connection because its only member has failed. Calls then reject with an error that includes
+   * the message of `cause`, and watches throw instead of ending normally.
+   */
   fail(cause: Error): void {
     this.#end.abort(new RpcError("cancelled", `the client is closed: ${cause.message}`));
     this.close();
@@ -204,10 +219,10 @@ export class Connection {
   }
 
   /**
-   * Makes a unary call with etcd's own messages.
-   * @throws RpcError with the member's answer, "unavailable" if no endpoint could be reached, "deadline-exceeded" or
-   * "cancelled".
-   * @throws IndeterminateError if the write may have been applied.
+   * Calls a unary RPC of the etcd API with a protobuf request, and resolves with the protobuf response.
+   * @throws RpcError with the status that the member returned, or with "unavailable" if no endpoint could be reached,
+   * "deadline-exceeded" after a timeout, or "cancelled".
+   * @throws IndeterminateError if it is unknown whether the write was applied.
    */
   async unary<I extends DescMessage, O extends DescMessage>(
     method: DescMethodUnary<I, O>,
@@ -219,13 +234,14 @@ export class Connection {
     const message = toBinary(method.input, create(method.input, request));
     const requireLeader = isOn(options.requireLeader ?? needsLeader(method, request));
     const key = "key" in request && types.isUint8Array(request.key) ? request.key : undefined;
-    // Without a kind, the call must not be repeated.
+    // JavaScript callers may omit `kind`. Assume a write, which is never sent again if its outcome is unknown.
     const call = { ...options, kind: options.kind ?? "write", timeoutMs: msOf(options.timeoutMs), requireLeader, key };
     return fromBinary(method.output, await this.request(pathOf(method), message, call));
   }
 
   /**
-   * @internal Like `unary`, with a method's path ("/package.Service/Method") and encoded messages. Errors name `key`.
+   * @internal Like `unary`, but takes the method's path ("/package.Service/Method") and an encoded request, and
+   * resolves with the encoded response. `options.key` only serves to identify the call in errors.
    */
   async request(
     path: string,
@@ -235,17 +251,20 @@ export class Connection {
     const call = (metadata: CallOptions["metadata"], earlier?: IndeterminateError) =>
       sendWithRetries(this.#members, this.#requestOf(path, message, { ...options, metadata }), earlier);
     try {
-      return await (this.#signIn?.withToken(options, call) ?? call(options.metadata));
+      if (!this.#signIn) return await call(options.metadata);
+      return await this.#signIn.withToken(options, call);
     } catch (error) {
       throw error instanceof RpcError ? namedAfter(error, nameOf(path, options.key)) : error;
     }
   }
 
   /**
-   * @internal Opens a bidirectional stream at the member in use. If it fails, pass the returned `endpoint` to `moveOn`.
+   * @internal Opens a bidirectional stream to the current member. If it fails, pass the returned `endpoint` to
+   * `moveOn`.
    *
-   * `owesAnswer`: the member must answer as promptly as it answers a call, or the client switches. Such a stream goes
-   * first among the calls that wait for a connection. `bypass`: use a second connection, which carries no calls.
+   * Set `owesAnswer` if the member must respond as promptly as to a unary call; the client switches members if it does
+   * not. Such a stream also has priority while it waits for a connection. Set `bypass` to use the second connection,
+   * which carries no unary calls.
    */
   async duplex<I extends DescMessage, O extends DescMessage>(
     method: DescMethodBiDiStreaming<I, O>,
@@ -259,7 +278,7 @@ export class Connection {
     return { stream, endpoint: link };
   }
 
-  /** @internal Opens a server stream at the member in use. */
+  /** @internal Sends a server-streaming request to the current member, and returns the stream of responses. */
   async answers<I extends DescMessage, O extends DescMessage>(
     method: DescMethodServerStreaming<I, O>,
     request: MessageInitShape<I>,
@@ -271,15 +290,19 @@ export class Connection {
   }
 
   /**
-   * @internal The etcd version that a connection's member reports, or undefined if it reports none. A reported version
-   * is cached per connection.
+   * @internal Returns the etcd version of the member behind `link`, or undefined if it cannot be determined. A known
+   * version is cached per HTTP/2 connection.
    */
   versionOf(link: StreamLink): Promise<string | undefined> {
     const known = this.#versions.get(link.channel);
     if (known !== undefined) return known;
-    const version = this.#askVersion(link).catch(() => undefined); // the response can't be decoded
+    // A failure, such as a response that cannot be decoded, leaves the version unknown.
+    const version = this.#askVersion(link).catch(() => undefined);
     this.#versions.set(link.channel, version);
-    void version.then((text) => text ?? this.#versions.delete(link.channel)); // the next token may be accepted
+    void version.then((text) => {
+      // Don't cache a failure: the next request may succeed, for example with a new token.
+      if (text === undefined) this.#versions.delete(link.channel);
+    });
     return version;
   }
 
@@ -296,13 +319,14 @@ export class Connection {
       new Promise((finished) => {
         channel.call(headersOf({ ...request, endpoint }), request.message, { isMovable: true, finished });
       });
-    // Watchers may take all streams of their connection, and keep it open after a GOAWAY. Another connection to that
-    // address answers for it.
+    // `link` may not accept another stream: watchers can use all its streams, or keep it open after a GOAWAY. In that
+    // case, send the request on another connection, provided that it leads to the same address.
     const askOther = (other: MemberLink) => (isSameTarget(other, link) ? ask(other) : undefined);
     const outcome = await (link.channel.canOpen ? ask(link) : openStream(this.#members, request, askOther));
     if (outcome === undefined) return undefined;
     if (types.isUint8Array(outcome)) return fromBinary(status.output, outcome).version;
     const refusal = rpcErrorOf(outcome);
+    // This discards the token if the member rejected it.
     this.refusesToken(refusal, token);
     return refusal.code === "permission-denied" ? DENYING_VERSION : undefined;
   }
@@ -356,7 +380,10 @@ export class Connection {
   }
 }
 
-/** A simulated cluster has neither TLS nor users. */
+/**
+ * Inside a simulation, returns options for the simulated cluster, which has neither TLS nor authentication. Otherwise
+ * returns `options` itself.
+ */
 function redirected(options: ConnectionOptions): ConnectionOptions {
   const redirection = environment?.redirection();
   return redirection ? { ...options, tls: undefined, credentials: undefined, ...redirection } : options;
@@ -370,7 +397,10 @@ function networkFor(endpoints: readonly Endpoint[], { dialer, tls }: ConnectionO
   return dialerNetwork(dialer);
 }
 
-/** Throws TypeError for a string in the place of bytes, which the encoder would report as an invalid number. */
+/**
+ * Validates the arguments of `unary`, and throws TypeError if they are invalid. A string in a bytes field is caught
+ * here because the protobuf encoder would misreport it as an invalid number.
+ */
 function checkRequest(method: DescMethodUnary, request: object): void {
   checkValue("connection.unary", "the method", method, UNARY_METHOD);
   checkValue("connection.unary", "the request", request, is.object);
@@ -380,25 +410,28 @@ function checkRequest(method: DescMethodUnary, request: object): void {
   }
 }
 
-/** gRPC's name of a method. */
+/** Returns the gRPC path of a method: "/package.Service/Method". */
 function pathOf(method: { readonly name: string; readonly parent: { readonly typeName: string } }): string {
   return `/${method.parent.typeName}/${method.name}`;
 }
 
-/** Sets `call`. Calls that wait for one sign-in or connection fail with one error, so all but the first get a copy. */
+/**
+ * Records in `error.call` which call failed. Calls that wait for the same authentication or connection attempt share
+ * one error object, so an error that is already labelled is copied.
+ */
 function namedAfter(error: RpcError, call: string): RpcError {
   if (error.call === undefined) return Object.assign(error, { call });
   const copy = Object.assign(new RpcError(error.code, error.message), error, { call });
   return Object.setPrototypeOf(copy, Object.getPrototypeOf(error));
 }
 
-/** `Put "greeting"`. */
+/** Describes a call by its method and key, for example `Put "greeting"`. */
 function nameOf(path: string, key: Uint8Array | undefined): string {
   const method = path.slice(path.lastIndexOf("/") + 1);
   return key === undefined ? method : `${method} ${JSON.stringify(Buffer.from(key).toString())}`;
 }
 
-/** Whether the answer needs a leader. Maintenance calls and serializable reads are answered locally. */
+/** Whether the request needs a leader. Members serve maintenance calls and serializable reads locally. */
 function needsLeader(method: DescMethodUnary, request: object): boolean {
   if (method.parent.typeName === "etcdserverpb.Maintenance") return false;
   return !("serializable" in request && request.serializable === true);

@@ -1,5 +1,5 @@
-// The search for a member: connects to the addresses of all endpoints, staggered, and keeps the first connection that a
-// server answers.
+// Finds a reachable member. It starts staggered connection attempts to the addresses of all endpoints, and keeps the
+// first connection on which a server responds.
 import type { Endpoint } from "../endpoint.ts";
 import { Channel } from "../grpc/channel.ts";
 import type { LivenessOptions } from "../grpc/liveness.ts";
@@ -7,15 +7,15 @@ import { firstOf } from "./first-of.ts";
 import type { Network } from "./network.ts";
 
 /**
- * A connection whose server has sent its HTTP/2 settings. An accepted connection proves less: the kernel accepts them
- * for a hung process, too.
+ * An established connection to a member, meaning that the server's HTTP/2 SETTINGS frame has arrived. A TCP handshake
+ * is not enough, because the kernel completes it even for a hung process.
  */
 export interface MemberLink {
   readonly channel: Channel;
   readonly endpoint: Endpoint;
-  /** The endpoint as the program gave it. `Connection.duplex` has had this field since the first release. */
+  /** The same as `endpoint.text`. It is kept for compatibility, because `Connection.duplex` has always returned it. */
   readonly text: string;
-  /** The connected one of the endpoint's addresses. */
+  /** The address that was connected to. An endpoint may resolve to several addresses. */
   readonly address: string;
   /** Whether there is no other address to connect to. */
   readonly isOnlyOne: boolean;
@@ -24,7 +24,7 @@ export interface MemberLink {
 
 export interface DialOptions extends LivenessOptions {
   readonly network: Network;
-  /** When an address hasn't answered for this long, the next one is tried in parallel. */
+  /** How long to wait for an address to respond before trying the next address in parallel. */
   readonly staggerMs: number;
   readonly signal: AbortSignal;
   /** Addresses to try after all others, in this order. */
@@ -34,21 +34,24 @@ export interface DialOptions extends LivenessOptions {
 }
 
 /**
- * The first connection on which a server speaks HTTP/2. Earlier endpoints are tried first, and names are resolved on
- * each call. Rejects with an AggregateError that has one error per endpoint, in their order.
+ * Resolves with the first connection that completes the HTTP/2 handshake. Endpoints are tried in order, and host names
+ * are resolved again on each call. If all fail, rejects with an AggregateError that has one error per endpoint, in the
+ * same order.
  */
 export function dial(endpoints: readonly Endpoint[], options: DialOptions): Promise<MemberLink> {
   const { network, staggerMs, lastAddresses } = options;
   const tries = endpoints.map((endpoint) => async (signal: AbortSignal) => {
     const addresses = [...(await network.addressesOf(endpoint, signal))];
+    // Addresses that are not in `lastAddresses` have index -1, so they sort first.
     addresses.sort((one, other) => lastAddresses.indexOf(one) - lastAddresses.indexOf(other));
-    const links = addresses.map((address) => async (over: AbortSignal) => {
-      const channel = await handshake(endpoint, address, { ...options, signal: over });
+    const links = addresses.map((address) => async (attemptSignal: AbortSignal) => {
+      const channel = await handshake(endpoint, address, { ...options, signal: attemptSignal });
       const isOnlyOne = endpoints.length === 1 && addresses.length === 1;
       return { channel, endpoint, text: endpoint.text, address, isOnlyOne, destroy: () => channel.destroy() };
     });
     return firstOf(links, { delayMs: staggerMs, signal }).catch((error: unknown) => {
-      throw error instanceof AggregateError ? error.errors[0] : error; // the first address's error stands for all
+      // Report one error per endpoint: the error of its first address.
+      throw error instanceof AggregateError ? error.errors[0] : error;
     });
   });
   return firstOf(tries, { delayMs: staggerMs, signal: options.signal });
@@ -56,7 +59,7 @@ export function dial(endpoints: readonly Endpoint[], options: DialOptions): Prom
 
 type Target = Pick<MemberLink, "endpoint" | "address">;
 
-/** Whether two connections were made to the same server, or the same balancer. */
+/** Whether two connections lead to the same server or load balancer. */
 export function isSameTarget(one: Target, other: Target): boolean {
   return one.endpoint === other.endpoint && one.address === other.address;
 }

@@ -1,7 +1,10 @@
-// A client's guess whether its cluster has a feature that etcd and earlier releases lack.
+// Tracks whether the cluster is likely to support a feature that etcd and earlier Keelson releases lack.
 import { performance } from "../real-time.ts";
 
-/** After a refusal, the cluster is tried again after this time, which doubles: it may be new, or being upgraded. */
+/**
+ * The initial and maximum delay before a rejected feature is tried again. The delay doubles with each rejection.
+ * Support can appear later, because the cluster may have just started or may be in the middle of an upgrade.
+ */
 const RETRY_MS = { first: 1000, last: 60_000 };
 
 export class FeatureSupport {
@@ -13,7 +16,7 @@ export class FeatureSupport {
     return performance.now() >= this.#retryAtMs;
   }
 
-  /** The cluster has refused a request because it lacks the feature. */
+  /** Records that the cluster rejected a request because it lacks the feature. Does nothing during a backoff delay. */
   refused(): void {
     if (!this.isLikely) return;
     this.#retryAtMs = performance.now() + this.#retryMs;

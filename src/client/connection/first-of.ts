@@ -34,7 +34,8 @@ export function firstOf<T extends Destroyable>(
     timer = setTimeout(next, delayMs);
     attempt(over.signal).then(won, (error: unknown) => {
       errors[at] = error;
-      if (++failed === tries.length) end(() => reject(new AggregateError(errors)));
+      failed++;
+      if (failed === tries.length) end(() => reject(new AggregateError(errors)));
       else next();
     });
   };

@@ -1,4 +1,5 @@
-// A connection's state for puts with a TTL (expiring-put.ts): whether its cluster grants their leases, and their ids.
+// Per-connection state for puts with a TTL (see expiring-put.ts). It tracks whether the cluster can grant a lease as
+// part of a put, and generates the ids for those leases.
 import { FeatureSupport } from "./feature-support.ts";
 
 const IDS_PER_DRAW = 64;
@@ -6,17 +7,19 @@ const RANDOM_BITS = 40;
 
 export class KeyLeaseSupport extends FeatureSupport {
   #ids: bigint[] = [];
+  /** A counter that supplies the high bits of the ids. It starts at a random value, and increases with each batch. */
   #series: bigint | undefined;
 
   /**
-   * A positive id. Its high bits count up, so that the members write neighbouring rows. The low ones are random, so
-   * that no other user can grant the lease first.
+   * Returns a new positive 63-bit lease id. The high bits are sequential, so that members store successive leases in
+   * neighbouring rows. The low bits are random, so that another user cannot predict the id and grant it first.
    */
   newLeaseId(): bigint {
     if (this.#ids.length === 0) {
       const [first = 0n, ...others] = crypto.getRandomValues(new BigUint64Array(IDS_PER_DRAW + 1));
       this.#series = (this.#series ?? first) + 1n;
       const high = BigInt.asUintN(63, this.#series << BigInt(RANDOM_BITS));
+      // Setting the lowest bit avoids the id 0, which means "no lease".
       this.#ids = others.map((random) => high | BigInt.asUintN(RANDOM_BITS, random) | 1n);
     }
     return this.#ids.pop() as bigint;

@@ -18,9 +18,9 @@ import type { TlsConnector } from "../tls/tls-connector.ts";
 export type Dialer = (endpoint: Endpoint) => Duplex;
 
 export interface Network {
-  /** Called before each search for a member. */
+  /** Reloads TLS certificates from their files. It is called before each round of connection attempts. */
   refresh(): void;
-  /** The endpoint's addresses. Each may be another member's. */
+  /** Resolves the endpoint's host to its addresses, which may belong to different members. */
   addressesOf(endpoint: Endpoint, signal: AbortSignal): Promise<readonly string[]>;
   connect(endpoint: Endpoint, address: string): PendingConnection;
 }
@@ -31,7 +31,7 @@ export interface PendingConnection {
   explain(error: Error | undefined): string;
 }
 
-/** DNS and TCP. Secure endpoints need `tls`. */
+/** Returns the real network, which uses DNS and TCP. `tls` is required if any endpoint is secure. */
 export function tcpNetwork(tls: TlsConnector | undefined): Network {
   return {
     refresh: () => tls?.refresh(),

@@ -1,13 +1,13 @@
-// The sizes of the pages in which recipes read a prefix. Any sizes give the same results, so the simulator draws small
-// ones: a few keys then take the paths that otherwise need thousands.
+// The page sizes for paginated reads of a key range. They don't affect results, so the simulator chooses small sizes to
+// exercise, with a few keys, code paths that would otherwise need thousands.
 
-/** Numbers of keys. */
+/** All sizes are numbers of keys. */
 export interface PageSizes {
-  /** A request can't limit a page's bytes, so the first page is short. */
+  /** The size of the first page. It is small because value sizes are not known yet, and requests have no byte limit. */
   readonly first: number;
-  /** The maximum for a page with values. */
+  /** The maximum size of a page that includes values. */
   readonly pairsMax: number;
-  /** The maximum for a page without them. */
+  /** The maximum size of a keys-only page. */
   readonly keysMax: number;
 }
 

@@ -1,8 +1,9 @@
-// The choice of a member: the first that answers is used until it fails. gRPC calls this policy pick_first.
+// Selects the member that receives calls: the first member that responds is used until it fails. gRPC calls this load
+// balancing policy pick_first.
 //
-// With endpoints a, b and c, the client dials a, then b after 250 ms, and so on. If b answers first, all calls go to b.
-// When b fails, it moves to the end of the order, and the next call starts a new search: a, c, b. Calls that find no
-// free stream wait in a queue.
+// With endpoints a, b and c, the client dials a, then b after 250 ms, and so on. If b responds first, all calls go to
+// b. When b fails, it moves to the end of the order, and the next call starts a new search: a, c, b. Calls that find no
+// free HTTP/2 stream wait in a queue.
 import { LinkedAbort } from "../abort.ts";
 import type { Endpoint } from "../endpoint.ts";
 import { UnreachableError } from "../errors.ts";
@@ -17,22 +18,22 @@ import { headersOf } from "./request-headers.ts";
 import { unreached } from "./unreached.ts";
 
 export interface PickFirstOptions extends LivenessOptions {
-  /** At least one, in the order in which they are tried. */
+  /** The endpoints, in the order in which they are tried. There must be at least one. */
   readonly endpoints: readonly Endpoint[];
   readonly network: Network;
   /** How long one search for a member may take. */
   readonly dialTimeoutMs: number;
 }
 
-/** When an endpoint hasn't answered for this long, the next one is tried in parallel. */
+/** How long to wait for an endpoint to respond before trying the next endpoint in parallel. */
 const STAGGER_MS = 250;
 /** The minimum time between new connections to an address that has just failed. */
 const REDIAL_PAUSE_MS = 250;
 const NO_STREAMS = "the server accepts no calls on a new connection";
 
-/** A request that `close` sends without waiting for its answer. */
+/** A request that `close` sends on a best-effort basis. Its response is ignored. */
 export interface CleanupRequest {
-  /** "/package.Service/Method". */
+  /** The gRPC method path: "/package.Service/Method". */
   readonly path: string;
   readonly message: Uint8Array;
   readonly metadata: Readonly<Record<string, string>> | undefined;
@@ -41,18 +42,19 @@ export interface CleanupRequest {
 export class PickFirst {
   readonly #options: PickFirstOptions;
   readonly #end = new AbortController();
-  /** In the order in which they are tried next: the one in use first, those that were left at the end. */
+  /** The dial order for the next search. The current endpoint is first, and endpoints that failed are last. */
   #endpoints: readonly Endpoint[];
-  /** Addresses that were left, the latest last: an endpoint may have several. */
+  /** The addresses that failed, oldest failure first. This orders the addresses within an endpoint that has several. */
   #leftAddresses: readonly string[] = [];
-  /** Connections to the member in use. One suffices until its server allows no more streams on it. */
+  /** The connections to the current member. Another is opened only when all have reached the server's stream limit. */
   #links: readonly MemberLink[] = [];
   /** Connections that get no new calls, but may have calls in flight. */
   #left: readonly Channel[] = [];
   readonly #queue = new CallQueue();
   #isSearching = false;
-  /** When a connection was last made, and when a member was last left. */
+  /** When the latest connection was established. */
   #connectedMs = Number.NEGATIVE_INFINITY;
+  /** When `leave` last switched away from a member. */
   #leftMs = Number.NEGATIVE_INFINITY;
 
   constructor(options: PickFirstOptions) {
@@ -60,12 +62,12 @@ export class PickFirst {
     this.#endpoints = options.endpoints;
   }
 
-  /** A connection on which a call can be made now. */
+  /** A connection with a free stream, or undefined if there is none. */
   get link(): MemberLink | undefined {
     return this.#links.find(({ channel }) => channel.canOpen);
   }
 
-  /** Whether a member is in use, or a connection was made since `timeMs`. It may have no free stream. */
+  /** Whether a member is connected now, or a connection was established since `timeMs`, even if no stream is free. */
   wasReachedSince(timeMs: number): boolean {
     return this.isConnected || this.#connectedMs >= timeMs;
   }
@@ -78,23 +80,25 @@ export class PickFirst {
   }
 
   /**
-   * Switches new calls to another member, unless that has happened already. Calls in flight continue. A single address
-   * may be a balancer's, so the client reconnects to it, but not for every call that fails.
+   * Directs new calls away from the member behind `channel`, unless that has already happened. Calls in flight
+   * continue. If there is only one address, the client reconnects to it, because it may be a load balancer, but at most
+   * once per REDIAL_PAUSE_MS.
    */
   leave({ channel }: { readonly channel: object }): void {
     const link = this.#links.find((one) => one.channel === channel);
     const nowMs = performance.now();
-    if (link === undefined || (link.isOnlyOne && nowMs < this.#leftMs + REDIAL_PAUSE_MS)) return;
+    if (link === undefined) return;
+    if (link.isOnlyOne && nowMs < this.#leftMs + REDIAL_PAUSE_MS) return;
     this.#leftMs = nowMs;
     this.#dropAllLike(link);
   }
 
-  /** The error of a call whose dial timeout passes before the search ends. */
+  /** Returns the error for a call whose dial timeout expires while the search for a member is still running. */
   notInTime(): UnreachableError {
     return new UnreachableError(this.#endpoints.map(({ text }) => unreached(text)));
   }
 
-  /** Ends all calls. `cleanups` are still sent if a member is connected. */
+  /** Cancels all calls and closes all connections. If a member is connected, `cleanups` are sent before closing. */
   close(cleanups: readonly CleanupRequest[]): void {
     let unsent = cleanups;
     for (const { channel, endpoint } of this.#links) {
@@ -112,11 +116,12 @@ export class PickFirst {
     this.#end.abort();
   }
 
-  /** Whether a member is in use. Its connections may have no free stream. */
+  /** Whether a usable connection exists, even if it has no free stream. */
   get isConnected(): boolean {
     return this.#links.some(({ channel }) => channel.isUsable);
   }
 
+  /** Opens connections until no call is queued. Fails the queued calls if no member can be reached. */
   async #search(): Promise<void> {
     const { signal } = this.#end;
     this.#isSearching = true;
@@ -177,8 +182,8 @@ export class PickFirst {
   }
 
   /**
-   * Drops a failed connection. If its server is silent, drops the other connections to it too, instead of letting each
-   * time out in turn.
+   * Drops a failed connection. If its server is unresponsive, also drops the other connections to that server, so that
+   * they don't time out one after another.
    */
   #failed(channel: Channel): void {
     const link = this.#links.find((one) => one.channel === channel);
@@ -190,7 +195,7 @@ export class PickFirst {
     this.#drop((other) => isSameTarget(other, link));
   }
 
-  /** Its address is tried last from now on. */
+  /** Moves the link's endpoint and address to the end of the dial order. */
   #demote({ endpoint, address }: MemberLink): void {
     this.#endpoints = [...this.#endpoints.filter((one) => one !== endpoint), endpoint];
     this.#leftAddresses = [...this.#leftAddresses.filter((one) => one !== address), address];

@@ -5,21 +5,22 @@ import type { Endpoint } from "../endpoint.ts";
 export interface CallHeaders {
   /** Supplies `:authority`, by which proxies route. */
   readonly endpoint: Endpoint;
-  /** "/package.Service/Method". */
+  /** The gRPC method path: "/package.Service/Method". */
   readonly path: string;
-  /** Makes a member without a leader refuse the call. */
+  /** If true, a member that has no leader rejects the call. */
   readonly requireLeader: boolean;
   /** Additional headers, with names in lower case. */
   readonly metadata?: Readonly<Record<string, string>> | undefined;
 }
 
-/** Each client has its own Endpoint objects, so its blocks are collected with it. */
+/** The cache. Each client has its own Endpoint objects, so its entries are garbage-collected with the client. */
 const blocksByEndpoint = new WeakMap<Endpoint, Map<string, Uint8Array>>();
 
-/** The encoded headers of a call. */
+/** Returns the encoded header block for a call. Blocks with metadata are not cached. */
 export function headersOf(call: CallHeaders): Uint8Array {
   if (call.metadata !== undefined) return encoded(call);
   const blocks = blocksByEndpoint.get(call.endpoint) ?? new Map<string, Uint8Array>();
+  // Each method has two variants, with and without "hasleader". The "?" only distinguishes their cache keys.
   const key = call.requireLeader ? call.path : `${call.path}?`;
   const known = blocks.get(key);
   if (known !== undefined) return known;

@@ -1,14 +1,14 @@
 // The retry loop of a call.
 //
 // The invariant: a write that may have been applied is never sent again, unless it is idempotent, and is never reported
-// as failed. What follows a failed attempt depends on its class (`meaningOf`):
+// as failed. `meaningOf` in errors.ts classifies each failed attempt, and the class determines the next step:
 //     failure           read    idempotent write   write
 //     unsent, not-now   retry   retry              retry
 //     unknown           retry   retry              IndeterminateError
 //     refused           reject  reject             reject
 //
-// After one attempt of unknown outcome, an idempotent write succeeds or rejects with IndeterminateError. A later
-// refusal only shows that the later attempt wasn't applied.
+// After one attempt with an unknown outcome, an idempotent write either succeeds or rejects with IndeterminateError. If
+// a member rejects a later attempt, the earlier attempt may still have been applied.
 import { types } from "node:util";
 import { RpcError } from "../../protocol/etcd/index.ts";
 import { onAbort } from "../abort.ts";
@@ -32,27 +32,32 @@ import type { PickFirst } from "./pick-first.ts";
 import { headersOf } from "./request-headers.ts";
 
 export interface Request {
-  /** "/package.Service/Method". */
+  /** The gRPC method path: "/package.Service/Method". */
   readonly path: string;
   readonly message: Uint8Array;
   readonly kind: "read" | "idempotent write" | "write";
   readonly requireLeader: boolean;
   readonly metadata?: Readonly<Record<string, string>> | undefined;
-  /** Goes first among the requests that wait for a connection. */
+  /** If true, the request goes ahead of other requests that wait for a connection. */
   readonly isUrgent?: boolean | undefined;
-  /** The deadlines for finding a member and for the answer, in `performance.now` time. */
+  /** The deadline for reaching a member, as a `performance.now` timestamp. */
   readonly dialDeadlineMs: number;
+  /** The deadline for the whole call, including retries, on the same clock. */
   readonly deadlineMs: number;
   /** The caller's signal. */
   readonly signal?: AbortSignal | undefined;
-  /** Called after each attempt that may still be applied. */
+  /** Called after each attempt whose outcome is unknown. */
   readonly onUnknown?: (() => void) | undefined;
   /** Aborted when the client is closed. */
   readonly closed: AbortSignal;
 }
 
-/** The pause before the third attempt. It doubles with each further one, up to `last`. */
+/** The retry backoff. The first retry is immediate. The delay then starts at `first`, and doubles up to `last`. */
 const PAUSE_MS = { first: 20, last: 500 };
+/** The number of failed attempts at which the backoff starts. */
+const BACKOFF_FROM_TRIES = 2;
+/** The minimum timeout of one attempt, unless the call has less time left. */
+const ATTEMPT_MS_MIN = 1000;
 /** A timer that fires this late indicates an event-loop stall. */
 const STALL_MS = 100;
 /** The code and text that etcd's clients use for a timeout. */
@@ -63,8 +68,8 @@ const AUTHENTICATE = "/etcdserverpb.Auth/Authenticate";
 const CANCELLED: CallOutcome = { type: "lost", reason: "the program gave up waiting for the answer" };
 
 /**
- * Resolves with the encoded response. Rejects as `Connection.unary` does. `earlier`: the outcome of attempts with
- * another token.
+ * Sends a request, retries it as described above, and resolves with the encoded response. Rejects with the same errors
+ * as `Connection.unary`. Pass `earlier` if an attempt with a previous auth token may have been applied.
  */
 export async function sendWithRetries(
   members: PickFirst,
@@ -75,7 +80,7 @@ export async function sendWithRetries(
   let { dialDeadlineMs } = request;
   /** Set if an attempt of an idempotent write may have been applied. No later failure can rule that out. */
   let indeterminate = earlier;
-  /** The last "not-now" answer. It explains more than a later failure to reach other members. */
+  /** The latest "not-now" error. It is more informative than a later failure to reach other members. */
   let refusal: RpcError | undefined;
   for (let tries = 1; ; tries++) {
     throwIfCancelled(request, indeterminate);
@@ -97,20 +102,21 @@ export async function sendWithRetries(
     if (meaning === "unknown") request.onUnknown?.();
     if (meaning === "not-now") refusal = error;
     if (meaning === "unknown" && kind !== "read") indeterminate = new IndeterminateError(error.code, error.message);
-    const isFinal = (meaning === "unknown" && kind === "write") || nowMs >= deadlineMs || error.code === "cancelled";
+    const isUnsafeToRetry = meaning === "unknown" && kind === "write";
+    const isFinal = isUnsafeToRetry || nowMs >= deadlineMs || error.code === "cancelled";
     if (isFinal) throw indeterminate ?? error;
     dialDeadlineMs = deadlineMs; // a member was reached, so only the request timeout applies
-    // A proxy that limits the calls per connection refuses the surplus with each GOAWAY. Longer pauses would only leave
-    // it idle.
-    if (meaning === "unsent") tries = Math.min(tries, 2);
+    // Keep the backoff at its minimum for unsent requests. A proxy that limits the calls per connection rejects the
+    // excess calls with each GOAWAY, and longer delays would only leave that proxy idle.
+    if (meaning === "unsent") tries = Math.min(tries, BACKOFF_FROM_TRIES);
     await pause(tries, request);
-    // An attempt without time left could only report a timeout, which would hide this cause.
+    // Stop if the backoff has reached the deadline. Another attempt would time out and hide the real error.
     if (Math.max(nowMs + pauseMs(tries), performance.now()) >= deadlineMs)
       throw indeterminate ?? cancellation(request) ?? error;
   }
 }
 
-/** Opens a stream at the member in use. `open` runs in the turn in which the connection has a free stream. */
+/** Waits for a connection with a free stream, and calls `open` synchronously, before another call can take it. */
 export async function openStream<T>(members: PickFirst, request: Request, open: (link: MemberLink) => T): Promise<T> {
   for (;;) {
     throwIfCancelled(request, undefined);
@@ -121,25 +127,26 @@ export async function openStream<T>(members: PickFirst, request: Request, open: 
 }
 
 /**
- * The error of a refused call. It has the refusal's code and text, even if an `earlier` attempt leaves the outcome
- * unknown.
+ * Returns the error to throw when a member has rejected a call. If an `earlier` attempt may have been applied, the
+ * result is an IndeterminateError with the code and message of the rejection.
  */
 function refusalAfter(earlier: IndeterminateError | undefined, refusal: RpcError): RpcError {
   if (earlier === undefined) return refusal;
   return Object.assign(new IndeterminateError(refusal.code, refusal.message), { cause: earlier });
 }
 
-/** Whether a failed attempt is a reason to switch members. */
+/** Returns whether a failed attempt is a reason to switch members. Also records attempts that got no response. */
 function showsBadMember(
   { channel }: MemberLink,
   failure: CallFailure,
   times: { readonly sentMs: number; readonly endedMs: number },
 ): boolean {
   if (failure !== TIMED_OUT && failure !== CANCELLED) return leavesMember(failure);
-  return channel.unanswered.add(times) || (failure === TIMED_OUT && times.endedMs - times.sentMs >= UNANSWERED_MS_MAX);
+  if (channel.unanswered.add(times)) return true;
+  return failure === TIMED_OUT && times.endedMs - times.sentMs >= UNANSWERED_MS_MAX;
 }
 
-/** A full sign-in queue drains when the burst has passed, so a retry may succeed. */
+/** Whether Authenticate failed because the member's queue was full. That queue drains, so a retry may succeed. */
 function isBusySignIn({ path }: Request, failure: CallFailure): boolean {
   return path === AUTHENTICATE && failure.type === "status" && failure.details === etcdTextOf("too-many-requests");
 }
@@ -150,21 +157,21 @@ interface EarlierAttempts {
 }
 
 /**
- * The connection for a request, or undefined if the request must wait. Valid until the next `await`: other calls may
- * then take its last stream.
+ * Returns a connection for the request, or undefined if the request must wait. The result is valid only until the next
+ * `await`, after which other calls may have taken its last stream.
  *
- * A write gets no connection that may be dead, until a ping has been acknowledged on it. If the write were lost there,
- * its outcome would be unknown, and it couldn't be retried.
+ * If the connection may be dead, a write must wait until a ping is acknowledged. A write that was lost on a dead
+ * connection would have an unknown outcome, and could not be retried.
  */
 function linkFor({ link }: PickFirst, { kind }: Request): MemberLink | undefined {
   return kind === "write" && link?.channel.needsProof === true ? undefined : link;
 }
 
 /**
- * Waits until `linkFor` has a connection. On a timeout, rejects with the error of an earlier attempt, or else with
- * QUEUE_TIMEOUT if a member is connected, and with UnreachableError if none is.
+ * Waits until `linkFor` returns a connection. On a timeout, rejects with the error of an earlier attempt if there is
+ * one. Otherwise rejects with QUEUE_TIMEOUT if a member is connected, and with UnreachableError if none is.
  *
- * The dial timeout restarts after an event-loop stall, during which no member could be heard.
+ * The dial timeout restarts after an event-loop stall, because no response could be read during the stall.
  */
 async function waitForLink(
   members: PickFirst,
@@ -178,30 +185,42 @@ async function waitForLink(
   // The dial timeout is for a cluster that can't be reached, not for one that is busy.
   let timeMs = members.wasReachedSince(beganMs) ? deadlineMs : request.dialDeadlineMs;
   let unreachable: UnreachableError | undefined;
-  for (let failures = 0; linkFor(members, request) === undefined; ) {
-    const unproved = members.link?.channel;
-    const queued = unproved === undefined ? members.enqueue({ isUrgent }) : undefined;
-    const failure = await within(queued?.admitted ?? unproved?.prove().then(() => undefined), { timeMs, signals });
-    queued?.leave();
+  let failedSearches = 0;
+  while (linkFor(members, request) === undefined) {
+    const { link } = members;
+    let failure: UnreachableError | undefined;
+    if (link === undefined) {
+      const queued = members.enqueue({ isUrgent });
+      failure = await within(queued.admitted, { timeMs, signals });
+      queued.leave();
+    } else {
+      // A stream is free, but a ping must first confirm that the connection is alive.
+      const pinged = link.channel.prove().then(() => undefined);
+      await within(pinged, { timeMs, signals });
+    }
     throwIfCancelled(request, indeterminate);
-    unreachable = failure ?? unreachable; // the last search may not end in time
+    // Remember the error, because the next search may not finish before the timeout.
+    unreachable = failure ?? unreachable;
     const nowMs = performance.now();
     if (members.wasReachedSince(beganMs)) timeMs = deadlineMs;
     else if (nowMs - timeMs > STALL_MS) timeMs = Math.min(deadlineMs, nowMs + dialTimeoutMs);
     if (nowMs >= timeMs) {
-      const isBacklogged = queued === undefined ? linkFor(members, request) !== undefined : members.isConnected;
+      const isBacklogged = link === undefined ? members.isConnected : linkFor(members, request) !== undefined;
       if (isBacklogged) throw indeterminate ?? refusal ?? new RpcError("unavailable", QUEUE_TIMEOUT);
       throw indeterminate ?? refusal ?? unreachable ?? members.notInTime();
     }
-    // A longer pause would look like a stall.
-    if (failure !== undefined) await pause(++failures + 1, { ...request, deadlineMs: timeMs });
+    if (failure !== undefined) {
+      // End the backoff at `timeMs`. Sleeping past it would be mistaken for an event-loop stall above.
+      await pause(BACKOFF_FROM_TRIES + failedSearches, { ...request, deadlineMs: timeMs });
+      failedSearches++;
+    }
     throwIfCancelled(request, indeterminate);
   }
 }
 
 /**
- * One attempt. After a timeout or a cancellation its stream is reset, so that a hung member doesn't apply the request
- * when it resumes.
+ * Sends the request once. After a timeout or a cancellation, the stream is reset, so that a hung member does not apply
+ * the request when it resumes.
  */
 function attempt({ channel, endpoint, isOnlyOne }: MemberLink, request: Request): Promise<CallOutcome> {
   const { kind, signal, deadlineMs, message } = request;
@@ -223,7 +242,8 @@ function attempt({ channel, endpoint, isOnlyOne }: MemberLink, request: Request)
       const waitMs = timeFor(deadlineMs - performance.now(), { isRepeatable });
       if (waitMs > TIMER_MS_MAX) return undefined;
       return expectAnswer(waitMs, () => {
-        // A long answer on a slow link would take as long from another member.
+        // If the response has started to arrive, give it all the remaining time. A large response on a slow network
+        // would take just as long from another member.
         if (isRepeatable && stream.hasResponse) stopWaiting = wait({ isRepeatable: false });
         else stop(TIMED_OUT);
       });
@@ -232,12 +252,13 @@ function attempt({ channel, endpoint, isOnlyOne }: MemberLink, request: Request)
   });
 }
 
-/** The share of the remaining time that one attempt may take. A retryable request leaves time for another member. */
+/** Returns the timeout of one attempt in milliseconds. A retryable request leaves time to try another member. */
 export function timeFor(leftMs: number, { isRepeatable }: { readonly isRepeatable: boolean }): number {
-  return Math.max(0, Math.ceil(isRepeatable ? Math.min(leftMs, Math.max(1000, leftMs / 2)) : leftMs));
+  const limitMs = isRepeatable ? Math.max(ATTEMPT_MS_MIN, leftMs / 2) : leftMs;
+  return Math.max(0, Math.ceil(Math.min(leftMs, limitMs)));
 }
 
-/** Nothing is sent after the client is closed or the call is cancelled. */
+/** Throws if the client is closed or the call is cancelled, so that nothing more is sent. */
 function throwIfCancelled(request: Request, indeterminate: IndeterminateError | undefined): void {
   const error = cancellation(request);
   if (error !== undefined) throw indeterminate ?? error;
@@ -249,11 +270,12 @@ function cancellation({ closed, signal }: Request): RpcError | undefined {
 }
 
 async function pause(tries: number, { signal, closed, deadlineMs }: Request): Promise<void> {
-  if (tries < 2) return;
+  if (tries < BACKOFF_FROM_TRIES) return;
   const endMs = Math.min(deadlineMs, performance.now() + pauseMs(tries));
   await within(undefined, { timeMs: endMs, signals: [signal, closed] });
 }
 
 function pauseMs(tries: number): number {
-  return tries < 2 ? 0 : Math.min(PAUSE_MS.last, PAUSE_MS.first * 2 ** (tries - 2));
+  if (tries < BACKOFF_FROM_TRIES) return 0;
+  return Math.min(PAUSE_MS.last, PAUSE_MS.first * 2 ** (tries - BACKOFF_FROM_TRIES));
 }

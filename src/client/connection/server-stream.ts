@@ -1,4 +1,4 @@
-// The responses of a call that the server answers in several messages.
+// Iteration over the responses of a server-streaming RPC.
 import { onAbort } from "../abort.ts";
 import { rpcErrorOf } from "../errors.ts";
 import { type CallStream, StreamError } from "../grpc/call-stream.ts";
@@ -8,7 +8,8 @@ export async function* responsesOf<Request, Response>(
   stream: CallStream<Request, Response>,
   signal: AbortSignal | undefined,
 ): AsyncGenerator<Response, void, undefined> {
-  stream.on("error", () => {}); // the iteration reports errors
+  // Prevent an unhandled "error" event. The loop below throws the same error.
+  stream.on("error", () => {});
   const stopListening = signal && onAbort(signal, () => stream.cancel());
   try {
     for await (const response of stream as AsyncIterable<Response>) yield response;

@@ -1,20 +1,20 @@
-// Sign-in with a password, and the cached token.
+// Password authentication, and the cached auth token.
 //
-// Members refuse a token after authentication was turned on or off, or the cluster was restored. The client then signs
-// in again and retries the call, which is safe: a refused attempt wasn't applied. An earlier attempt of an idempotent
-// write may have been, and the retry must know that.
+// Members reject a token after authentication was enabled or disabled, or the cluster was restored. The client then
+// authenticates again and retries the call, which is safe because the rejected attempt was not applied. However, an
+// earlier attempt of an idempotent write may have been applied, so its IndeterminateError is passed on to the retry.
 import { RpcError } from "../../protocol/etcd/index.ts";
 import { type ErrorName, errorNameOf } from "../error-names.ts";
 import { IndeterminateError } from "../errors.ts";
 import { within } from "../within.ts";
 
-/** A user of the cluster (`keelson user`). */
+/** The name and password of a user, as created with `keelson user` or `client.auth.addUser`. */
 export interface Credentials {
   readonly user: string;
   readonly password: string;
 }
 
-/** The outcome of one sign-in. Resolves with undefined if authentication is off. */
+/** The result of one Authenticate call. It resolves with the token, or with undefined if authentication is disabled. */
 export type Token = Promise<string | undefined>;
 
 type Metadata = Readonly<Record<string, string>> | undefined;
@@ -25,13 +25,13 @@ interface CallContext {
   readonly signal?: AbortSignal | undefined;
 }
 
-/** The errors of a call without a valid token. */
+/** The errors with which members reject a missing or invalid token. */
 const TOKEN_REFUSALS: readonly ErrorName[] = ["invalid-token", "old-auth-revision", "empty-user"];
 
 export class SignIn {
   readonly #authenticate: () => Promise<string>;
   #token: Token | undefined;
-  /** The last sign-in that found authentication off. */
+  /** The latest Token that resolved with undefined because authentication was disabled. */
   #absentToken: Token | undefined;
   #lastMetadata: Metadata;
 
@@ -39,7 +39,10 @@ export class SignIn {
     this.#authenticate = authenticate;
   }
 
-  /** Makes a call with a token in its metadata. `earlier`: an attempt with the refused token may have been applied. */
+  /**
+   * Runs `call` with the token in its metadata. If the token is rejected, authenticates again and retries once. The
+   * retry receives `earlier` if an attempt with the old token may have been applied.
+   */
   async withToken<Answer>(
     context: CallContext,
     call: (metadata: Metadata, earlier?: IndeterminateError) => Promise<Answer>,
@@ -55,20 +58,23 @@ export class SignIn {
     }
   }
 
-  /** The metadata with a token, for a stream. */
+  /** Returns the context's metadata with the current token added. */
   metadata(context: CallContext): Promise<Metadata> {
     return addToken(context, this.current());
   }
 
   /**
-   * Whether the error says that `token` is invalid. If so, it is dropped, unless another call has replaced it already.
+   * Returns whether `error` means that `token` is invalid. If so, discards the cached token, unless another call has
+   * already replaced it.
    */
   refuses(error: unknown, token = this.#token): boolean {
     const name = errorNameOf(error);
     if (name === undefined) return false;
-    // A call without a token is denied if the client's certificate stands for a user instead.
+    // If authentication has been enabled since, a call without a token runs as the user in the client certificate. It
+    // then fails with "permission-denied" rather than with a token error.
     const wasAbsent = token !== undefined && token === this.#absentToken;
-    if (!TOKEN_REFUSALS.includes(name) && !(wasAbsent && name === "permission-denied")) return false;
+    const needsNewToken = TOKEN_REFUSALS.includes(name) || (wasAbsent && name === "permission-denied");
+    if (!needsNewToken) return false;
     if (this.#token === token) this.#token = undefined;
     return true;
   }
@@ -78,7 +84,7 @@ export class SignIn {
     return this.#lastMetadata;
   }
 
-  /** The token of calls that begin now. Signs in if there is none. */
+  /** Returns the cached token, or starts to authenticate if there is none. */
   current(): Token {
     if (this.#token !== undefined) return this.#token;
     const token: Token = this.#authenticate().catch((error: unknown) => {

@@ -10,7 +10,7 @@ const OBSTACLE_BY_CODE: ReadonlyMap<unknown, Obstacle> = new Map([
   ["ENETUNREACH", "silent"],
 ]);
 
-/** `error`: from `dial`; undefined if the attempt hasn't ended in time. */
+/** Describes why an endpoint could not be reached. `error` comes from `dial`, and is undefined after a timeout. */
 export function unreached(endpoint: string, error?: unknown): Unreached {
   if (!(error instanceof Error)) return { endpoint, reason: "no connection in time", obstacle: "silent" };
   return { endpoint, reason: error.message, obstacle: obstacleOf(error) };
@@ -18,7 +18,9 @@ export function unreached(endpoint: string, error?: unknown): Unreached {
 
 function obstacleOf(error: Error): Obstacle {
   if (error.message === NOT_HTTP2) return "not-http2";
-  const { code, address = "" } = Object(error.cause ?? error); // the socket's error, or the resolver's
+  // A socket error is wrapped as the `cause`, whereas a DNS error arrives unwrapped.
+  const { code, address = "" } = Object(error.cause ?? error);
   const obstacle = OBSTACLE_BY_CODE.get(code) ?? "other";
-  return obstacle === "refused" && /^(127\.|::1$)/.test(address) ? "refused-locally" : obstacle;
+  const isLoopback = /^(127\.|::1$)/.test(address);
+  return obstacle === "refused" && isLoopback ? "refused-locally" : obstacle;
 }

@@ -29,14 +29,15 @@ export class StreamError extends Error {
   }
 }
 
+// gRPC status codes.
 const OK = 0;
 const CANCELLED = 1;
 const INTERNAL = 13;
 const UNAVAILABLE = 14;
 
 /**
- * A Duplex of messages, with backpressure up to the server. Emits `metadata` with the response's headers (a Map), then
- * `status` with `code` and `details` when the call ends, and `error` (StreamError) if it failed.
+ * An object-mode Duplex whose backpressure propagates to the server. It emits `metadata` with the response headers (a
+ * Map), `status` with `code` and `details` when the call ends, and `error` with a StreamError if the call failed.
  */
 export class CallStream<Request, Response> extends Duplex implements ResponseListener {
   readonly #codec: StreamCodec<Request, Response>;
@@ -49,7 +50,7 @@ export class CallStream<Request, Response> extends Duplex implements ResponseLis
   /** The callback of the pending `_write`. */
   #written: (() => void) | undefined;
 
-  /** `open` starts the call, with this stream as its listener. Errors are emitted through `failures`. */
+  /** Starts the call by passing this stream to `open`. The `failures` queue schedules the stream's `error` event. */
   constructor(
     codec: StreamCodec<Request, Response>,
     open: (listener: ResponseListener) => ClientStream,
@@ -67,13 +68,13 @@ export class CallStream<Request, Response> extends Duplex implements ResponseLis
     this.#over({ code: CANCELLED, details: "cancelled by the client" });
   }
 
-  /** @internal Cancels the call, and ends the messages without an error. Building one costs as much as a small call. */
+  /** @internal Cancels the call without emitting an error. Creating an Error costs as much as a small RPC. */
   abandon(): void {
     this.#stream.reset();
     this.#over({ code: OK, details: "" });
   }
 
-  // ---- as Node's stream
+  // ---- Duplex implementation
 
   override _read(): void {
     this.#stream.resume();
@@ -97,7 +98,7 @@ export class CallStream<Request, Response> extends Duplex implements ResponseLis
     destroyed(error);
   }
 
-  // ---- as the listener of the HTTP/2 stream
+  // ---- ResponseListener implementation, called by the HTTP/2 stream
 
   headers(fields: readonly HeaderField[]): void {
     this.#status.read(fields);
@@ -145,8 +146,12 @@ export class CallStream<Request, Response> extends Duplex implements ResponseLis
     if (this.#isOver) return;
     this.#isOver = true;
     this.drained();
-    if (code === OK) this.push(null);
-    else this.#failures.add(() => this.#failed(new StreamError(code, details))); // the caller may not listen to a new stream yet
+    if (code === OK) {
+      this.push(null);
+    } else {
+      // Defer the error, because the caller may not have added its listener to a new stream yet.
+      this.#failures.add(() => this.#failed(new StreamError(code, details)));
+    }
     this.emit("status", { code, details });
     if (code === OK) this.end();
   }

@@ -1,5 +1,5 @@
-// One HTTP/2 connection to one server. It carries calls and streams, batches their writes, and detects a server that
-// stops answering.
+// One HTTP/2 connection to one server. It carries unary calls and streams, batches their socket writes, and detects a
+// silent server: one that keeps the connection open but stops responding (see liveness.ts).
 
 import type { Duplex } from "node:stream";
 import { assert, TransientMap } from "../../base/index.ts";
@@ -18,42 +18,43 @@ export interface ChannelOptions extends LivenessOptions {
   /** Called when the server's settings have arrived: calls can be made. */
   readonly ready: () => void;
   /**
-   * Called when the server is silent or the connection is lost; without an error if the server closed it. Called at
-   * most once, and not after `destroy`.
+   * Called when the server is silent or the connection is lost. `error` is undefined if the server closed the
+   * connection. It is called at most once, and never after `destroy`.
    */
   readonly failed: (error: Error | undefined) => void;
 }
 
 /**
- * The kinds of streams. When the server is silent, a movable call and a stream of messages end as lost, so that they
- * can be retried elsewhere. Any other call waits until its caller's deadline: its answer may still arrive.
+ * What an HTTP/2 stream is used for. A "movable call" is a call that is safe to retry on another member. When the
+ * server is silent, movable calls and long-lived streams fail immediately so that they can be retried. A plain "call"
+ * keeps waiting until its deadline, because its response may still arrive.
  */
 type Waiting = "call" | "movable call" | "stream";
 
 interface OpenStream {
   readonly stream: ClientStream;
   readonly waiting: Waiting;
-  /** When it was opened, by the wall clock. */
+  /** When the stream was opened, in wall-clock milliseconds. */
   readonly openedAt: number;
 }
 
-/** A request whose answer is ignored. */
+/** A request that is sent just before the connection closes. Its response is ignored. */
 export interface LastRequest {
   readonly headers: Uint8Array;
   readonly message: Uint8Array;
 }
 
 /**
- * After a round trip, a connection counts as alive for this long. It must exceed any round trip, or a write on a
- * saturated link would wait forever.
+ * How long a completed round trip counts as proof that the connection is alive. This must exceed any round-trip time,
+ * or a write on a saturated network would wait forever for a recent proof.
  */
 const PROOF_LASTS_MS = 5000;
 /**
- * A connection also stops counting as alive if nothing arrives for this long: a short freeze is enough to miss that it
- * was closed.
+ * The proof also expires if nothing arrives for this long. A process that was suspended even briefly may not have
+ * noticed yet that the connection was closed.
  */
 const QUIET_MS_MAX = 1000;
-/** How long a closing connection may take to flush its output and to receive the answers to its last requests. */
+/** How long a closing connection may take to flush its output and receive the responses to its last requests. */
 const CLOSE_TIMEOUT_MS = 500;
 
 export class Channel {
@@ -65,17 +66,18 @@ export class Channel {
   readonly #connection: ClientConnection;
   readonly #liveness: Liveness;
   readonly #waiting = new TransientMap<number, OpenStream>();
-  /** The number of calls in `#waiting`. */
+  /** The number of open streams whose kind is "call" or "movable call". */
   #calls = 0;
   #timer: NodeJS.Timeout | undefined;
+  /** When the next liveness check is due, or Infinity if none is scheduled. */
   #judgedAtMs = Number.POSITIVE_INFINITY;
   #isWritePlanned = false;
   #state: "open" | "retired" | "failed" = "open";
   #isSilent = false;
   /**
-   * When the last request or ping that got an answer was sent. The time of arrival would prove nothing: a process that
-   * was frozen reads old bytes when it resumes. By the wall clock, because `performance.now` stops while a machine
-   * sleeps.
+   * The latest time at which the connection is known to have been alive: the send time of the last request or ping that
+   * got a response. The arrival time would prove nothing, because a suspended process reads old bytes when it resumes.
+   * This and the next two fields use the wall clock, because `performance.now` stops while a machine sleeps.
    */
   #aliveAt = RealDate.now();
   #pingedAt = 0;
@@ -101,7 +103,8 @@ export class Channel {
     socket.on("error", (error) => this.#fail(error));
     socket.on("end", () => {
       this.#fail(undefined);
-      this.#closeSoon(); // only a socket closes by itself
+      // A TCP socket closes automatically after "end", but a custom dialer's stream may not.
+      this.#closeSoon();
     });
     socket.on("close", () => {
       this.#fail(undefined);
@@ -119,17 +122,17 @@ export class Channel {
     return this.isUsable ? this.#connection.freeStreams : 0;
   }
 
-  /** Whether calls can be made now, or when others have ended. */
+  /** Whether the connection accepts new calls, although they may have to wait for a free stream. */
   get isUsable(): boolean {
     return this.#state === "open" && !this.#connection.isEnding;
   }
 
-  /** Whether the connection failed because its server stopped answering. */
+  /** Whether the connection failed because its server stopped responding. */
   get isSilent(): boolean {
     return this.#isSilent;
   }
 
-  /** Whether the connection may be dead, so that a write on it would end with an unknown outcome. */
+  /** Whether the connection may be dead. If so, call `prove` before a write, to avoid an unknown outcome. */
   get needsProof(): boolean {
     const now = RealDate.now();
     const isOld = Math.abs(now - this.#aliveAt) >= PROOF_LASTS_MS;
@@ -137,8 +140,9 @@ export class Channel {
   }
 
   /**
-   * Resolves when the server has acknowledged a ping, or the connection is unusable. One that may not be pinged is
-   * retired. Only while `isUsable`.
+   * Pings the server to check that the connection is alive. Resolves when the ping is acknowledged or the connection
+   * becomes unusable. If the server's rate limit allows no ping now, the connection is retired instead. Requires
+   * `isUsable`.
    */
   prove(): Promise<void> {
     this.#expect("answers");
@@ -155,7 +159,7 @@ export class Channel {
   }
 
   /**
-   * Sends a unary request. `finished` is called once, unless the returned stream is reset first. Only while `canOpen`.
+   * Sends a unary request. `finished` is called once, unless the returned stream is reset first. Requires `canOpen`.
    */
   call(
     headers: Uint8Array,
@@ -170,7 +174,7 @@ export class Channel {
   }
 
   /**
-   * Opens a stream of messages. With `owesAnswer`, silence on it is judged like silence on a call. Only while
+   * Opens a streaming RPC. Set `owesAnswer` if the server must respond as promptly as to a unary call. Requires
    * `canOpen`.
    */
   stream(
@@ -181,12 +185,12 @@ export class Channel {
     return this.#open(headers, listener, owesAnswer ? "movable call" : "stream");
   }
 
-  /** For a simulation, which aims faults at it. */
+  /** The underlying socket. It is exposed so that a simulation can inject faults. */
   get socket(): ByteStream {
     return this.#socket;
   }
 
-  /** Whether the connection is gone, and with it all calls. */
+  /** Whether the socket has been destroyed, which ends all calls. */
   get isOver(): boolean {
     return this.#socket.destroyed;
   }
@@ -199,8 +203,9 @@ export class Channel {
   }
 
   /**
-   * Ends all calls as lost, sends last requests, and closes the connection when they are answered, or after
-   * CLOSE_TIMEOUT_MS. Returns the number of requests that the server's limit of streams allowed.
+   * Fails all calls in flight as lost, and sends `requests`. The connection closes when their responses have arrived,
+   * or after CLOSE_TIMEOUT_MS. Returns how many of the requests were sent, which the server's stream limit may
+   * restrict.
    */
   finish(requests: readonly LastRequest[]): number {
     for (const { stream } of this.#waiting.values()) stream.abandon();
@@ -242,7 +247,8 @@ export class Channel {
     const stream = this.#connection.open(headers, listener);
     if (this.#waiting.size === 0) this.#socket.ref?.();
     if (waiting !== "stream") this.#calls++;
-    this.#expect(waiting === "stream" && this.#waiting.size > 0 ? "start" : "answers");
+    const isAdditionalStream = waiting === "stream" && this.#waiting.size > 0;
+    this.#expect(isAdditionalStream ? "start" : "answers");
     this.#waiting.set(stream.id, { stream, waiting, openedAt: RealDate.now() });
     return stream;
   }
@@ -260,6 +266,9 @@ export class Channel {
     if (!this.isUsable) this.retire();
   }
 
+  /**
+   * Processes input from the socket. If `bytes` is undefined, continues with input that an earlier call left buffered.
+   */
   #received(bytes: Uint8Array | undefined): void {
     const { responseFrames, isPingPending: wasPingPending } = this.#connection;
     const isDone = this.#connection.receive(bytes);
@@ -282,7 +291,7 @@ export class Channel {
 
   // ---- writing
 
-  /** Defers the write until the callers that are ready have run, so that their requests share it. */
+  /** Schedules a socket write in a microtask, so that requests that are made together share one write. */
   #planWrite(): void {
     if (this.#isWritePlanned) return;
     this.#isWritePlanned = true;
@@ -306,6 +315,7 @@ export class Channel {
     return this.#waiting.size > 0 ? "events" : "nothing";
   }
 
+  /** Records that a response is expected, and moves the next liveness check forward if necessary. */
   #expect(owed: Owed): void {
     const nowMs = performance.now();
     const dueInMs = this.#liveness.began(nowMs, owed);
@@ -316,7 +326,8 @@ export class Channel {
     clearTimeout(this.#timer);
     this.#judgedAtMs = performance.now() + ms;
     if (ms > TIMER_MS_MAX) return;
-    // After an event-loop stall, the sockets must be read first. That happens between a timer and an immediate.
+    // After an event-loop stall, the response may already be in the socket. `setImmediate` lets Node poll for I/O
+    // first.
     this.#timer = setTimeout(() => setImmediate(() => this.#judge()), ms).unref();
   }
 

@@ -1,5 +1,5 @@
-// Failure detection for one connection. It distinguishes a hung server from a slow one, without pings that a server
-// would punish.
+// Failure detection for one connection. It distinguishes a hung server from a slow one, without exceeding the server's
+// ping rate limit. In this file, an "answer" is any part of an RPC response, as opposed to a ping acknowledgement.
 //
 // A hung process keeps its connections open, so only silence shows it. When a response is outstanding and nothing has
 // arrived for `pingAfterMs`, the server is pinged. If nothing arrives within `silentAfterMs` after that, it is declared
@@ -28,11 +28,15 @@
 // The second tolerated ping is a safety margin. An answer and a ping may cross on the wire. The client then takes its
 // next ping for the first one after that answer, but the server counts it as the second.
 
-/**
- * The outstanding responses, from most to least urgent: answers to calls; the start of a stream beside other streams;
- * events of open watches, which may never come; nothing.
- */
-export type Owed = "answers" | "start" | "events" | "nothing";
+/** What the client is waiting to receive from the server, from most to least urgent. */
+export type Owed =
+  /** A response that is due promptly, such as the response to a unary call. */
+  | "answers"
+  /** The first response on a new stream, while other streams are already open. */
+  | "start"
+  /** Events on open watches, which may never come. */
+  | "events"
+  | "nothing";
 
 export interface LivenessOptions {
   /** The server is pinged when an answer is outstanding for this long. */
@@ -43,32 +47,32 @@ export interface LivenessOptions {
 
 export interface LivenessVerdict {
   readonly verdict: "fine" | "ping" | "silent";
-  /** The time until `judge` is due again. Infinity: not before the next `began`. */
+  /** The delay until `judge` must be called again, or Infinity if no check is needed until the next request. */
   readonly againMs: number;
 }
 
-/** etcd's servers count pings that come faster (GRPCKeepAliveMinTime), and allow two of them. */
+/** etcd's minimum interval between pings (GRPCKeepAliveMinTime). It tolerates two violations. */
 const PING_PAUSE_MS = 5000;
 /** A connection with nothing but watches is pinged this often. */
 const WATCH_PING_MS = 6000;
-/** Multiplies `silentAfterMs` while no call waits for an answer: a wrong verdict makes all watchers resume. */
+/** Multiplies `silentAfterMs` while only watches are waiting, because a false alarm makes every watcher reconnect. */
 const WATCH_TIMEOUT_FACTOR = 4;
 const URGENCY: Readonly<Record<Owed, number>> = { nothing: 0, events: 1, start: 2, answers: 3 };
 const AT_REST: LivenessVerdict = { verdict: "fine", againMs: Number.POSITIVE_INFINITY };
 
-/** The caller supplies all times, from one monotonic clock. */
+/** The failure detector's state machine. It has no timers: the caller supplies all times from one monotonic clock. */
 export class Liveness {
   readonly #options: LivenessOptions;
   /** The most urgent response that has been outstanding since the server's last bytes. Cancelled calls count, too. */
   #debt: Owed = "nothing";
   /** When the last bytes arrived, or a more urgent response became outstanding. */
   #quietSinceMs: number;
-  /** When the server became overdue and was pinged. Any bytes clear it. */
+  /** When the server became overdue and was pinged. It is reset to undefined when any data arrives. */
   #suspectedMs: number | undefined;
   #isPingPending = false;
   /** When the last ping was sent or acknowledged, unless an answer has arrived since. */
   #pingedMs: number | undefined;
-  /** The early ping that etcd tolerates between two answers. `due`: a request has followed the last ping. */
+  /** The state of the one early ping allowed between two answers. It becomes "due" when a request follows a ping. */
   #earlyPing: "unused" | "due" | "used" = "unused";
 
   constructor(options: LivenessOptions, nowMs: number) {
@@ -81,7 +85,7 @@ export class Liveness {
     return this.#suspectedMs !== undefined;
   }
 
-  /** A request was sent. Returns the time until `judge` is due. */
+  /** Records that a request was sent. Returns the delay in milliseconds until `judge` must be called. */
   began(nowMs: number, owed: Owed = "answers"): number {
     if (this.#pingedMs !== undefined && this.#earlyPing === "unused") this.#earlyPing = "due";
     if (URGENCY[owed] > URGENCY[this.#debt]) {
@@ -92,7 +96,10 @@ export class Liveness {
     return Math.max(0, this.#overdueMs() - nowMs);
   }
 
-  /** Bytes have arrived. `isAnswer`: not only acknowledgements. `isPingPending`: a ping remains unacknowledged. */
+  /**
+   * Records that data has arrived. `isAnswer` is true if the data includes part of an RPC response, and `isPingPending`
+   * is true if a ping is still unacknowledged.
+   */
   received(
     nowMs: number,
     { isAnswer, isPingPending = false }: { readonly isAnswer: boolean; readonly isPingPending?: boolean },
@@ -104,14 +111,15 @@ export class Liveness {
       this.#pingedMs = undefined;
       this.#earlyPing = "unused";
     } else if (this.#pingedMs !== undefined && this.#isPingPending && !isPingPending) {
-      this.#pingedMs = nowMs; // the server may have read it late
+      // Measure the ping interval from the acknowledgement, because the server may have read the ping late.
+      this.#pingedMs = nowMs;
     }
     this.#isPingPending = isPingPending;
   }
 
   /**
-   * Counts a ping as sent, if the server accepts one now. `open` is the most urgent response that an open stream waits
-   * for.
+   * Returns whether the server's rate limit allows a ping now, and if so, records the ping as sent. `open` is the most
+   * urgent response that an open stream is waiting for.
    */
   takePing(nowMs: number, open: Owed): boolean {
     if (nowMs < this.#nextPingMs(open)) return false;
@@ -132,20 +140,24 @@ export class Liveness {
       return leftMs <= 0 ? { verdict: "silent", againMs: 0 } : { verdict: "fine", againMs: leftMs };
     }
     const needsPing = !this.#isPingPending;
-    const leftMs = Math.max(this.#overdueMs(), needsPing ? this.#nextPingMs(open) : 0) - nowMs;
+    const pingAllowedAtMs = needsPing ? this.#nextPingMs(open) : 0;
+    const leftMs = Math.max(this.#overdueMs(), pingAllowedAtMs) - nowMs;
     if (leftMs > 0) return { verdict: "fine", againMs: leftMs };
     this.#suspectedMs = nowMs;
-    return { verdict: needsPing && this.takePing(nowMs, open) ? "ping" : "fine", againMs: silentAfterMs };
+    if (needsPing && this.takePing(nowMs, open)) return { verdict: "ping", againMs: silentAfterMs };
+    return { verdict: "fine", againMs: silentAfterMs };
   }
 
   #overdueMs(): number {
     return this.#quietSinceMs + (this.#debt === "events" ? WATCH_PING_MS : this.#options.pingAfterMs);
   }
 
+  /** Returns the earliest time for the next ping, early or regular. 0 means immediately. */
   #nextPingMs(open: Owed): number {
     return this.#earlyPing === "due" ? 0 : this.#regularPingMs(open);
   }
 
+  /** Returns the earliest time for a ping that obeys etcd's rule. 0 means immediately, and Infinity never. */
   #regularPingMs(open: Owed): number {
     if (this.#pingedMs === undefined) return 0;
     return open === "nothing" ? Number.POSITIVE_INFINITY : this.#pingedMs + PING_PAUSE_MS;

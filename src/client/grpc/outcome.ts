@@ -4,7 +4,9 @@ import type { HeaderField, StreamEnd } from "../../protocol/http2/index.ts";
 
 /** The ways in which a call fails. */
 export type CallFailure =
-  /** The server's status; never 0. `explanation`: see REASON_TRAILER. */
+  /**
+   * The server returned a status other than OK. `explanation` is the additional detail from Keelson's REASON_TRAILER.
+   */
   | { readonly type: "status"; readonly code: number; readonly details: string; readonly explanation?: string }
   /** The server certainly didn't process the request. */
   | { readonly type: "unsent"; readonly reason: string }
@@ -13,20 +15,25 @@ export type CallFailure =
 
 const OK = 0;
 const UNKNOWN = 2;
+const PERMISSION_DENIED = 7;
+const UNIMPLEMENTED = 12;
+const INTERNAL = 13;
+const UNAVAILABLE = 14;
+const UNAUTHENTICATED = 16;
 
 /**
- * gRPC's codes for responses that don't come from a gRPC server, such as a proxy's ("HTTP to gRPC Status Code
- * Mapping").
+ * The gRPC status codes for plain HTTP responses, such as a proxy's error page, as specified in gRPC's "HTTP to gRPC
+ * Status Code Mapping".
  */
 const CODE_BY_HTTP_STATUS: Readonly<Record<string, number>> = {
-  400: 13,
-  401: 16,
-  403: 7,
-  404: 12,
-  429: 14,
-  502: 14,
-  503: 14,
-  504: 14,
+  400: INTERNAL,
+  401: UNAUTHENTICATED,
+  403: PERMISSION_DENIED,
+  404: UNIMPLEMENTED,
+  429: UNAVAILABLE,
+  502: UNAVAILABLE,
+  503: UNAVAILABLE,
+  504: UNAVAILABLE,
 };
 
 /** Reads the status of a call from the headers and trailers of its stream. */
@@ -52,7 +59,7 @@ export class StatusReader {
     }
   }
 
-  /** Undefined: the call succeeded. */
+  /** Returns why the call failed, given how its stream ended. Returns undefined if the call succeeded. */
   failure(end: StreamEnd): CallFailure | undefined {
     if (this.#code === OK) return undefined;
     if (this.#code !== undefined) {

@@ -1,4 +1,4 @@
-// A queue that spreads a burst of callbacks over several turns of the event loop.
+// A queue that spreads a burst of callbacks over several event loop iterations.
 //
 // A lost connection fails all its streams at once. Notifying 10,000 watchers takes half a second, and much longer on a
 // busy machine. Timers and sockets are served between the batches, so a lease that falls due is renewed in time.
@@ -7,10 +7,10 @@ import { setImmediate } from "../real-time.ts";
 const CALLBACKS_PER_TURN = 256;
 
 export class SpreadQueue {
-  /** The callbacks that haven't run yet, one batch per turn. */
+  /** The pending callbacks. One batch runs per event loop iteration. */
   readonly #batches: (() => void)[][] = [];
 
-  /** Like `setImmediate`, but a limited number of callbacks run per turn, in order. */
+  /** Schedules a callback like `setImmediate`, in order, but limits how many run per event loop iteration. */
   add(callback: () => void): void {
     const last = this.#batches.at(-1);
     if (last === undefined) setImmediate(() => this.#scheduleBatch());
@@ -21,6 +21,7 @@ export class SpreadQueue {
   #scheduleBatch(): void {
     const batch = this.#batches.shift() ?? [];
     if (this.#batches.length > 0) setImmediate(() => this.#scheduleBatch());
-    for (const callback of batch) setImmediate(callback); // one that throws must not lose the others
+    // Each callback gets its own immediate, so that an exception does not prevent the others from running.
+    for (const callback of batch) setImmediate(callback);
   }
 }

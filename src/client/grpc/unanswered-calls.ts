@@ -1,16 +1,19 @@
-// A detector of servers that answer pings but no calls, such as a proxy in front of a hung member. It adds up calls
-// that are each too short to show it.
+// Detects a server that acknowledges pings but does not respond to calls, such as a proxy in front of a hung member. A
+// single call with a short timeout cannot reveal this, so the waiting times of successive calls are added up.
 
-/** The client switches from a server that leaves calls unanswered for this long, even if it answers pings. */
+/** The client switches members when calls get no response for this long, even if pings are acknowledged. */
 export const UNANSWERED_MS_MAX = 500;
 
-/** The calls on one connection that were cancelled or timed out since its last answer. */
+/** Tracks the calls on one connection that were cancelled or timed out since the last response. */
 export class UnansweredCalls {
-  /** The time in which at least one of them waited. */
+  /** The total time during which at least one of these calls was waiting. */
   #waitedMs = 0;
+  /** The end of the period already accounted for, so that overlapping calls are not counted twice. */
   #countedUntilMs = 0;
+  /** When the first of these calls ended, or Infinity if there is none yet. */
   #firstEndedMs = Number.POSITIVE_INFINITY;
 
+  /** Resets the count, because a response has arrived. */
   answered(nowMs: number): void {
     this.#waitedMs = 0;
     this.#countedUntilMs = nowMs;
@@ -18,8 +21,8 @@ export class UnansweredCalls {
   }
 
   /**
-   * Counts a call. True: calls have waited for UNANSWERED_MS_MAX, one after another. A single call may be slow for
-   * reasons of its own.
+   * Records a call that ended without a response, and returns whether the client should switch members. That requires a
+   * total wait of UNANSWERED_MS_MAX and at least two calls in succession, because a single call may just be expensive.
    */
   add({ sentMs, endedMs }: { readonly sentMs: number; readonly endedMs: number }): boolean {
     this.#waitedMs += endedMs - Math.max(sentMs, this.#countedUntilMs);

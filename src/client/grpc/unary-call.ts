@@ -11,7 +11,7 @@ import { type CallFailure, StatusReader } from "./outcome.ts";
 /** The encoded response, or the reason why there is none. */
 export type CallOutcome = Uint8Array | CallFailure;
 
-/** Collects the answer; `finished` is called once. */
+/** Collects the response to a unary call, and passes the outcome to `finished` once. */
 export class UnaryCall implements ResponseListener {
   readonly #finished: (outcome: CallOutcome) => void;
   readonly #status = new StatusReader();
@@ -27,10 +27,13 @@ export class UnaryCall implements ResponseListener {
     this.#status.read(fields);
   }
 
-  /** Most responses arrive in one chunk, and need no reader. */
+  /**
+   * Receives a chunk of the response body. Most responses arrive in one chunk, and skip the reassembly in `#reader`.
+   */
   data(bytes: Uint8Array): void {
     if (this.#reader === undefined && isOneMessage(bytes)) {
-      this.#message = new Uint8Array(bytes.subarray(PREFIX_BYTES)); // copies, which a Buffer's `slice` wouldn't
+      // Copy the bytes with the constructor, because `slice` on a Buffer would return a view.
+      this.#message = new Uint8Array(bytes.subarray(PREFIX_BYTES));
       return;
     }
     if (this.#isUnreadable) return;
@@ -51,9 +54,13 @@ export class UnaryCall implements ResponseListener {
   drained(): void {}
 }
 
-/** Uncompressed, and as long as its prefix says. */
+/**
+ * Whether `bytes` is exactly one uncompressed gRPC message. A message's prefix consists of a one-byte compression flag
+ * and a 32-bit big-endian length.
+ */
 function isOneMessage(bytes: Uint8Array): boolean {
   if (bytes.length < PREFIX_BYTES || bytes[0] !== 0) return false;
   const [, a = 0, b = 0, c = 0, d = 0] = bytes;
-  return ((a << 24) | (b << 16) | (c << 8) | d) >>> 0 === bytes.length - PREFIX_BYTES;
+  const messageBytes = ((a << 24) | (b << 16) | (c << 8) | d) >>> 0;
+  return messageBytes === bytes.length - PREFIX_BYTES;
 }

@@ -1,11 +1,12 @@
-// Protobuf decoding of KV responses, directly into the results that programs get.
+// Hand-written protobuf decoders that convert KV responses directly to the client's result types. The field numbers
+// come from the definitions in proto/. `reader.next()` returns the next field number, or 0 at the end of a message.
 
 import { AssertionError, MessageReader } from "../../base/index.ts";
 import { RpcError } from "../../protocol/etcd/index.ts";
 import { type Header, KeyValue, ResultHeader } from "./key-value.ts";
 import type { DeleteResult, GetResult, IncrementResult, OperationResult, PutResult, TxnResult } from "./results.ts";
 
-/** Wraps a decoder. A malformed response is an error of the call, not a broken invariant. */
+/** Wraps a decoder so that a malformed response throws RpcError "internal" instead of the reader's AssertionError. */
 function reading<T>(read: (reader: MessageReader) => T): (bytes: Uint8Array) => T {
   return (bytes) => {
     try {
@@ -116,8 +117,8 @@ function readKeyValue(bytes: Uint8Array): KeyValue {
 }
 
 /**
- * A memo of the last header's ids: most responses have the same ones, and bigints are slow to decode. It is keyed by
- * their bytes, so sharing it between clients can't change a result.
+ * Caches the cluster id and member id of the last header, because they rarely change and bigints are slow to decode.
+ * The cache key is the encoded start of the header, so all clients can safely share the cache.
  */
 let ids = { bytes: new Uint8Array(0), clusterId: 0n, memberId: 0n };
 
@@ -133,6 +134,7 @@ function readHeader(bytes: Uint8Array): Header {
     if (field === 1) header.clusterId = BigInt.asUintN(64, reader.int64());
     else if (field === 2) {
       header.memberId = BigInt.asUintN(64, reader.int64());
+      // Cache the bytes up to here only if they don't include the revision.
       if (header.revision === 0) ids = { bytes: bytes.slice(0, reader.position), ...header };
     } else if (field === 3) header.revision = reader.number();
     else if (field === 4) header.raftTerm = reader.number();

@@ -12,9 +12,10 @@ import type {
   TxnRequestSchema,
 } from "../../protocol/etcd/proto/index.ts";
 
-/** The space for a message's numbers with their tags: at most twelve, of eleven bytes each. */
+/** An upper bound on the size of a message's numeric fields: at most twelve varints of eleven bytes, including tags. */
 const NUMBERS_BYTES_MAX = 160;
 
+/** Returns a writer that is large enough for the given byte strings and all numeric fields. */
 function writerFor(...strings: readonly (Uint8Array | undefined)[]): MessageWriter {
   const bytes = strings.reduce((sum, string) => sum + (string?.length ?? 0), NUMBERS_BYTES_MAX);
   return new MessageWriter(Buffer.allocUnsafe(bytes));
@@ -74,19 +75,22 @@ export function encodeDeleteRequest(request: MessageInitShape<typeof DeleteRange
 }
 
 export function encodeTxnRequest(request: MessageInitShape<typeof TxnRequestSchema>): Uint8Array {
-  const parts = (request.compare ?? []).map((comparison): Field => [1, encodeCompare(comparison)]);
-  // Loops take less of the stack than callbacks, which must hold NESTING_MAX levels (limits.ts).
-  for (const operation of request.success ?? []) parts.push([2, encodeOperation(operation)]);
-  for (const operation of request.failure ?? []) parts.push([3, encodeOperation(operation)]);
+  const parts = (request.compare ?? []).map((comparison): Field => ({ number: 1, message: encodeCompare(comparison) }));
+  // This function recurses up to NESTING_MAX levels (limits.ts), and loops use less stack than `map` callbacks.
+  for (const operation of request.success ?? []) parts.push({ number: 2, message: encodeOperation(operation) });
+  for (const operation of request.failure ?? []) parts.push({ number: 3, message: encodeOperation(operation) });
   return joined(parts);
 }
 
-type Field = readonly [number: number, message: Uint8Array];
+interface Field {
+  readonly number: number;
+  readonly message: Uint8Array;
+}
 
 function joined(parts: readonly Field[]): Uint8Array {
-  const bytes = parts.reduce((sum, [, part]) => sum + MessageWriter.nestedLength(part.length), 0);
+  const bytes = parts.reduce((sum, { message }) => sum + MessageWriter.nestedLength(message.length), 0);
   const writer = new MessageWriter(Buffer.allocUnsafe(bytes));
-  for (const [field, part] of parts) writer.explicitBytes(field, part);
+  for (const { number, message } of parts) writer.explicitBytes(number, message);
   return writer.written();
 }
 
@@ -111,7 +115,7 @@ function nested(field: number, message: Uint8Array): Uint8Array {
   return writer.written();
 }
 
-/** The operand is a `oneof`, whose presence says which target is meant. So it is written even if it is zero. */
+/** Encodes a comparison. The operand is written even if it is zero, because its presence selects the `oneof` case. */
 function encodeCompare(comparison: MessageInitShape<typeof CompareSchema>): Uint8Array {
   const { key = NO_BYTES, rangeEnd = NO_BYTES, targetUnion } = comparison;
   const value = targetUnion?.case === "value" ? targetUnion.value : undefined;
@@ -125,5 +129,6 @@ function encodeCompare(comparison: MessageInitShape<typeof CompareSchema>): Uint
   return writer.written();
 }
 
+/** The field numbers of the numeric operands in a Compare message. */
 const COMPARED = { version: 4, createRevision: 5, modRevision: 6, lease: 8 } as const;
 const NO_BYTES = new Uint8Array(0);

@@ -1,4 +1,4 @@
-// The calls of the services KV and Counters, with hand-written encoding and decoding.
+// The RPCs of the KV and Counters services. The unary calls use hand-written encoders and decoders for speed.
 import type { MessageInitShape } from "@bufbuild/protobuf";
 import {
   type DeleteRangeRequestSchema,
@@ -67,7 +67,9 @@ export async function range(
   return decodeRangeResponse(await connection.request("/etcdserverpb.KV/Range", encodeRangeRequest(request), options));
 }
 
-/** Reads a range in chunks, all at one revision. The last one has the header and the count. It is not retried. */
+/**
+ * Streams a range in chunks, all at one revision. The last chunk has the header and count. Failures are not retried.
+ */
 export async function* rangeChunks(
   connection: Connection,
   request: MessageInitShape<typeof RangeRequestSchema>,

@@ -1,4 +1,4 @@
-// Keys, values, ranges and response headers, as programs see them.
+// The public types for keys, values, key ranges and response headers.
 //
 // Revisions, versions and terms are numbers: they count changes, and 2^53 of them take 285 years at a million per
 // second. Ids of leases, members and clusters use all 64 bits, so they are bigints.
@@ -12,7 +12,7 @@ export type Bytes = string | Uint8Array;
 /** The header of every response. */
 export interface Header {
   readonly clusterId: bigint;
-  /** The member that answered. */
+  /** The id of the member that sent the response. */
   readonly memberId: bigint;
   /** The store's revision when the request was applied. */
   readonly revision: number;
@@ -25,16 +25,16 @@ type Counter = "createRevision" | "modRevision" | "version";
 export class KeyValue {
   readonly key: Uint8Array;
   readonly value: Uint8Array;
-  /** The revision that created the key, since it was last deleted. */
+  /** The revision at which the key was most recently created. */
   readonly createRevision: number;
-  /** The revision that changed it last. */
+  /** The revision at which the key was last modified. */
   readonly modRevision: number;
-  /** 1 at creation, and one more with each change. */
+  /** The number of times the key has been written since its creation. A new key has version 1. */
   readonly version: number;
-  /** 0n: none. */
+  /** The id of the lease that the key is attached to, or 0n if it has no lease. */
   readonly lease: bigint;
 
-  /** Takes the fields of another KeyValue, or the API's message. */
+  /** Copies the fields of another KeyValue or of a protobuf KeyValue message. */
   constructor(fields: Pick<KeyValue, "key" | "value" | "lease"> & Record<Counter, number | bigint>) {
     this.key = fields.key;
     this.value = fields.value;
@@ -45,14 +45,14 @@ export class KeyValue {
   }
 
   /**
-   * For JSON.stringify, which cannot write bigints or bytes: key and value as text, the lease's id in decimal. Never
-   * throws.
+   * Returns the form that JSON.stringify uses. JSON has no bytes or bigints, so the key and value become text, and the
+   * lease id becomes a decimal string. Never throws.
    */
   toJSON(): object {
     return { ...this, key: this.keyText, value: this.text, lease: String(this.lease) };
   }
 
-  /** For console.log, which would show bytes. */
+  /** Makes console.log show the key and value as text instead of bytes. */
   [inspect.custom](): object {
     const { keyText, text, createRevision, modRevision, version, lease } = this;
     return { keyText, text, createRevision, modRevision, version, lease };
@@ -69,7 +69,7 @@ export class KeyValue {
   }
 
   /**
-   * The value, parsed as JSON. Nothing checks that it is a `T`.
+   * Parses the value as JSON. The result is not validated against `T`.
    * @throws SyntaxError, which names the key, if the value isn't JSON.
    */
   json<T = unknown>(): T {
@@ -86,12 +86,12 @@ export class KeyValue {
 const ENCODER = new TextEncoder();
 const DECODER = new TextDecoder("utf-8", { ignoreBOM: true }); // a byte order mark is part of the text
 const NO_BYTES = new Uint8Array(0);
-/** As a range's end, it includes all keys from the start on. */
+/** etcd's special range end "\0", which means that the range has no upper bound. */
 const OPEN_END = Uint8Array.of(0);
 
 /**
- * Throws TypeError for other types, which JavaScript programs may pass: they would be stored as an empty or unintended
- * value.
+ * Converts a key or value to bytes. Throws TypeError unless it is a string or a Uint8Array, because any other type
+ * would be stored as an empty or unintended value.
  */
 export function toBytes(bytes: Bytes, role: "key" | "value" = "key"): Uint8Array {
   if (typeof bytes === "string") return ENCODER.encode(bytes);
@@ -102,14 +102,14 @@ export function toBytes(bytes: Bytes, role: "key" | "value" = "key"): Uint8Array
   );
 }
 
-/** Whether JSON.stringify keeps the value. */
+/** Whether the value is plain data that JSON.stringify can serialize. */
 function isData(value: unknown): boolean {
   return ["Object", "Array", "Number", "Boolean"].includes(value?.constructor?.name ?? "");
 }
 
 /**
- * A string that distinguishes any two keys, for use in a Map. Decoding as UTF-8 would merge keys that aren't valid
- * text.
+ * Converts a key to a unique string, for use in a Map. It decodes as Latin-1, because UTF-8 would map different invalid
+ * byte sequences to the same string.
  */
 export function toMapKey(key: Bytes): string {
   return Buffer.from(toBytes(key)).toString("latin1");
@@ -133,7 +133,7 @@ export class ResultHeader implements Header {
     this.raftTerm = raftTerm;
   }
 
-  /** The ids in decimal. */
+  /** Returns the header with its ids as decimal strings. */
   toJSON(): object {
     return { ...this, clusterId: String(this.clusterId), memberId: String(this.memberId) };
   }
@@ -150,9 +150,9 @@ export function toHeader(header: ResponseHeader | undefined): Header {
 
 /** Extends a key to a range. At most one of the three options may be given. */
 export interface KeySelection {
-  /** All keys that begin with the key; with the empty key, all keys. */
+  /** Selects all keys that start with the given key. An empty key selects every key. */
   readonly prefix?: boolean | undefined;
-  /** All keys from the key on; with the empty key, all keys. */
+  /** Selects all keys that are greater than or equal to the given key. An empty key selects every key. */
   readonly fromKey?: boolean | undefined;
   /** The exclusive end of the range. */
   readonly rangeEnd?: Bytes | undefined;
@@ -164,17 +164,16 @@ export const KEY_SELECTION: OptionRules<KeySelection> = {
   rangeEnd: is.bytes,
 };
 
-/** @internal A range as the API encodes it. An empty end means the key alone. */
+/** @internal A key range as the etcd API encodes it. An empty `rangeEnd` selects only `key`. */
 export interface KeyRange {
   readonly key: Uint8Array;
   readonly rangeEnd: Uint8Array;
 }
 
-/**
- * @internal The range that a key and a selection describe. Throws TypeError if the selection has more than one option.
- */
+/** @internal Converts a key and a selection to a range. Throws TypeError if the selection sets more than one option. */
 export function keyRange(key: Bytes, selection: KeySelection): KeyRange {
-  const [prefix, fromKey] = [isOn(selection.prefix), isOn(selection.fromKey)];
+  const prefix = isOn(selection.prefix);
+  const fromKey = isOn(selection.fromKey);
   const { rangeEnd } = selection;
   const hasEnd = rangeEnd !== undefined && rangeEnd !== null;
   const ways = [prefix, fromKey, hasEnd].filter(Boolean).length;
@@ -182,6 +181,7 @@ export function keyRange(key: Bytes, selection: KeySelection): KeyRange {
   const begin = toBytes(key);
   if (hasEnd) return { key: begin, rangeEnd: toBytes(rangeEnd) };
   if (!prefix && !fromKey) return { key: begin, rangeEnd: NO_BYTES };
+  // etcd encodes "all keys" with "\0" as both the key and the range end.
   if (begin.length === 0) return { key: OPEN_END, rangeEnd: OPEN_END };
   return { key: begin, rangeEnd: prefix ? endOfPrefix(begin) : OPEN_END };
 }
@@ -194,8 +194,8 @@ export function isInRange(key: Uint8Array, range: KeyRange): boolean {
 }
 
 /**
- * The first key after all that start with `prefix`: its last byte below 0xff, incremented. "\0" if there is no such
- * byte.
+ * Returns the exclusive end of the range of keys that start with `prefix`, by dropping trailing 0xff bytes and
+ * incrementing the last remaining byte. Returns OPEN_END if all bytes are 0xff.
  */
 function endOfPrefix(prefix: Uint8Array): Uint8Array {
   const last = prefix.findLastIndex((byte) => byte !== 0xff);

@@ -1,4 +1,5 @@
-// The limits of a KV request. Members enforce most, but etcd's refusals name no numbers, so the client adds them.
+// Size and nesting limits of KV requests. Members enforce most of them, but etcd's error messages state neither the
+// request's size nor the limit, so the client adds that information.
 import type { MessageInitShape } from "@bufbuild/protobuf";
 import { RpcError } from "../../protocol/etcd/index.ts";
 import type { TxnRequestSchema } from "../../protocol/etcd/proto/index.ts";
@@ -6,7 +7,10 @@ import { errorNameOf, etcdTextOf } from "../error-names.ts";
 
 type TxnRequest = MessageInitShape<typeof TxnRequestSchema>;
 
-/** The levels of `op.txn` that fit on the stack. It is far above a member's default, because etcd's can be raised. */
+/**
+ * The deepest `op.txn` nesting that the client can encode without a stack overflow. It is far above the members'
+ * default limit, because operators can raise etcd's limit.
+ */
 const NESTING_MAX = 2000;
 
 /** Throws RpcError "invalid-argument" if the transaction is nested deeper than NESTING_MAX. */
@@ -15,7 +19,7 @@ export function checkNesting(request: TxnRequest): void {
   throw nestedTooDeeply(`more than ${NESTING_MAX} levels, the most that the client sends`);
 }
 
-/** Adds the request's size and a remedy to a refusal that a limit has caused. Returns other errors as they are. */
+/** Adds the request's size and a remedy to an error caused by exceeding a limit. Returns other errors unchanged. */
 export function explainLimit(error: unknown, bytes: number, txn: TxnRequest = {}): unknown {
   if (!(error instanceof RpcError)) return error;
   const name = errorNameOf(error);
@@ -33,7 +37,7 @@ export function explainLimit(error: unknown, bytes: number, txn: TxnRequest = {}
   return withAdvice(error, `${size}; split it, or raise the members' --max-txn-ops (default: 128)`);
 }
 
-/** Adds to an error's advice, and to its stack. The message stays etcd's text, which programs compare. */
+/** Appends a hint to `error.advice` and to the stack trace. `message` is unchanged, because applications compare it. */
 export function withAdvice(error: RpcError, addition: string): RpcError {
   const { message, advice, stack = "" } = error;
   const shown = advice === undefined ? message : `${message}; ${advice}`;
@@ -49,8 +53,9 @@ function nestedTooDeeply(levels: string): RpcError {
 }
 
 /**
- * The levels of nesting, and the operations as members count them: a transaction's longest list, plus that of each
- * transaction around it. Doesn't recurse, and stops beyond NESTING_MAX.
+ * Returns a transaction's nesting depth and its operation count. As on the server, the count for a nested transaction
+ * is the length of its longest list (compare, success or failure) plus the count for its parent, and the maximum is
+ * returned. The traversal is iterative, and stops when the depth exceeds NESTING_MAX.
  */
 function measure(request: TxnRequest): { readonly levels: number; readonly operations: number } {
   const most = { levels: 0, operations: 0 };

@@ -25,34 +25,40 @@ export interface PutOptions {
   readonly lease?: bigint | undefined;
   /** Return the key's previous state. */
   readonly prevKv?: boolean | undefined;
-  /** Keep the value, for an existing key: the value given must be empty. */
+  /** Keep the key's current value. The key must exist, and the value that you pass must be empty. */
   readonly ignoreValue?: boolean | undefined;
-  /** Keep the lease, for an existing key: `lease` must not be given. */
+  /** Keep the key's current lease. The key must exist, and `lease` must not be set. */
   readonly ignoreLease?: boolean | undefined;
 }
 
-/** The options of `op.put`: those of PutOptions, and `lease` may be the lease itself. */
+/** The options of `op.put`. They are the same as PutOptions, except that `lease` may also be a lease object. */
 export interface PutOperationOptions extends Omit<PutOptions, "lease"> {
   /** The lease to attach the key to, or its id; it must exist. Default: the key has no lease afterwards. */
   readonly lease?: Identified | undefined;
 }
 
 export interface GetOptions extends KeySelection {
-  /** The maximum number of keys; 0: no limit. */
+  /** The maximum number of keys to return. Default: 0, which means no limit. */
   readonly limit?: number | undefined;
-  /** Read at this revision; 0: the current one. */
+  /** The revision to read at. Default: 0, which means the current revision. */
   readonly revision?: number | undefined;
+  /** The field to sort by. "create" and "mod" mean `createRevision` and `modRevision`. Default: "key". */
   readonly sortBy?: "key" | "version" | "create" | "mod" | "value" | undefined;
+  /** The sort direction. Default: "ascend". */
   readonly order?: "ascend" | "descend" | undefined;
   /** Read from the member's own store, without asking the leader: faster, but possibly stale. */
   readonly serializable?: boolean | undefined;
-  /** Without values. */
+  /** Return the keys without their values. */
   readonly keysOnly?: boolean | undefined;
-  /** Without keys: `count` only. */
+  /** Return only `count`, and no keys. */
   readonly countOnly?: boolean | undefined;
+  /** Return only keys that were last modified at or after this revision. */
   readonly minModRevision?: number | undefined;
+  /** Return only keys that were last modified at or before this revision. */
   readonly maxModRevision?: number | undefined;
+  /** Return only keys that were created at or after this revision. */
   readonly minCreateRevision?: number | undefined;
+  /** Return only keys that were created at or before this revision. */
   readonly maxCreateRevision?: number | undefined;
 }
 
@@ -125,22 +131,29 @@ export function toRangeRequest(key: Bytes, options: GetOptions): MessageInitShap
   };
 }
 
-/** `sortBy` implies ascending order. Without an order, etcd would apply the limit before it sorts. */
+/**
+ * Returns the sort order for a request. Sorting by anything but the key needs an explicit order, because etcd would
+ * otherwise apply the limit before it sorts.
+ */
 function sortOrder({ order, sortBy }: GetOptions): RangeRequest_SortOrder {
   if (order) return /^desc/i.test(order) ? RangeRequest_SortOrder.DESCEND : RangeRequest_SortOrder.ASCEND;
-  return (sortBy || "key") === "key" ? RangeRequest_SortOrder.NONE : RangeRequest_SortOrder.ASCEND;
+  const isSortedByKey = !sortBy || sortBy === "key";
+  return isSortedByKey ? RangeRequest_SortOrder.NONE : RangeRequest_SortOrder.ASCEND;
 }
 
 export function toDeleteRequest(key: Bytes, options: DeleteOptions): MessageInitShape<typeof DeleteRangeRequestSchema> {
   return { ...keyRange(key, options), prevKv: isOn(options.prevKv) };
 }
 
-/** `checkLeniently`, without a warning for the index that `keys.map(op.get)` passes. */
+/** Validates options like `checkLeniently`, but silently ignores the array index that `keys.map(op.get)` passes. */
 export function checkKeyOptions<T extends object>(method: string, options: T, rules: NoInfer<OptionRules<T>>): void {
   if (typeof options !== "number") checkLeniently<T>(method, options, rules);
 }
 
-/** Throws TypeError if an operation has a TTL, but no lease: it has no client that could grant one on etcd. */
+/**
+ * Throws TypeError if a put operation has `ttlSeconds` but no lease. On etcd, a TTL requires a separate lease grant,
+ * and `op.put` has no client with which to send it.
+ */
 export function refuseTtl(method: string, options: PutOperationOptions): void {
   if (!isObject(options) || options.lease || isOn(options.ignoreLease)) return;
   const ttlSeconds: unknown = Reflect.get(options, "ttlSeconds");

@@ -5,14 +5,14 @@ export interface PutResult {
   readonly header: Header;
   /** The key's previous state, if `prevKv` was requested and the key existed. */
   readonly prevKv: KeyValue | undefined;
-  /** @internal The TTL of the ordinary lease that the put has granted. */
+  /** @internal The granted TTL, if the put also granted a lease because its request set `grantTtlSeconds`. */
   readonly grantedTtlSeconds?: number;
 }
 
 export interface GetResult {
   readonly header: Header;
   readonly kvs: readonly KeyValue[];
-  /** There are more keys in the range than `limit`. */
+  /** Whether `limit` cut the result short. */
   readonly more: boolean;
   /** The number of keys in the range, regardless of the limit and the revision filters. */
   readonly count: number;
@@ -20,7 +20,9 @@ export interface GetResult {
 
 export interface DeleteResult {
   readonly header: Header;
+  /** The number of keys that were deleted. */
   readonly deleted: number;
+  /** The deleted keys and their values, if `prevKv` was requested. */
   readonly prevKvs: readonly KeyValue[];
 }
 
@@ -32,15 +34,17 @@ export type OperationResult =
 
 export interface TxnResult {
   readonly header: Header;
-  /** The conditions held. */
+  /** True if all conditions held and the `do` branch ran, or false if the `otherwise` branch ran. */
   readonly succeeded: boolean;
-  /** One for each operation of the branch that was taken. */
+  /** The result of each operation in the branch that ran, in order. */
   readonly responses: readonly OperationResult[];
 }
 
 export interface IncrementResult {
   readonly value: number;
   readonly lease: bigint;
-  /** The time until the key expires. Undefined without a lease, and for an ordinary one. */
+  /**
+   * The time until the key expires. It is undefined unless the key's lease was created by a write with `ttlSeconds`.
+   */
   readonly remainingMs: number | undefined;
 }

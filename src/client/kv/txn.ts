@@ -48,7 +48,7 @@ export type Operation = MessageInitShape<typeof RequestOpSchema>;
 
 export type Relation = "=" | "!=" | "<" | ">";
 
-/** With JavaScript's spellings. */
+/** Maps each relation to its protobuf value. JavaScript's equality operators are accepted as aliases. */
 const RESULTS: Readonly<Record<Relation | "==" | "===" | "!==", Compare_CompareResult>> = {
   "=": Compare_CompareResult.EQUAL,
   "==": Compare_CompareResult.EQUAL,
@@ -67,13 +67,13 @@ const COMPARISON = rule(
 const OPERATION = rule("made by op", (value) => isObject(value) && "request" in value);
 
 /**
- * Conditions. The counters of a missing key compare as 0; any comparison of its value is false, even "!=". A condition
- * on a range must hold for all its keys.
+ * Builds the conditions of a transaction. For a missing key, the version and the revisions compare as 0, and every
+ * comparison of the value is false, even "!=". A condition on a range must hold for all keys in the range.
  */
 export const compare = {
   /**
-   * Compares how often a key was put since its creation.
-   * @throws TypeError for an argument of the wrong kind.
+   * Compares a key's version, which is the number of times it has been written since its creation.
+   * @throws TypeError if an argument is invalid.
    */
   version: (key: Bytes, relation: Relation, version: number, keys: KeySelection = {}): Comparison =>
     comparison(key, keys, relation, Compare_CompareTarget.VERSION, {
@@ -82,7 +82,7 @@ export const compare = {
     }),
   /**
    * Compares the revision that created a key.
-   * @throws TypeError for an argument of the wrong kind.
+   * @throws TypeError if an argument is invalid.
    */
   createRevision: (key: Bytes, relation: Relation, revision: number, keys: KeySelection = {}): Comparison =>
     comparison(key, keys, relation, Compare_CompareTarget.CREATE, {
@@ -91,7 +91,7 @@ export const compare = {
     }),
   /**
    * Compares the revision of a key's last change.
-   * @throws TypeError for an argument of the wrong kind.
+   * @throws TypeError if an argument is invalid.
    */
   modRevision: (key: Bytes, relation: Relation, revision: number, keys: KeySelection = {}): Comparison =>
     comparison(key, keys, relation, Compare_CompareTarget.MOD, {
@@ -100,13 +100,13 @@ export const compare = {
     }),
   /**
    * Compares a key's value, byte by byte.
-   * @throws TypeError for an argument of the wrong kind.
+   * @throws TypeError if an argument is invalid.
    */
   value: (key: Bytes, relation: Relation, value: Bytes, keys: KeySelection = {}): Comparison =>
     comparison(key, keys, relation, Compare_CompareTarget.VALUE, { case: "value", value: toBytes(value, "value") }),
   /**
    * Compares the id of a key's lease.
-   * @throws TypeError for an argument of the wrong kind.
+   * @throws TypeError if an argument is invalid.
    */
   lease: (key: Bytes, relation: Relation, lease: Identified, keys: KeySelection = {}): Comparison =>
     comparison(key, keys, relation, Compare_CompareTarget.LEASE, {
@@ -115,22 +115,28 @@ export const compare = {
     }),
 };
 
+/** Maps each comparison returned by `both` to the two comparisons that it represents. */
 const conjunctions = new WeakMap<Comparison, readonly Comparison[]>();
 
 /** The default of --max-txn-ops. */
 const CONDITIONS_MAX = 128;
 
-/** @internal One condition that stands for two. In a raw request or a full transaction, it is only the first. */
+/**
+ * @internal Combines two conditions into a single Comparison, which `toTxnRequest` expands again. Only `first` is
+ * checked if the result is used in a raw protobuf request, or if the expansion would exceed CONDITIONS_MAX.
+ */
 export function both(first: Comparison, second: Comparison): Comparison {
   conjunctions.set(first, [first, second]);
   return first;
 }
 
-/** Operations. They are applied in order, so a get sees earlier writes of its transaction. */
+/**
+ * Builds the operations of a transaction. They are applied in order, so a get sees the transaction's earlier writes.
+ */
 export const op = {
   /**
-   * As `client.put`.
-   * @throws TypeError for `ttlSeconds` without a lease, and for an argument of the wrong kind.
+   * Returns an operation that sets the value of a key, like `client.put`.
+   * @throws TypeError if an argument is invalid, or if `ttlSeconds` is passed without a lease.
    */
   put: (key: Bytes, value: Bytes, options: PutOperationOptions = {}): Operation => {
     refuseTtl("op.put", options);
@@ -138,24 +144,25 @@ export const op = {
     return { request: { case: "requestPut", value: toPutRequest(key, value, options) } };
   },
   /**
-   * As `client.get`.
-   * @throws TypeError for an argument of the wrong kind.
+   * Returns an operation that reads a key or a range, like `client.get`.
+   * @throws TypeError if an argument is invalid.
    */
   get: (key: Bytes, options: GetOptions = {}): Operation => {
     checkKeyOptions("op.get", options, GET_RULES);
     return { request: { case: "requestRange", value: toRangeRequest(key, options) } };
   },
   /**
-   * As `client.delete`.
-   * @throws TypeError for an argument of the wrong kind.
+   * Returns an operation that deletes a key or a range, like `client.delete`.
+   * @throws TypeError if an argument is invalid.
    */
   delete: (key: Bytes, options: DeleteOptions = {}): Operation => {
     checkKeyOptions("op.delete", options, DELETE_RULES);
     return { request: { case: "requestDeleteRange", value: toDeleteRequest(key, options) } };
   },
   /**
-   * A nested transaction. All conditions are evaluated before any operation is applied.
-   * @throws TypeError for an argument of the wrong kind.
+   * Returns an operation that runs a nested transaction. The conditions at all levels are evaluated before any
+   * operation is applied.
+   * @throws TypeError if an argument is invalid.
    */
   txn: (txn: TxnParts): Operation => {
     checkOptions("op.txn", txn, TXN_PARTS);
@@ -173,9 +180,11 @@ export interface TxnParts {
 export const TXN_PARTS: OptionRules<TxnParts> = { when: is.anything, do: is.anything, otherwise: is.anything };
 
 /**
- * Builds a transaction: `await client.txn().when(compare.version("k", "=", 0)).do(op.put("k",
- * "v")).otherwise(op.get("k")).commit()`. Each call appends. No method is named `then`, because `await` would mistake
- * the builder for a promise.
+ * A transaction builder:
+ * `await client.txn().when(compare.version("k", "=", 0)).do(op.put("k", "v")).otherwise(op.get("k")).commit()`.
+ *
+ * `when`, `do` and `otherwise` correspond to etcd's If, Then and Else, and repeated calls append. No method is named
+ * `then`, because `await` would mistake the builder for a promise.
  */
 export class Txn {
   readonly #connection: Connection;
@@ -202,24 +211,25 @@ export class Txn {
     return this;
   }
 
-  /** Adds operations for the case that the conditions hold. Never throws: `commit` checks them. */
+  /** Adds operations that run if all conditions hold. Never throws: `commit` validates them. */
   do(...operations: readonly Operation[]): this {
     this.#do.push(...operations);
     return this;
   }
 
-  /** Adds operations for the case that a condition fails. Never throws: `commit` checks them. */
+  /** Adds operations that run if any condition fails. Never throws: `commit` validates them. */
   otherwise(...operations: readonly Operation[]): this {
     this.#otherwise.push(...operations);
     return this;
   }
 
   /**
-   * Sends the transaction. It is retried like a read if it has only gets, and otherwise like a write. A failed
-   * condition is no error: check `succeeded`.
-   * @throws TypeError for a condition or an operation that `compare` or `op` hasn't made.
-   * @throws RpcError in an outage, or after a refusal: "invalid-argument" if it writes a key twice, or exceeds a limit.
-   * @throws IndeterminateError if the write may have been applied.
+   * Sends the transaction, and resolves with its result. A failed condition is not an error, so check `succeeded`. A
+   * read-only transaction is retried like a read, and any other transaction like a write.
+   * @throws TypeError if a condition was not created by `compare`, or an operation was not created by `op`.
+   * @throws RpcError if the cluster is unavailable or rejects the request. The code is "invalid-argument" if it writes
+   * a key twice, or exceeds a limit.
+   * @throws IndeterminateError if it is unknown whether the write was applied.
    */
   async commit(options: Cancellable = {}): Promise<TxnResult> {
     const signal = signalOf("txn.commit", options);
@@ -229,14 +239,12 @@ export class Txn {
   }
 }
 
-/** @internal Whether a transaction can change anything. */
+/** @internal Returns "read" if both branches, including nested transactions, only read. Otherwise returns "write". */
 export function kindOf(request: MessageInitShape<typeof TxnRequestSchema>): "read" | "write" {
-  for (const { request: one } of [...(request.success ?? []), ...(request.failure ?? [])]) {
-    const reads =
-      one?.case === "requestTxn"
-        ? one.value !== undefined && kindOf(one.value) === "read"
-        : one?.case === "requestRange";
-    if (!reads) return "write";
+  for (const { request: operation } of [...(request.success ?? []), ...(request.failure ?? [])]) {
+    if (operation?.case === "requestRange") continue;
+    if (operation?.case !== "requestTxn" || operation.value === undefined) return "write";
+    if (kindOf(operation.value) === "write") return "write";
   }
   return "read";
 }
@@ -251,7 +259,9 @@ export function toTxnRequest({ when, do: then, otherwise }: TxnParts): MessageIn
   };
 }
 
-/** A checked copy. JavaScript programs also pass one item for a list, and a list for an item. */
+/**
+ * Validates the items, and returns them as a flat array. JavaScript callers may pass a single item or nested arrays.
+ */
 function listOf<T>(name: string, items: readonly T[] | undefined, itemRule: ValueRule): T[] {
   const list = itemsOf<T>(items ?? []).flat() as T[];
   for (const item of list) checkValue("txn", name, item, itemRule);

@@ -1,7 +1,7 @@
 // The backoff of `update` and `transaction` after a conflict.
 //
-// Without it, each success makes all other writers fail and retry immediately: 20 workers needed nine attempts per
-// change.
+// Without a backoff, each success makes all other writers fail and retry immediately: 20 workers needed nine attempts
+// per change.
 //
 // Backing off doesn't help against increments, which never conflict and so never pause. Instead, members briefly hold
 // back a counter's increments after repeated conflicts (db/member/increment-holds.ts). A long pause would miss that
@@ -15,9 +15,9 @@ import { within } from "../within.ts";
 import type { KvClient } from "./recipe-client.ts";
 
 const PAUSE_MS_MAX = 2000;
-/** Well below the time for which a member holds back increments. */
+/** The maximum pause before a quick retry. It is well below the time for which a member holds back increments. */
 const QUICK_PAUSE_MS_MAX = 100;
-/** A call causes a warning when it has reached both limits. */
+/** A call emits a warning when it has lasted this long and has had this many conflicts. */
 const WARN_AFTER = { ms: 10_000, conflicts: 5 };
 
 /** The pauses between the attempts of one call. Create it immediately before the first attempt. */
@@ -49,6 +49,7 @@ export class ConflictBackoff {
     const counter = reads.find(({ value }) => typeof addToCounter(value, 0) === "number");
     this.#conflicts++;
     const isProlonged = this.#conflicts >= WARN_AFTER.conflicts && nowMs - this.#callBeganMs >= WARN_AFTER.ms;
+    // The warning suggests passing a signal or draining the counter, so skip it if neither would help.
     const adviceApplies = signal === undefined || counter !== undefined;
     if (isProlonged && adviceApplies) this.#warn(counter ?? reads[0]);
 

@@ -1,11 +1,12 @@
-// The write with which a contender enters a wait queue. It also grants the contender's lease, so a free lock takes one
-// round trip.
+// The write with which a contender (a caller of `lock` or `campaign`) joins a wait queue. The same write grants the
+// contender's lease, so acquiring a free lock takes one round trip.
 //
-// etcd and cluster versions below 6 ignore that part, and refuse the put for its missing lease. The client then grants
-// the lease in a write of its own, and doesn't try the short way again for a while.
+// etcd and cluster versions below 6 ignore the grant, and reject the put because its lease is missing. The client then
+// grants the lease with a separate request, and avoids the combined write for a while.
 //
-// An attempt without an answer may arrive after the release, and would create key and lease again. So after such an
-// attempt, the lease's revocation bars its id (db/mvcc/barred-ids.ts).
+// An attempt that received no response may arrive after the lock was released, and would recreate the key and the
+// lease. After such an attempt, revoking the lease therefore also bars its id, so that no put can grant it again (see
+// db/mvcc/barred-ids.ts).
 import type { Connection } from "../connection/connection.ts";
 import { commitTxn } from "../kv/index.ts";
 import type { Bytes } from "../kv/key-value.ts";
@@ -19,12 +20,15 @@ interface ContenderPut {
   readonly key: Uint8Array;
   readonly value: Bytes;
   readonly lease: KeptLease;
-  /** They follow the put, or take its place if the key exists. */
+  /** Reads that run in the same transaction, after the put. They also run if the key already exists. */
   readonly reads: readonly Operation[];
   readonly signal: AbortSignal | undefined;
 }
 
-/** Creates the key unless it exists, and leaves the lease granted. Rejects as an idempotent write does. */
+/**
+ * Creates the contender's key unless it exists, and grants the lease if necessary. The write is idempotent, so it is
+ * retried even if its outcome is unknown. Rejects with RpcError or IndeterminateError.
+ */
 export async function putContender(connection: Connection, contender: ContenderPut): Promise<TxnResult> {
   const { key, value, lease, signal } = contender;
   const askedMs = performance.now();
@@ -35,7 +39,7 @@ export async function putContender(connection: Connection, contender: ContenderP
   if (!lease.isGranted) {
     const { id, ttlSeconds } = lease;
     const grant = await requestLease(connection, { id, ttlSeconds, signal }).catch((error: unknown) => {
-      if (!lease.mayBeGrantedLate || !isLeaseTaken(error)) throw error;
+      if (!wasGrantedByEarlierAttempt(lease, error)) throw error;
       return { ttlSeconds: Math.max(1, ttlSeconds) };
     });
     lease.granted({ ttlSeconds: grant.ttlSeconds, askedMs });
@@ -44,7 +48,10 @@ export async function putContender(connection: Connection, contender: ContenderP
   return await commitTxn(connection, request, { kind: "idempotent write", signal });
 }
 
-/** Undefined if the cluster doesn't grant the lease in this way. */
+/**
+ * Creates the key and grants its lease in one write. Resolves with undefined if the caller must fall back to separate
+ * requests.
+ */
 async function putGranting(
   connection: Connection,
   contender: ContenderPut,
@@ -63,16 +70,25 @@ async function putGranting(
   };
   try {
     const result = await commitTxn(connection, request, { kind: "idempotent write", signal, onUnknown });
-    // If the answer to the grant was lost, the first renewal shows whether the cluster has raised the TTL.
+    // If an earlier attempt created the key, this response has no put result. Assume the requested TTL until the first
+    // renewal reports the actual TTL.
     const granted = result.responses.find((response) => response.type === "put")?.grantedTtlSeconds;
     lease.granted({ ttlSeconds: granted ?? ttlSeconds, askedMs });
     return result;
   } catch (error) {
-    if (isLeaseMissing(error)) connection.barrableLeases.refused();
-    // An earlier attempt has granted the lease, and its key was deleted since.
-    else if (!lease.mayBeGrantedLate || !isLeaseTaken(error)) throw error;
-    return undefined;
+    if (isLeaseMissing(error)) {
+      connection.barrableLeases.refused();
+      return undefined;
+    }
+    // If the lease exists but the key has since been deleted, the fallback creates the key again.
+    if (wasGrantedByEarlierAttempt(lease, error)) return undefined;
+    throw error;
   }
+}
+
+/** Whether a grant failed only because an earlier attempt, whose response was lost, has already granted the lease. */
+function wasGrantedByEarlierAttempt(lease: KeptLease, error: unknown): boolean {
+  return lease.mayBeGrantedLate && isLeaseTaken(error);
 }
 
 function requestOf({ key, reads }: ContenderPut, put: Operation): ReturnType<typeof toTxnRequest> {

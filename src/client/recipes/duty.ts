@@ -1,24 +1,31 @@
-// Duties: the functions that a program runs under a lock or a claim.
+// Runs a duty: the application's callback for `client.elect` or `client.once`. It runs while the client has exclusive
+// ownership, in the form of a lock or of the marker key that `once` creates.
 import { checkBeforeReads, LinkedAbort } from "../abort.ts";
 import type { Comparison } from "../kv/txn.ts";
 
 /**
- * One run of a duty. A paused process may resume after its turn has ended, so only `revision` and `held` protect data.
+ * The argument of an `elect` or `once` callback. It represents one period of exclusive ownership. A paused process may
+ * resume after it has lost ownership, so protect your writes with `revision` or `held`, not with `signal` alone.
  */
 export interface Turn {
-  /** Aborted when the duty must stop: its lock is lost, the caller has cancelled, or the client is closed. */
+  /**
+   * Aborted when the callback must stop, because the lock is lost, the caller has cancelled, or the client is closed.
+   */
   readonly signal: AbortSignal;
-  /** A fencing token: greater for each turn than for all earlier ones. */
+  /** A fencing token, which is greater than the token of every earlier owner. */
   readonly revision: number;
-  /** A condition that is true while the turn lasts: `client.txn().when(held).do(...)` writes nothing afterwards. */
+  /**
+   * A transaction condition that holds until ownership ends. Use it to guard writes: `client.txn().when(held).do(...)`.
+   */
   readonly held: Comparison;
 }
 
+/** The callback that `client.elect` or `client.once` runs. */
 export type Duty<T> = (turn: Turn) => T | Promise<T>;
 
 /**
- * Runs a duty under a lock or a claim, which it doesn't release. The duty's signal follows both `lost` and the caller's
- * `signal`.
+ * Calls `duty` with a signal that is aborted when either `lost` or the caller's `signal` is. The caller is responsible
+ * for acquiring and releasing ownership.
  */
 export async function runDuty<T>(
   duty: Duty<T>,
@@ -26,8 +33,8 @@ export async function runDuty<T>(
   signal: AbortSignal | undefined,
 ): Promise<T> {
   const stop = new LinkedAbort([lost, signal]);
-  // A lock's `lost` checks the clocks when it is read. A signal that only listened to it would miss an expiry during an
-  // event-loop stall.
+  // Reading `lost.aborted` checks the lease deadline against the clock (see lease-expiry.ts). Do that whenever the duty
+  // reads its own signal, because an abort listener alone would miss an expiry during an event-loop stall.
   checkBeforeReads(stop.signal, () => lost.aborted);
   try {
     return await duty({ signal: stop.signal, revision, held });

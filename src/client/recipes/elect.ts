@@ -1,6 +1,6 @@
-// A duty that runs in one process at a time, and moves to another when its process fails.
+// Runs a leader task (the "duty") in one process at a time, with failover to another process.
 //
-// It is built on a lock, not on a `Leadership`: only a lock watches its key and has `held`.
+// It uses a Lock rather than a Leadership, because only a Lock provides the `held` condition that the task receives.
 import { checkOptions, checkValue, is } from "../arguments.ts";
 import { type Duty, runDuty } from "./duty.ts";
 import { LOCK_OPTIONS, type LockOptions } from "./lock.ts";
@@ -10,8 +10,8 @@ import { retryThroughOutages, throwIfEnded } from "./retry.ts";
 const TTL_SECONDS = 15;
 
 /**
- * See `Client.elect`. Never settles while the duty runs, and holds the lock until then, even if the duty ignores its
- * signal.
+ * Implements `Client.elect`. It neither settles nor releases the lock until the task has finished, even if the task
+ * ignores its abort signal.
  */
 export async function elect<T>(client: RecipeClient, name: string, duty: Duty<T>, options: LockOptions): Promise<T> {
   checkValue("client.elect", "the name", name, is.bytes);
@@ -29,9 +29,11 @@ export async function elect<T>(client: RecipeClient, name: string, duty: Duty<T>
       return value;
     } catch (error) {
       throwIfEnded(client, signal);
+      // If the lock was lost, ignore the error and compete for the lock again.
       if (!lock.lost.aborted) throw error;
     } finally {
-      await lock.release().catch(() => undefined); // the lease then expires; the duty's outcome matters more
+      // A failed release must not hide the task's outcome. The lock then expires with its lease.
+      await lock.release().catch(() => undefined);
     }
   }
 }

@@ -18,10 +18,11 @@ import {
   type QueueEntry,
 } from "./wait-queue.ts";
 
-/** The leadership that a campaign has won, until it is resigned or lost. */
+/** The result of winning an election with `client.campaign`. It lasts until you resign or the leadership is lost. */
 export class Leadership implements AsyncDisposable {
+  /** The leader's key, which holds the value that observers see. */
   readonly key: string;
-  /** A fencing token: greater for each leader than for all earlier ones. */
+  /** A fencing token, which is greater than the token of every earlier leader. */
   readonly revision: number;
   readonly header: Header;
   readonly #connection: Connection;
@@ -40,7 +41,8 @@ export class Leadership implements AsyncDisposable {
     // The next candidate leads as soon as the key leaves the queue, even though the lease is still alive.
     awaitRemoval(connection, acquisition, this.#resigned.signal).then(
       () => lease.lose(new RpcError("not-found", "the leader's key was deleted, or put without its lease")),
-      () => undefined, // if the watch is refused, the lease's expiry still reports a loss
+      // If the watch is rejected, `lost` is still aborted when the lease expires.
+      () => undefined,
     );
   }
 
@@ -49,15 +51,18 @@ export class Leadership implements AsyncDisposable {
     return new Leadership(connection, contender.lease, await acquire(connection, contender));
   }
 
-  /** Aborted when the leadership is lost. Stop immediately: another candidate may lead. */
+  /**
+   * A signal that is aborted when the leadership is lost. Stop immediately, because there may already be a new leader.
+   */
   get lost(): AbortSignal {
     return this.#lease.lost;
   }
 
   /**
    * Changes the value that observers see.
-   * @throws RpcError in an outage, or after a refusal: "failed-precondition" if the leadership is lost.
-   * @throws IndeterminateError if the write may have been applied.
+   * @throws RpcError if the cluster is unavailable or rejects the request. The code is "failed-precondition" if the
+   * leadership is lost.
+   * @throws IndeterminateError if it is unknown whether the write was applied.
    */
   async proclaim(value: Bytes, options: Cancellable = {}): Promise<void> {
     const signal = signalOf("leadership.proclaim", options);
@@ -70,9 +75,11 @@ export class Leadership implements AsyncDisposable {
   }
 
   /**
-   * Ends the leadership, so that the next candidate leads. One that is gone is no error.
-   * @throws RpcError in an outage, or after a refusal.
-   * @throws IndeterminateError if it may have ended. If it has not, it expires after its TTL.
+   * Gives up the leadership by revoking its lease, so that the next candidate becomes the leader. It is not an error if
+   * the leadership has already ended.
+   * @throws RpcError if the cluster is unavailable or rejects the request.
+   * @throws IndeterminateError if it is unknown whether the lease was revoked. If the lease still exists, it expires
+   * after its TTL.
    */
   async resign(options: Cancellable = {}): Promise<void> {
     const signal = signalOf("leadership.resign", options);
@@ -81,8 +88,8 @@ export class Leadership implements AsyncDisposable {
   }
 
   /**
-   * Resigns.
-   * @throws What `resign` throws.
+   * Resigns at the end of an `await using` block.
+   * @throws The same errors as `resign`.
    */
   async [Symbol.asyncDispose](): Promise<void> {
     await this.resign();
@@ -109,6 +116,7 @@ export async function* observeLeader(
         seenRevision = leader.modRevision;
         yield leader;
       }
+      // Watch the leader's key, or the whole queue if there is no leader.
       const key = leader?.key ?? keys.start;
       watcher = new Watcher(connection, key, {
         rangeEnd: leader === undefined ? keys.rangeEnd : undefined,
@@ -117,6 +125,8 @@ export async function* observeLeader(
       });
       for await (const { events } of watcher) {
         const puts = events.filter(({ type, kv }) => type === "put" && keys.isContender(kv));
+        // Without a leader, any new candidate takes over. With a leader, every event other than a value update means
+        // that its key has left the queue.
         const hasLeaderChanged = leader === undefined ? puts.length > 0 : puts.length < events.length;
         if (hasLeaderChanged) break;
         const last = puts.at(-1);
@@ -127,7 +137,8 @@ export async function* observeLeader(
     } catch (error) {
       if (signal.aborted) return;
       // After a compaction or an outage, read the current leader again.
-      if (!(error instanceof CompactedError) && !(hasRead && isOutage(error))) throw error;
+      const isRetryable = error instanceof CompactedError || (hasRead && isOutage(error));
+      if (!isRetryable) throw error;
     } finally {
       watcher?.close();
     }

@@ -1,8 +1,9 @@
-// Counters: keys whose values are whole numbers in decimal.
+// Atomic counters, which are keys whose values are decimal integers.
 //
-// From cluster version 6 on, an increment is one command, and consecutive increments share a turn in their key's queue.
-// etcd, a proxy or an older cluster rejects that command without applying it. The increment then becomes an `update`
-// within the same turn, so it keeps its position. Turns are exclusive until the cluster has accepted the command.
+// Each increment first waits for its turn in the client's queue for the key (see key-queues.ts). From cluster version 6
+// on, it is a single Increment RPC, and consecutive increments run concurrently. etcd, proxies and older clusters
+// reject that RPC without applying it. The increment then falls back to a compare-and-swap `update`, without losing its
+// position in the queue. Increments of a key run one at a time until the cluster has accepted the RPC.
 import { addToCounter, type CounterRefusal } from "../../base/index.ts";
 import { RpcError } from "../../protocol/etcd/index.ts";
 import { Lease } from "../../protocol/etcd/proto/index.ts";
@@ -21,16 +22,21 @@ import type { KvClient } from "./recipe-client.ts";
 import { updateInTurn } from "./update.ts";
 
 export interface IncrementOptions extends Cancellable {
-  /** A whole number, which may be negative. Default: 1. */
+  /** The integer to add, which may be negative. Default: 1. */
   readonly by?: number | undefined;
-  /** Deletes the key this long after the call that creates it. Later calls don't move that deadline. */
+  /**
+   * Deletes the key this many seconds after the increment that creates it. Later increments don't extend the deadline.
+   */
   readonly ttlSeconds?: number | undefined;
 }
 
 /** The result of `client.increment` with `withExpiry`. */
 export interface Counter {
   readonly value: number;
-  /** When the key expires, by this machine's clock: the end of a rate limiter's window. Undefined: it has no lease. */
+  /**
+   * When the key expires according to this machine's clock, or undefined if it has no lease. For a rate limiter, this
+   * is the end of the current window.
+   */
   readonly expiresAt: Date | undefined;
 }
 
@@ -59,7 +65,7 @@ export class Counters {
   /** Serializes the fallback updates of increments that were rejected together, so that they don't conflict. */
   readonly #fallbacks: KeyQueues;
   readonly #support = new FeatureSupport();
-  /** The cluster has applied the command, and hasn't refused it as unknown since. */
+  /** True once an Increment RPC has succeeded. It is reset if the cluster later rejects the RPC as unsupported. */
   #hasCommand = false;
 
   constructor(client: KvClient, queues: KeyQueues) {
@@ -84,11 +90,14 @@ export class Counters {
   }
 
   async #takeTurn(call: Increment, turn: QueueTurn): Promise<IncrementResult> {
-    const result = this.#hasCommand || this.#support.isLikely ? await this.#send(call, turn) : undefined;
-    return result ?? (await this.#fallbacks.run(toMapKey(call.key), call.signal, () => this.#update(call, turn)));
+    if (this.#hasCommand || this.#support.isLikely) {
+      const result = await this.#send(call, turn);
+      if (result !== undefined) return result;
+    }
+    return await this.#fallbacks.run(toMapKey(call.key), call.signal, () => this.#update(call, turn));
   }
 
-  /** Undefined if the cluster doesn't have the command. */
+  /** Sends the Increment RPC. Resolves with undefined if the cluster does not support it. */
   async #send(call: Increment, turn: QueueTurn): Promise<IncrementResult | undefined> {
     const { connection } = this.#client;
     const { key, delta, ttlSeconds, signal } = call;
@@ -109,6 +118,7 @@ export class Counters {
     }
   }
 
+  /** Increments the counter by compare-and-swap. */
   async #update({ key, delta, ttlSeconds, signal }: Increment, turn: QueueTurn): Promise<IncrementResult> {
     const change = (kv: KeyValue | undefined): string => {
       const sum = addToCounter(kv?.value, delta);
@@ -120,13 +130,13 @@ export class Counters {
     return { value: Number(written?.text), lease: written?.lease ?? 0n, remainingMs: undefined };
   }
 
-  /** The time of an ordinary lease. Members round it down to seconds; this rounds it up. */
+  /** Fetches a lease's remaining time. Members round it down to whole seconds, so this adds a second to round it up. */
   async #remainingMs(ID: bigint, signal: AbortSignal | undefined): Promise<number> {
     try {
       const time = await this.#client.connection.unary(Lease.method.leaseTimeToLive, { ID }, { kind: "read", signal });
       return 1000 * Math.max(0, Math.min(Number(time.TTL) + 1, Number(time.grantedTTL)));
     } catch (error) {
-      // The increment has counted, so the error must not say that nothing was applied.
+      // The increment has been applied. A plain RpcError would wrongly tell the caller that it is safe to retry.
       if (!(error instanceof RpcError)) throw error;
       throw Object.assign(new IndeterminateError(error.code, error.message), { call: error.call });
     }

@@ -1,18 +1,19 @@
 // The queues that order a client's updates and increments of each key.
 //
-// A queue works like a fair read-write lock. An update takes an exclusive turn: it waits for all earlier calls, and all
-// later calls wait for it. Consecutive increments take shared turns, a bounded number at a time.
+// A queue works like a fair read-write lock, and a call's "turn" is the period in which it holds that lock. An update
+// takes an exclusive turn: it waits for all earlier calls, and all later calls wait for it. Consecutive increments take
+// shared turns, a bounded number at a time.
 //
-// A timeout that began with each call would fail the end of a long queue that works well. One that began with each
-// turn would make the last of 20 calls wait through 20 timeouts in an outage. So a call's timeout covers the time in
-// which its queue waits for an answer, and restarts with each answer. With a timeout of 2 s:
+// If a call's timeout started when it joined the queue, calls at the end of a long but healthy queue would fail. If it
+// started with the call's turn, the last of 20 calls would wait through 20 timeouts in an outage. So the timeout counts
+// only the time that the queue spends waiting for a response, and restarts with each response. With a 2 s timeout:
 //
-//   0.0 s   A reads, and gets no answer; B joins the queue
+//   0.0 s   A reads, and gets no response; B joins the queue
 //   0.5 s   C joins
 //   2.0 s   A fails. B has no time left, and fails unsent. C reads, with a timeout of 0.5 s
 //
-// A program's function runs between an answer and the next request, so its time never counts. Waiting calls need no
-// timers: the calls before them have earlier deadlines.
+// An update's callback runs between a response and the next request, so its duration never counts. Waiting calls need
+// no timers, because the calls ahead of them have earlier deadlines.
 import { RpcError } from "../../protocol/etcd/index.ts";
 import { onAbort } from "../abort.ts";
 import type { Connection } from "../connection/connection.ts";
@@ -84,14 +85,15 @@ export class KeyQueues {
     this.#connection = connection;
   }
 
-  /** Whether a call has its turn for this name. */
+  /** Whether any call is in progress for the key `name`. */
   has(name: string): boolean {
     return this.#queues.has(name);
   }
 
   /**
-   * Runs `action` in its turn for this name, or as soon as the signal is aborted or the client is closed. In that case
-   * `action` must notice this itself. The turn is exclusive, unless `canShare` returns true when the turn begins.
+   * Waits for a turn in the queue of the key `name`, and then runs `action`. The turn is exclusive unless `canShare`
+   * returns true when it begins. If the signal is aborted or the client is closed first, `action` runs immediately
+   * without a turn, and must detect the cancellation itself.
    */
   async run<T>(
     name: string,
@@ -104,8 +106,8 @@ export class KeyQueues {
     const signals = [signal, connection.ended];
     const queue = this.#queues.get(name) ?? new Queue();
     this.#queues.set(name, queue);
-    const startsNow = queue.first === undefined && this.#tryBeginTurn(queue, canShare());
-    const hasTurn = startsNow || (await waitForTurn(queue, canShare, signals));
+    let hasTurn = queue.first === undefined && this.#tryBeginTurn(queue, canShare());
+    if (!hasTurn) hasTurn = await waitForTurn(queue, canShare, signals);
     // A cancelled call runs out of turn, and must not start the timeout of the other calls.
     const silence = hasTurn ? queue.silence : new Silence();
     try {
@@ -119,7 +121,8 @@ export class KeyQueues {
     if (queue.turns > 0) {
       if (!isShared || !queue.isShared) return false;
       if (queue.turns >= KEY_TURNS_MAX || this.#turns >= CLIENT_TURNS_MAX) return false;
-      // During an outage, one call at a time probes the cluster. The others are safer in the queue.
+      // During an outage, one call at a time probes the cluster. The others stay unsent, so that their outcome is
+      // known.
       if (queue.silence.outage !== undefined) return false;
     }
     queue.isShared = isShared;
@@ -162,7 +165,7 @@ interface Place {
   readonly signals: readonly (AbortSignal | undefined)[];
 }
 
-/** A call's place at the head of its queue. */
+/** The handle through which a call sends requests during its turn, subject to the queue's shared timeout. */
 export class QueueTurn {
   readonly #place: Place;
 
@@ -171,15 +174,16 @@ export class QueueTurn {
   }
 
   /**
-   * The rest of this call's timeout; undefined: all of it. Throws RpcError if nothing is left, which is never an
-   * IndeterminateError.
+   * Returns the call's remaining timeout, or undefined if the full request timeout applies. If no time is left, throws
+   * a plain RpcError, never an IndeterminateError.
    */
   #leftMs(): number | undefined {
     const { connection, silence, joinedMs } = this.#place;
     if (silence.sinceMs === undefined) return undefined;
     const leftMs = Math.max(silence.sinceMs, joinedMs) + connection.requestTimeoutMs - performance.now();
     if (leftMs > 0) return Math.max(leftMs, TIMEOUT_FRACTION_MIN * connection.requestTimeoutMs);
-    // The failure of an earlier call says more than a timeout would, unless it suggests that this call was sent.
+    // Reuse an earlier call's error, which is more informative than a timeout. An IndeterminateError is not reused,
+    // because it would suggest that this call was sent.
     const cause = silence.outage instanceof IndeterminateError ? undefined : silence.outage;
     const { code = "deadline-exceeded", message = "context deadline exceeded" } = cause ?? {};
     const error = new RpcError(code, message);
@@ -187,14 +191,14 @@ export class QueueTurn {
     throw error;
   }
 
-  /** Makes a request with the rest of the timeout, and notes for the whole queue whether it was answered. */
+  /** Calls `request` with the remaining timeout, and records for the whole queue whether a response arrived. */
   async ask<Answer>(request: (timeoutMs: number | undefined) => Promise<Answer>): Promise<Answer> {
     const { connection, silence, signals } = this.#place;
     let timeoutMs = this.#leftMs();
     silence.sinceMs ??= performance.now();
     silence.requestsInFlight++;
     try {
-      // A request's own timeout doesn't cover its sign-in.
+      // A request's timeout starts only after authentication, so limit the wait for the token separately.
       const token = timeoutMs === undefined ? undefined : connection.token();
       if (timeoutMs !== undefined && token !== undefined) {
         await within(token, { timeMs: performance.now() + timeoutMs, signals });

@@ -1,7 +1,8 @@
-// A map that follows the keys under a prefix: one read, then a watch from the next revision.
+// An in-memory map that mirrors the keys under a prefix. It reads them once, and then watches from the next revision.
 //
-// The invariant: whenever the program runs, the map equals the prefix at `revision`. So the keys of a read or a
-// revision are first parsed on the side, in chunks. Then they become visible in one synchronous step.
+// The invariant: whenever application code runs, the map matches the stored keys as of `revision`. New values are
+// therefore parsed into a staging area first, yielding to the event loop between chunks. They then become visible in
+// one synchronous step.
 import { isUtf8 } from "node:buffer";
 import { inspect } from "node:util";
 import { LinkedAbort, UNNEEDED } from "../abort.ts";
@@ -15,35 +16,35 @@ import type { RecipeClient } from "./recipe-client.ts";
 import { retryThroughOutages } from "./retry.ts";
 
 export interface LiveOptions<T> {
-  /** Converts each value. If it throws, the key moves to `invalid`. Default: values are text. */
+  /** Converts each value from text. If it throws, the key is listed in `invalid` instead. Default: no conversion. */
   readonly parse?: ((text: string) => T) | undefined;
-  /** Cancels the first read. Later it stops the updates, as disposal does. */
+  /** Cancels the initial read. If it is aborted later, the map stops updating, as it does when disposed. */
   readonly signal?: AbortSignal | undefined;
 }
 
 /**
- * The keys under a prefix, without that prefix and in no particular order. It may lag, even behind the program's own
- * writes.
+ * A read-only map that mirrors the keys under a prefix. Its keys omit the prefix, and are in no particular order.
+ * Updates are asynchronous, so the map may lag behind the cluster, even for your own writes.
  */
 export interface Live<T = string> extends ReadonlyMap<string, T>, AsyncDisposable {
-  /** The map equals the prefix at this revision. It decreases only if the cluster is restored from a backup. */
+  /** The store revision that the map reflects. It decreases only if the cluster is restored from a backup. */
   readonly revision: number;
   /**
-   * False once the client has noticed an outage, until updates resume; also after they have stopped. The map keeps its
-   * content.
+   * Whether the map is receiving updates. It is false from when the client detects an outage until updates resume, and
+   * after updates have stopped permanently. The map keeps its content in both cases.
    */
   readonly isConnected: boolean;
-  /** The keys whose value `parse` rejects, with its error. They aren't in the map. */
+  /** The keys for which `parse` threw, each with the thrown error. These keys are absent from the map itself. */
   readonly invalid: ReadonlyMap<string, unknown>;
   /**
-   * Aborted with the error that has stopped the updates, such as a revoked permission. Not aborted by disposal or
-   * `client.close()`.
+   * A signal that is aborted if an error, such as a revoked permission, stops the updates. Its reason is that error.
+   * Disposing of the map or closing the client does not abort it.
    */
   readonly failed: AbortSignal;
   /**
-   * Calls `listener` after each change, with the keys concerned. Its errors become process warnings. Returns the
-   * function that removes it.
-   * @throws TypeError if `listener` is no function.
+   * Calls `listener` with the changed keys after each change, and returns a function that removes the listener. Errors
+   * thrown by the listener are emitted as process warnings.
+   * @throws TypeError if `listener` is not a function.
    */
   onChange(listener: (keys: readonly string[]) => void): () => void;
 }
@@ -63,7 +64,7 @@ export class LiveMap<T> implements Live<T> {
   readonly #listeners = new Set<(keys: readonly string[]) => Promise<void>>();
   #content = new Content<T>();
   #revision = 0;
-  /** Undefined from the end of one watch until the next read has succeeded. */
+  /** The current watch. It is undefined while the keys are being loaded or reloaded. */
   #watcher: Watcher | undefined;
 
   private constructor(client: RecipeClient, prefix: string, { parse, signal }: LiveOptions<T>) {
@@ -166,14 +167,19 @@ export class LiveMap<T> implements Live<T> {
     }
   }
 
-  /** Replaces the content, and starts a watch. Keys are compared by value: a restored cluster reuses revisions. */
+  /**
+   * Reads all keys, replaces the content, and starts a watch. Changes are detected by comparing values rather than
+   * revisions, because a restored cluster reuses revision numbers.
+   */
   async #load(): Promise<void> {
     const { signal } = this.#end;
     const { kvs, revision } = await readPrefix(this.#client, this.#prefix, signal);
-    const [old, content] = [this.#content, new Content<T>()];
+    const old = this.#content;
+    const content = new Content<T>();
     const changed: string[] = [];
     await inChunks(kvs, signal, (kv) => {
-      const [key, text] = [this.#keyOf(kv), kv.text];
+      const key = this.#keyOf(kv);
+      const { text } = kv;
       const entry = old.entries.get(key);
       if (entry?.text !== text) changed.push(key);
       content.set(key, entry?.text === text ? entry : this.#entryOf(text));
@@ -188,14 +194,15 @@ export class LiveMap<T> implements Live<T> {
   }
 
   /**
-   * Applies one revision at a time. A message's header won't do as the revision: it is ahead of the events while a
-   * watch catches up.
+   * Applies watch events, one whole revision at a time. The revision is taken from the events, because the revision in
+   * the response header is ahead of them while a watch catches up.
    */
   async #apply(events: readonly WatchEvent[]): Promise<void> {
     const staged = new Map<string, Entry<T> | undefined>();
     await inChunks(events.entries(), this.#end.signal, ([at, { type, kv }]) => {
       staged.set(this.#keyOf(kv), type === "put" ? this.#entryOf(kv.text) : undefined);
-      if (events[at + 1]?.kv.modRevision === kv.modRevision) return;
+      const isLastOfRevision = events[at + 1]?.kv.modRevision !== kv.modRevision;
+      if (!isLastOfRevision) return;
       for (const [key, entry] of staged) this.#content.set(key, entry);
       this.#publish(kv.modRevision, [...staged.keys()]);
       staged.clear();
@@ -221,8 +228,8 @@ export class LiveMap<T> implements Live<T> {
   }
 
   /**
-   * In a key that isn't UTF-8, the bytes 0x80 to 0xff become U+DC80 to U+DCFF, as in PEP 383. U+FFFD would merge
-   * different keys.
+   * Returns the key as text, without the prefix. If the key is not valid UTF-8, the bytes 0x80 to 0xff become U+DC80 to
+   * U+DCFF, as in PEP 383. Replacing them with U+FFFD would make different keys collide.
    */
   #keyOf(kv: KeyValue): string {
     const bytes = kv.key.subarray(this.#prefixBytes);
@@ -231,7 +238,8 @@ export class LiveMap<T> implements Live<T> {
   }
 
   #entryOf(text: string): Entry<T> {
-    const parse = this.#parse; // so that it doesn't get this map as `this`
+    // Call `parse` as a plain function, so that it does not receive this map as `this`.
+    const parse = this.#parse;
     try {
       return { text, value: parse(text) };
     } catch (error) {
@@ -241,15 +249,15 @@ export class LiveMap<T> implements Live<T> {
 }
 
 /**
- * Each key of `entries` is in either `values` or `invalid`. An invalid key keeps no older value: a process that started
- * later couldn't know it.
+ * The content of a live map. Each key of `entries` is in either `values` or `invalid`. An invalid key does not keep its
+ * last valid value, because a process that started later could not know that value, and the two would disagree.
  */
 class Content<T> {
   readonly entries = new Map<string, Entry<T>>();
   readonly values = new Map<string, T>();
   readonly invalid = new Map<string, unknown>();
 
-  /** Undefined deletes the key. */
+  /** Stores the key's entry, or deletes the key if `entry` is undefined. */
   set(key: string, entry: Entry<T> | undefined): void {
     if (entry === undefined) this.entries.delete(key);
     else this.entries.set(key, entry);

@@ -19,11 +19,14 @@ import {
   tryAcquire,
 } from "./wait-queue.ts";
 
-/** Most locks are released sooner, and need no watch. It starts at the lock's revision, so it misses nothing. */
+/**
+ * The delay before a holder starts to watch its own key for deletion. Most locks are released sooner, and never need
+ * the watch. The watch starts from the revision of the acquisition, so it misses no event.
+ */
 const WATCH_AFTER_MS = 20;
 
 export interface LockOptions {
-  /** How long the lock outlives a holder that has crashed. Default: 60. */
+  /** How long the lock remains held after its holder crashes, in seconds. Default: 60, or 15 for `elect` and `once`. */
   readonly ttlSeconds?: number | undefined;
   /** Cancels the wait; the call then rejects with the signal's reason. */
   readonly signal?: AbortSignal | undefined;
@@ -41,7 +44,9 @@ export type LockArgument = LockOptions | LockedAction<unknown> | undefined;
 export interface LockHolder {
   /** The holder's host name and process id. Undefined if it uses another client library, which writes no such value. */
   readonly holder: string | undefined;
-  /** When it began to wait for the lock, by its own clock. */
+  /**
+   * When the holder began to wait for the lock, according to its own clock. Undefined if it did not record the time.
+   */
   readonly since: Date | undefined;
   /** The revision of the lock: see `Lock.revision`. */
   readonly revision: number;
@@ -58,12 +63,15 @@ export class Lock implements Turn, AsyncDisposable {
   /** The key that exists while the lock is held. */
   readonly key: string;
   /**
-   * A fencing token: greater for each holder than for all earlier ones. Send it with writes to other systems, so that
-   * they can reject stale ones.
+   * A fencing token, which is greater than the token of every earlier holder. Send it with writes to other systems, so
+   * that they can reject writes from a former holder.
    */
   readonly revision: number;
   readonly header: Header;
-  /** The same as `lost`, under the name that `once`, `elect` and `fetch` use. */
+  /**
+   * An alias of `lost`. The name matches the `signal` option of `fetch`, and the callback argument of `once` and
+   * `elect`.
+   */
   readonly signal: AbortSignal;
   readonly #lease: KeptLease;
   readonly #connection: Connection;
@@ -94,23 +102,25 @@ export class Lock implements Turn, AsyncDisposable {
     return acquisition && new Lock(connection, session, acquisition);
   }
 
-  /** Aborted when the lock is lost. Stop immediately: another client may hold it. */
+  /** A signal that is aborted when the lock is lost. Stop immediately, because another client may hold the lock. */
   get lost(): AbortSignal {
     return this.#lease.lost;
   }
 
   /**
-   * A condition that is true while the lock is held: `client.txn().when(lock.held).do(...)` writes nothing after a
-   * loss.
+   * A transaction condition that is true while the lock is held. `client.txn().when(lock.held).do(...)` writes nothing
+   * if the lock has been lost.
    */
   get held(): Comparison {
     return isQueued(this.#entry);
   }
 
   /**
-   * Releases the lock, and deletes all keys of its lease. A lock that is gone is no error.
-   * @throws RpcError in an outage, or after a refusal.
-   * @throws IndeterminateError if it may have ended. If it has not, it expires after its TTL.
+   * Releases the lock by revoking its lease, which deletes all keys attached to that lease. It is not an error if the
+   * lock has already been released or lost.
+   * @throws RpcError if the cluster is unavailable or rejects the request.
+   * @throws IndeterminateError if it is unknown whether the lease was revoked. If the lease still exists, it expires
+   * after its TTL.
    */
   async release(options: Cancellable = {}): Promise<void> {
     const signal = signalOf("lock.release", options);
@@ -119,33 +129,36 @@ export class Lock implements Turn, AsyncDisposable {
   }
 
   /**
-   * Releases it.
-   * @throws What `release` throws.
+   * Releases the lock at the end of an `await using` block.
+   * @throws The same errors as `release`.
    */
   async [Symbol.asyncDispose](): Promise<void> {
     await this.release();
   }
 
-  /** Deleting the key ends the lock, even though the lease is still alive. */
+  /** Watches the lock's key, and reports the lock as lost if the key is deleted, even if the lease is still alive. */
   #watch(acquisition: Acquisition): void {
     if (this.#connection.ended.aborted) return;
     const released = new AbortController();
     this.#stopWatching = () => released.abort(UNNEEDED);
     awaitRemoval(this.#connection, acquisition, released.signal).then(
       () => this.#lease.lose(new RpcError("not-found", "the lock's key was deleted")),
-      () => undefined, // if the watch is refused, the lease's expiry still reports a loss
+      // If the watch is rejected, `lost` is still aborted when the lease expires.
+      () => undefined,
     );
   }
 }
 
-/** Checks the arguments of `lock` and `tryLock`, and puts them in order. */
+/** Validates the arguments of `lock` and `tryLock`, which accept the options and the action in either order. */
 export function lockArguments(
   method: string,
   name: Bytes,
   [first, second]: readonly LockArgument[],
 ): { readonly options: LockOptions; readonly action: LockedAction<unknown> | undefined } {
-  const last = Array.isArray(second) ? undefined : second; // `names.map(client.lock, client)` passes the array
-  const [options = {}, action] = typeof first === "function" ? [last, first] : [first, last];
+  // Ignore the array that `names.map(client.lock, client)` passes as the third argument.
+  const last = Array.isArray(second) ? undefined : second;
+  const { options = {}, action } =
+    typeof first === "function" ? { action: first, options: last } : { options: first, action: last };
   checkValue(method, "the name", name, is.bytes);
   if (action === undefined) checkLeniently(method, options as LockOptions, LOCK_OPTIONS);
   else {
@@ -167,7 +180,7 @@ export async function whileHeld<T>(lock: Lock, action: LockedAction<T>): Promise
   }
 }
 
-/** The holder of the lock `name`. Undefined if it is free. */
+/** Returns the holder of the lock `name`, or undefined if the lock is free. */
 export async function lockHolder(
   connection: Connection,
   name: Bytes,
@@ -177,7 +190,7 @@ export async function lockHolder(
   return first && { ...parseHolder(first.text), revision: first.createRevision };
 }
 
-/** The value of a lock's key. */
+/** Returns the JSON value to store in a lock's key, which identifies this client to callers of `lockHolder`. */
 function holderValue({ holderName }: Connection): string {
   return JSON.stringify({ holder: holderName ?? `${hostname()}:${process.pid}`, since: new Date() });
 }

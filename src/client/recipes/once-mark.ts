@@ -1,12 +1,14 @@
-// The key with which `once` marks a job: as claimed before it runs, or as finished afterwards.
+// The marker key that prevents `client.once` from running a job again. In "skip" mode, it is created before the job
+// runs, and is called a claim. In "rerun" mode, it is created afterwards, to record that the job has finished.
 //
-// Problem: process 1 creates the key, and the response is lost. Processes 2 and 3 find the key, and skip the job. If 1
-// gave up, or took the key for another's, the job would run nowhere. So the key's value is a random token: 1 repeats
-// its transaction, and recognizes the token.
+// Problem: process 1 creates the key, and the response is lost. Processes 2 and 3 find the key, and skip the job. If
+// process 1 gave up, or assumed that another process had created the key, the job would never run. So the key's value
+// is a random token: process 1 retries its transaction, and recognizes its own token.
 //
-// A shutdown has opposite effects on the two marks. A claim is withdrawn, because its job won't run. A finished job is
-// still recorded, because it would run again. The withdrawal revokes and bars the leases of the claim's attempts, so
-// that one that arrives later is refused.
+// A shutdown affects the two modes differently. A pending claim is withdrawn, because this process will not run the
+// job. A finished job is still recorded, because it would otherwise run again. Withdrawing a claim revokes the leases
+// of its attempts and bars their ids (see db/mvcc/barred-ids.ts), so that the cluster rejects an attempt that arrives
+// late.
 import { KV, Lease } from "../../protocol/etcd/proto/index.ts";
 import { commitExpiring, expiringPut, type KeyLease, newKeyLease } from "../expiring-put.ts";
 import type { KeyValue } from "../kv/key-value.ts";
@@ -22,14 +24,18 @@ const CLEANUP_MS = 1000;
 
 type LeaseKind = Pick<KeyLease, "isBarrable">;
 
-/** One caller's mark. */
+/** Creates the marker key for one call of `once`. */
 export class OnceMark {
   readonly #client: RecipeClient;
   readonly #key: string;
   readonly #keepSeconds: number;
   readonly #token = crypto.randomUUID();
-  /** The leases that the key isn't known to have. Each attempt has its own, so an outage can't use up `keepSeconds`. */
+  /**
+   * The lease ids of attempts that failed or are still in flight, which `#cleanUp` revokes. Each attempt uses a new
+   * lease, so that an outage does not shorten `keepSeconds`.
+   */
   readonly #unused = new Set<bigint>();
+  /** Whether an attempt to create the key has been started. */
   #mayExist = false;
 
   constructor(client: RecipeClient, key: string, keepSeconds: number) {
@@ -38,12 +44,16 @@ export class OnceMark {
     this.#keepSeconds = keepSeconds;
   }
 
-  /** Creates the key, and resolves with its revision. Undefined if another caller has created it. */
+  /**
+   * Claims the job by creating the key. Resolves with its create revision, or with undefined if another caller was
+   * first.
+   */
   async claim(signal: AbortSignal | undefined): Promise<number | undefined> {
     const client = this.#client;
-    const [isOwn, removal] = [compare.value(this.#key, "=", this.#token), op.delete(this.#key)];
+    const isOwn = compare.value(this.#key, "=", this.#token);
+    const removal = op.delete(this.#key);
     const cancelCleanup = client.connection.atClose(KV.method.txn, toTxnRequest({ when: [isOwn], do: [removal] }));
-    // A transaction in flight gets time to end: the withdrawal could otherwise overtake it.
+    // After a cancellation, give a transaction in flight time to finish. Otherwise the withdrawal could overtake it.
     const late = new DelayedAbort(signal, CLEANUP_MS);
     let own: KeyValue | undefined;
     try {
@@ -51,7 +61,8 @@ export class OnceMark {
         throwIfEnded(client, signal);
         return this.#create(late.signal, { isBarrable: Boolean(signal) });
       });
-      // No `await` may come before `cancelCleanup`: a job must not run after `close` withdrew its claim.
+      // Don't add an `await` between this check and `cancelCleanup()`. `client.close()` could withdraw the claim in
+      // that gap, and the job would still run.
       throwIfEnded(client, signal);
     } catch (error) {
       const withdrawal = this.#mayExist ? client.txn().when(isOwn).do(removal).commit() : Promise.resolve();
@@ -61,28 +72,33 @@ export class OnceMark {
       late[Symbol.dispose]();
     }
     cancelCleanup();
-    this.#unused.delete(own?.lease ?? 0n);
+    if (own !== undefined) this.#unused.delete(own.lease);
     await this.#cleanUp(signal);
     return own?.createRevision;
   }
 
-  /** Creates the key, unless it exists. After `signal` is aborted, it keeps trying for one request timeout. */
+  /**
+   * Records that the job has finished, by creating the key unless it exists. If `signal` is aborted, it keeps trying
+   * for one more request timeout.
+   */
   async record(signal: AbortSignal | undefined): Promise<void> {
     const client = this.#client;
     const late = new DelayedAbort(signal, client.connection.requestTimeoutMs);
     try {
       const cancelCleanup = this.#createAtClose();
       const attempt = () => this.#create(late.signal);
-      // After a failure all leases stay, because the key may have any of them.
+      // If this throws, no lease is revoked, because the key may be attached to any of them.
       const own = await retryThroughOutages(client, late.signal, attempt).finally(cancelCleanup);
-      this.#unused.delete(own?.lease ?? 0n);
+      if (own !== undefined) this.#unused.delete(own.lease);
       await this.#cleanUp(late.signal);
     } finally {
       late[Symbol.dispose]();
     }
   }
 
-  /** Resolves with the key if this attempt or an earlier one has created it. */
+  /**
+   * Tries once to create the key. Resolves with the key if it holds this caller's token, and otherwise with undefined.
+   */
   async #create(signal: AbortSignal | undefined, options?: LeaseKind): Promise<KeyValue | undefined> {
     const { when, do: put, leases } = this.#creation(options);
     const read = op.get(this.#key);
@@ -105,7 +121,8 @@ export class OnceMark {
     const { leases, ...parts } = this.#creation();
     const create = () => connection.atClose(KV.method.txn, toTxnRequest(parts));
     const cancels = [create()];
-    // No answer is awaited, so a second attempt follows for a cluster that doesn't grant the lease by itself.
+    // `close()` cannot wait to learn whether the cluster supports puts with a TTL. So it always sends the fallback too:
+    // an explicit lease grant, followed by the same transaction.
     for (const { id, ttlSeconds } of leases)
       cancels.push(connection.atClose(Lease.method.leaseGrant, { ID: id, TTL: BigInt(ttlSeconds) }), create());
     return () => {
@@ -113,15 +130,18 @@ export class OnceMark {
     };
   }
 
+  /** Returns the parts of a transaction that creates the key, with a new lease unless the key is kept forever. */
   #creation(options?: LeaseKind) {
-    const [key, token] = [this.#key, this.#token];
-    const needsLease = Number.isFinite(this.#keepSeconds);
-    const leases = needsLease ? [{ ...newKeyLease(this.#client.connection, this.#keepSeconds), ...options }] : [];
-    const put = leases[0] ? expiringPut(key, token, leases[0]) : op.put(key, token);
-    return { when: [compare.createRevision(key, "=", 0)], do: [put], leases };
+    const when = [compare.createRevision(this.#key, "=", 0)];
+    if (!Number.isFinite(this.#keepSeconds)) return { when, do: [op.put(this.#key, this.#token)], leases: [] };
+    const lease = { ...newKeyLease(this.#client.connection, this.#keepSeconds), ...options };
+    return { when, do: [expiringPut(this.#key, this.#token, lease)], leases: [lease] };
   }
 
-  /** Revokes the unused leases. That also deletes a key that such an attempt has created. */
+  /**
+   * Revokes the leases of failed attempts, which also deletes the key if such an attempt created it. Waits at most
+   * CLEANUP_MS for the revocations and for `withdrawal`.
+   */
   async #cleanUp(signal: AbortSignal | undefined, withdrawal?: Promise<unknown>): Promise<void> {
     const revocations = [...this.#unused].map((id) => revokeLease(this.#client.connection, id, { bars: true }));
     const done = Promise.allSettled([withdrawal, ...revocations]);

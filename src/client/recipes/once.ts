@@ -15,20 +15,24 @@ import { retryThroughOutages } from "./retry.ts";
 
 export interface OnceOptions extends LockOptions {
   /**
-   * If the runner crashes or the job throws: "skip" never runs it again, "rerun" lets another caller try. Default:
-   * "skip".
+   * What happens if the process crashes during the job, or the job throws. With "skip", the job does not run again.
+   * With "rerun", another caller may run it. Default: "skip".
    */
   readonly ifInterrupted?: "skip" | "rerun" | undefined;
-  /** How long the key prevents another run. Infinity: until it is deleted. Default: 86,400. */
+  /**
+   * How long the key prevents another run, in seconds. Pass Infinity to keep the key until you delete it. Default:
+   * 86,400 (one day).
+   */
   readonly keepSeconds?: number | undefined;
 }
 
+/** The result of `client.once`. If this call ran the job, `value` is what the job returned. */
 export type OnceResult<T> = { readonly ran: true; readonly value: T } | { readonly ran: false };
 
 const KEEP_SECONDS = 86_400;
-/** etcd's longest TTL. In "rerun" mode, the cluster would refuse a longer one only after the job has run. */
+/** etcd's maximum TTL. It is checked in advance, because in "rerun" mode the key is written after the job has run. */
 const KEEP_SECONDS_MAX = 9_000_000_000;
-/** Names the lock of a key. It differs from the key, so that a job can take the lock of that name. */
+/** Appended to the key to name the lock of "rerun" mode, so that the job itself can still call `client.lock(key)`. */
 const LOCK_SUFFIX = "#once";
 
 const ONCE_OPTIONS: OptionRules<OnceOptions> = {
@@ -55,7 +59,8 @@ export async function once<T>(
   const { ifInterrupted, ttlSeconds, signal } = options;
   const exists = async (): Promise<boolean> =>
     (await retryThroughOutages(client, signal, () => client.get(key, { countOnly: true, signal }))).count > 0;
-  if (await exists()) return { ran: false }; // saves late callers all writes
+  // Read first, so that callers don't write anything if the job has already run.
+  if (await exists()) return { ran: false };
 
   const mark = new OnceMark(client, key, Math.ceil(Number(options.keepSeconds ?? KEEP_SECONDS)));
   if (ifInterrupted !== "rerun") {
@@ -65,7 +70,8 @@ export async function once<T>(
     return { ran: true, value: await runDuty(job, { lost: client.connection.ended, revision, held }, signal) };
   }
 
-  /** Outlives a turn: if the lock is lost and the record is refused, the next turn only records. */
+  // If the lock is lost and `record` fails, `elect` calls `duty` again. Keeping the result here lets that call retry
+  // `record` without running the job twice.
   let finished: OnceResult<T> | undefined;
   const duty: Duty<OnceResult<T>> = async (turn) => {
     if (finished === undefined) {
@@ -73,7 +79,8 @@ export async function once<T>(
       turn.signal.throwIfAborted();
       finished = { ran: true, value: await job(turn) };
     }
-    await mark.record(signal); // also after a lost lock or a cancellation
+    // Record the finished job even if the lock was lost or the caller has cancelled.
+    await mark.record(signal);
     return finished;
   };
   return await elect(client, key + LOCK_SUFFIX, duty, { ttlSeconds, signal });

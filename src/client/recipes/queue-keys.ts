@@ -1,7 +1,8 @@
-// The keys of a wait queue, and how they differ from other keys under its prefix.
+// Identifies the keys of a wait queue (see wait-queue.ts) among application data under the same prefix.
 //
-// A contender for `name` is a key `name/ID` whose lease has that id. etcd's clients write it in hexadecimal, npm's
-// etcd3 in decimal, and languages differ in whether it has a sign. For the name "users":
+// A contender, meaning a holder or waiter of the lock or election `name`, is a key `name/ID` that is attached to the
+// lease with that id. etcd's clients write the id in hexadecimal, and npm's etcd3 in decimal. It is signed in some
+// languages, and unsigned in others. For the name "users":
 //     users/1a        lease 0x1a    a contender
 //     users/26        lease 0x1a    a contender
 //     users/27        lease 0x1a    data
@@ -9,23 +10,24 @@
 import { type Bytes, type KeyValue, toBytes, toMapKey } from "../kv/key-value.ts";
 
 const ID = /^(-?)([\da-f]+)$/i;
-/** Matches the longest beginning of a text that an id can have. */
+/** Matches the longest prefix of a string that could be the start of an id. */
 const ID_START = /^-?[\da-f]*/i;
 
-/** The keys of the queue of one name. */
+/** The key layout of the wait queue for one lock or election. */
 export class QueueKeys {
-  /** All contenders are in the range from `start` to before `rangeEnd`. */
+  /** All contenders are in the range [start, rangeEnd). */
   readonly start: Uint8Array;
   readonly rangeEnd: Uint8Array;
   readonly #prefix: Uint8Array;
 
   constructor(name: Bytes) {
     this.#prefix = Buffer.concat([toBytes(name), toBytes("/")]);
+    // An id starts with "-" or a hexadecimal digit. In ASCII, "-" sorts before all digits, and "g" after them.
     this.start = this.#key("-");
     this.rangeEnd = this.#key("g");
   }
 
-  /** The key with which this client contends. */
+  /** Returns the queue key for a contender with this lease. */
   keyOf(lease: bigint): Uint8Array {
     return this.#key(lease.toString(16));
   }
@@ -39,12 +41,15 @@ export class QueueKeys {
     return [lease, BigInt.asUintN(64, lease)].some((id) => text === id.toString(16) || text === id.toString(10));
   }
 
-  /** Whether a key of the range has the form of a contender's, so that only its lease can show that it is data. */
+  /** Whether the part after `name/` looks like an id. If so, only the key's lease shows whether it is a contender. */
   endsInId(key: Uint8Array): boolean {
     return ID.test(this.#suffix(key));
   }
 
-  /** Where a search continues after `key`. No id begins with "dat", so after `name/data/1` that is `name/dau`. */
+  /**
+   * Returns the key at which a scan continues after `key`, skipping keys that cannot be contenders. For example, no id
+   * starts with "dat", so after `name/data/1` the scan continues at `name/dau`.
+   */
   after(key: Uint8Array): Uint8Array {
     const length = this.#prefix.length + (ID_START.exec(this.#suffix(key))?.[0].length ?? 0);
     const misfit = key[length];

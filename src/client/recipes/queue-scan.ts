@@ -1,8 +1,8 @@
-// The search for a queue's contenders among other keys.
+// Scans a wait queue's key range for its contenders (holders and waiters), which may be mixed with application data.
 //
-// A member can't select keys by their lease, so the client lists them: at one revision, in pages, without values, and
-// skipping the parts of the range in which no id can begin. The pages are in the order of keys. In the order of
-// creation, the member would sort the whole range for each of them.
+// A Range request cannot filter by lease, so the client lists the keys itself. It reads keys-only pages at one
+// revision, and skips the parts of the range that cannot contain a lease id (see queue-keys.ts). The pages are in key
+// order, because ordering by create revision would make the member sort the whole range for each page.
 import { RpcError } from "../../protocol/etcd/index.ts";
 import type { Cancellable, Connection } from "../connection/connection.ts";
 import { range } from "../kv/index.ts";
@@ -12,10 +12,10 @@ import type { GetResult } from "../kv/results.ts";
 import { compare, op, Txn } from "../kv/txn.ts";
 import type { QueueKeys } from "./queue-keys.ts";
 
-/** Pages begin short, because the rest of a long one can often be skipped. */
+/** The factor by which the page size grows. Pages start small, because most of a large page could often be skipped. */
 const PAGE_GROWTH = 8;
 
-/** A queue, and the means to read it. */
+/** Identifies a wait queue, and the connection through which it is read. */
 export interface QueueSource extends Cancellable {
   readonly connection: Connection;
   readonly keys: QueueKeys;
@@ -23,7 +23,7 @@ export interface QueueSource extends Cancellable {
 
 /** A queue as of the header's revision. */
 export interface ScannedQueue {
-  /** The oldest first, without values. */
+  /** The contenders' keys without their values, oldest first. */
   readonly contenders: readonly KeyValue[];
   readonly header: Header;
 }
@@ -48,7 +48,7 @@ export async function scanQueue(source: QueueSource): Promise<ScannedQueue> {
   }
 }
 
-/** Undefined if the cluster was restored from a backup meanwhile. */
+/** Scans the queue at one revision. Resolves with undefined if a restore changed the cluster id during the scan. */
 async function scanOnce(source: QueueSource): Promise<ScannedQueue | undefined> {
   const { keys } = source;
   const { first, keysMax } = source.connection.pageSizes;
@@ -70,8 +70,11 @@ async function scanOnce(source: QueueSource): Promise<ScannedQueue | undefined> 
 }
 
 /**
- * etcd 3.7 omits the leases along with the values, unless it sorts by value. Taking a holder for data would grant its
- * lock twice. So if a page shows no lease, the member must confirm that the same keys still exist, and have none.
+ * Returns the possible contenders of a keys-only page with reliable `lease` fields. The result may include other keys.
+ *
+ * etcd 3.7 omits leases from keys-only responses, unless they are sorted by value. Mistaking a lock holder for
+ * application data would grant the lock twice. So if no key in the page has a lease, a transaction verifies that the
+ * same keys still exist and have no lease. If that check fails, the keys are read again, sorted by value.
  */
 async function withLeases(
   source: QueueSource,
@@ -82,7 +85,8 @@ async function withLeases(
   if (page.some(({ lease }) => lease !== 0n)) return page;
   const endsInId = ({ key }: KeyValue): boolean => keys.endsInId(key);
   const doubtful = page.slice(page.findIndex(endsInId), page.findLastIndex(endsInId) + 1);
-  const [start, last] = [doubtful[0]?.key, doubtful.at(-1)?.key];
+  const start = doubtful[0]?.key;
+  const last = doubtful.at(-1)?.key;
   if (start === undefined || last === undefined) return page;
   const rangeEnd = keys.after(last);
   const { responses } = await new Txn(connection)

@@ -7,8 +7,9 @@
 //     waiter b (created at 9)       is not in the copy yet, and waits
 //     revisions 9 and 10 arrive     b is added and a is deleted, so b holds the lock as of revision 10
 //
-// After a compaction, or a write of data in the queue's range, the watch ends and each waiter reads its own position.
-// An interruption also ends it: etcd may have been restored with the same cluster id, which would leave the copy stale.
+// The watch ends after a compaction, or when application data is written in the queue's range. Each waiter then reads
+// its own position. A lost connection also ends the watch, because etcd may have been restored with the same cluster
+// id, which would leave the copy stale.
 import { onAbort, UNNEEDED } from "../abort.ts";
 import { CompactedError } from "../errors.ts";
 import { type Header, toMapKey } from "../kv/key-value.ts";
@@ -29,17 +30,19 @@ interface Waiter {
 }
 
 export class QueueWatch {
-  /** Revisions of another cluster, such as one restored from a backup, cannot be compared with those of the copy. */
+  /**
+   * The cluster that the copy was read from. Revisions of another cluster, such as a restored one, are not comparable.
+   */
   readonly clusterId: Header["clusterId"];
   readonly #source: QueueSource;
   readonly #end = new AbortController();
   /** The create revision of each contender's key as of `#header`, oldest first. */
   readonly #contenders = new Map<string, number>();
   readonly #waiters = new Map<string, Waiter>();
-  /** Undefined until the listing is complete. */
+  /** The header whose revision the copy reflects. It is undefined until the initial listing is complete. */
   #header: Header | undefined;
 
-  /** `page` is the first page of the queue's range, and must contain only contenders. */
+  /** Starts the watch. `page` is the first page of the queue's range, and must contain only contenders. */
   constructor({ connection, keys }: QueueSource, page: GetResult) {
     this.clusterId = page.header.clusterId;
     this.#source = { connection, keys, signal: this.#end.signal };
@@ -51,8 +54,9 @@ export class QueueWatch {
   }
 
   /**
-   * Resolves with a revision at which the entry was first. Resolves with undefined if the signal is aborted, or if the
-   * caller must read the entry's position. Rejects if the watch fails for any reason other than a compaction.
+   * Waits until the entry is first in the queue, and resolves with a header for that revision. Resolves with undefined
+   * if the signal is aborted, or if the caller must read the entry's position itself. Rejects if the watch fails for
+   * any reason other than a compaction.
    */
   async waitUntilFirst(entry: WatchedEntry, signal: AbortSignal): Promise<Header | undefined> {
     const key = toMapKey(entry.key);
@@ -97,7 +101,10 @@ export class QueueWatch {
     }
   }
 
-  /** Notifies waiters only after the last event, because one revision can delete both a holder and its successor. */
+  /**
+   * Applies events to the copy. Waiters are notified only after the last event, because one revision can delete both a
+   * holder and its successor.
+   */
   #apply({ header, events }: WatchedChange): void {
     const deleted: string[] = [];
     for (const { type, kv } of events) {

@@ -6,7 +6,10 @@ import { type Bytes, type KeyValue, keyRange } from "../kv/key-value.ts";
 import type { GetResult } from "../kv/results.ts";
 import type { RecipeClient } from "./recipe-client.ts";
 
-/** A request can only limit the number of keys, so the largest pair of each page sizes the next. */
+/**
+ * The target size of a page. A request can only limit the number of keys, so each page's limit is estimated from the
+ * largest key-value pair in the previous page.
+ */
 const PAGE_BYTES = 4 * 1024 * 1024;
 
 type Reader = Pick<RecipeClient, "connection" | "get">;
@@ -21,7 +24,8 @@ export async function* list(
 }
 
 /**
- * The keys under `prefix`, as of one linearizable read. Starts again if that revision is gone before the last page.
+ * Returns all keys under `prefix` as one linearizable snapshot. Starts again if a compaction or a restore removes the
+ * snapshot's revision before the last page is read.
  */
 export async function readPrefix(
   client: Reader,
@@ -29,6 +33,7 @@ export async function readPrefix(
   signal: AbortSignal,
 ): Promise<{ readonly kvs: readonly KeyValue[]; readonly revision: number }> {
   const kvs: KeyValue[] = [];
+  // The revision of the first page, or 0 until that page has arrived.
   let revision = 0;
   try {
     for await (const page of pagesOf(client, prefix, { signal })) {
@@ -36,13 +41,17 @@ export async function readPrefix(
       kvs.push(...page.kvs);
     }
   } catch (error) {
-    if (revision === 0 || !(error instanceof RpcError) || error.code !== "out-of-range") throw error;
+    const isSnapshotGone = revision !== 0 && error instanceof RpcError && error.code === "out-of-range";
+    if (!isSnapshotGone) throw error;
     return readPrefix(client, prefix, signal);
   }
   return { kvs, revision };
 }
 
-/** All at the revision of the first. Throws RpcError "out-of-range" after a compaction of it, or a restore. */
+/**
+ * Yields the keys under `prefix` in pages, all at the revision of the first page. Throws RpcError "out-of-range" if
+ * that revision is compacted, or the cluster is restored from a backup.
+ */
 async function* pagesOf(
   client: Reader,
   prefix: Bytes,
@@ -56,7 +65,8 @@ async function* pagesOf(
   for (let last = page.kvs.at(-1); page.more && last !== undefined; last = page.kvs.at(-1)) {
     const largest = Math.max(...page.kvs.map((kv) => kv.key.length + kv.value.length));
     const limit = Math.min(pairsMax, Math.ceil(PAGE_BYTES / largest));
-    page = await client.get(Buffer.concat([last.key, Uint8Array.of(0)]), { rangeEnd, limit, revision, signal });
+    const nextKey = Buffer.concat([last.key, Uint8Array.of(0)]); // the smallest key after `last.key`
+    page = await client.get(nextKey, { rangeEnd, limit, revision, signal });
     if (page.header.clusterId !== clusterId)
       throw new RpcError(
         "out-of-range",

@@ -1,5 +1,5 @@
-// The part of the public Client that recipes use. `Client` satisfies it; naming that class here would be an import
-// cycle.
+// The subset of Client that recipes use. Recipes are the higher-level operations in this folder, such as locks and
+// transactions. They depend on this interface because importing Client would create an import cycle.
 import type { Cancellable, Connection } from "../connection/connection.ts";
 import type { Bytes } from "../kv/key-value.ts";
 import type { GetOptions } from "../kv/options.ts";
@@ -9,7 +9,7 @@ import type { Watcher, WatchOptions } from "../watch/watch.ts";
 import type { Lock, LockOptions } from "./lock.ts";
 
 export interface RecipeClient {
-  /** `ended` is aborted when the client is closed. */
+  /** The client's connection. Its `ended` signal is aborted when the client is closed. */
   readonly connection: Connection;
   get(key: Bytes, options: GetOptions & Cancellable): Promise<GetResult>;
   txn(): Txn;

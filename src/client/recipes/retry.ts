@@ -5,12 +5,13 @@ import { performance } from "../real-time.ts";
 import { within } from "../within.ts";
 import type { RecipeClient } from "./recipe-client.ts";
 
-/** Short, because each call has already retried with growing pauses until its own timeout. */
+/** The delay between attempts. It is short because each call has already retried with backoff until its own timeout. */
 const PAUSE_MS = 100;
 
 /**
- * Repeats `attempt` while it fails with an outage, an unknown outcome or an expired lease. It must be safe to repeat,
- * and grant its own leases. Rejects with any other error, or as `throwIfEnded` does.
+ * Retries `attempt` for as long as it fails with an outage, an unknown outcome or an expired lease. `attempt` must be
+ * safe to repeat, and must grant any lease that it uses. Rejects on any other error, or if an attempt fails after the
+ * signal was aborted or the client was closed.
  */
 export async function retryThroughOutages<T>(
   client: RecipeClient,

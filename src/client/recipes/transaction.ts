@@ -3,8 +3,9 @@
 // All reads of an attempt use one revision, and writes are buffered. The commit is one Txn, on the condition that no
 // key that was read has changed. If one has, the function runs again.
 //
-// Calls may overlap, as in `Promise.all([tx.get("a"), tx.get("b")])`. The first read's answer chooses the revision,
-// so the others wait for it, and are then sent together. Each call sees the writes that were made before it began.
+// Calls may overlap, as in `Promise.all([tx.get("a"), tx.get("b")])`. The response to the first read determines the
+// revision, so the other reads wait for it, and are then sent together. Each read sees the writes that the function
+// made before starting that read.
 import { RpcError } from "../../protocol/etcd/index.ts";
 import { checkLeniently, is } from "../arguments.ts";
 import type { Cancellable } from "../connection/connection.ts";
@@ -28,36 +29,38 @@ import type { KvClient } from "./recipe-client.ts";
 /** The argument of the function that `client.transaction` runs. */
 export interface Transaction {
   /**
-   * The key's value, or undefined if it doesn't exist. All reads see one revision, plus this transaction's own writes.
-   * @throws RpcError in an outage, or after a refusal.
+   * Returns the key's value, or undefined if the key does not exist. All reads see the same revision, plus this
+   * transaction's own writes.
+   * @throws RpcError if the cluster is unavailable or rejects the request.
    */
   get(key: Bytes): Promise<Uint8Array | undefined>;
   /**
-   * The same as text.
-   * @throws RpcError in an outage, or after a refusal.
+   * Like `get`, but decodes the value as UTF-8.
+   * @throws RpcError if the cluster is unavailable or rejects the request.
    */
   getText(key: Bytes): Promise<string | undefined>;
   /**
-   * Writes a key. The write is buffered until the function returns. A later one is not applied, and causes a process
-   * warning.
-   * @throws TypeError for an argument of the wrong kind.
+   * Sets the value of a key. The write is buffered until the transaction function returns. Calling `put` after that has
+   * no effect, and causes a process warning.
+   * @throws TypeError if an argument is invalid.
    */
   put(key: Bytes, value: Bytes, options?: { readonly lease?: bigint | undefined }): void;
   /**
-   * Deletes a key. It is buffered like a put.
-   * @throws TypeError for an argument of the wrong kind.
+   * Deletes a key. The deletion is buffered until the transaction function returns.
+   * @throws TypeError if an argument is invalid.
    */
   delete(key: Bytes): void;
 }
 
 /**
- * The Transaction that the client provides. Its `put` also takes the lease itself or a TTL, which a program's own
- * implementation need not.
+ * The Transaction that `client.transaction` provides. Its `put` also accepts a lease object or a TTL. It is a separate
+ * interface so that your own implementations of Transaction don't have to support those options.
  */
 export interface ClientTransaction extends Transaction {
   /**
-   * Writes a key, which may expire. The write is buffered until the function returns.
-   * @throws TypeError for an argument of the wrong kind.
+   * Sets the value of a key, optionally with a `lease` or `ttlSeconds`. The write is buffered until the transaction
+   * function returns.
+   * @throws TypeError if an argument is invalid.
    */
   put(key: Bytes, value: Bytes, options?: WriteOptions): void;
 }
@@ -87,22 +90,25 @@ export async function transaction<T>(
 }
 
 interface BufferedWrite {
-  /** Undefined: a deletion. */
+  /** The new value, or undefined for a deletion. */
   readonly value: Uint8Array | undefined;
   readonly operation: Operation;
   /** Set for a put with a TTL. */
   readonly lease?: KeyLease | undefined;
 }
 
-/** One run of the function. */
+/** One run of the transaction function, with its read set and its buffered writes. */
 class Attempt implements ClientTransaction {
   readonly #client: KvClient;
   readonly #signal: AbortSignal | undefined;
-  /** All three by `toMapKey`. A key is read once: it moves from `#pending` to `#reads`, unless its read fails. */
+  /**
+   * These three maps are keyed by `toMapKey`. Each key is fetched once: it is in `#pending` while its read is in
+   * flight, and in `#reads` after the read has succeeded.
+   */
   readonly #pending = new Map<string, Promise<KeyValue | undefined>>();
   readonly #reads = new Map<string, { readonly key: Uint8Array; readonly kv: KeyValue | undefined }>();
   readonly #writes = new Map<string, BufferedWrite>();
-  /** The revision of the first read, at which all others are made. */
+  /** The revision for all reads. It is 0, meaning the current revision, until the first read has returned. */
   #revision = 0;
   /** The read that chooses the revision, while it is in flight. */
   #firstRead: Promise<unknown> | undefined;
@@ -115,7 +121,7 @@ class Attempt implements ClientTransaction {
     this.#signal = signal;
   }
 
-  /** Whether a compaction has failed a read. The attempt is then void, even if the function has caught the error. */
+  /** Whether a read failed because of a compaction. If so, the function must run again, even if it caught the error. */
   get isCompacted(): boolean {
     return this.#isCompacted;
   }
@@ -134,7 +140,7 @@ class Attempt implements ClientTransaction {
     }
   }
 
-  /** Options are only taken to warn of them: `prefix` must not go unnoticed. */
+  /** Supports no options. The parameter exists so that passing one, such as `prefix`, causes a warning. */
   async get(key: Bytes, options = {}): Promise<Uint8Array | undefined> {
     checkKeyOptions("tx.get", options, {});
     const name = toMapKey(key);
@@ -162,14 +168,15 @@ class Attempt implements ClientTransaction {
     this.#write("tx.delete", key, { value: undefined, operation: op.delete(key) });
   }
 
-  /** False if a key that was read has changed, or the revision was compacted. */
+  /** Commits the buffered writes. Returns false if a key that was read has changed, or the revision was compacted. */
   async commit(): Promise<boolean> {
-    // The function's result may hold the promise of a read, so a read that it hasn't awaited counts too.
+    // Reads that the function did not await must be validated too, because its result may contain their promises.
     await Promise.allSettled(this.#pending.values());
     if (this.#isCompacted) return false;
-    if (this.#writes.size === 0) return true; // all reads are of one revision
+    // A read-only transaction needs no validation, because all its reads used the same revision.
+    if (this.#writes.size === 0) return true;
     const txn = this.#client.txn();
-    // One by one: there may be more than a call takes as arguments.
+    // Add the items one by one, because spreading them could exceed JavaScript's limit on function arguments.
     for (const { key, kv } of this.#reads.values()) txn.when(compare.modRevision(key, "=", kv?.modRevision ?? 0));
     for (const { operation } of this.#writes.values()) txn.do(operation);
     const leases = [...this.#writes.values()].flatMap(({ lease }) => lease ?? []);
@@ -181,7 +188,10 @@ class Attempt implements ClientTransaction {
     }
   }
 
-  /** A late write comes from a callback that nothing awaits. An exception there would end the process. */
+  /**
+   * Buffers a write. If the transaction function has already finished, warns instead of throwing: such a write comes
+   * from a callback that nothing awaits, so an exception would crash the process.
+   */
   #write(method: string, key: Bytes, write: BufferedWrite): void {
     if (!this.#isFinished) this.#writes.set(toMapKey(key), write);
     else if (!this.#hasWarned && !this.#isCompacted) {
@@ -222,8 +232,9 @@ class Attempt implements ClientTransaction {
 }
 
 /**
- * A refusal of the first read may concern only its key, so the next read takes its place. An outage or a cancellation
- * fails all that wait: they would otherwise time out one after another.
+ * Rethrows the first read's error if it also applies to the reads that wait for it. That is the case for an outage or a
+ * cancellation, where they would otherwise time out one after another. Any other error may concern only one key, so it
+ * is ignored, and the next read determines the revision.
  */
 function throwIfShared(error: unknown): void {
   if (isOutage(error) || (error instanceof RpcError && error.code === "cancelled")) throw error;

@@ -10,20 +10,20 @@ import { ConflictBackoff } from "./conflict.ts";
 import type { KeyQueues, QueueTurn } from "./key-queues.ts";
 import type { KvClient } from "./recipe-client.ts";
 
-/** Computes the new value from the key's current state. Undefined leaves the key unchanged. */
+/** Computes the new value from the key's current state. Return undefined to leave the key unchanged. */
 export type Change = (kv: KeyValue | undefined) => Bytes | undefined | Promise<Bytes | undefined>;
 
 export interface UpdateOptions extends Cancellable {
-  /** Deletes the key this long after the write, as for `put`. Default: the key keeps its lease, and so its deadline. */
+  /** Deletes the key this many seconds after the write. Default: the key keeps its current lease and expiry time. */
   readonly ttlSeconds?: number | undefined;
 }
 
 interface Update extends UpdateOptions {
-  /** The public method that warnings name. */
+  /** The name of the public method, for use in warnings. */
   readonly method?: string;
   readonly key: Bytes;
   readonly change: Change;
-  /** `ttlSeconds` only applies if the write creates the key. */
+  /** If true, `ttlSeconds` applies only when the write creates the key. */
   readonly keepsDeadline?: boolean;
 }
 
@@ -36,7 +36,7 @@ export function update(client: KvClient, queues: KeyQueues, request: Update): Pr
   return queues.run(toMapKey(request.key), request.signal, (turn) => updateInTurn(client, turn, request));
 }
 
-/** `update`, for a call that is at the head of its key's queue. */
+/** Runs the compare-and-swap loop of `update`, for a call that has already reached the head of its key's queue. */
 export async function updateInTurn(
   client: KvClient,
   turn: QueueTurn,
@@ -55,16 +55,20 @@ export async function updateInTurn(
     if (asked === undefined) txn.do(op.put(key, value, { lease: kv?.lease }));
     else txn.do(expiringPut(key, value, asked), op.get(key, { keysOnly: true }));
     const leases = asked === undefined ? [] : [asked];
-    // The read was answered, so the write has the whole timeout.
+    // The read's response restarted the queue's timeout, so the write can use the full request timeout.
     const { succeeded, header, responses } = await turn.ask(() => commitExpiring(connection, txn, { leases, signal }));
-    // Keelson may have kept the key's lease. etcd has granted the new one, and may omit it along with the value.
-    const after = responses.find((response) => response.type === "get")?.kvs[0];
-    const lease = after?.lease || (asked?.id ?? kv?.lease ?? 0n);
-    if (succeeded) return written({ key, value, before: kv, revision: header.revision, lease });
+    if (succeeded) {
+      // Prefer the lease that was read back, because Keelson may reuse the key's existing lease. etcd always uses the
+      // requested lease, but may report 0n for it in a keys-only read.
+      const reportedLease = responses.find((response) => response.type === "get")?.kvs[0]?.lease;
+      const requestedLease = asked?.id ?? kv?.lease ?? 0n;
+      return written({ key, value, before: kv, revision: header.revision, lease: reportedLease || requestedLease });
+    }
     await backoff.pause(kv === undefined ? [] : [kv]);
   }
 }
 
+/** Computes the state of a key after a successful put, without reading it again. */
 function written(put: {
   key: Bytes;
   value: Bytes;

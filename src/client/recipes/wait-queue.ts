@@ -1,7 +1,7 @@
 // A FIFO wait queue under a key prefix, shared by locks and elections.
 //
-// Each contender creates a key under its own lease. The oldest key holds the lock. Every other contender watches only
-// the key just before its own, so a release wakes one waiter. For example:
+// Each contender (a caller of `lock` or `campaign`) creates a key under its own lease. The oldest key holds the lock.
+// Every other contender watches only the key just before its own, so a release wakes one waiter. For example:
 //     backup/1a   created at revision 7    holds the lock
 //     backup/9c   created at revision 9    watches backup/1a
 //     backup/4f   created at revision 12   watches backup/9c
@@ -42,9 +42,12 @@ export interface QueueEntry {
 
 export interface Contender {
   readonly name: Bytes;
-  /** The value of its key. */
+  /** The value to store in the contender's key. */
   readonly value: Bytes;
-  /** Owns the key, and is granted with it if necessary. It is revoked if the contender leaves the queue. */
+  /**
+   * The lease for the key. If necessary, it is granted when the key is created. It is revoked if the contender gives
+   * up.
+   */
   readonly lease: KeptLease;
   readonly signal?: AbortSignal | undefined;
 }
@@ -68,8 +71,8 @@ export function tryAcquire(connection: Connection, contender: Contender): Promis
 }
 
 /**
- * An entry that doesn't reach the head would block later ones until its lease expires. So the lease is revoked in the
- * background, or by `client.close()`.
+ * Implements `acquire` and `tryAcquire`. If the contender gives up, its key would block later contenders until the
+ * lease expired. The lease is therefore revoked in the background, or by `client.close()`.
  */
 async function contend(
   connection: Connection,
@@ -89,7 +92,8 @@ async function contend(
     const watch = isFirst ? undefined : group?.watch(source, page);
     const wait = { ...source, entry, search, waits };
     const header = await (watch === undefined ? waitUntilFirst(wait, place) : waitWithSharedWatch(wait, watch));
-    lease.lost.throwIfAborted(); // the last event may have waited in the socket of a paused process
+    // The lease may have expired while this process was paused, with the last watch event still unread.
+    lease.lost.throwIfAborted();
     if (header !== undefined) acquisition = { entry, header };
     return acquisition;
   } catch (error) {
@@ -103,36 +107,45 @@ async function contend(
   }
 }
 
-/** The place of an entry in the queue, as of the header's revision. */
+/** The position of an entry in the queue, as of the header's revision. */
 interface Place {
-  /** The contender just before it. Undefined: it is at the head. */
+  /** The contender immediately before the entry, or undefined if the entry is at the head. */
   readonly ahead: KeyValue | undefined;
-  /** Set by a scan: the entry and all contenders before it. No other can get ahead, so later reads need only these. */
+  /**
+   * The entry and all contenders before it, if a full scan has found them. New contenders cannot get ahead of the
+   * entry, so later reads need to check only these keys.
+   */
   readonly remaining?: readonly KeyValue[];
   readonly header: Header;
 }
 
-/** The cheapest way to find an entry's place, judging by the range's first page. Any of them gives the right place. */
+/**
+ * How to find an entry's position: by reading the newest keys up to the entry, or by scanning the whole range. All
+ * strategies give the same result, and differ only in cost.
+ */
 type Search = keyof typeof NEWEST | "scan";
 
 interface Enqueued {
   readonly entry: QueueEntry;
   /** The first page of the queue's range, as of the entry's header. */
   readonly page: GetResult;
-  /** Undefined if the page doesn't show the entry's place. */
+  /** The entry's position, or undefined if it cannot be determined from the first page. */
   readonly place: Place | undefined;
   readonly search: Search;
 }
 
+/** The read options of the strategies that fetch the most recently created keys. */
 const NEWEST = {
   "newest keys": { keysOnly: true, sortBy: "create", order: "descend" },
-  /** For a member that omits the leases along with the values (queue-scan.ts). */
+  /** Reads values too, for members that omit leases from keys-only responses (see queue-scan.ts). */
   "newest pairs": { limit: 2, sortBy: "create", order: "descend" },
 } as const;
 
 /**
- * Creates the lease's key, or finds it if an earlier attempt did. That makes the write idempotent. A free lock needs no
- * other call, unless data fills the first page. The page isn't sorted: other writes wait while members apply this one.
+ * Adds the contender's key to the queue, or finds it if an earlier attempt created it, which makes the write
+ * idempotent. The same transaction reads the first page of the queue, so a free lock needs no further request unless
+ * application data fills that page. The page is not sorted by revision, because sorting inside a write would delay
+ * other writes.
  */
 async function enqueue({ connection, keys, signal }: QueueSource, value: Bytes, lease: KeptLease): Promise<Enqueued> {
   const key = keys.keyOf(lease.id);
@@ -147,14 +160,21 @@ async function enqueue({ connection, keys, signal }: QueueSource, value: Bytes, 
     throw new RpcError("internal", "a transaction answered without its operation's answer");
   const entry = { key, lease: lease.id, revision: own.createRevision, header };
   const place = page.more ? undefined : placeAmong(keys, entry, { ...page, header });
+  return { entry, page: { ...page, header }, place, search: cheapestSearch(keys, own, page) };
+}
+
+/** Chooses a strategy from keys-only reads of the contender's own key and of the queue's first page. */
+function cheapestSearch(keys: QueueKeys, own: KeyValue, page: GetResult): Search {
+  const omitsLeases = own.lease === 0n;
+  if (omitsLeases) return "newest pairs";
   const isMostlyData = page.more && page.kvs.filter((kv) => keys.isContender(kv)).length < page.kvs.length / 2;
-  const search = own.lease === 0n ? "newest pairs" : isMostlyData ? "scan" : "newest keys";
-  return { entry, page: { ...page, header }, place, search };
+  return isMostlyData ? "scan" : "newest keys";
 }
 
 /**
- * A condition that holds while the entry is in the queue. A late copy of its put may create the same key and
- * lease again, and a put without the lease keeps the create revision.
+ * Returns a condition that holds while the entry is in the queue. It checks the create revision, because a delayed
+ * duplicate of the put may recreate the same key and lease. It also checks the lease, because a put that detaches the
+ * lease does not change the create revision.
  */
 export function isQueued({ key, lease, revision }: QueueEntry): Comparison {
   return both(compare.createRevision(key, "=", revision), compare.lease(key, "=", lease));
@@ -168,8 +188,9 @@ interface Wait extends QueueSource {
 }
 
 /**
- * Waits until no contender is older than `entry`. Without `waits`, resolves with undefined if one is. The entry
- * stays in the queue during an outage for as long as its lease lasts.
+ * Waits until no contender is older than `entry`. If `waits` is false, resolves with undefined instead of waiting.
+ * `first` is the entry's initial position, if known. During an outage, the entry stays in the queue for as long as its
+ * lease lasts.
  */
 async function waitUntilFirst(wait: Wait, first: Place | undefined): Promise<Header | undefined> {
   const { connection, signal, waits } = wait;
@@ -201,7 +222,9 @@ async function waitWithSharedWatch(wait: Wait, watch: QueueWatch): Promise<Heade
   return await waitUntilFirst(wait, undefined);
 }
 
-/** Rejects as `placeAmong` throws. */
+/**
+ * Reads the entry's position, with a full scan if one read is not enough. Rejects with "not-found" if its key is gone.
+ */
 async function placeOf(wait: Wait, remaining: Place["remaining"]): Promise<Place> {
   const { keys, entry } = wait;
   const newest = await readNewest(wait, remaining);
@@ -213,10 +236,12 @@ async function placeOf(wait: Wait, remaining: Place["remaining"]): Promise<Place
   return { ...place, remaining: contenders.filter(({ createRevision }) => createRevision <= entry.revision) };
 }
 
-/** Keys of a queue's range. With `more`, it has the newest up to an entry, and lacks older ones. */
+/**
+ * Keys from a queue's range. If `more` is set, these are the newest keys up to an entry, and older keys are missing.
+ */
 type Listing = Omit<GetResult, "count">;
 
-/** One read that is likely to show the entry's place. Undefined if there is none. */
+/** Reads the entry and the keys created just before it. Resolves with undefined if the caller should scan instead. */
 async function readNewest(wait: Wait, remaining: Place["remaining"]): Promise<Listing | undefined> {
   const { connection, entry, search, signal } = wait;
   const limit = connection.pageSizes.first;
@@ -231,15 +256,17 @@ async function readNewest(wait: Wait, remaining: Place["remaining"]): Promise<Li
 }
 
 /**
- * The place that a listing shows, if it does. Throws RpcError "not-found" if the entry's key is gone: later
- * contenders no longer wait for it, and one of them may hold the lock.
+ * Returns the entry's position, or undefined if the listing is not sufficient to determine it. Throws RpcError
+ * "not-found" if the entry's key is gone: later contenders no longer wait for it, and one of them may hold the lock.
  */
 function placeAmong(keys: QueueKeys, entry: QueueEntry, { kvs, more, header }: Listing): Place | undefined {
   const own = kvs.find(({ createRevision }) => createRevision === entry.revision);
   if (own === undefined) throw new RpcError("not-found", "the lease ended while waiting for the turn");
   const older = kvs.filter(({ key, createRevision }) => createRevision < entry.revision && keys.endsInId(key));
-  // Either the listing omits leases, or a put has detached the entry. Neither matters for an unchanged, lone entry.
-  if (!keys.isContender(own) && (older.length > 0 || own.version > 1)) return undefined;
+  // If the entry's own key lacks its lease, then either the listing omits leases or a put has detached the lease. The
+  // position is then known only if the key was never overwritten and no older key could be a contender.
+  const isAloneAndUnchanged = older.length === 0 && own.version <= 1;
+  if (!keys.isContender(own) && !isAloneAndUnchanged) return undefined;
   const ahead = older
     .sort((one, other) => other.createRevision - one.createRevision)
     .find((kv) => keys.isContender(kv));
@@ -252,7 +279,7 @@ interface Found {
   readonly header: Header;
 }
 
-/** The contender at the head of the queue, with its value. */
+/** Reads the key and value of the contender at the head of the queue. `kv` is undefined if the queue is empty. */
 export async function firstInQueue(connection: Connection, name: Bytes, { signal }: Cancellable): Promise<Found> {
   const source = { connection, keys: new QueueKeys(name), signal };
   const oldest = await readQueue(source, { limit: 1, sortBy: "create" });
@@ -270,8 +297,8 @@ export async function firstInQueue(connection: Connection, name: Bytes, { signal
 }
 
 /**
- * Resolves when an entry has left the queue. Waits through outages. Rejects if the watch or a read is refused, or with
- * the signal's reason.
+ * Resolves when an entry has left the queue, and keeps waiting during outages. Rejects if the cluster rejects the watch
+ * or a read, or if the signal is aborted.
  */
 export async function awaitRemoval(
   connection: Connection,
@@ -283,6 +310,7 @@ export async function awaitRemoval(
   while (!signal.aborted) {
     try {
       if (await awaitDeparture(connection, { key, lease }, { startRevision: header.revision + 1, signal })) break;
+      // A compaction interrupted the watch, so check the key directly.
       const read = await range(connection, toRangeRequest(key, {}), { signal });
       if (read.kvs[0]?.createRevision !== revision || read.kvs[0].lease !== lease) break;
       header = read.header;
@@ -294,15 +322,15 @@ export async function awaitRemoval(
 }
 
 /**
- * Resolves with true when a contender's key is deleted, or a put detaches it from its lease, which makes it data.
- * Resolves with false when a compaction hides whether that has happened.
+ * Watches a contender's key. Resolves with true when it leaves the queue, because it is deleted or a put detaches its
+ * lease. Resolves with false if a compaction makes it impossible to tell.
  */
 async function awaitDeparture(
   connection: Connection,
   { key, lease }: Pick<KeyValue, "key" | "lease">,
   { startRevision, signal }: { readonly startRevision: number; readonly signal: AbortSignal },
 ): Promise<boolean> {
-  // Waiters are many, and a compaction only makes one read its key again.
+  // Request progress less often than usual: there may be many waiters, and a compaction costs each only one more read.
   const watcher = new Watcher(connection, key, { startRevision, signal }, { progressEveryMs: 10_000 });
   try {
     for await (const { events } of watcher) {

@@ -1,4 +1,5 @@
-// The calls of one client that wait in the same queue. They share one watch, which closes when the last call leaves.
+// Groups the calls of one client that wait for the same lock or election. They share one watch of the wait queue, which
+// closes when the last call leaves.
 import type { Connection } from "../connection/connection.ts";
 import { toMapKey } from "../kv/key-value.ts";
 import type { GetResult } from "../kv/results.ts";
@@ -6,8 +7,9 @@ import type { QueueSource } from "./queue-scan.ts";
 import { QueueWatch } from "./queue-watch.ts";
 
 /**
- * Watching a whole queue saves calls, but each client that does so receives every event. So a client starts a watch
- * only if at least one in this many contenders is its own, which leaves about this many watches per queue.
+ * Watching a whole queue saves requests, but each client that does so receives every event. A client therefore starts a
+ * watch only if the queue has at most this many entries for each of the client's own waiters. That also limits a queue
+ * to roughly this many watches.
  */
 const CONTENDERS_PER_WAITER_MAX = 8;
 
@@ -34,12 +36,15 @@ export class WaiterGroup {
   }
 
   /**
-   * Returns the group's watch, and starts one from `page`, the first page of the queue's range, if necessary. Returns
-   * undefined if the watch would mostly deliver data or the contenders of other clients.
+   * Returns the group's shared watch, starting it if necessary from `page`, the first page of the queue's range.
+   * Returns undefined if a watch would mostly deliver events for application data or for other clients' waiters.
    */
   watch(source: QueueSource, page: GetResult): QueueWatch | undefined {
-    if (this.#watch?.clusterId !== page.header.clusterId) this.#watch?.close();
-    if (this.#watch?.isClosed === false) return this.#watch;
+    if (this.#watch !== undefined) {
+      const wasRestored = this.#watch.clusterId !== page.header.clusterId;
+      if (wasRestored) this.#watch.close();
+      if (!this.#watch.isClosed) return this.#watch;
+    }
     if (page.count > this.#size * CONTENDERS_PER_WAITER_MAX) return undefined;
     if (!page.kvs.every((kv) => source.keys.isContender(kv))) return undefined;
     this.#watch = new QueueWatch(source, page);

@@ -1,27 +1,33 @@
-// Explanations of failed connections. Node and OpenSSL name the cause but not the remedy, and servers refuse the same
-// thing in different ways.
+// Turns connection errors into actionable messages. Node and OpenSSL report the cause but not the remedy, and different
+// servers report the same problem in different ways.
 
 /** How far a connection got before it failed. */
 export interface Attempt {
   /** Whether the client speaks TLS. */
   readonly isSecure: boolean;
   /**
-   * Whether the handshake was completed at this end. With TLS 1.3, that is before the server judges the client's
-   * certificate.
+   * Whether the client has completed its side of the TLS handshake. With TLS 1.3, that happens before the server
+   * verifies the client certificate.
    */
   readonly isEncrypted: boolean;
   readonly hasCertificate: boolean;
 }
 
-/** The TLS handshake may show this, or the server's first bytes. */
+/** The message for a server without HTTP/2, which is detected either by ALPN or from the server's first bytes. */
 export const NOT_HTTP2 = "the server does not speak HTTP/2";
 const CLIENT_CERTIFICATE = "a client certificate (tls.cert and tls.key, --cert and --key)";
+/** Matches the TLS alerts with which servers reject a missing or invalid client certificate. */
+const CERTIFICATE_ALERT =
+  /alert (certificate required|handshake failure|(?:bad|unsupported) certificate|unknown ca|certificate \w+)/;
 
-/** `error`: what the socket reported; undefined if the server closed the connection. */
+/**
+ * Explains why a connection failed. `error` is the socket's error, or undefined if the server closed the connection.
+ */
 export function connectionProblem(error: Error | undefined, attempt: Attempt): string {
   if (error === undefined) return closed(attempt);
   if (!attempt.isSecure) return error.message;
-  if (!("code" in error)) return error.message; // the client's own
+  // An error without a code was created by this client, and already has a helpful message.
+  if (!("code" in error)) return error.message;
   // An error during a write always has the code EPROTO, so only OpenSSL's text identifies it.
   return handshakeProblem(error.message, attempt) ?? error.message.replace(/\n.*/s, "");
 }
@@ -33,10 +39,7 @@ function handshakeProblem(message: string, attempt: Attempt): string | undefined
   if (/cert not for signing/.test(message))
     return "the server's certificate lacks the key usage digitalSignature; reissue it with that usage, or allow TLS 1.3";
   if (/no application protocol/.test(message)) return NOT_HTTP2;
-  const [, alert] =
-    /alert (certificate required|handshake failure|(?:bad|unsupported) certificate|unknown ca|certificate \w+)/.exec(
-      message,
-    ) ?? [];
+  const alert = CERTIFICATE_ALERT.exec(message)?.[1];
   if (alert === undefined) return undefined;
   if (!attempt.hasCertificate) return `the server requires ${CLIENT_CERTIFICATE}`;
   return `the server rejected the client certificate (${alert}): it may have expired, or come from another authority`;

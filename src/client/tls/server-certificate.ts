@@ -14,7 +14,7 @@ import { RealDate } from "../real-time.ts";
 
 export interface ExpectedServer {
   readonly serverName: string;
-  /** Undefined: the public CAs that Node trusts, which only OpenSSL knows. */
+  /** The trusted CAs. If undefined, Node's default CAs apply, and OpenSSL's verification result is used. */
   readonly trusted: readonly Certificate[] | undefined;
 }
 
@@ -35,8 +35,8 @@ const PROBLEM_BY_OPENSSL_ERROR: Readonly<Record<string, string>> = {
 };
 
 /**
- * The reason for rejecting the certificate, with the remedy; undefined if it is accepted. The text continues "the
- * server's certificate".
+ * Verifies the server's certificate chain and host name. Returns undefined if both are valid. Otherwise returns the
+ * problem and its remedy, worded to follow "the server's certificate".
  */
 export function serverProblem(socket: TLSSocket, { serverName, trusted }: ExpectedServer): string | undefined {
   try {
@@ -49,8 +49,10 @@ export function serverProblem(socket: TLSSocket, { serverName, trusted }: Expect
 
 function chainProblem(presented: Presented, trusted: ExpectedServer["trusted"]): string | undefined {
   const { opensslError } = presented;
-  if (trusted === undefined)
-    return opensslError && (PROBLEM_BY_OPENSSL_ERROR[opensslError] ?? `is not valid (${opensslError})`);
+  if (trusted === undefined) {
+    if (opensslError === undefined) return undefined;
+    return PROBLEM_BY_OPENSSL_ERROR[opensslError] ?? `is not valid (${opensslError})`;
+  }
   const verdict = verify(presented, trusted, { role: "server", nowMs: RealDate.now() });
   if (verdict.type === "trusted") return undefined;
   return verdict.type === "unknown-ca" ? OTHER_CA : verdict.problem;

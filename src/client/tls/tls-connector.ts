@@ -31,8 +31,8 @@ export class TlsConnector {
   }
 
   /**
-   * Reloads certificates and keys that are given as files. While they are being replaced, one may be missing, half
-   * written, or not match the other. The previous ones then stay in use.
+   * Reloads the certificates and keys that are given as files. During a rotation, a file may be missing or incomplete,
+   * or the certificate may not match the key. In that case, the previously loaded versions stay in use.
    */
   refresh(): void {
     const { ca, cert, key } = this.#options;
@@ -40,7 +40,7 @@ export class TlsConnector {
     try {
       this.#material = materialOf(this.#options);
     } catch {
-      // The next connection tries again. If the old certificate has expired, members say so.
+      // The next connection attempt reloads again. If the old certificate has expired, the handshake reports that.
     }
   }
 
@@ -53,9 +53,10 @@ export class TlsConnector {
       port,
       secureContext,
       ALPNProtocols: ["h2"],
-      servername: isIP(serverName) === 0 ? serverName : "", // RFC 6066: names only
-      // The listener below takes the place of Node's checks. It runs in the same turn as they would, before anything is
-      // sent.
+      // SNI allows only host names, not IP addresses (RFC 6066).
+      servername: isIP(serverName) === 0 ? serverName : "",
+      // Node's verification is replaced by the "secureConnect" listener below, which runs at the same point, before any
+      // application data is sent.
       checkServerIdentity: () => undefined,
       rejectUnauthorized: false,
     });

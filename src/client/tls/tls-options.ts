@@ -1,6 +1,6 @@
 // The client's option `tls`: trusted CAs, and the client's own certificate.
 
-import type { SecureContext } from "node:tls";
+import type { SecureContext, SecureContextOptions } from "node:tls";
 import { types } from "node:util";
 import { messageOf } from "../../base/index.ts";
 import { readCredentialFileSync } from "../../platform/input/index.ts";
@@ -18,26 +18,29 @@ import {
 } from "../../platform/pki/index.ts";
 
 /**
- * Certificates or a key in PEM format, as text or as a file. Files are read again for each search for a member, so
- * renewed certificates need no restart.
+ * Certificates or a private key in PEM format, given as content or as a file path. Files are read again whenever the
+ * client reconnects, so you can renew certificates without a restart.
  */
 export type PemSource = string | Uint8Array | { readonly file: string };
 
 export interface TlsOptions {
   /** The CAs that may have signed the members' certificates. Default: the public ones that Node.js trusts. */
   readonly ca?: PemSource | undefined;
-  /** The client's own certificate, for members that require one. It needs its `key`. */
+  /** The client certificate, for members that require one. You must also set `key`. */
   readonly cert?: PemSource | undefined;
+  /** The private key that belongs to `cert`. */
   readonly key?: PemSource | undefined;
   /** The host name or IP address that the members' certificates must be valid for. Default: the endpoint's host. */
   readonly serverName?: string | undefined;
-  /** Accepts any certificate: a machine between client and member can then read and change everything. */
+  /**
+   * Disables verification of the server's certificate. An attacker on the network can then read and modify all traffic.
+   */
   readonly insecureSkipVerify?: boolean | undefined;
 }
 
 type PemOption = "ca" | "cert" | "key";
 
-/** An unreadable file or invalid content in the option `tls`. The message is one line. */
+/** Thrown if the `tls` option refers to an unreadable file or has invalid content. The message is a single line. */
 export class TlsOptionsError extends Error {
   override readonly name = "TlsOptionsError";
   readonly option: PemOption;
@@ -51,12 +54,12 @@ export class TlsOptionsError extends Error {
   }
 }
 
-/** The contents of the options. */
+/** The certificates and key from TlsOptions, loaded and parsed. */
 export interface TlsMaterial {
   readonly secureContext: SecureContext;
-  /** Undefined: the public CAs that Node trusts. */
+  /** The CAs from the `ca` option, or undefined to use Node's default CAs. */
   readonly trusted: readonly Certificate[] | undefined;
-  /** The parts of `ca` that are ignored, one line each. */
+  /** A one-line warning for each part of `ca` that was ignored. */
   readonly warnings: readonly string[];
 }
 
@@ -70,11 +73,13 @@ export function materialOf({ ca, cert, key }: TlsOptions): TlsMaterial {
     void warnings.push(`tls.ca: ${subjectOf(ca)} ${problem}: that part is ignored`);
   const trusted =
     ca === undefined ? undefined : read("ca", ca, (text) => serverCasIn(text, skip).map(parseCertificate));
-  const pem = {
+  const pem: SecureContextOptions = {};
+  if (trusted !== undefined) {
+    pem.ca = trusted.map(({ x509 }) => x509.toString());
     // As in Go, an intermediate CA is trusted without its root.
-    ...(trusted !== undefined && { ca: trusted.map(({ x509 }) => x509.toString()), allowPartialTrustChain: true }),
-    ...(cert !== undefined && key !== undefined && keyPairOf(cert, key)),
-  };
+    pem.allowPartialTrustChain = true;
+  }
+  if (cert !== undefined && key !== undefined) Object.assign(pem, keyPairOf(cert, key));
   try {
     const secureContext = process.getBuiltinModule("node:tls").createSecureContext({
       ...pem,
@@ -108,13 +113,13 @@ function read<T>(option: PemOption, source: PemSource, parse: (text: PemText) =>
       typeof source === "string" || types.isUint8Array(source) ? source : readCredentialFileSync(source.file),
     );
   } catch (error) {
-    // It names the file.
+    // An error from reading the file already includes the path in its message.
     if (!(error instanceof CertificateError)) throw new TlsOptionsError(option, messageOf(error), error);
     throw new TlsOptionsError(option, `${subjectOf(source)} ${error.message}${hintFor(source)}`, error);
   }
 }
 
-/** For a path that was given as if it were the text. */
+/** Returns a hint if `source` looks like a file path that was passed as PEM text, and otherwise an empty string. */
 function hintFor(source: PemSource): string {
   const isPath = typeof source === "string" && source !== "" && !/\n|-----/.test(source);
   return isPath ? `; a file is given as { file: ${JSON.stringify(source)} }` : "";

@@ -1,8 +1,10 @@
 // The history of a key or a range: its changes since the last compaction.
 //
-// A watch replays them, but never ends, and no read says which change is the last: it may be a deletion. So the client
-// asks for the watcher's progress. etcd's gRPC proxy ignores that request, and old versions of etcd answer it too
-// early. There the client watches all keys instead: every revision changes some key, so the history is complete when
+// A watch replays past changes, but does not signal when it has caught up. A read cannot identify the last change
+// either, because that may be a deletion. So the client sends progress requests to learn when the replay is complete.
+//
+// etcd's gRPC proxy ignores progress requests, and old versions of etcd respond to them too early. With those servers,
+// the client watches all keys instead. Every revision changes some key, so the history is complete when an event for
 // the current revision arrives.
 import { RpcError } from "../../protocol/etcd/index.ts";
 import { LinkedAbort } from "../abort.ts";
@@ -24,11 +26,11 @@ const EMPTY_REVISION = 1;
 const ADVICE = "connect directly to a member of Keelson, or of etcd 3.4.25, 3.5.8 or later";
 
 export interface HistoryOptions extends KeySelection {
-  /** Ends the history early. */
+  /** Stops the iteration early. */
   readonly signal?: AbortSignal | undefined;
 }
 
-/** The revisions `from` to `to`, inclusive, of some keys. */
+/** A request to replay the changes of `keys` from revision `from` to revision `to`, inclusive. */
 interface Replay {
   readonly keys: KeyRange;
   readonly from: number;
@@ -43,7 +45,8 @@ export async function* history(
   { signal, ...selection }: HistoryOptions,
 ): AsyncGenerator<WatchedChange, void, undefined> {
   const { header } = await range(connection, toRangeRequest(key, { ...selection, countOnly: true }), { signal });
-  const [keys, to] = [keyRange(key, selection), header.revision];
+  const keys = keyRange(key, selection);
+  const to = header.revision;
   let noProgress: NoProgressError | undefined;
   for (let from = EMPTY_REVISION + 1; from <= to; ) {
     const replay = { keys, from, to, signal };
@@ -69,7 +72,10 @@ function reachedBy({ header, events }: WatchedChange): number {
   return events.at(-1)?.kv.modRevision ?? header.revision;
 }
 
-/** The changes of the keys, and progress notifications. Throws NoProgressError if the server sends none. */
+/**
+ * Yields the changes of `keys`, and progress notifications. Throws NoProgressError if progress is not reported
+ * reliably.
+ */
 async function* replayKeys(
   connection: Connection,
   { keys, from, signal }: Replay,
@@ -87,8 +93,8 @@ async function* replayKeys(
 }
 
 /**
- * The changes of all keys. Throws if the user may not read them, or a revision is missing, as behind a proxy with a
- * namespace.
+ * Yields the changes of all keys, as a fallback for servers without reliable progress notifications. Throws if the user
+ * may not read all keys, or if a revision is missing, as happens behind a proxy that is restricted to a namespace.
  */
 async function* replayAllKeys(
   connection: Connection,
@@ -100,7 +106,8 @@ async function* replayAllKeys(
   const end = new LinkedAbort([signal, connection.ended]);
   const request = { ...allKeysUnshared(), startRevision: BigInt(from), prevKv: true };
   const messages = watchMessages(connection, request, { signal: end.signal, requireLeader: false });
-  /** Undefined before the first event: a compaction may have removed the events of its own revision. */
+  // The revision of the previous event, for detecting gaps. The first event is not checked against `from`, because a
+  // compaction may have removed the events at the compaction revision itself.
   let last: number | undefined;
   try {
     for (;;) {
@@ -123,8 +130,9 @@ async function* replayAllKeys(
 }
 
 /**
- * A range that no other watcher has, with all keys but those that begin with 256 bytes of 0xff. The proxy merges
- * watchers of equal ranges, even one that is still catching up: that one then misses events.
+ * Returns a range that covers practically all keys, except those that start with 256 bytes of 0xff, and has a random
+ * end. The range must be unique because etcd's gRPC proxy merges watchers with equal ranges, and a watcher that is
+ * merged while it is still catching up misses events.
  */
 function allKeysUnshared(): KeyRange {
   const suffix = crypto.getRandomValues(new Uint8Array(8));

@@ -1,37 +1,45 @@
 // Progress requests for quiet watches.
 //
-// A watch on a quiet key last saw revision 10, and the history is compacted up to 500. If its member fails now, the
-// watch resumes at 11 and gets CompactedError, although it missed nothing. Members report progress only every ten
-// minutes, so the client asks more often.
+// Suppose a watch on an idle key last saw revision 10, and the history is compacted up to 500. If its member fails now,
+// the watch resumes at 11 and gets CompactedError, although it missed nothing. Progress notifications advance the
+// resume revision, but members send them only every ten minutes, so the client requests them more often.
 import { RpcError } from "../../protocol/etcd/index.ts";
 import type { Connection } from "../connection/connection.ts";
 import type { MemberLink } from "../connection/dial.ts";
 
 /**
- * Whether a progress response never overtakes the events that it covers. etcd fixed that in 3.4.25 and 3.5.8
- * (etcd#15220); with older versions, a watch that trusted it lost events.
+ * Whether this etcd version sends a progress notification only after all events that it covers. etcd fixed that in
+ * 3.4.25 and 3.5.8 (etcd#15220). With older versions, a watch that trusts the notification can lose events.
  */
 export function hasReliableProgress(version: string): boolean {
   const [major = 0, minor = 0, patch = 0] = version.split(".").map((part) => Number.parseInt(part, 10));
   if (major !== 3) return major > 3;
   if (minor < 4 || Number.isNaN(patch)) return false;
-  return minor > 5 || patch >= (minor === 4 ? 25 : 8);
+  if (minor > 5) return true;
+  const firstFixedPatch = minor === 4 ? 25 : 8;
+  return patch >= firstFixedPatch;
 }
 
-/** A watcher needs answers to progress requests, and its server gives none that can be trusted. */
+/** Thrown when a watch depends on progress notifications, but the server does not send them reliably. */
 export class NoProgressError extends RpcError {
-  /** `server`: a name for it, such as "etcd 3.4.23". */
+  /** `server` describes the server in the error message, for example "etcd 3.4.23". */
   constructor(server: string) {
     super("unimplemented", `${server} doesn't tell when a history is complete`);
   }
 }
 
-/** Throws if this version's progress is unreliable. An unknown version passes: it is requested again later. */
+/**
+ * Throws NoProgressError if this version's progress notifications are unreliable. An unknown version is accepted,
+ * because ProgressRequests looks up the version again before each request.
+ */
 export function requireReliableProgress(version: string | undefined): void {
   if (version !== undefined && !hasReliableProgress(version)) throw new NoProgressError(`etcd ${version}`);
 }
 
-/** Requests progress after a whole period without a message or a request, so in every second period at most. */
+/**
+ * Sends progress requests for one watch by calling `ask`. A request is sent after a full period of `everyMs` with
+ * neither a message nor a request, so there is at most one in every two periods.
+ */
 export class ProgressRequests {
   readonly #stop: () => void;
   #isQuiet = true;
@@ -42,9 +50,13 @@ export class ProgressRequests {
       if (version !== undefined && hasReliableProgress(version)) ask();
     };
     this.#stop = connection.intervals.add(() => {
-      if (this.#isQuiet) void askIfReliable();
-      // The request counts in place of its answer, which a busy program reads late.
-      this.#isQuiet = !this.#isQuiet;
+      if (this.#isQuiet) {
+        void askIfReliable();
+        // Count the request itself as activity, because a busy process may read the response late.
+        this.#isQuiet = false;
+      } else {
+        this.#isQuiet = true;
+      }
     }, everyMs);
   }
 

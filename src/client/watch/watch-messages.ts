@@ -35,7 +35,7 @@ export interface WatchMessagesOptions {
   readonly needsProgress?: boolean;
   /** Called when the watch has lost its connection. */
   readonly lost?: (reason: string) => void;
-  /** Called when it has resumed. */
+  /** Called when the watch has resumed after a lost connection. */
   readonly resumed?: () => void;
 }
 
@@ -53,22 +53,27 @@ const CODE_BY_NAME = new Map<string, RpcCode>([
   ["Unauthenticated", "unauthenticated"],
   ["Unavailable", "unavailable"],
 ]);
+/** The initial and maximum delay of the exponential backoff between attempts to open a stream. */
 const PAUSE_MS = { first: 50, last: 2000 };
-/** A position is up to two periods old. With a history of 10 s, that leaves 6 s for a member's restart. */
+/**
+ * The default period for progress requests. An idle watch's resume revision is up to two periods (4 s) old. If the
+ * cluster retains 10 s of history, that leaves 6 s for a member to restart before the revision is compacted.
+ */
 const PROGRESS_EVERY_MS = 2000;
 /**
- * Identifies etcd's gRPC proxy, which logs an error for each progress request and answers none. A member gives a
- * watcher the id that the client chooses; the proxy numbers the watchers of a stream from 0.
+ * The watch id that the client requests, in order to detect etcd's gRPC proxy. A member uses the requested id, whereas
+ * the proxy numbers the watchers of a stream from 0. The proxy must not be sent progress requests, because it logs an
+ * error for each and never responds.
  */
 const WATCH_ID = 1n;
 
 /**
- * @internal Yields the watcher's creation once, then its events: each revision whole and exactly once, across lost
- * connections and members.
+ * @internal Yields the `created` response once, followed by the watch's events. Each revision is delivered completely
+ * and exactly once, even across reconnections to other members.
  *
  * Throws CompactedError if the next revision was compacted, and RestoredError if the cluster was restored from a
- * backup. Throws RpcError if the members refuse the watch, or if it can't be created: no endpoint is reachable, or the
- * request timeout passes.
+ * backup. Throws RpcError if the cluster rejects the watch, or if the watch cannot be created because no endpoint is
+ * reachable or the request timeout expires.
  */
 export async function* watchMessages(
   connection: Connection,
@@ -87,7 +92,8 @@ export async function* watchMessages(
       let token: Token | undefined;
       let slot: Disposable | undefined;
       try {
-        // A new watcher that gets no slot in its time tries without one, and so learns why the others fail.
+        // If a new watch gets no limiter slot before its deadline, it tries once without a slot. It can then report the
+        // actual error that is holding up the other watches.
         const deadlineMs = position.isCreated ? Number.POSITIVE_INFINITY : createDeadlineMs;
         slot = await connection.limiters.watches.acquire({ deadlineMs, signals: [signal] });
         if (signal.aborted) break;
@@ -96,14 +102,14 @@ export async function* watchMessages(
           slot?.[Symbol.dispose]();
           const isFirst = !position.isCreated;
           const { created, header } = response;
-          if (created && !isFirst && header)
-            await history.requireSame(connection, request.key ?? new Uint8Array(1), header);
+          const hasResumed = created && !isFirst;
+          if (hasResumed && header) await history.requireSame(connection, request.key ?? new Uint8Array(1), header);
           if (header) history.note(header);
           if (isLost) resumed?.();
           isLost = false;
           const message = position.take(response);
           losses = 0;
-          if (message === undefined || (message.created && !isFirst)) continue;
+          if (message === undefined || hasResumed) continue;
           if (message.created || message.events.length > 0 || request.progressNotify === true) yield message;
         }
       } catch (error) {
@@ -126,12 +132,13 @@ export async function* watchMessages(
   } finally {
     end[Symbol.dispose]();
   }
-  // Only the program may end a watch without an error.
+  // If a failure closed the connection (see `Connection.fail`), throw. A watch ends normally only at the caller's
+  // request.
   const { ended } = connection;
   if (signal.reason === ended.reason && ended.reason instanceof RpcError) throw closedError(ended);
 }
 
-/** The messages of one stream, until it ends or breaks. */
+/** Creates the watch on a new gRPC stream, and yields its responses until the stream ends or fails. */
 async function* oneStream(
   connection: Connection,
   request: MessageInitShape<typeof WatchCreateRequestSchema>,
@@ -143,22 +150,26 @@ async function* oneStream(
   };
   const ask = (): void => send({ case: "progressRequest", value: {} });
   let progress: ProgressRequests | undefined;
-  // etcd's gRPC proxy stays silent when the member behind it refuses the watcher, or can't be reached.
+  // Creation needs a timeout, because etcd's gRPC proxy sends nothing if its member rejects the watch or is
+  // unreachable.
   const answered = expectAnswer(timeFor(connection.requestTimeoutMs, { isRepeatable: !endpoint.isOnlyOne }), () => {
     connection.moveOn(endpoint);
     stream.destroy(new RpcError("deadline-exceeded", `${endpoint.endpoint.text} didn't create the watcher in time`));
   });
   const cancel = (): void => {
     answered();
-    progress?.close(); // the consumer may never ask for another message
+    // Stop the timer now: if the consumer never resumes this generator, its `finally` block does not run.
+    progress?.close();
     stream.abandon();
   };
-  stream.on("error", () => {}); // the iteration reports errors, unless it has ended
+  // Prevent an unhandled "error" event. The loop below throws the same error while it is running.
+  stream.on("error", () => {});
   const stopListening = onAbort(signal, cancel);
-  if (signal.aborted) cancel(); // while the stream was being opened
+  // The signal may have been aborted while the stream was being opened.
+  if (signal.aborted) cancel();
   try {
     send({ case: "createRequest", value: { ...request, watchId: WATCH_ID } });
-    // Backpressure: messages that a slow program hasn't taken wait at the server.
+    // The iterator applies backpressure: if the consumer is slow, messages wait on the server.
     for await (const response of stream.iterator({ destroyOnReturn: false }) as AsyncIterable<WatchResponse>) {
       if (response.created && !response.canceled) {
         answered();
@@ -186,7 +197,7 @@ async function* oneStream(
 /** The position of a watch in the revision history. */
 class WatchPosition {
   isCreated = false;
-  /** The first revision that hasn't been delivered. 0n: the one after the watcher's creation. */
+  /** The first revision that has not been delivered. 0n means "from now on", until the watch has been created. */
   #next: bigint;
   /** The events of a message that comes in fragments. */
   #fragments: Event[] = [];
@@ -195,12 +206,12 @@ class WatchPosition {
     this.#next = startRevision;
   }
 
-  /** The request that resumes where the last stream ended. Discards the fragments of an incomplete message. */
+  /** Returns the request that resumes where the last stream ended. Discards the fragments of an incomplete message. */
   continued(
     request: MessageInitShape<typeof WatchCreateRequestSchema>,
   ): MessageInitShape<typeof WatchCreateRequestSchema> {
     this.#fragments = [];
-    // A quiet watch needs progress too, or a compaction could pass its position.
+    // Always enable progress notifications. Otherwise a compaction could overtake the position of an idle watch.
     return { ...request, startRevision: this.#next, progressNotify: true };
   }
 
@@ -214,7 +225,8 @@ class WatchPosition {
       return response;
     }
     if (response.fragment) {
-      for (const event of response.events) this.#fragments.push(event); // too many for the arguments of one call
+      // `push(...events)` could exceed JavaScript's limit on function arguments.
+      for (const event of response.events) this.#fragments.push(event);
       return undefined;
     }
     const events = [...this.#fragments, ...response.events].filter(
@@ -229,10 +241,11 @@ class WatchPosition {
   }
 }
 
+/** Returns the error for a watch that the server has cancelled. */
 function cancellation(response: WatchResponse): RpcError {
   if (response.compactRevision > 0n) return new CompactedError(Number(response.compactRevision));
   const reason = response.cancelReason === "" ? "etcdserver: watch canceled" : response.cancelReason;
-  // A member names the code. etcd's gRPC proxy gives only the text of the errors that it knows.
+  // A member includes the status code in the reason. For known errors, etcd's gRPC proxy sends only the message.
   const [, name = "", text = reason] = /^rpc error: code = (\w+) desc = (.*)$/.exec(reason) ?? [];
   return new RpcError(CODE_BY_NAME.get(name) ?? etcdCodeOf(text) ?? "invalid-argument", text);
 }

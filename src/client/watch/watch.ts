@@ -23,22 +23,24 @@ import {
 import { type WatchMessagesOptions, watchMessages } from "./watch-messages.ts";
 
 export interface WatchOptions extends KeySelection {
-  /** The first revision to deliver; it may be in the future. Default: the one after the watch is created. */
+  /**
+   * The first revision to deliver, which may be in the future. Default: the next revision after the watch is created.
+   */
   readonly startRevision?: number | undefined;
   /** Include the key's previous state in each event. */
   readonly prevKv?: boolean | undefined;
   /** Omit one kind of event. */
   readonly without?: "puts" | "deletes" | undefined;
-  /** Also deliver progress notifications while nothing happens: changes without events. */
+  /** Also deliver progress notifications while the keys are idle. They are changes whose `events` array is empty. */
   readonly progressNotify?: boolean | undefined;
-  /** Switch to another member if this one has no leader. Default: true. */
+  /** Switch to another member if the connected member has no leader. Default: true. */
   readonly requireLeader?: boolean | undefined;
   /** Ends the watch, as `close()` does. */
   readonly signal?: AbortSignal | undefined;
 }
 
 interface InternalOptions extends Pick<WatchMessagesOptions, "progressEveryMs"> {
-  /** Called when the watch loses its member, before it resumes. */
+  /** Called when the watch loses its connection, before it resumes. */
   readonly onInterrupted?: () => void;
 }
 
@@ -57,16 +59,16 @@ export type WatchEvent =
   /** In a deletion, only the key and `modRevision` of `kv` are meaningful. */
   | { readonly type: "delete"; readonly kv: KeyValue; readonly prevKv: KeyValue | undefined };
 
-/** Events in order of revision; those of one revision are together. */
+/** A batch of events in revision order. The events of one revision are never split across batches. */
 export interface WatchedChange {
   readonly header: Header;
   readonly events: readonly WatchEvent[];
 }
 
 /**
- * A running watch. Iterate over its changes, once. It survives lost connections and members, and delivers each event
- * exactly once. A slow consumer delays no other watcher. The iteration throws CompactedError if the next revision was
- * compacted, and ends without an error after `close()`.
+ * A running watch, which you consume with a single `for await` loop. It reconnects automatically, to another member if
+ * necessary, and delivers each event exactly once. A slow consumer does not delay other watchers. The loop throws
+ * CompactedError if the next revision was compacted, and ends normally after `close()`.
  */
 export class Watcher implements AsyncIterable<WatchedChange>, AsyncDisposable {
   readonly #messages: AsyncGenerator<WatchResponse, void, undefined>;
@@ -101,14 +103,14 @@ export class Watcher implements AsyncIterable<WatchedChange>, AsyncDisposable {
     this.#created.catch(() => this.close()); // ready() and the iteration report the error
   }
 
-  /** Whether the watch has lost its member, and hasn't resumed yet. It notices that only while it is iterated. */
+  /** Whether the watch has lost its connection and has not resumed yet. It is updated only while you iterate. */
   get isInterrupted(): boolean {
     return this.#isInterrupted;
   }
 
   /**
    * Resolves when a member has created the watcher: all later changes will be delivered.
-   * @throws RpcError "cancelled" if the watch is closed first, or the error that has ended it.
+   * @throws RpcError with code "cancelled" if the watcher is closed first, or the error that prevented its creation.
    */
   async ready(): Promise<void> {
     const { done } = await this.#created;
@@ -116,9 +118,10 @@ export class Watcher implements AsyncIterable<WatchedChange>, AsyncDisposable {
   }
 
   /**
-   * Yields the changes in order. Iterate it once; leaving the loop closes the watcher.
-   * @throws CompactedError if the next revision was compacted; RestoredError after a restore.
-   * @throws RpcError after a refusal, such as "permission-denied".
+   * Yields the changes in order. Use only one loop per watcher. Leaving the loop closes the watcher.
+   * @throws CompactedError if the next revision was compacted, or RestoredError if the cluster was restored from a
+   * backup.
+   * @throws RpcError if the cluster rejects the watch, for example with "permission-denied".
    */
   async *[Symbol.asyncIterator](): AsyncGenerator<WatchedChange, void, undefined> {
     if (this.#isIterated && !this.#end.signal.aborted) {
@@ -138,12 +141,12 @@ export class Watcher implements AsyncIterable<WatchedChange>, AsyncDisposable {
     }
   }
 
-  /** Ends the iteration. Never throws. */
+  /** Cancels the watch, and ends the iteration. Never throws. */
   close(): void {
     this.#end.abort(UNNEEDED);
   }
 
-  /** Closes it. Never rejects. */
+  /** Closes the watcher at the end of an `await using` block. Never rejects. */
   async [Symbol.asyncDispose](): Promise<void> {
     this.close();
   }

@@ -3,24 +3,25 @@
 // Problem: a watch has seen revision 25, and the backup ends at 5. The restored cluster's revisions 6 to 25 are
 // different changes, which a watch that resumes at 26 never receives.
 //
-// Idea: a restored cluster has a new id. With etcd it may keep its id; then its revision is below the one that the
-// watch has seen. So is a lagging member's, so a linearizable read decides.
+// Idea: a restored cluster normally has a new cluster id. A restored etcd cluster may keep its id, but then its
+// revision is lower than the revision that the watch has seen. A lagging member also reports a lower revision, so a
+// linearizable read distinguishes the two cases.
 import { KV, type ResponseHeader } from "../../protocol/etcd/proto/index.ts";
 import type { Connection } from "../connection/connection.ts";
 import { RestoredError } from "../errors.ts";
 
 /**
- * The cluster id in a header that etcd's gRPC proxy makes up when it adds a watcher to a shared watch. That header's
- * revision is the one that the watcher asked for, which may not exist yet.
+ * The cluster id in the synthetic header that etcd's gRPC proxy sends when it adds a watcher to a shared watch. Such
+ * headers are ignored, because they carry the watcher's requested revision, which may not exist yet.
  */
 const NO_CLUSTER = 0n;
 
 export class WatchedHistory {
   #clusterId: bigint | undefined;
-  /** The newest revision that a member has named. */
+  /** The highest revision in any response header so far. */
   #seen = 0n;
 
-  /** Notes the header of a message of the watch. */
+  /** Records the cluster id and revision of a watch response. */
   note({ clusterId, revision }: ResponseHeader): void {
     if (clusterId === NO_CLUSTER) return;
     this.#clusterId ??= clusterId;
@@ -28,8 +29,8 @@ export class WatchedHistory {
   }
 
   /**
-   * Checks the header with which a watch of `key` has resumed. Throws RestoredError if the history isn't the one seen
-   * so far.
+   * Checks the first response header after a watch of `key` has resumed. Throws RestoredError if the cluster has been
+   * restored since the earlier responses.
    */
   async requireSame(connection: Connection, key: Uint8Array, { clusterId, revision }: ResponseHeader): Promise<void> {
     if (clusterId === NO_CLUSTER) return;

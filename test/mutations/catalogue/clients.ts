@@ -40,7 +40,7 @@ export const clientAndApiBugs: readonly PlantedBug[] = [
       find: 'if (this.#debt === "nothing") return AT_REST;',
       replace: "return AT_REST;",
     },
-    { file: REQUEST, find: "return channel.unanswered.add(times) ||", replace: "return false &&" },
+    { file: REQUEST, find: "if (channel.unanswered.add(times)) return true;", replace: "return false;" },
   ),
   bug(
     {
@@ -71,7 +71,7 @@ export const clientAndApiBugs: readonly PlantedBug[] = [
       kind: "S",
       does: "The client sends a write again although it may have been applied.",
     },
-    { file: REQUEST, find: '(meaning === "unknown" && kind === "write") || ', replace: "" },
+    { file: REQUEST, find: "isUnsafeToRetry || ", replace: "" },
   ),
   bug(
     {
