@@ -100,10 +100,10 @@ export function checkOptions<T extends object>(method: string, options: T, rules
  * `keys.map(client.getKey, client)` and `client.get(key, isDeep && { prefix: true })`.
  */
 export function checkLeniently<T extends object>(method: string, options: T, rules: NoInfer<OptionRules<T>>): void {
-  const isStray = isObject(options)
+  const isIgnorable = isObject(options)
     ? Array.isArray(options) || options instanceof AbortSignal
     : options !== null && typeof options !== "function";
-  if (!isStray) checkOptions<T>(method, options, rules);
+  if (!isIgnorable) checkOptions<T>(method, options, rules);
   else if (options) {
     warnOnce(
       `${method}: the argument in the place of the options is ignored`,

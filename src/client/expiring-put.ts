@@ -139,7 +139,7 @@ async function grantAndWrite<Result extends PutResult | TxnResult>(
   const revokeAll = () => Promise.allSettled(leases.map(({ id }) => revokeLease(connection, id, {})));
   try {
     const grants = leases.map(({ id, ttlSeconds }) => requestLease(connection, { id, ttlSeconds, signal }));
-    await Promise.all(grants).catch(notWritten);
+    await Promise.all(grants).catch(throwAsNotWritten);
     const result = await send();
     if (!hasWritten(result)) void revokeAll();
     return result;
@@ -156,7 +156,7 @@ function hasWritten(result: PutResult | TxnResult): boolean {
 }
 
 /** Rethrows a lease grant's error as a definite failure. Even if the lease was granted, the write was never sent. */
-function notWritten(error: unknown): never {
+function throwAsNotWritten(error: unknown): never {
   if (!(error instanceof IndeterminateError)) throw error;
   throw Object.assign(new RpcError(error.code, error.message), { call: error.call });
 }

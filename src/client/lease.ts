@@ -15,7 +15,7 @@ import { closedError, IndeterminateError, rpcErrorOf } from "./errors.ts";
 import { StreamError } from "./grpc/call-stream.ts";
 import { LeaseExpiry } from "./lease-expiry.ts";
 import { performance } from "./real-time.ts";
-import { expectAnswer, within } from "./within.ts";
+import { startResponseTimer, within } from "./within.ts";
 
 export interface LeaseTime {
   /** The remaining time to live in seconds, or -1 if the lease does not exist. */
@@ -39,7 +39,7 @@ const RENEWAL_SHARE = 1 / 3;
 const RENEWAL_TIMEOUT_MS_MIN = 500;
 const RETRY_PAUSE_MS = 100;
 /** Renewal errors that don't cause a switch to another member, because every member would return the same error. */
-const REFUSALS: readonly RpcCode[] = ["not-found", "permission-denied", "unauthenticated"];
+const CLUSTER_WIDE_CODES: readonly RpcCode[] = ["not-found", "permission-denied", "unauthenticated"];
 
 /** Whether a request was rejected because its lease does not exist. */
 export function isLeaseMissing(error: unknown): boolean {
@@ -64,11 +64,11 @@ export async function renewLease(
 ): Promise<LeaseKeepAliveResponse> {
   const { promise, resolve, reject } = Promise.withResolvers<LeaseKeepAliveResponse>();
   requestRenewal(connection, id, { timeoutMs, bypass: false }).then(resolve, reject);
-  const answered = expectAnswer(connection.lateAfterMs, () => {
+  const cancelTimer = startResponseTimer(connection.lateAfterMs, () => {
     // Errors of the hedged request are ignored. Only the original request can reject the promise.
     requestRenewal(connection, id, { timeoutMs, bypass: true }).then(resolve, () => undefined);
   });
-  return await promise.finally(answered);
+  return await promise.finally(cancelTimer);
 }
 
 async function requestRenewal(
@@ -81,7 +81,7 @@ async function requestRenewal(
     owesAnswer: true,
     bypass,
   });
-  const answered = expectAnswer(timeoutMs, () => stream.cancel());
+  const cancelTimer = startResponseTimer(timeoutMs, () => stream.cancel());
   try {
     stream.write(create(LeaseKeepAliveRequestSchema, { ID: id }));
     const response = await new Promise<LeaseKeepAliveResponse>((resolve, reject) => {
@@ -92,10 +92,10 @@ async function requestRenewal(
     if (response.TTL <= 0n) throw new RpcError("not-found", etcdTextOf("lease-not-found"));
     return response;
   } catch (error) {
-    if (!(error instanceof RpcError) || !REFUSALS.includes(error.code)) connection.moveOn(endpoint);
+    if (!(error instanceof RpcError) || !CLUSTER_WIDE_CODES.includes(error.code)) connection.moveOn(endpoint);
     throw error;
   } finally {
-    answered();
+    cancelTimer();
     stream.destroy();
   }
 }
@@ -109,7 +109,7 @@ export async function* renewals(
   connection: Connection,
   lease: RenewedLease & { readonly signal: AbortSignal },
 ): AsyncGenerator<LeaseKeepAliveResponse, void, undefined> {
-  for await (const { response } of keptAlive(connection, lease)) yield response;
+  for await (const { response } of keepAliveLoop(connection, lease)) yield response;
 }
 
 interface Renewal {
@@ -118,7 +118,7 @@ interface Renewal {
   readonly askedMs: number;
 }
 
-async function* keptAlive(
+async function* keepAliveLoop(
   connection: Connection,
   { id, ttlSeconds, askedMs, signal }: RenewedLease & { readonly signal: AbortSignal },
 ): AsyncGenerator<Renewal, void, undefined> {
@@ -346,7 +346,7 @@ export class KeptLease implements AsyncDisposable {
   }
 
   async #keepAlive(lease: RenewedLease): Promise<void> {
-    for await (const { askedMs, response } of keptAlive(this.#connection, { ...lease, signal: this.#end.signal })) {
+    for await (const { askedMs, response } of keepAliveLoop(this.#connection, { ...lease, signal: this.#end.signal })) {
       // Ignore the renewal if the lease was revoked or closed, or was already reported as lost (for example after an
       // event-loop stall). A reported loss is final.
       if (this.lost.aborted || this.#end.signal.aborted) return;

@@ -19,31 +19,31 @@ export function within<T>(
       for (const stopListening of listeners) stopListening?.();
       settle();
     };
-    const over = (): void => end(() => resolve(undefined));
+    const giveUp = (): void => end(() => resolve(undefined));
     const leftMs = Math.ceil(timeMs - performance.now()) + 1; // timers may fire 1 ms early
-    const timer = leftMs > TIMER_MS_MAX ? undefined : setTimeout(over, Math.max(0, leftMs));
-    const listeners = signals.map((signal) => signal && onAbort(signal, over));
+    const timer = leftMs > TIMER_MS_MAX ? undefined : setTimeout(giveUp, Math.max(0, leftMs));
+    const listeners = signals.map((signal) => signal && onAbort(signal, giveUp));
     promise?.then(
       (value) => end(() => resolve(value)),
       (error: unknown) => end(() => reject(error)),
     );
-    if (signals.some((signal) => signal?.aborted === true)) over();
+    if (signals.some((signal) => signal?.aborted === true)) giveUp();
   });
 }
 
 /**
- * Starts a timeout for a response, and returns a function that cancels it. Calls `late` if the timeout expires first.
+ * Starts a timeout for a response, and returns a function that cancels it. Calls `onTimeout` if the timeout expires first.
  * After an event-loop stall, the response may already be in the socket, so `setImmediate` lets Node poll for I/O before
  * the timeout is reported.
  */
-export function expectAnswer(timeoutMs: number, late: () => void): () => void {
-  let isAnswered = false;
+export function startResponseTimer(timeoutMs: number, onTimeout: () => void): () => void {
+  let isCancelled = false;
   const expire = (): void => {
-    if (!isAnswered) late();
+    if (!isCancelled) onTimeout();
   };
   const timer = setTimeout(() => setImmediate(expire), Math.min(timeoutMs, TIMER_MS_MAX));
   return () => {
-    isAnswered = true;
+    isCancelled = true;
     clearTimeout(timer);
   };
 }
@@ -62,7 +62,7 @@ export class DelayedAbort implements Disposable {
     const controller = new AbortController();
     this.signal = controller.signal;
     const start = (): void => {
-      this.#cancel = expectAnswer(delayMs, () => controller.abort(source.reason));
+      this.#cancel = startResponseTimer(delayMs, () => controller.abort(source.reason));
     };
     if (source.aborted) start();
     else this.#cancel = onAbort(source, start);

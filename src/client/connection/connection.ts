@@ -100,7 +100,7 @@ const KEEP_ALIVE_TIMEOUT_MS = 500;
  * The version assumed for a member that denies the Status RPC. etcd 3.5.28 restricted that RPC to root, and 3.5.32
  * opened it to all users again.
  */
-const DENYING_VERSION = "3.5.28";
+const STATUS_DENIED_VERSION = "3.5.28";
 
 /** A connection to a cluster, with authentication, retries and failover. Available as `client.connection`. */
 export class Connection {
@@ -254,7 +254,7 @@ export class Connection {
       if (!this.#signIn) return await call(options.metadata);
       return await this.#signIn.withToken(options, call);
     } catch (error) {
-      throw error instanceof RpcError ? namedAfter(error, nameOf(path, options.key)) : error;
+      throw error instanceof RpcError ? labelWithCall(error, describeCall(path, options.key)) : error;
     }
   }
 
@@ -297,7 +297,7 @@ export class Connection {
     const known = this.#versions.get(link.channel);
     if (known !== undefined) return known;
     // A failure, such as a response that cannot be decoded, leaves the version unknown.
-    const version = this.#askVersion(link).catch(() => undefined);
+    const version = this.#fetchVersion(link).catch(() => undefined);
     this.#versions.set(link.channel, version);
     void version.then((text) => {
       // Don't cache a failure: the next request may succeed, for example with a new token.
@@ -306,7 +306,7 @@ export class Connection {
     return version;
   }
 
-  async #askVersion(link: StreamLink): Promise<string | undefined> {
+  async #fetchVersion(link: StreamLink): Promise<string | undefined> {
     const { status } = Maintenance.method;
     const token = this.token();
     const metadata = await this.#signIn?.metadata({});
@@ -328,7 +328,7 @@ export class Connection {
     const refusal = rpcErrorOf(outcome);
     // This discards the token if the member rejected it.
     this.refusesToken(refusal, token);
-    return refusal.code === "permission-denied" ? DENYING_VERSION : undefined;
+    return refusal.code === "permission-denied" ? STATUS_DENIED_VERSION : undefined;
   }
 
   /** @internal Switches away from a member that failed, unless that has happened already. */
@@ -419,14 +419,14 @@ function pathOf(method: { readonly name: string; readonly parent: { readonly typ
  * Records in `error.call` which call failed. Calls that wait for the same authentication or connection attempt share
  * one error object, so an error that is already labelled is copied.
  */
-function namedAfter(error: RpcError, call: string): RpcError {
+function labelWithCall(error: RpcError, call: string): RpcError {
   if (error.call === undefined) return Object.assign(error, { call });
   const copy = Object.assign(new RpcError(error.code, error.message), error, { call });
   return Object.setPrototypeOf(copy, Object.getPrototypeOf(error));
 }
 
 /** Describes a call by its method and key, for example `Put "greeting"`. */
-function nameOf(path: string, key: Uint8Array | undefined): string {
+function describeCall(path: string, key: Uint8Array | undefined): string {
   const method = path.slice(path.lastIndexOf("/") + 1);
   return key === undefined ? method : `${method} ${JSON.stringify(Buffer.from(key).toString())}`;
 }

@@ -19,41 +19,41 @@ export function firstOf<T extends Destroyable>(
   { delayMs, signal }: { readonly delayMs: number; readonly signal: AbortSignal },
 ): Promise<T> {
   const { promise, resolve, reject } = Promise.withResolvers<T>();
-  const over = new LinkedAbort([signal]);
+  const race = new LinkedAbort([signal]);
   const errors: unknown[] = [];
-  let begun = 0;
+  let started = 0;
   let failed = 0;
   let timer: NodeJS.Timeout | undefined;
 
-  const next = (): void => {
+  const startNext = (): void => {
     clearTimeout(timer);
-    const at = begun;
-    const attempt = tries[at];
-    if (attempt === undefined || over.signal.aborted) return;
-    begun++;
-    timer = setTimeout(next, delayMs);
-    attempt(over.signal).then(won, (error: unknown) => {
-      errors[at] = error;
+    const index = started;
+    const attempt = tries[index];
+    if (attempt === undefined || race.signal.aborted) return;
+    started++;
+    timer = setTimeout(startNext, delayMs);
+    attempt(race.signal).then(onSuccess, (error: unknown) => {
+      errors[index] = error;
       failed++;
       if (failed === tries.length) end(() => reject(new AggregateError(errors)));
-      else next();
+      else startNext();
     });
   };
-  const won = (result: T): void => {
-    if (over.signal.aborted) result.destroy();
+  const onSuccess = (result: T): void => {
+    if (race.signal.aborted) result.destroy();
     else end(() => resolve(result));
   };
   const end = (settle: () => void): void => {
     clearTimeout(timer);
     signal.removeEventListener("abort", aborted);
     settle();
-    over.abort(UNNEEDED);
+    race.abort(UNNEEDED);
   };
   const aborted = (): void => end(() => reject(new AggregateError(errors)));
   if (signal.aborted || tries.length === 0) aborted();
   else {
     signal.addEventListener("abort", aborted, { once: true });
-    next();
+    startNext();
   }
   return promise;
 }

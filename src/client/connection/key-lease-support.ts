@@ -2,13 +2,13 @@
 // part of a put, and generates the ids for those leases.
 import { FeatureSupport } from "./feature-support.ts";
 
-const IDS_PER_DRAW = 64;
+const IDS_PER_BATCH = 64;
 const RANDOM_BITS = 40;
 
 export class KeyLeaseSupport extends FeatureSupport {
   #ids: bigint[] = [];
   /** A counter that supplies the high bits of the ids. It starts at a random value, and increases with each batch. */
-  #series: bigint | undefined;
+  #batchNumber: bigint | undefined;
 
   /**
    * Returns a new positive 63-bit lease id. The high bits are sequential, so that members store successive leases in
@@ -16,9 +16,9 @@ export class KeyLeaseSupport extends FeatureSupport {
    */
   newLeaseId(): bigint {
     if (this.#ids.length === 0) {
-      const [first = 0n, ...others] = crypto.getRandomValues(new BigUint64Array(IDS_PER_DRAW + 1));
-      this.#series = (this.#series ?? first) + 1n;
-      const high = BigInt.asUintN(63, this.#series << BigInt(RANDOM_BITS));
+      const [first = 0n, ...others] = crypto.getRandomValues(new BigUint64Array(IDS_PER_BATCH + 1));
+      this.#batchNumber = (this.#batchNumber ?? first) + 1n;
+      const high = BigInt.asUintN(63, this.#batchNumber << BigInt(RANDOM_BITS));
       // Setting the lowest bit avoids the id 0, which means "no lease".
       this.#ids = others.map((random) => high | BigInt.asUintN(RANDOM_BITS, random) | 1n);
     }

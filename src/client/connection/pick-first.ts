@@ -10,7 +10,7 @@ import { UnreachableError } from "../errors.ts";
 import type { Channel } from "../grpc/channel.ts";
 import type { LivenessOptions } from "../grpc/liveness.ts";
 import { performance } from "../real-time.ts";
-import { expectAnswer, within } from "../within.ts";
+import { startResponseTimer, within } from "../within.ts";
 import { CallQueue, type QueuedCall } from "./call-queue.ts";
 import { dial, isSameTarget, type MemberLink } from "./dial.ts";
 import type { Network } from "./network.ts";
@@ -45,17 +45,17 @@ export class PickFirst {
   /** The dial order for the next search. The current endpoint is first, and endpoints that failed are last. */
   #endpoints: readonly Endpoint[];
   /** The addresses that failed, oldest failure first. This orders the addresses within an endpoint that has several. */
-  #leftAddresses: readonly string[] = [];
+  #demotedAddresses: readonly string[] = [];
   /** The connections to the current member. Another is opened only when all have reached the server's stream limit. */
   #links: readonly MemberLink[] = [];
   /** Connections that get no new calls, but may have calls in flight. */
-  #left: readonly Channel[] = [];
+  #draining: readonly Channel[] = [];
   readonly #queue = new CallQueue();
   #isSearching = false;
   /** When the latest connection was established. */
   #connectedMs = Number.NEGATIVE_INFINITY;
   /** When `leave` last switched away from a member. */
-  #leftMs = Number.NEGATIVE_INFINITY;
+  #switchedMs = Number.NEGATIVE_INFINITY;
 
   constructor(options: PickFirstOptions) {
     this.#options = options;
@@ -88,13 +88,13 @@ export class PickFirst {
     const link = this.#links.find((one) => one.channel === channel);
     const nowMs = performance.now();
     if (link === undefined) return;
-    if (link.isOnlyOne && nowMs < this.#leftMs + REDIAL_PAUSE_MS) return;
-    this.#leftMs = nowMs;
-    this.#dropAllLike(link);
+    if (link.isOnlyOne && nowMs < this.#switchedMs + REDIAL_PAUSE_MS) return;
+    this.#switchedMs = nowMs;
+    this.#dropAllToSameTarget(link);
   }
 
   /** Returns the error for a call whose dial timeout expires while the search for a member is still running. */
-  notInTime(): UnreachableError {
+  dialTimeoutError(): UnreachableError {
     return new UnreachableError(this.#endpoints.map(({ text }) => unreached(text)));
   }
 
@@ -110,9 +110,9 @@ export class PickFirst {
       );
       unsent = unsent.slice(sent);
     }
-    for (const channel of this.#left) channel.finish([]);
+    for (const channel of this.#draining) channel.finish([]);
     this.#links = [];
-    this.#left = [];
+    this.#draining = [];
     this.#end.abort();
   }
 
@@ -150,12 +150,12 @@ export class PickFirst {
     const endpoints = this.#endpoints;
     this.#options.network.refresh();
     const end = new LinkedAbort([this.#end.signal]);
-    const dialed = expectAnswer(this.#options.dialTimeoutMs, () => end.abort());
+    const cancelTimer = startResponseTimer(this.#options.dialTimeoutMs, () => end.abort());
     try {
       const link = await dial(endpoints, {
         ...this.#options,
         staggerMs: STAGGER_MS,
-        lastAddresses: this.#leftAddresses,
+        lastAddresses: this.#demotedAddresses,
         signal: end.signal,
         failed: (channel) => this.#failed(channel),
       });
@@ -167,7 +167,7 @@ export class PickFirst {
       const errors: readonly unknown[] = error instanceof AggregateError ? error.errors : [];
       return new UnreachableError(endpoints.map(({ text }, at) => unreached(text, errors[at])));
     } finally {
-      dialed();
+      cancelTimer();
       end[Symbol.dispose]();
     }
   }
@@ -187,18 +187,18 @@ export class PickFirst {
    */
   #failed(channel: Channel): void {
     const link = this.#links.find((one) => one.channel === channel);
-    if (link !== undefined && channel.isSilent) this.#dropAllLike(link);
+    if (link !== undefined && channel.isSilent) this.#dropAllToSameTarget(link);
     else this.#drop((one) => one === link);
   }
 
-  #dropAllLike(link: MemberLink): void {
+  #dropAllToSameTarget(link: MemberLink): void {
     this.#drop((other) => isSameTarget(other, link));
   }
 
   /** Moves the link's endpoint and address to the end of the dial order. */
   #demote({ endpoint, address }: MemberLink): void {
     this.#endpoints = [...this.#endpoints.filter((one) => one !== endpoint), endpoint];
-    this.#leftAddresses = [...this.#leftAddresses.filter((one) => one !== address), address];
+    this.#demotedAddresses = [...this.#demotedAddresses.filter((one) => one !== address), address];
   }
 
   #drop(isDropped: (link: MemberLink) => boolean): void {
@@ -207,7 +207,7 @@ export class PickFirst {
       this.#demote(link);
       link.channel.retire();
     }
-    this.#left = [...this.#left, ...dropped.map(({ channel }) => channel)].filter(({ isOver }) => !isOver);
+    this.#draining = [...this.#draining, ...dropped.map(({ channel }) => channel)].filter(({ isOver }) => !isOver);
     this.#links = this.#links.filter((link) => !dropped.includes(link));
   }
 }

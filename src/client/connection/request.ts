@@ -26,7 +26,7 @@ import type { CallFailure } from "../grpc/outcome.ts";
 import { UNANSWERED_MS_MAX } from "../grpc/unanswered-calls.ts";
 import type { CallOutcome } from "../grpc/unary-call.ts";
 import { performance } from "../real-time.ts";
-import { expectAnswer, TIMER_MS_MAX, within } from "../within.ts";
+import { startResponseTimer, TIMER_MS_MAX, within } from "../within.ts";
 import type { MemberLink } from "./dial.ts";
 import type { PickFirst } from "./pick-first.ts";
 import { headersOf } from "./request-headers.ts";
@@ -94,9 +94,9 @@ export async function sendWithRetries(
     const outcome = await attempt(link, request);
     if (types.isUint8Array(outcome)) return outcome;
     const nowMs = performance.now();
-    if (showsBadMember(link, outcome, { sentMs, endedMs: nowMs })) members.leave(link);
+    if (shouldSwitchMember(link, outcome, { sentMs, endedMs: nowMs })) members.leave(link);
     const meaning = isBusySignIn(request, outcome) ? "not-now" : meaningOf(outcome, link);
-    if (meaning === "refused") throw refusalAfter(indeterminate, rpcErrorOf(outcome));
+    if (meaning === "refused") throw rejectionError(indeterminate, rpcErrorOf(outcome));
 
     const error = cancellation(request) ?? rpcErrorOf(outcome);
     if (meaning === "unknown") request.onUnknown?.();
@@ -130,13 +130,13 @@ export async function openStream<T>(members: PickFirst, request: Request, open: 
  * Returns the error to throw when a member has rejected a call. If an `earlier` attempt may have been applied, the
  * result is an IndeterminateError with the code and message of the rejection.
  */
-function refusalAfter(earlier: IndeterminateError | undefined, refusal: RpcError): RpcError {
+function rejectionError(earlier: IndeterminateError | undefined, refusal: RpcError): RpcError {
   if (earlier === undefined) return refusal;
   return Object.assign(new IndeterminateError(refusal.code, refusal.message), { cause: earlier });
 }
 
 /** Returns whether a failed attempt is a reason to switch members. Also records attempts that got no response. */
-function showsBadMember(
+function shouldSwitchMember(
   { channel }: MemberLink,
   failure: CallFailure,
   times: { readonly sentMs: number; readonly endedMs: number },
@@ -207,7 +207,7 @@ async function waitForLink(
     if (nowMs >= timeMs) {
       const isBacklogged = link === undefined ? members.isConnected : linkFor(members, request) !== undefined;
       if (isBacklogged) throw indeterminate ?? refusal ?? new RpcError("unavailable", QUEUE_TIMEOUT);
-      throw indeterminate ?? refusal ?? unreachable ?? members.notInTime();
+      throw indeterminate ?? refusal ?? unreachable ?? members.dialTimeoutError();
     }
     if (failure !== undefined) {
       // End the backoff at `timeMs`. Sleeping past it would be mistaken for an event-loop stall above.
@@ -239,9 +239,9 @@ function attempt({ channel, endpoint, isOnlyOne }: MemberLink, request: Request)
     };
     const stopListening = signal && onAbort(signal, () => stop(CANCELLED));
     const wait = ({ isRepeatable }: { readonly isRepeatable: boolean }): (() => void) | undefined => {
-      const waitMs = timeFor(deadlineMs - performance.now(), { isRepeatable });
+      const waitMs = attemptTimeoutMs(deadlineMs - performance.now(), { isRepeatable });
       if (waitMs > TIMER_MS_MAX) return undefined;
-      return expectAnswer(waitMs, () => {
+      return startResponseTimer(waitMs, () => {
         // If the response has started to arrive, give it all the remaining time. A large response on a slow network
         // would take just as long from another member.
         if (isRepeatable && stream.hasResponse) stopWaiting = wait({ isRepeatable: false });
@@ -253,7 +253,7 @@ function attempt({ channel, endpoint, isOnlyOne }: MemberLink, request: Request)
 }
 
 /** Returns the timeout of one attempt in milliseconds. A retryable request leaves time to try another member. */
-export function timeFor(leftMs: number, { isRepeatable }: { readonly isRepeatable: boolean }): number {
+export function attemptTimeoutMs(leftMs: number, { isRepeatable }: { readonly isRepeatable: boolean }): number {
   const limitMs = isRepeatable ? Math.max(ATTEMPT_MS_MIN, leftMs / 2) : leftMs;
   return Math.max(0, Math.ceil(Math.min(leftMs, limitMs)));
 }

@@ -26,7 +26,7 @@ interface CallContext {
 }
 
 /** The errors with which members reject a missing or invalid token. */
-const TOKEN_REFUSALS: readonly ErrorName[] = ["invalid-token", "old-auth-revision", "empty-user"];
+const TOKEN_ERRORS: readonly ErrorName[] = ["invalid-token", "old-auth-revision", "empty-user"];
 
 export class SignIn {
   readonly #authenticate: () => Promise<string>;
@@ -73,7 +73,7 @@ export class SignIn {
     // If authentication has been enabled since, a call without a token runs as the user in the client certificate. It
     // then fails with "permission-denied" rather than with a token error.
     const wasAbsent = token !== undefined && token === this.#absentToken;
-    const needsNewToken = TOKEN_REFUSALS.includes(name) || (wasAbsent && name === "permission-denied");
+    const needsNewToken = TOKEN_ERRORS.includes(name) || (wasAbsent && name === "permission-denied");
     if (!needsNewToken) return false;
     if (this.#token === token) this.#token = undefined;
     return true;

@@ -46,7 +46,7 @@ export class CallStream<Request, Response> extends Duplex implements ResponseLis
   readonly #status = new StatusReader();
   readonly #reader = new GrpcMessageReader(Number.POSITIVE_INFINITY);
   #hasHeaders = false;
-  #isOver = false;
+  #isFinished = false;
   /** The callback of the pending `_write`. */
   #written: (() => void) | undefined;
 
@@ -65,13 +65,13 @@ export class CallStream<Request, Response> extends Duplex implements ResponseLis
   /** Cancels the call. */
   cancel(): void {
     this.#stream.reset();
-    this.#over({ code: CANCELLED, details: "cancelled by the client" });
+    this.#finish({ code: CANCELLED, details: "cancelled by the client" });
   }
 
   /** @internal Cancels the call without emitting an error. Creating an Error costs as much as a small RPC. */
   abandon(): void {
     this.#stream.reset();
-    this.#over({ code: OK, details: "" });
+    this.#finish({ code: OK, details: "" });
   }
 
   // ---- Duplex implementation
@@ -94,7 +94,7 @@ export class CallStream<Request, Response> extends Duplex implements ResponseLis
 
   override _destroy(error: Error | null, destroyed: (error?: Error | null) => void): void {
     this.#stream.reset();
-    this.#isOver = true;
+    this.#isFinished = true;
     destroyed(error);
   }
 
@@ -110,14 +110,14 @@ export class CallStream<Request, Response> extends Duplex implements ResponseLis
   data(bytes: Uint8Array): void {
     if (!this.#status.hasMessages) return; // `ended` reports the HTTP status
     const fault = this.#reader.push(bytes, (message) => this.#received(message));
-    if (fault !== undefined) this.#unreadable("it is compressed");
+    if (fault !== undefined) this.#failUndecodable("it is compressed");
   }
 
   ended(end: StreamEnd): void {
     const failure = this.#status.failure(end);
-    if (failure === undefined) this.#over({ code: OK, details: "" });
-    else if (failure.type === "status") this.#over(failure);
-    else this.#over({ code: UNAVAILABLE, details: failure.reason });
+    if (failure === undefined) this.#finish({ code: OK, details: "" });
+    else if (failure.type === "status") this.#finish(failure);
+    else this.#finish({ code: UNAVAILABLE, details: failure.reason });
   }
 
   drained(): void {
@@ -127,24 +127,24 @@ export class CallStream<Request, Response> extends Duplex implements ResponseLis
   }
 
   #received(message: Uint8Array): void {
-    if (this.#isOver) return;
+    if (this.#isFinished) return;
     let response: Response;
     try {
       response = this.#codec.decode(message);
     } catch (error) {
-      return this.#unreadable(String(error));
+      return this.#failUndecodable(String(error));
     }
     if (!this.push(response)) this.#stream.pause();
   }
 
-  #unreadable(reason: string): void {
+  #failUndecodable(reason: string): void {
     this.#stream.reset();
-    this.#over({ code: INTERNAL, details: `the answer cannot be read: ${reason}` });
+    this.#finish({ code: INTERNAL, details: `the answer cannot be read: ${reason}` });
   }
 
-  #over({ code, details }: { readonly code: number; readonly details: string }): void {
-    if (this.#isOver) return;
-    this.#isOver = true;
+  #finish({ code, details }: { readonly code: number; readonly details: string }): void {
+    if (this.#isFinished) return;
+    this.#isFinished = true;
     this.drained();
     if (code === OK) {
       this.push(null);

@@ -29,11 +29,11 @@ export interface ChannelOptions extends LivenessOptions {
  * server is silent, movable calls and long-lived streams fail immediately so that they can be retried. A plain "call"
  * keeps waiting until its deadline, because its response may still arrive.
  */
-type Waiting = "call" | "movable call" | "stream";
+type StreamKind = "call" | "movable call" | "stream";
 
 interface OpenStream {
   readonly stream: ClientStream;
-  readonly waiting: Waiting;
+  readonly kind: StreamKind;
   /** When the stream was opened, in wall-clock milliseconds. */
   readonly openedAt: number;
 }
@@ -65,13 +65,13 @@ export class Channel {
   readonly #options: ChannelOptions;
   readonly #connection: ClientConnection;
   readonly #liveness: Liveness;
-  readonly #waiting = new TransientMap<number, OpenStream>();
+  readonly #streams = new TransientMap<number, OpenStream>();
   /** The number of open streams whose kind is "call" or "movable call". */
   #calls = 0;
   #timer: NodeJS.Timeout | undefined;
   /** When the next liveness check is due, or Infinity if none is scheduled. */
-  #judgedAtMs = Number.POSITIVE_INFINITY;
-  #isWritePlanned = false;
+  #nextCheckMs = Number.POSITIVE_INFINITY;
+  #isWriteScheduled = false;
   #state: "open" | "retired" | "failed" = "open";
   #isSilent = false;
   /**
@@ -91,7 +91,7 @@ export class Channel {
     this.#options = options;
     this.#liveness = new Liveness(options, performance.now());
     this.#connection = new ClientConnection({
-      outputReady: () => this.#planWrite(),
+      outputReady: () => this.#scheduleWrite(),
       ready: () => {
         socket.unref?.(); // an idle client must not keep the process alive
         options.ready();
@@ -99,12 +99,12 @@ export class Channel {
       closed: (stream) => this.#streamClosed(stream),
     });
     socket.on("data", (bytes: Uint8Array) => this.#received(bytes));
-    socket.on("drain", () => this.#planWrite());
+    socket.on("drain", () => this.#scheduleWrite());
     socket.on("error", (error) => this.#fail(error));
     socket.on("end", () => {
       this.#fail(undefined);
       // A TCP socket closes automatically after "end", but a custom dialer's stream may not.
-      this.#closeSoon();
+      this.#flushAndClose();
     });
     socket.on("close", () => {
       this.#fail(undefined);
@@ -199,7 +199,7 @@ export class Channel {
   retire(): void {
     if (this.#state === "open") this.#state = "retired";
     this.#endProof();
-    if (this.#waiting.size === 0) this.#closeSoon();
+    if (this.#streams.size === 0) this.#flushAndClose();
   }
 
   /**
@@ -208,11 +208,11 @@ export class Channel {
    * restrict.
    */
   finish(requests: readonly LastRequest[]): number {
-    for (const { stream } of this.#waiting.values()) stream.abandon();
+    for (const { stream } of this.#streams.values()) stream.abandon();
     const allowed = requests.slice(0, this.freeStreams);
     for (const { headers, message } of allowed)
       this.call(headers, message, { isMovable: false, finished: () => undefined });
-    this.#destroyLate();
+    this.#destroyAfterTimeout();
     this.retire();
     return allowed.length;
   }
@@ -229,39 +229,39 @@ export class Channel {
    * Flushes the output, then closes. The output may include the resets of cancelled calls, which a hung member would
    * otherwise apply.
    */
-  #closeSoon(): void {
+  #flushAndClose(): void {
     clearTimeout(this.#timer);
     this.#write();
     this.#socket.end(() => this.#socket.destroy());
-    this.#destroyLate();
+    this.#destroyAfterTimeout();
   }
 
-  #destroyLate(): void {
+  #destroyAfterTimeout(): void {
     if (this.#socket.destroyed) return;
     const late = setTimeout(() => this.destroy(), CLOSE_TIMEOUT_MS);
     this.#socket.once("close", () => clearTimeout(late));
   }
 
-  #open(headers: Uint8Array, listener: ResponseListener, waiting: Waiting): ClientStream {
+  #open(headers: Uint8Array, listener: ResponseListener, kind: StreamKind): ClientStream {
     assert(this.#connection.canOpen, "a stream is opened within the server's limit");
     const stream = this.#connection.open(headers, listener);
-    if (this.#waiting.size === 0) this.#socket.ref?.();
-    if (waiting !== "stream") this.#calls++;
-    const isAdditionalStream = waiting === "stream" && this.#waiting.size > 0;
+    if (this.#streams.size === 0) this.#socket.ref?.();
+    if (kind !== "stream") this.#calls++;
+    const isAdditionalStream = kind === "stream" && this.#streams.size > 0;
     this.#expect(isAdditionalStream ? "start" : "answers");
-    this.#waiting.set(stream.id, { stream, waiting, openedAt: RealDate.now() });
+    this.#streams.set(stream.id, { stream, kind, openedAt: RealDate.now() });
     return stream;
   }
 
   #streamClosed(stream: ClientStream): void {
-    const closed = this.#waiting.delete(stream.id);
+    const closed = this.#streams.delete(stream.id);
     assert(closed !== undefined, "a stream is closed once");
-    if (closed.waiting !== "stream") {
+    if (closed.kind !== "stream") {
       this.#calls--;
       if (stream.remoteEnded) this.#aliveAt = closed.openedAt;
     }
     if (this.canOpen) this.onFreeStream?.();
-    if (this.#waiting.size > 0) return;
+    if (this.#streams.size > 0) return;
     if (this.#proof === undefined) this.#socket.unref?.();
     if (!this.isUsable) this.retire();
   }
@@ -286,20 +286,20 @@ export class Channel {
     if (!this.#connection.isClosed) return;
     const { hasSettings } = this.#connection;
     this.#fail(new Error(hasSettings ? "the server ended the connection" : NOT_HTTP2));
-    this.#closeSoon();
+    this.#flushAndClose();
   }
 
   // ---- writing
 
   /** Schedules a socket write in a microtask, so that requests that are made together share one write. */
-  #planWrite(): void {
-    if (this.#isWritePlanned) return;
-    this.#isWritePlanned = true;
+  #scheduleWrite(): void {
+    if (this.#isWriteScheduled) return;
+    this.#isWriteScheduled = true;
     void Promise.resolve().then(() => this.#write());
   }
 
   #write(): void {
-    this.#isWritePlanned = false;
+    this.#isWriteScheduled = false;
     if (this.#socket.writableNeedDrain || !this.#socket.writable) return;
     const chunks = this.#connection.takeOutput();
     if (chunks.length > 1) this.#socket.cork();
@@ -312,33 +312,33 @@ export class Channel {
   /** The most urgent response that an open stream waits for. */
   get #owed(): Owed {
     if (this.#calls > 0 || this.#proof !== undefined) return "answers";
-    return this.#waiting.size > 0 ? "events" : "nothing";
+    return this.#streams.size > 0 ? "events" : "nothing";
   }
 
   /** Records that a response is expected, and moves the next liveness check forward if necessary. */
   #expect(owed: Owed): void {
     const nowMs = performance.now();
     const dueInMs = this.#liveness.began(nowMs, owed);
-    if (this.#judgedAtMs > nowMs + dueInMs) this.#judgeAfter(dueInMs);
+    if (this.#nextCheckMs > nowMs + dueInMs) this.#scheduleLivenessCheck(dueInMs);
   }
 
-  #judgeAfter(ms: number): void {
+  #scheduleLivenessCheck(ms: number): void {
     clearTimeout(this.#timer);
-    this.#judgedAtMs = performance.now() + ms;
+    this.#nextCheckMs = performance.now() + ms;
     if (ms > TIMER_MS_MAX) return;
     // After an event-loop stall, the response may already be in the socket. `setImmediate` lets Node poll for I/O
     // first.
-    this.#timer = setTimeout(() => setImmediate(() => this.#judge()), ms).unref();
+    this.#timer = setTimeout(() => setImmediate(() => this.#checkLiveness()), ms).unref();
   }
 
-  #judge(): void {
-    this.#judgedAtMs = Number.POSITIVE_INFINITY;
+  #checkLiveness(): void {
+    this.#nextCheckMs = Number.POSITIVE_INFINITY;
     if (this.#state === "failed") return;
     const { verdict, againMs } = this.#liveness.judge(performance.now(), this.#owed);
     this.#isSilent = verdict === "silent";
     if (this.#isSilent) return this.#fail(new Error("the server does not answer"));
     if (verdict === "ping") this.#ping();
-    this.#judgeAfter(againMs);
+    this.#scheduleLivenessCheck(againMs);
   }
 
   #ping(): void {
@@ -350,7 +350,7 @@ export class Channel {
     if (this.#proof === undefined) return;
     this.#proof.resolve();
     this.#proof = undefined;
-    if (this.#waiting.size === 0) this.#socket.unref?.();
+    if (this.#streams.size === 0) this.#socket.unref?.();
   }
 
   #fail(error: Error | undefined): void {
@@ -360,6 +360,6 @@ export class Channel {
     clearTimeout(this.#timer);
     this.#endProof();
     if (wasOpen) this.#options.failed(error);
-    for (const { stream, waiting } of this.#waiting.values()) if (waiting !== "call") stream.abandon();
+    for (const { stream, kind } of this.#streams.values()) if (kind !== "call") stream.abandon();
   }
 }

@@ -64,7 +64,7 @@ const AT_REST: LivenessVerdict = { verdict: "fine", againMs: Number.POSITIVE_INF
 export class Liveness {
   readonly #options: LivenessOptions;
   /** The most urgent response that has been outstanding since the server's last bytes. Cancelled calls count, too. */
-  #debt: Owed = "nothing";
+  #outstanding: Owed = "nothing";
   /** When the last bytes arrived, or a more urgent response became outstanding. */
   #quietSinceMs: number;
   /** When the server became overdue and was pinged. It is reset to undefined when any data arrives. */
@@ -88,8 +88,8 @@ export class Liveness {
   /** Records that a request was sent. Returns the delay in milliseconds until `judge` must be called. */
   began(nowMs: number, owed: Owed = "answers"): number {
     if (this.#pingedMs !== undefined && this.#earlyPing === "unused") this.#earlyPing = "due";
-    if (URGENCY[owed] > URGENCY[this.#debt]) {
-      this.#debt = owed;
+    if (URGENCY[owed] > URGENCY[this.#outstanding]) {
+      this.#outstanding = owed;
       this.#quietSinceMs = nowMs;
       this.#suspectedMs = undefined;
     }
@@ -104,7 +104,7 @@ export class Liveness {
     nowMs: number,
     { isAnswer, isPingPending = false }: { readonly isAnswer: boolean; readonly isPingPending?: boolean },
   ): void {
-    this.#debt = "nothing";
+    this.#outstanding = "nothing";
     this.#quietSinceMs = nowMs;
     this.#suspectedMs = undefined;
     if (isAnswer) {
@@ -131,11 +131,11 @@ export class Liveness {
 
   /** Decides whether to wait, to ping, or to declare the server silent. `open` is as for `takePing`. */
   judge(nowMs: number, open: Owed): LivenessVerdict {
-    if (URGENCY[open] > URGENCY[this.#debt]) this.#debt = open;
-    if (this.#debt === "nothing") return AT_REST;
+    if (URGENCY[open] > URGENCY[this.#outstanding]) this.#outstanding = open;
+    if (this.#outstanding === "nothing") return AT_REST;
     const { silentAfterMs } = this.#options;
     if (this.#suspectedMs !== undefined) {
-      const timeoutMs = this.#debt === "answers" ? silentAfterMs : silentAfterMs * WATCH_TIMEOUT_FACTOR;
+      const timeoutMs = this.#outstanding === "answers" ? silentAfterMs : silentAfterMs * WATCH_TIMEOUT_FACTOR;
       const leftMs = this.#suspectedMs + timeoutMs - nowMs;
       return leftMs <= 0 ? { verdict: "silent", againMs: 0 } : { verdict: "fine", againMs: leftMs };
     }
@@ -149,7 +149,7 @@ export class Liveness {
   }
 
   #overdueMs(): number {
-    return this.#quietSinceMs + (this.#debt === "events" ? WATCH_PING_MS : this.#options.pingAfterMs);
+    return this.#quietSinceMs + (this.#outstanding === "events" ? WATCH_PING_MS : this.#options.pingAfterMs);
   }
 
   /** Returns the earliest time for the next ping, early or regular. 0 means immediately. */

@@ -42,11 +42,11 @@ export class StatusReader {
   #code: number | undefined;
   #details = "";
   #explanation: string | undefined;
-  #isOtherType = false;
+  #hasOtherContentType = false;
 
   /** Whether the body holds gRPC's messages, and not, for example, a proxy's error page. */
   get hasMessages(): boolean {
-    return !this.#isOtherType && this.#httpStatus === "200";
+    return !this.#hasOtherContentType && this.#httpStatus === "200";
   }
 
   read(fields: readonly HeaderField[]): void {
@@ -55,7 +55,7 @@ export class StatusReader {
       else if (name === "grpc-message") this.#details = percentDecoded(value);
       else if (name === REASON_TRAILER) this.#explanation = percentDecoded(value);
       else if (name === ":status") this.#httpStatus = value;
-      else if (name === "content-type") this.#isOtherType = !value.startsWith("application/grpc");
+      else if (name === "content-type") this.#hasOtherContentType = !value.startsWith("application/grpc");
     }
   }
 

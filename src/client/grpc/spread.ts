@@ -4,7 +4,7 @@
 // busy machine. Timers and sockets are served between the batches, so a lease that falls due is renewed in time.
 import { setImmediate } from "../real-time.ts";
 
-const CALLBACKS_PER_TURN = 256;
+const CALLBACKS_PER_BATCH = 256;
 
 export class SpreadQueue {
   /** The pending callbacks. One batch runs per event loop iteration. */
@@ -14,7 +14,7 @@ export class SpreadQueue {
   add(callback: () => void): void {
     const last = this.#batches.at(-1);
     if (last === undefined) setImmediate(() => this.#scheduleBatch());
-    if (last !== undefined && last.length < CALLBACKS_PER_TURN) last.push(callback);
+    if (last !== undefined && last.length < CALLBACKS_PER_BATCH) last.push(callback);
     else this.#batches.push([callback]);
   }
 

@@ -7,7 +7,7 @@ import { type Header, KeyValue, ResultHeader } from "./key-value.ts";
 import type { DeleteResult, GetResult, IncrementResult, OperationResult, PutResult, TxnResult } from "./results.ts";
 
 /** Wraps a decoder so that a malformed response throws RpcError "internal" instead of the reader's AssertionError. */
-function reading<T>(read: (reader: MessageReader) => T): (bytes: Uint8Array) => T {
+function decoder<T>(read: (reader: MessageReader) => T): (bytes: Uint8Array) => T {
   return (bytes) => {
     try {
       return read(new MessageReader(bytes));
@@ -18,7 +18,7 @@ function reading<T>(read: (reader: MessageReader) => T): (bytes: Uint8Array) => 
   };
 }
 
-export const decodePutResponse = reading<PutResult>((reader) => {
+export const decodePutResponse = decoder<PutResult>((reader) => {
   let header: Header = NO_HEADER;
   let prevKv: KeyValue | undefined;
   let grantedTtlSeconds = 0;
@@ -31,7 +31,7 @@ export const decodePutResponse = reading<PutResult>((reader) => {
   return grantedTtlSeconds === 0 ? { header, prevKv } : { header, prevKv, grantedTtlSeconds };
 });
 
-export const decodeIncrementResponse = reading<IncrementResult>((reader) => {
+export const decodeIncrementResponse = decoder<IncrementResult>((reader) => {
   let value = 0;
   let lease = 0n;
   let remainingMs: number | undefined;
@@ -44,7 +44,7 @@ export const decodeIncrementResponse = reading<IncrementResult>((reader) => {
   return { value, lease, remainingMs };
 });
 
-export const decodeRangeResponse = reading<GetResult>((reader) => {
+export const decodeRangeResponse = decoder<GetResult>((reader) => {
   let header: Header = NO_HEADER;
   const kvs: KeyValue[] = [];
   let more = false;
@@ -59,7 +59,7 @@ export const decodeRangeResponse = reading<GetResult>((reader) => {
   return { header, kvs, more, count };
 });
 
-export const decodeDeleteResponse = reading<DeleteResult>((reader) => {
+export const decodeDeleteResponse = decoder<DeleteResult>((reader) => {
   let header: Header = NO_HEADER;
   let deleted = 0;
   const prevKvs: KeyValue[] = [];
@@ -72,7 +72,7 @@ export const decodeDeleteResponse = reading<DeleteResult>((reader) => {
   return { header, deleted, prevKvs };
 });
 
-export const decodeTxnResponse = reading<TxnResult>((reader) => {
+export const decodeTxnResponse = decoder<TxnResult>((reader) => {
   let header: Header = NO_HEADER;
   let succeeded = false;
   const responses: OperationResult[] = [];
@@ -120,22 +120,22 @@ function readKeyValue(bytes: Uint8Array): KeyValue {
  * Caches the cluster id and member id of the last header, because they rarely change and bigints are slow to decode.
  * The cache key is the encoded start of the header, so all clients can safely share the cache.
  */
-let ids = { bytes: new Uint8Array(0), clusterId: 0n, memberId: 0n };
+let cachedIds = { bytes: new Uint8Array(0), clusterId: 0n, memberId: 0n };
 
 function readHeader(bytes: Uint8Array): Header {
-  const isKnown = ids.bytes.length > 0 && startsWith(bytes, ids.bytes);
-  const reader = new MessageReader(isKnown ? bytes.subarray(ids.bytes.length) : bytes);
+  const isCached = cachedIds.bytes.length > 0 && startsWith(bytes, cachedIds.bytes);
+  const reader = new MessageReader(isCached ? bytes.subarray(cachedIds.bytes.length) : bytes);
   const header = { clusterId: 0n, memberId: 0n, revision: 0, raftTerm: 0 };
-  if (isKnown) {
-    header.clusterId = ids.clusterId;
-    header.memberId = ids.memberId;
+  if (isCached) {
+    header.clusterId = cachedIds.clusterId;
+    header.memberId = cachedIds.memberId;
   }
   for (let field = reader.next(); field !== 0; field = reader.next()) {
     if (field === 1) header.clusterId = BigInt.asUintN(64, reader.int64());
     else if (field === 2) {
       header.memberId = BigInt.asUintN(64, reader.int64());
       // Cache the bytes up to here only if they don't include the revision.
-      if (header.revision === 0) ids = { bytes: bytes.slice(0, reader.position), ...header };
+      if (header.revision === 0) cachedIds = { bytes: bytes.slice(0, reader.position), ...header };
     } else if (field === 3) header.revision = reader.number();
     else if (field === 4) header.raftTerm = reader.number();
     else reader.skip();

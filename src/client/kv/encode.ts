@@ -79,7 +79,7 @@ export function encodeTxnRequest(request: MessageInitShape<typeof TxnRequestSche
   // This function recurses up to NESTING_MAX levels (limits.ts), and loops use less stack than `map` callbacks.
   for (const operation of request.success ?? []) parts.push({ number: 2, message: encodeOperation(operation) });
   for (const operation of request.failure ?? []) parts.push({ number: 3, message: encodeOperation(operation) });
-  return joined(parts);
+  return encodeFields(parts);
 }
 
 interface Field {
@@ -87,7 +87,7 @@ interface Field {
   readonly message: Uint8Array;
 }
 
-function joined(parts: readonly Field[]): Uint8Array {
+function encodeFields(parts: readonly Field[]): Uint8Array {
   const bytes = parts.reduce((sum, { message }) => sum + MessageWriter.nestedLength(message.length), 0);
   const writer = new MessageWriter(Buffer.allocUnsafe(bytes));
   for (const { number, message } of parts) writer.explicitBytes(number, message);
@@ -124,11 +124,11 @@ function encodeCompare(comparison: MessageInitShape<typeof CompareSchema>): Uint
   writer.number(2, comparison.target ?? 0);
   writer.bytes(3, key);
   if (targetUnion?.case === "value") writer.explicitBytes(7, targetUnion.value);
-  else if (targetUnion?.case !== undefined) writer.explicitInt64(COMPARED[targetUnion.case], targetUnion.value);
+  else if (targetUnion?.case !== undefined) writer.explicitInt64(OPERAND_FIELDS[targetUnion.case], targetUnion.value);
   writer.bytes(64, rangeEnd);
   return writer.written();
 }
 
 /** The field numbers of the numeric operands in a Compare message. */
-const COMPARED = { version: 4, createRevision: 5, modRevision: 6, lease: 8 } as const;
+const OPERAND_FIELDS = { version: 4, createRevision: 5, modRevision: 6, lease: 8 } as const;
 const NO_BYTES = new Uint8Array(0);

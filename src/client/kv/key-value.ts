@@ -176,8 +176,8 @@ export function keyRange(key: Bytes, selection: KeySelection): KeyRange {
   const fromKey = isOn(selection.fromKey);
   const { rangeEnd } = selection;
   const hasEnd = rangeEnd !== undefined && rangeEnd !== null;
-  const ways = [prefix, fromKey, hasEnd].filter(Boolean).length;
-  if (ways > 1) throw new TypeError("prefix, fromKey and rangeEnd exclude each other");
+  const selectorCount = [prefix, fromKey, hasEnd].filter(Boolean).length;
+  if (selectorCount > 1) throw new TypeError("prefix, fromKey and rangeEnd exclude each other");
   const begin = toBytes(key);
   if (hasEnd) return { key: begin, rangeEnd: toBytes(rangeEnd) };
   if (!prefix && !fromKey) return { key: begin, rangeEnd: NO_BYTES };

@@ -154,7 +154,7 @@ export function checkKeyOptions<T extends object>(method: string, options: T, ru
  * Throws TypeError if a put operation has `ttlSeconds` but no lease. On etcd, a TTL requires a separate lease grant,
  * and `op.put` has no client with which to send it.
  */
-export function refuseTtl(method: string, options: PutOperationOptions): void {
+export function rejectTtlWithoutLease(method: string, options: PutOperationOptions): void {
   if (!isObject(options) || options.lease || isOn(options.ignoreLease)) return;
   const ttlSeconds: unknown = Reflect.get(options, "ttlSeconds");
   if (!ttlSeconds || ttlSeconds === Number.POSITIVE_INFINITY) return;

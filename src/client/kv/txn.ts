@@ -34,7 +34,7 @@ import {
   type GetOptions,
   PUT_RULES,
   type PutOperationOptions,
-  refuseTtl,
+  rejectTtlWithoutLease,
   toDeleteRequest,
   toPutRequest,
   toRangeRequest,
@@ -139,7 +139,7 @@ export const op = {
    * @throws TypeError if an argument is invalid, or if `ttlSeconds` is passed without a lease.
    */
   put: (key: Bytes, value: Bytes, options: PutOperationOptions = {}): Operation => {
-    refuseTtl("op.put", options);
+    rejectTtlWithoutLease("op.put", options);
     checkLeniently("op.put", options, PUT_RULES);
     return { request: { case: "requestPut", value: toPutRequest(key, value, options) } };
   },

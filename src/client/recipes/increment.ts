@@ -66,7 +66,7 @@ export class Counters {
   readonly #fallbacks: KeyQueues;
   readonly #support = new FeatureSupport();
   /** True once an Increment RPC has succeeded. It is reset if the cluster later rejects the RPC as unsupported. */
-  #hasCommand = false;
+  #isRpcConfirmed = false;
 
   constructor(client: KvClient, queues: KeyQueues) {
     this.#client = client;
@@ -80,8 +80,8 @@ export class Counters {
     const { signal } = options;
     const ttlSeconds = ttlOf(METHOD, { ttlSeconds: options.ttlSeconds });
     const call = { key: toBytes(key), delta: Number(options.by ?? 1), ttlSeconds, signal };
-    const canShare = (): boolean => this.#hasCommand;
-    const result = await this.#queues.run(toMapKey(key), signal, (turn) => this.#takeTurn(call, turn), canShare);
+    const canShare = (): boolean => this.#isRpcConfirmed;
+    const result = await this.#queues.run(toMapKey(key), signal, (turn) => this.#incrementInTurn(call, turn), canShare);
     const { value, lease } = result;
     if (!isOn(options.withExpiry)) return value;
     if (lease === 0n) return { value, expiresAt: undefined };
@@ -89,8 +89,8 @@ export class Counters {
     return { value, expiresAt: new Date(RealDate.now() + remainingMs) };
   }
 
-  async #takeTurn(call: Increment, turn: QueueTurn): Promise<IncrementResult> {
-    if (this.#hasCommand || this.#support.isLikely) {
+  async #incrementInTurn(call: Increment, turn: QueueTurn): Promise<IncrementResult> {
+    if (this.#isRpcConfirmed || this.#support.isLikely) {
       const result = await this.#send(call, turn);
       if (result !== undefined) return result;
     }
@@ -105,14 +105,14 @@ export class Counters {
     const request = { key, delta: BigInt(delta), ttlSeconds: BigInt(lease?.ttlSeconds ?? 0), lease: lease?.id ?? 0n };
     try {
       const result = await turn.ask((timeoutMs) => sendIncrement(connection, request, { signal, timeoutMs }));
-      this.#hasCommand = true;
+      this.#isRpcConfirmed = true;
       return result;
     } catch (error) {
       if (!(error instanceof RpcError) || error instanceof IndeterminateError) throw error;
       const name = errorNameOf(error);
       if (name === "not-a-counter" || name === "counter-overflow") throw errorOf(name, key);
       if (error.code !== "unimplemented" && name !== "unsupported-by-members") throw error;
-      this.#hasCommand = false;
+      this.#isRpcConfirmed = false;
       this.#support.refused();
       return undefined;
     }

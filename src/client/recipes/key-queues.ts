@@ -35,7 +35,7 @@ const QUEUE_TIMEOUT_ADVICE =
   "the call timed out in the client's queue for its key, which received no response; it was not applied and can be retried";
 
 /** Tracks how long a queue has been waiting for a response, so that queued calls share one timeout. */
-class Silence {
+class ResponseWait {
   /** When the wait began, or undefined if the queue is not waiting for a response. */
   sinceMs: number | undefined;
   /** The most recent outage error since the last response. */
@@ -52,7 +52,7 @@ interface Waiter {
 }
 
 class Queue {
-  readonly silence = new Silence();
+  readonly responseWait = new ResponseWait();
   /** The number of turns in progress, and whether they are shared. */
   turns = 0;
   isShared = false;
@@ -109,9 +109,9 @@ export class KeyQueues {
     let hasTurn = queue.first === undefined && this.#tryBeginTurn(queue, canShare());
     if (!hasTurn) hasTurn = await waitForTurn(queue, canShare, signals);
     // A cancelled call runs out of turn, and must not start the timeout of the other calls.
-    const silence = hasTurn ? queue.silence : new Silence();
+    const responseWait = hasTurn ? queue.responseWait : new ResponseWait();
     try {
-      return await action(new QueueTurn({ connection, silence, joinedMs, signals }));
+      return await action(new QueueTurn({ connection, responseWait, joinedMs, signals }));
     } finally {
       if (hasTurn) this.#endTurn(name, queue);
     }
@@ -123,7 +123,7 @@ export class KeyQueues {
       if (queue.turns >= KEY_TURNS_MAX || this.#turns >= CLIENT_TURNS_MAX) return false;
       // During an outage, one call at a time probes the cluster. The others stay unsent, so that their outcome is
       // known.
-      if (queue.silence.outage !== undefined) return false;
+      if (queue.responseWait.outage !== undefined) return false;
     }
     queue.isShared = isShared;
     queue.turns++;
@@ -144,7 +144,7 @@ export class KeyQueues {
 }
 
 /** Appends a call to the queue. Resolves with true when its turn begins, or with false if a signal aborts first. */
-function waitForTurn(queue: Queue, canShare: () => boolean, signals: Place["signals"]): Promise<boolean> {
+function waitForTurn(queue: Queue, canShare: () => boolean, signals: TurnContext["signals"]): Promise<boolean> {
   if (signals.some((signal) => signal?.aborted)) return Promise.resolve(false);
   return new Promise((resolve) => {
     const settle = (hasTurn: boolean): void => {
@@ -158,19 +158,19 @@ function waitForTurn(queue: Queue, canShare: () => boolean, signals: Place["sign
   });
 }
 
-interface Place {
+interface TurnContext {
   readonly connection: Connection;
-  readonly silence: Silence;
+  readonly responseWait: ResponseWait;
   readonly joinedMs: number;
   readonly signals: readonly (AbortSignal | undefined)[];
 }
 
 /** The handle through which a call sends requests during its turn, subject to the queue's shared timeout. */
 export class QueueTurn {
-  readonly #place: Place;
+  readonly #context: TurnContext;
 
-  constructor(place: Place) {
-    this.#place = place;
+  constructor(context: TurnContext) {
+    this.#context = context;
   }
 
   /**
@@ -178,13 +178,13 @@ export class QueueTurn {
    * a plain RpcError, never an IndeterminateError.
    */
   #leftMs(): number | undefined {
-    const { connection, silence, joinedMs } = this.#place;
-    if (silence.sinceMs === undefined) return undefined;
-    const leftMs = Math.max(silence.sinceMs, joinedMs) + connection.requestTimeoutMs - performance.now();
+    const { connection, responseWait, joinedMs } = this.#context;
+    if (responseWait.sinceMs === undefined) return undefined;
+    const leftMs = Math.max(responseWait.sinceMs, joinedMs) + connection.requestTimeoutMs - performance.now();
     if (leftMs > 0) return Math.max(leftMs, TIMEOUT_FRACTION_MIN * connection.requestTimeoutMs);
     // Reuse an earlier call's error, which is more informative than a timeout. An IndeterminateError is not reused,
     // because it would suggest that this call was sent.
-    const cause = silence.outage instanceof IndeterminateError ? undefined : silence.outage;
+    const cause = responseWait.outage instanceof IndeterminateError ? undefined : responseWait.outage;
     const { code = "deadline-exceeded", message = "context deadline exceeded" } = cause ?? {};
     const error = new RpcError(code, message);
     withAdvice(error, QUEUE_TIMEOUT_ADVICE);
@@ -193,10 +193,10 @@ export class QueueTurn {
 
   /** Calls `request` with the remaining timeout, and records for the whole queue whether a response arrived. */
   async ask<Answer>(request: (timeoutMs: number | undefined) => Promise<Answer>): Promise<Answer> {
-    const { connection, silence, signals } = this.#place;
+    const { connection, responseWait, signals } = this.#context;
     let timeoutMs = this.#leftMs();
-    silence.sinceMs ??= performance.now();
-    silence.requestsInFlight++;
+    responseWait.sinceMs ??= performance.now();
+    responseWait.requestsInFlight++;
     try {
       // A request's timeout starts only after authentication, so limit the wait for the token separately.
       const token = timeoutMs === undefined ? undefined : connection.token();
@@ -205,22 +205,22 @@ export class QueueTurn {
         timeoutMs = this.#leftMs();
       }
       const answer = await request(timeoutMs);
-      this.#answered();
+      this.#recordResponse();
       return answer;
     } catch (error) {
       if (!(error instanceof RpcError) || error.code === "cancelled") throw error;
-      if (isOutage(error)) silence.outage = error;
-      else if (!(error instanceof IndeterminateError)) this.#answered();
+      if (isOutage(error)) responseWait.outage = error;
+      else if (!(error instanceof IndeterminateError)) this.#recordResponse();
       throw error;
     } finally {
-      silence.requestsInFlight--;
+      responseWait.requestsInFlight--;
     }
   }
 
-  #answered(): void {
-    const { silence } = this.#place;
-    const awaitsOtherResponses = silence.requestsInFlight > 1;
-    silence.sinceMs = awaitsOtherResponses ? performance.now() : undefined;
-    silence.outage = undefined;
+  #recordResponse(): void {
+    const { responseWait } = this.#context;
+    const awaitsOtherResponses = responseWait.requestsInFlight > 1;
+    responseWait.sinceMs = awaitsOtherResponses ? performance.now() : undefined;
+    responseWait.outage = undefined;
   }
 }

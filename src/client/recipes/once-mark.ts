@@ -34,7 +34,7 @@ export class OnceMark {
    * The lease ids of attempts that failed or are still in flight, which `#cleanUp` revokes. Each attempt uses a new
    * lease, so that an outage does not shorten `keepSeconds`.
    */
-  readonly #unused = new Set<bigint>();
+  readonly #unusedLeases = new Set<bigint>();
   /** Whether an attempt to create the key has been started. */
   #mayExist = false;
 
@@ -54,25 +54,25 @@ export class OnceMark {
     const removal = op.delete(this.#key);
     const cancelCleanup = client.connection.atClose(KV.method.txn, toTxnRequest({ when: [isOwn], do: [removal] }));
     // After a cancellation, give a transaction in flight time to finish. Otherwise the withdrawal could overtake it.
-    const late = new DelayedAbort(signal, CLEANUP_MS);
+    const grace = new DelayedAbort(signal, CLEANUP_MS);
     let own: KeyValue | undefined;
     try {
       own = await retryThroughOutages(client, signal, async () => {
         throwIfEnded(client, signal);
-        return this.#create(late.signal, { isBarrable: Boolean(signal) });
+        return this.#create(grace.signal, { isBarrable: Boolean(signal) });
       });
       // Don't add an `await` between this check and `cancelCleanup()`. `client.close()` could withdraw the claim in
       // that gap, and the job would still run.
       throwIfEnded(client, signal);
     } catch (error) {
       const withdrawal = this.#mayExist ? client.txn().when(isOwn).do(removal).commit() : Promise.resolve();
-      await this.#cleanUp(late.signal, withdrawal.finally(cancelCleanup));
+      await this.#cleanUp(grace.signal, withdrawal.finally(cancelCleanup));
       throw error;
     } finally {
-      late[Symbol.dispose]();
+      grace[Symbol.dispose]();
     }
     cancelCleanup();
-    if (own !== undefined) this.#unused.delete(own.lease);
+    if (own !== undefined) this.#unusedLeases.delete(own.lease);
     await this.#cleanUp(signal);
     return own?.createRevision;
   }
@@ -83,16 +83,16 @@ export class OnceMark {
    */
   async record(signal: AbortSignal | undefined): Promise<void> {
     const client = this.#client;
-    const late = new DelayedAbort(signal, client.connection.requestTimeoutMs);
+    const grace = new DelayedAbort(signal, client.connection.requestTimeoutMs);
     try {
       const cancelCleanup = this.#createAtClose();
-      const attempt = () => this.#create(late.signal);
+      const attempt = () => this.#create(grace.signal);
       // If this throws, no lease is revoked, because the key may be attached to any of them.
-      const own = await retryThroughOutages(client, late.signal, attempt).finally(cancelCleanup);
-      if (own !== undefined) this.#unused.delete(own.lease);
-      await this.#cleanUp(late.signal);
+      const own = await retryThroughOutages(client, grace.signal, attempt).finally(cancelCleanup);
+      if (own !== undefined) this.#unusedLeases.delete(own.lease);
+      await this.#cleanUp(grace.signal);
     } finally {
-      late[Symbol.dispose]();
+      grace[Symbol.dispose]();
     }
   }
 
@@ -100,7 +100,7 @@ export class OnceMark {
    * Tries once to create the key. Resolves with the key if it holds this caller's token, and otherwise with undefined.
    */
   async #create(signal: AbortSignal | undefined, options?: LeaseKind): Promise<KeyValue | undefined> {
-    const { when, do: put, leases } = this.#creation(options);
+    const { when, do: put, leases } = this.#creationParts(options);
     const read = op.get(this.#key);
     const txn = this.#client
       .txn()
@@ -108,9 +108,9 @@ export class OnceMark {
       .do(...put, read)
       .otherwise(read);
     this.#mayExist = true;
-    for (const { id } of leases) this.#unused.add(id);
+    for (const { id } of leases) this.#unusedLeases.add(id);
     const { responses } = await commitExpiring(this.#client.connection, txn, { leases, signal });
-    for (const { id } of leases) this.#unused.delete(id);
+    for (const { id } of leases) this.#unusedLeases.delete(id);
     const kv = responses.find((response) => response.type === "get")?.kvs[0];
     return kv?.text === this.#token ? kv : undefined;
   }
@@ -118,7 +118,7 @@ export class OnceMark {
   /** Makes `client.close()` send a last attempt, until the returned function is called. */
   #createAtClose(): () => void {
     const { connection } = this.#client;
-    const { leases, ...parts } = this.#creation();
+    const { leases, ...parts } = this.#creationParts();
     const create = () => connection.atClose(KV.method.txn, toTxnRequest(parts));
     const cancels = [create()];
     // `close()` cannot wait to learn whether the cluster supports puts with a TTL. So it always sends the fallback too:
@@ -131,7 +131,7 @@ export class OnceMark {
   }
 
   /** Returns the parts of a transaction that creates the key, with a new lease unless the key is kept forever. */
-  #creation(options?: LeaseKind) {
+  #creationParts(options?: LeaseKind) {
     const when = [compare.createRevision(this.#key, "=", 0)];
     if (!Number.isFinite(this.#keepSeconds)) return { when, do: [op.put(this.#key, this.#token)], leases: [] };
     const lease = { ...newKeyLease(this.#client.connection, this.#keepSeconds), ...options };
@@ -143,7 +143,7 @@ export class OnceMark {
    * CLEANUP_MS for the revocations and for `withdrawal`.
    */
   async #cleanUp(signal: AbortSignal | undefined, withdrawal?: Promise<unknown>): Promise<void> {
-    const revocations = [...this.#unused].map((id) => revokeLease(this.#client.connection, id, { bars: true }));
+    const revocations = [...this.#unusedLeases].map((id) => revokeLease(this.#client.connection, id, { bars: true }));
     const done = Promise.allSettled([withdrawal, ...revocations]);
     await within(done, { timeMs: performance.now() + CLEANUP_MS, signals: [signal] });
   }

@@ -52,9 +52,9 @@ export class QueueKeys {
    */
   after(key: Uint8Array): Uint8Array {
     const length = this.#prefix.length + (ID_START.exec(this.#suffix(key))?.[0].length ?? 0);
-    const misfit = key[length];
-    if (misfit === undefined || misfit === 0xff) return Buffer.concat([key, Uint8Array.of(0)]);
-    return Buffer.concat([key.subarray(0, length), Uint8Array.of(misfit + 1)]);
+    const firstNonIdByte = key[length];
+    if (firstNonIdByte === undefined || firstNonIdByte === 0xff) return Buffer.concat([key, Uint8Array.of(0)]);
+    return Buffer.concat([key.subarray(0, length), Uint8Array.of(firstNonIdByte + 1)]);
   }
 
   #key(suffix: string): Uint8Array {

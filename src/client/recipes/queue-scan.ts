@@ -84,15 +84,15 @@ async function withLeases(
   const { connection, keys, signal } = source;
   if (page.some(({ lease }) => lease !== 0n)) return page;
   const endsInId = ({ key }: KeyValue): boolean => keys.endsInId(key);
-  const doubtful = page.slice(page.findIndex(endsInId), page.findLastIndex(endsInId) + 1);
-  const start = doubtful[0]?.key;
-  const last = doubtful.at(-1)?.key;
+  const unverified = page.slice(page.findIndex(endsInId), page.findLastIndex(endsInId) + 1);
+  const start = unverified[0]?.key;
+  const last = unverified.at(-1)?.key;
   if (start === undefined || last === undefined) return page;
   const rangeEnd = keys.after(last);
   const { responses } = await new Txn(connection)
     .when(compare.lease(start, "=", 0n, { rangeEnd }), compare.createRevision(start, "<", revision + 1, { rangeEnd }))
     .do(op.get(start, { rangeEnd, countOnly: true }))
     .commit({ signal });
-  if (responses[0]?.type === "get" && responses[0].count === doubtful.length) return page;
+  if (responses[0]?.type === "get" && responses[0].count === unverified.length) return page;
   return (await readQueue(source, { start, rangeEnd, revision, keysOnly: true, sortBy: "value" })).kvs;
 }

@@ -51,25 +51,31 @@ export async function updateInTurn(
     if (value === undefined) return kv;
     const txn = client.txn().when(compare.modRevision(key, "=", kv?.modRevision ?? 0));
     const keepsLease = ttlSeconds === undefined || (keepsDeadline && kv !== undefined);
-    const asked = keepsLease ? undefined : newKeyLease(connection, ttlSeconds);
-    if (asked === undefined) txn.do(op.put(key, value, { lease: kv?.lease }));
-    else txn.do(expiringPut(key, value, asked), op.get(key, { keysOnly: true }));
-    const leases = asked === undefined ? [] : [asked];
+    const newLease = keepsLease ? undefined : newKeyLease(connection, ttlSeconds);
+    if (newLease === undefined) txn.do(op.put(key, value, { lease: kv?.lease }));
+    else txn.do(expiringPut(key, value, newLease), op.get(key, { keysOnly: true }));
+    const leases = newLease === undefined ? [] : [newLease];
     // The read's response restarted the queue's timeout, so the write can use the full request timeout.
     const { succeeded, header, responses } = await turn.ask(() => commitExpiring(connection, txn, { leases, signal }));
     if (succeeded) {
       // Prefer the lease that was read back, because Keelson may reuse the key's existing lease. etcd always uses the
       // requested lease, but may report 0n for it in a keys-only read.
       const reportedLease = responses.find((response) => response.type === "get")?.kvs[0]?.lease;
-      const requestedLease = asked?.id ?? kv?.lease ?? 0n;
-      return written({ key, value, before: kv, revision: header.revision, lease: reportedLease || requestedLease });
+      const requestedLease = newLease?.id ?? kv?.lease ?? 0n;
+      return stateAfterPut({
+        key,
+        value,
+        before: kv,
+        revision: header.revision,
+        lease: reportedLease || requestedLease,
+      });
     }
     await backoff.pause(kv === undefined ? [] : [kv]);
   }
 }
 
 /** Computes the state of a key after a successful put, without reading it again. */
-function written(put: {
+function stateAfterPut(put: {
   key: Bytes;
   value: Bytes;
   before: KeyValue | undefined;

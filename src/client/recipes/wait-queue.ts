@@ -87,11 +87,11 @@ async function contend(
   try {
     const source = { connection, keys: new QueueKeys(name), signal: ended };
     if (waits) group = WaiterGroup.join(source);
-    const { entry, page, place, search } = await enqueue(source, value, lease);
-    const isFirst = place !== undefined && place.ahead === undefined;
+    const { entry, page, position, search } = await enqueue(source, value, lease);
+    const isFirst = position !== undefined && position.ahead === undefined;
     const watch = isFirst ? undefined : group?.watch(source, page);
     const wait = { ...source, entry, search, waits };
-    const header = await (watch === undefined ? waitUntilFirst(wait, place) : waitWithSharedWatch(wait, watch));
+    const header = await (watch === undefined ? waitUntilFirst(wait, position) : waitWithSharedWatch(wait, watch));
     // The lease may have expired while this process was paused, with the last watch event still unread.
     lease.lost.throwIfAborted();
     if (header !== undefined) acquisition = { entry, header };
@@ -108,7 +108,7 @@ async function contend(
 }
 
 /** The position of an entry in the queue, as of the header's revision. */
-interface Place {
+interface Position {
   /** The contender immediately before the entry, or undefined if the entry is at the head. */
   readonly ahead: KeyValue | undefined;
   /**
@@ -123,15 +123,15 @@ interface Place {
  * How to find an entry's position: by reading the newest keys up to the entry, or by scanning the whole range. All
  * strategies give the same result, and differ only in cost.
  */
-type Search = keyof typeof NEWEST | "scan";
+type SearchStrategy = keyof typeof NEWEST | "scan";
 
 interface Enqueued {
   readonly entry: QueueEntry;
   /** The first page of the queue's range, as of the entry's header. */
   readonly page: GetResult;
   /** The entry's position, or undefined if it cannot be determined from the first page. */
-  readonly place: Place | undefined;
-  readonly search: Search;
+  readonly position: Position | undefined;
+  readonly search: SearchStrategy;
 }
 
 /** The read options of the strategies that fetch the most recently created keys. */
@@ -159,12 +159,12 @@ async function enqueue({ connection, keys, signal }: QueueSource, value: Bytes, 
   if (own === undefined || page === undefined)
     throw new RpcError("internal", "a transaction answered without its operation's answer");
   const entry = { key, lease: lease.id, revision: own.createRevision, header };
-  const place = page.more ? undefined : placeAmong(keys, entry, { ...page, header });
-  return { entry, page: { ...page, header }, place, search: cheapestSearch(keys, own, page) };
+  const position = page.more ? undefined : positionIn(keys, entry, { ...page, header });
+  return { entry, page: { ...page, header }, position, search: cheapestSearch(keys, own, page) };
 }
 
 /** Chooses a strategy from keys-only reads of the contender's own key and of the queue's first page. */
-function cheapestSearch(keys: QueueKeys, own: KeyValue, page: GetResult): Search {
+function cheapestSearch(keys: QueueKeys, own: KeyValue, page: GetResult): SearchStrategy {
   const omitsLeases = own.lease === 0n;
   if (omitsLeases) return "newest pairs";
   const isMostlyData = page.more && page.kvs.filter((kv) => keys.isContender(kv)).length < page.kvs.length / 2;
@@ -182,7 +182,7 @@ export function isQueued({ key, lease, revision }: QueueEntry): Comparison {
 
 interface Wait extends QueueSource {
   readonly entry: QueueEntry;
-  readonly search: Search;
+  readonly search: SearchStrategy;
   readonly signal: AbortSignal;
   readonly waits: boolean;
 }
@@ -192,15 +192,15 @@ interface Wait extends QueueSource {
  * `first` is the entry's initial position, if known. During an outage, the entry stays in the queue for as long as its
  * lease lasts.
  */
-async function waitUntilFirst(wait: Wait, first: Place | undefined): Promise<Header | undefined> {
+async function waitUntilFirst(wait: Wait, first: Position | undefined): Promise<Header | undefined> {
   const { connection, signal, waits } = wait;
-  let remaining: Place["remaining"];
+  let remaining: Position["remaining"];
   for (let known = first; ; known = undefined) {
     signal.throwIfAborted();
     try {
-      const place = known ?? (await placeOf(wait, remaining));
-      const { ahead, header } = place;
-      remaining = place.remaining ?? remaining;
+      const position = known ?? (await readPosition(wait, remaining));
+      const { ahead, header } = position;
+      remaining = position.remaining ?? remaining;
       if (ahead === undefined) return header;
       if (!waits) return undefined;
       await awaitDeparture(connection, ahead, { startRevision: header.revision + 1, signal });
@@ -225,15 +225,15 @@ async function waitWithSharedWatch(wait: Wait, watch: QueueWatch): Promise<Heade
 /**
  * Reads the entry's position, with a full scan if one read is not enough. Rejects with "not-found" if its key is gone.
  */
-async function placeOf(wait: Wait, remaining: Place["remaining"]): Promise<Place> {
+async function readPosition(wait: Wait, remaining: Position["remaining"]): Promise<Position> {
   const { keys, entry } = wait;
   const newest = await readNewest(wait, remaining);
-  const found = newest && placeAmong(keys, entry, newest);
+  const found = newest && positionIn(keys, entry, newest);
   if (found !== undefined) return found;
   const { contenders, header } = await scanQueue(wait);
-  const place = placeAmong(keys, entry, { kvs: contenders, more: false, header });
-  assert(place !== undefined, "a whole queue shows the place of each entry");
-  return { ...place, remaining: contenders.filter(({ createRevision }) => createRevision <= entry.revision) };
+  const position = positionIn(keys, entry, { kvs: contenders, more: false, header });
+  assert(position !== undefined, "a whole queue shows the place of each entry");
+  return { ...position, remaining: contenders.filter(({ createRevision }) => createRevision <= entry.revision) };
 }
 
 /**
@@ -242,7 +242,7 @@ async function placeOf(wait: Wait, remaining: Place["remaining"]): Promise<Place
 type Listing = Omit<GetResult, "count">;
 
 /** Reads the entry and the keys created just before it. Resolves with undefined if the caller should scan instead. */
-async function readNewest(wait: Wait, remaining: Place["remaining"]): Promise<Listing | undefined> {
+async function readNewest(wait: Wait, remaining: Position["remaining"]): Promise<Listing | undefined> {
   const { connection, entry, search, signal } = wait;
   const limit = connection.pageSizes.first;
   if (remaining === undefined) {
@@ -259,7 +259,7 @@ async function readNewest(wait: Wait, remaining: Place["remaining"]): Promise<Li
  * Returns the entry's position, or undefined if the listing is not sufficient to determine it. Throws RpcError
  * "not-found" if the entry's key is gone: later contenders no longer wait for it, and one of them may hold the lock.
  */
-function placeAmong(keys: QueueKeys, entry: QueueEntry, { kvs, more, header }: Listing): Place | undefined {
+function positionIn(keys: QueueKeys, entry: QueueEntry, { kvs, more, header }: Listing): Position | undefined {
   const own = kvs.find(({ createRevision }) => createRevision === entry.revision);
   if (own === undefined) throw new RpcError("not-found", "the lease ended while waiting for the turn");
   const older = kvs.filter(({ key, createRevision }) => createRevision < entry.revision && keys.endsInId(key));

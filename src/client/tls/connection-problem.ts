@@ -24,7 +24,7 @@ const CERTIFICATE_ALERT =
  * Explains why a connection failed. `error` is the socket's error, or undefined if the server closed the connection.
  */
 export function connectionProblem(error: Error | undefined, attempt: Attempt): string {
-  if (error === undefined) return closed(attempt);
+  if (error === undefined) return explainClose(attempt);
   if (!attempt.isSecure) return error.message;
   // An error without a code was created by this client, and already has a helpful message.
   if (!("code" in error)) return error.message;
@@ -33,7 +33,7 @@ export function connectionProblem(error: Error | undefined, attempt: Attempt): s
 }
 
 function handshakeProblem(message: string, attempt: Attempt): string | undefined {
-  if (/disconnected before secure TLS/.test(message)) return closed(attempt);
+  if (/disconnected before secure TLS/.test(message)) return explainClose(attempt);
   if (/wrong version number|packet length too long/.test(message)) return "the server speaks no TLS; use http://";
   if (/alert protocol version|unsupported protocol/.test(message)) return "the server has no TLS 1.2 or newer";
   if (/cert not for signing/.test(message))
@@ -45,7 +45,7 @@ function handshakeProblem(message: string, attempt: Attempt): string | undefined
   return `the server rejected the client certificate (${alert}): it may have expired, or come from another authority`;
 }
 
-function closed({ isSecure, isEncrypted, hasCertificate }: Attempt): string {
+function explainClose({ isSecure, isEncrypted, hasCertificate }: Attempt): string {
   const what = "the server closed the connection";
   if (!isSecure) return `${what}; if it speaks TLS, use https://`;
   if (!isEncrypted) return `${what} during the TLS handshake; if it speaks no TLS, use http://`;

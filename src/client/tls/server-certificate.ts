@@ -60,7 +60,7 @@ function chainProblem(presented: Presented, trusted: ExpectedServer["trusted"]):
 
 function nameProblem(leaf: Certificate, serverName: string): string | undefined {
   if (matchesHost(leaf, serverName)) return undefined;
-  const cure =
+  const remedy =
     hostListOf(leaf).length === 0 ? "reissue it with one" : "connect to one of its names, or set tls.serverName";
-  return `${wrongHost(leaf, serverName)}; ${cure}`;
+  return `${wrongHost(leaf, serverName)}; ${remedy}`;
 }

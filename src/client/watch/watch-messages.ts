@@ -14,13 +14,13 @@ import {
 } from "../../protocol/etcd/proto/index.ts";
 import { LinkedAbort, onAbort } from "../abort.ts";
 import type { Connection } from "../connection/connection.ts";
-import { timeFor } from "../connection/request.ts";
+import { attemptTimeoutMs } from "../connection/request.ts";
 import type { Token } from "../connection/sign-in.ts";
 import { etcdCodeOf } from "../error-names.ts";
 import { CompactedError, closedError, leavesMember, rpcErrorOf, UnreachableError } from "../errors.ts";
 import { StreamError } from "../grpc/call-stream.ts";
 import { performance } from "../real-time.ts";
-import { expectAnswer, within } from "../within.ts";
+import { startResponseTimer, within } from "../within.ts";
 import { NoProgressError, ProgressRequests, requireReliableProgress } from "./progress.ts";
 import { WatchedHistory } from "./watched-history.ts";
 
@@ -40,7 +40,7 @@ export interface WatchMessagesOptions {
 }
 
 /** The codes after which a stream isn't reopened: it would fail again. */
-const FINAL_CODES: readonly string[] = [
+const NON_RETRYABLE_CODES: readonly string[] = [
   "invalid-argument",
   "out-of-range",
   "permission-denied",
@@ -98,7 +98,10 @@ export async function* watchMessages(
         slot = await connection.limiters.watches.acquire({ deadlineMs, signals: [signal] });
         if (signal.aborted) break;
         token = connection.token();
-        for await (const response of oneStream(connection, position.continued(request), { ...options, signal })) {
+        for await (const response of watchOnOneStream(connection, position.resumeRequest(request), {
+          ...options,
+          signal,
+        })) {
           slot?.[Symbol.dispose]();
           const isFirst = !position.isCreated;
           const { created, header } = response;
@@ -115,7 +118,7 @@ export async function* watchMessages(
       } catch (error) {
         if (signal.aborted) break;
         if (!(error instanceof RpcError)) throw error;
-        if (FINAL_CODES.includes(error.code) && !connection.refusesToken(error, token)) throw error;
+        if (NON_RETRYABLE_CODES.includes(error.code) && !connection.refusesToken(error, token)) throw error;
         const mayRetry = performance.now() < createDeadlineMs && !(error instanceof UnreachableError);
         if (!position.isCreated && !mayRetry) throw error;
         reason = error.message;
@@ -139,7 +142,7 @@ export async function* watchMessages(
 }
 
 /** Creates the watch on a new gRPC stream, and yields its responses until the stream ends or fails. */
-async function* oneStream(
+async function* watchOnOneStream(
   connection: Connection,
   request: MessageInitShape<typeof WatchCreateRequestSchema>,
   { signal, requireLeader, progressEveryMs = PROGRESS_EVERY_MS, needsProgress = false }: WatchMessagesOptions,
@@ -152,12 +155,15 @@ async function* oneStream(
   let progress: ProgressRequests | undefined;
   // Creation needs a timeout, because etcd's gRPC proxy sends nothing if its member rejects the watch or is
   // unreachable.
-  const answered = expectAnswer(timeFor(connection.requestTimeoutMs, { isRepeatable: !endpoint.isOnlyOne }), () => {
-    connection.moveOn(endpoint);
-    stream.destroy(new RpcError("deadline-exceeded", `${endpoint.endpoint.text} didn't create the watcher in time`));
-  });
+  const cancelCreateTimer = startResponseTimer(
+    attemptTimeoutMs(connection.requestTimeoutMs, { isRepeatable: !endpoint.isOnlyOne }),
+    () => {
+      connection.moveOn(endpoint);
+      stream.destroy(new RpcError("deadline-exceeded", `${endpoint.endpoint.text} didn't create the watcher in time`));
+    },
+  );
   const cancel = (): void => {
-    answered();
+    cancelCreateTimer();
     // Stop the timer now: if the consumer never resumes this generator, its `finally` block does not run.
     progress?.close();
     stream.abandon();
@@ -172,7 +178,7 @@ async function* oneStream(
     // The iterator applies backpressure: if the consumer is slow, messages wait on the server.
     for await (const response of stream.iterator({ destroyOnReturn: false }) as AsyncIterable<WatchResponse>) {
       if (response.created && !response.canceled) {
-        answered();
+        cancelCreateTimer();
         const isProxy = response.watchId !== WATCH_ID;
         if (needsProgress && isProxy) throw new NoProgressError("the gRPC proxy");
         if (needsProgress) requireReliableProgress(await connection.versionOf(endpoint));
@@ -207,7 +213,7 @@ class WatchPosition {
   }
 
   /** Returns the request that resumes where the last stream ended. Discards the fragments of an incomplete message. */
-  continued(
+  resumeRequest(
     request: MessageInitShape<typeof WatchCreateRequestSchema>,
   ): MessageInitShape<typeof WatchCreateRequestSchema> {
     this.#fragments = [];

@@ -82,7 +82,7 @@ export class Watcher implements AsyncIterable<WatchedChange>, AsyncDisposable {
     connection: Connection,
     key: Bytes,
     options: WatchOptions,
-    { onInterrupted, ...pace }: InternalOptions = {},
+    { onInterrupted, ...progressOptions }: InternalOptions = {},
   ) {
     this.#end = new LinkedAbort([options.signal, connection.ended]);
     const { signal } = this.#end;
@@ -90,7 +90,7 @@ export class Watcher implements AsyncIterable<WatchedChange>, AsyncDisposable {
     this.#messages = watchMessages(connection, createRequest(key, options), {
       signal,
       requireLeader,
-      ...pace,
+      ...progressOptions,
       lost: () => {
         this.#isInterrupted = true;
         onInterrupted?.();

@@ -37,7 +37,7 @@ export const clientAndApiBugs: readonly PlantedBug[] = [
     },
     {
       file: "src/client/grpc/liveness.ts",
-      find: 'if (this.#debt === "nothing") return AT_REST;',
+      find: 'if (this.#outstanding === "nothing") return AT_REST;',
       replace: "return AT_REST;",
     },
     { file: REQUEST, find: "if (channel.unanswered.add(times)) return true;", replace: "return false;" },
