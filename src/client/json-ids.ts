@@ -1,8 +1,8 @@
 // JSON serialization for results that contain ids. JSON.stringify throws for a bigint.
 
 /**
- * Makes JSON.stringify write the bigint fields or items of `result` as decimal strings. The added `toJSON` method is not
- * enumerable, so the result still compares equal to a plain object or array.
+ * Makes JSON.stringify write the bigint fields or items of `result` as decimal strings. The added `toJSON` method is
+ * not enumerable, so the result still compares equal to a plain object or array.
  */
 export function withJsonIds<Result extends object>(result: Result): Result {
   return Object.defineProperty(result, "toJSON", { value: toJSON, writable: true, configurable: true });

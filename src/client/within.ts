@@ -32,7 +32,7 @@ export function within<T>(
 }
 
 /**
- * Starts a timeout for a response, and returns a function that cancels it. Calls `onTimeout` if the timeout expires first.
+ * Starts a timeout for a response, and returns a function that cancels it. Calls `onTimeout` if it expires first.
  * After an event-loop stall, the response may already be in the socket, so `setImmediate` lets Node poll for I/O before
  * the timeout is reported.
  */

@@ -44,7 +44,7 @@ export class PickFirst {
   readonly #end = new AbortController();
   /** The dial order for the next search. The current endpoint is first, and endpoints that failed are last. */
   #endpoints: readonly Endpoint[];
-  /** The addresses that failed, oldest failure first. This orders the addresses within an endpoint that has several. */
+  /** The addresses that failed, oldest failure first. They are tried after their endpoint's other addresses. */
   #demotedAddresses: readonly string[] = [];
   /** The connections to the current member. Another is opened only when all have reached the server's stream limit. */
   #links: readonly MemberLink[] = [];

@@ -1,7 +1,8 @@
 // The retry loop of a call.
 //
 // The invariant: a write that may have been applied is never sent again, unless it is idempotent, and is never reported
-// as failed. `meaningOf` in errors.ts classifies each failed attempt, and the class determines the next step:
+// as failed. `meaningOf` in errors.ts classifies each failed attempt, and the class determines the next step
+// ("not-now" is a temporary rejection, such as "no leader", and "refused" is a permanent one):
 //     failure           read    idempotent write   write
 //     unsent, not-now   retry   retry              retry
 //     unknown           retry   retry              IndeterminateError

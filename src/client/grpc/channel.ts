@@ -315,7 +315,7 @@ export class Channel {
     return this.#streams.size > 0 ? "events" : "nothing";
   }
 
-  /** Records that a response is expected, and moves the next liveness check forward if necessary. */
+  /** Records that a response is expected, and schedules an earlier liveness check if necessary. */
   #expect(owed: Owed): void {
     const nowMs = performance.now();
     const dueInMs = this.#liveness.began(nowMs, owed);

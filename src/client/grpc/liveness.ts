@@ -25,8 +25,8 @@
 //    400 ms   early ping; a regular one would have to wait until 5000 ms
 //    900 ms   the server is silent
 //
-// The second tolerated ping is a safety margin. An answer and a ping may cross on the wire. The client then takes its
-// next ping for the first one after that answer, but the server counts it as the second.
+// The second tolerated ping is a safety margin. An answer and a ping may cross on the wire. The client then counts its
+// next ping as the first one after that answer, but the server counts it as the second.
 
 /** What the client is waiting to receive from the server, from most to least urgent. */
 export type Owed =
@@ -39,7 +39,7 @@ export type Owed =
   | "nothing";
 
 export interface LivenessOptions {
-  /** The server is pinged when an answer is outstanding for this long. */
+  /** The server is pinged when a response is outstanding for this long. */
   readonly pingAfterMs: number;
   /** A server that sends nothing for this long after a ping is silent. */
   readonly silentAfterMs: number;
@@ -80,7 +80,7 @@ export class Liveness {
     this.#quietSinceMs = nowMs;
   }
 
-  /** Whether the server is overdue, and hasn't answered a ping yet. */
+  /** Whether the server is overdue, and has sent nothing since it was pinged. */
   get isSuspected(): boolean {
     return this.#suspectedMs !== undefined;
   }

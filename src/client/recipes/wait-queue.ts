@@ -210,7 +210,7 @@ async function waitUntilFirst(wait: Wait, first: Position | undefined): Promise<
   }
 }
 
-/** Like `waitUntilFirst`, but reads the queue only if the shared watch cannot determine the entry's place. */
+/** Like `waitUntilFirst`, but reads the queue only if the shared watch cannot determine the entry's position. */
 async function waitWithSharedWatch(wait: Wait, watch: QueueWatch): Promise<Header | undefined> {
   try {
     const header = await watch.waitUntilFirst(wait.entry, wait.signal);
