@@ -105,6 +105,42 @@ test("a value that has changed meanwhile is not overwritten", { skip }, async ()
   await page.close();
 });
 
+test("replacing valid JSON with invalid JSON needs a confirmation", { skip }, async () => {
+  await using client = new Client({ endpoints: cluster.clientUrls });
+  await client.put("settings", '{"city":"Zürich"}');
+  const page = await openPage();
+  const edit = page.getByRole("button", { name: "Edit", exact: true });
+  const editor = page.getByRole("textbox", { name: "Value" });
+  const confirmation = page.getByRole("checkbox", { name: "invalid JSON" });
+  const saveButton = (disabled: boolean) => page.getByRole("button", { name: "Save", disabled });
+  await page.getByRole("button", { name: "settings" }).click();
+  await edit.click();
+  await editor.fill("");
+  await saveButton(true).waitFor();
+  await assertAccessible(page);
+  await editor.fill("60");
+  await confirmation.waitFor({ state: "detached" });
+  await editor.fill("{");
+  await confirmation.check();
+  await saveButton(false).waitFor();
+  // The confirmation applies to one value only.
+  await editor.fill("{broken");
+  await saveButton(true).waitFor();
+  await confirmation.check();
+  await saveButton(false).click();
+  await page.getByRole("dialog").waitFor({ state: "detached" });
+  assert.equal((await client.getKey("settings"))?.text, "{broken");
+
+  await page.locator("pre.value-shown", { hasText: "{broken" }).waitFor();
+  await edit.click();
+  await editor.fill("plain text");
+  await saveButton(false).click();
+  await page.getByRole("dialog").waitFor({ state: "detached" });
+  assert.equal((await client.getKey("settings"))?.text, "plain text");
+  await page.close();
+  await client.delete("settings");
+});
+
 test("keys and values are text, never markup; other bytes are shown as such", { skip }, async () => {
   await using client = new Client({ endpoints: cluster.clientUrls });
   await client.put("<b>bold</b>", "<img src=x onerror=alert(1)>");

@@ -51,13 +51,19 @@ export function fieldsOf(value: Bytes): ReadonlyMap<Bytes, Bytes> | undefined {
   return fields;
 }
 
+/** Whether a client can parse the value as JSON. It needs no decoding, because JSON's syntax is all ASCII. */
+export function isJson(value: Bytes): boolean {
+  try {
+    JSON.parse(value);
+    return true;
+  } catch {
+    return false;
+  }
+}
+
 function tokenize(value: Bytes): readonly Bytes[] | undefined {
   if (!/^\s*[[{]/.test(value)) return undefined;
-  try {
-    JSON.parse(textOf(value) ?? "");
-  } catch {
-    return undefined;
-  }
+  if (textOf(value) === undefined || !isJson(value)) return undefined;
   return value.match(TOKEN) ?? undefined;
 }
 

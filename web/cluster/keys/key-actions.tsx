@@ -8,6 +8,7 @@ import { count } from "../numbers.ts";
 import { Changes } from "./changes.tsx";
 import { bytesOfDraft, draftOf, type Notation } from "./draft.ts";
 import { beginningOf, nameOf } from "./escapes.ts";
+import { isJson } from "./json.ts";
 import { writeKey } from "./writes.ts";
 
 const TITLE_BYTES_MAX = 80;
@@ -33,12 +34,18 @@ export function Edit(props: ActProps & { readonly from: Bytes; readonly saved: (
   const [seen] = useState(current);
   const [draft, setDraft] = useState(() => draftOf(from));
   const value = useMemo(() => bytesOfDraft(draft), [draft]);
+  const [confirmedValue, setConfirmedValue] = useState<Bytes>();
+  const breaksJson = useMemo(() => seen !== undefined && isJson(seen.value) && !isJson(value), [seen, value]);
+  // After a concurrent change, saving replaces nothing and only reports the conflict.
+  const hasConflict = current !== undefined && current.modRevision !== seen?.modRevision;
+  const needsConfirmation = breaksJson && !hasConflict;
+  const isDisabled = needsConfirmation && confirmedValue !== value;
   const run = async (): Promise<void> => {
     await writeKey(calls, { key: name, value, seenRevision: seen?.modRevision ?? 0 });
     saved();
   };
   return (
-    <Dialog title={`Save ${titleOf(name)}`} close={close} action={{ label: "Save", run }}>
+    <Dialog title={`Save ${titleOf(name)}`} close={close} action={{ label: "Save", run, isDisabled }}>
       <label>
         Value
         <textarea
@@ -60,6 +67,21 @@ export function Edit(props: ActProps & { readonly from: Bytes; readonly saved: (
           : `It is saved only if the key has not changed since revision ${count(seen.modRevision)}.`}
         {seen !== undefined && seen.lease !== "0" && " The key keeps its lease."}
       </p>
+      {needsConfirmation && (
+        <>
+          <p class="problem" role="status">
+            The current value is valid JSON, but the new value is not. Applications that parse it may fail.
+          </p>
+          <label class="option">
+            <input
+              type="checkbox"
+              checked={confirmedValue === value}
+              onChange={({ currentTarget }) => setConfirmedValue(currentTarget.checked ? value : undefined)}
+            />
+            <span>Replace it with invalid JSON anyway</span>
+          </label>
+        </>
+      )}
     </Dialog>
   );
 }
