@@ -33,6 +33,16 @@ export const DATABASE_COMMANDS: readonly CommandEntry[] = [
     load: async () => (await import("./commands/history.ts")).historyCommand(),
   },
   {
+    name: "export",
+    summary: "print keys and values as JSON Lines",
+    load: async () => (await import("./commands/export.ts")).exportCommand(),
+  },
+  {
+    name: "import",
+    summary: "write the keys of an exported file",
+    load: async () => (await import("./commands/import.ts")).importCommand(),
+  },
+  {
     name: "lease",
     summary: "grant, renew, list and revoke leases",
     load: async () => (await import("./commands/lease.ts")).leaseCommand(),

@@ -1,5 +1,5 @@
 // A connection made from a command's flags.
-import { Connection, type Credentials, TlsOptionsError } from "../../client/index.ts";
+import { Connection, type ConnectionOptions, type Credentials, TlsOptionsError } from "../../client/index.ts";
 import { connectToMember, EMBEDDED_ENDPOINT } from "../../embedded/run/index.ts";
 import { flagError, type TlsFlags, tlsFor } from "./tls-flags.ts";
 
@@ -14,17 +14,22 @@ export interface ConnectionFlags extends TlsFlags {
 
 /** Throws ConfigError if the flags name certificates that cannot be used. */
 export function connectTo(endpoints: readonly string[], flags: ConnectionFlags): Connection {
-  const { dataDir } = flags;
-  const isEmbedded = dataDir !== undefined && endpoints.includes(EMBEDDED_ENDPOINT);
   try {
-    return new Connection({
-      endpoints,
-      ...(isEmbedded ? { dialer: () => connectToMember(dataDir, "client") } : tlsFor(endpoints, flags)),
-      dialTimeoutMs: flags.dialTimeout,
-      requestTimeoutMs: flags.commandTimeout,
-      credentials: flags.credentials,
-    });
+    return new Connection(connectionOptions(endpoints, flags));
   } catch (error) {
     throw error instanceof TlsOptionsError ? flagError(error) : error;
   }
+}
+
+/** Converts the flags to the options of a Connection or a Client. */
+export function connectionOptions(endpoints: readonly string[], flags: ConnectionFlags): ConnectionOptions {
+  const { dataDir } = flags;
+  const isEmbedded = dataDir !== undefined && endpoints.includes(EMBEDDED_ENDPOINT);
+  return {
+    endpoints,
+    ...(isEmbedded ? { dialer: () => connectToMember(dataDir, "client") } : tlsFor(endpoints, flags)),
+    dialTimeoutMs: flags.dialTimeout,
+    requestTimeoutMs: flags.commandTimeout,
+    credentials: flags.credentials,
+  };
 }

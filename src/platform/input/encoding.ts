@@ -19,6 +19,26 @@ export function encodingOf(head: Uint8Array): Encoding {
   return "utf-8";
 }
 
+/** Returns the first line, counted from 1, that is invalid in the text's encoding, or undefined if all are valid. */
+export function firstInvalidLine(bytes: Uint8Array): number | undefined {
+  const encoding = encodingOf(bytes);
+  const decoder = new TextDecoder(encoding, { fatal: true });
+  let line = 1;
+  let start = 0;
+  try {
+    for (let at = bytes.indexOf(0x0a); at >= 0; at = bytes.indexOf(0x0a, at + 1)) {
+      // In UTF-16, this byte is only half of a character, which need not be a line feed.
+      const end = at + (encoding === "utf-16le" ? 2 : 1);
+      if (decoder.decode(bytes.subarray(start, end), { stream: true }).endsWith("\n")) line++;
+      start = end;
+    }
+    decoder.decode(bytes.subarray(start));
+    return undefined;
+  } catch {
+    return line;
+  }
+}
+
 export function isGzip(head: Uint8Array): boolean {
   return head[0] === 0x1f && head[1] === 0x8b;
 }

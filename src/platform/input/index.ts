@@ -1,6 +1,6 @@
 // User input: text files, as any editor or shell saves them, and standard input.
 export { InputError, inputErrorOf } from "./input-error.ts";
-export { SETTINGS_BYTES_MAX } from "./limits.ts";
+export { DATA_BYTES_MAX, SETTINGS_BYTES_MAX } from "./limits.ts";
 export { nextLine } from "./next-line.ts";
 export { decodeTextFile, readText, readTextFile } from "./text-file.ts";
 export { textLines, textPieces } from "./text-stream.ts";

@@ -3,6 +3,13 @@
 /** The message says in one line what is wrong; it does not name the file. */
 export class InputError extends Error {
   override readonly name = "InputError";
+  /** The line of the error, counted from 1, if it is known. The message does not include it. */
+  readonly line: number | undefined;
+
+  constructor(message: string, options: ErrorOptions & { readonly line?: number | undefined } = {}) {
+    super(message, options);
+    this.line = options.line;
+  }
 }
 
 /** Turns what the file system, zlib or a decoder throws into an InputError. */

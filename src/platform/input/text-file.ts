@@ -1,7 +1,7 @@
 // A whole text, from a file or standard input: in UTF-8 or UTF-16, with or without a byte order mark, with either line
 // ending, gzipped or not.
-import { encodingOf, isGzip } from "./encoding.ts";
-import { inputErrorOf } from "./input-error.ts";
+import { encodingOf, firstInvalidLine, isGzip } from "./encoding.ts";
+import { InputError, inputErrorOf } from "./input-error.ts";
 import { DATA_BYTES_MAX, type SizeLimit, tooLarge } from "./limits.ts";
 import { readBytes, readStandardInput } from "./whole-input.ts";
 
@@ -19,8 +19,8 @@ export function readTextFile(file: string, options: TextOptions = {}): string {
 }
 
 /** As readTextFile; "-" is standard input. */
-export async function readText(file: string): Promise<string> {
-  return file === "-" ? decodeTextFile(await readStandardInput()) : readTextFile(file);
+export async function readText(file: string, options: Pick<TextOptions, "requiresEnd"> = {}): Promise<string> {
+  return file === "-" ? decodeTextFile(await readStandardInput(), options) : readTextFile(file, options);
 }
 
 /** As readTextFile, for the bytes of a file that the caller has read. */
@@ -30,10 +30,18 @@ export function decodeTextFile(
 ): string {
   try {
     const plain = isGzip(bytes) ? gunzipped(bytes, bytesMax) : bytes;
-    const text = new TextDecoder(encodingOf(plain), { fatal: true }).decode(plain, { stream: !requiresEnd });
+    const text = decoded(plain, { stream: !requiresEnd });
     return text.includes("\r\n") ? text.replaceAll("\r\n", "\n") : text;
   } catch (error) {
     throw inputErrorOf(error);
+  }
+}
+
+function decoded(bytes: Buffer, options: { readonly stream: boolean }): string {
+  try {
+    return new TextDecoder(encodingOf(bytes), { fatal: true }).decode(bytes, options);
+  } catch (cause) {
+    throw new InputError(inputErrorOf(cause).message, { cause, line: firstInvalidLine(bytes) });
   }
 }
 

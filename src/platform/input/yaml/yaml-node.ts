@@ -37,7 +37,7 @@ export interface YamlWarning {
 
 /** A mistake in a YAML file. The message names neither the file nor the line. */
 export class YamlError extends InputError {
-  readonly line: number;
+  override readonly line: number;
 
   constructor(line: number, problem: string) {
     super(problem);

@@ -1,0 +1,113 @@
+// `keelson import`: writes the keys of a file to the cluster.
+import type { Command } from "commander";
+import { printable } from "../../../base/index.ts";
+import { RpcError } from "../../../client/index.ts";
+import { DATA_BYTES_MAX, InputError, readText } from "../../../platform/input/index.ts";
+import { StatusLines, writeStderr } from "../../../platform/terminal/index.ts";
+import { ConfigError } from "../../flags.ts";
+import { cell, type Field, type Rendering } from "../output/rendering.ts";
+import {
+  CommandFailure,
+  DatabaseCommand,
+  type DatabaseFlags,
+  inSession,
+  type Session,
+  untilInterrupted,
+} from "../session.ts";
+import { Importer } from "../transfer/importer.ts";
+import { type Entry, IMPORT_KEYS_MAX, keyCount, parseKeyFile } from "../transfer/key-file.ts";
+import { formatBytes } from "../units.ts";
+
+interface ImportFlags extends DatabaseFlags {
+  readonly dryRun?: boolean;
+}
+
+const HELP = `
+Examples:
+  keelson import config.jsonl --dry-run
+  keelson import config.jsonl
+  etcdctl get config/ --prefix -w json | keelson import -
+
+The whole input is validated before the first write. The size limit is ${formatBytes(DATA_BYTES_MAX)}
+and ${IMPORT_KEYS_MAX} keys. Unchanged keys, and keys that have a lease in the input or in
+the cluster, are skipped. After a failure, it is safe to run the import again.`;
+
+export function importCommand(): Command {
+  return new DatabaseCommand("import")
+    .description("Writes the keys that `export` or `etcdctl get -w json` has printed. Never deletes a key.")
+    .argument("[file]", "input file; standard input if it is - or omitted")
+    .option("--dry-run", "list the keys that would change, and write nothing")
+    .addHelpText("after", HELP)
+    .action(async (file: string | undefined, flags: ImportFlags) => {
+      if (file === undefined && process.stdin.isTTY)
+        throw new ConfigError("import needs a file, or - to read standard input");
+      await inSession(flags, async (session) => {
+        const entries = await readEntries(file ?? "-");
+        if (entries.length === 0) writeStderr("keelson: warning: the input has no keys\n");
+        await importEntries(session, entries, flags);
+      });
+    });
+}
+
+async function readEntries(file: string): Promise<readonly Entry[]> {
+  if (file === "-") process.stdin.ref?.(); // reading a password from the pipe has unreferenced it
+  try {
+    return parseKeyFile(await readText(file, { requiresEnd: true }));
+  } catch (error) {
+    if (!(error instanceof InputError)) throw error;
+    const source = file === "-" ? "standard input" : printable(file);
+    const line = error.line === undefined ? "" : `line ${error.line}: `;
+    throw new ConfigError(`cannot import ${source}: ${line}${error.message}`);
+  }
+}
+
+async function importEntries(
+  session: Session,
+  entries: readonly Entry[],
+  { dryRun = false }: ImportFlags,
+): Promise<void> {
+  const { signal, stop } = untilInterrupted();
+  const importer = new Importer(session.connection, entries, signal);
+  const status = new StatusLines(process.stderr);
+  status.showPeriodically(() => [importer.progress()]);
+  try {
+    await importer.plan();
+    if (!dryRun && importer.changes.size > 0) {
+      status.show([`Writing ${keyCount(importer.changes.size)}`]);
+      await importer.write();
+    }
+  } catch (error) {
+    status.print(`${importer.describeFailure(error)} It is safe to run the import again.`);
+    if (signal.aborted) throw new CommandFailure("the import was interrupted");
+    if (error instanceof RpcError && error.advice !== undefined)
+      throw new CommandFailure(`${error.message}; ${error.advice}`);
+    throw error;
+  } finally {
+    status.close();
+    stop();
+  }
+  session.print(importRendering(importer, { dryRun }));
+}
+
+/** Renders the counts, after the list of changes in a dry run. */
+function importRendering(importer: Importer, { dryRun }: { readonly dryRun: boolean }): Rendering {
+  const counts = importer.counts();
+  const changes = dryRun ? [...importer.changes] : [];
+  return {
+    simple: (hex) => {
+      const { created, updated, unchanged, leasedInInput, leasedInTarget } = counts;
+      const list = changes.map(([{ key }, action]) => `${action} ${cell(key, hex)}\n`).join("");
+      const changed = dryRun
+        ? `Dry run: ${created} to create, ${updated} to update`
+        : `${created} created, ${updated} updated`;
+      const leased = leasedInInput + leasedInTarget;
+      const places = leased === 0 ? "" : ` (${leasedInInput} in the input, ${leasedInTarget} in the target)`;
+      return `${list}${changed}, ${unchanged} unchanged, ${leased} skipped with a lease${places}\n`;
+    },
+    json: () => {
+      if (!dryRun) return counts;
+      return { ...counts, changes: changes.map(([{ key }, action]) => ({ action, key: key.toString("base64") })) };
+    },
+    fields: () => ({ list: [...changes.map(([{ key }, action]): Field => [action, key]), ...Object.entries(counts)] }),
+  };
+}

@@ -1,0 +1,57 @@
+// The formats of export and import: exact round trips, and errors that name their line.
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { decodeTextFile } from "../../../platform/input/index.ts";
+import { formatRecord, parseKeyFile } from "./key-file.ts";
+
+const FIRST = '{"key":"a","value":"1"}';
+
+test("keys and values survive a round trip byte for byte", () => {
+  const texts = ["\ufeffa", "a\r\nb", "\u2028\x7f\x85\u202e😀\ufffd", '{"key":"a","key":"b"}', "a,", "\\"];
+  const singleBytes = Array.from({ length: 256 }, (_, byte) => Buffer.of(byte));
+  for (const bytes of [...texts.map((text) => Buffer.from(text)), ...singleBytes, Buffer.of(0xed, 0xa0, 0x80)]) {
+    const pair = { key: bytes, value: bytes };
+    assert.deepEqual(parseKeyFile(formatRecord(pair)), [{ ...pair, hasLease: false, line: 1 }]);
+  }
+  assert.equal(formatRecord({ key: Buffer.of(255), value: Buffer.of() }), '{"key_base64":"/w==","value":""}\n');
+});
+
+test("an invalid line is rejected with its number", () => {
+  for (const [json, message] of [
+    ['{"key":"b","value":"', /not JSON/],
+    ["null", /expected an object/],
+    ['{"key":"b"}', /"value" is missing/],
+    ['{"key":"b","value":1}', /must be a string/],
+    ['{"key":"","value":""}', /key is empty/],
+    ['{"key":"b","value":"\\ud800"}', /lone surrogate/],
+    ['{"key":"b","value_base64":"YQ=!"}', /not standard base64/],
+    ['{"key":"b","value":"","value_base64":""}', /both present/],
+    ['{"key":"b","value":"","ttl":5}', /unknown field "ttl"/],
+    ['{"key":"b","value":"","lease":true}', /lease ID/],
+    ['{"key":"b","value":"","key":"c"}', /appears twice/],
+    ['{"key_base64":"YQ==","value":""}', /duplicate key "a", first seen on line 1/],
+    ['{"header":{},"kvs":[{"key":"Yg==","value":"Yg=="}],"more":true}', /--limit/],
+    ['{"header":{},"kvs":[{"key":"Yg=="}],"count":1}', /--keys-only/],
+    ['{"header":{},"count":1}', /--count-only/],
+    ['{"header":{},"deleted":1}', /unknown field/],
+  ] as const)
+    assert.throws(() => parseKeyFile(`${FIRST}\n \n${json}\n`), { name: "InputError", line: 3, message }, json);
+});
+
+test("etcdctl's output may be empty or pretty-printed, and have empty values and 64-bit leases", () => {
+  assert.deepEqual(parseKeyFile('{"header":{"revision":1}}\n'), []);
+  const compact = '{"header":{},"kvs":[{"key":"YQ=="},{"key":"Yg==","value":"eA==","lease":9223372036854775807}]}';
+  const pretty = JSON.stringify(JSON.parse(compact), undefined, 2);
+  for (const text of [compact, pretty]) {
+    const entries = parseKeyFile(text).map(({ key, value, hasLease }) => `${key}=${value} ${hasLease}`);
+    assert.deepEqual(entries, ["a= false", "b=x true"]);
+  }
+  assert.throws(() => parseKeyFile(pretty.replace("eA==", "?")), { line: 7, message: /^kvs\[1\]: "value"/ });
+  assert.throws(() => parseKeyFile(pretty.replace('"eA=="', "?")), { line: 9, message: /not JSON/ });
+});
+
+test("an encoding error has a line", () => {
+  const utf16 = (): Buffer => Buffer.from("a\u010a\u0a05\n\n\udc00\nb\n", "utf16le");
+  for (const bytes of [Buffer.from("a\n\ncaf\xe9\nb\n", "latin1"), utf16(), utf16().swap16()])
+    assert.throws(() => decodeTextFile(bytes), { line: 3 });
+});

@@ -1,0 +1,199 @@
+// The file formats of `export` and `import`: JSON Lines with one key per line, and the output of `etcdctl get -w json`.
+import { isUtf8 } from "node:buffer";
+import { JsonError, parseJsonInput, printable } from "../../../base/index.ts";
+import type { KeyValue } from "../../../client/index.ts";
+import { InputError } from "../../../platform/input/index.ts";
+import { quote } from "../quoted-text.ts";
+
+/** The maximum number of keys in one import, which holds them all in memory. */
+export const IMPORT_KEYS_MAX = 2_000_000;
+
+/** A key and its value in the input. */
+export interface Entry {
+  readonly key: Buffer;
+  readonly value: Buffer;
+  readonly hasLease: boolean;
+  /** Counts from 1. */
+  readonly line: number;
+}
+
+type JsonObject = Readonly<Record<string, unknown>>;
+
+const RECORD_FIELDS = ["key", "value", "key_base64", "value_base64", "lease"];
+const RESPONSE_FIELDS = ["header", "kvs", "more", "count"];
+const KV_FIELDS = ["key", "value", "lease", "create_revision", "mod_revision", "version"];
+/** Matches the start of an etcdctl response that a tool such as jq has spread over several lines. */
+const INDENTED_RESPONSE = /^\s*\{[ \t]*\n\s*"(header|kvs|more|count)"/;
+/** Cannot match inside a JSON string, where every quote follows a backslash. */
+const FIELD_NAME = /[{,]\s*"\w+"\s*:/g;
+const SHOWN_BYTES_MAX = 100;
+
+/** Formats a key as one line of JSON, including the line feed. The line is safe to print on a terminal. */
+export function formatRecord({ key, value }: Pick<KeyValue, "key" | "value">): string {
+  return `{${formatField("key", key)},${formatField("value", value)}}\n`;
+}
+
+/** Parses and validates a whole input. Throws InputError with the line of the first error. */
+export function parseKeyFile(text: string): readonly Entry[] {
+  const entries = new Map<string, Entry>();
+  for (const entry of entriesIn(text)) {
+    const { key, line } = entry;
+    const mapKey = key.toString("latin1");
+    const first = entries.get(mapKey);
+    if (first !== undefined)
+      throw new InputError(`duplicate key ${quoteBriefly(key)}, first seen on line ${first.line}`, { line });
+    if (entries.size === IMPORT_KEYS_MAX)
+      throw new InputError(`more than ${IMPORT_KEYS_MAX} keys, which is the limit; split the input`, { line });
+    entries.set(mapKey, entry);
+  }
+  return [...entries.values()];
+}
+
+/** Identifies an entry in a message: `"config/a" (line 7)`. */
+export function describeEntry({ key, line }: Entry): string {
+  return `${quoteBriefly(key)} (line ${line})`;
+}
+
+/** Returns "1 key" or "2 keys". */
+export function keyCount(count: number): string {
+  return count === 1 ? "1 key" : `${count} keys`;
+}
+
+function formatField(name: string, bytes: Uint8Array): string {
+  const buffer = Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length);
+  if (!isUtf8(buffer)) return `"${name}_base64":"${buffer.toString("base64")}"`;
+  return `"${name}":${printable(JSON.stringify(buffer.toString()))}`;
+}
+
+function* entriesIn(text: string): Generator<Entry> {
+  const documents = INDENTED_RESPONSE.test(text) ? [{ json: text, line: 1 }] : nonBlankLines(text);
+  for (const { json, line } of documents) {
+    const object = atLine(line, () => objectOf(parseJsonInput(json)));
+    if ("header" in object || "kvs" in object) yield* responseEntries(object, json, line);
+    else yield atLine(line, () => recordEntry(object, json, line));
+  }
+}
+
+function* nonBlankLines(text: string): Generator<{ readonly json: string; readonly line: number }> {
+  for (let start = 0, line = 1; start < text.length; line++) {
+    const lineFeed = text.indexOf("\n", start);
+    const end = lineFeed < 0 ? text.length : lineFeed;
+    // Concatenated files may each begin with a byte order mark.
+    const json = text.slice(start, end).replace(/^\ufeff/, "");
+    if (json.trim() !== "") yield { json, line };
+    start = end + 1;
+  }
+}
+
+/** Adds the line to the errors of `parse`, and `prefix` to its validation errors. */
+function atLine<T>(line: number, parse: () => T, prefix = ""): T {
+  try {
+    return parse();
+  } catch (error) {
+    if (error instanceof InputError) throw new InputError(prefix + error.message, { line });
+    if (!(error instanceof JsonError)) throw error;
+    const expected = "expected one JSON object per line, or the output of etcdctl get -w json";
+    throw new InputError(`${error.reason}; ${expected}`, { line: line + error.line - 1 });
+  }
+}
+
+function recordEntry(record: JsonObject, json: string, line: number): Entry {
+  checkFields(record, RECORD_FIELDS);
+  const key = nonEmptyKey(recordBytes(record, "key"));
+  const entry = { key, value: recordBytes(record, "value"), hasLease: hasLease(record), line };
+  // JSON.parse silently keeps the last of two fields with the same name.
+  const names = json.match(FIELD_NAME) ?? [];
+  if (names.length > Object.keys(record).length) throw new InputError("a field appears twice; remove one");
+  return entry;
+}
+
+function recordBytes(record: JsonObject, name: "key" | "value"): Buffer {
+  const base64Name = `${name}_base64`;
+  if (base64Name in record) {
+    if (name in record) throw new InputError(`"${name}" and "${base64Name}" are both present; remove one`);
+    return base64Field(record, base64Name);
+  }
+  const text = stringField(record, name);
+  if (!text.isWellFormed())
+    throw new InputError(`"${name}" has a lone surrogate, which UTF-8 cannot encode; use "${base64Name}" for bytes`);
+  return Buffer.from(text);
+}
+
+function* responseEntries(response: JsonObject, json: string, firstLine: number): Generator<Entry> {
+  const kvs = atLine(firstLine, () => kvsOf(response));
+  // A valid item has only base64 and numbers, so each opening brace after "kvs" begins the next item.
+  let itemStart = json.indexOf('"kvs"');
+  let lineFeed = json.indexOf("\n");
+  let line = firstLine;
+  for (const [index, kv] of kvs.entries()) {
+    itemStart = json.indexOf("{", itemStart + 1);
+    for (; lineFeed >= 0 && lineFeed < itemStart; line++) lineFeed = json.indexOf("\n", lineFeed + 1);
+    yield atLine(line, () => kvEntry(kv, line), `kvs[${index}]: `);
+  }
+}
+
+/** Returns the items of an etcdctl response, unless keys or values are missing from it. */
+function kvsOf(response: JsonObject): readonly JsonObject[] {
+  checkFields(response, RESPONSE_FIELDS);
+  const { kvs = [], more, count } = response;
+  if (!Array.isArray(kvs)) throw new InputError('"kvs" must be an array');
+  if (more) throw new InputError('the output is incomplete ("more" is true); run etcdctl get without --limit');
+  if (count && !("kvs" in response))
+    throw new InputError("the output has a count but no keys; run etcdctl get without --count-only");
+  const items = kvs.map(objectOf);
+  // etcdctl omits empty values, so importing the output of --keys-only would erase every value.
+  if (!items.some((kv) => "value" in kv) && !items.every(hasLease))
+    throw new InputError(
+      'no key has a value; run etcdctl get without --keys-only. If all values are really empty, add "value":"" to one key',
+    );
+  return items;
+}
+
+function kvEntry(kv: JsonObject, line: number): Entry {
+  checkFields(kv, KV_FIELDS);
+  const key = nonEmptyKey(base64Field(kv, "key"));
+  const value = "value" in kv ? base64Field(kv, "value") : Buffer.alloc(0);
+  return { key, value, hasLease: hasLease(kv), line };
+}
+
+function objectOf(value: unknown): JsonObject {
+  if (typeof value === "object" && value !== null && !Array.isArray(value)) return value as JsonObject;
+  throw new InputError('expected an object with the fields "key" and "value"');
+}
+
+function checkFields(object: JsonObject, allowed: readonly string[]): void {
+  const unknown = Object.keys(object).find((name) => !allowed.includes(name));
+  if (unknown !== undefined)
+    throw new InputError(`unknown field ${quoteBriefly(Buffer.from(unknown))}; allowed: ${allowed.join(", ")}`);
+}
+
+function stringField(object: JsonObject, name: string): string {
+  const value = object[name];
+  if (value === undefined) throw new InputError(`"${name}" is missing`);
+  if (typeof value !== "string") throw new InputError(`"${name}" must be a string in double quotes`);
+  return value;
+}
+
+function base64Field(object: JsonObject, name: string): Buffer {
+  const text = stringField(object, name);
+  const bytes = Buffer.from(text, "base64");
+  // Node's decoder ignores invalid characters and truncated groups.
+  if (bytes.toString("base64") !== text) throw new InputError(`"${name}" is not standard base64 with padding`);
+  return bytes;
+}
+
+function nonEmptyKey(key: Buffer): Buffer {
+  if (key.length === 0) throw new InputError("the key is empty; a key needs at least one byte");
+  return key;
+}
+
+/** JSON.parse rounds a 64-bit ID, but never to zero. */
+function hasLease({ lease = 0 }: JsonObject): boolean {
+  const isId = typeof lease === "string" ? /^-?[\da-f]+$/i.test(lease) : Number.isInteger(lease);
+  if (!isId) throw new InputError('"lease" must be a lease ID, or 0 for no lease');
+  return !/^0+$/.test(String(lease));
+}
+
+function quoteBriefly(bytes: Buffer): string {
+  return bytes.length > SHOWN_BYTES_MAX ? `${quote(bytes.subarray(0, SHOWN_BYTES_MAX))}...` : quote(bytes);
+}
