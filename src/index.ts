@@ -1,4 +1,5 @@
-// The package's main entry: the client (docs/use/client.md), and the parts that also have entries of their own.
+// The package's main entry point. It exports the client (docs/use/client.md), and re-exports `keelson/checker` and
+// `keelson/raft` as namespaces.
 
 export * from "./client/index.ts";
 export * as checker from "./lab/checker/index.ts";

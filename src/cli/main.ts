@@ -1,4 +1,4 @@
-// The command line program. It loads only the requested command, and prints a user's mistake as one line.
+// The entry point of the CLI. It loads only the requested command, and reports a usage error in one line.
 //
 // To add a command, such as `keelson course`:
 // 1. Write course/course.ts, which exports `courseCommand(): Command`. The file is loaded only when its command runs,
@@ -25,13 +25,19 @@ async function main(args: readonly string[]): Promise<void> {
   exitOnUnhandledSignals();
   endQuietlyWhenOutputIsClosed();
   try {
-    const words = args[0] === "help" ? [...args.slice(1), "--help"] : [...withFlagsBehind(withBooleanValues(args))];
+    const words = normalizeArguments(args);
     const program = await programFor(words);
     await program.parseAsync(words, { from: "user" });
     if (!process.exitCode) import.meta.saveCode?.();
   } catch (error) {
     reportError(error);
   }
+}
+
+/** Rewrites `help X` as `X --help`. Otherwise, gives boolean flags a value and moves global flags after the command. */
+function normalizeArguments(args: readonly string[]): string[] {
+  if (args[0] === "help") return [...args.slice(1), "--help"];
+  return [...withFlagsBehind(withBooleanValues(args))];
 }
 
 function reportError(error: unknown): void {
@@ -54,7 +60,7 @@ function reportError(error: unknown): void {
   }
 }
 
-/** `keelson … | head` closes the pipe early: that is no error, and changes no exit status. */
+/** Exits quietly, with the exit status unchanged, if stdout is closed early, as in `keelson … | head`. */
 function endQuietlyWhenOutputIsClosed(): void {
   process.stdout.on("error", (error: NodeJS.ErrnoException) => {
     if (error.code === "EPIPE") process.exit();

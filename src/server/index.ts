@@ -1,4 +1,5 @@
-// A member as a process: configuration, ports, files, and the services over a replica.
+// The server process of a member: its configuration, listeners, data files and backups. Start reading at
+// member-server.ts.
 export { ETCD_VERSION, reserveBcrypt } from "../db/api/index.ts";
 export { type OfflineBackup, withOfflineBackup } from "./backup/offline-backup.ts";
 export { type Restored, readOrigin, restoreSnapshot } from "./backup/restore.ts";

@@ -1,5 +1,5 @@
-// The process as the host of a member: it opens the ports, finds the member's identity, opens its files, and passes
-// them to startMember.
+// Runs a member in this process: opens the listeners, determines the member's identity, opens its data files, and
+// passes them all to startMember.
 
 import { randomBytes } from "node:crypto";
 import { existsSync } from "node:fs";
@@ -27,24 +27,27 @@ import { bootFileIn } from "./storage/boot-file.ts";
 import type { DataFiles } from "./storage/data-files.ts";
 import { nodeStorage } from "./storage/node-storage.ts";
 
-/** Events of a member, for the program that started it. Ids in hexadecimal. */
+/** Lifecycle callbacks for the code that starts a member. Member ids are hexadecimal strings. */
 export interface ServerEvents {
-  /** A start has begun, also a second one in this process. `adopt` serves a client that has connected elsewhere. */
+  /**
+   * Called at every startup, including a restart within this process. `adopt` hands the server a client connection that
+   * another listener has accepted.
+   */
   starting?(adopt: (socket: Socket) => void): void;
-  /** Precedes `started`, for a program that runs in the member's process. */
+  /** Called just before `started`. It gives code in the same process direct access to the member. */
   serving?(member: RunningMember["member"]): void;
-  /** The peer port is open, and the member waits for its peers before it has an identity. */
+  /** The peer port is open, and the member is waiting for its peers in order to obtain an identity. */
   waiting?(): void;
-  /** The data records other peer URLs for this member than the flags. Throw ServerConfigError to refuse the start. */
+  /** The member's stored peer URLs differ from those in the flags. Throw ServerConfigError to abort the startup. */
   moved?(cluster: RecordedCluster): void;
-  /** Precedes `started` at a restart. */
+  /** Called before `started` if the member has restarted from existing data. */
   recovered?(cluster: RecordedCluster): void;
   started(member: string, clientPorts: readonly number[]): void;
-  /** "0": no leader. */
+  /** The leader has changed. `member` is "0" if there is no leader. */
   leader(member: string, term: number): void;
   /** The cluster has a leader, and knows this member. */
   ready(): void;
-  /** Instead of `ready`: the disk is full, and the member only serves reads. */
+  /** Called instead of `ready` if the disk is full, so that the member serves only reads. */
   readOnly?(): void;
 }
 
@@ -54,13 +57,14 @@ export interface StartOptions extends ClientSideOptions {
 
 /** A member with its ports and files. */
 export interface MemberServer {
-  /** Resolves when the member has stopped by itself. */
+  /** Resolves when the member stops without a call of `stop`, for example after a failure. */
   readonly exited: Promise<ExitReason>;
-  /** Only a read-only server has it. "has-room": stop it, and start normally. Undefined: it has stopped. */
-  readonly hasRoom?: Promise<"has-room" | undefined>;
   /**
-   * Shuts down cleanly: transfers leadership, answers the calls in flight, writes everything to disk, closes the files.
+   * Present only on a server that is read-only because its disk is full. Resolves with "has-room" when there is free
+   * space again, and the caller should then restart the server. Resolves with undefined if the server stops first.
    */
+  readonly hasRoom?: Promise<"has-room" | undefined>;
+  /** Shuts down cleanly: transfers leadership, finishes the calls in flight, and flushes and closes the data files. */
   stop(): Promise<void>;
 }
 
@@ -69,8 +73,9 @@ const INTERRUPTED_READING =
   "the disk";
 
 /**
- * Resolves when the member serves clients, which may be before there is a leader. Throws ServerConfigError for ports,
- * the data directory, and flags that don't fit the cluster; and the errors of src/db/wal for files that can't be used.
+ * Starts a member. Resolves when it serves clients, which may be before there is a leader. Throws ServerConfigError if
+ * a port or the data directory cannot be used, or if the flags conflict with the cluster. Throws the errors of
+ * src/db/wal if the data files cannot be used.
  */
 export async function startServer(config: ServerConfig, options: StartOptions): Promise<MemberServer> {
   const { log, events } = options;
@@ -102,6 +107,7 @@ export async function startServer(config: ServerConfig, options: StartOptions): 
         events.recovered?.(recordedCluster(bootstrapped.identity, replica.members()));
     };
     const isOnlyMember = files.recorded().members.every(({ id }) => id === bootstrapped.identity.memberId);
+    // The boot file lets the leases of a single embedded member keep counting down while the member is stopped.
     const bootFile = config.carriesLeases && isOnlyMember ? bootFileIn(dataLayout(config)) : undefined;
     const running = startMember(
       { ...config, memory: memoryBudget() },
@@ -125,7 +131,7 @@ interface Opened extends ClientSide {
   readonly resources: AsyncDisposableStack;
 }
 
-/** Locks the data directory, and converts the data of an etcd member in it. */
+/** Locks the data directory. If it contains an etcd member's data, converts that to Keelson's format. */
 async function claimDirectory(config: ServerConfig, { security, api, log, resources }: Opened): Promise<void> {
   const layout = dataLayout(config);
   if (existsSync(layout.identity)) api.delayHandshakes(); // reading the data may take long
@@ -166,6 +172,7 @@ interface HostParts extends StartOptions, ClientSide {
   readonly onAssembled: (replica: ReplicaView) => void;
 }
 
+/** Connects a member to this process's clock, random source, API server and monitoring. */
 function processAsHost({ storage, peers, api, monitoring, log, events, onAssembled }: HostParts): MemberHost {
   return {
     clock: systemClock,
@@ -193,7 +200,10 @@ function processAsHost({ storage, peers, api, monitoring, log, events, onAssembl
   };
 }
 
-/** Stops the member once, on request or when it has ended without a failure, and then releases the resources. */
+/**
+ * Wraps a running member as a MemberServer. The member is shut down and its resources are released exactly once: when
+ * `stop` is called, or when the member exits for a reason other than a failure.
+ */
 function supervise(
   running: RunningMember,
   { api, monitoring, resources }: Omit<Opened, "log" | "events">,

@@ -1,5 +1,5 @@
-// `keelson/testing`: runs a program's own code, with the real client and real members, in virtual time and under faults
-// drawn from a seed.
+// `keelson/testing`: runs an application's code with the real client and real members in virtual time, and injects
+// faults that a random seed determines. Start reading at simulate.ts.
 /// <reference types="node" preserve="true" />
 
 export type {

@@ -1,4 +1,5 @@
-// `simulate`: runs a body with many seeds, checks that they repeat, and shrinks the first failure.
+// `simulate` runs a test body with many seeds, checks that the runs are deterministic, and shrinks the first failure to
+// the faults that it needs.
 import { warnOnce } from "../client/internal/index.ts";
 import { isSameFailure } from "../lab/engine/index.ts";
 import type { CompleteSimulation, SimulationOptions, SimulationResult } from "../lab/engine/simulation/index.ts";
@@ -12,16 +13,16 @@ import { runOnce, runSparingBody } from "./seed-run.ts";
 import { shrink } from "./shrinking.ts";
 import { writeTrace } from "./trace-file.ts";
 
-/** With `void`, a test may return the promise to its runner. */
+/** The result of `simulate`. The intersection with `void` lets a test return the promise directly to its runner. */
 // biome-ignore lint/suspicious/noConfusingVoidType: node:test accepts only Promise<void>
 type Passed = SimulationResult & void;
 
 const SEEDS = 20;
 
 /**
- * Runs `body` once per seed, beside a new cluster of three members. Rejects at the first seed that fails, with the calls
- * and faults that lead to its error. With KEELSON_SEED in the environment, it runs only that seed, and writes its trace
- * to the working directory.
+ * Runs `body` once per seed, each time with a new cluster of three members. Rejects at the first seed that fails, with
+ * the calls and faults that led to the error. If KEELSON_SEED is set in the environment, runs only that seed, and
+ * writes its trace to the working directory.
  *
  * A seed fails if `body` or an app rejects, a timer throws, a rejection is unhandled, or `limitMs` passes. `body` runs
  * several times for some seeds, so it must create all of its state itself.
@@ -33,8 +34,10 @@ export async function simulate(
   checkSimulateArguments(options, body);
   const replayed = seedToReplay(process.env["KEELSON_SEED"]);
   const { firstSeed = 1, seeds = SEEDS, limitMs, onSeed } = options;
-  const [from, count] = replayed === undefined ? [firstSeed, seeds] : [replayed, 1];
+  const from = replayed ?? firstSeed;
+  const count = replayed === undefined ? seeds : 1;
   const test = { body, limitMs, files: new ModuleFiles() };
+  // For each call site in the application, whether any seed has injected a fault there.
   const sites = new Map<string, boolean>();
   let hasChaos = false;
   for (let seed = from; seed < from + count; seed++) {
@@ -44,12 +47,15 @@ export async function simulate(
     onSeed?.({ seed, hash: outcome.hash, virtualMs: outcome.virtualMs });
   }
   await warnOfCopies(test.files);
-  const sitesWithoutFaults = [...sites].flatMap(([site, isStruck]) => (isStruck ? [] : site));
+  const sitesWithoutFaults = [...sites.keys()].filter((site) => !sites.get(site));
   if (hasChaos && sitesWithoutFaults.length > 0) process.stderr.write(coverageNote(count, sitesWithoutFaults));
   return { seeds: count, sitesWithoutFaults } as SimulationResult as Passed;
 }
 
-/** Throws the report if the seed fails. */
+/**
+ * Runs one seed, and returns its outcome if it passes. Otherwise shrinks the failure, and throws its report. The first
+ * seed and any failing seed are also checked for determinism.
+ */
 async function passSeed(
   test: Test,
   seed: number,
@@ -57,35 +63,44 @@ async function passSeed(
 ): Promise<Outcome> {
   let first = await runSparingBody(test, { seed }, { isGuarded: isFirst });
   if (isFirst || first.failure !== undefined) first = await checkRepeats(test, first);
-  const shrunk = first.failure && (await shrink(first, (plan) => runProgram(test, plan)));
+  const shrunk = first.failure === undefined ? undefined : await shrink(first, (plan) => runProgram(test, plan));
   const traceFile = isTraced ? await writeTrace(test, shrunk ?? first) : undefined;
   if (shrunk !== undefined) throw mentioningCopies(failureReport(seed, { first, shrunk, traceFile }), test.files);
   if (traceFile !== undefined) process.stderr.write(`seed ${seed} passes\n${traceAdvice(traceFile)}\n`);
   return first;
 }
 
-/** Returns the run that counts. Throws if a second one differs, unless the random ids of a shared library explain that. */
+/**
+ * Checks determinism by repeating a run. Returns the outcome to report, preferring a failure. Throws if the runs
+ * differ, unless the cause is a library that keeps random state between runs (guards/shared-libraries.ts).
+ */
 async function checkRepeats(test: Test, first: Outcome): Promise<Outcome> {
   const { plan } = first;
   const second = await runOnce(test, plan, { isGuarded: true });
   if (second.hash === first.hash && second.virtualMs === first.virtualMs && isSameFailure(first, second)) return first;
   const { drawing, unseeded } = sharedLibraries;
   if (drawing.size > unseeded.size) {
+    // Some shared libraries have used seeded random bytes. Give them real random bytes from now on, and try again.
     for (const library of drawing) unseeded.add(library);
     return await checkRepeats(test, first.failure ? first : await runOnce(test, plan));
   }
   const difference = firstDifference(first, second) ?? [];
   const isAlike = first.virtualMs === second.virtualMs && isSameFailure(first, second);
-  const isExplained = unseeded.size > 0 && (difference.length === 0 ? isAlike : differsInIds(difference));
+  const isHarmless = difference.length === 0 ? isAlike : differsInIds(difference);
+  const isExplained = unseeded.size > 0 && isHarmless;
   if (!isExplained) throw nondeterminismReport(plan.seed, first, second);
   warnOnce(
     `keelson/testing: a replay may differ, probably because all runs share the random ids of ${[...unseeded].join(", ")}`,
     () => ["; import that inside the app, or give sim.app an entry file", ...difference].join("\n"),
   );
-  return first.failure || !second.failure ? first : second;
+  const onlySecondFailed = first.failure === undefined && second.failure !== undefined;
+  return onlySecondFailed ? second : first;
 }
 
-/** Random ids have equal lengths, and differ in more characters than two values of a counter. */
+/**
+ * Guesses whether two lines differ only in random ids. Such ids are words of equal length (at least 6 characters) that
+ * differ in at least 5 characters, which two nearby values of a counter would not.
+ */
 function differsInIds([one = "", other = ""]: readonly string[]): boolean {
   const masked = (line: string): string => line.replaceAll(/[\w…-]{6,}/g, (id) => "#".repeat(id.length));
   return masked(one) === masked(other) && one.split("").filter((character, at) => character !== other[at]).length >= 5;

@@ -44,7 +44,10 @@ export function misspeltVariables(environment: NodeJS.ProcessEnv): readonly stri
   });
 }
 
-/** KEELSON_USER is a guess from KEELSON_ENDPOINTS. */
+/**
+ * Returns the known variables that `name` may have been meant as. Users who know KEELSON_ENDPOINTS may try
+ * KEELSON_USER, so suggest ETCDCTL_USER.
+ */
 function closest(name: string): readonly string[] {
   const similar = similarNames(name, KNOWN);
   return similar.length > 0 ? similar : KNOWN.filter((known) => known === name.replace(/^KEELSON/, "ETCDCTL"));

@@ -1,4 +1,4 @@
-// A campaign of course runs: each config with each of its seeds, some of them in parallel.
+// Runs a campaign (a batch of test runs) on a student's replica: each config with each of its seeds, several at a time.
 import { writeFileSync } from "node:fs";
 import path from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
@@ -30,19 +30,21 @@ export interface CourseCampaignOptions {
   readonly command: ReplicaCommand;
   /** The number of parallel runs. */
   readonly jobs: number;
-  /** Every run gets a directory in this one. */
+  /** The parent directory of the runs' output directories. */
   readonly outDirectory: string;
   readonly traceFile?: string | undefined;
-  /** Fails a replica that is sent a message before its hello, as the original does. Default: true. */
+  /**
+   * Whether a replica fails if it is sent a message before it has sent its "hello" message, as in the course's original
+   * runner. Default: true.
+   */
   readonly strict?: boolean | undefined;
-  /** What a user types for this program. */
+  /** The command that starts Keelson, such as "npx keelson", for the commands that are printed for the user. */
   readonly program: string;
   /** The program and its version, for traces. */
   readonly producer: string;
   readonly display: CourseDisplay;
   /**
-   * Selects the runs to make, by the config's name and the seed. Their files are named as in the whole plan. Default:
-   * all.
+   * Selects the runs to execute, by config name and seed. The selection does not affect file names. Default: all runs.
    */
   readonly isDue?: ((run: Pick<RunResult, "config" | "seed">) => boolean) | undefined;
   /** Called as soon as a run has finished. */
@@ -57,7 +59,7 @@ export interface CourseDisplay {
   finished(run: PlannedRun, result: RunResult): void;
 }
 
-/** One run of the campaign before it is made. */
+/** The parameters and output paths of one run. */
 export interface PlannedRun {
   /** The config's name and the seed; unique within the campaign. */
   readonly name: string;
@@ -71,8 +73,8 @@ export interface PlannedRun {
 }
 
 /**
- * Executes the runs that are due. Results are in the order of the plan: configs first, then seeds. Throws
- * RunDirectoryError if a run's directory is unavailable, and starts no further run then.
+ * Executes the selected runs, and returns their results in plan order: by config, then by seed. If a run's directory is
+ * unavailable, throws RunDirectoryError and starts no further runs.
  */
 export async function runCampaign(options: CourseCampaignOptions): Promise<readonly RunResult[]> {
   const planned = planRuns(options).filter(
@@ -86,7 +88,7 @@ export async function runCampaign(options: CourseCampaignOptions): Promise<reado
       try {
         results.set(next, await makeRun(next, options));
       } catch (error) {
-        waiting.length = 0;
+        waiting.length = 0; // stops the other workers after their current runs
         throw error;
       }
     }
@@ -146,6 +148,7 @@ function replayCommand(
   return `${program} ${commandLine(words)}`;
 }
 
+/** Makes `name` unique among `names` with a numeric suffix if necessary, and adds the result to `names`. */
 function unused(name: string, names: Set<string>): string {
   let candidate = name;
   for (let number = 2; names.has(candidate); number++) candidate = `${name}-${number}`;

@@ -1,4 +1,5 @@
-// The course runner: it drives replicas in any language through configs, and judges the runs.
+// The test runner of the Raft course. It runs a student's replicas, written in any language, under the workload and
+// faults of a config file, and decides whether the run passes.
 export {
   type CourseCampaignOptions,
   type CourseDisplay,

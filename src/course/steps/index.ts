@@ -1,4 +1,4 @@
-// The steps of the course: short tests that each stage one situation, in the order in which one builds Raft.
+// The steps of the Raft course: short tests that each set up one situation, in the order in which students build Raft.
 export { STEPS } from "./catalogue/index.ts";
 export { protocolOf, stepsFor } from "./protocols.ts";
 export { runSteps } from "./run-steps.ts";

@@ -1,7 +1,7 @@
-// A sequence of steps on real processes, with their retries.
+// Runs a sequence of course steps (short tests) on real replica processes, and retries inconclusive attempts.
 //
-// Most of a step is waiting, above all for the first election. So the first attempts of the next steps already run
-// beside the current one. A retry runs alone: the load of the others may have been the reason for it.
+// A step spends most of its time waiting, mainly for the first election. So the first attempts of later steps run in
+// parallel with the current step. A retry runs alone, because the load of the other steps may have caused it.
 import { rm } from "node:fs/promises";
 import path from "node:path";
 import type { TraceEvent } from "../../lab/trace/index.ts";
@@ -14,9 +14,9 @@ import type { InapplicableStep, JudgedStep, RecordedAttempt, StepResult } from "
 /** The options of `runSteps`. */
 export interface StepsOptions {
   readonly command: ReplicaCommand;
-  /** Determines the keys, and the choices among followers. */
+  /** The random seed, which determines the keys and the followers that the steps choose. */
   readonly seed: string;
-  /** Every attempt gets a directory in steps-SEED below this one. */
+  /** The output directory. Each attempt writes to its own directory in `<outDirectory>/steps-<seed>`. */
   readonly outDirectory: string;
   /** The number of steps that run at once. */
   readonly jobs: number;
@@ -32,7 +32,7 @@ export interface StepsOptions {
   onResult(result: StepResult): void;
 }
 
-/** Returns a result for each step, in order. No replica outlives it. Throws RunDirectoryError. */
+/** Runs the steps, and returns their results in order, after all replicas have exited. Throws RunDirectoryError. */
 export function runSteps(steps: readonly Step[], options: StepsOptions): Promise<readonly StepResult[]> {
   return new StepSequence(steps, options).run();
 }
@@ -48,7 +48,9 @@ class StepSequence {
   /** The first attempts that have been started, in the order of the steps. */
   readonly #firstAttempts = new Map<Step, Promise<RecordedAttempt>>();
   #running = 0;
-  /** The first attempts that didn't pass, and whose steps have not been judged. No further step starts meanwhile. */
+  /**
+   * The steps whose first attempt did not pass, and that have no verdict yet. No new step starts while there are any.
+   */
   readonly #inDoubt = new Set<Step>();
 
   constructor(steps: readonly Step[], options: StepsOptions) {
@@ -60,7 +62,8 @@ class StepSequence {
     const results: StepResult[] = [];
     try {
       for (const step of this.#steps) {
-        const result = inapplicable(step) ?? (await this.#judge(step));
+        let result: StepResult | undefined = inapplicable(step);
+        if (result === undefined) result = await this.#judge(step);
         results.push(result);
         this.#options.onResult(result);
         if (result.verdict === "failed" && !this.#options.continues) break;
@@ -73,6 +76,7 @@ class StepSequence {
     return [...results, ...skipped.map((step) => inapplicable(step) ?? notRun(step))];
   }
 
+  /** Runs attempts of a step until they yield a verdict. */
   async #judge(step: Step): Promise<JudgedStep> {
     const first = this.#firstAttempts.get(step) ?? this.#startFirst(step);
     this.#startAhead();
@@ -93,7 +97,7 @@ class StepSequence {
   #startAhead(): void {
     if (this.#inDoubt.size > 0 || this.#abort.signal.aborted) return;
     const waiting = this.#steps.filter((step) => !this.#firstAttempts.has(step) && !inapplicable(step));
-    // An error is thrown when the step's turn comes.
+    // Ignore errors here: `#judge` awaits the same promise when it reaches the step, and throws then.
     for (const step of waiting.slice(0, this.#options.jobs - this.#running)) this.#startFirst(step).catch(() => {});
   }
 
@@ -125,7 +129,7 @@ class StepSequence {
     });
   }
 
-  /** Ends the attempts that ran ahead, and deletes their files: no result refers to them. */
+  /** Aborts the attempts that were started early for `steps`, and deletes their files, which no result refers to. */
   async #discard(steps: readonly Step[]): Promise<void> {
     this.#abort.abort();
     for (const ended of await Promise.allSettled(steps.flatMap((step) => this.#firstAttempts.get(step) ?? []))) {

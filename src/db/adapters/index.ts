@@ -1,4 +1,5 @@
-// The Node.js implementations of a replica's ports: disk, storage engine and peer transport.
+// The Node.js implementations of the interfaces through which a replica does I/O: disk, storage engine and peer
+// transport.
 
 export { diskFullMessage, freeBytes, makeDirectory, replaceFile, syncNow } from "./directories.ts";
 export { type DirectoryLock, isLockFile, lockDirectory, lockDirectoryForReading } from "./directory-lock.ts";

@@ -1,5 +1,5 @@
-// The disk port on Node's file system: one directory, with files kept open. Only reading and `writeNow` block the event
-// loop.
+// Performs the write-ahead log's disk operations on Node's file system, in one directory, and keeps the files open.
+// Only reads and `writeNow` block the event loop.
 import {
   closeSync,
   constants,
@@ -26,9 +26,9 @@ const ZEROS = new Uint8Array(CHUNK_BYTES);
 /** Only the owner may read the data. */
 const FILE_MODE = 0o600;
 /**
- * With O_DSYNC a write returns when its bytes are durable: one trip to Node's thread pool instead of two, 40 % less CPU
- * time and 30 % less latency for each record of the log (blocking-policy.ts has the method). On other systems it
- * promises less than fdatasync.
+ * Whether log files are opened with O_DSYNC, which makes a write return only when its bytes are durable. That takes one
+ * trip to Node's thread pool instead of two, and saves 40 % of the CPU time and 30 % of the latency per log record
+ * (blocking-policy.ts describes the measurement). Outside Linux, O_DSYNC guarantees less than fdatasync.
  */
 const HAS_DURABLE_WRITES = process.platform === "linux";
 
@@ -40,7 +40,7 @@ interface OpenFile {
 
 type Write = DiskOperation & { readonly type: "write" };
 
-/** Every failure is a StorageError, which names the operation and the file. */
+/** The files of one directory. Every failure is thrown as a StorageError that names the operation and the file. */
 export class NodeDisk implements DiskReader {
   private readonly directory: string;
   private readonly files = new Map<string, OpenFile>();
@@ -59,8 +59,11 @@ export class NodeDisk implements DiskReader {
 
   read(name: string): Uint8Array | undefined {
     const file = this.path(name);
-    // existsSync would report an I/O error as a missing file, which counts as damage.
-    return withStorageError(`read ${file}`, () => statSync(file, { throwIfNoEntry: false }) && readWhole(file));
+    // Don't use existsSync: it reports an I/O error as a missing file, which recovery would treat as corruption.
+    return withStorageError(`read ${file}`, () => {
+      const exists = statSync(file, { throwIfNoEntry: false }) !== undefined;
+      return exists ? readWhole(file) : undefined;
+    });
   }
 
   /** Performs one operation. */
@@ -68,8 +71,7 @@ export class NodeDisk implements DiskReader {
     try {
       await this.runOperation(operation);
     } catch (error) {
-      const name = "name" in operation ? operation.name : "from" in operation ? operation.from : "";
-      throw storageError(`${operation.type} ${this.path(name)}`, error);
+      throw storageError(`${operation.type} ${this.path(fileNameOf(operation))}`, error);
     }
   }
 
@@ -85,7 +87,8 @@ export class NodeDisk implements DiskReader {
   }
 
   /**
-   * The single write that these operations amount to, if `writeNow` can do it: an append to an open file of the log.
+   * If `operations` are exactly one write and its sync, on an open O_DSYNC file without unsynced data, returns that
+   * write, which `writeNow` can perform. Otherwise returns undefined.
    */
   durableWriteOf(operations: Iterable<DiskOperation>): Write | undefined {
     if (!Array.isArray(operations) || operations.length !== 2) return undefined;
@@ -141,7 +144,7 @@ export class NodeDisk implements DiskReader {
     this.files.set(name, { handle, isDurable: false });
     this.unsynced.add(name);
     await inheritOwner(this.path(name));
-    // Zeros instead of a hole: later writes then change no metadata, and the space is reserved.
+    // Write zeros instead of a sparse file. That reserves the space, and later writes then change no metadata.
     for (let at = 0; at < length; at += CHUNK_BYTES) {
       await writeWhole(handle, { at, bytes: ZEROS.subarray(0, Math.min(CHUNK_BYTES, length - at)) });
     }
@@ -160,7 +163,7 @@ export class NodeDisk implements DiskReader {
     this.unsynced.delete(name);
   }
 
-  /** A file that was written under another name and renamed is opened again for its next write. */
+  /** Updates the bookkeeping after a rename. The file is closed, and its next write reopens it under the new name. */
   private async renamed({ from, to }: DiskOperation & { type: "rename" }): Promise<void> {
     await this.forget(to);
     await this.forget(from);
@@ -169,7 +172,7 @@ export class NodeDisk implements DiskReader {
     await this.closeFullSegments(to);
   }
 
-  /** Only the newest segment is written to. */
+  /** Closes the older log segments when a new segment appears, because only the newest segment is written to. */
   private async closeFullSegments(newest: string): Promise<void> {
     if (!newest.endsWith(".wal")) return;
     for (const name of this.files.keys()) if (name.endsWith(".wal")) await this.forget(name);
@@ -180,7 +183,7 @@ export class NodeDisk implements DiskReader {
     const handle = await open(this.path(name), constants.O_RDWR | (isDurable ? constants.O_DSYNC : 0));
     const file = { handle, isDurable };
     this.files.set(name, file);
-    // It isn't known what was written to it before, so the first sync is a real one.
+    // The file may have unsynced data from before it was opened, so its first sync must not be skipped.
     this.unsynced.add(name);
     return file;
   }
@@ -196,12 +199,18 @@ export class NodeDisk implements DiskReader {
   }
 }
 
-/** Files that are written to repeatedly, one record at a time. */
+/** Returns the name of the file that an operation acts on, or "" if it acts on the directory. */
+function fileNameOf(operation: DiskOperation): string {
+  if ("name" in operation) return operation.name;
+  return "from" in operation ? operation.from : "";
+}
+
+/** Whether a file is written repeatedly, one record at a time, unlike a snapshot or a temporary file. */
 function isLog(name: string): boolean {
   return !name.endsWith(".snap") && !name.endsWith(".new");
 }
 
-/** Continues after a short write. A write without progress is an error. */
+/** Writes all of `bytes`, continuing after short writes. Throws if a write makes no progress. */
 async function writeWhole(
   handle: FileHandle,
   { at, bytes }: { readonly at: number; readonly bytes: Uint8Array },
@@ -213,7 +222,7 @@ async function writeWhole(
   }
 }
 
-/** With FileHandle.write, promises would add half the cost of the write. */
+/** Performs one write, and returns the bytes written. FileHandle.write would cost 50 % more than this callback API. */
 function writeSome(
   descriptor: number,
   { at, bytes }: { readonly at: number; readonly bytes: Uint8Array },
@@ -226,8 +235,8 @@ function writeSome(
 }
 
 /**
- * Chunks of zeros aren't copied, so the system allocates no memory for them. The last segment of a log is mostly zeros,
- * and its recovered entries keep the whole array alive.
+ * Reads a whole file. Chunks of zeros are not copied into the result, so the system allocates no memory for them. This
+ * matters because the last log segment is mostly zeros, and its recovered entries keep the whole array alive.
  */
 function readWhole(file: string): Uint8Array {
   const descriptor = openSync(file, "r");

@@ -17,11 +17,11 @@ export interface ApiServerOptions extends GrpcServerOptions {
   /** Handles paths outside the gateway: /health, /version, /metrics, … Default: 404. */
   readonly serveHttp?: (request: HttpRequest, response: HttpResponse) => unknown;
   /**
-   * May refuse a request that isn't gRPC (unknown Host, foreign Origin): it then answers the request itself and returns
-   * false.
+   * Checks a non-gRPC request, for example its Host and Origin headers. To reject the request, this function sends the
+   * response itself and returns false.
    */
   readonly admitHttp?: (request: HttpRequest, response: HttpResponse) => boolean;
-  /** Open calls of all clients of the JSON gateway together; further ones wait. Default: no limit. */
+  /** The limit on concurrent JSON gateway calls across all clients. Further calls wait. Default: no limit. */
   readonly jsonCallsMax?: number;
 }
 
@@ -59,7 +59,7 @@ export class ApiServer extends GrpcServer {
   listen({ host, port }: { readonly host: string; readonly port: number }): Promise<net.AddressInfo> {
     const listener = net.createServer((socket) => this.accept(socket));
     return new Promise((resolve, reject) => {
-      listener.on("error", reject); // after that, an error concerns only one failed accept
+      listener.on("error", reject); // once listening, an error is only a failed accept, and is ignored
       listener.listen({ host, port }, () => {
         this.listeners.push(listener);
         const address = listener.address();
@@ -69,7 +69,7 @@ export class ApiServer extends GrpcServer {
     });
   }
 
-  /** Also stops listening. */
+  /** Stops listening, and closes the connections as `GrpcServer.close` does. */
   override close(options?: { readonly graceMs?: number }): Promise<void> {
     for (const listener of this.listeners.splice(0)) listener.close();
     this.http.close(); // closes its idle connections, too
@@ -90,7 +90,9 @@ export class ApiServer extends GrpcServer {
   protected override serveHttp(request: HttpRequest, response: HttpResponse): unknown {
     if (!this.isAdmitted(request, response)) return undefined;
     const { serveHttp = notFound } = this.options;
-    return this.gateway.serve(request, response) ?? serveHttp(request, response);
+    const gatewayCall = this.gateway.serve(request, response);
+    if (gatewayCall !== undefined) return gatewayCall;
+    return serveHttp(request, response);
   }
 
   private isAdmitted(request: HttpRequest, response: HttpResponse): boolean {
@@ -98,7 +100,10 @@ export class ApiServer extends GrpcServer {
   }
 }
 
-/** Makes the incomplete bodies of HTTP/1.1 requests count in `memory`, as those of HTTP/2 requests do. */
+/**
+ * Returns a function that adds a `retain` method to an HTTP/1.1 request. The body reader calls that method to charge a
+ * partly received body to `memory`, as is done for HTTP/2 requests.
+ */
 function bodyCounter(memory: ClientMemory): (request: http.IncomingMessage) => void {
   const accounts = new WeakMap<net.Socket, MemoryAccount>();
   return (request) => {

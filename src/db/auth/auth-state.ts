@@ -1,5 +1,8 @@
 // The replicated auth state: users, roles and permissions, kept in the store. Only applying the log changes it, so it
 // is the same on every member.
+//
+// A principal is the sender of a command: the cluster itself, or a user. It includes `since`, the auth revision at
+// which the user's credentials last changed, so that commands sent with older credentials can be rejected.
 import { assert } from "../../base/index.ts";
 import { keyInterval, type Store } from "../mvcc/index.ts";
 import { type Access, accessesOf } from "./accesses.ts";
@@ -33,7 +36,7 @@ interface Grants {
   readonly write: KeySet;
 }
 
-/** Users, roles and permissions, for code that must change them through the log. */
+/** A read-only view of AuthState. Its users can make changes only through the log. */
 export type AuthReader = Omit<AuthState, "apply">;
 
 /** The auth state of one store. A new store needs a new instance. */
@@ -42,7 +45,7 @@ export class AuthState {
   private record: AuthRecord;
   private readonly _users = new Map<string, User>();
   private readonly _roles = new Map<string, AuthRole>();
-  /** A cache by list of roles, which many users share. Every change clears it. */
+  /** Caches `grantsOf` by role list, because many users have the same roles. Every auth change clears the cache. */
   private readonly grants = new Map<string, Grants>();
 
   constructor(store: Store) {
@@ -59,12 +62,12 @@ export class AuthState {
     return this.record.isEnabled;
   }
 
-  /** Grows with every change. */
+  /** The auth revision, which increases whenever users, roles or permissions change. */
   get revision(): number {
     return this.record.revision;
   }
 
-  /** The key that tokens are signed with; empty if there is none. Never in a log line or a backup. */
+  /** The key that signs tokens, or an empty array if there is none. It must never appear in a log line or a backup. */
   get tokenKey(): Uint8Array {
     return this.record.tokenKey;
   }
@@ -123,7 +126,9 @@ export class AuthState {
     return { type: "auth" };
   }
 
-  /** The keys that the roles of a user cover. The role root covers none: it needs no permission. */
+  /**
+   * Returns the keys that a user's roles permit. Ignores the unlimited access of the root role, which callers check.
+   */
   grantsOf({ roles }: User): Grants {
     const list = JSON.stringify(roles);
     const known = this.grants.get(list);
@@ -154,7 +159,9 @@ export class AuthState {
     return allowed.includesAll((from) => this.store.leaseKeyFrom(access.lease, from));
   }
 
-  /** The record after a change; the same one if it changes nothing. */
+  /**
+   * Returns the record after a change, or a refusal. If the change has no effect, returns the current record itself.
+   */
   private changed(change: AuthChange): AuthRecord | Refused {
     const record = this.record;
     switch (change.type) {
@@ -185,8 +192,8 @@ export class AuthState {
   }
 
   /**
-   * A lagging member still verifies tokens with the old key, and proposes their commands. A new `since` for all users
-   * makes every member refuse those commands, and ends the calls that such tokens have opened.
+   * Rotates the token key. A lagging member still accepts tokens signed with the old key, and proposes their commands.
+   * Updating every user's `since` makes all members reject those commands, and ends the calls that use such tokens.
    */
   private withTokenKey(tokenKey: Uint8Array): AuthRecord {
     return this.next({ tokenKey, users: this.users.map((user) => ({ ...user, since: this.revision + 1 })) });
@@ -252,10 +259,12 @@ export class AuthState {
     return this.next({ roles: roles.toSorted(byName) });
   }
 
+  /** Returns a copy of the record with `change` applied and the revision incremented. */
   private next(change: Partial<AuthRecord>): AuthRecord {
     return { ...this.record, ...change, revision: this.revision + 1 };
   }
 
+  /** Rebuilds the lookup maps from the record. */
   private index(): void {
     this._users.clear();
     this._roles.clear();
@@ -268,12 +277,14 @@ export class AuthState {
 const byName = (a: { readonly name: string }, b: { readonly name: string }): number => (a.name < b.name ? -1 : 1);
 
 const byKey = (a: KeyPermission, b: KeyPermission): number => {
-  const [one, other] = [keyInterval(a.key, a.rangeEnd).from, keyInterval(b.key, b.rangeEnd).from];
+  const one = keyInterval(a.key, a.rangeEnd).from;
+  const other = keyInterval(b.key, b.rangeEnd).from;
   if (one === other) return 0;
   return one < other ? -1 : 1;
 };
 
 function isSameRange(one: KeyPermission, other: KeyPermission): boolean {
-  const [a, b] = [keyInterval(one.key, one.rangeEnd), keyInterval(other.key, other.rangeEnd)];
+  const a = keyInterval(one.key, one.rangeEnd);
+  const b = keyInterval(other.key, other.rangeEnd);
   return a.from === b.from && a.to === b.to;
 }

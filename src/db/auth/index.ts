@@ -1,4 +1,5 @@
-// Users, roles and permissions, as a pure function of the log. A command's permission is checked where it is applied.
+// Users, roles and permissions, as replicated state that only log entries change. A command's permissions are checked
+// when the command is applied. Start reading at auth-state.ts.
 export { type Access, accessesOf, readOf } from "./accesses.ts";
 export {
   type Attributed,

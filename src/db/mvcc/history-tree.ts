@@ -45,7 +45,7 @@ type Child = TreeNode | KeyHistory;
 class TreeNode implements Summary {
   /** The children of a leaf are histories, and the children of an inner node are nodes. */
   readonly children: Child[];
-  /** Invariant: the lowest key of each child. Searching them here saves a cache miss per comparison. */
+  /** The lowest key of each child. Searching this copy saves a cache miss per comparison. */
   readonly keys: KeyText[];
   size = 0;
   liveKeys = 0;

@@ -13,13 +13,13 @@ import { KeyHistory, type PutNumbers } from "./key-history.ts";
 import { HISTORY_BYTES, KeyIndex } from "./key-index.ts";
 import type { Revision } from "./revision.ts";
 
-/** Sorting this many keys takes about 1 ms. */
+/** A partition is split at this size. Sorting this many keys takes about 1 ms. */
 export const PARTITION_KEYS_MAX = 2048;
 
 /** A split leaves at least this many keys on each side. */
 const SPLIT_KEYS_MIN = PARTITION_KEYS_MAX / 8;
 
-/** A partition's hash table is at most half full. Invariant: a power of two, above PARTITION_KEYS_MAX. */
+/** The size of a partition's hash table, which is thus at most half full. It must be a power of two. */
 const SLOTS = 2 * PARTITION_KEYS_MAX;
 /** Selects the low bits of a slot, which hold a position. See `Partition.slots`. */
 const POSITION_MASK = SLOTS - 1;

@@ -2,20 +2,20 @@
 import { quantile } from "../../base/index.ts";
 import { Heartbeats, type RunEvent, RunState, type SendEvent, type TraceEvent } from "../trace/index.ts";
 
-/** Sent, arrived and lost messages; a duplicated one arrives more often than it is sent. */
+/** Message counts. A message that the network duplicates is sent once, but delivered several times. */
 export interface MessageCounts {
   sent: number;
   delivered: number;
   dropped: number;
 }
 
-/** One uninterrupted time in which a replica was the leader; pauses do not interrupt it. */
+/** A continuous period in which a replica was the leader. Pausing the process does not end the period. */
 export interface LeaderPeriod {
   readonly replica: string;
   /** Undefined when the trace reports no terms. */
   readonly term: number | undefined;
   readonly fromMs: number;
-  /** Undefined: until the end of the trace. */
+  /** Undefined if the replica was still the leader at the end of the trace. */
   toMs: number | undefined;
 }
 
@@ -43,12 +43,12 @@ export interface TraceStatistics {
   readonly run: Omit<RunEvent, "type" | "at" | "config"> | undefined;
   readonly events: number;
   readonly durationMs: number;
-  /** Per second of the run's time. */
+  /** The number of events per second of trace time. */
   readonly eventsPerSecond: number;
   readonly types: Readonly<Record<string, number>>;
   readonly messages: MessageCounts & { readonly heartbeats: number; readonly bytes: number };
   readonly messageTypes: Readonly<Record<string, MessageCounts>>;
-  /** By link, as "from/to". */
+  /** The message counts of each link, keyed by "from/to". */
   readonly links: Readonly<Record<string, MessageCounts>>;
   readonly drops: Readonly<Record<string, number>>;
   /** How often a replica stood for election, pre-votes not counted. */
@@ -68,7 +68,7 @@ interface Operations {
   readonly latencies: number[];
 }
 
-/** Takes events one by one. */
+/** Accumulates the statistics of a trace, one event at a time. */
 export class StatisticsCounter {
   readonly #state = new RunState();
   readonly #heartbeats = new Heartbeats();
@@ -87,7 +87,7 @@ export class StatisticsCounter {
   #at = 0;
   #events = 0;
 
-  /** Counts the next event. `number` includes events of unknown kinds. */
+  /** Counts the next event. `number` is its position in the trace, where skipped events of unknown types count too. */
   add(event: TraceEvent, number: number): void {
     this.#at = event.at;
     this.#events = number;
@@ -129,10 +129,9 @@ export class StatisticsCounter {
 
   /** The statistics so far. */
   summarize(): TraceStatistics {
-    const { type: _type, at: _at, config: _config, ...run } = this.#run ?? { type: "run", at: 0 };
     const seconds = this.#at / 1000;
     return {
-      run: this.#run === undefined ? undefined : (run as TraceStatistics["run"]),
+      run: this.#run === undefined ? undefined : summarizeRun(this.#run),
       events: this.#events,
       durationMs: this.#at,
       eventsPerSecond: seconds === 0 ? 0 : Math.round((this.#events / seconds) * 10) / 10,
@@ -172,7 +171,8 @@ export class StatisticsCounter {
     // A paused leader still considers itself the leader.
     if (this.#state.roleOf(replica) === "paused") return;
     const current = this.#leaderPeriods.findLast((period) => period.replica === replica && period.toMs === undefined);
-    const [leads, term] = [this.#state.roleOf(replica) === "leader", this.#state.termOf(replica)];
+    const leads = this.#state.roleOf(replica) === "leader";
+    const term = this.#state.termOf(replica);
     if (current !== undefined && (!leads || current.term !== term)) current.toMs = this.#at;
     if (leads && (current === undefined || current.toMs !== undefined)) {
       this.#leaderPeriods.push({ replica, term, fromMs: this.#at, toMs: undefined });
@@ -186,6 +186,10 @@ export class StatisticsCounter {
     this.#operations.set(name, made);
     return made;
   }
+}
+
+function summarizeRun({ type: _type, at: _at, config: _config, ...run }: RunEvent): TraceStatistics["run"] {
+  return run;
 }
 
 function summarizeOperations({ ok, fail, unknown, begun, latencies }: Operations): OperationStatistics {

@@ -1,5 +1,5 @@
-// The campaign engine: runs many seeds on all cores and sums up their reports. It leaves a result unless this process
-// crashes.
+// Runs a campaign: a batch of seeds, spread over worker processes, whose reports are summed up. A simulator job runs
+// each seed once, and a course job runs it once per config. There is a result even if workers crash or hang.
 import { memberSituations, situations } from "../simulator/index.ts";
 import type { Job, Task, TaskReport } from "./job.ts";
 import type { RunSample } from "./sample.ts";
@@ -7,13 +7,12 @@ import { type SeedRange, SeedSet } from "./seed-ranges.ts";
 import { type FailedSeed, NO_TOTALS, Tally, type Totals } from "./tally.ts";
 import { WorkerPool } from "./worker-pool.ts";
 
-/** Options of a campaign. */
 export interface CampaignOptions {
   readonly job: Job;
   readonly seeds: SeedRange;
-  /** Worker processes. */
+  /** The number of worker processes. */
   readonly jobs: number;
-  /** No run begins later than this. */
+  /** The campaign's time limit, after which no further run starts. */
   readonly limitMs?: number;
   /** A run that takes longer counts as hung. */
   readonly taskLimitMs: number;
@@ -32,32 +31,34 @@ export interface CampaignOptions {
 /** The results of a campaign so far. */
 export interface CampaignState {
   readonly totals: Totals;
-  /** Seeds that ran; of a course job, those that ran with every config. */
+  /** The finished seeds. In a course job, a seed is finished when it has run with every config. */
   readonly done: SeedSet;
-  /** The finished runs of the other seeds of a course job. */
+  /** The finished runs of a course job's seeds that have not yet run with every config. */
   readonly partlyDone: readonly Task[];
   readonly wallMs: number;
   /** Whether requested seeds were left out, for a reason other than the time limit. */
   readonly isInterrupted: boolean;
-  /** One per run of a course job. */
+  /** The measurements of each run of a course job. */
   readonly samples: readonly RunSample[];
 }
 
-/** The progress of a campaign, without the part that it resumed from. */
+/** The progress of a campaign since it was started or resumed. */
 export interface CampaignProgress {
   readonly runs: number;
-  /** Undefined if only the time limit ends the campaign. */
+  /** The number of runs to do, or undefined if the campaign runs until its time limit. */
   readonly total: number | undefined;
   readonly failing: number;
   readonly virtualMs: number;
-  /** Wall time since it began, and how long it may take, if that is limited. */
+  /** The wall-clock time since the campaign was started or resumed. */
   readonly elapsedMs: number;
   readonly limitMs: number | undefined;
 }
 
 const CHECKPOINT_MS = 20_000;
+/** A range with more seeds than this is taken to mean "run until the time limit". */
+const ENDLESS_SEEDS = 100_000_000;
 
-/** The counters of the systems whose runs omit zeros. A campaign reports them even if they stay zero. */
+/** The coverage counters to report even if they stay zero. Runs of these job kinds omit counters that are zero. */
 const COUNTERS: Partial<Record<Job["kind"], readonly string[]>> = {
   cluster: situations,
   members: memberSituations,
@@ -77,7 +78,7 @@ export class Campaign {
   readonly #earlierVirtualMs: number;
   readonly #earlierMs: number;
   #startedAt = 0;
-  /** The first checkpoint follows the first run. */
+  /** The elapsed time at which the next checkpoint is due. It starts at 0, so the first run is followed by one. */
   #checkpointAt = 0;
   #isInterrupted = false;
 
@@ -129,11 +130,11 @@ export class Campaign {
     this.#pool.stop();
   }
 
-  /** A huge range means "until the time is up". */
+  /** Returns the number of remaining runs, or undefined if the seed range is practically endless. */
   #runsToCome(): number | undefined {
     const { seeds, earlier } = this.#options;
     const asked = seeds.to - seeds.from + 1;
-    if (asked > 100_000_000) return undefined;
+    if (asked > ENDLESS_SEEDS) return undefined;
     return (asked - this.#done.countIn(seeds)) * this.#configs - (earlier?.partlyDone.length ?? 0);
   }
 

@@ -1,5 +1,5 @@
-// Campaigns: many seeds of the simulator or of the course's configs, run by worker processes and summed up in one
-// report.
+// Runs campaigns. A campaign is a batch of seeds of a simulated system or of the course's test configs. Worker
+// processes run the seeds, and their results are combined into one report. Start reading at campaign.ts.
 export { Campaign, type CampaignProgress, type CampaignState } from "./campaign.ts";
 export { type ConfigDistribution, distributionsOf, type MeasureDistribution } from "./distribution.ts";
 export { type Histogram, timeAtShare } from "./histogram.ts";

@@ -1,5 +1,6 @@
-// The checker's entry point. It partitions a history, tries the shortcuts and then the search on each part, and
-// explains violations.
+// The entry point of the linearizability checker. It splits a history into independent parts, such as one per key, and
+// looks for a legal order (a linearization) of each part. It first tries the order given by revisions or suggested by
+// the caller or the model, and otherwise searches. Violations are explained in words.
 
 import { provesClaim } from "./claimed-order.ts";
 import { type Operation, requireKnownFields, requireTimes } from "./history.ts";
@@ -12,16 +13,16 @@ import { type PlacedOperation, type SearchResult, search } from "./search/search
 export interface CheckRequest<Input, Output> {
   readonly model: Model<Input, Output>;
   readonly history: readonly Operation<Input, Output>[];
-  /** Model steps for the whole history; when they are spent the verdict is "unknown". */
+  /** The limit on model steps (operations applied to the model) in total. Beyond it, the verdict is "unknown". */
   readonly stepsMax?: number;
-  /** Memory for the search of one part, in bytes; when it is spent the verdict is "unknown". */
+  /** The memory limit for the search of one part, in bytes. Beyond it, the verdict is "unknown". */
   readonly bytesMax?: number;
   /**
    * Called every few thousand model steps, with their number so far. Returning true stops the check with the verdict
    * "unknown".
    */
   readonly shouldStop?: (steps: number) => boolean;
-  /** A claimed order of the operations. It is verified, not trusted; a part that it doesn't prove is searched. */
+  /** Suggests an order of the operations. The checker verifies that order, and searches if it is not legal. */
   readonly placeOf?: PlaceOf<Input, Output>;
   /** Adds a legal order of each part to a "linearizable" result. */
   readonly withOrders?: boolean;
@@ -33,7 +34,7 @@ export const DEFAULT_STEPS_MAX = 50_000_000;
 /** The default memory limit. */
 export const DEFAULT_BYTES_MAX = 512 * 1024 * 1024;
 
-/** One operation of a legal order, and the state that it led to in words. */
+/** One operation of a legal order, with a description of the state after it. */
 export interface OrderedOperation<Input, Output> {
   readonly operation: Operation<Input, Output>;
   readonly state: string;
@@ -43,32 +44,29 @@ export interface OrderedOperation<Input, Output> {
 export interface Violation<Input, Output> {
   /** The part, for example `key "a"`; empty when the history has only one. */
   readonly part: string;
-  /** The longest legal order found of what came before the blocked operation's return. */
+  /** The longest legal order that was found for the history before the return of `blocked`. */
   readonly prefix: readonly OrderedOperation<Input, Output>[];
   /**
-   * Up to just before this operation's return the history has a legal order, with its return it has none. Operations
-   * that had not returned by then may or may not be in the order, with the outputs that they had later.
+   * The operation whose return makes the history non-linearizable: until just before that return, a legal order exists.
+   * That order may include or omit operations that were still pending, with the outputs that they returned later.
    */
   readonly blocked: Operation<Input, Output>;
-  /** Why it is in no order, in a sentence. */
+  /** A sentence that says why no legal order contains `blocked`. */
   readonly reason: string;
-  /** What the object held before the first operation, in words. */
+  /** A description of the state before the first operation. */
   readonly initialState: string;
-  /** All of it in words, several lines. */
+  /** A description of the whole violation, in several lines. */
   readonly explanation: string;
 }
 
-/**
- * An order in which the operations of a part can have taken effect. Those of unknown outcome that it leaves out need
- * not have.
- */
+/** A linearization of one part. It may omit operations with an unknown outcome, which need not have taken effect. */
 export interface LegalOrder<Input, Output> {
   /** The part, for example `key "a"`; empty when the history has only one. */
   readonly part: string;
   readonly order: readonly OrderedOperation<Input, Output>[];
 }
 
-/** The verdict on a history. A budget that ran out is "unknown", never "linearizable". */
+/** The verdict on a history. An exhausted budget gives "unknown", never "linearizable". */
 export type CheckResult<Input, Output> = { readonly steps: number; readonly parts: number } & (
   | { readonly verdict: "linearizable"; readonly orders?: readonly LegalOrder<Input, Output>[] }
   | { readonly verdict: "not-linearizable"; readonly violations: readonly Violation<Input, Output>[] }
@@ -76,10 +74,11 @@ export type CheckResult<Input, Output> = { readonly steps: number; readonly part
 );
 
 /**
- * Checks a history against a model. Parts whose answers all carry revisions are replayed in the order that these give;
- * the others are searched, small ones first, so that a hard one cannot use up their budget. A violation in one part
- * outweighs an unknown other part. Throws RangeError when a time is not a number, a return precedes its call, or
- * `returned` or `output` is misspelt.
+ * Checks a history against a model. A part whose responses all have revisions is replayed in revision order. The other
+ * parts are searched, smallest first, so that a hard part cannot use up the budget of the easy parts. A violation in
+ * any part makes the verdict "not-linearizable", even if other parts are undecided.
+ *
+ * Throws RangeError when a time is not a number, a return precedes its call, or `returned` or `output` is misspelt.
  */
 export function checkHistory<Input, Output>(request: CheckRequest<Input, Output>): CheckResult<Input, Output> {
   const { model, history, stepsMax = DEFAULT_STEPS_MAX, bytesMax = DEFAULT_BYTES_MAX, withOrders = false } = request;
@@ -174,7 +173,7 @@ function operationAt<Input, Output>(part: Part<Input, Output>, index: number): O
   return operation;
 }
 
-/** How many operations of the prefix an explanation shows: the last ones. */
+/** An explanation shows this many operations from the end of the prefix. */
 const EXPLAINED_OPERATIONS = 8;
 
 function explain<Input, Output>(

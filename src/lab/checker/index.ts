@@ -1,4 +1,5 @@
-// The linearizability checker: checks a history of client operations against a sequential model. See docs/lab/checker.md.
+// The linearizability checker: checks a history of client operations against a sequential model. See
+// docs/lab/checker.md.
 export {
   type CheckRequest,
   type CheckResult,

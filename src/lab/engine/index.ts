@@ -1,5 +1,5 @@
-// The engine of `keelson/testing` and of the systems `full` and `join`: real clients and members in virtual time. Begin
-// with run-seed.ts.
+// The simulation engine, which runs the production client and server code in virtual time. `keelson/testing` and the
+// simulated systems `full` and `join` are built on it. Start reading at run-seed.ts.
 
 export { failOnAssertion } from "./assertions.ts";
 export type { DiskCondition, DiskPace, FileChange } from "./disk/mount.ts";

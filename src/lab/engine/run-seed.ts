@@ -1,11 +1,13 @@
-// One run of one seed: starts a cluster, runs a body beside it, and drives virtual time until the body ends.
+// Runs one seed: starts a simulated cluster, runs a test body against it, and advances virtual time until the body
+// ends.
 //
 //   test, apps ── Client ─────────────┬── tcp.ts ──┬── network.ts ── timeline.ts
 //   members/server.ts ── API, Peers ──┘            │
 //   service.ts ────────────────────────────────────┘
 //
-// Each process is an incarnation (incarnation.ts). Members are given their incarnation as a clock. The code of tests
-// and apps reaches it through replaced globals.
+// An incarnation (incarnation.ts) is the lifetime of a simulated process, from its start to its crash. Members receive
+// their incarnation as their clock. Test and application code uses its incarnation implicitly, through replaced globals
+// such as setTimeout.
 import * as timers from "node:timers";
 import { TRACE_FORMAT, TRACE_VERSION, type TraceEvent } from "../trace/index.ts";
 import type { DrawnFault } from "./faults.ts";
@@ -20,9 +22,9 @@ export interface SeedOptions extends ClusterOptions {
   readonly seed: number | string;
   /** The run fails if its body takes more virtual time. Default: one hour. */
   readonly limitMs?: number | undefined;
-  /** The numbers of scheduled faults that don't happen. */
+  /** The sequence numbers of scheduled faults to leave out, for minimizing a failing run. */
   readonly skippedFaults?: ReadonlySet<number> | undefined;
-  /** Receives the whole trace when the run has ended. Only then are the names for its first line known. */
+  /** Receives all trace events after the run, because the first event must list every process that was started. */
   readonly trace?: ((event: TraceEvent) => void) | undefined;
   /** The command that repeats the run, for the trace. */
   readonly replay?: string | undefined;
@@ -31,7 +33,7 @@ export interface SeedOptions extends ClusterOptions {
 }
 
 export interface SeedResult {
-  /** Equal for equal runs. It covers the bytes of members and clients, the calls of services, and their times. */
+  /** A fingerprint of the run. It covers the bytes that members and clients send, service calls, and their times. */
   readonly hash: string;
   readonly virtualMs: number;
   readonly events: number;
@@ -49,16 +51,18 @@ const LIMIT_MS = 3_600_000;
 /** A cluster without faults is ready after about a second. */
 const START_MS_MAX = 60_000;
 /**
- * Immediates that are queued at once. Node's own event loop, and the test runner's timeouts, get a turn after each
- * batch.
+ * The number of setImmediate callbacks that are queued at once. Node's real timers, such as the test runner's timeouts,
+ * can fire between two batches.
  */
 const BATCH_EVENTS = 256;
 
 const { setImmediate: realSetImmediate } = timers;
-/** Runs take turns, because each replaces the globals of the process. */
+/** Settles when the last queued run ends. Runs cannot overlap, because each replaces the process's globals. */
 let lastRun: Promise<unknown> = Promise.resolve();
 
-/** Resolves also if the seed fails. */
+/**
+ * Runs `body` with one seed, after any earlier runs. A failing seed does not reject, but sets the result's `failure`.
+ */
 export function runSeed(options: SeedOptions, body: Body): Promise<SeedResult> {
   return inTurn(() => runAlone(options, body));
 }
@@ -123,9 +127,9 @@ async function runAlone(options: SeedOptions, body: Body): Promise<SeedResult> {
 }
 
 /**
- * Runs events until the phase is done, or the run has failed. Each event has an immediate of its own: between two
- * immediates, Node runs all pending ticks and promise callbacks. An `await` would run only some, and virtual time would
- * overtake the incarnations.
+ * Runs events until the phase is done or the run has failed. Each event runs in its own setImmediate callback, because
+ * Node drains all pending ticks and promise callbacks between two of them. An `await` would drain only some, so virtual
+ * time would advance while simulated processes still had work to do.
  */
 export function drive(
   timeline: RunTimeline,
@@ -135,7 +139,9 @@ export function drive(
   const isOver = (): boolean => timeline.failure !== undefined || phase.isDone();
   const step = (): void => {
     try {
-      if (isOver() || timeline.queue.step(untilMs + timeline.graceMs)) return;
+      if (isOver()) return;
+      const ranEvent = timeline.queue.step(untilMs + timeline.graceMs);
+      if (ranEvent) return;
       timeline.fail(new Error(`${phase.subject} hasn't ended after ${phase.limitMs} ms of virtual time`));
     } catch (error) {
       timeline.fail(error);
@@ -151,7 +157,7 @@ export function drive(
   });
 }
 
-/** Every process counts as a replica, so that the viewer gives it a lane with its pauses and crashes. */
+/** Builds the trace's header. It lists every process as a replica, so that the viewer shows its pauses and crashes. */
 function firstEvent(run: SeedRun, { seed, replay }: SeedOptions): TraceEvent {
   return {
     type: "run",
@@ -163,9 +169,9 @@ function firstEvent(run: SeedRun, { seed, replay }: SeedOptions): TraceEvent {
     seed: String(seed),
     replicas: run.processes.map(({ name }) => name),
     clients: [],
-    programs: run.processes.flatMap(({ name, kind }) =>
-      kind === "member" ? [] : [{ name, kind: kind === "test" ? "body" : kind }],
-    ),
+    programs: run.processes
+      .filter(({ kind }) => kind !== "member")
+      .map(({ name, kind }) => ({ name, kind: kind === "test" ? "body" : kind })),
     ...(replay !== undefined && { replay }),
   };
 }

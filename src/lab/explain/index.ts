@@ -1,4 +1,5 @@
-// Explanations of any trace: a model of the whole run (`Recording`), and sentences on what happens in it and why.
+// Explains a trace in English. `Recording` indexes the events of a whole run, and the other modules use it to describe
+// what happened and why.
 export { changesAt } from "./changes.ts";
 export type { BusyMachine } from "./course/busy-machine.ts";
 export type { Cause, Diagnosis } from "./course/diagnosis.ts";

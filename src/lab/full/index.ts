@@ -1,3 +1,3 @@
-// The system `full`: the shipped client against members with their real API, in virtual time, judged from outside. See
-// docs/lab/simulator.md.
+// The simulated system `full`: runs the production client against members with their real API in virtual time, and
+// checks the results that the clients observe. See docs/lab/simulator.md.
 export { simulateFullSeed } from "./simulate-full-seed.ts";

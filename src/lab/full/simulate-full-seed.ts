@@ -1,4 +1,5 @@
-// The run of one seed of the system `full`, and its verdict.
+// Runs one seed of the simulated system `full`, and checks the results. The seed determines a plan of workloads and
+// faults. A RunStage holds the state of the run, including the evidence: everything that the clients have observed.
 import { runSeed, withoutStacks } from "../engine/index.ts";
 import {
   replayCommand,
@@ -14,12 +15,13 @@ import { noSituations, RunStage } from "./stage.ts";
 
 type Violation = Omit<SystemViolation, "at">;
 
-/** Above the sum of all bounds. It ends a run whose setup, or the clean stop of a member, hangs. */
+/** The virtual time limit of a run. It exceeds the sum of all phase timeouts, and ends a hung setup or shutdown. */
 const LIMIT_MS = 400_000;
 
-/** Runs one seed. A violation is in the report, never thrown. */
+/** Runs one seed. A violation is returned in the report, not thrown. */
 export async function simulateFullSeed(seed: string, options: SystemOptions = {}): Promise<SystemReport> {
   if (options.trace !== undefined) return runAndJudge(seed, options);
+  // Stack traces are costly, so run without them, and repeat the run only if an exception must be reported.
   const report = await runAndJudge(seed, options, withoutStacks);
   return report.violation?.oracle === "exception" ? runAndJudge(seed, options) : report;
 }
@@ -39,7 +41,9 @@ async function runAndJudge(
       return runPhases(stage);
     },
   );
-  const found = failure === undefined ? stage && judge(stage) : violationOf(failure.error);
+  let found: Violation | undefined;
+  if (failure !== undefined) found = violationOf(failure.error);
+  else if (stage !== undefined) found = judge(stage);
   const violation = found && { ...found, at: virtualMs };
   if (violation) trace?.({ type: "violation", ...violation });
   const coverage = stage?.counts ?? noSituations();

@@ -1,4 +1,6 @@
-// The run of one seed of the system `join`, and its verdict.
+// Runs one seed of the simulated system `join`. Random faults are injected first. Then they are healed, the cluster
+// must recover, and a few episodes (longer, scripted fault scenarios) follow. A JoinStage holds the machines, the
+// network and the safety checker (judge.ts).
 //
 //   faults.ts ──> machine.ts ──> the engine's VirtualServer: the shipped start, transport and member
 //                     │                  │
@@ -18,19 +20,23 @@ import { scheduleScarceSpace } from "./scarce-space.ts";
 import { JoinStage } from "./stage.ts";
 import { STRANGER } from "./stranger.ts";
 
+/** The polling interval at which `afterFaults` is resumed, in virtual time. */
 const LOOK_EVERY_MS = 110;
-/** Above the sum of all bounds. */
+/** The virtual time limit of a run. It exceeds the sum of all phase timeouts. */
 const LIMIT_MS = 900_000;
 
 export interface JoinOptions extends SystemOptions {
-  /** Replaces the plan that the seed draws, to stage a situation. The seed still draws victims and delays. */
+  /**
+   * A fixed plan instead of a random one, to test a specific situation. The seed still picks fault targets and delays.
+   */
   readonly plan?: JoinPlan;
 }
 
-/** Runs one seed. A violation is in the report, never thrown. */
+/** Runs one seed. A violation is returned in the report, not thrown. */
 export async function simulateJoinSeed(seed: string, options: JoinOptions = {}): Promise<SystemReport> {
   const withStacks = () => runAndJudge(seed, options);
   if (options.trace !== undefined) return inTurn(withStacks);
+  // Stack traces are costly, so run without them, and repeat the run only if an exception must be reported.
   const report = await inTurn(() => runAndJudge(seed, options, withoutStacks));
   return report.violation?.oracle === "assertion" ? inTurn(withStacks) : report;
 }
@@ -84,7 +90,7 @@ async function runAndJudge(
   };
 }
 
-/** Yields whenever it waits. Throws RuleBroken. */
+/** Runs the phases after the random faults. Yields to let virtual time pass. Throws RuleBroken on a violation. */
 function* afterFaults(stage: JoinStage, faults: JoinFaults, disks: BadDisks): Generator<void, void> {
   faults.heal();
   yield* recoveryWithOperator(stage);

@@ -1,4 +1,4 @@
-// The declaration of a rule.
+// The types that declare a rule: a property that simulations check, with the texts that explain its violation.
 
 /** Rules by name. Traces, reports and scenario files store the names, so a name never changes. */
 export type RuleFamily = Readonly<Record<string, Rule>>;
@@ -6,15 +6,15 @@ export type RuleFamily = Readonly<Record<string, Rule>>;
 export interface Rule {
   /** The property that must hold, as a sentence. */
   readonly meaning: string;
-  /** The kind of story that explains a violation. By default, it is the chain of events that led there. */
+  /** The template that explains a violation. By default, the explanation lists the chain of events that led to it. */
   readonly story?: StoryKind;
-  /** A violation can show in the clients' history, so its explanation includes the search for a legal order. */
+  /** Set if clients can observe a violation. The explanation then includes a linearizability check of their history. */
   readonly isAboutAnswers?: true;
-  /** Without these, an explanation quotes the rule's name and the violation's detail. */
+  /** The wording for explanations. If omitted, an explanation quotes the rule's name and the violation's detail. */
   readonly words?: RuleWords;
 }
 
-/** `lab/explain` has a function that drafts each kind of story from a trace. */
+/** The explanation templates. For each one, `lab/explain` has a function that builds the explanation from a trace. */
 export type StoryKind =
   | "election"
   | "vote"
@@ -30,9 +30,9 @@ export type StoryKind =
 export interface RuleWords {
   /** The property that the rule protects: "fresh reads". */
   readonly name: string;
-  /** The violation, as a predicate that follows a replica's name. */
+  /** A description of the violation, worded to follow a replica's name in a sentence. */
   readonly did: string;
-  /** Its consequence. */
+  /** The consequence of the violation. */
   readonly harm: string;
   /** Advice for the author of the replica. */
   readonly toChange: string;

@@ -1,5 +1,5 @@
-// Shards of a campaign, of the simulator or of the course: the division of the work, report files, and the rules for
-// resuming and merging.
+// Splits a campaign (a batch of simulator or course runs) into shards for several machines. Also defines the report
+// files, and the rules for resuming and merging them.
 export { digestOf } from "./digest.ts";
 export { type Origin, requireAlike, requireEveryShard, requireResumable, unmergeable } from "./parts.ts";
 export { PROVENANCE, type Provenance, provenanceOf } from "./provenance.ts";

@@ -1,5 +1,5 @@
-// The simulator: clusters of real replicas in virtual time, under faults drawn from a seed, checked by oracles. See
-// docs/lab/simulator.md.
+// The deterministic simulator. It runs clusters of real replicas in virtual time, injects faults that a random seed
+// determines, and checks safety and liveness. Start reading at simulate-seed.ts, and see docs/lab/simulator.md.
 export {
   addCoverage,
   type Coverage,

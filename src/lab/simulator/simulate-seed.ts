@@ -1,5 +1,8 @@
-// The run of one seed: a safety phase with faults and load, a liveness phase after healing, and a check of the clients'
-// history.
+// Runs one seed: a safety phase with faults and load, a liveness phase after the faults are healed, and a check of the
+// clients' history.
+//
+// A World is the simulated cluster with its network and clients. A Decision is one random choice, such as a fault, and
+// a schedule is a list of decisions to replay. Outsiders are the nodes that stay faulty during the liveness phase.
 
 import { AssertionError } from "../../base/index.ts";
 import type { TraceEvent } from "../trace/index.ts";
@@ -21,21 +24,19 @@ import { World } from "./world.ts";
 export interface SimulateOptions {
   /** Gets every event of the run. */
   readonly trace?: (event: TraceEvent) => void;
-  /** Keep every decision, for `decisions` of the report. */
+  /** Whether to record every decision in the report's `decisions`. */
   readonly record?: boolean;
-  /** The system under test; by default the bare core. Ignored if `settings` are given. */
+  /** The system under test. The default is the Raft core alone. Ignored if `settings` are given. */
   readonly system?: SystemName | undefined;
-  /** The number of initial voters. By default, the seed draws it. */
+  /** The number of initial voters. By default, it is derived from the seed. */
   readonly voters?: number | undefined;
-  /** The settings, instead of the ones that the seed draws. */
+  /** Fixed settings to use instead of deriving them from the seed. */
   readonly settings?: RunSettings;
-  /**
-   * Decisions to follow instead of drawing any; any part of a recorded list. The safety phase lasts until `safetyMs`.
-   */
+  /** The decisions to replay instead of making random ones. Any subset of a recorded list is valid. */
   readonly schedule?: readonly Decision[];
-  /** With `schedule`: the length of the safety phase in virtual ms, from the recorded run's report. */
+  /** The length of a replayed safety phase in virtual ms. Take it from the report of the recorded run. */
   readonly safetyMs?: number;
-  /** Leave out the liveness phase: the clients' history is judged right after the safety phase. */
+  /** Whether to skip the liveness phase, and check the clients' history right after the safety phase. */
   readonly safetyOnly?: boolean;
 }
 
@@ -46,27 +47,28 @@ export interface SeedReport extends SystemReport {
   readonly coverage: Coverage;
   readonly answered: number;
   readonly settings: RunSettings;
-  /** Present with `record`. */
+  /** The decisions of the run, if the option `record` was set. */
   readonly decisions?: readonly Decision[];
 }
 
 /**
- * A safety phase that lacks answers is extended to at most this multiple of its length. A cluster may stay without a
- * quorum for good.
+ * If too few operations have completed, the safety phase is extended up to this multiple of its length. The limit is
+ * needed because the cluster may never regain a quorum.
  */
 const SAFETY_STRETCH = 1.5;
 
-/** Runs one seed. A violation is in the report, never thrown. */
+/** Runs one seed. A violation is returned in the report, not thrown. */
 export function simulateSeed(seed: string, options: SimulateOptions = {}): SeedReport {
   const settings = options.settings ?? drawSettings(seed, options);
   const record: Decision[] | undefined = options.record === true ? [] : undefined;
   const safety = options.schedule === undefined ? drawnSafety : replayedSafety;
-  return simulate({ seed, settings, record, options, safety }, settings.database && new ModelOracle(settings));
+  const oracle = settings.database === undefined ? undefined : new ModelOracle(settings);
+  return simulate({ seed, settings, record, options, safety }, oracle);
 }
 
 /**
- * `simulateSeed` for a schedule, without the model oracle. A bundle that only calls this needs neither the model nor
- * the fault injector.
+ * Replays a schedule like `simulateSeed`, but does not compare the store with its reference model. A bundle that calls
+ * only this function can omit the model and the fault injector.
  */
 export function replaySchedule(
   seed: string,
@@ -95,7 +97,7 @@ function simulate(run: Run, observer?: DatabaseObserver): SeedReport {
   };
 }
 
-/** A world that has not started. Its faults come from `schedule` if that is given, otherwise from the seed. */
+/** Creates a world without starting it. Its decisions come from `schedule` if given, and otherwise from the seed. */
 export function createWorld({
   seed,
   settings,
@@ -135,7 +137,7 @@ interface Outcome {
   violation?: RuleViolation;
 }
 
-/** Runs both phases, and records their progress in `outcome`. Throws if an oracle does. */
+/** Runs both phases, and records their progress in `outcome`. Throws if a check fails. */
 function live(world: World, run: Run, outcome: Outcome): void {
   world.start();
   const outsiders = run.safety(world, run);

@@ -1,6 +1,7 @@
-// The table of simulated systems, for `keelson simulate` and the hunt for planted bugs.
+// The table of simulated systems, for `keelson simulate` and the mutation tests (test/mutations).
 //
-// A system is loaded on demand. A run then pays only for its own modules, and a hunt can patch them before they load.
+// Systems are loaded on demand, so that a run loads only the modules that it needs, and a mutation test can inject its
+// bug into them first.
 import type { SimulateSystem, SystemTable } from "../campaign/index.ts";
 import type { AnySystemName, SystemName } from "../simulator/index.ts";
 import { withFormerNames } from "./former-names.ts";
@@ -14,11 +15,12 @@ export const SYSTEMS = {
 
 export const SYSTEM_NAMES: readonly string[] = Object.keys(SYSTEMS);
 
-/** Whether the system's runs can be recorded as scenarios, and thus shrunk. */
+/** Whether the system's runs can be recorded as scenario files, which is required for minimizing a failing run. */
 export function hasScenarios(system: AnySystemName): system is SystemName {
   return SYSTEMS[system].hasScenarios;
 }
 
+/** Loads a system that runs on the synchronous simulator (lab/simulator) instead of lab/engine. */
 async function loadSynchronous(system: SystemName): Promise<SimulateSystem> {
   const { simulateSeed } = await import("../simulator/index.ts");
   return (seed, { size, trace } = {}) => {

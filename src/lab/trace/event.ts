@@ -1,5 +1,5 @@
-// The events of a trace, one per line. Their families are in the neighbouring files; docs/reference/trace-format.md specifies the
-// format.
+// The events of a trace, which has one event per line. The neighbouring files define the message, replica and verdict
+// events. docs/reference/trace-format.md specifies the format.
 import type {
   ClientInvokeEvent,
   ClientReturnEvent,
@@ -27,10 +27,10 @@ import type { ProbeEvent, VerdictEvent } from "./verdict-events.ts";
 /** The format's name, written in every trace's first event. */
 export const TRACE_FORMAT = "keelson-trace";
 
-/** The version that this folder writes. It grows with every change that an old reader would misread. */
+/** The format version of new traces. Increase it with every change that an old reader would misread. */
 export const TRACE_VERSION = 1;
 
-/** The trace format versions that this folder reads: every event of version 0 means the same in version 1. */
+/** The format versions that can be read. Every event of version 0 has the same meaning in version 1. */
 export const READABLE_VERSIONS: readonly number[] = [0, 1];
 
 /** Anything that can happen in a run. `at` is always in ms since the run began, fractions allowed, never decreasing. */
@@ -75,9 +75,9 @@ export interface RunEvent {
   readonly seed: string;
   readonly replicas: readonly TraceNodeId[];
   readonly clients: readonly TraceNodeId[];
-  /** Those of `replicas` that run beside the cluster and have no Raft state. `kind` is a word such as "app". */
+  /** The entries of `replicas` that are application processes without Raft state. `kind` is a word such as "app". */
   readonly programs?: readonly { readonly name: TraceNodeId; readonly kind: string }[];
-  /** The whole config, as the run understood it. */
+  /** The complete config of the run, after parsing. */
   readonly config?: JsonValue;
   /** Wall-clock start in ISO 8601; absent when time was virtual. */
   readonly startedAt?: string;
@@ -89,7 +89,7 @@ export interface RunEvent {
 export interface AnnotationEvent {
   readonly type: "annotation";
   readonly at: number;
-  /** A few words. */
+  /** A summary in a few words. */
   readonly text: string;
   readonly replica?: TraceNodeId;
   /** A longer description. */
@@ -97,31 +97,39 @@ export interface AnnotationEvent {
   /** One word that groups remarks: "phase", "fault", "coverage", ... */
   readonly topic?: string;
   /**
-   * How late the producer's own timers fired since the previous annotation with this field: in all, and at most at a
-   * time.
+   * The total and the longest delay of the trace producer's own timers, since the previous annotation with this field.
    */
   readonly lateness?: { readonly totalMs: number; readonly longestMs: number };
   readonly step?: ProgramStep;
 }
 
-/** A thing that a program under `keelson/testing` did or met. Its annotation has the time, the process and the words. */
+/**
+ * An action or observation of an application under `keelson/testing`. The enclosing annotation gives its time, process
+ * and description.
+ */
 export interface ProgramStep {
-  /** "event": a watch or a live map has delivered it. "loss": the holder has noticed that a lock or lease is gone. */
+  /**
+   * "event" is a change delivered by a watch or a live map. "loss" means that the application has noticed the loss of
+   * its lock or lease.
+   */
   readonly kind: "call" | "event" | "acquire" | "release" | "loss" | "fault" | "error";
-  /** The line of the program: "worker.ts:18". */
+  /** The source location in the application, such as "worker.ts:18". */
   readonly site?: string;
-  /** The result of a call, or its error. Absent: it never returned. */
+  /** The result or error of a call. It is absent if the call never returned. */
   readonly result?: string;
   readonly isFailed?: boolean;
   /** When a call returned, or a fault ended. */
   readonly endedAt?: number;
   /** The name of the lock or election. */
   readonly lock?: string;
-  /** The report of the failure shows it. */
+  /** Whether the failure report includes this step. */
   readonly isReported?: boolean;
 }
 
-/** The topics of a course step's annotations: each thing that it staged; after a failure, its proof and its advice. */
+/**
+ * The annotation topics of a course step (a short test of a student's replica). "staged" marks each action that sets up
+ * the test. After a failure, "proof" marks the evidence, and "advice" the suggested fix.
+ */
 export const STEP_TOPICS = { staged: "staged", proof: "proof", advice: "advice" } as const;
 
 /** A rule was broken. */
@@ -133,10 +141,10 @@ export interface ViolationEvent {
   /** What happened, in words. */
   readonly detail: string;
   readonly replica?: TraceNodeId;
-  /** The oracle that detected it: "ghost", "linearizability", "state-hash", ... */
+  /** The name of the checker that detected the violation, such as "linearizability" or "state-hash". */
   readonly oracle?: string;
-  /** The client operations that show it. */
+  /** The client operations that demonstrate the violation. */
   readonly operations?: readonly number[];
-  /** The messages that led to it, by their ids. */
+  /** The ids of the messages that led to the violation. */
   readonly messages?: readonly number[];
 }

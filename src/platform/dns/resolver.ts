@@ -1,12 +1,11 @@
 // A resolver whose lookups are independent of each other, and can be cancelled.
 //
-// Node's own calls getaddrinfo on libuv's thread pool, at most two at a time, and can't cancel it. If the name server
-// of member 3 is silent, the retries for 3 fill that queue, and members 1 and 2 no longer find each other. Even
-// process.exit waits for a pending lookup.
+// Node's dns.lookup calls getaddrinfo on libuv's thread pool, at most twice at a time, and cannot cancel a call. If the
+// name server for member 3 does not respond, the retries for member 3 fill that queue, and members 1 and 2 can no
+// longer resolve each other. Even process.exit waits for a pending lookup.
 //
-// So, like Go's resolver, this one reads the hosts file and the search domains itself, and queries the name servers
-// from the event loop. It leaves a lookup to the C library only where that knows more: outside Linux, and for further
-// sources in nsswitch.conf.
+// So, like Go's resolver, this resolver reads the hosts file and the search domains itself, and queries the name
+// servers from the event loop. It uses the C library only outside Linux, and for other sources in nsswitch.conf.
 import { isIP, type LookupFunction, type Socket, type TcpNetConnectOpts } from "node:net";
 import { hostname } from "node:os";
 import { LibcLookups } from "./libc.ts";
@@ -26,13 +25,13 @@ import {
 } from "./system-files.ts";
 
 interface ResolverOptions {
-  /** Contains hosts, resolv.conf and nsswitch.conf. Undefined: the system has no such files. */
+  /** The directory with hosts, resolv.conf and nsswitch.conf. If undefined, every lookup uses the C library. */
   readonly directory: string | undefined;
-  /** "address:port", instead of the system's name servers. */
+  /** Name servers to use instead of the system's, each as "address:port". */
   readonly servers?: readonly string[];
 }
 
-/** Lookups reject with LookupError, or with the reason of their signal. Answers are not cached. */
+/** Resolves names without caching. A lookup rejects with LookupError, or with its signal's reason if it is aborted. */
 export class HostResolver {
   readonly #hosts: SystemFile<readonly HostsEntry[]>;
   readonly #search: SystemFile<SearchRules>;
@@ -50,9 +49,9 @@ export class HostResolver {
     this.#servers = servers;
   }
 
-  /** At least one address, those of IPv4 first. An IP address stands for itself. */
+  /** Resolves a host name to at least one address, IPv4 addresses first. An IP address resolves to itself. */
   async addressesOf(host: string, signal?: AbortSignal): Promise<readonly [string, ...string[]]> {
-    // As in a URL, Bücher.example is xn--bcher-kva.example, and 127.1 is 127.0.0.1.
+    // Normalize the name as in a URL: Bücher.example becomes xn--bcher-kva.example, and 127.1 becomes 127.0.0.1.
     const name = isIP(host) === 0 ? (URL.parse(`http://${host}`)?.hostname ?? host) : host;
     if (isIP(name) !== 0) return [name];
     const found = await this.#find(host, signal, {
@@ -65,7 +64,7 @@ export class HostResolver {
     return [first, ...others];
   }
 
-  /** All names of an IP address. */
+  /** Performs a reverse lookup, and returns all names of an IP address. */
   namesOf(address: string, signal?: AbortSignal): Promise<readonly string[]> {
     return this.#find(address, signal, {
       files: () => this.#hosts.read().flatMap((entry) => (isSameIp(entry.address, address) ? entry.names : [])),
@@ -80,7 +79,7 @@ export class HostResolver {
     return /(^|\.)localhost$/.test(name) ? ["127.0.0.1", "::1"] : []; // RFC 6761 §6.3
   }
 
-  /** The answer of the first source that has one. */
+  /** Tries the sources in the order of nsswitch.conf, and returns the first non-empty result. */
   async #find(
     subject: string,
     signal: AbortSignal | undefined,
@@ -89,7 +88,8 @@ export class HostResolver {
     let problem: LookupProblem = "not-found";
     signal?.throwIfAborted();
     for (const source of this.#sources()) {
-      if (source === "libc" && problem === "silent") break; // it would wait for the same name servers
+      // If the name servers did not respond, the C library would only wait for them again.
+      if (source === "libc" && problem === "silent") break;
       const result = await lookups[source]();
       signal?.throwIfAborted();
       if (typeof result !== "string" && result.length > 0) return result;
@@ -103,8 +103,8 @@ export class HostResolver {
 export const RESOLVER = new HostResolver({ directory: process.platform === "linux" ? "/etc" : undefined });
 
 /**
- * Node abandons an address when it tries the next, by default after 250 ms. Over a longer round trip only the last
- * address could be reached, and that is often one of IPv6 without a route.
+ * The connection timeout per address. Node abandons an address when it tries the next, by default after 250 ms. With a
+ * longer round-trip time, only the last address could succeed, which is often an unreachable IPv6 address.
  */
 const ADDRESS_MS_MAX = 750;
 

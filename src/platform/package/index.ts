@@ -1,4 +1,4 @@
-// The directory and version of the package that is running: a clone, or an installed one.
+// The directory and version of the running Keelson package, which may be a git clone or an installation.
 import { existsSync, readFileSync } from "node:fs";
 import path from "node:path";
 

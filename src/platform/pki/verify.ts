@@ -1,26 +1,26 @@
-// The verification of a certificate's chain to a trusted CA, with the result that etcd would have.
+// Verifies a certificate's chain to a trusted CA, with the same result as etcd.
 //
-// etcd verifies with Go's crypto/x509, Node with OpenSSL, and each accepts chains that the other refuses. OpenSSL picks
-// one issuer by name and key identifier, and never backtracks. So it fails on two CAs with the same name, and takes a
-// certificate with the name of its CA for self-signed. Go tries every candidate's signature. On the other hand, OpenSSL
-// accepts more algorithms, and compares names loosely.
+// etcd verifies with Go's crypto/x509 and Node with OpenSSL, and each accepts chains that the other rejects. OpenSSL
+// picks one issuer by name and key identifier, and never backtracks. So it fails if two CAs have the same name, and
+// treats a certificate that has its CA's name as self-signed. Go tries every candidate's signature. On the other hand,
+// OpenSSL accepts more algorithms, and compares names loosely.
 //
-// Node has no hook into OpenSSL's verification, and reports only its last error. So the chain is built and checked
-// here, completely, as Go does it. A chain with something that these rules don't cover, such as name constraints, also
-// needs OpenSSL's consent.
+// Node has no hook into OpenSSL's verification, and reports only the last error. So this module builds and checks the
+// whole chain as Go does. A chain that uses a feature not covered here, such as name constraints, must also be accepted
+// by OpenSSL (see `reservationOf`).
 import { type Certificate, EXTENSION, extensionOf, isSignedBy, namesAsIssuer, quotedName } from "./certificate.ts";
 import { type Chain, reservationOf, type Use, violationsOf } from "./chain-rules.ts";
 
-/** The result of a handshake. */
+/** The certificates that the peer presented in a TLS handshake, and OpenSSL's verdict on them. */
 export interface Presented {
   /** The leaf, then everything else that the other end sent, in any order. */
   readonly certificates: Chain;
-  /** The code with which OpenSSL refused them, such as "CERT_HAS_EXPIRED". */
+  /** OpenSSL's error code, such as "CERT_HAS_EXPIRED", or undefined if OpenSSL accepted the chain. */
   readonly opensslError: string | undefined;
 }
 
 /**
- * `problem` has the cause and advice. It continues a sentence that begins with the leaf, such as "the server's
+ * The result of `verify`. `problem` gives the cause and advice, worded to follow a subject such as "the server's
  * certificate".
  */
 export type Verification =
@@ -29,10 +29,13 @@ export type Verification =
   | { readonly type: "invalid"; readonly chain: Chain; readonly problem: string }
   | { readonly type: "unknown-ca"; readonly problem: string };
 
-/** Bounds the work for an untrusted certificates. A usual chain needs one to three. */
+/** Limits the work that an untrusted peer can cause. A typical chain needs one to three signature checks. */
 const SIGNATURE_CHECKS_MAX = 24;
 
-/** Each of the `trusted` certificates ends a chain, be it a root, an intermediate CA or the leaf itself. */
+/**
+ * Verifies the presented certificates for `use`. A chain may end at any `trusted` certificate: a root, an intermediate
+ * CA or the leaf itself. If no chain is valid, reports the chain with the fewest violations.
+ */
 export function verify(presented: Presented, trusted: readonly Certificate[], use: Use): Verification {
   const { certificates, opensslError } = presented;
   const found = chainsOf(certificates, trusted)
@@ -57,18 +60,25 @@ function chainsOf([leaf, ...intermediates]: Chain, trusted: readonly Certificate
   const complete: Chain[] = isAmong(leaf, trusted) ? [[leaf]] : [];
   const partial: Chain[] = [[leaf]];
   let checksLeft = SIGNATURE_CHECKS_MAX;
+  // A breadth-first search: the loop also visits the chains that it appends to `partial`.
   for (const chain of partial) {
     const last = chain.at(-1) ?? leaf;
     for (const issuer of possibleIssuers(last, candidates)) {
       if (chain.some((one) => isSameEntity(one, issuer))) continue;
-      if (checksLeft-- === 0) return complete;
-      if (isSignedBy(last, issuer)) (trusted.includes(issuer) ? complete : partial).push([...chain, issuer]);
+      if (checksLeft === 0) return complete;
+      checksLeft--;
+      if (!isSignedBy(last, issuer)) continue;
+      if (trusted.includes(issuer)) complete.push([...chain, issuer]);
+      else partial.push([...chain, issuer]);
     }
   }
   return complete;
 }
 
-/** As in Go, key identifiers only decide the order. */
+/**
+ * Returns the candidates whose subject is the certificate's issuer. As in Go, a matching key identifier is not
+ * required, but moves a candidate to the front.
+ */
 function possibleIssuers(certificate: Certificate, candidates: readonly Certificate[]): ReadonlySet<Certificate> {
   const named = candidates.filter((one) => namesAsIssuer(certificate, one));
   return new Set([...named.filter(({ x509 }) => certificate.x509.checkIssued(x509)), ...named]);

@@ -3,8 +3,9 @@ import { printableLines } from "../../base/index.ts";
 import { printableInColor } from "./colors.ts";
 
 /**
- * Writes lines to standard output, and returns false if the caller should wait for "drain". JSON keeps its value.
- * With `colors`, the colors of `paintFor` pass. Input could imitate those, so it must be escaped before it is painted.
+ * Writes text to standard output with control characters escaped, and returns false if the caller should wait for
+ * "drain". Escaped JSON still parses to the same value. With `colors`, the color sequences of `paintFor` are not
+ * escaped. Untrusted input could contain such sequences, so escape it before you color it.
  */
 export function writeStdout(text: string, { colors = false }: { readonly colors?: boolean } = {}): boolean {
   return process.stdout.write(colors ? printableInColor(text) : printableLines(text));

@@ -20,13 +20,13 @@ export const RPC_CODES = {
 
 export type RpcCode = keyof typeof RPC_CODES;
 
-/** A refusal, or an unknown outcome. `message` is etcd's exact text ("etcdserver: key not found"). */
+/** A request was rejected, or its outcome is unknown. `message` is etcd's exact text ("etcdserver: key not found"). */
 export class RpcError extends Error {
   override readonly name: string = "RpcError";
   readonly code: RpcCode;
-  /** In the client, the call, for logs, such as `Put "greeting"`. */
+  /** A description of the failed call for logs, such as `Put "greeting"`. Only the client sets it. */
   declare call?: string;
-  /** In the client, what to do about an exceeded limit or a timeout in a queue. The stack has it too. */
+  /** Advice on an exceeded limit or a timeout in a queue. Only the client sets it, and also adds it to `stack`. */
   declare advice?: string;
 
   constructor(code: RpcCode, message: string) {
@@ -34,7 +34,7 @@ export class RpcError extends Error {
     this.code = code;
   }
 
-  /** The number of the code on the wire. */
+  /** The numeric gRPC status code. */
   get status(): number {
     return RPC_CODES[this.code];
   }

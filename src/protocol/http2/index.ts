@@ -1,7 +1,8 @@
-// HTTP/2 (RFC 9113) as a function of bytes, without server push, priorities and CONNECT.
+// An HTTP/2 (RFC 9113) implementation that consumes and produces bytes, and performs no I/O. It does not support server
+// push, priorities or CONNECT.
 //
 // It exists for speed. A unary call costs the server 12 µs here, 33 µs with node:http2 and 55 µs with grpc-js (256-byte
-// requests, 100 in flight, the same handler). Setting up a stream is most of their cost.
+// requests, 100 in flight, the same handler). Those libraries spend most of that time on setting up a stream.
 
 export { ClientConnection } from "./client-connection.ts";
 export type { ClientStream, ResponseListener, StreamEnd } from "./client-stream.ts";

@@ -1,4 +1,5 @@
-// The server side of an HTTP/2 connection: the streams that clients open, and protection against floods of them.
+// The server side of an HTTP/2 connection. It accepts the client's streams, and protects against stream floods. Section
+// numbers refer to RFC 9113.
 import { BaseConnection, type CommonOptions } from "./connection.ts";
 import { EarlyEnds } from "./early-ends.ts";
 import { areTrailers, contentLength, isRequest } from "./field-rules.ts";
@@ -9,17 +10,16 @@ import type { HeaderField } from "./hpack/static-table.ts";
 import { ServerStream, type StreamListener } from "./server-stream.ts";
 
 export interface ServerOptions extends CommonOptions {
-  /** A client has opened a stream; the listener receives its events. */
+  /** Called when the client opens a stream. Returns the listener for that stream's events. */
   readonly opened: (stream: ServerStream, headers: readonly HeaderField[]) => StreamListener;
-  /** Streams that a client may have open at once. */
+  /** The maximum number of streams that a client may have open at once. */
   readonly streamsMax?: number;
 }
 
 const STREAMS_MAX = 10_000;
 /**
- * Streams that a client may reset before they are answered, in excess of its completed calls. Opening and resetting
- * streams causes work that no limit on open streams prevents. A client may reset everything that it has open, more than
- * once.
+ * The limit on `abandoned`, above which the connection is closed. Rapidly opening and resetting streams causes work
+ * that the limit on open streams does not bound. The value lets a legitimate client reset all its streams twice.
  */
 const ABANDONED_MAX = 20_000;
 /** "Request Header Fields Too Large" (§10.5.1). */
@@ -29,11 +29,12 @@ export class ServerConnection extends BaseConnection<ServerStream> {
   private readonly opened: ServerOptions["opened"];
   private readonly streamsMax: number;
   private lastStream = 0;
-  /** Streams with complete requests that weren't passed on yet. */
+  /** Streams whose request is complete, but whose listener has not been told yet. See `receive`. */
   private complete: ServerStream[] = [];
-  /** Streams that a client has reset unanswered, less its completed calls. */
+  /** Increases when the client resets a stream before any response, and decreases with each completed call. */
   private abandoned = 0;
   private isShutdownAnnounced = false;
+  /** The streams that ended before the client had finished sending. Late frames on them are ignored. */
   private readonly earlyEnds = new EarlyEnds();
 
   constructor(options: ServerOptions) {
@@ -44,9 +45,9 @@ export class ServerConnection extends BaseConnection<ServerStream> {
   }
 
   /**
-   * As `BaseConnection.receive`. Complete requests are passed on when no more bytes are available, and dropped if the
-   * client has reset them meanwhile. Otherwise a server that was suspended would execute old, abandoned writes over
-   * newer ones. `hasMore`: more bytes follow immediately.
+   * Processes received bytes, like `BaseConnection.receive`. `hasMore` means that more bytes follow immediately.
+   * Complete requests are dispatched only when all available bytes are processed, and are dropped if the client has
+   * reset them by then. Otherwise a server that was suspended could overwrite newer writes with old, cancelled ones.
    */
   override receive(bytes?: Uint8Array, { hasMore = false }: { readonly hasMore?: boolean } = {}): boolean {
     const isDone = super.receive(bytes);
@@ -58,8 +59,9 @@ export class ServerConnection extends BaseConnection<ServerStream> {
   }
 
   /**
-   * §6.8: asks the client to open no more streams, but accepts those that are in flight, which not every client would
-   * retry. They have all arrived when the client has answered a ping, and `goAway` follows then.
+   * Starts a graceful shutdown (§6.8). Asks the client to open no more streams, but still accepts the streams in
+   * flight, because not every client would retry them. When the client acknowledges the ping, they have all arrived,
+   * and `goAway` is called.
    */
   announceShutdown(): void {
     if (this.state !== "open" || this.isShutdownAnnounced) return;
@@ -75,6 +77,7 @@ export class ServerConnection extends BaseConnection<ServerStream> {
     this.sender.goAway(this.lastPeerStream, ERROR.none, "");
   }
 
+  /** Cancels all streams after the underlying connection was lost. */
   lost(): void {
     this.state = "closed";
     for (const stream of [...this.streams.values()]) stream.cancel();
@@ -106,9 +109,10 @@ export class ServerConnection extends BaseConnection<ServerStream> {
   private trailers(stream: ServerStream, { fields, endStream }: Headers): void {
     if (stream.remoteEnded) return this.failStream(stream, ERROR.streamClosed);
     if (!endStream || fields === undefined || !areTrailers(fields)) return this.failStream(stream, ERROR.protocol);
-    this.remoteEnded(stream); // gRPC's clients send no trailers that mean anything
+    this.remoteEnded(stream); // the fields are ignored, because gRPC does not use request trailers
   }
 
+  /** Opens a stream for a new request. `fields` is undefined if the headers exceeded the size limit. */
   private open({ stream: id, fields, endStream }: Headers): void {
     const length = fields && contentLength(fields);
     if (fields !== undefined && (!isRequest(fields) || Number.isNaN(length))) {
@@ -140,7 +144,7 @@ export class ServerConnection extends BaseConnection<ServerStream> {
     if (!this.earlyEnds.has(id)) this.sender.reset({ id }, ERROR.streamClosed);
   }
 
-  /** §8.1.1: a body of another length than promised makes the request malformed. */
+  /** Handles the end of a request. §8.1.1: a body that is shorter than its content-length is malformed. */
   protected remoteEnded(stream: ServerStream): void {
     if (stream.isOver) return;
     stream.remoteEnded = true;
@@ -161,7 +165,7 @@ export class ServerConnection extends BaseConnection<ServerStream> {
     if (stream.answer === "complete" && this.abandoned > 0) this.abandoned--;
   }
 
-  /** The client opens no more streams; the open ones continue. */
+  /** After its GOAWAY, the client opens no more streams. The open streams continue. */
   protected goAwayReceived(): void {
     if (this.state === "open") this.state = "going-away";
   }

@@ -1,4 +1,6 @@
-// The one model of a trace: all its events, indexes over them, and the state at any moment.
+// The in-memory model of a trace: all its events, indexes over them, and the state at any moment. A "lane" is the
+// timeline of one replica's roles and terms. A "dialect" is the way in which a student's replica names its messages and
+// their fields, which is inferred from the trace.
 //
 // Events are added one by one, and everything can be queried at any time, so a page shows a trace while it is still
 // being read. To find the state after event 2,500, `stateAfter` starts from the last checkpoint, say at event 2,000,
@@ -39,7 +41,7 @@ const ROLE_EVENTS: ReadonlySet<string> = new Set(["state", "kill", "crash", "res
 /** `skipsRetries` leaves out the messages of a redirect loop. Event numbers then differ from the trace's. */
 type RecordingOptions = { readonly skipsRetries?: boolean };
 
-/** Events have numbers from 1 on, as in `keelson trace print`. */
+/** A trace with its indexes. Events are numbered from 1, as in `keelson trace print`. */
 export class Recording {
   readonly messages = new Messages();
   readonly operations = new Operations();
@@ -52,6 +54,7 @@ export class Recording {
   readonly lifeEvents: LifeEvent[] = [];
   readonly #events: TraceEvent[] = [];
   readonly #state = new RunState();
+  /** The checkpoints for `stateAfter`. */
   readonly #kept: { readonly event: number; readonly view: RunView }[] = [];
   #nextKept = EVENTS_BETWEEN_STATES;
   readonly #lanes = new Map<TraceNodeId, Lane>();
@@ -70,7 +73,7 @@ export class Recording {
     this.#skipsRetries = skipsRetries;
   }
 
-  /** The run's first event; undefined before it. */
+  /** The trace's header event, or undefined if it has not been added yet. */
   get run(): RunEvent | undefined {
     return this.#run;
   }
@@ -80,7 +83,7 @@ export class Recording {
     return this.#verdict;
   }
 
-  /** The event with the number n is at n - 1. */
+  /** All events. Event number n is at index n - 1. */
   get events(): readonly TraceEvent[] {
     return this.#events;
   }
@@ -104,7 +107,7 @@ export class Recording {
     return [...this.#lanes.keys()];
   }
 
-  /** The kind of a program beside the cluster, such as "app". Undefined: it is a Raft replica. */
+  /** Returns the kind of an application process, such as "app", or undefined for a Raft replica. */
   programKindOf(replica: TraceNodeId): string | undefined {
     return this.#run?.programs?.find(({ name }) => name === replica)?.kind;
   }
@@ -123,11 +126,13 @@ export class Recording {
 
   /** The send event of a row of `messages`. */
   sendOf(row: number | undefined): SendEvent | undefined {
-    const event = this.#events[(this.messages.sent.values[row ?? -1] ?? 0) - 1];
+    const number = this.#sendEventNumber(row);
+    if (number === undefined) return undefined;
+    const event = this.#events[number - 1];
     return event?.type === "send" ? event : undefined;
   }
 
-  /** The last event at or before a time; 1 before all others. */
+  /** Returns the number of the last event at or before `ms`, or 1 if there is no such event. */
   eventAt(ms: number): number {
     return Math.max(
       1,
@@ -135,12 +140,12 @@ export class Recording {
     );
   }
 
-  /** Whether the run is a step of the course, which stages one situation. */
+  /** Whether the run is a course step: a short test that sets up one situation. */
   get isOfStep(): boolean {
     return typeof fieldOf(this.#run?.config, "step") === "string";
   }
 
-  /** Whether the run is a step, or follows the course's protocol: its config or its first message says so. */
+  /** Whether the run is a course step or uses the course's protocol, according to its config or its first message. */
   get isOfCourse(): boolean {
     const first = this.messages.count === 0 ? undefined : this.event(this.messages.sent.values[0] ?? 0);
     if (this.isOfStep) return true;
@@ -172,21 +177,24 @@ export class Recording {
     return this.#peers.slice(until(after), until(before - 1));
   }
 
-  /** The meaning of a message: in the run's dialect once that is learned, else by its names. */
+  /** Classifies a message by the run's dialect if that is known, and otherwise by its type and field names. */
   meaningOf(send: SendEvent): MessageMeaning {
-    const sent = this.messages.sent.values[this.messages.rowOf(send.id) ?? -1] ?? 0;
+    const sent = this.#sendEventNumber(this.messages.rowOf(send.id));
+    if (sent === undefined) return classifyMessage(send);
     const peer = this.#peers[countWhile(this.#peers, ({ event }) => event < sent)];
     return peer?.event === sent ? peer : classifyMessage(send);
   }
 
-  /** Roles and terms as the replica reported them; if it reported no term, as its messages show them. */
+  /**
+   * Returns the roles and terms that a replica reported, or those inferred from its messages if it reported no term.
+   */
   lane(replica: TraceNodeId): Lane {
     return this.isInferred(replica) ? this.inferredLane(replica) : this.#reportedLane(replica);
   }
 
   /**
-   * Whether `lane` is inferred from messages. The roles in `transitions` and `stateAfter` are then only the runner's
-   * belief.
+   * Whether `lane` is inferred from messages. If so, the roles in `transitions` and `stateAfter` are only the test
+   * runner's guesses.
    */
   isInferred(replica: TraceNodeId): boolean {
     return (
@@ -194,9 +202,13 @@ export class Recording {
     );
   }
 
-  /** Roles and terms by the messages alone. */
+  /** Returns a replica's roles and terms as inferred from its messages alone. */
   inferredLane(replica: TraceNodeId): Lane {
     return this.#inferredLanes.get(replica) ?? new Lane();
+  }
+
+  #sendEventNumber(row: number | undefined): number | undefined {
+    return row === undefined ? undefined : this.messages.sent.values[row];
   }
 
   #reportedLane(replica: TraceNodeId): Lane {
@@ -207,7 +219,7 @@ export class Recording {
     return lane;
   }
 
-  /** The number by which `messages` names a replica or client. */
+  /** Returns the number that identifies a replica or client in `messages`, assigning a number on first use. */
   placeOf(name: TraceNodeId): number {
     const known = this.#places.get(name);
     if (known !== undefined) return known;
@@ -215,7 +227,7 @@ export class Recording {
     return this.#places.size - 1;
   }
 
-  /** Takes the next event. */
+  /** Appends the next event, and updates the indexes. */
   add(event: TraceEvent): void {
     const number = this.#events.length + 1;
     const isRetry = event.type === "send" && this.operations.send(event, number) === "retry";
@@ -240,17 +252,17 @@ export class Recording {
   stateAfter(number: number): RunView {
     const reached = this.#reached;
     const kept = this.#kept.findLast(({ event }) => event <= number);
-    const from =
-      reached !== undefined && reached.event <= number && reached.event >= (kept?.event ?? 0)
-        ? reached
-        : { event: kept?.event ?? 0, state: new RunState(kept?.view) };
+    const keptEvent = kept?.event ?? 0;
+    const canResume = reached !== undefined && reached.event >= keptEvent && reached.event <= number;
+    const from = canResume ? reached : { event: keptEvent, state: new RunState(kept?.view) };
     for (let next = from.event + 1; next <= number; next++) from.state.apply(this.event(next));
     this.#reached = { event: Math.max(from.event, number), state: from.state };
     return from.state.view();
   }
 
   #observeRole(replica: TraceNodeId, event: number): void {
-    const [role, term] = [this.#state.roleOf(replica), this.#state.termOf(replica)];
+    const role = this.#state.roleOf(replica);
+    const term = this.#state.termOf(replica);
     this.#reportedLane(replica).set({ event, at: this.event(event).at, role, term });
   }
 
