@@ -1,5 +1,5 @@
-// A whole text, from a file or standard input: in UTF-8 or UTF-16, with or without a byte order mark, with either line
-// ending, gzipped or not.
+// Reads a whole text file or standard input. Accepts UTF-8 and UTF-16 with an optional byte order mark, LF and CRLF
+// line endings, and gzip compression.
 import { encodingOf, firstInvalidLine, isGzip } from "./encoding.ts";
 import { InputError, inputErrorOf } from "./input-error.ts";
 import { DATA_BYTES_MAX, type SizeLimit, tooLarge } from "./limits.ts";
@@ -7,23 +7,23 @@ import { readBytes, readStandardInput } from "./whole-input.ts";
 
 interface TextOptions extends SizeLimit {
   /**
-   * Refuses a text that ends within a character. By default that character is left out: the writer may have been
-   * killed.
+   * Whether to reject text that ends in the middle of a character. By default the incomplete character is dropped,
+   * because the process that wrote the file may have been killed.
    */
   readonly requiresEnd?: boolean;
 }
 
-/** The text of a file; its lines end with "\n". Throws InputError. */
+/** Reads a text file, and converts its line endings to "\n". Throws InputError. */
 export function readTextFile(file: string, options: TextOptions = {}): string {
   return decodeTextFile(readBytes(file, options), options);
 }
 
-/** As readTextFile; "-" is standard input. */
+/** Like `readTextFile`, but the name "-" reads standard input. */
 export async function readText(file: string, options: Pick<TextOptions, "requiresEnd"> = {}): Promise<string> {
   return file === "-" ? decodeTextFile(await readStandardInput(), options) : readTextFile(file, options);
 }
 
-/** As readTextFile, for the bytes of a file that the caller has read. */
+/** Like `readTextFile`, for bytes that the caller has already read. */
 export function decodeTextFile(
   bytes: Buffer,
   { bytesMax = DATA_BYTES_MAX, requiresEnd = false }: TextOptions = {},
@@ -46,7 +46,7 @@ function decoded(bytes: Buffer, options: { readonly stream: boolean }): string {
 }
 
 function gunzipped(bytes: Buffer, bytesMax: number): Buffer {
-  const { gunzipSync } = process.getBuiltinModule("node:zlib"); // not imported: most commands do without
+  const { gunzipSync } = process.getBuiltinModule("node:zlib"); // loaded lazily, because few commands need it
   try {
     return gunzipSync(bytes, { maxOutputLength: bytesMax });
   } catch (error) {
