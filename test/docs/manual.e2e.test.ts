@@ -8,30 +8,20 @@ import { ROOT } from "../support/repository.ts";
 import { skipWithout } from "../support/system-programs.ts";
 import { assertRefusedByEtcd, newestOf, START_ETCD, useEtcdPaths, Watcher } from "./manual/migration.ts";
 import { assertCluster, type Host, pasteOnAll, putData, Site, startAll, withSecret } from "./manual/operator.ts";
-import { type Block, Section, sectionsOf } from "./manual/page.ts";
+import { type Block, Section } from "./manual/page.ts";
+import { proceduresOf } from "./manual/procedures.ts";
 
-const PAGES = ["install", "operating", "security", "maintenance", "migration"] as const;
+const { procedure, alsoTested, testEverySectionIsCovered } = proceduresOf([
+  "install",
+  "operating",
+  "security",
+  "maintenance",
+  "migration",
+]);
 
 const ID = { a: "4294cd242dee662a", c: "49cc23ede3f683b9" };
 const WITH_ETCD = { skip: skipWithout("etcd", "etcdctl") };
 const ADD_D = "keelson member add d --peer-urls http://10.0.0.4:2380";
-
-const tested = new Set<string>();
-
-/** Declares the test of a section. */
-function procedure(
-  [page, heading]: readonly [(typeof PAGES)[number], string],
-  follow: (section: Section, site: Site) => Promise<void>,
-  options: { readonly skip?: string | false } = {},
-): void {
-  tested.add(`${page}: ${heading}`);
-  test(`${page}.md, "${heading}" works as written`, options, async () => {
-    await using site = new Site();
-    const section = new Section(page, heading);
-    await follow(section, site);
-    section.assertFinished();
-  });
-}
 
 // Two at a time: a new cluster refuses changes of its members for five seconds.
 describe("the manual", { skip: skipWithoutNamespaces(), concurrency: 2 }, () => {
@@ -92,7 +82,8 @@ describe("the manual", { skip: skipWithoutNamespaces(), concurrency: 2 }, () => 
   });
 
   // The users are added to the cluster with TLS, in the order of the page.
-  tested.add("security: Add users").add("security: After a disk is lost or stolen");
+  alsoTested(["security", "Add users"]);
+  alsoTested(["security", "After a disk is lost or stolen"]);
   procedure(["security", "Set up TLS"], async (section, site) => {
     const hosts = await Promise.all([site.host("a"), site.host("b"), site.host("c")]);
     const client = await site.host("d");
@@ -391,7 +382,7 @@ describe("the manual", { skip: skipWithoutNamespaces(), concurrency: 2 }, () => 
   );
 
   // A watcher misses no event there and back. Each time one member lags, and a lease is about to expire.
-  tested.add("migration: Back to etcd");
+  alsoTested(["migration", "Back to etcd"]);
   procedure(
     ["migration", "Several members"],
     async (section, site) => {
@@ -459,10 +450,7 @@ describe("the manual", { skip: skipWithoutNamespaces(), concurrency: 2 }, () => 
       section.excuse(beginning, "it needs Kubernetes; test/deploy/kubernetes/off-cluster.ts follows this section");
   });
 
-  test("every section with a code block has a test", () => {
-    const sections = PAGES.flatMap((page) => [...sectionsOf(page).keys()].map((heading) => `${page}: ${heading}`));
-    assert.deepEqual(sections.sort(), [...tested].sort());
-  });
+  testEverySectionIsCovered();
 });
 
 /** Follows "Replace a member". */
