@@ -48,7 +48,7 @@ export function handleAppendEntries(append: Received<AppendEntries>): void {
 
   // The log now equals the leader's up to matchIndex. Any entries after it may be left over from another leader.
   const matchIndex = append.prevLogIndex + append.entries.length;
-  // §5.3: the follower learns what is committed, but only for the entries that it has checked.
+  // §5.3: the follower learns what is committed, but only for the entries that it has checked. No step tests this.
   stateMachine.commitIndex = Math.max(stateMachine.commitIndex, Math.min(append.leaderCommit, matchIndex));
   send(append.src, { type: "AppendEntriesReply", term: voting.currentTerm, success: true, matchIndex });
 }
@@ -69,7 +69,10 @@ function storeEntries({ prevLogIndex, entries }: AppendEntries): void {
   }
 }
 
-/** §5.3, step `long-catch-up`: the leader should go back by one entry, or straight to the end of a shorter log. */
+/**
+ * §5.3: the leader should go back by one entry, or straight to the end of a shorter log. The jump is an optimization:
+ * step `long-catch-up` still passes if you remove only this shortcut.
+ */
 function refuse(append: Received<AppendEntries>): void {
   const retryIndex = Math.min(append.prevLogIndex, lastIndex() + 1);
   send(append.src, { type: "AppendEntriesReply", term: voting.currentTerm, success: false, retryIndex });
@@ -92,7 +95,8 @@ function handleConfirmation(follower: Follower, matchIndex: number): void {
   if (isOutdated) return;
   follower.matchIndex = matchIndex;
   follower.nextIndex = matchIndex + 1;
-  // Step `long-catch-up`: a lagging follower gets its next entries now, not with the next heartbeat.
+  // A lagging follower gets its next entries now, not with the next heartbeat. This is an optimization: step
+  // `long-catch-up` still passes if you remove only this shortcut.
   if (follower.nextIndex <= lastIndex()) sendAppend(follower);
   advanceCommitIndex();
 }
