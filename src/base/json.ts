@@ -10,6 +10,8 @@ export class JsonError extends Error {
   override readonly name = "JsonError";
   /** Counts from 1. */
   readonly line: number;
+  /** The index in the text at which parsing failed. */
+  readonly offset: number;
   /** "not JSON", or the limit that was exceeded. */
   readonly problem: string;
   /** The message without the line. */
@@ -30,6 +32,7 @@ export class JsonError extends Error {
     const mistake = unexpected === undefined ? problem : `${problem}: unexpected ${unexpected}`;
     super(`${mistake} at line ${line}, column ${column}`);
     this.line = line;
+    this.offset = offset;
     this.problem = problem;
     this.reason = `${mistake} at column ${column}`;
   }

@@ -1,7 +1,7 @@
 // The course's wire protocol: one JSON object per datagram, between the replicas and the simulator. The replica and the
 // runner both use it.
 
-import { parseJsonInput } from "../base/index.ts";
+import { JsonError, parseJsonInput } from "../base/index.ts";
 import type { JsonValue } from "../lab/trace/index.ts";
 
 /** What JSON.parse gives for an object. */
@@ -18,6 +18,9 @@ export const NO_LEADER: CourseAddress = "FFFF";
 
 /** The world has this many clients, however many replicas there are. */
 const CLIENT_COUNT = 8;
+
+/** An error message quotes this many characters on each side of a syntax error. */
+const ERROR_CONTEXT_LENGTH = 36;
 
 /** Fields that every message carries. Messages between replicas may carry any others beside them, and any `type`. */
 export interface Envelope {
@@ -110,7 +113,7 @@ export function parseDatagram(
   if (value !== undefined) return parseMessage(value, { from, replicas });
   const first = firstObject(text);
   if (first === undefined || parseJson(withoutPythonNumbers(first)) === undefined) {
-    return incorrect(`not JSON: ${excerpt(text)}`);
+    return incorrect(`not JSON: ${locateJsonError(withoutPythonNumbers(text))?.context ?? excerpt(text)}`);
   }
   const rest = text.slice(first.length).trimStart();
   if (rest.startsWith("{"))
@@ -179,6 +182,20 @@ export function parseJson(text: string): JsonValue | undefined {
     return parseJsonInput(text) as JsonValue;
   } catch {
     return undefined;
+  }
+}
+
+/** Returns the reason why a text is not JSON, and the text around the error. Returns undefined for valid JSON. */
+export function locateJsonError(text: string): { readonly reason: string; readonly context: string } | undefined {
+  try {
+    parseJsonInput(text);
+    return undefined;
+  } catch (error) {
+    if (!(error instanceof JsonError)) return undefined;
+    const start = Math.max(0, error.offset - ERROR_CONTEXT_LENGTH);
+    const end = start + 2 * ERROR_CONTEXT_LENGTH;
+    const context = `${start > 0 ? "..." : ""}${text.slice(start, end)}${end < text.length ? "..." : ""}`;
+    return { reason: error.reason, context };
   }
 }
 

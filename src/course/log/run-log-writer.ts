@@ -98,6 +98,12 @@ export class RunLogWriter {
     });
   }
 
+  /** Logs the last lines of a replica that has exited, if they lack a final newline. */
+  endOutput(replica: string, at: number): void {
+    const log = this.#replicas.get(replica);
+    if (log !== undefined) this.#attempt(() => this.#keepUnfinished(log, at));
+  }
+
   /** Logs an event of the runner. The same leader twice in a row is logged once. */
   event(event: LogEvent): void {
     const { type, about } = event;
@@ -119,7 +125,7 @@ export class RunLogWriter {
     clearInterval(this.#timer);
     this.#attempt(() => {
       for (const log of this.#replicas.values()) {
-        this.#keepUnfinished(log);
+        this.#keepUnfinished(log, this.#lastAt);
         this.#reportLeftOut(log);
       }
     });
@@ -137,11 +143,11 @@ export class RunLogWriter {
     this.#write(line);
   }
 
-  #keepUnfinished(log: ReplicaLog): void {
+  #keepUnfinished(log: ReplicaLog, at: number): void {
     for (const stream of ["stdout", "stderr"] as const) {
       const text = log[stream].end();
       if (text === undefined) continue;
-      this.#keep(log, { at: this.#lastAt, replica: log.replica, role: log.role, source: sourceOf(stream), text });
+      this.#keep(log, { at, replica: log.replica, role: log.role, source: sourceOf(stream), text });
     }
   }
 

@@ -1,4 +1,5 @@
 // A run's diagnosis as lines of text, in the one order that every report uses: what failed the run, then why.
+import { textWithStderr } from "../../lab/explain/index.ts";
 import type { Paint } from "../../platform/terminal/index.ts";
 import { escapeControls } from "../log/index.ts";
 import type { RunResult } from "../runner/result/result.ts";
@@ -29,7 +30,7 @@ export function diagnosisLines(run: Diagnosed, paint: Paint): readonly string[] 
     ...(failures.length === 0 ? [] : [paint("strong", "what failed:")]),
     ...failures.map((failure) => hanging("- ", failure)),
     ...(causes.length === 0 ? [] : [paint("strong", passed ? "to improve:" : "why:")]),
-    ...causes.map(({ text }, index) => hanging(`${index + 1}. `, text)),
+    ...causes.map((cause, index) => hanging(`${index + 1}. `, textWithStderr(cause))),
     ...(command === undefined ? [] : [`see: ${command}`]),
   ];
 }

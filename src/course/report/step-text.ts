@@ -4,9 +4,9 @@ import type { Paint, Style } from "../../platform/terminal/index.ts";
 import { concernsRule } from "../steps/attempt.ts";
 import { STEPS } from "../steps/catalogue/index.ts";
 import { protocolOf, stepsFor } from "../steps/protocols.ts";
-import { adviceAfter } from "../steps/step.ts";
+import { adviceAfter, hasSymptom, withholdsAdvice } from "../steps/step.ts";
 import { durationMsOf, isJudged, type JudgedStep, type StepResult } from "../steps/step-result.ts";
-import { KNOWN_TO_PASS, NEVER_STAGED } from "../steps/untested.ts";
+import { KNOWN_TO_PASS, NEVER_SENT, NEVER_STAGED } from "../steps/untested.ts";
 import { hanging } from "./diagnosis-lines.ts";
 import { wrap } from "./tables.ts";
 
@@ -42,11 +42,18 @@ export function progressLine(name: string, activity: string): string {
 /** What a result says beyond its verdict. `earlier` has the results before it, whose notes are not repeated. */
 export function explanationLines(result: JudgedStep, earlier: readonly StepResult[]): readonly string[] {
   const notes = notesOf(result, earlier).map((note): Section => ["note", note]);
-  const sections = result.verdict === "passed" ? notes : [...account(result), ...notes, ...guidance(result, earlier)];
   const { reword } = protocolOf(result);
-  const lines = sections.map(([label, text]) => labelled(label, wrap(reword(text), TEXT_WIDTH)));
-  if (result.verdict === "passed") return lines;
-  return [...lines, labelled("logs", result.attempt.directory), labelled("again", result.replay)];
+  const format = ([label, text]: Section) => labelled(label, wrap(reword(text), TEXT_WIDTH));
+  if (result.verdict === "passed") return notes.map(format);
+  const { stderr, directory } = result.attempt;
+  return [
+    ...account(result).map(format),
+    // The replica's own output is neither reworded nor wrapped.
+    ...(stderr === undefined ? [] : [labelled("stderr", stderr.join("\n"))]),
+    ...[...notes, ...guidance(result, earlier)].map(format),
+    labelled("logs", directory),
+    labelled("again", result.replay),
+  ];
 }
 
 /** "7 of 23 steps passed, 1 failed, 15 not run." Steps that are not applicable are not among the 23. */
@@ -69,6 +76,7 @@ export function untestedLines(results: readonly StepResult[]): readonly string[]
   const unstaged = judged.filter(({ verdict }) => verdict === "not-staged").map(({ name }) => name);
   const texts = [
     ...(unstaged.length === 0 ? [] : [`The rules of the steps that were not staged: ${listText(unstaged)}.`]),
+    ...(first.protocol === "maelstrom" ? [NEVER_SENT] : []),
     NEVER_STAGED,
   ];
   const item = (text: string) => hanging("- ", wrap(protocolOf(first).reword(text), TEXT_WIDTH));
@@ -92,6 +100,10 @@ function guidance(result: JudgedStep, earlier: readonly StepResult[]): readonly 
       ["verdict", `${attempts} gave no verdict, so this rule is untested: ${rule}`],
       ["check", result.advice],
     ];
+  }
+  if (withholdsAdvice(result, attempt)) {
+    const problem = attempt.outcome === "exited" ? "the cause of the exit" : "the invalid message";
+    return [["verdict", `The step could not finish. Fix ${problem} first.`]];
   }
   if (attempt.otherAdvice !== undefined) return [["next", attempt.otherAdvice]];
   const basis = basisOf(result, earlier);
@@ -118,7 +130,7 @@ function basisOf(judged: JudgedStep, earlier: readonly StepResult[]): readonly S
   const verdictOf = (step: { name: string }) => earlier.find((result) => result.name === step.name)?.verdict;
   const failed = before.filter((step) => verdictOf(step) === "failed").map((step) => step.name);
   if (failed.length > 0) return [["caution", `This may follow from the failure of ${listText(failed)}.`]];
-  const isTypical = concernsRule(judged.attempt) && judged.symptoms.includes(judged.attempt.outcome);
+  const isTypical = concernsRule(judged.attempt) && hasSymptom(judged, judged.attempt);
   if (isTypical || before.every((step) => verdictOf(step) === "passed")) return [];
   return [["caution", "The cause may also be the rule of an earlier step, which this run has not tested."]];
 }

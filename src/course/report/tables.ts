@@ -199,8 +199,9 @@ function shorten(text: string, width: number): string {
 }
 
 /**
- * Replaces control characters with "?". Some of these texts come from replicas, which must not control the terminal.
+ * Replaces tabs with spaces, and other control characters with "?". Some of these texts come from replicas, which must
+ * not control the terminal.
  */
 function printable(text: string): string {
-  return text.replace(/[^\P{C}\n]/gu, "?");
+  return text.replaceAll("\t", " ").replace(/[^\P{C}\n]/gu, "?");
 }

@@ -24,6 +24,10 @@ export interface Attempt {
   readonly staged: readonly string[];
   /** What ended an attempt that didn't pass. */
   readonly observed?: string;
+  /** With the outcome "exited": the last lines that the replica wrote to stderr, if it wrote any. */
+  readonly stderr?: readonly string[];
+  /** With the outcome "protocol": the runner rejected a message before the step could use it. */
+  readonly hasInvalidMessage?: boolean;
   /** What the trace proves about a failure, beyond what was observed. */
   readonly proof?: string;
   /** Replaces the step's rule and advice, because the trace refutes them or proves another mistake. */
@@ -32,7 +36,7 @@ export interface Attempt {
   readonly notes: readonly string[];
 }
 
-/** Whether an attempt failed in the step's own situation, so that the step's rule and advice apply. */
+/** Whether an attempt failed in the step's own situation. */
 export function concernsRule({ outcome, reachedTest }: Attempt): boolean {
   return reachedTest && outcome !== "passed" && outcome !== "not-staged";
 }

@@ -4,7 +4,8 @@
 // situation hides itself, and a failure by another mistake sends the student to correct code.
 //
 // Idea: the diagnosis of course runs reads the trace too. A rule that it proves broken fails the attempt, whatever the
-// script saw. The step's advice is withheld if the trace proves another mistake, or shows the step's own rule at work.
+// script saw. The step's advice is withheld if another mistake explains the failure, or if the trace shows the step's
+// own rule at work.
 import type { Steps } from "../../base/index.ts";
 import {
   type Evidence,
@@ -17,7 +18,7 @@ import {
 import type { TraceEvent } from "../../lab/trace/index.ts";
 import { type Attempt, concernsRule } from "./attempt.ts";
 import { STEPS } from "./catalogue/index.ts";
-import type { Step } from "./step.ts";
+import { type Step, withholdsAdvice } from "./step.ts";
 
 /** The steps up to this one let a leader answer from its own map, without a log. */
 const LAST_WITHOUT_LOG = "store";
@@ -39,8 +40,9 @@ export function* reviewing(step: Step, attempt: Attempt, trace: readonly TraceEv
 function reviewed(step: Step, seen: Attempt, evidence: StepEvidence): Attempt {
   const { election, earlyAnswer, wrongGet } = evidence;
   const doubts = election?.isCertain === false ? [`${election.text} ${GUESS}`] : [];
-  const attempt = { ...seen, notes: [...seen.notes, ...doubts] };
+  const attempt = withCrash(step, { ...seen, notes: [...seen.notes, ...doubts] }, evidence);
   const breach = [election, ...(needsLog(step) ? [earlyAnswer, wrongGet] : [])].find((each) => each?.isCertain);
+  if (withholdsAdvice(step, attempt)) return breach === undefined ? attempt : failedBy(breach, attempt);
   if (breach !== undefined) {
     const otherAdvice = adviceAfterBreach(step, attempt, { breach, evidence });
     return { ...failedBy(breach, attempt), ...(otherAdvice !== undefined && { otherAdvice }) };
@@ -54,13 +56,25 @@ function reviewed(step: Step, seen: Attempt, evidence: StepEvidence): Attempt {
   return { ...attempt, proof: facts.text, otherAdvice };
 }
 
+/** Adds a crashed replica's stderr, and a note if the error itself points to the mistake that the step tests. */
+function withCrash(step: Step, attempt: Attempt, { crash }: StepEvidence): Attempt {
+  const { kind, stderr = [] } = crash ?? {};
+  if (stderr.length === 0) return attempt;
+  if (kind !== "oversized-datagram" || !isTestedBy(step, kind)) return { ...attempt, stderr };
+  const { mistake, advice } = mistakeOf(kind);
+  return { ...attempt, stderr, notes: [...attempt.notes, `The error suggests that ${mistake}. ${advice}`] };
+}
+
 function failedBy({ text: proof }: Evidence, attempt: Attempt): Attempt {
   const { outcome } = attempt;
   if (outcome === "passed" || outcome === "not-staged") return { ...attempt, outcome: "wrong", observed: proof, proof };
   return { ...attempt, outcome: outcome === "stuck" ? "wrong" : outcome, proof };
 }
 
-/** Undefined: the script has seen this very mistake, so the step's own advice fits. */
+/**
+ * Returns undefined if the step's own advice fits: the step saw its typical symptom, and the trace neither explains the
+ * symptom otherwise nor refutes the step's rule. The breach may then be only a consequence of breaking that rule.
+ */
 function adviceAfterBreach(
   step: Step,
   attempt: Attempt,
@@ -71,7 +85,7 @@ function adviceAfterBreach(
   if (attempt.outcome === "wrong" && fitting.some((kind) => isTestedBy(step, kind))) return undefined;
   const isExplained = fitting.some((kind) => kind === evidence.wrongGet?.fitting[0]);
   if (isExplained || refutation(step, attempt, evidence) !== undefined) return advice;
-  return `${advice}\nWhat the step saw may be a second mistake. ${step.rule} ${step.advice}`;
+  return undefined;
 }
 
 /** The facts that exclude the step's rule as the cause of a failure. */

@@ -7,10 +7,15 @@ export const TICK_MS = 10;
 /** Whatever exceeds this time between two calls is a stall. */
 const GAP_MS_MAX = 50;
 
+/** If the runner was stalled for more than this share of a period, a lack of progress in that period says nothing. */
+export const STALLED_SHARE_MAX = 0.2;
+
 /** All times are in ms. */
 export class StepClock {
   #now = 0;
   #stalledMs = 0;
+  /** The full length of each gap between two calls that included a stall. */
+  readonly #gapsMs: number[] = [];
 
   /** The time since the replicas started, as the trace has it. */
   get now(): number {
@@ -23,8 +28,24 @@ export class StepClock {
   }
 
   advanceTo(now: number): void {
-    this.#stalledMs += Math.max(0, now - this.#now - GAP_MS_MAX);
+    const gapMs = now - this.#now;
+    if (gapMs > GAP_MS_MAX) {
+      this.#stalledMs += gapMs - GAP_MS_MAX;
+      this.#gapsMs.push(gapMs);
+    }
     this.#now = now;
+  }
+
+  /**
+   * Returns a function that tells whether stalls have disturbed the replicas since this call: either the stalls took
+   * more than STALLED_SHARE_MAX of the time, or a single stall interrupted the network for longer than `toleratedMs`.
+   */
+  watchStalls(toleratedMs: number): () => boolean {
+    const { now, stalledMs } = this;
+    const earlierGaps = this.#gapsMs.length;
+    return () =>
+      this.#stalledMs - stalledMs > (this.#now - now) * STALLED_SHARE_MAX ||
+      this.#gapsMs.slice(earlierGaps).some((gapMs) => gapMs > toleratedMs);
   }
 
   /** Returns a function that gives the time since this call, without stalls. */

@@ -14,17 +14,14 @@ import { type Attempt, AttemptEnded, concernsRule, confirm, type Script } from "
 import { Cluster } from "./cluster.ts";
 import { protocolOf } from "./protocols.ts";
 import { reviewing } from "./review.ts";
-import { adviceAfter, type Step } from "./step.ts";
+import { adviceAfter, type Step, withholdsAdvice } from "./step.ts";
 import { StepClient } from "./step-client.ts";
-import { StepClock, TICK_MS } from "./step-clock.ts";
+import { STALLED_SHARE_MAX, StepClock, TICK_MS } from "./step-clock.ts";
 import type { StepProtocol } from "./step-protocol.ts";
 import { Traffic } from "./traffic.ts";
 
 /** Ten times the course's limit for a whole config. It bounds the trace of replicas that answer each other forever. */
 const DATAGRAMS_MAX = 200_000;
-
-/** If the runner was stalled for more than this share of an attempt, a lack of progress says nothing. */
-const STALLED_SHARE_MAX = 0.2;
 
 /** A new leader may well repeat the last answers of its predecessor, but not this many. */
 const DUPLICATES_NOTED = 200;
@@ -60,6 +57,7 @@ export class StepWorld<Packet> implements HostedWorld<Packet> {
   readonly #isCancelled: (() => boolean) | undefined;
   #nextTick = 0;
   #datagrams = 0;
+  #hasInvalidMessage = false;
   #end: Pick<Attempt, "outcome" | "observed"> | undefined;
 
   constructor(step: Step, { seed, attempt = 1, isCancelled, doubt, observe, observeMessage }: StepWorldOptions) {
@@ -103,7 +101,8 @@ export class StepWorld<Packet> implements HostedWorld<Packet> {
   }
 
   receiveNotUtf8(from: CourseAddress, now: number): void {
-    if (this.fleet.isRunning(from)) this.#resumeAfter(now, () => breach(`${from} sent bytes that are not UTF-8.`));
+    if (this.fleet.isRunning(from))
+      this.#resumeAfter(now, () => this.#rejectMessage(`${from} sent bytes that are not UTF-8.`));
   }
 
   exited(replica: CourseAddress, how: string, now: number): void {
@@ -137,7 +136,13 @@ export class StepWorld<Packet> implements HostedWorld<Packet> {
     const { duplicates } = this.counts;
     const repeated = `The replicas sent ${duplicates} answers to requests that already had one. That is allowed, but the grader counts duplicates.`;
     const isNoted = this.#protocol.isGraded && duplicates >= DUPLICATES_NOTED;
-    return { ...this.#end, reachedTest, staged, notes: isNoted ? [...notes, repeated] : notes };
+    return {
+      ...this.#end,
+      ...(this.#hasInvalidMessage && { hasInvalidMessage: true }),
+      reachedTest,
+      staged,
+      notes: isNoted ? [...notes, repeated] : notes,
+    };
   }
 
   /** The record of the finished attempt, judged by its trace too. The trace gets the result, at the time `now()`. */
@@ -151,6 +156,7 @@ export class StepWorld<Packet> implements HostedWorld<Packet> {
       if (!hasViolation) this.#observe({ type: "violation", at, rule: this.#step.name, detail: proof });
       this.#observe({ type: "annotation", at, topic: STEP_TOPICS.proof, text: proof });
     }
+    if (withholdsAdvice(this.#step, attempt)) return attempt;
     const ownAdvice = concernsRule(attempt) ? `${this.#step.rule} ${adviceAfter(this.#step, attempt)}` : undefined;
     const text = otherAdvice ?? ownAdvice;
     if (text !== undefined) this.#observe({ type: "annotation", at, topic: STEP_TOPICS.advice, text });
@@ -182,7 +188,7 @@ export class StepWorld<Packet> implements HostedWorld<Packet> {
       case "hello":
         return this.fleet.ready(from);
       case "incorrect":
-        return breach(`${from} sent a message that breaks the protocol: ${parsed.reason}.`);
+        return this.#rejectMessage(`${from} sent a message that breaks the protocol: ${parsed.reason}.`);
       case "answer":
         this.#traffic.hearLeader(from, parsed.message.leader);
         return this.#client.receive(from, parsed.message, bytes);
@@ -193,6 +199,11 @@ export class StepWorld<Packet> implements HostedWorld<Packet> {
       default:
         return unreachable(parsed);
     }
+  }
+
+  #rejectMessage(observed: string): never {
+    this.#hasInvalidMessage = true;
+    breach(observed);
   }
 
   #holdUntilHello({ from, to, now }: Sending): "held" {

@@ -28,8 +28,27 @@ export interface Step {
   run(cluster: Cluster): Script;
 }
 
+/** The name of the first step in each protocol. Its advice explains how to start and how to send a message. */
+const FIRST_STEPS: readonly string[] = ["hello", "init"];
+
+/** Whether the report omits all advice, because a crash or an invalid message says nothing about a rule of Raft. */
+export function withholdsAdvice(
+  { name }: Pick<Step, "name">,
+  { outcome, hasInvalidMessage = false }: Attempt,
+): boolean {
+  return (outcome === "exited" || hasInvalidMessage) && !FIRST_STEPS.includes(name);
+}
+
+/** Whether an attempt failed in a way that is typical of breaking the step's rule. */
+export function hasSymptom({ symptoms }: Pick<Step, "symptoms">, { outcome, proof }: Attempt): boolean {
+  // A violation that the trace proves changes the outcome "stuck" to "wrong".
+  const mayHaveBeenStuck = outcome === "wrong" && proof !== undefined;
+  return symptoms.includes(outcome) || (mayHaveBeenStuck && symptoms.includes("stuck"));
+}
+
 /** The step's advice for a failure in its own situation. */
-export function adviceAfter({ symptoms, advice }: Pick<Step, "symptoms" | "advice">, { outcome }: Attempt): string {
-  if (symptoms.includes(outcome)) return advice;
+export function adviceAfter(step: Pick<Step, "symptoms" | "advice">, attempt: Attempt): string {
+  const { advice } = step;
+  if (hasSymptom(step, attempt)) return advice;
   return `Breaking this rule usually has a different symptom, so first look for another cause in the logs. For the rule itself: ${advice}`;
 }

@@ -47,3 +47,22 @@ test("with one type for all messages, replies to three replicas are no campaign"
   send("0001", "rv", "FFFF", "0002");
   assert.equal(traffic.of("0001").campaigns, 0);
 });
+
+for (const [field, isValue] of [
+  [700001, true],
+  ["write 5 700001", true],
+  ["700001.000000", true],
+  ["\u0006700001", true],
+  ["5%3D700001", true],
+  [1767000012345, false],
+  [1767225600.700001, false],
+  [700001.25, false],
+  ["2026-01-01T12:30:05.700001Z", false],
+] as const) {
+  test(`the field ${JSON.stringify(field)} ${isValue ? "carries" : "does not carry"} the value 700001`, () => {
+    const traffic = new Traffic(replicaIds(5));
+    const sentTo = traffic.track("0000", "700001");
+    traffic.hear("0000", { message: { src: "0000", dst: "0001", leader: "0000", type: "ae", field }, bytes: 100 }, 0);
+    assert.equal(sentTo.has("0001"), isValue);
+  });
+}

@@ -50,6 +50,16 @@ const ROUND_MS = 100;
 
 const ELECTION_TYPE = /vote|election|candida/i;
 
+/** A decimal number with its fraction, or a JSON or URL escape, whose digits are not part of the next number. */
+const NUMBER_OR_ESCAPE = /\\u[\da-f]{4}|%[2-5][\da-f]|\d+(?:\.\d+)?/gi;
+
+/** Whether the text of a message has a put's value. Digits inside another number, such as a timestamp, don't count. */
+export function containsValue(text: string, value: string): boolean {
+  if (!text.includes(value)) return false;
+  const isNumber = /^\d+$/.test(value);
+  return !isNumber || (text.match(NUMBER_OR_ESCAPE) ?? []).some((token) => Number(token) === Number(value));
+}
+
 /** The observer of one attempt's messages. */
 export class Traffic {
   /** Whether messages have been seen to carry a put's value as plain text. */
@@ -146,7 +156,7 @@ export class Traffic {
     if (awaited.length === 0) return;
     const text = JSON.stringify(message);
     for (const { value, sentTo } of awaited) {
-      const isVisible = text.includes(value);
+      const isVisible = containsValue(text, value);
       this.showsValues ||= isVisible;
       const fitsSize = value.length >= LARGE_VALUE_LENGTH && bytes >= LARGE_MESSAGE_BYTES;
       if (isVisible || fitsSize) for (const id of peers) sentTo.add(id);

@@ -6,6 +6,7 @@ export type { Cause, Diagnosis } from "./course/diagnosis.ts";
 export { Exceptions } from "./course/exceptions.ts";
 export { diagnose, diagnosing } from "./course/index.ts";
 export { type CauseKind, type MistakeKind, mistakeOf } from "./course/mistakes.ts";
+export { textWithStderr } from "./course/stderr-tail.ts";
 export { type Evidence, examiningStep, type StepEvidence } from "./course/step-evidence.ts";
 export { type Headline, headline } from "./headline.ts";
 export { type NarrationLine, narrate } from "./narration.ts";

@@ -25,13 +25,14 @@ for (const [first, second, isCertain] of [
 }
 
 for (const [value, isEarly] of [
-  ["700000001", true],
-  ["NzAwMDAwMDAx", false],
+  ["700001", true],
+  ["NzAwMDAx", false],
+  ["12:30:05.700001", false],
 ] as const) {
   test(`a forwarded put that is appended as ${value} on two of five ${isEarly ? "is" : "may not be"} early`, () => {
     const run = led();
-    const answer = run.ask(4, "put", { to: "0001", value: "700000001" });
-    run.peer(4, "0001", "0000", { type: "forward", leader: "0000", more: { value: "700000001" } });
+    const answer = run.ask(4, "put", { to: "0001", value: "700001" });
+    run.peer(4, "0001", "0000", { type: "forward", leader: "0000", more: { value: "700001" } });
     run.replicate(4.001, "0000", ["0001"], { value });
     answer(4.002, { from: "0000" });
     assert.equal(evidenceOf(run).earlyAnswer !== undefined, isEarly);

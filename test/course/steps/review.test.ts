@@ -73,13 +73,18 @@ test("a leader without a majority is named first, and the advice on logs is with
   assert.doesNotMatch(text, /compare the terms/);
 });
 
-test("a breach that doesn't explain the step's own failure is followed by the step's advice", () => {
+test("a breach that doesn't explain the step's own failure leaves the step's advice in place", () => {
   function* run(cluster: Cluster) {
     yield* splitVote(true).run(cluster);
     stuck("Nothing caught up.");
   }
-  const { text } = failure({ ...stepNamed("catch-up"), run }, planted("paper", "votes-twice"));
-  assert.match(text, /saw: Nothing caught up\. next: Remember the vote.* a second mistake\..* After a refusal/);
+  for (const name of ["catch-up", "long-catch-up"]) {
+    const step = { ...stepNamed(name), run };
+    const { text } = failure(step, planted("paper", "votes-twice"));
+    assert.match(text, /^trace: \w+ voted twice.* saw: Nothing caught up\. rule: /);
+    assert.ok(text.includes(`next: ${step.advice}`), text);
+    assert.doesNotMatch(text, /Remember the vote|second mistake/);
+  }
 });
 
 test("a breach of the step's own rule keeps the step's advice", () => {
@@ -112,4 +117,18 @@ test("a cluster that elects no leader gets no advice on its log", () => {
   const { text } = failure(stepNamed("survive"), planted("paper", "never-suspects-leader"));
   assert.match(text, /^trace: .*no lasting leader.* Possible: the election timer does not fire/);
   assert.doesNotMatch(text, /rule: /);
+});
+
+test("the story of late-append shows the lost put and the repeated append", () => {
+  const { recording } = failure(stepNamed("late-append"), planted("paper", "cuts-at-every-append"));
+  const steps = story(recording)?.steps ?? [];
+  assert.deepEqual(
+    steps.map(({ name }) => name),
+    ["Written", "Repeated", "Staged", "Saw"],
+  );
+  const { event, messages = [] } = steps[1] ?? {};
+  assert.deepEqual(
+    messages.map((row) => recording.messages.ended.values[row]),
+    [event],
+  );
 });

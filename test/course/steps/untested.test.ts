@@ -20,6 +20,7 @@ test("a full pass ends with what no step stages, and with the mistakes that pass
   assert.match(textOf(resultsOf()), /Still untested: - No step restarts.* configs .*known to pass: - Followers/);
   assert.match(textOf(resultsOf({ "one-vote": "not-staged" })), /were not staged: one-vote\./);
   assert.match(textOf(resultsOf({}, { protocol: "maelstrom" })), /restarts a node, [^.]*\. These mistakes/);
+  assert.match(textOf(resultsOf({}, { protocol: "maelstrom" })), /No step sends a `cas` request/);
 });
 
 test("a run with a failure, or of only some steps, has no such ending", () => {

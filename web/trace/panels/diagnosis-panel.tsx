@@ -9,6 +9,7 @@ import {
   type Story,
   type StoryStep,
   seconds,
+  textWithStderr,
 } from "../../../src/lab/explain/index.ts";
 import { Words } from "../../shared/words.tsx";
 import { probeLine } from "../event-line.ts";
@@ -35,6 +36,12 @@ export function DiagnosisPanel({ recording, causes, told, goTo }: DiagnosisPanel
           <Steps steps={steps} goTo={goTo} />
         </section>
       )}
+      {cause?.stderr !== undefined && (
+        <section>
+          <h2>Last lines of stderr</h2>
+          <pre>{cause.stderr.join("\n")}</pre>
+        </section>
+      )}
       {cause?.guess !== undefined ? (
         <section class="guess">
           <h2>
@@ -59,7 +66,7 @@ export function DiagnosisPanel({ recording, causes, told, goTo }: DiagnosisPanel
           {others.map((other) => (
             <details key={other.text}>
               <summary>{other.title}</summary>
-              <p class="lines">{other.text}</p>
+              <p class="lines">{textWithStderr(other)}</p>
               <Steps steps={other.steps} goTo={goTo} />
             </details>
           ))}

@@ -14,7 +14,7 @@ import type { Channel, ChannelListener } from "./channel.ts";
 import { traceLateness } from "./lateness.ts";
 import { killMarked, MARK_VARIABLE, runMark } from "./leftovers.ts";
 import type { LineProtocol } from "./line-protocol.ts";
-import { PipeChannel } from "./pipe-channel.ts";
+import { PIPE_BYTES_MAX, PipeChannel } from "./pipe-channel.ts";
 import { ProjectCopy } from "./project-copy.ts";
 import type { ReplicaCommand } from "./replica-command.ts";
 import { type ExitReport, ReplicaProcess } from "./replica-process.ts";
@@ -226,10 +226,16 @@ export class ProcessHost<World extends HostedWorld<Buffer>> {
     const now = this.now();
     const text = utf8Text(bytes);
     const { lines } = this.#options;
-    if (text === undefined) {
+    if (bytes.length > PIPE_BYTES_MAX) {
+      const reason = `a line of stdout exceeds the limit of ${PIPE_BYTES_MAX / 2 ** 20} MiB. End each message with a newline, and send fewer entries per message`;
+      this.#machine.receive(from, { parsed: { kind: "incorrect", reason }, packet: bytes, bytes: bytes.length, now });
+    } else if (text === undefined) {
       this.#machine.receiveNotUtf8(from, now);
     } else if (lines !== undefined) {
       const { parsed, relay } = lines.parse(text, from) ?? {};
+      // The report quotes only a part of an invalid line.
+      if (parsed?.kind === "incorrect")
+        this.#recorder.output({ replica: from, stream: "stdout", text: `${text}\n`, at: now });
       const packet = relay === undefined ? bytes : Buffer.from(relay.line);
       if (relay !== undefined) this.#onDelivery.set(packet, relay.onDelivery);
       if (parsed !== undefined) this.#machine.receive(from, { parsed, packet, bytes: bytes.length, now });

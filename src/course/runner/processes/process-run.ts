@@ -1,5 +1,5 @@
 // One run of a config on real processes: its world, its probes, its judgement and its diagnosis.
-import { type Cause, diagnosing, Recording } from "../../../lab/explain/index.ts";
+import { type Cause, diagnosing, Recording, textWithStderr } from "../../../lab/explain/index.ts";
 import type { CourseConfig } from "../config/config.ts";
 import { judgeRun, type RunJudgement, verdictEventOf } from "../result/judgement.ts";
 import type { RunResult } from "../result/result.ts";
@@ -77,11 +77,9 @@ export class ProcessRun {
 }
 
 /** A cause as results hold it, with the command that shows it in the run's log. */
-function reported(
-  { kind, certainty, text, show }: Cause,
-  logCommand: string,
-): NonNullable<RunResult["causes"]>[number] {
+function reported(cause: Cause, logCommand: string): NonNullable<RunResult["causes"]>[number] {
+  const { kind, certainty, show } = cause;
   const replicas = show.replicas.length === 0 ? "" : ` --replica ${show.replicas.join()}`;
   const range = `--from ${Math.floor(show.from / 100) / 10} --to ${Math.ceil(show.to / 100) / 10}`;
-  return { kind, certainty, text, command: `${logCommand} ${range}${replicas}` };
+  return { kind, certainty, text: textWithStderr(cause), command: `${logCommand} ${range}${replicas}` };
 }

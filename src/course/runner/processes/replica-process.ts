@@ -170,7 +170,7 @@ export class ReplicaProcess {
 
 function withStderrTail(how: string, stderr: string): string {
   if (showsCrlf(stderr)) return `${how}; a script that it starts has Windows line endings (CRLF): ${CRLF_REMEDY}`;
-  const lastLine = stderr.trimEnd().split("\n").at(-1) ?? "";
+  const lastLine = stderr.trimEnd().split("\n").at(-1)?.trim() ?? "";
   return lastLine === "" ? how : `${how}; its last output: ${lastLine}`;
 }
 

@@ -78,8 +78,11 @@ export class RunRecorder {
 
   /** Takes an event of the world that is no message. */
   event(event: TraceEvent): void {
+    if (event.type === "crash") {
+      this.#log.endOutput(event.replica, event.at);
+      this.#write(...this.#errorsOf(event.replica).takeLast());
+    }
     this.#notify(event);
-    if (event.type === "crash") this.#write(...this.#errorsOf(event.replica).takeLast());
     if (event.type !== "state" || !this.#selfReporting.has(event.replica)) this.#write(event);
     const told = logEventOf(this.#lines?.shown(event) ?? event);
     if (told !== undefined) this.#log.event(told);

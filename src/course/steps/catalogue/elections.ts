@@ -149,15 +149,17 @@ export const stableLeader: Step = {
     );
     cluster.describe(`A leader then had to last ${durationText(timeoutMs)} with requests, and as long without.`);
     cluster.beginTest();
+    // A stall delays the heartbeats, so one long stall can depose a correct leader, however long its tenure was.
+    const toleratedStallMs = electionMs() / 2;
     const tenures: string[] = [];
     for (let leaders = 0; tenures.length < LEADERS_MAX; leaders++) {
       confirm(leaders < 3 * LEADERS_MAX, "Leaders kept changing, but mostly after a stall of the runner itself.");
-      const { stalledMs } = cluster.clock;
+      const wasDisturbed = cluster.clock.watchStalls(toleratedStallMs);
       const tenureMs = cluster.clock.stopwatch();
       const isDeposed = watchLeader(cluster, leader);
       yield* cluster.until(isDeposed, { timeoutMs, polling: [leader] });
       if (!(yield* cluster.until(isDeposed, { timeoutMs }))) return;
-      if (cluster.clock.stalledMs === stalledMs) tenures.push(`${leader} after ${durationText(tenureMs())}`);
+      if (!wasDisturbed()) tenures.push(`${leader} after ${durationText(tenureMs())}`);
       leader = yield* awaitLeader(cluster);
     }
     stuck(`No message was lost, but each leader was replaced, or campaigned again: ${listText(tenures)}.`);

@@ -17,7 +17,7 @@ import { type Roles, rolesUnder, settle, startServing } from "../staging/start.t
 import { REACTION_MS, ROUND_TRIP_MS } from "../staging/times.ts";
 import type { Step } from "../step.ts";
 import { isOk } from "../step-client.ts";
-import { LARGE_VALUE_LENGTH } from "../traffic.ts";
+import { containsValue, LARGE_VALUE_LENGTH } from "../traffic.ts";
 
 /** The number of stranded entries. A replica that passes `long-catch-up` sends fewer than the maximum in one append. */
 const ENTRIES = { first: 120, max: 720 };
@@ -152,8 +152,8 @@ function wasSplit({ traffic }: Cluster, spread: Spread, earlier: Spread | undefi
   if (traffic.showsValues) {
     const [first, last] = [spread.appended[0], spread.appended.at(-1)];
     if (first === undefined || last === undefined) return false;
-    const withFirst = spread.appends.filter((text) => text.includes(first.request.value));
-    return withFirst.length > 0 && !withFirst.some((text) => text.includes(last.request.value));
+    const withFirst = spread.appends.filter((text) => containsValue(text, first.request.value));
+    return withFirst.length > 0 && !withFirst.some((text) => containsValue(text, last.request.value));
   }
   // Encoded appends have reached their limit if they did not grow with the entries. The one large value doesn't grow.
   if (earlier === undefined) return false;

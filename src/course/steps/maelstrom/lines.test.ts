@@ -1,10 +1,12 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
+import { Prng } from "../../../base/index.ts";
 import type { JsonObject, ParsedDatagram } from "../../protocol.ts";
 import { MaelstromLines } from "./lines.ts";
 import { meaningOf } from "./peer-meaning.ts";
+import { MAELSTROM_PROTOCOL } from "./protocol.ts";
 
-const VALUE = 700_000_001;
+const VALUE = 700_001;
 
 /** Nodes that have been sent a write with the id 1, and a read with the id 2. */
 function nodes() {
@@ -45,7 +47,7 @@ test("init and requests have Maelstrom's form, with integers", () => {
 
 for (const [body, meaning] of [
   [{ type: "write_ok", in_reply_to: 1 }, /^ok undefined$/],
-  [{ type: "read_ok", in_reply_to: 2, value: VALUE }, /^ok 700000001$/],
+  [{ type: "read_ok", in_reply_to: 2, value: VALUE }, /^ok 700001$/],
   [{ type: "read_ok", in_reply_to: 2, value: null }, /^ok $/],
   [{ type: "error", in_reply_to: 2, code: 20 }, /^ok $/],
   [{ type: "error", in_reply_to: 2, code: 11 }, /^fail/],
@@ -61,6 +63,8 @@ for (const [body, meaning] of [
 for (const [line, reason] of [
   ["became leader", /has the line `became leader`. Print your log to stderr/],
   ["", /an empty line/],
+  [`{"src":"${"n".repeat(99)}"}{"src":"n1"}`, /unexpected '\{' at column 110, in `\.{3}n+"\}\{"src":"n1"\}`.*a lock$/],
+  ['{"src":"n0",', /unexpected end at column 13/],
   ["[1]", /one JSON object per line/],
   ['{"src":null,"dest":"n1","body":{}}', /"src" must be a string/],
   ['{"src":"n0","dst":"n1","body":{}}', /"dest" must be a string/],
@@ -78,7 +82,7 @@ test("a write may take effect after an indefinite error, but not after a definit
   const read = { type: "read_ok", in_reply_to: 2, value: VALUE };
   const error = (code: number) => ({ type: "error", in_reply_to: 1, code });
   const last = (...bodies: readonly JsonObject[]) => bodies.map(nodes().answer).at(-1) ?? "";
-  assert.equal(last(error(13), read), "ok 700000001");
+  assert.equal(last(error(13), read), "ok 700001");
   assert.match(last(error(11), read), /definite error 11/);
   assert.match(last(read, error(14)), /definite error 14/);
   assert.equal(last(error(0), { type: "write_ok", in_reply_to: 1 }), "undefined");
@@ -143,3 +147,8 @@ for (const [body, meaning] of [
     assert.equal(`${kind} ${term}`, meaning);
   });
 }
+
+test("a value survives formatting as a float with six significant digits", () => {
+  const value = MAELSTROM_PROTOCOL.requestTexts(new Prng("1")).value();
+  assert.equal(Number(value).toPrecision(6), value);
+});

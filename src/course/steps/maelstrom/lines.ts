@@ -41,7 +41,7 @@ const REQUEST_NAMES = { get: "read", put: "write" } as const;
 /** Values in a message are looked for down to this depth. */
 const DEPTH_MAX = 16;
 /** A shorter list has no room for a value. */
-const TEXT_BYTES_MIN = 9;
+const TEXT_BYTES_MIN = 6;
 
 /** The lines of five nodes. Keys, values and MIDs must be integers in decimal. */
 export class MaelstromLines implements LineProtocol {

@@ -1,6 +1,6 @@
 // One line of a Maelstrom node: its envelope, and the meaning of an answer to a client.
 import type { JsonValue } from "../../../lab/trace/index.ts";
-import { isObject, type JsonObject, parseJson } from "../../protocol.ts";
+import { isObject, type JsonObject, locateJsonError, parseJson } from "../../protocol.ts";
 
 /** A message as Maelstrom's protocol defines it. A node that proxies a request may keep the client as `src`. */
 export interface Message {
@@ -26,10 +26,8 @@ const EXCERPT_LENGTH = 80;
 /** Returns the message of a line, or the reason why it is none. */
 export function parseLine(line: string): Message | string {
   const value = parseJson(line);
-  if (value === undefined || !isObject(value)) {
-    const what = line.trim() === "" ? "an empty line" : `the line ${excerpt(line)}`;
-    return `stdout must have one JSON object per line, but has ${what}. Print your log to stderr`;
-  }
+  if (value === undefined || !isObject(value))
+    return `stdout must have one JSON object per line, but has ${describeInvalid(line)}`;
   const { src, dest, body, id } = value;
   if (typeof src !== "string") return `"src" must be a string in ${excerpt(line)}`;
   if (typeof dest !== "string") return `"dest" must be a string in ${excerpt(line)}`;
@@ -55,6 +53,17 @@ export function parseAnswer(body: JsonObject, request: "read" | "write"): Answer
 /** The beginning of a value's JSON, as a quotation. */
 export function quoted(value: JsonValue): string {
   return excerpt(JSON.stringify(value));
+}
+
+/** Quotes a line that is not a JSON object, and says what to change. */
+function describeInvalid(line: string): string {
+  if (line.trim() === "") return "an empty line. Print your log to stderr";
+  const error = line.trimStart().startsWith("{") ? locateJsonError(line) : undefined;
+  if (error === undefined) return `the line ${excerpt(line)}. Print your log to stderr`;
+  return (
+    `a line that is ${error.reason}, in ${excerpt(error.context)}. Print each message as JSON, together with its ` +
+    "newline. If several threads print, use a lock"
+  );
 }
 
 function excerpt(text: string): string {

@@ -8,8 +8,11 @@ import { reword } from "./words.ts";
 const NODES = Array.from({ length: STEP_REPLICAS }, (_, at) => `n${at}`);
 const CLIENTS = Array.from({ length: 8 }, (_, at) => `c${at + 1}`);
 
-/** Values fit into 32 bits, and can't be mistaken for a term, an index or a key when a step looks for them. */
-const FIRST_VALUE = 700_000_001;
+/**
+ * Values are too large to be mistaken for a term, an index or a key when a step looks for them. They stay below one
+ * million, because a node that decodes numbers as floats may print larger values with an exponent.
+ */
+const FIRST_VALUE = 700_001;
 
 /** The texts that rewording can't translate, by the name of the course's step. */
 const OWN_TEXTS: Readonly<Record<string, Partial<Omit<Step, "run">>>> = {
@@ -25,9 +28,9 @@ const OWN_TEXTS: Readonly<Record<string, Partial<Omit<Step, "run">>>> = {
   elect: {
     summary: "all nodes follow one leader",
     advice:
-      "Add a term, a random election timeout, and messages to request and to grant a vote. Count the candidate's own " +
-      "vote. The winner sends the others an append_entries with its term, which may be empty: the steps recognize a " +
-      "leader by that message. Answer clients with error 11 until you can serve them.",
+      "The steps recognize a leader by its append_entries, so the winner of an election must send one with its term, " +
+      "even without entries. An election needs a term, a random timeout, and messages to request and to grant a " +
+      "vote. Count the candidate's own vote. Answer clients with error 11 until you can serve them.",
   },
   "stable-leader": {
     advice:

@@ -29,6 +29,7 @@ for (const [course, maelstrom] of [
   ],
   ['A put got no "ok": 3 got "fail".', "A write got no ok: 3 got an error."],
   ['n1 answered a get with "700000001".', "n1 answered a read with 700000001."],
+  ['n1 answered a get with "700001".', "n1 answered a read with 700001."],
   ["Keep a log. The grader is laxer. Apply puts.", "Keep a log. Apply writes."],
   ["The replica printed `put hello`.", "The node printed `put hello`."],
   [

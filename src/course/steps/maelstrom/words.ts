@@ -36,7 +36,7 @@ const GLOSSARY: readonly (readonly [course: RegExp, maelstrom: string])[] = [
   [/\bReplica(s?)\b/g, "Node$1"],
   [/\bdatagram(s?)\b/g, "message$1"],
   [/(?<=\bwith )""/g, "error 20 (key-does-not-exist)"],
-  [/"(\d{9})"/g, "$1"],
+  [/"(\d{6,9})"/g, "$1"],
 ];
 
 /** Translates whole sentences. A second call changes nothing. */

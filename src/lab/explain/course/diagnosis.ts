@@ -36,6 +36,8 @@ export interface Cause {
   readonly advice?: { readonly text: string; readonly rule?: string };
   /** All of the above as plain text, each level marked and on a line of its own. */
   readonly text: string;
+  /** The last lines that a crashed replica wrote to stderr, if it wrote any. */
+  readonly stderr?: readonly string[];
   /** The part of the run's log that shows it: times in ms; no replicas means all. */
   readonly show: { readonly from: number; readonly to: number; readonly replicas: readonly string[] };
 }

@@ -24,6 +24,8 @@ export interface RuleFinding {
   readonly replicas?: readonly string[];
   /** Overrides the catalogue's advice, or stands in where the kind has none. */
   readonly advice?: string | undefined;
+  /** The last lines that a crashed replica wrote to stderr. */
+  readonly stderr?: readonly string[] | undefined;
   /** A busy machine can have produced these facts with a correct replica. */
   readonly mayBeLoad?: boolean;
 }
@@ -54,9 +56,14 @@ export interface Moment {
   readonly name: string;
   readonly text: string;
   readonly isBroken?: boolean;
+  /** The rows of the messages to highlight. Default: the first copy of the event's message. */
+  readonly messages?: readonly number[];
+  /** The time in ms at which the moment began, if that is before its event. */
+  readonly since?: number | undefined;
 }
 
-const STEPS_MAX = 5;
+/** The maximum number of moments that a cause shows. */
+export const STEPS_MAX = 5;
 
 /** The time shown around a step, and around a cause in the log. */
 const STEP_MS = 15;
@@ -65,7 +72,7 @@ const LOG_MS = 300;
 type CauseFacts = Omit<Cause, "text" | "show">;
 
 export function causeOf(recording: Recording, finding: RuleFinding): Cause {
-  const { kind, title, proof, evidence, replicas = [] } = finding;
+  const { kind, title, proof, evidence, replicas = [], stderr = [] } = finding;
   const steps = storySteps(recording, finding);
   const guess =
     isMistake(kind) && evidence !== undefined ? { ...describeSuspicion(recording, kind), evidence } : undefined;
@@ -86,6 +93,7 @@ export function causeOf(recording: Recording, finding: RuleFinding): Cause {
   return {
     ...cause,
     text: causeText(cause),
+    ...(stderr.length > 0 && { stderr }),
     show: { from: Math.max(0, at - LOG_MS), to: at + LOG_MS, replicas: [...new Set(replicas)].sort() },
   };
 }
@@ -133,12 +141,12 @@ function describeSuspicion(
   return { mistake, check: step === undefined ? check : `run “keelson course steps ${step}”, or ${check}` };
 }
 
-function toStoryStep(recording: Recording, { text, ...moment }: Moment): StoryStep {
+function toStoryStep(recording: Recording, { text, since, ...moment }: Moment): StoryStep {
   const event = recording.event(moment.event);
   const { at } = event;
   const row = "id" in event ? recording.messages.rowOf(event.id) : undefined;
-  const shown = { at, from: Math.max(0, at - STEP_MS), to: at + STEP_MS };
-  return { ...moment, ...shown, ...(row !== undefined && { messages: [row] }), text: say`${text}` };
+  const shown = { at, from: Math.max(0, (since ?? at) - STEP_MS), to: at + STEP_MS };
+  return { ...(row !== undefined && { messages: [row] }), ...moment, ...shown, text: say`${text}` };
 }
 
 /** The first finding of each kind. Findings of unknown kind differ by their titles. */

@@ -6,6 +6,7 @@ import { canLoadExplain } from "./busy-machine.ts";
 import { Exceptions, type PrintedException } from "./exceptions.ts";
 import { mostCommon, type RuleFinding, type StallFinding } from "./finding.ts";
 import { isRunning } from "./leadership.ts";
+import { stderrTail } from "./stderr-tail.ts";
 
 const TOO_LONG = /message too long|EMSGSIZE|message too large/i;
 const BAD_JSON = /JSON|unterminated string|unexpected end/i;
@@ -43,6 +44,7 @@ export function crashes(recording: Recording): readonly RuleFinding[] {
       kind: large || TOO_LONG.test(why) ? "oversized-datagram" : "crash",
       title: `${replica} crashed`,
       proof: text + also,
+      stderr: stderrTail(recording, first),
       steps: [{ event, name: "Crash", text, isBroken: true }],
       ...(large && { evidence: `It failed to parse JSON after a message of ${large.bytes} bytes had reached it.` }),
       replicas: [replica],

@@ -110,7 +110,11 @@ function isUnsent({ peers }: Recording, put: AnsweredOperation): boolean {
 }
 
 export function putMoment(put: AnsweredOperation): Moment {
-  return { event: put.ok.event, name: "Written", text: `${put.ok.from} acknowledged the put ${markOf(put)}.` };
+  return {
+    event: put.ok.event,
+    name: "Written",
+    text: `${put.ok.from} acknowledged the ${put.invoked.name} ${markOf(put)}.`,
+  };
 }
 
 export function lastSent({ attempts, event }: TracedOperation): number {

@@ -10,6 +10,7 @@ import { failingGetOf } from "./failed-step.ts";
 import type { RuleFinding } from "./finding.ts";
 import { type LeadershipSpan, leadershipsOf } from "./leadership.ts";
 import { type CauseKind, isMistake, type MistakeKind } from "./mistakes.ts";
+import { crashes } from "./processes.ts";
 import { answered, earlyAnswers, isUnconfirmed, markOf } from "./replication.ts";
 import { leaderlessPeriods } from "./timers.ts";
 import { explainWrongGet, type WrongGet } from "./wrong-gets.ts";
@@ -28,6 +29,8 @@ export interface Evidence {
 
 /** What the trace of one attempt shows. */
 export interface StepEvidence {
+  /** The exit of a replica that ended the attempt. */
+  readonly crash: Pick<RuleFinding, "kind" | "stderr"> | undefined;
   /** A rule of elections that is broken. */
   readonly election: Evidence | undefined;
   /** A put that was acknowledged before a majority can have stored it. */
@@ -63,6 +66,7 @@ export function* examiningStep(recording: Recording): Steps<StepEvidence> {
   const earlyAnswer = showsValues ? earlyAnswerEvidence(recording) : undefined;
   yield;
   return {
+    crash: crashes(recording)[0],
     election: broken && { ...evidenceOf(broken), isCertain: isPlain },
     earlyAnswer,
     wrongGet: wrongGetEvidence(recording, leaderships, isPlain),

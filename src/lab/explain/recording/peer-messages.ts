@@ -39,6 +39,9 @@ type Mutable<T> = { -readonly [Field in keyof T]: T[Field] };
 const ENVELOPE = /^(?:src|dst|leader|type|MID)$/;
 const WORD = /^(?!FFFF)[a-z_.-]{1,24}$/i;
 
+/** The digits of such a number may equal a numeric value by chance, as in the timestamp "12:30:05.700001". */
+const FRACTIONAL_NUMBER = /\b\d+\.0*[1-9]\d*\b/g;
+
 /** A text or a list of numbers of this length may be an encoding of puts, or a chunk of one. */
 const ENCODED_LENGTH = 44;
 
@@ -121,7 +124,7 @@ function payloadOf(
     const putOfNumber = typeof value === "number" ? byValue.get(value) : undefined;
     if (putOfNumber !== undefined) puts.push(putOfNumber);
     if (typeof value !== "string") continue;
-    const words = byValue.has(value) ? [value] : value.split(/[\W_]+/);
+    const words = byValue.has(value) ? [value] : value.replace(FRACTIONAL_NUMBER, "0").split(/[\W_]+/);
     const found = words.flatMap((word) => byValue.get(word) ?? []);
     puts.push(...found);
     const mayBeCut = /\w$/.test(value) && !byValue.has(words.at(-1));

@@ -1,0 +1,45 @@
+// The step stable-leader on a runner that stalls periodically, in virtual time.
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { VirtualHost } from "../../../src/course/runner/virtual-host.ts";
+import { StepWorld } from "../../../src/course/steps/step-world.ts";
+import { planted, type Replicas, stepNamed } from "./virtual-steps.ts";
+
+/** The replicas keep running during a stall, but the runner handles their messages only afterwards. */
+function attemptWithStalls(replicas: Replicas, { stallMs, periodMs }: { stallMs: number; periodMs: number }) {
+  const world = new StepWorld<string>(stepNamed("stable-leader"), { seed: "1" });
+  const backlog: Parameters<typeof world.receive>[] = [];
+  let lastTick = 0;
+  new VirtualHost(world, { ...replicas(), seed: "1" }).drive({
+    receive: (...arrival) => backlog.push(arrival),
+    receiveNotUtf8() {},
+    exited() {},
+    nextDeadline: () => lastTick + 2,
+    advance(now) {
+      lastTick = now;
+      if (now % periodMs < stallMs) return;
+      for (const [from, received] of backlog.splice(0)) world.receive(from, { ...received, now });
+      world.advance(now);
+    },
+  });
+  return world.attempt();
+}
+
+test("stalls far below the election timeout don't excuse needless elections", () => {
+  const { outcome, observed } = attemptWithStalls(planted("paper", "never-resets-timer"), {
+    stallMs: 60,
+    periodMs: 100,
+  });
+  assert.equal(outcome, "stuck", observed);
+});
+
+test("a correct replica passes in spite of short stalls", () => {
+  assert.equal(attemptWithStalls(planted("paper"), { stallMs: 70, periodMs: 500 }).outcome, "passed");
+});
+
+test("a correct replica is not blamed for stalls as long as its election timeout", () => {
+  for (const periodMs of [1000, 2000, 2400, 2800]) {
+    const { outcome, observed } = attemptWithStalls(planted("paper"), { stallMs: 500, periodMs });
+    assert.notEqual(outcome, "stuck", observed);
+  }
+});
