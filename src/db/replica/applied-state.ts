@@ -47,7 +47,7 @@ export class AppliedState {
     this.wasMember = nodesOf(node.membership).includes(self.node);
   }
 
-  /** The name of the engine in use. */
+  /** The name of the storage engine that holds the current store. */
   get engine(): string {
     return this._engine;
   }
@@ -60,11 +60,12 @@ export class AppliedState {
     return this._auth;
   }
 
-  /** This member was removed from the cluster. */
+  /** Whether this member has been removed from the cluster. */
   get isRemoved(): boolean {
     return this._isRemoved;
   }
 
+  /** Updates `isRemoved` after a membership entry or a snapshot has been applied. */
   membershipApplied(membership: Membership): void {
     const isMember = nodesOf(membership).includes(this.self.node);
     // After a restart, entries from before this member joined may be applied again.
@@ -74,15 +75,15 @@ export class AppliedState {
   }
 
   /**
-   * Frees the current store's key index, then opens the store in `engine`. Call `replace` next. Throws
-   * StoreTooLargeError.
+   * Opens a snapshot's store that does not fit in memory together with the current store, by freeing the current key
+   * index first. Call `replace` next. Throws StoreTooLargeError if the new store still does not fit.
    */
   openingInstead(engine: Engine): Steps<Store> {
     this.watchable.store.replaced();
     return openingStore(engine, this.capacityBytes);
   }
 
-  /** Continues with the store of a snapshot, and deletes the old one. */
+  /** Switches to a snapshot's store, and deletes the previous store. */
   replace(store: Store, { engine, membership }: { readonly engine: string; readonly membership: Membership }): void {
     this.watchable.replaceStore(store);
     this.engines.remove(this._engine);

@@ -1,8 +1,8 @@
 // The apply loop: executes committed entries in order, each exactly once, against the store or the cluster state.
 //
-// A long command, such as a range deletion, runs in steps of a few ms. Between two steps the member sends and answers
-// heartbeats, but applies, commits and installs nothing else. Many short commands are divided into turns in the same way:
-// a member that lags may have seconds of them to apply.
+// A long command, such as a range deletion, runs in steps of a few ms. Between two steps the member exchanges
+// heartbeats, but applies, commits and installs nothing else. A backlog of short commands is also spread over several
+// turns (event loop iterations), because a lagging member may need seconds to apply it.
 
 import { assert, type Steps } from "../../base/index.ts";
 import type { Entry, LogIndex, Membership, Term } from "../../raft/index.ts";
@@ -17,21 +17,25 @@ import type { Claim } from "./writes/proposals.ts";
 import { spaceFor } from "./writes/quota.ts";
 import type { Writes } from "./writes/writes.ts";
 
-/** The bytes of commands after which the rest waits for the next turn: about 1,000 small puts. */
+/** The apply loop yields to the event loop after this many bytes of commands, which is about 1,000 small puts. */
 const TURN_BYTES = 256 * 1024;
-/** The same while the log takes too much memory. It is as much as a socket delivers in a turn, so the log stops growing. */
+/**
+ * Replaces TURN_BYTES while the log exceeds its memory limit. A socket delivers no more than this in one turn, so the
+ * log stops growing.
+ */
 const HURRIED_TURN_BYTES = 2 * 1024 * 1024;
 
 /** Callbacks for the side effects of applying an entry. */
 export interface ApplyListener {
-  /** The first entry of this term was applied, so everything of earlier terms is, too. */
+  /** Called when the no-op entry that begins `term` has been applied, and with it all entries of earlier terms. */
   reached(term: Term): void;
   applied(command: MemberCommand, result: MemberCommandResult): void;
   membershipApplied(membership: Membership): void;
-  // These two are called before an entry is applied, also if the store has it already.
+  /** Called before the first entry of a new term is applied, even if the store already includes it. */
   termBegan(term: Term): void;
+  /** Called before an entry that carries the cluster time is applied, even if the store already includes it. */
   timed(reading: ClockReading): void;
-  /** The entry at this index is completely applied. */
+  /** Called when the entry at `index` has been applied completely. */
   entryApplied(index: LogIndex): void;
 }
 
@@ -68,28 +72,28 @@ export class Applier {
   }
 
   /**
-   * The last index whose entry is in the store. A store received from the leader may be ahead of the log that came with
-   * it.
+   * The index of the last entry applied to the store. After a snapshot it may exceed the last index of the log, because
+   * the leader sends its current store.
    */
   get appliedIndex(): LogIndex {
     return this._appliedIndex;
   }
 
-  /** A snapshot has replaced the store. */
+  /** Continues from the new store's applied index after a snapshot has replaced the store. */
   storeReplaced(): void {
     this._appliedIndex = this.context.watchable.store.appliedIndex;
     this.pendingChange = undefined;
   }
 
   /**
-   * An entry is being applied, or a snapshot installed; `proceed` continues it. Until it is done, nothing else may be
-   * applied, committed or installed.
+   * Whether an entry or a snapshot is partly applied, or the loop has paused; `proceed` continues the work. Until it is
+   * done, nothing else may be applied, committed or installed.
    */
   get isBusy(): boolean {
     return this.inFlight !== undefined;
   }
 
-  /** Applies the next entry, or its first step. */
+  /** Applies the next entry. For a long command, it runs only the first step and leaves `isBusy` true. */
   apply(entry: Entry): void {
     assert(!this.isBusy, "entries are applied one after the other");
     const { index, term } = entry;
@@ -100,7 +104,7 @@ export class Applier {
     }
     const timeMs = timeOfEntry(entry);
     if (timeMs !== undefined) this.listener.timed({ term, timeMs });
-    // A store received from the leader may be ahead of the log that came with it.
+    // A store received as a snapshot may already include this entry.
     if (index <= this._appliedIndex) return;
     assert(index === this._appliedIndex + 1, "entries are applied in order, each once");
     if (entry.type !== "command") return this.end(entry, undefined);
@@ -115,15 +119,17 @@ export class Applier {
     this.proceed();
   }
 
-  /** Takes the next step. */
+  /** Runs the next step of the work in flight, if there is any. */
   proceed(): void {
-    if (this.inFlight?.next().done === true) this.inFlight = undefined;
+    if (this.inFlight === undefined) return;
+    if (this.inFlight.next().done === true) this.inFlight = undefined;
   }
 
   private pauseIfDue({ command }: CommandEntry): void {
     const { node, limits } = this.context;
     this.bytesSincePause += command.length;
-    const isDue = this.bytesSincePause >= (node.logBytes > limits.logBytesMax ? HURRIED_TURN_BYTES : TURN_BYTES);
+    const bytesMax = node.logBytes > limits.logBytesMax ? HURRIED_TURN_BYTES : TURN_BYTES;
+    const isDue = this.bytesSincePause >= bytesMax;
     if (isDue && !this.isBusy) this.begin(pause());
     if (this.isBusy) this.bytesSincePause = 0;
   }
@@ -132,9 +138,11 @@ export class Applier {
     const { command: bytes, index } = entry;
     const { auth, watchable, observer } = this.context;
     observer.applying?.();
+    // `claim` is defined if this member proposed the command, and the proposal is still pending.
     const claim = this.writes.proposals.claim(bytes);
-    // The leader has changed a timed command.
-    const command = (timeMs === undefined ? claim?.command : undefined) ?? decodeProposal(bytes);
+    // A local proposal need not be decoded, unless the leader has written the cluster time into it.
+    const isDecoded = claim !== undefined && timeMs === undefined;
+    const command = isDecoded ? claim.command : decodeProposal(bytes);
     if (command === undefined) {
       throw new IncompatibleError(`entry ${index} of the log is a command that this version does not know`);
     }
@@ -143,6 +151,7 @@ export class Applier {
     if (command.type === "auth") return end(auth().apply(command));
     const refused = auth().checkAuthorization(command) ?? this.refusedByAlarm(command);
     if (refused !== undefined) return end({ refused });
+    // The store can skip building the response if no local client is waiting for it.
     const isAnswered = claim !== undefined && !claim.isSilent;
     if (command.type === "put") return end(watchable.apply(command, { isAnswered }).result);
     this.begin(this.inSteps(command, { isAnswered, end }));
@@ -177,9 +186,11 @@ export class Applier {
     this.listener.applied(command, result);
     const { observer, watchable } = this.context;
     observer.applied?.(command, result);
-    if ((command.type === "put" || command.type === "txn" || command.type === "increment") && !("refused" in result))
+    const succeeded = !("refused" in result);
+    const mayGrantLeases = command.type === "put" || command.type === "txn" || command.type === "increment";
+    if (succeeded && mayGrantLeases)
       for (const { ttlSeconds } of watchable.store.grantedLeases) observer.leaseGrantedByPut?.(ttlSeconds);
-    if (isMembershipCommand(command) && !("refused" in result)) {
+    if (succeeded && isMembershipCommand(command)) {
       this.pendingChange = { index: index + 1, term, claim };
     } else if (claim !== undefined) {
       this.conclude(claim, { index, term }, result);
@@ -187,8 +198,8 @@ export class Applier {
   }
 
   /**
-   * Checks permission, then applies. For a membership change the leader has already made the same check
-   * (leader-log.ts).
+   * Applies a cluster command if its user has permission. For a membership change, the leader has already made the same
+   * check (writes/leader-log.ts).
    */
   private changeCluster(command: ClusterCommand & Attributed): MemberCommandResult {
     const refused = isForRoot(command) ? this.context.auth().refusalUnlessRoot(command.by) : undefined;
@@ -198,8 +209,7 @@ export class Applier {
   private refusedByAlarm(command: Command): ClusterRefusal | undefined {
     const cluster = this.context.cluster();
     if (cluster.alarms().length === 0) return undefined;
-    const spares = command.type === "lease-checkpoint";
-    if (cluster.hasAlarm("corrupt") && !spares) return "corrupt";
+    if (cluster.hasAlarm("corrupt") && command.type !== "lease-checkpoint") return "corrupt";
     return cluster.hasAlarm("nospace") && spaceFor(command) > 0 ? "no-space" : undefined;
   }
 
@@ -210,7 +220,8 @@ export class Applier {
   }
 
   /**
-   * The leader appends the command and Raft's entry together. If the latter is missing, a new leader has truncated it.
+   * Reports the outcome of a membership command, given the entry that follows it. The leader appends the command and
+   * Raft's membership entry together. If that entry is missing, a new leader has truncated it and the change failed.
    */
   private endChange(
     { index, term }: PendingChange,

@@ -1,18 +1,22 @@
-// The background lane of disk work: saves snapshots so that the log can be compacted, deletes old segments,
-// preallocates the next one, and raises the synced mark. No request waits for any of it, unless the disk is nearly full.
+// Schedules the disk work that runs concurrently with log appends: saving snapshots so that the log can be compacted,
+// deleting old WAL segments, preallocating the next segment (the "spare"), and advancing the synced mark, which records
+// how much of the WAL is known to be durable. Requests do not wait for this work unless the disk is nearly full.
 import { assert } from "../../base/index.ts";
 import type { Wal, Work } from "../wal/index.ts";
 import type { LogCompactor, StoreInUse } from "./snapshots/log-compactor.ts";
 
 /**
- * How often the synced mark is raised while the log is busy. Damage to older records is never mistaken for a torn
- * write. Each raise costs one extra sync of a sector.
+ * How often the synced mark advances while the log is busy. Recovery never mistakes corruption before the mark for a
+ * torn write. Each advance costs one extra sync of a sector.
  */
 const MARK_INTERVAL_MS = 1000;
 
-/** A spare segment must leave this much for the store. */
+/** A spare segment is preallocated only if this much disk space remains for a commit of the store. */
 const COMMIT_BYTES = 4 * 1024 * 1024;
-/** The spare, the segment that an append creates if the spare is late, and as much for the writes in flight. */
+/**
+ * The disk space, in segments, that is needed to append while the spare is being preallocated: one for the spare, one
+ * for the segment that an append creates if the spare is not ready in time, and one for the writes in flight.
+ */
 const RACING_SEGMENTS = 3;
 
 export class Background {
@@ -27,14 +31,20 @@ export class Background {
     this.markedAt = now;
   }
 
-  /** The next piece of work, if none is in flight. `idle`: the disk has nothing more urgent to do. */
+  /**
+   * Returns the next piece of work, or undefined if none is due or one is still in flight. `idle` means that the log
+   * has no appends pending.
+   */
   start(state: StoreInUse, { idle, now }: { readonly idle: boolean; readonly now: number }): Work | undefined {
     if (this.inFlight !== undefined) return undefined;
-    this.inFlight = this.compactor.start(state) ?? this.maintainLog(state, { idle, now });
+    this.inFlight = this.compactor.start(state);
+    if (this.inFlight === undefined) this.inFlight = this.maintainLog(state, { idle, now });
     return this.inFlight?.work;
   }
 
-  /** Whether appends must wait for the spare segment, because the disk couldn't hold another one beside it. */
+  /**
+   * Whether appends must wait until the spare segment is ready, because the disk has no space for a second new segment.
+   */
   holdsAppends(freeBytes: number): boolean {
     return this.wal.isPreparingSpare && freeBytes <= RACING_SEGMENTS * this.wal.nextSegmentBytes + COMMIT_BYTES;
   }
@@ -46,10 +56,10 @@ export class Background {
     const isMarkDue = idle || now - this.markedAt >= MARK_INTERVAL_MS;
     const work = this.wal.background({ isMarkDue, hasRoom: freeBytes > this.wal.nextSegmentBytes + COMMIT_BYTES });
     if (isMarkDue) this.markedAt = now;
-    return work && { work };
+    return work === undefined ? undefined : { work };
   }
 
-  /** The operations of the work are done. */
+  /** Reports that the disk operations of the work returned by `start` have completed. */
   done(): void {
     assert(this.inFlight !== undefined, "only work that is in flight ends");
     const { work, done } = this.inFlight;

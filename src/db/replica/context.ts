@@ -14,7 +14,7 @@ import type { ReplicaLimits } from "./options.ts";
 export interface Self {
   readonly node: NodeId;
   readonly member: MemberId;
-  /** Random at each start. */
+  /** A random number that is chosen at each startup, to distinguish this process from the member's earlier ones. */
   readonly incarnation: number;
 }
 
@@ -29,7 +29,8 @@ export interface ReplicaContext {
   readonly limits: ReplicaLimits;
   /** Requests to the leader are retried after this time without a response. */
   readonly retryMs: number;
-  /** Functions, because installing a snapshot replaces both objects. */
+  /** Returns the current cluster state. Do not keep the result: installing a snapshot replaces the object. */
   cluster(): ClusterState;
+  /** Returns the current users and roles. Installing a snapshot replaces this object, too. */
   auth(): AuthState;
 }

@@ -1,8 +1,8 @@
-// The driver: performs a replica's effects. The server and the simulator both use it, so the simulator tests the order
-// that ships.
+// The driver: performs a replica's effects. The server and the simulator both use it, so the simulator tests the same
+// order of effects that runs in production.
 //
-// A turn is a batch. All events of one turn of the event loop share one log record, one message per peer and one
-// read-index round, so the cost per request falls as the load rises.
+// A turn is one event loop iteration, and the unit of batching. All events of one turn share one log record, one
+// message per peer and one read-index round, so the cost per request falls as the load rises.
 import type { Work } from "../wal/index.ts";
 import type { Effects } from "./effects.ts";
 import type { PeerMessage } from "./peer-message.ts";
@@ -10,11 +10,14 @@ import type { Replica } from "./replica.ts";
 
 /** The I/O that the host provides. */
 export interface DriverPorts {
-  /** The monotonic clock, ms. */
+  /** Reads the monotonic clock, in ms. */
   readonly now: () => number;
   /** Delivers messages to peers: at most once, never throws. */
   readonly send: (messages: readonly PeerMessage[]) => void;
-  /** Tries to append synchronously. False: it did nothing, because that might be slow, and `append` is called next. */
+  /**
+   * Tries to append synchronously. Returns false without writing if that might block for too long; the driver then
+   * calls `append`.
+   */
   readonly appendNow: (work: Work) => boolean;
   /** Starts an append. The host calls Replica.appendDone when it is durable. */
   readonly append: (work: Work) => void;
@@ -22,7 +25,7 @@ export interface DriverPorts {
   readonly background: (work: Work) => void;
   /** Delivers outcomes, confirmed reads and change notifications to the callers that wait for them. */
   readonly deliver: (effects: Effects) => void;
-  /** Schedules `maintain`, followed by `turn`, behind all pending events. */
+  /** Schedules `maintain`, followed by `turn`, to run after all pending events. */
   readonly planMaintenance: () => void;
 }
 
@@ -45,8 +48,11 @@ export class Driver {
 
   /** Takes the effects of all events since the last turn, and performs them. */
   turn(): void {
-    while (!this.ended && this.perform(this.replica.takeEffects(this.ports.now()))) {
-      // A synchronous append has completed, which produces further effects.
+    while (!this.ended) {
+      const effects = this.replica.takeEffects(this.ports.now());
+      const isAppended = this.perform(effects);
+      // Only an append that completed synchronously produces further effects in this turn.
+      if (!isAppended) return;
     }
   }
 
@@ -65,13 +71,19 @@ export class Driver {
     this.ended = true;
   }
 
-  /** Returns true if the append was completed synchronously. */
+  /**
+   * Performs one set of effects, and returns whether it completed an append synchronously. Any port may call `end`, so
+   * `ended` is checked again before each step.
+   */
   private perform(effects: Effects): boolean {
     const { messages, append, background, maintenanceDue } = effects;
     const { send, appendNow, now } = this.ports;
     if (messages.length > 0) send(messages);
-    const isAppended = append !== undefined && !answers(effects) && !this.ended && appendNow(append);
-    if (append !== undefined && !isAppended && !this.ended) this.ports.append(append);
+    let isAppended = false;
+    if (append !== undefined) {
+      if (!answers(effects) && !this.ended) isAppended = appendNow(append);
+      if (!isAppended && !this.ended) this.ports.append(append);
+    }
     if (background !== undefined && !this.ended) this.ports.background(background);
     if (maintenanceDue) this.planMaintenance();
     if (this.ended) return false;
@@ -88,8 +100,8 @@ export class Driver {
 }
 
 /**
- * Whether these effects answer requests. Those must be served from the store as it is now, before an append advances
- * it.
+ * Whether these effects complete client requests. Their responses must be built from the store as it is now, so a
+ * synchronous append, which lets further entries be applied, must not come first.
  */
 function answers({ outcomes, reads, leases }: Effects): boolean {
   return outcomes.length + reads.length + leases.length > 0;

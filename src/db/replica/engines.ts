@@ -1,16 +1,17 @@
-// The port to a member's storage engines, by name: the one in use, and a second one while a snapshot arrives.
+// The interface to a member's storage engines. An engine is a named on-disk database that holds one store. A member
+// normally has one engine, and a second one while it receives a snapshot.
 import type { Engine } from "../mvcc/index.ts";
 
 /**
- * The engines of one data directory. Synchronous. The replica chooses the names: lower-case letters, digits and "-", at
- * most 40 characters. Throws StorageError (src/db/wal) if the disk fails.
+ * The engines of one data directory. All methods are synchronous. The replica chooses the names: lower-case letters,
+ * digits and "-", at most 40 characters. Throws StorageError (src/db/wal) if the disk fails.
  */
 export interface Engines {
   /** The names of all engines, in any order, including those that a crash left incomplete. */
   list(): readonly string[];
   /**
-   * Opens an engine, or creates an empty one. Each name is open at most once. The name is durable before any commit to
-   * it.
+   * Opens an engine, or creates an empty one. An engine must not be opened twice. A new engine's existence is durable
+   * before its first commit is.
    */
   open(name: string): Engine;
   /** Closes and deletes an engine. Open views of it stay readable until they are closed. */

@@ -1,4 +1,5 @@
-// One member of a cluster as a state machine: a Raft node, its log on the disk and its store. See docs/internals/replica.md.
+// One member of a cluster as a state machine: a Raft node, its log on disk and its store. See
+// docs/internals/replica.md.
 export type { Alarm, AlarmType, ClusterMember, MemberAttributes, MemberId } from "../../base/index.ts";
 export type { LeaseTtl } from "../mvcc/index.ts";
 export { NEWEST_VERSION } from "./cluster/cluster-version.ts";

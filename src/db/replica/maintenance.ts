@@ -1,11 +1,11 @@
 // Deferred work on the store, in bounded chunks: commits to the engine, compaction, and catching up unsynced watchers.
 //
-// Problem: the engine accepts a commit in one turn of the event loop. A commit of a million rows would delay heartbeats
-// long enough to cause an election.
+// Problem: handing a commit to the storage engine blocks one turn (iteration) of the event loop. A commit of a million
+// rows would delay heartbeats long enough to cause an election.
 //
 // Idea: write most rows ahead, in chunks, and complete the commit with the row that holds the store's revision. Rows
-// above that revision don't count: after a crash the next start deletes them, and applies the log again. With the
-// default limits, a deletion of 15,000 keys at revision 8 is committed like this:
+// above that revision don't count: after a crash recovery deletes them, and applies the log again. With the default
+// limits, a deletion of 15,000 keys at revision 8 is committed like this:
 //
 //   turns 1 to 5   1,000 rows of revision 8 each; the engine still says "revision 7"
 //   turn 6         the last 10,000 rows, "revision 8" and the applied index
@@ -16,13 +16,13 @@ import type { ReplicaLimits } from "./options.ts";
 import { ScanBudget } from "./scan-budget.ts";
 
 /**
- * Rows are held in memory until they are durable, and twice while they are being written. So one commit is a small part
- * of the limit.
+ * A commit is due when the store has grown by this share of `unflushedBytesMax`. The share is small, because rows stay
+ * in memory until they are durable, and exist twice while they are being written.
  */
 const COMMIT_SHARE = 1 / 8;
 /**
- * Beyond this many pending rows, a running command writes rows ahead. A million would take 600 MB of heap, and lengthen
- * GC pauses.
+ * Beyond this many pending rows, a running command writes rows ahead. A million rows would take 600 MB of heap, and
+ * lengthen GC pauses.
  */
 const LONG_COMMAND_ROWS = 20_000;
 /** While more commits than this wait for the disk, a command writes no rows ahead. */
@@ -44,7 +44,7 @@ export class Maintenance {
   private areWatchersBehind = false;
   private readonly scanBudget: ScanBudget;
   private readonly isShortOfSpace: () => boolean;
-  /** Scans ignore the budget until this compaction revision is finished. */
+  /** Scans ignore the budget until the compaction at this revision has finished. */
   private expeditedRevision = -1;
   /** Whether the last `work` included a chunk of a scan that the budget has yet to be charged for. */
   private hasScanned = false;
@@ -69,8 +69,8 @@ export class Maintenance {
   }
 
   /**
-   * Calls `listener` when there is work although no event has happened: a client has taken events from its watchers'
-   * queue.
+   * Sets a listener for work that becomes due outside the replica's events. That happens when a client drains its watch
+   * stream, so that the stream's watchers can catch up.
    */
   onDue(listener: () => void): void {
     this.dueListener = listener;
@@ -108,7 +108,7 @@ export class Maintenance {
     return this.isCommitDue || isFull;
   }
 
-  /** Makes a commit due if something has been uncommitted for long, and resumes a paused scan. */
+  /** Makes a commit due if there are changes and `commitIntervalMs` has passed, and resumes a paused scan. */
   tick(now: number, appliedIndex: LogIndex): void {
     const isDue = now - this.lastCommitAt >= this.limits.commitIntervalMs;
     const hasChanges = appliedIndex > this.watchable.store.appliedIndex || this.hasUncommittedScan;
@@ -116,7 +116,7 @@ export class Maintenance {
     this.scanBudget.refill(now);
   }
 
-  /** Makes a commit due, also if nothing is uncommitted. */
+  /** Makes a commit due, even if nothing is uncommitted. */
   commitSoon(): void {
     this.isCommitDue = true;
   }
@@ -131,8 +131,8 @@ export class Maintenance {
   }
 
   /**
-   * Frees memory between two steps of a long command, by writing some of its rows ahead. True: that was this turn's
-   * work. The command waits for the disk only if it `isShortOfMemory`.
+   * Frees memory between two steps of a long command, by writing some of its rows ahead. Returns true if the command
+   * must skip this turn, either because rows were written, or because memory is short and the disk has to catch up.
    */
   freeMemory({ isShortOfMemory }: { readonly isShortOfMemory: boolean }): boolean {
     const { store } = this.watchable;
@@ -142,19 +142,22 @@ export class Maintenance {
     return store.commitAhead(this.chunkRows);
   }
 
+  /** The number of rows that are written ahead in one turn. */
   private get chunkRows(): number {
     return Math.ceil(this.limits.commitRows / 5);
   }
 
   /** Does one chunk of work, and reports whether watchers were served and whether a compaction scan finished. */
   work(now: number, appliedIndex: LogIndex): { readonly synced: boolean; readonly compacted: boolean } {
-    const isAhead = this.mustCommit && this.commitAhead();
+    let isAhead = false;
+    if (this.mustCommit) isAhead = this.commitAhead();
     if (this.mustCommit && !isAhead) this.commit(now, appliedIndex);
     const synced = this.areWatchersBehind;
     if (synced) this.areWatchersBehind = !this.watchable.syncWatchers(this.limits.syncedEvents);
-    // Deletions can't be written ahead: they would make the commit large again.
-    const compacted = !isAhead && this.isScanDue && this.continueScan();
-    return { synced, compacted };
+    // The scan pauses during a large commit. Its deletions cannot be written ahead, so they would enlarge the final
+    // chunk.
+    if (isAhead || !this.isScanDue) return { synced, compacted: false };
+    return { synced, compacted: this.continueScan() };
   }
 
   /** Does one chunk of the compaction scan. Returns true if that was its last chunk. */
@@ -170,7 +173,7 @@ export class Maintenance {
     return true;
   }
 
-  /** Writes one chunk of a large commit ahead. False: the rest is small enough to commit now. */
+  /** Writes one chunk of a large commit ahead. Returns false if the remaining rows should be committed now. */
   private commitAhead(): boolean {
     const { store } = this.watchable;
     const { pendingWrites } = store;

@@ -2,12 +2,12 @@
 // because neither can be undone.
 //
 // For example, a message with term 2^53 - 2 would leave no term for the next election. And a committed entry that can't
-// be decoded would stop the member when it is applied, again after every restart.
+// be decoded would stop the member when it is applied, and again after every restart.
 import type { AppendEntries, LogIndex, Term } from "../../raft/index.ts";
 import { decodeProposal } from "./commands/command-codec.ts";
 import type { PeerMessage } from "./peer-message.ts";
 
-/** At one election per second, a cluster needs 136 years for this many terms. */
+/** How far a peer's term may be ahead. At one election per second, a cluster needs 136 years for this many terms. */
 const TERMS_AHEAD_MAX = 2 ** 32;
 
 interface Receiver {
@@ -15,7 +15,7 @@ interface Receiver {
   readonly appliedIndex: LogIndex;
 }
 
-/** A one-line description of the fault; undefined if the message is acceptable. */
+/** Returns a one-line description of what is wrong with a message, or undefined if the message is acceptable. */
 export function peerMessageFault(message: PeerMessage, receiver: Receiver): string | undefined {
   if ("term" in message && message.term > receiver.term + TERMS_AHEAD_MAX)
     return `term ${message.term} cannot be, this member is in term ${receiver.term}`;
@@ -23,8 +23,8 @@ export function peerMessageFault(message: PeerMessage, receiver: Receiver): stri
 }
 
 /**
- * The commands are decoded again when they are applied. That is cheaper than keeping them, which makes the garbage
- * collector copy them.
+ * Checks that every unapplied command can be decoded. The results are discarded: decoding a command again when it is
+ * applied is cheaper than retaining it, which makes the garbage collector copy it.
  */
 function faultOfEntries({ entries }: AppendEntries, { appliedIndex }: Receiver): string | undefined {
   for (const entry of entries) {

@@ -2,7 +2,7 @@
 import type { NodeId } from "../../raft/index.ts";
 import type { MemberCommand, MemberCommandResult } from "./commands/member-command.ts";
 
-/** The transfer of a store between the leader and a follower. `peer` is the other one. */
+/** The transfer of a store between the leader and a follower. `peer` is the remote member. */
 export interface SnapshotTransfer {
   readonly direction: "send" | "receive";
   readonly peer: NodeId;
@@ -15,9 +15,12 @@ export interface LogLimit {
   readonly bytes: number;
 }
 
-/** Its methods must not call the replica. The first two are as frequent as writes, so they must be cheap. */
+/**
+ * Receives a replica's events. The methods must not call the replica. `applying` and `applied` run for every write, so
+ * they must be cheap.
+ */
 export interface ReplicaObserver {
-  /** A command is about to be applied. A long one takes several turns. */
+  /** A command is about to be applied. A long command spans several event loop iterations. */
   applying?(): void;
   applied?(command: MemberCommand, result: MemberCommandResult): void;
   /** The latest compaction of the history has deleted its records. */
@@ -26,7 +29,7 @@ export interface ReplicaObserver {
   leaseGrantedByPut?(ttlSeconds: number): void;
   /** This leader has renewed a lease. */
   leaseRenewed?(): void;
-  /** This leader has ended so many expired leases. */
+  /** This leader has revoked `count` expired leases. */
   leaseExpired?(count: number): void;
   /** A snapshot is about to be saved, so that the log can be compacted. */
   savingSnapshot?(): void;

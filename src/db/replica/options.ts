@@ -18,57 +18,70 @@ import type { ClockState } from "./leases/cluster-clock.ts";
 import type { KnownExpiry } from "./leases/lease-clock.ts";
 import type { ReplicaObserver } from "./observer.ts";
 
-/** The limits beyond which a member refuses writes that take space. */
+/** The limits beyond which a member rejects writes that need space. */
 export interface SpaceLimits {
-  /** Size of the store in bytes at which puts are refused and the alarm is raised; 0: no limit. */
+  /** The store size in bytes at which puts are rejected and the NOSPACE alarm is raised. 0 means no limit. */
   readonly quotaBytes: number;
   /**
-   * Memory for the store (Store.memoryBytes) and for deleting keys. Puts are refused when too little is left; 0: no
-   * limit.
+   * The memory budget for the store (Store.memoryBytes) and for deleting keys. Puts are rejected when too little of it
+   * is left. 0 means no limit.
    */
   readonly memoryBytesMax: number;
 }
 
-/** The limits of a replica, and how often it does its maintenance. Times in ms of the monotonic clock. */
+/**
+ * The limits of a replica, and how often it does its maintenance. Times are in ms of the monotonic clock. A turn is one
+ * event loop iteration.
+ */
 export interface ReplicaLimits extends SpaceLimits {
-  /** Pending proposals, and their bytes; more are refused. */
+  /** The maximum number and total size of pending proposals. Further proposals are rejected. */
   readonly pendingProposalsMax: number;
   readonly pendingBytesMax: number;
-  /** Bytes of the entries in memory. A larger log is compacted even if followers need its entries. */
+  /** The maximum size of the log entries in memory. A larger log is compacted even if followers need its entries. */
   readonly logBytesMax: number;
   /**
-   * Bytes of rows that aren't durable in the engine yet. Beyond it, proposals wait. An eighth of it makes a commit due.
+   * The maximum size of the rows that are not yet durable in the engine. Above this limit, proposals wait. The store is
+   * committed whenever it has grown by an eighth of the limit.
    */
   readonly unflushedBytesMax: number;
-  /** The log is compacted after this many applied entries (etcd: snapshot-count) … */
+  /** The log is compacted after this many applied entries (etcd: snapshot-count). */
   readonly snapshotCount: number;
-  /** … and this many are kept for followers that lag a little. */
+  /** The number of entries that log compaction retains for slightly lagging followers. */
   readonly keepEntries: number;
-  /** The store is committed to its engine after this many rows, or this time after the first of them. */
+  /** The store is committed to its engine when this many rows are pending. */
   readonly commitRows: number;
+  /** Pending changes are also committed when this much time has passed since the last commit. */
   readonly commitIntervalMs: number;
-  /** How much of a long command is applied in one turn, in the units of mvcc's Pace. */
+  /** How much of a long command is applied in one turn, in the units of mvcc's StepBudget. */
   readonly stepUnits: number;
-  /** Records that compaction removes, and events that unsynced watchers get, per turn: about 1 ms of work each. */
+  /** The number of records that a compaction scan processes per turn, which takes about 1 ms. */
   readonly compactedRecords: number;
+  /** The number of events that unsynced watchers receive per turn, which takes about 1 ms. */
   readonly syncedEvents: number;
-  /** Bytes of a chunk of a store that is sent to a follower, and chunks in flight to one follower. */
+  /** The chunk size for sending the store to a follower. */
   readonly storeChunkBytes: number;
+  /** The maximum number of unacknowledged chunks per follower. */
   readonly chunksInFlightMax: number;
-  /** Revocations of expired leases in flight, and key leases that one entry ends. */
+  /** The maximum number of lease revocations in flight, and also of keys with a TTL that one log entry expires. */
   readonly leaseBatchSize: number;
   /** How long the lease of a put with a TTL outlives its key. */
   readonly orphanLeaseMs: number;
   /** How often the remaining time of long leases is written to the log. Only leases longer than this need it. */
   readonly leaseCheckpointMs: number;
   readonly learnersMax: number;
-  /** Refuse changes of the membership that leave too few started members for a quorum. */
+  /** Whether to reject membership changes that leave too few started members for a quorum. */
   readonly strictReconfigCheck: boolean;
-  /** The host compacts the history when space is short, so a full memory raises the alarm only if that doesn't help. */
+  /**
+   * Whether the host compacts the key history when space runs low. If so, reaching the memory limit raises the NOSPACE
+   * alarm only if compaction does not help.
+   */
   readonly compactsUnderPressure: boolean;
-  /** Bytes of events that a watch stream queues for its client. */
+  /** The maximum size of the events that a watch stream queues for its client. */
   readonly watchStreamBytesMax: number;
-  /** Watchers read a revision with more events from the history. The simulator lowers it to get such revisions. */
+  /**
+   * The maximum number of events in a revision that is pushed directly to watchers. Watchers read a larger revision
+   * from the history instead. The simulator lowers the limit to exercise that path.
+   */
   readonly announcedEventsMax: number;
 }
 
@@ -82,8 +95,8 @@ const DEFAULT_LIMITS: ReplicaLimits = {
   snapshotCount: 10_000,
   keepEntries: 5000,
   commitRows: 5000,
-  // Each commit syncs the engine's file, which competes with the log for the disk. The log keeps what the engine may
-  // lose.
+  // Each commit syncs the engine's file, which competes with the log for the disk. A long interval is safe, because
+  // uncommitted changes are replayed from the log after a crash.
   commitIntervalMs: 1000,
   stepUnits: STEP_UNITS,
   compactedRecords: 1000,
@@ -108,16 +121,20 @@ export function limitsOf({ limits }: Pick<ReplicaOptions, "limits">): ReplicaLim
 export interface ReplicaOptions {
   /** `raft.id` is nodeIdOf(member id); `seed` seeds the election timeouts. */
   readonly raft: RaftOptions & { readonly seed: number | string };
-  /** 32 random bits, drawn at each start: distinguishes this run of the member from earlier ones. */
+  /** 32 random bits, chosen at each startup, which distinguish this process from the member's earlier ones. */
   readonly incarnation: number;
   readonly limits?: Partial<ReplicaLimits>;
-  /** After a restart, the member may lead at once if its log names no other member. See recovery/leader-contact.ts. */
+  /** Allows an immediate election after a restart if the log names no other member. See recovery/leader-contact.ts. */
   readonly isAlone?: boolean | undefined;
-  /** The last `clockState` before a restart, for the new monotonic clock. Without it, TTLs pause during the downtime. */
+  /**
+   * The last `clockState` before a restart, converted to this process's monotonic clock. Without it, TTLs pause during
+   * the downtime.
+   */
   readonly clock?: ClockState | undefined;
   /**
-   * A time by which the holder of an ordinary lease from before this start certainly considers it expired, by the new
-   * monotonic clock. Only a member that has answered every renewal itself can know one.
+   * For a lease from before the restart, returns a time on this process's monotonic clock by which its holder certainly
+   * considers it expired. The leader does not extend the lease beyond that time. Only a member that has served every
+   * renewal itself can provide this.
    */
   readonly knownExpiry?: KnownExpiry | undefined;
   readonly observer?: ReplicaObserver | undefined;
@@ -131,17 +148,20 @@ export interface ReplicaOptions {
 export interface ReplicaStorage {
   readonly wal: Wal;
   readonly recovered: Recovered;
-  /** The first members of the cluster, the same on each of them. Empty on a member that joins later. */
+  /** The initial members of the cluster, the same on each of them. Empty on a member that joins later. */
   readonly firstMembers: readonly MemberAttributes[];
   readonly engines: Engines;
   /**
-   * A store with more `memoryBytes` isn't opened, because it would crash the process: StoreTooLargeError. Default: no
-   * limit.
+   * The memory available to a store. Opening a store with more `memoryBytes` throws StoreTooLargeError instead of
+   * crashing the process. There is no limit by default.
    */
   readonly capacityBytes?: number;
 }
 
-/** The complete Raft configuration. A SnapshotRef must fit into one chunk. */
+/**
+ * Returns the Raft configuration with its defaults. The snapshot chunk size is fixed so that a SnapshotRef, which is
+ * all that Raft's snapshot contains, always fits into one chunk.
+ */
 export function raftConfigOf({ raft }: ReplicaOptions): RaftConfig {
   const { seed: _, ...options } = raft;
   return raftConfig({ ...options, snapshotChunkBytesMax: 65_536 });

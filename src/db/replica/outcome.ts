@@ -1,13 +1,15 @@
-// The ids, refusals and outcomes of requests to a replica.
+// The ids, rejection reasons and outcomes of requests to a replica.
 
 import type { LogIndex, Term } from "../../raft/index.ts";
 import type { LeaseTtl } from "../mvcc/index.ts";
 import { CLUSTER_REFUSALS, type MemberCommandResult } from "./commands/member-command.ts";
 
-/** Identifies a proposal, a batch of reads or a lease request, since the replica started. */
+/**
+ * Identifies a proposal, a batch of reads or a lease request. Each kind is numbered separately, anew at each startup.
+ */
 export type RequestId = number;
 
-/** Why a request is refused. It will never be executed. */
+/** The reasons for rejecting a proposal. A rejected proposal is never executed. */
 export const PROPOSAL_REFUSALS = [
   ...CLUSTER_REFUSALS,
   "too-large",
@@ -15,7 +17,7 @@ export const PROPOSAL_REFUSALS = [
   "too-many-requests",
   /** This member was removed from the cluster. */
   "removed",
-  /** Some members have a version that doesn't know the command. */
+  /** Some members run an older version that does not support the command. */
   "unsupported-by-members",
 ] as const;
 
@@ -26,7 +28,7 @@ export type EnqueueResult = { readonly id: RequestId } | { readonly refused: Pro
 
 /** The outcome of a proposal. */
 export type ProposalOutcome =
-  /** Applied at this place of the log; `result` may be a refusal by the state machine. */
+  /** The command was applied at this log position. `result` may still be a rejection by the state machine. */
   | {
       readonly type: "applied";
       readonly id: RequestId;
@@ -34,9 +36,9 @@ export type ProposalOutcome =
       readonly term: Term;
       readonly result: MemberCommandResult;
     }
-  /** Not executed, and it never will be. */
+  /** The command was not executed, and never will be. */
   | { readonly type: "refused"; readonly id: RequestId; readonly reason: ProposalRefusal }
-  /** Outcome unknown: a snapshot from the leader replaced that part of the log. */
+  /** The command may have been executed: a snapshot from the leader replaced the entries that could contain it. */
   | { readonly type: "indeterminate"; readonly id: RequestId };
 
 /** The reads of this batch may be served from the store now. */
@@ -48,6 +50,6 @@ export interface ReadOutcome {
 
 export interface LeaseOutcome {
   readonly id: RequestId;
-  /** After a keep-alive, the lease's new time. Undefined: the lease doesn't exist. */
+  /** The lease's TTL, after the renewal in the case of a keep-alive. Undefined if the lease does not exist. */
   readonly time: LeaseTtl | undefined;
 }

@@ -1,5 +1,5 @@
-// The messages between the replicas of a cluster: Raft's, and those for proposals, leases and stores. Flat: one `type`,
-// `from`, `to`.
+// The messages between replicas: Raft's own, and those for forwarded proposals, leases and snapshot transfers. Every
+// message has the top-level fields `type`, `from` and `to`.
 
 import type { LogIndex, Message, NodeId, Term } from "../../raft/index.ts";
 import type { LeaseId, LeaseTtl } from "../mvcc/index.ts";
@@ -14,20 +14,24 @@ interface Envelope {
 /** A follower asks the leader of `term` to append these commands, encoded by encodeProposal, in this order. */
 export interface ProposalsForwarded extends Envelope {
   readonly type: "ProposalsForwarded";
-  /** Only the leader of exactly this term accepts it, so no proposal enters the log later than its origin expects. */
-  readonly term: Term;
   /**
-   * The origin's incarnation, and the number of this message since its start. Duplicates and late messages are ignored.
+   * Only the leader of exactly this term accepts the message. So once the follower has applied an entry of a later
+   * term, it knows that these proposals can no longer enter the log.
    */
+  readonly term: Term;
+  /** Identifies the follower's process: a random number that is chosen at each startup. */
   readonly incarnation: number;
+  /** The message's sequence number within that process. The leader ignores duplicate and reordered messages. */
   readonly batch: number;
   readonly proposals: readonly Uint8Array[];
 }
 
-/** These commands were not appended, and never will be. */
+/** The response to ProposalsForwarded for the commands that were rejected. That attempt will never append them. */
 export interface ProposalsRefused extends Envelope {
   readonly type: "ProposalsRefused";
-  /** Identifies the message that is answered, so that a late answer isn't applied to a later attempt. */
+  /**
+   * `term`, `incarnation` and `batch` repeat the request, so that a late response is not applied to a later attempt.
+   */
   readonly term: Term;
   readonly incarnation: number;
   readonly batch: number;
@@ -35,14 +39,14 @@ export interface ProposalsRefused extends Envelope {
 }
 
 /**
- * "not-leader": it doesn't lead in that term, is about to hand over, or doesn't know the cluster's time yet. The origin
- * proposes the command again by itself.
+ * The reasons for rejecting a forwarded proposal. "not-leader" means that the receiver does not lead in that term, is
+ * transferring leadership, or does not know the cluster time yet. The follower then retries automatically.
  */
 export const REFUSALS_BY_LEADER = [...PROPOSAL_REFUSALS, "not-leader"] as const;
 
 export type RefusedBy = (typeof REFUSALS_BY_LEADER)[number];
 
-/** A follower asks the leader about leases. Idempotent, and retried until it is answered. */
+/** A follower forwards lease requests to the leader. They are idempotent, and are retried until the leader responds. */
 export interface LeasesAsked extends Envelope {
   readonly type: "LeasesAsked";
   readonly incarnation: number;
@@ -60,7 +64,7 @@ export interface LeasesAnswered extends Envelope {
 }
 export interface LeaseAnswer {
   readonly id: number;
-  /** Undefined: the lease doesn't exist, or has expired. */
+  /** The lease's TTL. Undefined if the lease does not exist or has expired. */
   readonly time: LeaseTtl | undefined;
 }
 
@@ -75,7 +79,7 @@ export interface StoreChunk extends Envelope {
   readonly term: Term;
   /** Distinguishes the streams of one leader. */
   readonly stream: number;
-  /** From 0, in order. */
+  /** The position of the chunk in the stream, starting at 0. */
   readonly sequence: number;
   readonly chunk: Uint8Array;
   /** The streamed store has applied the log up to this index. */
@@ -90,7 +94,9 @@ export interface StoreChunkResponse extends Envelope {
   readonly stream: number;
   /** The next chunk to send; everything before has been received. */
   readonly nextSequence: number;
-  /** "receiving"; "durable": the whole store is on the follower's disk; "failed": begin a new stream. */
+  /**
+   * "durable" means that the whole store is on the follower's disk. After "failed", the leader must begin a new stream.
+   */
   readonly state: "receiving" | "durable" | "failed";
 }
 

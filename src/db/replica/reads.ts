@@ -10,34 +10,41 @@
 // On a slow link, B and C would wait for up to two round trips. So the next round may begin after ROUND_GAP_MS, while
 // the last is still in flight.
 //
-// A round also confirms all older batches, because it began after their reads had arrived. So only the newest is ever
-// retried. A lagging follower gets its responses only when it has the entries, and retrying every round would fill the
-// link that it needs to catch up.
+// A round also confirms all older batches, because it began after their reads had arrived. So only the newest round is
+// ever retried. A lagging follower gets its responses only when it has the entries, and retrying every round would fill
+// the link that it needs to catch up.
 import type { LogIndex, RaftNode, ReadState, Term } from "../../raft/index.ts";
 import type { ReplicaContext } from "./context.ts";
 import type { ReplicaOutbox } from "./effects.ts";
 import type { RequestId } from "./outcome.ts";
 
-/** Pending batches; each holds the reads that share one round. */
+/** The maximum number of pending batches. */
 const BATCHES_MAX = 10_000;
+/** The minimum interval between two overlapping rounds. */
 const ROUND_GAP_MS = 2;
-/** The rounds in flight are spread over the age of the oldest, so a silent leader receives ever fewer. */
+/**
+ * The interval between overlapping rounds is the age of the oldest round divided by this number. So the longer the
+ * leader takes to respond, the less often a new round starts.
+ */
 const ROUNDS_PER_TRIP = 16;
+/** Caps the interval, so that at least this many rounds can start within `retryMs`. */
+const ROUNDS_PER_RETRY_MIN = 5;
 
 export class Reads {
   private readonly node: RaftNode;
   private readonly outbox: ReplicaOutbox;
   private readonly retryMs: number;
   /**
-   * Batches still accepting reads; not yet sent to the leader. While no leader is known, a new one begins every
-   * `retryMs`.
+   * The batches that have not been sent to the leader. New reads join the last batch. While no leader is known, a new
+   * batch begins every `retryMs`.
    */
   private open: { readonly id: RequestId; readonly since: number }[] = [];
-  /** Sent to the leader, and when; in the order of their ids. */
+  /** The batches that await the leader's confirmation, in id order, each with the time at which it was last sent. */
   private readonly asked = new Map<RequestId, number>();
-  /** Confirmed by the leader; waiting until the store has applied `readIndex`. */
+  /** The confirmed batches, which wait until the store has applied their `readIndex`. */
   private confirmed: { readonly id: RequestId; readonly readIndex: LogIndex }[] = [];
   private lastId = 0;
+  /** The earliest time for the next round while another round is in flight. */
   private gapEndsAt = 0;
   private askedInTerm: Term = 0;
 
@@ -47,7 +54,7 @@ export class Reads {
     this.retryMs = retryMs;
   }
 
-  /** The batch that this read joins. */
+  /** Adds a read to a batch and returns the batch's id, or undefined if too many batches are pending. */
   join(now: number): RequestId | undefined {
     if (this.open.length + this.asked.size + this.confirmed.length >= BATCHES_MAX) return undefined;
     const latest = this.open.at(-1);
@@ -57,7 +64,7 @@ export class Reads {
     return id;
   }
 
-  /** When a batch that waits for the gap can be sent. */
+  /** When the next round may start. Undefined unless a batch is waiting behind a round in flight. */
   get dueAt(): number | undefined {
     return this.open.length > 0 && this.asked.size > 0 ? this.gapEndsAt : undefined;
   }
@@ -69,22 +76,26 @@ export class Reads {
   }
 
   /**
-   * Sends the open batches, unless a round has just begun. Retries after a timeout or a change of term. Called once per
-   * turn.
+   * Sends the open batches, unless a round has just begun. Retries after a timeout or a change of term. Called in every
+   * event loop iteration.
    */
   askLeader(now: number): void {
     if (this.asked.size > 0) this.askAgain(now);
     if (this.open.length === 0 || (this.asked.size > 0 && now < this.gapEndsAt)) return;
-    const refused = this.open.findIndex(({ id }) => !this.ask(id, now));
-    if (refused === 0) return;
+    let sent = 0;
+    for (const { id } of this.open) {
+      if (!this.ask(id, now)) break;
+      sent++;
+    }
+    if (sent === 0) return;
     this.askedInTerm = this.node.term;
-    this.open = refused < 0 ? [] : this.open.slice(refused);
+    this.open = this.open.slice(sent);
   }
 
-  /** The leader has confirmed a batch, and with it the older ones. One that was sent twice may be confirmed twice. */
+  /** Records the read index of a batch and of all older batches. A second confirmation after a retry is ignored. */
   confirm({ context, readIndex }: ReadState): void {
     const newest = Number(context);
-    if (Number.isNaN(newest)) return; // a round of leader-leases.ts
+    if (Number.isNaN(newest)) return; // leases/leader-leases.ts started this round, with a non-numeric context
     for (const id of this.asked.keys()) {
       if (id > newest) return;
       this.asked.delete(id);
@@ -92,7 +103,7 @@ export class Reads {
     }
   }
 
-  /** Serves the confirmed reads up to this index. */
+  /** Releases the confirmed batches whose read index has been applied. */
   serve(appliedIndex: LogIndex): void {
     if (this.confirmed.length === 0) return;
     const served = this.confirmed.filter(({ readIndex }) => readIndex <= appliedIndex);
@@ -101,22 +112,25 @@ export class Reads {
     for (const read of served) this.outbox.reads.push(read);
   }
 
-  /** Requests a read index. Returns false if Raft refuses. */
+  /** Requests a read index. Returns false if Raft rejects the request. */
   private ask(id: RequestId, now: number): boolean {
     const { accepted } = this.node.readIndex(String(id), now);
     if (!accepted) return false;
     this.asked.set(id, now);
     const [oldestAt = now] = this.asked.values();
-    this.gapEndsAt = now + Math.min(Math.max(ROUND_GAP_MS, (now - oldestAt) / ROUNDS_PER_TRIP), this.retryMs / 5);
+    const gapMs = Math.max(ROUND_GAP_MS, (now - oldestAt) / ROUNDS_PER_TRIP);
+    this.gapEndsAt = now + Math.min(gapMs, this.retryMs / ROUNDS_PER_RETRY_MIN);
     return true;
   }
 
+  /** Resends the newest batch in flight if it has timed out or the term has changed. */
   private askAgain(now: number): void {
-    let id = 0;
-    for (const newer of this.asked.keys()) id = newer;
-    const askedAt = this.asked.get(id);
+    let newest = 0;
+    for (const id of this.asked.keys()) newest = id;
+    const askedAt = this.asked.get(newest);
     if (askedAt === undefined) return;
     const isDue = this.node.term !== this.askedInTerm || now - askedAt >= this.retryMs;
-    if (isDue && this.ask(id, now)) this.askedInTerm = this.node.term;
+    if (!isDue) return;
+    if (this.ask(newest, now)) this.askedInTerm = this.node.term;
   }
 }

@@ -14,14 +14,14 @@
 //   commit 7          2 and 3 have acknowledged it. Member 1 applies 5, 6 and 7 when its own append is done
 //
 // The commit index has no sync of its own, so a restarted member may be behind what it had applied until it hears from
-// a leader. That is harmless for keys, but would bring back a revoked permission. So a change of users is applied only
-// when its commit is durable, too.
+// a leader. That is harmless for keys, but would bring back a revoked permission. So an auth entry (a change to users
+// or roles) is applied only when a commit index that covers it is durable, too.
 import { assert } from "../../base/index.ts";
 import type { Entry, LogIndex, Message, RaftNode, Ready, Snapshot } from "../../raft/index.ts";
 import type { Wal, Work } from "../wal/index.ts";
 import { isAuthEntry } from "./commands/command-codec.ts";
 
-/** A Ready that isn't done yet. */
+/** A Ready that has not been both persisted and applied yet. */
 interface InFlight {
   readonly ready: Ready;
   installed: boolean;
@@ -33,7 +33,7 @@ interface InFlight {
 export interface StateMachine {
   install(snapshot: Snapshot): void;
   apply(entry: Entry): void;
-  /** The last entry or snapshot isn't done yet: the next one must wait. */
+  /** Whether the next entry or snapshot must wait, for example because the previous one is still being applied. */
   readonly isBusy: boolean;
 }
 
@@ -50,7 +50,7 @@ export class ReadyPipeline {
   private work: Work | undefined;
   private durableIndex: LogIndex;
   private readonly recoveredCommitIndex: LogIndex;
-  /** The last committed change of users. */
+  /** The index of the last committed auth entry. */
   private authIndex: LogIndex = 0;
 
   constructor(wal: Wal, recovered: Pick<RaftNode, "lastIndex" | "commitIndex">) {
@@ -79,8 +79,9 @@ export class ReadyPipeline {
   }
 
   /**
-   * The next append, if none is in flight. A Ready that needs no disk is durable immediately; its messages go to
-   * `released`.
+   * Returns the disk work that persists all waiting Readys, or undefined if an append is in flight or nothing has to be
+   * written. Readys that need no write count as durable at once, and their held messages are added to `released`.
+   * `flush` forces a write even if only the commit index has changed.
    */
   startAppend(released: Message[], { flush }: { readonly flush: boolean }): Work | undefined {
     if (this.work !== undefined) return undefined;
@@ -96,7 +97,7 @@ export class ReadyPipeline {
     return work;
   }
 
-  /** The operations of the append are done. */
+  /** Completes the append in flight, and adds the messages that were waiting for it to `released`. */
   appendDone(released: Message[]): void {
     assert(this.work !== undefined, "only an append that is in flight ends");
     this.work.done();
@@ -104,7 +105,10 @@ export class ReadyPipeline {
     this.markPersisted(released);
   }
 
-  /** Applies what is committed and durable here, and calls `node.advance` for what is done. True: it did. */
+  /**
+   * Applies the entries that are committed and locally durable, and calls `node.advance` for each finished Ready.
+   * Returns whether any Ready was finished.
+   */
   process(node: RaftNode, machine: StateMachine): boolean {
     while (this.applying < this.queue.length && this.applyNext(machine)) this.applying++;
     const done = Math.min(this.persisted, this.applying);
@@ -157,7 +161,7 @@ export class ReadyPipeline {
   }
 }
 
-/** The last index of the existing log that a Ready doesn't replace. */
+/** Returns the last index of the existing log that a Ready leaves in place; Infinity if the Ready replaces nothing. */
 function lastIndexBefore({ snapshot, entries }: Ready): LogIndex {
   if (snapshot !== undefined) return 0;
   return (entries[0]?.index ?? Number.POSITIVE_INFINITY) - 1;

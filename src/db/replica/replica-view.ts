@@ -1,4 +1,5 @@
-// The read-only view of a replica. Events go through the member's loop, which then performs their effects.
+// The read-only view of a replica. Calls that change a replica must go through the member's loop
+// (db/member/replica-loop.ts), which performs the resulting effects.
 import type { WatchableReader } from "../mvcc/index.ts";
 import type { Replica } from "./replica.ts";
 
@@ -23,7 +24,7 @@ type Load =
   | "isInstallingSnapshot"
   | "lacksSpaceForSnapshot";
 
-/** The members of a replica that aren't events. */
+/** The properties and methods of Replica that only read its state. */
 export interface ReplicaView extends Pick<Replica, RaftState | ClusterState | Load | "leaseExpiries"> {
   readonly watchable: WatchableReader;
 }

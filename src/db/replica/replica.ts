@@ -50,12 +50,13 @@ import { Writes } from "./writes/writes.ts";
 const RETRY_TICKS = 5;
 
 /**
- * A replica. Every event carries `now`, a monotonic clock in ms that the shell reads when it handles the event. After
- * the events of one turn of its event loop, the shell calls `takeEffects` once and performs them. A broken invariant
- * throws AssertionError, a failed disk StorageError; the replica must not be used afterwards.
+ * A replica performs no network or log I/O; its host (the server or the simulator) does. Every event carries `now`, the
+ * host's monotonic clock in ms. After the events of one turn (event loop iteration), the host calls `takeEffects` once
+ * and performs the effects. A broken invariant throws AssertionError, and a failed disk throws StorageError; the
+ * replica must not be used after either.
  */
 export class Replica {
-  /** The datastore. Reads and watches are served from it between the turns. */
+  /** The datastore. Reads and watches are served from it between turns. */
   readonly watchable: WatchableStore;
   private readonly state: AppliedState;
   private readonly wal: Wal;
@@ -70,19 +71,22 @@ export class Replica {
   private readonly background: Background;
   private readonly applier: Applier;
   private now: number;
+  /** The Raft messages that waited for an append to become durable, and may now be sent. */
   private released: Message[] = [];
   private isFlushDue = false;
   private freeBytes = Number.POSITIVE_INFINITY;
   private alarmListener: (command: AlarmCommand) => void = () => undefined;
   /** Set at each tick, and when background work has ended. */
   private isBackgroundDue = false;
-  /** The leader and term that the shell was last notified of. */
+  /** The leader and term that the host was last notified of. */
   private lastNotified: { readonly leader: NodeId | undefined; readonly term: Term };
   private readonly machine: StateMachine;
 
   /**
-   * The repairs of `past.wal` must be done. Throws CorruptionError if the store doesn't fit the log, and
-   * StoreTooLargeError. A large store takes seconds to open: to do that in steps, pass the result of `recoveringStore`.
+   * Recovers a replica from storage. The `repairs` that were returned when `storage.wal` was opened must have been
+   * performed. Throws CorruptionError if the store is inconsistent with the log, and StoreTooLargeError if it does not
+   * fit in memory. A large store takes seconds to open; to avoid blocking, run `recoveringStore` and pass it as
+   * `opened`.
    */
   constructor(
     options: ReplicaOptions,
@@ -145,7 +149,7 @@ export class Replica {
     };
   }
 
-  /** One tick of the timer has passed. */
+  /** Advances all timers by one tick. */
   tick(now: number): void {
     this.now = now;
     this.node.tick(now);
@@ -158,8 +162,8 @@ export class Replica {
   }
 
   /**
-   * A message from a peer has arrived. The transport has checked its form and its `from`. If no member would send such
-   * a message, it is dropped and the result describes the fault: close the connection.
+   * Handles a peer's message, whose format and sender the transport has verified. A message that no correct member
+   * would send is dropped, and a description of the problem is returned; the caller should then close the connection.
    */
   receive(message: PeerMessage, now: number): string | undefined {
     this.now = now;
@@ -196,7 +200,8 @@ export class Replica {
         return sender.receive(message);
       case "InstallSnapshot":
         this.node.step(receiver.adapt(message), now);
-        // If Raft takes the snapshot, its store must be reserved before the chunks of another one arrive.
+        // Take the Ready now: if Raft accepted the snapshot, its store must be reserved before a new transfer discards
+        // it.
         return this.takeReadys();
       case "InstallSnapshotResponse":
         if (message.done) sender.installed(message.from);
@@ -206,7 +211,9 @@ export class Replica {
     }
   }
 
-  /** A peer has connected; `version` is the newest that both support. Called before its first message. */
+  /**
+   * Reports a new connection from a peer, before its first message. `version` is the newest that both sides support.
+   */
   peerConnected(peer: MemberId, version: number, now: number): void {
     this.now = now;
     this.writes.leaderMembership.versions.set(nodeIdOf(peer), version);
@@ -214,7 +221,7 @@ export class Replica {
   }
 
   /**
-   * The process of another member has ended: its kernel has closed its connections, and refuses new ones. See
+   * Reports that another member's process has exited: its kernel has closed its connections, and refuses new ones. See
    * RaftNode.peerDied.
    */
   peerDied(peer: MemberId, now: number): void {
@@ -222,28 +229,29 @@ export class Replica {
     this.node.peerDied(nodeIdOf(peer), now);
   }
 
-  /** The operations of Effects.append are done. */
+  /** Reports that the disk operations of Effects.append have completed. */
   appendDone(now: number): void {
     this.now = now;
     this.pipeline.appendDone(this.released);
   }
 
-  /** The operations of Effects.background are done. */
+  /** Reports that the disk operations of Effects.background have completed. */
   backgroundDone(now: number): void {
     this.now = now;
     this.background.done();
     this.isBackgroundDue = true;
   }
 
-  /** An operation on the disk has failed. Returns the error to stop with; send and answer nothing afterwards. */
+  /** Reports a failed disk operation, and returns the error to stop with. Send no messages or responses afterwards. */
   diskFailed(cause: unknown): StorageError {
     return this.wal.fail(cause);
   }
 
   /**
-   * Proposes a command that check-request.ts has accepted. While no leader is known it waits. An Outcome follows, but
-   * not always: the shell has its own timeout, and then calls `abandon`. Don't propose a command again because the
-   * leader was lost: the replica does so by itself when the command is certainly not in the log.
+   * Proposes a command that has passed mvcc/check-request.ts. The proposal is queued while no leader is known. Its
+   * outcome appears in Effects.outcomes, but may never come, so the host needs a timeout after which it calls
+   * `abandon`. Do not propose a command again after a leader change: the replica retries automatically once the command
+   * is certainly not in the log.
    */
   propose(command: MemberCommand, now: number): EnqueueResult {
     this.now = now;
@@ -255,17 +263,14 @@ export class Replica {
     return proposals.enqueue(withTimePlaceholder(bounded));
   }
 
-  /**
-   * The caller has given up on this proposal. "withdrawn": no leader received it, or ever will; "unknown": it may still
-   * be executed.
-   */
+  /** Stops tracking a proposal. Returns "withdrawn" if it will never be executed, or "unknown" if it may be. */
   abandon(id: RequestId): "withdrawn" | "unknown" {
     return this.writes.proposals.abandon(id);
   }
 
   /**
-   * Asks for a linearizable read. Reads that share one read-index round get the same id. A ReadOutcome follows; while
-   * no leader is known the read waits. Undefined: too many are pending.
+   * Requests a linearizable read, and returns the id that will appear in Effects.reads. Reads that share a read-index
+   * round get the same id. The read waits while no leader is known. Returns undefined if too many reads are pending.
    */
   readIndex(now: number): RequestId | undefined {
     this.now = now;
@@ -283,7 +288,10 @@ export class Replica {
     return this.appliedIndex === lastIndex && this.servesReads(now);
   }
 
-  /** When reads that wait for their round can be sent. Without a turn at that time, they wait for the next event. */
+  /**
+   * When the next read-index round may start, if reads are waiting for it. The host should call `takeEffects` at that
+   * time; otherwise the reads wait for the next event.
+   */
   get readsDueAt(): number | undefined {
     return this.reads.dueAt;
   }
@@ -292,25 +300,30 @@ export class Replica {
     this.reads.abandon(id);
   }
 
-  /** Renews a lease. The request is retried until the leader answers, or it is abandoned; a LeaseOutcome follows. */
+  /**
+   * Renews a lease, and returns the id that will appear in Effects.leases, or undefined if too many requests are
+   * pending. The request is retried until the leader responds or `abandonLease` is called.
+   */
   leaseKeepAlive(lease: LeaseId, now: number): RequestId | undefined {
     this.now = now;
     return this.leases.requests.ask("keep-alive", lease);
   }
 
+  /** Requests a lease's remaining TTL. The result and the retries are as for `leaseKeepAlive`. */
   leaseTimeToLive(lease: LeaseId, now: number): RequestId | undefined {
     this.now = now;
     return this.leases.requests.ask("time-to-live", lease);
   }
 
   /**
-   * When each lease expires; undefined unless this replica leads. For display only: a deposed leader may still answer.
+   * Looks up lease deadlines; undefined unless this replica leads. The deadlines are not authoritative, because this
+   * leader may have been deposed without knowing it.
    */
   get leaseExpiries(): Leases["leader"]["expiries"] {
     return this.leases.leader.expiries;
   }
 
-  /** To be kept for the next start: see ReplicaOptions.clock. */
+  /** The state of the cluster clock. Save it, and pass it as ReplicaOptions.clock at the next startup. */
   get clockState(): ClockState {
     return this.context.clock.state;
   }
@@ -319,7 +332,9 @@ export class Replica {
     this.leases.requests.abandon(id);
   }
 
-  /** Hands over leadership. "started": it has happened when the leader changes; given up after an election timeout. */
+  /**
+   * Starts a leadership transfer. Success shows as a leader change; Raft aborts the transfer after an election timeout.
+   */
   transferLeadership(target: MemberId, now: number): "started" | "not-leader" | "bad-target" {
     this.now = now;
     const result = this.node.transferLeadership(nodeIdOf(target), now);
@@ -327,20 +342,20 @@ export class Replica {
     return result.reason === "not-leader" ? "not-leader" : "bad-target";
   }
 
-  /** See RaftNode.stepDown. */
+  /** Gives up leadership immediately, without choosing a successor. See RaftNode.stepDown. */
   stepDown(now: number): void {
     this.now = now;
     this.node.stepDown(now);
   }
 
-  /** See RaftNode.setReluctant. */
+  /** Sets whether this member avoids becoming leader, for example while its disk is slow. See RaftNode.setReluctant. */
   setReluctant(isReluctant: boolean): void {
     this.node.setReluctant(isReluctant);
   }
 
   /**
-   * The shell has measured the disk. The log stays short enough for `freeBytes`, and a write that needs more than
-   * `roomBytes` is refused like one beyond the quota.
+   * Reports the available disk space. `freeBytes` is the file system's free space, which limits the size of the log.
+   * `roomBytes` is how much the store may still grow; a larger write is rejected as if it exceeded the quota.
    */
   setDiskSpace({ freeBytes, roomBytes }: { readonly freeBytes: number; readonly roomBytes: number }): void {
     this.freeBytes = freeBytes;
@@ -370,13 +385,13 @@ export class Replica {
   /**
    * Does about 1 ms of deferred work: commits to the engine, compaction, lagging watchers, and reading the keys of a
    * store received from the leader. A long command is continued here, too; until it is done, nothing else happens.
-   * True: there is more. Take the effects afterwards, as after an event.
+   * Returns true if work remains. Take the effects afterwards, as after an event.
    */
   maintain(now: number): boolean {
     this.now = now;
     if (this.applier.isBusy) this.proceed();
     const { outbox } = this.context;
-    // A new store may have revoked the permissions of watchers. They catch up after the shell has been notified.
+    // A snapshot may have revoked watchers' permissions, so watchers must not catch up until the host knows about it.
     if (this.applier.isBusy || outbox.storeReplaced) return true;
     const { receiver } = this.snapshots;
     receiver.load();
@@ -411,8 +426,8 @@ export class Replica {
   }
 
   /**
-   * Calls `listener` for each alarm command that is applied: only the command says who asked for it. It is called during
-   * an event, so it must not pass one to the replica.
+   * Calls `listener` for each alarm command that is applied: unlike `alarms()`, the command identifies who issued it.
+   * The listener runs during an event, so it must not pass another event to the replica.
    */
   onAlarmCommand(listener: (command: AlarmCommand) => void): void {
     this.alarmListener = listener;
@@ -453,15 +468,15 @@ export class Replica {
   get durableIndex(): LogIndex {
     return this.pipeline.lastDurableIndex;
   }
-  /** An entry of the log; undefined: it was compacted, or isn't there yet. */
+  /** Returns the log entry at `index`, or undefined if it was compacted or does not exist yet. */
   entryAt(index: LogIndex): Entry | undefined {
     return this.node.entries({ from: index, to: index })?.[0];
   }
-  /** The last index whose entry is in the store. */
+  /** The index of the last entry applied to the store. */
   get appliedIndex(): LogIndex {
     return this.applier.appliedIndex;
   }
-  /** Whether this member is meant to stay a learner. */
+  /** Whether this member was added as a learner. False for a new voter that is only a learner until it catches up. */
   get isLearner(): boolean {
     const { node } = this.context.self;
     return this.state.cluster.membership.learners.includes(node) && this.state.cluster.hasFinalRole(node);
@@ -470,34 +485,39 @@ export class Replica {
   voters(): readonly MemberId[] {
     return this.state.cluster.membership.voters.map(memberIdOf);
   }
-  /** Sorted by id. */
+  /** Returns all members, sorted by id. */
   members(): readonly ClusterMember[] {
     return this.state.cluster.members();
   }
   alarms(): readonly Alarm[] {
     return this.state.cluster.alarms();
   }
-  /** A new object after Effects.storeReplaced. */
+  /** The users and roles. The object is replaced when Effects.storeReplaced is set. */
   get auth(): AuthState {
     return this.state.auth;
   }
-  /** To compare with those of other members at the same index; see state-hashes.ts. */
+  /** Returns recent store hashes, for comparison with other members' hashes at the same index. See state-hashes.ts. */
   stateHashes(): readonly StateHash[] {
     return this.state.hashes.list(this.appliedIndex, this.watchable.store);
   }
-  /** Every member supports at least this version; refuse peers that don't. Changes with Effects.membersChanged. */
+  /** The version that every member supports. Older peers must be rejected. Effects.membersChanged signals a change. */
   get clusterVersion(): number {
     return this.state.cluster.version;
   }
-  /** The log has named the first members. Until then the leader refuses membership changes. */
+  /**
+   * Whether the initial members have been recorded through the log. Until then, the leader rejects membership changes.
+   */
   get isBootstrapped(): boolean {
     return this.state.cluster.isBootstrapped;
   }
-  /** Whether a removed member had this id. Remembered from cluster version 2 on. */
+  /** Whether a removed member had this id. Ids are recorded from cluster version 2 on. */
   wasRemoved(id: MemberId): boolean {
     return this.state.cluster.wasRemoved(id);
   }
-  /** See RaftNode.hasForked. The replica ignores all messages from then on, so it neither votes nor answers a read. */
+  /**
+   * Whether this member's committed log has diverged from the leader's (RaftNode.hasForked). The replica then ignores
+   * all messages, so it neither votes nor serves linearizable reads.
+   */
   get hasForked(): boolean {
     return this.node.hasForked;
   }
@@ -509,7 +529,7 @@ export class Replica {
   get space(): Pick<Writes["quota"], "used" | "hasRoom" | "expectsRoom"> {
     return this.writes.quota;
   }
-  /** The free bytes that the log needs. */
+  /** The disk space requirements of the WAL. */
   get logNeeds(): Pick<Wal, "reserveBytes" | "nextSegmentBytes" | "isPreparingSpare"> {
     return this.wal;
   }
@@ -517,26 +537,26 @@ export class Replica {
   get unstoredBytes(): number {
     return this.writes.proposals.bytes + this.watchable.store.unflushedBytes;
   }
-  /** This member cannot catch up, because the leader's snapshot does not fit on its disk. */
+  /** Whether this member cannot catch up because the leader's snapshot does not fit on its disk. */
   get lacksSpaceForSnapshot(): boolean {
     return this.snapshots.receiver.lacksSpace;
   }
-  /** Raft has accepted the leader's snapshot, and its store is about to replace this member's. */
+  /** Whether Raft has accepted a snapshot whose store is about to replace this member's. */
   get isInstallingSnapshot(): boolean {
     return this.snapshots.receiver.hasReserved;
   }
-  /** Bytes appended to the log since the start. */
+  /** The number of bytes appended to the log since startup. */
   get appendedBytes(): number {
     return this.wal.appendedBytes;
   }
-  /** Proposals without an outcome. */
+  /** The number of this member's proposals that have no outcome yet. */
   get pendingProposals(): number {
     return this.writes.proposals.count;
   }
 
   /**
-   * The store as a stream, and the index that it has applied. While a command is being applied or committed: as of the
-   * last commit.
+   * Commits the store and opens it as a stream of chunks, for a follower. While a long command or a large commit is in
+   * progress, the stream has the state of the last commit instead.
    */
   storeStream(): StoreStream {
     const { store } = this.watchable;
@@ -544,13 +564,18 @@ export class Replica {
     return { appliedIndex: store.appliedIndex, chunks: store.snapshot(this.context.limits.storeChunkBytes) };
   }
 
-  /** The store as an etcd snapshot file, marked as one of `clusterId`. See StorePhase for when. */
+  /**
+   * Commits the store and returns it as an etcd snapshot file, which records `clusterId` as its origin. Call it only
+   * while the store's phase is "settled" (see StorePhase).
+   */
   backup(clusterId?: bigint, time?: BackupTime): Backup {
     this.maintenance.commit(this.now, this.appliedIndex);
     return this.watchable.store.backup(bucketsOf(this.state.auth), clusterId, time);
   }
 
-  /** Does everything that is possible without waiting for the disk or the peers. */
+  /**
+   * Does everything that is possible without waiting for the disk or the peers. Returns the next log append, if any.
+   */
   private drive(): Work | undefined {
     const { outbox } = this.context;
     const now = this.now;
@@ -561,7 +586,8 @@ export class Replica {
       this.reads.askLeader(now);
       this.leases.exchange(now, this.appliedIndex);
       this.takeReadys();
-      if (mayAppend) append ??= this.pipeline.startAppend(this.released, { flush: this.isFlushDue });
+      if (mayAppend && append === undefined)
+        append = this.pipeline.startAppend(this.released, { flush: this.isFlushDue });
     } while (this.pipeline.process(this.node, this.machine) || this.node.hasReady());
     if (append !== undefined || (mayAppend && this.pipeline.isIdle)) this.isFlushDue = false;
     for (const message of this.released) outbox.messages.push(message);
@@ -585,12 +611,14 @@ export class Replica {
       this.context.outbox.messages.push(message.type === "InstallSnapshot" ? sender.pass(message) : message);
     }
     for (const read of ready.readStates) this.reads.confirm(read);
-    const ref = ready.snapshot && decodeSnapshotRef(ready.snapshot.state);
-    if (ref !== undefined) receiver.reserve(ref.engine);
+    if (ready.snapshot !== undefined) {
+      const ref = decodeSnapshotRef(ready.snapshot.state);
+      if (ref !== undefined) receiver.reserve(ref.engine);
+    }
     this.pipeline.add(ready);
   }
 
-  /** The snapshot is durable, and with it the name of the engine that it refers to. */
+  /** Installs a snapshot that is durable in the WAL, by switching to the engine that the snapshot refers to. */
   private install(snapshot: Snapshot): void {
     const ref = decodeSnapshotRef(snapshot.state);
     assert(ref !== undefined, "a snapshot refers to a store");
@@ -637,7 +665,10 @@ export class Replica {
     };
   }
 
-  /** A leader has applied every entry of earlier terms once it reaches the first of its own. */
+  /**
+   * Starts the leader's tasks if this replica leads in `term`. It is called when the term's first entry has been
+   * applied, so the store includes all entries of earlier terms.
+   */
   private reached(term: Term): void {
     if (!this.leases.leader.takeOver(term, this.now)) return;
     this.writes.leaderMembership.tookOver(this.now);
@@ -655,7 +686,8 @@ export class Replica {
     if (!this.isBackgroundDue) return undefined;
     this.isBackgroundDue = false;
     const { durableAppliedIndex: durableIndex, revision } = this.watchable.store;
-    // A new store is at revision 1, and no entry adds more than one revision.
+    // An empty store is at revision 1, and each entry adds at most one. A higher revision means that data predates the
+    // log.
     const beganFull = revision > this.appliedIndex + 1;
     const state = { engine: this.state.engine, durableIndex, beganFull, freeBytes: this.freeBytes };
     return this.background.start(state, { idle: this.pipeline.isIdle, now: this.now });

@@ -18,7 +18,10 @@ export class ScanBudget {
     return this.leftMs <= 0;
   }
 
-  /** The debt is limited, because the measured time may include a suspension of the process. */
+  /**
+   * Charges the duration of a scan step to the budget. The debt is limited, because the measured time may include a
+   * suspension of the process.
+   */
   spend(ms: number): void {
     this.leftMs = Math.max(-BURST_MS, this.leftMs - ms);
   }

@@ -23,21 +23,21 @@ export class StateHashes {
   /** Hashes that are waiting for a compaction scan, oldest first. */
   private readonly waiting: { readonly index: LogIndex; readonly deferred: DeferredHash }[] = [];
 
-  /** The store has applied the log up to `index`. */
+  /** Records the store's hash if `index` is a multiple of EVERY_ENTRIES. Call it after each applied entry. */
   applied(index: LogIndex, store: Store): void {
     if (index % EVERY_ENTRIES !== 0) return;
     this.recordCompleted();
     if (this.waiting.length < KEPT) this.waiting.push({ index, deferred: store.deferHash() });
   }
 
-  /** The recorded hashes, and the current one if it can be compared. */
+  /** Returns the recorded hashes, followed by the current hash unless a command or a compaction is in progress. */
   list(index: LogIndex, store: Store): readonly StateHash[] {
     this.recordCompleted();
     if (store.compaction !== "done" || store.phase === "applying") return [...this.recorded];
     return [...this.recorded, { index, hash: store.hash() }];
   }
 
-  /** A store received from the leader replaced the store: the old hashes no longer apply. */
+  /** Discards all hashes. Call it when a snapshot replaces the store. */
   clear(): void {
     this.recorded.length = 0;
     this.waiting.length = 0;

@@ -10,7 +10,7 @@ const BUGS: readonly Pick<PlantedBug, "name" | "kind" | "does" | "patches">[] = 
     patches: [
       {
         file: "src/db/replica/writes/proposals.ts",
-        find: ".filter(({ term }) => term !== 0)",
+        find: ".filter(({ term }) => term !== NOT_SENT)",
         replace: ".filter(({ term }) => term === this.context.node.term)",
       },
     ],

@@ -79,8 +79,8 @@ export const leaseBugs: readonly PlantedBug[] = [
     },
     [
       "db/replica/leases/leader-leases.ts",
-      'if (request.action === "keep-alive" && (isKeyLease || lease.remainingSeconds > 0)) {',
-      'if (request.action === "keep-alive" && isKeyLease) {',
+      "if (isRenewal && (isKeyLease || lease.remainingSeconds > 0)) {",
+      "if (isRenewal && isKeyLease) {",
     ],
   ),
   memberBug(

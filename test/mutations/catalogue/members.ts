@@ -35,7 +35,7 @@ export const wholeMemberBugs: readonly PlantedBug[] = [
       kind: "S",
       ceiling: 100,
     },
-    ["db/replica/writes/proposals.ts", '    if (pending.term !== 0) return "unknown";\n', ""],
+    ["db/replica/writes/proposals.ts", '    if (pending.term !== NOT_SENT) return "unknown";\n', ""],
   ),
   memberBug(
     {
@@ -211,7 +211,7 @@ export const wholeMemberBugs: readonly PlantedBug[] = [
       kind: "S",
       ceiling: 300,
     },
-    ["db/replica/reads.ts", "this.open = refused < 0 ? [] : this.open.slice(refused);", ""],
+    ["db/replica/reads.ts", "this.open = this.open.slice(sent);", ""],
   ),
   memberBug(
     {
@@ -233,8 +233,8 @@ export const wholeMemberBugs: readonly PlantedBug[] = [
     ],
     [
       "db/replica/applier.ts",
-      "undefined) ?? decodeProposal(bytes);",
-      "undefined) ?? this.writes.leaderLog.decoded.get(index) ?? decodeProposal(bytes);",
+      "claim.command : decodeProposal(bytes);",
+      "claim.command : this.writes.leaderLog.decoded.get(index) ?? decodeProposal(bytes);",
     ],
   ),
   memberBug(
@@ -293,10 +293,6 @@ export const wholeMemberBugs: readonly PlantedBug[] = [
       kind: "S",
       ceiling: 1000,
     },
-    [
-      "db/replica/leases/leader-leases.ts",
-      '    if (!(isAlive && request.action === "keep-alive") && askedAt > this.node.ledAt) return undefined;\n',
-      "",
-    ],
+    ["db/replica/leases/leader-leases.ts", "    if (!isRenewal && askedAt > this.node.ledAt) return undefined;\n", ""],
   ),
 ];

@@ -1,7 +1,9 @@
-// The encoding of the cluster state in the store.
+// The encoding of the cluster state in the store. Each reader accepts undefined, for a value that was never stored.
 import { type Alarm, ByteReader, ByteWriter, type MemberId } from "../../../base/index.ts";
 import type { Membership } from "../../../raft/index.ts";
 import { readTexts, writeTexts } from "../commands/command-codec.ts";
+
+const ALARM_CODES = { nospace: 0, corrupt: 1 } as const;
 
 export function writeMembership({ voters, votersOutgoing, learners, learnersNext }: Membership): Uint8Array {
   const writer = new ByteWriter(128);
@@ -16,7 +18,7 @@ export function readMembership(bytes: Uint8Array | undefined): Membership | unde
   return { voters: next(), votersOutgoing: next(), learners: next(), learnersNext: next() };
 }
 
-/** Not written in cluster version 1. */
+/** Decodes the cluster version. Version 1 is never stored, so a missing value means 1. */
 export function readVersion(bytes: Uint8Array | undefined): number {
   return bytes === undefined ? 1 : new ByteReader(bytes).varint();
 }
@@ -45,7 +47,7 @@ export function writeAlarms(alarms: readonly Alarm[]): Uint8Array {
   writer.count(alarms.length);
   for (const { memberId, type } of alarms) {
     writer.int64(memberId);
-    writer.uint8(type === "nospace" ? 0 : 1);
+    writer.uint8(ALARM_CODES[type]);
   }
   return writer.finish();
 }
@@ -53,5 +55,8 @@ export function writeAlarms(alarms: readonly Alarm[]): Uint8Array {
 export function readAlarms(bytes: Uint8Array | undefined): readonly Alarm[] {
   if (bytes === undefined) return [];
   const reader = new ByteReader(bytes);
-  return reader.list(() => ({ memberId: reader.uint64AsBigInt(), type: reader.uint8() === 0 ? "nospace" : "corrupt" }));
+  return reader.list(() => ({
+    memberId: reader.uint64AsBigInt(),
+    type: reader.uint8() === ALARM_CODES.nospace ? "nospace" : "corrupt",
+  }));
 }

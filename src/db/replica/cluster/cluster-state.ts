@@ -23,8 +23,9 @@ import {
   writeMembership,
   writeVersion,
 } from "./cluster-state-codec.ts";
-import { requireSupported } from "./cluster-version.ts";
+import { requireSupported, VERSION_WITH } from "./cluster-version.ts";
 
+// The keys of the cluster state in the store's metadata.
 const MEMBERS = "members";
 const ALARMS = "alarms";
 const BOOTSTRAPPED = "bootstrapped";
@@ -33,24 +34,27 @@ const VERSION = "version";
 const REMOVED = "removed";
 const JOINING = "joining";
 
-/** The cluster state of one store. A new store needs a new one. */
+/** The cluster state of one store. Create a new instance when a snapshot replaces the store. */
 export class ClusterState {
   private readonly store: Store;
   private readonly attributes = new Map<MemberId, MemberAttributes>();
-  /** Reported until the log names the first members; never used when applying. */
+  /**
+   * The initial members from the configuration. They are reported until the "bootstrap" command has been applied, but
+   * never influence the stored state.
+   */
   private readonly firstMembers: readonly MemberAttributes[];
   private raisedAlarms: readonly Alarm[];
   private _membership: Membership;
   private _version: number;
   private readonly removed: Set<MemberId>;
-  /** Added as voters, but learners in Raft until they have caught up. */
+  /** The members that were added as voters, but are Raft learners until they have caught up. */
   private joiningMembers: readonly MemberId[];
-  /** The log, or a restored store, has defined the first members. */
+  /** Whether the initial members are recorded in the store. */
   private _isBootstrapped: boolean;
 
   /**
-   * `membership` applies unless the store has recorded a change. `firstMembers` come from the configuration. Throws
-   * IncompatibleError if the cluster has a newer version than this binary.
+   * Loads the state from the store. `membership` is used if the store has recorded no membership change. Throws
+   * IncompatibleError if the cluster version is newer than this binary supports.
    */
   constructor(store: Store, membership: Membership, firstMembers: readonly MemberAttributes[]) {
     this.store = store;
@@ -58,7 +62,9 @@ export class ClusterState {
     const known = store.getMeta(MEMBERS);
     this._isBootstrapped = store.getMeta(BOOTSTRAPPED) !== undefined;
     this.firstMembers = firstMembers;
-    for (const member of known === undefined ? [] : readMembers(new ByteReader(known))) this.set(member);
+    if (known !== undefined) {
+      for (const member of readMembers(new ByteReader(known))) this.set(member);
+    }
     this.raisedAlarms = readAlarms(store.getMeta(ALARMS));
     this.removed = new Set(readIds(store.getMeta(REMOVED)));
     this.joiningMembers = readIds(store.getMeta(JOINING));
@@ -76,7 +82,10 @@ export class ClusterState {
     return this.removed.has(id);
   }
 
-  /** Learners in Raft that get a vote as soon as they have caught up. Clients see voters. */
+  /**
+   * Returns the Raft learners that will be promoted automatically once they have caught up. The API lists them as
+   * voters.
+   */
   joining(): readonly NodeId[] {
     return this.joiningMembers.map(nodeIdOf).filter((node) => this._membership.learners.includes(node));
   }
@@ -91,7 +100,7 @@ export class ClusterState {
     return this._isBootstrapped;
   }
 
-  /** The first members, as long as the log doesn't name them. */
+  /** The initial members that the leader has yet to write to the log. Empty once the cluster is bootstrapped. */
   get unwrittenMembers(): readonly MemberAttributes[] {
     return this._isBootstrapped ? [] : this.firstMembers;
   }
@@ -105,7 +114,7 @@ export class ClusterState {
     return this.raisedAlarms.some((alarm) => alarm.type === type);
   }
 
-  /** Sorted by member, then type. */
+  /** Returns the active alarms, sorted by member id and then by type. */
   alarms(): readonly Alarm[] {
     return this.raisedAlarms;
   }
@@ -130,26 +139,29 @@ export class ClusterState {
       .sort((a, b) => (a.id < b.id ? -1 : 1));
   }
 
-  /** Applies a command. A membership change takes effect only with Raft's entry: see `changeMembership`. */
+  /**
+   * Applies a command. A membership change takes effect only with the Raft membership entry that follows the command:
+   * see `changeMembership`.
+   */
   apply(command: ClusterCommand): MemberCommandResult {
     switch (command.type) {
       case "bootstrap":
         return this.bootstrap(command.members);
       case "alarm":
         return this.changeAlarm(command.action, command.alarm);
-      case "member-add":
+      case "member-add": {
         this.write({ id: command.id, name: "", peerUrls: command.peerUrls, clientUrls: [] });
-        this.setJoining([
-          ...this.joiningMembers.filter((id) => id !== command.id),
-          ...(command.isLearner ? [] : [command.id]),
-        ]);
+        const joining = this.joiningMembers.filter((id) => id !== command.id);
+        if (!command.isLearner) joining.push(command.id);
+        this.setJoining(joining);
         return this.memberResult();
+      }
       case "member-update":
         return this.update(command.id, { peerUrls: command.peerUrls });
       case "member-publish":
-        // The name of an admitted newcomer. A deposed leader may propose it again after the member has published its
-        // URLs.
-        if (this._version >= 4 && command.clientUrls.length === 0)
+        // Without client URLs, the command only records the name of a member that the leader has admitted. It must not
+        // clear the URLs: a deposed leader may propose it again after the member has published them.
+        if (this._version >= VERSION_WITH.nameOnlyPublish && command.clientUrls.length === 0)
           return this.update(command.id, { name: command.name });
         return this.update(command.id, { name: command.name, clientUrls: command.clientUrls });
       case "cluster-version":
@@ -159,7 +171,7 @@ export class ClusterState {
     }
   }
 
-  /** Raft's membership changed: removed members are forgotten. */
+  /** Applies a Raft membership entry, and deletes the attributes of the members that it removes. */
   changeMembership(membership: Membership): MemberCommandResult {
     const remaining = new Set(nodesOf(membership));
     const removed = [...this.attributes.keys()].filter((id) => !remaining.has(nodeIdOf(id)));
@@ -173,19 +185,22 @@ export class ClusterState {
   }
 
   /**
-   * Records the ids of removed members, from cluster version 2 on. All stores must stay equal, so `removed` is derived
-   * from the attributes, which every member has from the log. The previous membership wouldn't do: a member that joined
-   * later doesn't know it before the first change.
+   * Records the ids of removed members, from cluster version 2 on. All stores must stay equal, so the caller derives
+   * `removed` from `attributes`, which every member builds from the log. It cannot use the previous Raft membership,
+   * because a member that joined later does not know the membership that preceded the first change.
    */
   private remember(removed: readonly MemberId[]): void {
-    if (this._version < 2 || removed.length === 0) return;
+    if (this._version < VERSION_WITH.removedIds || removed.length === 0) return;
     for (const id of removed) this.removed.add(id);
     this.store.putMeta(REMOVED, writeIds([...this.removed].sort((a, b) => (a < b ? -1 : 1))));
   }
 
-  /** Records the members that await their vote. In cluster version 1 there are none: a new voter votes immediately. */
+  /**
+   * Records the members that await automatic promotion. In cluster version 1 there are none: a new voter votes
+   * immediately.
+   */
   private setJoining(ids: readonly MemberId[]): void {
-    if (this._version < 2 || ids.join() === this.joiningMembers.join()) return;
+    if (this._version < VERSION_WITH.automaticPromotion || ids.join() === this.joiningMembers.join()) return;
     this.joiningMembers = ids;
     this.store.putMeta(JOINING, writeIds(ids));
   }
@@ -199,7 +214,7 @@ export class ClusterState {
     return this.memberResult();
   }
 
-  /** Happens once per cluster. Members may have published themselves before. */
+  /** Records the initial members, once per cluster. Attributes that a member has already published are kept. */
   private bootstrap(members: readonly MemberAttributes[]): ClusterResult {
     if (this._isBootstrapped) return this.memberResult();
     this._isBootstrapped = true;
@@ -212,9 +227,7 @@ export class ClusterState {
   private changeAlarm(action: "activate" | "deactivate", alarm: Alarm): ClusterResult {
     const others = this.raisedAlarms.filter(({ memberId, type }) => memberId !== alarm.memberId || type !== alarm.type);
     const changed = action === "activate" ? [...others, alarm] : others;
-    this.raisedAlarms = changed.sort((a, b) =>
-      a.memberId === b.memberId ? a.type.localeCompare(b.type) : a.memberId < b.memberId ? -1 : 1,
-    );
+    this.raisedAlarms = changed.sort(compareAlarms);
     this.store.putMeta(ALARMS, writeAlarms(this.raisedAlarms));
     return { type: "alarms", alarms: this.raisedAlarms };
   }
@@ -250,12 +263,18 @@ export class ClusterState {
   }
 }
 
-/** What a member published overrides what it was configured with. */
-function merged(first: MemberAttributes, own: MemberAttributes | undefined): MemberAttributes {
+/** Combines a member's configured and published attributes. A published value takes precedence unless it is empty. */
+function merged(configured: MemberAttributes, published: MemberAttributes | undefined): MemberAttributes {
   return {
-    id: first.id,
-    name: own === undefined || own.name === "" ? first.name : own.name,
-    peerUrls: own === undefined || own.peerUrls.length === 0 ? first.peerUrls : own.peerUrls,
-    clientUrls: own === undefined || own.clientUrls.length === 0 ? first.clientUrls : own.clientUrls,
+    id: configured.id,
+    name: published === undefined || published.name === "" ? configured.name : published.name,
+    peerUrls: published === undefined || published.peerUrls.length === 0 ? configured.peerUrls : published.peerUrls,
+    clientUrls:
+      published === undefined || published.clientUrls.length === 0 ? configured.clientUrls : published.clientUrls,
   };
+}
+
+function compareAlarms(a: Alarm, b: Alarm): number {
+  if (a.memberId === b.memberId) return a.type.localeCompare(b.type);
+  return a.memberId < b.memberId ? -1 : 1;
 }

@@ -1,6 +1,6 @@
-// The cluster version: the newest version that every member supports. An older member stops at a command that it
-// doesn't know, so nothing newer than the cluster version is written to the log. See docs/internals/replica.md on how to add a
-// command.
+// The cluster version: the newest version that every member supports. An older member stops when it has to apply an
+// unknown command, so nothing newer than the cluster version is written to the log. See docs/internals/replica.md on
+// how to add a command.
 
 import type { NodeId } from "../../../raft/index.ts";
 import type { AuthState } from "../../auth/index.ts";
@@ -13,44 +13,61 @@ import type { MemberCommand } from "../commands/member-command.ts";
  */
 export const NEWEST_VERSION = 6;
 
+/** The cluster version that introduced each feature. */
+export const VERSION_WITH = {
+  versionCommand: 2,
+  txnVisitLimit: 2,
+  removedIds: 2,
+  automaticPromotion: 2,
+  auth: 3,
+  tokenKeyRotation: 4,
+  nameOnlyPublish: 4,
+  keyTtls: KEY_LEASES_VERSION,
+  barredLeaseIds: BARS_VERSION,
+  putLeaseOptions: BARS_VERSION,
+  increments: 6,
+} as const;
+
 /**
- * The command as members of `version` know it, without later fields; undefined if they don't know it. This is the only
- * place that says which version introduced what.
+ * Adapts a command to a cluster version by omitting the fields that later versions added. Returns undefined if members
+ * of that version cannot execute the command. This is the only place that maps commands and fields to versions.
  */
-export function commandAt(version: number, signed: MemberCommand): MemberCommand | undefined {
-  const command = version < 3 && signed.by !== undefined ? { ...signed, by: undefined } : signed;
-  if (version < BARS_VERSION && command.type === "lease-revoke") {
+export function commandAt(version: number, requested: MemberCommand): MemberCommand | undefined {
+  const omitsUser = version < VERSION_WITH.auth && requested.by !== undefined;
+  const command = omitsUser ? { ...requested, by: undefined } : requested;
+  if (version < VERSION_WITH.barredLeaseIds && command.type === "lease-revoke") {
     const { barMs: _barMs, timeMs: _timeMs, ...plain } = command;
     return plain;
   }
-  if (version < BARS_VERSION && (command.type === "put" || command.type === "txn")) {
+  if (version < VERSION_WITH.putLeaseOptions && (command.type === "put" || command.type === "txn")) {
     if (putsOf(command).some((put) => put.grantSeconds !== undefined || put.replacesLease === true)) return undefined;
   }
-  if (version < KEY_LEASES_VERSION && "timeMs" in command) return undefined;
+  if (version < VERSION_WITH.keyTtls && "timeMs" in command) return undefined;
   switch (command.type) {
     case "auth":
-      return version >= (command.change.type === "rotate-token-key" ? 4 : 3) ? command : undefined;
+      if (command.change.type === "rotate-token-key" && version < VERSION_WITH.tokenKeyRotation) return undefined;
+      return version >= VERSION_WITH.auth ? command : undefined;
     case "cluster-version":
-      return version >= 2 ? command : undefined;
+      return version >= VERSION_WITH.versionCommand ? command : undefined;
     case "increment":
-      return version >= 6 ? command : undefined;
+      return version >= VERSION_WITH.increments ? command : undefined;
     case "txn":
-      return version >= 2 ? command : { type: command.type, request: command.request };
+      return version >= VERSION_WITH.txnVisitLimit ? command : { type: command.type, request: command.request };
     default:
       return command;
   }
 }
 
 /**
- * The initial version of a cluster that is restored from a backup. With authentication it is 3: an older binary doesn't
- * know users, and would accept every caller. Nor would it know key leases.
+ * Returns the initial version of a cluster that is restored from a backup: the oldest version that supports the
+ * restored data. An older binary would not know keys with a TTL, or would ignore the users and accept every caller.
  */
 export function versionFor(
   { isEnabled }: Pick<AuthState, "isEnabled">,
   { keyLeases }: Pick<Store, "keyLeases">,
 ): number {
-  if (keyLeases.size > 0) return KEY_LEASES_VERSION;
-  return isEnabled ? 3 : 1;
+  if (keyLeases.size > 0) return VERSION_WITH.keyTtls;
+  return isEnabled ? VERSION_WITH.auth : 1;
 }
 
 /** Throws IncompatibleError if the cluster has a version that this binary doesn't support. */

@@ -1,11 +1,11 @@
-// The leader's own changes to the cluster state. It writes the first members into a new cluster's log, raises the
+// The leader's own changes to the cluster state. It writes the initial members into a new cluster's log, raises the
 // cluster version once every member supports a newer one, and promotes new voters once they have caught up.
 //
 // Problem: a new voter has no data, but would count towards the majority. A cluster that grows from one member to two
 // would stop until the second has started and caught up.
 //
-// Idea: `member add` adds a Raft learner, and marks it in ClusterState.joining. Clients already see a voter. Member 1
-// leads, and member 2 is added:
+// Idea: `member add` adds a Raft learner, and marks it in ClusterState.joining. The API already lists it as a voter.
+// Member 1 leads, and member 2 is added:
 //
 //   add 2             voters 1, learners 2, joining 2     member 1 commits alone, even if 2 never starts
 //   2 has caught up   voters 1 2                          one membership entry, which needs both to commit
@@ -24,9 +24,9 @@ export class LeaderMembership {
   private tookOverIn: Term = 0;
   /** The log position of the last "cluster-version" command that this leader appended. */
   private raise: { readonly term: Term; readonly index: LogIndex } = { term: 0, index: 0 };
-  /** The same for "bootstrap". */
+  /** The log position of the last "bootstrap" command that this leader appended. */
   private bootstrap: { readonly term: Term; readonly index: LogIndex } = { term: 0, index: 0 };
-  /** The commit index at the last tick, if this replica led then. */
+  /** The commit index at the last tick. Infinity if this replica did not lead then, so that no learner is promoted. */
   private committedBefore: LogIndex = Number.POSITIVE_INFINITY;
 
   constructor({ self, node, cluster }: ReplicaContext, proposals: Proposals) {
@@ -36,14 +36,14 @@ export class LeaderMembership {
     this.versions = new PeerVersions(self.node);
   }
 
-  /** This leader has applied every entry of earlier terms. */
+  /** Called when this replica leads and has applied every entry of earlier terms. */
   tookOver(now: number): void {
     this.tookOverIn = this.node.term;
     this.writeFirstMembers(now);
     this.raiseVersion(now); // before a client needs a command of the new version
   }
 
-  /** Called at each tick. */
+  /** Appends the changes that are due, if this replica leads. */
   tick(now: number): void {
     const leads = this.node.role === "leader";
     if (leads) {
@@ -54,7 +54,10 @@ export class LeaderMembership {
     this.committedBefore = leads ? this.node.commitIndex : Number.POSITIVE_INFINITY;
   }
 
-  /** Members count as soon as their addition is in the log, whether they have started or not. */
+  /**
+   * Appends a "cluster-version" command if all members support a newer version. A member counts as soon as its addition
+   * is in the log, even if it has not started.
+   */
   raiseVersion(now: number): void {
     const { membership, term, commitIndex } = this.node;
     const isInFlight = this.raise.term === term && this.raise.index > commitIndex;
@@ -65,8 +68,8 @@ export class LeaderMembership {
   }
 
   /**
-   * Retried at the next tick if Raft refuses the entry. Until it is applied, the cluster refuses all membership
-   * changes.
+   * Appends the "bootstrap" command, which records the initial members. If Raft rejects the entry, the next tick
+   * retries. Until the command is applied, the cluster rejects all membership changes.
    */
   private writeFirstMembers(now: number): void {
     const { term, lastApplied } = this.node;
@@ -78,8 +81,8 @@ export class LeaderMembership {
   }
 
   /**
-   * One member at a time (dissertation §4.1). Raft refuses while another change is in flight, and the next tick tries
-   * again.
+   * Promotes a joining member that has caught up, one at a time (dissertation §4.1). Raft rejects the promotion while
+   * another change is in flight, and the next tick retries.
    */
   private promoteOne(now: number): void {
     const id = this.clusterOf()
@@ -89,9 +92,11 @@ export class LeaderMembership {
   }
 
   /**
-   * The learner is responding, and holds everything that was committed at the last tick. A percentage of the log would
-   * be a poor test: the rest could be gigabytes. Only an acknowledged entry proves that it runs: a new cluster may have
-   * committed nothing, and a learner that was just added isn't silent yet.
+   * Whether the learner is responding, and has every entry that was committed at the last tick. A percentage of the log
+   * would be a poor test, because the remainder could be gigabytes.
+   *
+   * The learner must also have acknowledged an entry. The other conditions can hold for a learner that never started: a
+   * new cluster may have committed nothing, and a learner that was just added has not yet missed a response.
    */
   private hasCaughtUp(node: NodeId): boolean {
     const match = this.node.matchIndexOf(node) ?? 0;

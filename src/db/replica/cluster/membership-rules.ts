@@ -5,6 +5,7 @@ import { isAuthEntry } from "../commands/command-codec.ts";
 import type { ClusterRefusal, MemberCommand } from "../commands/member-command.ts";
 import { nodeIdOf } from "../options.ts";
 import type { ClusterState } from "./cluster-state.ts";
+import { VERSION_WITH } from "./cluster-version.ts";
 
 /** A learner can be promoted when its log reaches this share of the leader's (etcd: readyPercent). */
 const READY_SHARE = 0.9;
@@ -27,13 +28,13 @@ export class MembershipRules {
   }
 
   /**
-   * The change of Raft's membership that belongs to a command; undefined for all other commands. A new voter begins as
-   * a learner, and votes only when it has caught up (leader-membership.ts). So adding it never endangers writes.
+   * Returns the Raft membership change that a command requires, or undefined if it requires none. A new voter begins as
+   * a learner, and is promoted when it has caught up (leader-membership.ts), so adding it never blocks writes.
    */
   changeOf(command: MemberCommand): readonly MembershipChange[] | undefined {
     switch (command.type) {
       case "member-add": {
-        const isVoter = !command.isLearner && this.clusterOf().version < 2;
+        const isVoter = !command.isLearner && this.clusterOf().version < VERSION_WITH.automaticPromotion;
         return [{ type: isVoter ? "add-voter" : "add-learner", id: nodeIdOf(command.id) }];
       }
       case "member-promote":
@@ -45,7 +46,7 @@ export class MembershipRules {
     }
   }
 
-  /** Why the leader refuses this change now. */
+  /** Returns the reason to reject a membership command now, or undefined if the command is allowed. */
   refusalOf(command: MemberCommand): ClusterRefusal | undefined {
     const cluster = this.clusterOf();
     // A committed change may be queued behind a long command. Until it is applied, the member list is out of date.
@@ -64,7 +65,7 @@ export class MembershipRules {
     }
   }
 
-  /** The log has unapplied changes to users or roles, so the caller's permission can't be checked yet. */
+  /** Whether the log has unapplied changes to users or roles. If so, the caller's permission can't be checked yet. */
   private areUsersChanging(): boolean {
     const unapplied = this.node.entries({ from: this.node.lastApplied + 1 }) ?? [];
     return unapplied.some(isAuthEntry);
@@ -82,9 +83,9 @@ export class MembershipRules {
     if (peerUrls.some((url) => used.has(url))) return "peer-urls-exist";
     const learners = membership.learners.filter((node) => !cluster.joining().includes(node));
     if (isLearner) return learners.length >= this.learnersMax ? "too-many-learners" : undefined;
-    // Cluster version 1 gives a new voter its vote immediately. A single member may always get a second one: the
-    // cluster couldn't grow otherwise.
-    if (cluster.version >= 2 || membership.voters.length === 1) return undefined;
+    // Cluster version 1 gives a new voter its vote immediately. A single-voter cluster is exempt from the quorum check,
+    // because it could never grow otherwise.
+    if (cluster.version >= VERSION_WITH.automaticPromotion || membership.voters.length === 1) return undefined;
     return this.hasQuorumStarted([...membership.voters, nodeIdOf(id)]) ? undefined : "not-enough-started-members";
   }
 
@@ -105,7 +106,10 @@ export class MembershipRules {
     return this.hasQuorumStarted(remaining) ? undefined : "not-enough-started-members";
   }
 
-  /** Whether a quorum of these voters have ever started, and so published their names. */
+  /**
+   * Whether a quorum of these voters have started at least once, which shows in their published names. Always true if
+   * `strictReconfigCheck` is off.
+   */
   private hasQuorumStarted(voters: readonly string[]): boolean {
     if (!this.isStrict) return true;
     const started = new Set(

@@ -38,15 +38,19 @@ import {
   writeTxn,
 } from "./request-codec.ts";
 
-/** The first byte of every command; other formats are refused. */
+/** The first byte of every command; other formats are rejected. */
 const FORMAT_VERSION = 1;
 /** The byte range of the origin: the member id and incarnation, which together identify the proposing process. */
 const ORIGIN_FROM = 2;
 const ORIGIN_TO = 14;
 const HEADER_BYTES = 22;
-/** Added to the type if the cluster's time (8) follows the header. There, the leader can set it without decoding. */
+/**
+ * A flag in the type byte: the cluster time follows the header. The offset is fixed, so the leader can set the time
+ * without decoding the command.
+ */
 const TIMED = 0x80;
 
+/** A command type is encoded as its position in this list, so new types must be added at the end. */
 const TYPES = [
   "put",
   "delete-range",
@@ -75,7 +79,7 @@ const ALARM_ACTIONS = ["activate", "deactivate"] as const;
 /** Identifies a proposal; never used twice. */
 export interface ProposalId {
   readonly member: MemberId;
-  /** Random at each start of the member. */
+  /** A random number that the member chooses at each startup. */
   readonly incarnation: number;
   /** Counts the member's proposals since its start. */
   readonly number: number;
@@ -89,10 +93,11 @@ const scratch = new ByteWriter(4096);
 /** Encodes a command for the log. The result has a buffer of its own. */
 export function encodeProposal(id: ProposalId, command: MemberCommand): Uint8Array {
   const writer = scratch;
-  if (writer.length > 0) writer.take(); // left by an exception
+  if (writer.length > 0) writer.take(); // discards the partial output of a call that threw
   writer.uint8(FORMAT_VERSION);
   const timeMs = "timeMs" in command ? command.timeMs : undefined;
-  writer.uint8((TYPE_NUMBERS.get(command.type) ?? 0) + (timeMs === undefined ? 0 : TIMED));
+  const typeNumber = TYPE_NUMBERS.get(command.type) ?? 0;
+  writer.uint8(timeMs === undefined ? typeNumber : typeNumber | TIMED);
   writeOrigin(writer, id);
   writer.uint64(id.number);
   if (timeMs !== undefined) writer.uint64(timeMs);
@@ -128,9 +133,9 @@ export function proposalIdOf(bytes: Uint8Array): ProposalId | undefined {
   return reader.wrong === undefined ? id : undefined;
 }
 
-/** The type of an entry's command, if it has one. It reads only the header. */
+/** Returns the type of an entry's command, or undefined for other entries. Reads only the header. */
 export function typeOfEntry(entry: Entry): MemberCommand["type"] | undefined {
-  return entry.type === "command" ? TYPES[(entry.command[1] ?? 0) % TIMED] : undefined;
+  return entry.type === "command" ? typeOfProposal(entry.command) : undefined;
 }
 
 /** Whether an entry is a change of users, roles, permissions or the token key. */
@@ -138,35 +143,51 @@ export function isAuthEntry(entry: Entry): boolean {
   return typeOfEntry(entry) === "auth";
 }
 
-/** The cluster's time in an entry, if it has one. It reads only the header. */
+/** Returns the cluster time in an entry, in ms, or undefined if it carries none. Does not decode the command. */
 export function timeOfEntry(entry: Entry): number | undefined {
   return entry.type === "command" && isTimed(entry.command) ? uint64(viewOf(entry.command), HEADER_BYTES) : undefined;
 }
 
+/** Whether an encoded proposal carries the cluster time. */
 export function isTimed(proposal: Uint8Array): boolean {
-  return (proposal[1] ?? 0) >= TIMED;
+  return (typeByteOf(proposal) & TIMED) !== 0;
 }
 
-/** A copy of a timed proposal, with this time. The original may still be in a message, or in the log of an older term. */
+/**
+ * Returns a copy of a timed proposal with its cluster time set. The original must not change, because a message or a
+ * log entry of an older term may still refer to it.
+ */
 export function withTime(proposal: Uint8Array, timeMs: number): Uint8Array {
   const copy = new Uint8Array(proposal);
   setUint64(viewOf(copy), HEADER_BYTES, timeMs);
   return copy;
 }
 
-/** Decodes a command; its keys and values are views of `bytes`. Undefined if the bytes are malformed. */
+/** Decodes a command; its keys and values are views of `bytes`. Returns undefined if the bytes are malformed. */
 export function decodeProposal(bytes: Uint8Array): MemberCommand | undefined {
   if (bytes.length < HEADER_BYTES || bytes[0] !== FORMAT_VERSION) return undefined;
-  const type = TYPES[(bytes[1] ?? 0) % TIMED];
+  const type = typeOfProposal(bytes);
   if (type === undefined) return undefined;
   const reader = new ByteReader(bytes);
   reader.skip(HEADER_BYTES);
   const time = isTimed(bytes) ? { timeMs: reader.uint64() } : undefined;
   const command = readCommand(reader, type);
-  if (time !== undefined)
-    Object.assign(command, time, type === "lease-revoke" ? { barMs: reader.varint() } : undefined);
-  const signed = reader.isWhole ? command : { ...command, by: readPrincipal(reader) };
-  return reader.isWhole ? signed : undefined;
+  if (time !== undefined) {
+    Object.assign(command, time);
+    if (type === "lease-revoke") Object.assign(command, { barMs: reader.varint() });
+  }
+  // `isWhole` means that all bytes were read without an error. Any remaining bytes must be the principal.
+  if (reader.isWhole) return command;
+  const by = readPrincipal(reader);
+  return reader.isWhole ? { ...command, by } : undefined;
+}
+
+function typeOfProposal(proposal: Uint8Array): MemberCommand["type"] | undefined {
+  return TYPES[typeByteOf(proposal) & ~TIMED];
+}
+
+function typeByteOf(proposal: Uint8Array): number {
+  return proposal[1] ?? 0;
 }
 
 function writeOrigin(writer: ByteWriter, { member, incarnation }: Origin): void {
@@ -193,7 +214,8 @@ function writeCommand(writer: ByteWriter, command: MemberCommand): void {
       return writer.float64(command.ttlSeconds);
     case "lease-revoke":
       writer.int64(command.id);
-      // The time shows that the field is there: a principal may follow.
+      // `barMs` is present exactly if the TIMED flag is set. The decoder cannot infer that from the remaining length,
+      // because a principal may follow.
       if (command.timeMs !== undefined) writer.varint(command.barMs ?? 0);
       return;
     case "lease-checkpoint":
@@ -242,6 +264,7 @@ function readCommand(reader: ByteReader, type: MemberCommand["type"]): MemberCom
       return { type, request: readDeleteRange(reader) };
     case "txn": {
       const request = readTxn(reader);
+      // Cluster version 1 does not write `visitsMax`.
       return reader.isWhole ? { type, request } : { type, request, visitsMax: reader.varint() };
     }
     case "compact":
@@ -273,6 +296,7 @@ function readCommand(reader: ByteReader, type: MemberCommand["type"]): MemberCom
     case "auth":
       return { type, change: readChange(reader) };
     case "lease-expire":
+      // `decodeProposal` replaces `timeMs` with the time that follows the header.
       return { type, timeMs: 0, countMax: reader.varint(), orphans: reader.list(() => reader.int64()) };
     default:
       return unreachable(type);
@@ -291,7 +315,7 @@ function readCheckpoint(reader: ByteReader): LeaseCheckpoint {
   return { id: reader.int64(), remainingSeconds: reader.float64() };
 }
 
-/** Also used for the members in the store. */
+/** Encodes a member list, for the "bootstrap" command and for the cluster state in the store. */
 export function writeMembers(writer: ByteWriter, members: readonly MemberAttributes[]): void {
   writer.count(members.length);
   for (const { id, name, peerUrls, clientUrls } of members) {

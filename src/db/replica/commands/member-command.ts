@@ -4,7 +4,9 @@ import type { Alarm, ClusterMember, MemberAttributes, MemberId } from "../../../
 import type { Attributed, AuthCommand, AuthRefusal, AuthResult } from "../../auth/index.ts";
 import type { Command, CommandResult, Refused } from "../../mvcc/index.ts";
 
-/** Adds, removes or promotes a member. Checked by the leader, and followed by the change of Raft's membership. */
+/**
+ * Adds, removes or promotes a member. The leader validates the command, and appends a Raft membership entry after it.
+ */
 export type MembershipCommand =
   | {
       readonly type: "member-add";
@@ -18,7 +20,7 @@ export type MembershipCommand =
 /** Changes the cluster state. */
 export type ClusterCommand =
   | MembershipCommand
-  /** A member's new addresses for its peers. */
+  /** Replaces a member's peer URLs. */
   | { readonly type: "member-update"; readonly id: MemberId; readonly peerUrls: readonly string[] }
   /** A member publishes its name and client URLs when it has started, as in etcd. */
   | {
@@ -27,9 +29,9 @@ export type ClusterCommand =
       readonly name: string;
       readonly clientUrls: readonly string[];
     }
-  /** The first members, proposed by the first leader. */
+  /** Records the initial members. The first leader proposes it. */
   | { readonly type: "bootstrap"; readonly members: readonly MemberAttributes[] }
-  /** Every member supports this version; proposed by the leader. */
+  /** Raises the cluster version. The leader proposes it once every member supports that version. */
   | { readonly type: "cluster-version"; readonly version: number }
   | { readonly type: "alarm"; readonly action: "activate" | "deactivate"; readonly alarm: Alarm };
 
@@ -38,7 +40,9 @@ export type MemberCommand = (Command | ClusterCommand | AuthCommand) & Attribute
 
 export type AlarmCommand = Extract<MemberCommand, { readonly type: "alarm" }>;
 
-/** Why the cluster refuses a command, when it is proposed or applied. The command then changed nothing. */
+/**
+ * The reasons for which a command can be rejected when it is proposed or applied. A rejected command changes nothing.
+ */
 export const CLUSTER_REFUSALS = [
   "no-space",
   "corrupt",
@@ -55,7 +59,7 @@ export const CLUSTER_REFUSALS = [
   "not-enough-started-members",
   /** Another change of the membership is in progress, or the leader is new; retry later. */
   "change-in-progress",
-  /** Anything else that Raft refuses, such as removing the last voter. */
+  /** Anything else that Raft rejects, such as removing the last voter. */
   "invalid-change",
 ] as const;
 
@@ -66,7 +70,7 @@ export type ClusterResult =
   | { readonly type: "members"; readonly members: readonly ClusterMember[] }
   | { readonly type: "alarms"; readonly alarms: readonly Alarm[] };
 
-/** The result of any command, or the reason for refusing it. */
+/** The result of any command, or the reason for rejecting it. */
 export type MemberCommandResult =
   | CommandResult
   | Refused

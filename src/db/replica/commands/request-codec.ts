@@ -15,6 +15,7 @@ import type {
 /** Maximum nesting of transactions. No request that passed check-request.ts exceeds it. */
 const DEPTH_MAX = 1000;
 
+/** The bits of a put's flags byte. DELETE and RANGE below do the same for their requests. */
 const PUT = { lease: 1, prevKv: 2, ignoreValue: 4, ignoreLease: 8, ttl: 16, replacesLease: 32, grant: 64 } as const;
 
 export function writePut(writer: ByteWriter, request: PutRequest): void {
@@ -65,7 +66,9 @@ export function writeIncrement(writer: ByteWriter, { key, delta, expiry }: Incre
 
 export function readIncrement(reader: ByteReader): IncrementRequest {
   const request = { key: reader.bytes(), delta: reader.float64() };
-  return reader.boolean() ? { ...request, expiry: { lease: reader.int64(), ttlSeconds: reader.integer() } } : request;
+  const hasExpiry = reader.boolean();
+  if (!hasExpiry) return request;
+  return { ...request, expiry: { lease: reader.int64(), ttlSeconds: reader.integer() } };
 }
 
 const DELETE = { rangeEnd: 1, prevKv: 2 } as const;
@@ -86,6 +89,7 @@ export function readDeleteRange(reader: ByteReader): DeleteRangeRequest {
 const SORT_ORDERS = ["none", "ascend", "descend"] as const;
 const SORT_TARGETS = ["key", "version", "create", "mod", "value"] as const satisfies readonly SortTarget[];
 const RANGE = { rangeEnd: 1, keysOnly: 2, countOnly: 4, numbers: 8 } as const;
+/** The numeric fields of a range, in encoding order. They are omitted if all of them are 0. */
 const RANGE_NUMBERS = [
   "limit",
   "revision",
@@ -95,7 +99,7 @@ const RANGE_NUMBERS = [
   "maxCreateRevision",
 ] as const;
 
-/** Ranges are in the log only within transactions that write. */
+/** Encodes a range request. A range reaches the log only as part of a transaction that writes. */
 function writeRange(writer: ByteWriter, request: RangeRequest): void {
   const { key, rangeEnd, sortOrder = "none", sortTarget = "key", keysOnly, countOnly } = request;
   const hasNumbers = RANGE_NUMBERS.some((name) => (request[name] ?? 0) !== 0);
@@ -118,7 +122,8 @@ function readRange(reader: ByteReader): RangeRequest {
   const sortTarget = reader.oneOf(SORT_TARGETS);
   const key = reader.bytes();
   const rangeEnd = (flags & RANGE.rangeEnd) === 0 ? undefined : reader.bytes();
-  const number = (flags & RANGE.numbers) === 0 ? () => 0 : () => reader.float64();
+  const hasNumbers = (flags & RANGE.numbers) !== 0;
+  const readNumber = () => (hasNumbers ? reader.float64() : 0);
   return {
     key,
     ...(rangeEnd !== undefined && { rangeEnd }),
@@ -126,12 +131,12 @@ function readRange(reader: ByteReader): RangeRequest {
     sortTarget,
     keysOnly: (flags & RANGE.keysOnly) !== 0,
     countOnly: (flags & RANGE.countOnly) !== 0,
-    limit: number(),
-    revision: number(),
-    minModRevision: number(),
-    maxModRevision: number(),
-    minCreateRevision: number(),
-    maxCreateRevision: number(),
+    limit: readNumber(),
+    revision: readNumber(),
+    minModRevision: readNumber(),
+    maxModRevision: readNumber(),
+    minCreateRevision: readNumber(),
+    maxCreateRevision: readNumber(),
   };
 }
 

@@ -1,30 +1,37 @@
-// The verdict on a member's disks, from the lag of its log and of its store.
+// Detects a slow or hung disk from the write latency of the member's log (log-lag.ts) and store (store-lag.ts).
 import type { Role } from "../../../raft/index.ts";
 import { type LogIndexes, LogLag } from "./log-lag.ts";
 import { type StoreCommits, StoreLag } from "./store-lag.ts";
 
-/** With "log hangs", the member applies nothing. With the others it still serves. */
+/** A member whose log hangs cannot apply entries. With the other faults, the member still serves requests. */
 export type DiskFault = "log hangs" | "log is slow" | "store hangs";
 
-// In election timeouts.
-/** Leaves time for a transfer that fails, within three timeouts. */
+// The next four durations are measured in election timeouts.
+/**
+ * The log lag that counts as a fault. It leaves time for a failed leadership transfer within three timeouts in total.
+ */
 const LOG_LAG_MAX = 1.5;
+/** The shortest wait for a store commit that can count as a fault. */
 const STORE_WAIT_MIN = 2;
-/** A fault lasts this long after its last sign, because a slow disk shows only while it writes. */
+/** How long a fault is still reported after it was last observed. A slow disk is observable only during writes. */
 const AFTERMATH = 5;
+/** How long a past commit wait serves as the baseline for later waits. */
 const STORE_MEMORY = 60;
 
 /** A healthy store may need this long for a large commit, however short the election timeout is. */
 const STORE_WAIT_MS_MIN = 2000;
 
-/** Times in ms. */
+/** All times are in milliseconds. */
 export class DiskHealth {
   private readonly log: LogLag;
   private readonly store: StoreLag;
   private readonly gapMsMax: number;
   private readonly aftermathMs: number;
   private observedAt: number | undefined;
-  /** A clock that stops while the process does. Afterwards, finished work may be noticed later than the time. */
+  /**
+   * The elapsed time, counting at most `gapMsMax` between two observations. This excludes pauses of the process, after
+   * which a write that completed long ago may still appear to be pending.
+   */
   private runningMs = 0;
   private wasLeader = false;
   private last: { readonly fault: DiskFault; readonly at: number } | undefined;
@@ -40,8 +47,9 @@ export class DiskHealth {
   }
 
   /**
-   * Call it after each turn, and so at least once per heartbeat interval. Returns the current fault. Undefined for
-   * `store`: its commits wait on purpose.
+   * Returns the current fault, or undefined if the disks are healthy. Call it after each batch of events, and therefore
+   * at least once per heartbeat interval. Pass undefined for `store` while its commits are delayed deliberately, as
+   * during defragmentation.
    */
   observe(
     replica: LogIndexes & { readonly role: Role },
@@ -51,7 +59,8 @@ export class DiskHealth {
     this.runningMs += Math.min(now - (this.observedAt ?? now), this.gapMsMax);
     this.observedAt = now;
     const at = this.runningMs;
-    // The previous leader may have left because of the same wait.
+    // A new leader accepts its current commit wait as normal. The previous leader may have resigned because all stores
+    // are equally slow.
     if (replica.role === "leader" && !this.wasLeader) this.store.tolerateWait(at);
     this.wasLeader = replica.role === "leader";
     const log = this.log.observe(replica, at);

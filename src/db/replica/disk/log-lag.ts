@@ -1,27 +1,28 @@
-// The lag of this member's log behind the disks of a majority.
+// Measures how far this member's log writes lag behind those of a majority.
 //
 // Problem: a member applies only what is on its own disk. A leader whose disk hangs still sends heartbeats and commits
-// through its followers, but it answers no client and renews no lease. A time limit alone can't find it: if all disks
-// are slow, each leader would exceed the limit in turn.
+// through its followers, but it cannot respond to clients or renew leases. A fixed timeout cannot detect this: if all
+// disks are slow, each leader would exceed the limit in turn.
 //
-// Idea: an entry that is committed before it is durable here is on a majority of other disks. So the member times one
-// entry after another, and compares. With equal disks it needs at most twice the majority's time, because the entry
-// may wait for the append before it. An entry is late if it needs three times as long.
+// Idea: an entry that is committed before it is durable here is on a majority of other disks. So the member samples one
+// entry at a time, and compares the time to commit it with the time to persist it locally. With equal disks, persisting
+// takes at most twice as long, because the entry may wait for the previous append. An entry is "late" if persisting
+// takes three times as long.
 //
 //   disk of 1   disks of 2 and 3   committed after   durable on 1 after
 //   300 ms      1 ms               2 ms              300 to 600 ms         late
 //   300 ms      300 ms             300 to 600 ms     300 to 600 ms         not late
 //   hangs       3 is down          never             never                 not late: no other leader could commit
 //
-// Time with late entries adds to the lag, and other time takes from it three times as fast. So single slow syncs, which
-// every disk has, never add up.
+// The lag accumulates while entries are late, and otherwise decays three times as fast. So the occasional slow syncs
+// that every disk has never add up to a fault.
 import type { LogIndex } from "../../../raft/index.ts";
 
-/** A quicker entry is never late: no client would gain enough from another leader. */
+/** An entry that is durable sooner than this is never late, because clients would gain little from a leader change. */
 const LATE_MS_MIN = 100;
 const LATE_FACTOR = 3;
 const RECOVERY_FACTOR = 3;
-/** A late entry also counts for the idle time before it: for as long as it took itself, and at most this long. */
+/** A late entry also adds the idle time before it to the lag, up to its own latency and up to this limit. */
 const IDLE_MS_MAX = 500;
 
 export interface LogIndexes {
@@ -33,30 +34,34 @@ export interface LogIndexes {
 interface TimedEntry {
   index: LogIndex;
   readonly appendedAt: number;
-  /** Infinity until it is committed. */
+  /** The time from append to commit. Infinity until the entry is committed. */
   commitMs: number;
 }
 
-/** Times in ms. */
+/** All times are in milliseconds. */
 export class LogLag {
   private readonly lagMsMax: number;
   private readonly memoryMs: number;
   private lastIndex: LogIndex = 0;
+  /** The entry whose latency is being measured. */
   private timed: TimedEntry | undefined;
-  /** The newest entry, which is timed next. If clients wait for their writes, no later one may come. */
+  /**
+   * The newest entry, which is measured after `timed`. Waiting for a later entry instead would not work: clients that
+   * are blocked on their writes may send no more.
+   */
   private next: TimedEntry | undefined;
   private lastDurableAt = 0;
   private lagMs = 0;
 
-  /** A lag of `lagMsMax` is a fault. It is forgotten after `memoryMs` without a write. */
+  /** A lag of `lagMsMax` is a fault. The lag is reset after `memoryMs` without a write. */
   constructor({ lagMsMax, memoryMs }: { readonly lagMsMax: number; readonly memoryMs: number }) {
     this.lagMsMax = lagMsMax;
     this.memoryMs = memoryMs;
   }
 
   /**
-   * Call it after each turn. "hung": one late entry has waited for `lagMsMax`. "slow": an entry is late, and completes
-   * that much lag.
+   * Updates the lag; call it after each batch of events. Returns "hung" if a late entry is still not durable after
+   * `lagMsMax`, "slow" if a late entry brings the accumulated lag to `lagMsMax`, and otherwise undefined.
    */
   observe(indexes: LogIndexes, now: number): "hung" | "slow" | undefined {
     this.follow(indexes, now);
@@ -64,16 +69,18 @@ export class LogLag {
     if (timed === undefined) return undefined;
     const ownMs = now - timed.appendedAt;
     const spanMs = now - this.lastDurableAt;
-    if (spanMs - ownMs > this.memoryMs) this.lagMs = 0;
-    // A commit also takes long while a follower is down. Disks that are alike never differ by this much: the leader
-    // would lose its quorum first.
+    const idleMs = spanMs - ownMs;
+    if (idleMs > this.memoryMs) this.lagMs = 0;
+    // Commits can be slow while a follower is down, which hides a slow local disk from the ratio test. So a large
+    // absolute difference also counts. Similar disks never differ this much: the leader would lose its quorum first.
     const isFarBehind = ownMs - timed.commitMs >= this.lagMsMax;
     const isLate = isFarBehind || (ownMs >= LATE_MS_MIN && ownMs >= LATE_FACTOR * timed.commitMs);
     const isSlow = isLate && this.lagMs + Math.min(spanMs, ownMs) >= this.lagMsMax;
     if (timed.index > indexes.durableIndex) {
       if (isLate && ownMs >= this.lagMsMax) return "hung";
     } else {
-      const addedMs = isLate ? Math.min(spanMs, ownMs + Math.min(ownMs, IDLE_MS_MAX)) : -RECOVERY_FACTOR * spanMs;
+      const lateMs = Math.min(spanMs, ownMs + Math.min(ownMs, IDLE_MS_MAX));
+      const addedMs = isLate ? lateMs : -RECOVERY_FACTOR * spanMs;
       this.lagMs = Math.min(this.lagMsMax, Math.max(0, this.lagMs + addedMs));
       this.lastDurableAt = now;
       this.timed = this.next !== undefined && this.next.index > indexes.durableIndex ? this.next : undefined;
@@ -82,6 +89,7 @@ export class LogLag {
     return isSlow ? "slow" : undefined;
   }
 
+  /** Starts measuring a newly appended entry, and records the commit latency of the entries being measured. */
   private follow(indexes: LogIndexes, now: number): void {
     const { lastIndex } = indexes;
     if (lastIndex !== this.lastIndex) {

@@ -1,4 +1,4 @@
-// The decision by which a leader with a bad disk gives up leadership. No step needs that disk.
+// Decides how a leader with a slow or hung disk gives up leadership. None of the steps writes to that disk.
 import { isQuorum, type NodeId, type RaftStatus } from "../../../raft/index.ts";
 import type { DiskFault } from "./disk-health.ts";
 
@@ -11,25 +11,28 @@ interface Followers {
 interface ResignationFacts {
   readonly fault: DiskFault;
   readonly status: Pick<RaftStatus, "progress" | "membership" | "transferTarget">;
-  /** The targets of this leader's failed transfers. A voter whose own disk is bad ignores one. */
+  /** The targets of this leader's failed transfers. A voter whose own disk is faulty ignores a transfer request. */
   readonly tried: readonly NodeId[];
-  /** This member has resigned, or failed to, a short while ago. */
+  /** Whether this member is backing off, because it recently resigned or tried to. */
   readonly isResting: boolean;
 }
 
+/** "stay" does nothing for now. "give-up" ends the attempt to resign, because all transfers have failed. */
 type ResignationStep =
   | { readonly type: "stay" | "step-down" | "give-up" }
   | { readonly type: "transfer"; readonly to: NodeId };
 
 /**
- * A transfer comes first, because it costs no election timeout. If it fails, a leader whose log hangs steps down: any
- * other is better. One that still serves tries each voter, and then stays.
+ * Returns the leader's next step. A leadership transfer is tried first, because it avoids an election timeout. If the
+ * transfer fails, a leader whose log hangs steps down, since any other leader is better. A leader that can still serve
+ * requests tries each voter, and remains leader if all transfers fail.
  */
 export function nextResignationStep({ fault, status, tried, isResting }: ResignationFacts): ResignationStep {
   const isHung = fault === "log hangs";
   if (status.transferTarget !== undefined || (isResting && !isHung)) return { type: "stay" };
   const successors = successorsOf(status).filter((id) => status.progress.get(id)?.fault === undefined);
-  // An election that needs this member's vote needs its log, too.
+  // The other voters must form a quorum on their own, because this member would have to write its vote to the faulty
+  // log.
   if (fault !== "store hangs" && !isQuorum(status.membership, new Set(successors))) return { type: "stay" };
   if (isHung && tried.length > 0) return { type: "step-down" };
   const to = successors.find((id) => !tried.includes(id));
@@ -37,7 +40,7 @@ export function nextResignationStep({ fault, status, tried, isResting }: Resigna
   return { type: tried.length > 0 ? "give-up" : "stay" };
 }
 
-/** The voters that answer a leader; first the one that has most of the log. */
+/** Returns the voters that are responding to the leader, with the most up-to-date voter first. */
 export function successorsOf({ progress, membership }: Followers): readonly NodeId[] {
   return [...progress]
     .filter(([node, { misses }]) => membership.voters.includes(node) && misses === 0)

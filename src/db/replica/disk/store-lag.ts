@@ -1,11 +1,11 @@
-// The wait for the store's commits.
+// Detects that the store's commits take too long to reach the disk.
 //
-// No request waits for them at first. But while they hang, rows pile up in memory, the log isn't compacted, and finally
-// the member's proposals wait, too.
+// Requests do not normally wait for store commits. But while a commit hangs, rows accumulate in memory, the log cannot
+// be compacted, and eventually backpressure delays the member's proposals.
 //
-// Raft doesn't show how fast the stores of other members are. So a member compares with its own past: a wait is a fault
-// only if it is three times the longest recent one. If all stores are slow, the members have seen such waits as
-// followers, and leadership comes to rest.
+// Raft does not reveal how fast other members' stores are, so a member uses its own history as the baseline: a wait is
+// a fault only if it is three times the longest recent wait. If all stores are slow, every member has already seen long
+// waits as a follower, so leadership does not keep moving between them.
 
 const STALL_FACTOR = 3;
 
@@ -14,22 +14,23 @@ export interface StoreCommits {
   readonly unflushedCommits: number;
 }
 
-/** Times in ms. */
+/** All times are in milliseconds. */
 export class StoreLag {
   private readonly waitMsMin: number;
   private readonly memoryMs: number;
   private flushedCommits = 0;
-  /** Undefined: no commit is waiting. */
+  /** When the current wait for a flush began. Undefined if all commits are flushed. */
   private waitingSince: number | undefined;
+  /** The duration of the longest recent wait, and the time at which it was recorded. */
   private longest = { ms: 0, at: 0 };
 
-  /** A wait below `waitMsMin` is no fault. A wait is recent for `memoryMs` after its end. */
+  /** A wait shorter than `waitMsMin` is never a fault. A wait counts as recent for `memoryMs` after it ends. */
   constructor({ waitMsMin, memoryMs }: { readonly waitMsMin: number; readonly memoryMs: number }) {
     this.waitMsMin = waitMsMin;
     this.memoryMs = memoryMs;
   }
 
-  /** Returns whether the store is stalled. Undefined for `store`: its commits wait on purpose. */
+  /** Returns whether the store is stalled. Pass undefined for `store` while its commits are delayed deliberately. */
   observe(store: StoreCommits | undefined, now: number): boolean {
     if (store === undefined) {
       this.waitingSince = undefined;
@@ -42,11 +43,12 @@ export class StoreLag {
     }
     if (store.unflushedCommits === 0) return false;
     this.waitingSince ??= now;
-    const usualMs = this.waitingSince - this.longest.at <= this.memoryMs ? this.longest.ms : 0;
+    const isLongestRecent = this.waitingSince - this.longest.at <= this.memoryMs;
+    const usualMs = isLongestRecent ? this.longest.ms : 0;
     return now - this.waitingSince >= Math.max(this.waitMsMin, STALL_FACTOR * usualMs);
   }
 
-  /** Counts the current wait among the recent ones. */
+  /** Adds the duration of the current wait to the baseline, so that a similar wait does not count as a stall. */
   tolerateWait(now: number): void {
     if (this.waitingSince === undefined) return;
     const ms = now - this.waitingSince;

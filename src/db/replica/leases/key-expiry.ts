@@ -1,27 +1,32 @@
-// The leader's side of keys with a TTL: it ends their leases, and reports the cluster's time to the followers.
+// Expires keys with a TTL on the leader, and reports the cluster time to the followers. A put with a TTL gives its key
+// a lease of its own (a "key lease"), with a deadline in cluster time.
 //
-// An entry says "end the first 500 leases whose deadline is before this time", and names none of them. So a put that
-// moves a deadline is safe wherever it lands in the log.
+// A "lease-expire" entry means "expire the first 500 leases whose deadline is before this time", and does not list
+// them. So a put that extends a deadline is safe wherever it lands in the log.
 //
-// The lease of a deleted key, an orphan, ends a minute later: a program may still attach another key to it. Only the
-// leader counts that minute, so the entry names the orphans.
+// A key lease whose key was deleted is an "orphan". It is kept for a minute, because an application may still attach
+// another key to it. Only the leader measures that minute, so the entry lists the orphans explicitly. The store numbers
+// orphans in the order in which they arise.
 import { type LogIndex, members } from "../../../raft/index.ts";
 import type { ReplicaContext } from "../context.ts";
 import type { Proposals } from "../writes/proposals.ts";
 
-/** The entries in flight may end more leases than three members can have pending puts, so expiry keeps up with them. */
+/**
+ * The maximum number of "lease-expire" entries in flight. Together they cover more leases than the pending puts of
+ * three members can create, so expiry keeps up with writes.
+ */
 const ENTRIES_MAX = 100;
-/** A follower that has caught up on old entries has an old reading, until the next report. */
+/** How often the leader broadcasts the cluster time. This corrects followers that took their time from old entries. */
 const REPORT_MS = 250;
 
 export class KeyExpiry {
   private readonly context: ReplicaContext;
   private readonly proposals: Proposals;
-  /** The last entry that this leader has appended to end leases. */
+  /** The index of the last "lease-expire" entry that this leader appended. */
   private lastIndex: LogIndex = 0;
   private isDue = false;
   private nextReportAt = 0;
-  /** The number of the last orphan at recent ticks, oldest first. */
+  /** Samples of the newest orphan's number, oldest first. They show how long each orphan has existed. */
   private marks: { readonly at: number; readonly lastOrphan: number }[] = [];
   /** The orphans up to this number have waited long enough. */
   private lastDueOrphan = 0;
@@ -31,21 +36,22 @@ export class KeyExpiry {
     this.proposals = proposals;
   }
 
-  /** This replica leads, and has applied all entries of earlier terms. */
+  /** Starts expiring keys. Call it when this replica leads and has applied all entries of earlier terms. */
   takeOver(now: number): void {
     this.context.clock.lead(this.context.node.term);
     this.lastIndex = 0;
     this.nextReportAt = now;
     this.marks = [];
     this.lastDueOrphan = 0;
-    this.tick(now, 0);
+    this.tick(now, 0); // the applied index is irrelevant, because no entry is in flight yet
   }
 
   tick(now: number, appliedIndex: LogIndex): void {
     const { size, lastOrphan } = this.context.watchable.store.keyLeases;
     if (size === 0 || !this.leads) return;
     if (now >= this.nextReportAt) this.report(now);
-    if (lastOrphan > (this.marks.at(-1)?.lastOrphan ?? this.lastDueOrphan)) this.marks.push({ at: now, lastOrphan });
+    const lastSampled = this.marks.at(-1)?.lastOrphan ?? this.lastDueOrphan;
+    if (lastOrphan > lastSampled) this.marks.push({ at: now, lastOrphan });
     while (this.marks[0] !== undefined && now - this.marks[0].at >= this.context.limits.orphanLeaseMs) {
       this.lastDueOrphan = this.marks[0].lastOrphan;
       this.marks.shift();
@@ -54,7 +60,10 @@ export class KeyExpiry {
     this.expire(now, appliedIndex);
   }
 
-  /** Appends entries if a tick has passed, and the last ones are applied. Called once per turn. */
+  /**
+   * Appends "lease-expire" entries for the leases that are due. It is called in every event loop iteration, but acts at
+   * most once per tick, and only after the previous entries have been applied.
+   */
   expire(now: number, appliedIndex: LogIndex): void {
     if (!this.isDue || appliedIndex < this.lastIndex) return;
     this.isDue = false;

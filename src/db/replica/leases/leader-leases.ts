@@ -1,11 +1,11 @@
-// The leader's side of leases: answers keep-alives, and revokes the leases that have expired.
+// The leader's side of leases: responds to keep-alives, and revokes the leases that have expired.
 //
 // Problem: all members must delete the keys of a lease at the same place in the log, but their clocks differ. And an
 // entry per keep-alive would overload the log.
 //
 // Idea: only the leader measures time. A keep-alive moves a deadline in its memory. When the deadline passes, the
 // leader appends a revocation, which all members apply. A new leader gives each lease its TTL again, plus an election
-// timeout. So a lease may end late, but never early.
+// timeout. So a lease may expire late, but never early.
 //
 // Member 1 leads, and a client holds a lease with a TTL of 10 s:
 //
@@ -14,10 +14,11 @@
 //   at  9 s   member 3 leads, and the election timeout is 1 s: it expires at 9 + 10 + 1 = 20 s
 //   at 20 s   member 3 appends the revocation
 //
-// With every new leader a lease of a day would get another day. So the leader regularly appends what is left of long
-// leases (a checkpoint).
+// Every leader change would extend a one-day lease by up to another day. To prevent that, the leader regularly appends
+// the remaining TTL of long leases to the log (a checkpoint).
 //
-// The leases of puts with a TTL end by another rule (key-expiry.ts), until their first renewal makes them ordinary.
+// All of this applies to "ordinary" leases. A "key lease", which a put with a TTL creates, has a replicated deadline
+// instead (key-expiry.ts). Its first renewal converts it to an ordinary lease.
 
 import type { LogIndex, NodeId, RaftNode, Term } from "../../../raft/index.ts";
 import type { Lease, LeaseCheckpoint, LeaseId, LeaseTtl, Store } from "../../mvcc/index.ts";
@@ -28,9 +29,9 @@ import type { ClusterClock } from "./cluster-clock.ts";
 import { type KnownExpiry, LeaseClock } from "./lease-clock.ts";
 import { reusedIds } from "./reused-ids.ts";
 
-/** The leases that one tick considers for a checkpoint. */
+/** The maximum number of leases that one tick considers for a checkpoint. */
 const CHECKPOINTS_MAX = 500;
-/** Maximum of queued requests. Beyond it the oldest are dropped, and their senders retry. */
+/** The maximum number of queued requests. Beyond it the oldest are dropped, and their senders retry. */
 const REQUESTS_MAX = 100_000;
 /** Clients, ours and etcd's, renew a lease when this share of its TTL has passed. */
 const RENEWAL_SHARE = 1 / 3;
@@ -50,14 +51,16 @@ interface QueuedRequest {
 }
 
 export interface LeaseSettings {
-  /** Revocations in flight. */
+  /** The maximum number of revocations in flight. */
   readonly revokesMax: number;
   readonly checkpointMs: number;
   /** Added to every lease by a new leader: the time that its election may have taken. */
   readonly graceMs: number;
-  /** The shortest TTL of an ordinary lease. One that was a key lease may have a shorter one in the store. */
+  /**
+   * The minimum TTL of an ordinary lease. It overrides the stored TTL of a converted key lease, which may be shorter.
+   */
   readonly secondsMin: number;
-  /** It applies only to the first term in which this process leads. */
+  /** See ReplicaOptions.knownExpiry. It is used only in the first term in which this process leads. */
   readonly knownExpiry?: KnownExpiry | undefined;
 }
 
@@ -66,7 +69,7 @@ export interface LeaseActions {
   readonly observer: Pick<ReplicaObserver, "leaseRenewed" | "leaseExpired">;
   readonly clusterClock: Pick<ClusterClock, "state">;
   store(): Store;
-  /** Appends a command to the log. False: it was refused. */
+  /** Appends a command to the log. Returns false if the command was rejected. */
   append(command: MemberCommand, now: number): boolean;
   answer(requester: Requester | undefined, answers: readonly LeaseAnswer[]): void;
 }
@@ -82,22 +85,25 @@ export class LeaderLeases {
   private queue: QueuedRequest[] = [];
   /** When the last read-index round for lease requests began. */
   private lastProofAt = Number.NEGATIVE_INFINITY;
-  /** Expired, but not yet revoked through the log. */
+  /** The expired leases whose revocation has not been appended yet. */
   private expired: LeaseId[] = [];
-  /** Leases had expired at the takeover, and there were revocations in flight ever since. */
+  /** True if leases had already expired when this leader took over, until no revocation is pending any more. */
   private wereAnyOverdue = false;
-  /** Expired, but refused under the alarm CORRUPT: revoked when an alarm is disarmed. */
+  /** The expired leases whose revocation a CORRUPT alarm rejected. They are retried when an alarm is disarmed. */
   private refused: LeaseId[] = [];
   /** The indexes of the revocations that may not be applied yet. */
   private revocations: LogIndex[] = [];
-  /** The time of the last event. */
+  /** The time of the last event, which is used to detect a stall of this process. */
   private lastSeenAt = 0;
   private nextCheckpointAt = 0;
   /** The leases that the current round of checkpoints has yet to visit. */
   private unvisited: Iterator<Lease> | undefined;
-  /** Those that it has passed over, because the log reuses their ids. That revocation may still be refused. */
+  /**
+   * The leases whose checkpoint was skipped, because unapplied entries revoke them and reuse their ids. They are
+   * visited again, since the revocation may still be rejected.
+   */
   private postponed: LeaseId[] = [];
-  /** Renewed leases whose checkpoint is being cleared. */
+  /** The renewed leases whose checkpoint is being cleared, by a new checkpoint with `remainingSeconds` 0. */
   private readonly clearing = new Set<LeaseId>();
   /** Leases with a checkpoint that is appended, but not applied yet. */
   private readonly inCheckpoint = new Set<LeaseId>();
@@ -109,8 +115,8 @@ export class LeaderLeases {
   }
 
   /**
-   * The first entry of `term` was applied. If this replica leads in that term, it takes over the leases and returns
-   * true.
+   * Starts tracking lease deadlines if this replica leads in `term`, and returns whether it does. Call it when the
+   * first entry of `term` has been applied.
    */
   takeOver(term: Term, now: number): boolean {
     if (this.node.role !== "leader" || this.node.term !== term) return false;
@@ -133,9 +139,10 @@ export class LeaderLeases {
     return this.clock !== undefined && this.wereAnyOverdue;
   }
 
-  /** When each lease expires; undefined while inactive. */
+  /** Looks up lease deadlines. Undefined unless this replica has taken over as leader. */
   get expiries(): Pick<LeaseClock, "expiryOf"> | undefined {
-    return this.clock && { expiryOf: (id) => this.expiryOf(this.actions.store().lease(id)) };
+    if (this.clock === undefined) return undefined;
+    return { expiryOf: (id) => this.expiryOf(this.actions.store().lease(id)) };
   }
 
   /** Updates the deadlines after a command was applied. */
@@ -149,8 +156,9 @@ export class LeaderLeases {
     if (result.type === "lease-expire") this.actions.observer.leaseExpired?.(result.expired);
     if (command.type === "put" || command.type === "txn" || command.type === "lease-checkpoint") {
       for (const lease of this.actions.store().convertedLeases) {
-        const isRenewed = command.type === "lease-checkpoint";
-        this.clock.grant(lease.id, isRenewed ? now + 1000 * this.secondsOf(lease) : (this.expiryOf(lease) ?? now));
+        // A renewal converts a key lease through a checkpoint, and restarts its TTL. A put keeps the deadline.
+        if (command.type === "lease-checkpoint") this.clock.grant(lease.id, now + 1000 * this.secondsOf(lease));
+        else this.clock.grant(lease.id, this.expiryOf(lease) ?? now);
       }
       for (const lease of this.actions.store().grantedLeases)
         if (lease.deadlineMs === undefined) this.clock.grant(lease.id, now + 1000 * this.secondsOf(lease));
@@ -167,7 +175,7 @@ export class LeaderLeases {
     }
   }
 
-  /** The TTL that a lease has once it is ordinary. */
+  /** Returns a lease's TTL, raised to the minimum for ordinary leases. */
   private secondsOf({ ttlSeconds }: Pick<Lease, "ttlSeconds">): number {
     return Math.max(ttlSeconds, this.settings.secondsMin);
   }
@@ -190,13 +198,14 @@ export class LeaderLeases {
     if (this.queue.length > REQUESTS_MAX) this.queue = this.queue.slice(-REQUESTS_MAX);
   }
 
-  /** Answers the queued requests that are ready. Called once per turn. */
+  /** Responds to the queued requests that are ready. Called in every event loop iteration. */
   answerRequests(now: number, appliedIndex: LogIndex): void {
     this.stopUnlessLeading();
     this.forgiveStall(now);
     if (this.clock === undefined || this.queue.length === 0) return;
-    // Unless the clock rules out a successor, a majority must first confirm this leader. A successor could expire a
-    // lease before the time that an answer would promise. After a failed transfer, that holds for the rest of the term.
+    // A newer leader could expire a lease earlier than a response from this leader promises. So a majority must confirm
+    // this leader after the request arrived, unless too little time has passed for another election. After a failed
+    // leadership transfer, confirmation is required for the rest of the term.
     const confirmedAt = this.node.leadsByClock(now) ? now : this.node.ledAt;
     const queue = this.queue;
     this.queue = [];
@@ -236,18 +245,29 @@ export class LeaderLeases {
     this.checkpoint(this.clock, { now, appliedIndex });
   }
 
-  /** After a full batch of revocations, or with overdue leases, the next one doesn't wait for a tick. Call it after `answerRequests`. */
+  /**
+   * Appends further revocations without waiting for the next tick, if the last batch was full or `hasOverdue` is true.
+   * Call it after `answerRequests`.
+   */
   continueRevoking(now: number, appliedIndex: LogIndex): void {
-    if (this.clock === undefined || (this.revocations.length < this.settings.revokesMax && !this.hasOverdue)) return;
-    if ((this.revocations[0] ?? 0) <= appliedIndex) this.revokeExpired(this.clock, { now, appliedIndex });
+    const mayHaveBacklog = this.revocations.length >= this.settings.revokesMax || this.hasOverdue;
+    if (this.clock === undefined || !mayHaveBacklog) return;
+    const oldestInFlight = this.revocations[0];
+    if (oldestInFlight === undefined || oldestInFlight <= appliedIndex)
+      this.revokeExpired(this.clock, { now, appliedIndex });
   }
 
-  /** By this member's monotonic clock. Undefined: the lease doesn't exist, or is being revoked. */
+  /** Returns a lease's deadline on the local monotonic clock, or undefined if it does not exist or is being revoked. */
   private expiryOf(lease: Lease | undefined): number | undefined {
-    if (lease?.deadlineMs === undefined) return lease && this.clock?.expiryOf(lease.id);
-    return lease.deadlineMs + 1 - this.actions.clusterClock.state.offsetMs; // the deadline was rounded down
+    if (lease === undefined) return undefined;
+    if (lease.deadlineMs === undefined) return this.clock?.expiryOf(lease.id);
+    // A key lease's deadline is in cluster time, which is rounded down. Adding 1 ms compensates for that.
+    return lease.deadlineMs + 1 - this.actions.clusterClock.state.offsetMs;
   }
 
+  /**
+   * Discards the deadlines and queued requests if this replica has lost the leadership under which it collected them.
+   */
   private stopUnlessLeading(): void {
     if (this.node.role === "leader" && (this.clock === undefined || this.node.term === this.term)) return;
     if (this.clock === undefined && this.queue.length === 0) return;
@@ -279,12 +299,13 @@ export class LeaderLeases {
   }
 
   /**
-   * The answer to a request, or undefined if it must wait. There are two reasons to wait.
+   * Returns the response to a request, or undefined if the request must wait. There are two main reasons to wait.
    *
    * A renewal waits until the lease's checkpoint is cleared. Otherwise the next leader would start from the checkpoint,
-   * and grant less time than is promised here. The same entry makes a key lease ordinary.
+   * and grant less time than is promised here. The entry that clears a checkpoint also converts a key lease to an
+   * ordinary lease.
    *
-   * Every other answer waits until a majority has confirmed this leader after the request arrived. Suppose members 2
+   * Every other response waits until a majority has confirmed this leader after the request arrived. Suppose members 2
    * and 3 wrongly conclude that member 1 has died, and elect 2 at once. A renewal by 1 is still safe, because 2 gives
    * every lease more time than that. But "lease not found" may be wrong: 2 may have granted the lease since.
    */
@@ -293,18 +314,19 @@ export class LeaderLeases {
     { now, clearings }: { now: number; clearings: LeaseCheckpoint[] },
   ): LeaseAnswer | undefined {
     const store = this.actions.store();
-    // Such a lease has lost its deadline, and gets its place in `clock` at the end of the command.
+    // A key lease that the running command has converted has no deadline until `applied` adds it to `clock`.
     if (store.phase === "applying" && store.convertedLeases.some(({ id }) => id === request.lease)) return undefined;
     const lease = store.lease(request.lease);
     const expiresAt = this.expiryOf(lease) ?? 0;
-    // A put may still move the deadline of a key lease, so that one lives until the log ends it.
+    // A put may still extend an overdue key lease, so a key lease is alive until a log entry expires it.
     const isKeyLease = lease?.deadlineMs !== undefined;
     const isAlive = lease !== undefined && (isKeyLease || expiresAt > now);
-    if (!(isAlive && request.action === "keep-alive") && askedAt > this.node.ledAt) return undefined;
+    const isRenewal = isAlive && request.action === "keep-alive";
+    if (!isRenewal && askedAt > this.node.ledAt) return undefined;
     if (!isAlive) return { id: request.id, time: undefined };
-    if (request.action === "keep-alive" && this.inCheckpoint.has(lease.id)) return undefined;
-    if (request.action === "keep-alive" && expiresAt <= now) return undefined; // it must not revive an overdue key
-    if (request.action === "keep-alive" && (isKeyLease || lease.remainingSeconds > 0)) {
+    if (isRenewal && this.inCheckpoint.has(lease.id)) return undefined;
+    if (isRenewal && expiresAt <= now) return undefined; // a renewal must not revive an overdue key
+    if (isRenewal && (isKeyLease || lease.remainingSeconds > 0)) {
       if (!this.clearing.has(lease.id)) clearings.push({ id: lease.id, remainingSeconds: 0 });
       this.clearing.add(lease.id);
       return undefined;
@@ -313,7 +335,7 @@ export class LeaderLeases {
   }
 
   /**
-   * Requeues a request. A long command may delay the answer, so a renewal that arrived in time keeps its lease alive
+   * Requeues a request. A long command may delay the response, so a renewal that arrived in time keeps its lease alive
    * meanwhile.
    */
   private keepWaiting(queued: QueuedRequest, now: number): void {
@@ -325,6 +347,7 @@ export class LeaderLeases {
     if (action === "keep-alive" && expiresAt > now && keptUntil > expiresAt) this.clock?.renew(id, keptUntil);
   }
 
+  /** Renews the lease if the action is a keep-alive, and returns the TTL to report. */
   private timeOf(
     lease: Lease,
     { action, expiresAt, now }: { action: LeaseRequest["action"]; expiresAt: number; now: number },
@@ -348,7 +371,8 @@ export class LeaderLeases {
       return;
     }
     const reused = reusedIds(this.node, appliedIndex);
-    // These wait behind the others: the revocation that is already in the log may still be refused.
+    // A lease whose id is about to be reused must not be revoked again. It moves to the end of the queue instead of
+    // being dropped, because the revocation that is already in the log may still be rejected.
     this.expired.sort((one, other) => Number(reused.has(one)) - Number(reused.has(other)));
     for (const id of this.expired.slice(0, room)) {
       if (reused.has(id)) return;
@@ -359,7 +383,7 @@ export class LeaderLeases {
     }
   }
 
-  /** Continues the current round, if there is one. */
+  /** Appends checkpoints for the next batch of leases, if a round of checkpoints is in progress. */
   private checkpoint(clock: LeaseClock, { now, appliedIndex }: { now: number; appliedIndex: LogIndex }): void {
     const due = new Set(this.postponed.splice(0).flatMap((id) => this.actions.store().lease(id) ?? []));
     while (due.size < CHECKPOINTS_MAX && this.unvisited !== undefined) {
@@ -381,9 +405,12 @@ export class LeaderLeases {
 
   private appendCheckpoints(checkpoints: readonly LeaseCheckpoint[], now: number): void {
     if (checkpoints.length === 0) return;
-    // If Raft refuses the entry because too much is pending, the renewals that depend on it retry.
-    if (!this.actions.append({ type: "lease-checkpoint", checkpoints }, now)) this.clearing.clear();
-    else for (const { id, remainingSeconds } of checkpoints) if (remainingSeconds > 0) this.inCheckpoint.add(id);
+    // If Raft rejects the entry because too much is pending, the renewals that depend on it retry.
+    if (!this.actions.append({ type: "lease-checkpoint", checkpoints }, now)) {
+      this.clearing.clear();
+      return;
+    }
+    for (const { id, remainingSeconds } of checkpoints) if (remainingSeconds > 0) this.inCheckpoint.add(id);
   }
 }
 

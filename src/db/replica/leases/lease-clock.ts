@@ -1,4 +1,5 @@
-// The deadlines of the ordinary leases, by the leader's monotonic clock.
+// Tracks lease deadlines on the leader's monotonic clock, in ms. The leases of puts with a TTL are handled by
+// key-expiry.ts instead.
 
 import { assert, Heap } from "../../../base/index.ts";
 import type { Lease, LeaseId } from "../../mvcc/index.ts";
@@ -9,7 +10,7 @@ interface Deadline {
   readonly at: number;
 }
 
-/** See ReplicaOptions.knownExpiry. */
+/** Returns an upper bound for the deadline of a lease from before a restart. See ReplicaOptions.knownExpiry. */
 export type KnownExpiry = (lease: Pick<Lease, "id" | "ttlSeconds">) => number;
 
 const isEarlier = (one: Deadline, other: Deadline): boolean => one.at < other.at;
@@ -20,7 +21,10 @@ export class LeaseClock {
   /** Renewing doesn't touch the heap: a renewed lease is pushed again when its old deadline comes up. */
   private deadlines = new Heap(isEarlier);
 
-  /** Each lease starts with its TTL, or with what the last checkpoint left of it, plus `graceMs`; or with less. */
+  /**
+   * Gives each lease its full TTL, or the remaining TTL of its last checkpoint, plus `graceMs`. If `knownExpiry`
+   * returns an earlier deadline, that deadline is used.
+   */
   constructor(
     leases: Iterable<Lease>,
     { now, graceMs, knownExpiry }: { now: number; graceMs: number; knownExpiry?: KnownExpiry | undefined },
@@ -37,7 +41,7 @@ export class LeaseClock {
     this.deadlines.push({ lease, at: expiresAt });
   }
 
-  /** Undefined: the lease doesn't exist, or is being revoked. */
+  /** Returns a lease's deadline, or undefined if the lease does not exist or is being revoked. */
   expiryOf(lease: LeaseId): number | undefined {
     return this.expiresAt.get(lease);
   }
@@ -49,7 +53,7 @@ export class LeaseClock {
     this.expiresAt.set(lease, expiresAt);
   }
 
-  /** The deadlines of revoked leases stay in the heap until they are half of it. */
+  /** Forgets a revoked lease. Its heap entry remains, and the heap is rebuilt once more than half of it is stale. */
   revoked(lease: LeaseId): void {
     this.expiresAt.delete(lease);
     if (this.deadlines.size <= 2 * this.expiresAt.size) return;
@@ -57,7 +61,9 @@ export class LeaseClock {
     for (const [id, at] of this.expiresAt) this.deadlines.push({ lease: id, at });
   }
 
-  /** False: no lease has expired by `now`. */
+  /**
+   * Whether a lease may have expired by `now`. The stale heap entry of a renewed or revoked lease also makes it true.
+   */
   hasDeadlineBy(now: number): boolean {
     return (this.deadlines.first?.at ?? Number.POSITIVE_INFINITY) <= now;
   }

@@ -1,5 +1,5 @@
-// Keep-alive and time-to-live requests of this member's clients. Each is sent to the leader, and retried until it is
-// answered.
+// Keep-alive and time-to-live requests of this member's clients. Each is sent to the leader, and retried until the
+// leader responds.
 
 import type { NodeId, RaftNode, Term } from "../../../raft/index.ts";
 import type { LeaseId } from "../../mvcc/index.ts";
@@ -13,7 +13,7 @@ const REQUESTS_MAX = 100_000;
 
 interface Asked {
   readonly request: LeaseRequest;
-  /** Undefined: not sent yet. */
+  /** When the request was last sent to the leader. Undefined if it has not been sent yet. */
   askedAt: number | undefined;
 }
 
@@ -37,6 +37,7 @@ export class LeaseRequests {
     this.retryMs = retryMs;
   }
 
+  /** Queues a request and returns its id, or undefined if too many requests are pending. */
   ask(action: LeaseRequest["action"], lease: LeaseId): RequestId | undefined {
     if (this.open.size >= REQUESTS_MAX) return undefined;
     const id = ++this.lastId;
@@ -50,7 +51,9 @@ export class LeaseRequests {
     this.open.delete(id);
   }
 
-  /** Sends new requests, and all of them when the leader has changed. Called once per turn. */
+  /**
+   * Sends the queued requests, or all pending requests if the leader has changed. Called in every event loop iteration.
+   */
   askLeader(now: number): void {
     if (this.open.size === 0) return;
     const { leader, term } = this.node;
@@ -70,6 +73,7 @@ export class LeaseRequests {
     }
   }
 
+  /** Completes requests with the leader's responses. Duplicates and responses to abandoned requests are ignored. */
   answered(answers: readonly LeaseAnswer[]): void {
     for (const answer of answers) if (this.open.delete(answer.id)) this.outbox.leases.push(answer);
   }

@@ -1,5 +1,5 @@
-// Lease renewals and time-to-live queries. Only the leader tracks time, so every member sends them to the leader, which
-// may be itself.
+// Connects the components that handle leases and keys with a TTL. Only the leader tracks lease deadlines, so every
+// member sends its renewals and time-to-live queries to the leader, which may be the member itself.
 
 import type { Entry, LogIndex, Term } from "../../../raft/index.ts";
 import { timeOfEntry } from "../commands/command-codec.ts";
@@ -19,7 +19,7 @@ export class Leases {
   readonly leader: LeaderLeases;
   readonly keys: KeyExpiry;
   readonly overdueKeys: OverdueKeys;
-  /** The shortest TTL, as in etcd: longer than an election. */
+  /** The minimum lease TTL. As in etcd, it is 1.5 election timeouts, so that a lease outlasts an election. */
   readonly secondsMin: number;
   private readonly context: ReplicaContext;
 
@@ -47,11 +47,15 @@ export class Leases {
     });
     this.requests = new LeaseRequests(context, this.leader);
     this.keys = new KeyExpiry(context, proposals);
-    this.overdueKeys = new OverdueKeys(context, knownExpiry && this.leader);
+    // Without `knownExpiry`, a new leader extends every lease that it tracks, so none is overdue after a restart.
+    this.overdueKeys = new OverdueKeys(context, knownExpiry === undefined ? undefined : this.leader);
     this.context = context;
   }
 
-  /** The store has entries up to this term that the applier will never see. */
+  /**
+   * Takes the cluster time and the applied term from a store that was recovered or received as a snapshot. Its entries,
+   * the last of which has `term`, do not pass through the apply loop.
+   */
   storeOpened(term: Term, now: number): void {
     const { size, latestTimeMs } = this.context.watchable.store.keyLeases;
     if (size > 0 || latestTimeMs > 0) this.context.clock.committed({ term, timeMs: latestTimeMs }, now);
@@ -69,7 +73,7 @@ export class Leases {
     }
   }
 
-  /** An entry with the cluster's time is being applied. */
+  /** Records the cluster time of an entry that is being applied. */
   timed(reading: ClockReading, now: number): void {
     this.context.watchable.store.keyLeases.noteTime(reading.timeMs);
     this.context.clock.committed(reading, now);
@@ -81,7 +85,7 @@ export class Leases {
     this.requests.tick(now);
   }
 
-  /** Called once per turn. */
+  /** Sends and serves lease requests, and continues expiring leases and keys. Called in every event loop iteration. */
   exchange(now: number, appliedIndex: LogIndex): void {
     this.requests.askLeader(now);
     this.leader.answerRequests(now, appliedIndex);

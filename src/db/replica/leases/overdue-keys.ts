@@ -1,7 +1,8 @@
-// The wait of a restarted member until the keys that expired during its downtime are gone.
+// Delays a restarted member's requests until the keys that expired during its downtime have been deleted.
 //
-// A new leader needs a commit to delete them. Before that, a read would find a token that expired hours ago, and a
-// transaction would act on it. So this member's writes and linearizable reads wait. Both need a leader in any case.
+// A new leader has to commit an entry to delete those keys. Until then, a read could find a token that expired hours
+// ago, and a transaction could act on it. So this member's writes and linearizable reads wait. This costs no
+// availability, because both need a leader anyway.
 
 import type { Term } from "../../../raft/index.ts";
 import { timeOfEntry } from "../commands/command-codec.ts";
@@ -13,37 +14,40 @@ export class OverdueKeys {
   private readonly leases: Pick<LeaderLeases, "hasOverdue"> | undefined;
   private isOver: boolean;
   private appliedTerm: Term = 0;
-  /** When this member had reached its leader's term. Keys that expire later aren't waited for. */
+  /** When this member first applied an entry of its leader's term. Keys that expire later do not delay requests. */
   private reachedAt: number | undefined;
 
-  /** With `leases`, it also waits for the ordinary leases that are known to have expired. */
+  /** If `leases` is given, requests also wait for the revocation of other leases that expired during the downtime. */
   constructor(context: ReplicaContext, leases: OverdueKeys["leases"]) {
     const { node, watchable } = context;
     const { keyLeases, appliedIndex } = watchable.store;
     const unapplied = appliedIndex < node.lastIndex ? node.entries({ from: appliedIndex + 1, to: node.lastIndex }) : [];
     this.context = context;
     this.leases = leases;
-    this.isOver =
-      leases === undefined &&
-      keyLeases.size === 0 &&
-      unapplied?.some((entry) => timeOfEntry(entry) !== undefined) !== true;
+    const mayHaveTtls = keyLeases.size > 0 || (unapplied ?? []).some((entry) => timeOfEntry(entry) !== undefined);
+    this.isOver = leases === undefined && !mayHaveTtls;
   }
 
-  /** The store has all entries of the terms before this one. */
+  /** Records that all entries of the terms before `term` have been applied. */
   reached(term: Term): void {
     this.appliedTerm = term;
   }
 
-  /** Whether requests may proceed. Once true, it stays so. */
+  /** Whether the overdue keys have been deleted, so that requests may proceed. Once true, the result stays true. */
   areGone(now: number): boolean {
     if (this.isOver) return true;
-    const { node, clock, cluster, watchable } = this.context;
-    const { keyLeases, phase } = watchable.store;
+    const { node, cluster, watchable } = this.context;
+    const { phase } = watchable.store;
     if (node.leader !== undefined && this.appliedTerm === node.term) this.reachedAt ??= now;
     if (this.reachedAt === undefined || phase === "applying" || phase === "replaced") return false;
-    // Nothing expires under CORRUPT, and disarming it is a write.
-    if (cluster().hasAlarm("corrupt")) this.isOver = true;
-    else this.isOver = !this.leases?.hasOverdue && keyLeases.overdueAt(clock.timeAt(this.reachedAt), 1).length === 0;
+    // Waiting during a CORRUPT alarm would deadlock: nothing expires, and disarming the alarm is itself a write.
+    this.isOver = cluster().hasAlarm("corrupt") || !this.hasOverdueAt(this.reachedAt);
     return this.isOver;
+  }
+
+  private hasOverdueAt(at: number): boolean {
+    if (this.leases?.hasOverdue) return true;
+    const { clock, watchable } = this.context;
+    return watchable.store.keyLeases.overdueAt(clock.timeAt(at), 1).length > 0;
   }
 }

@@ -1,6 +1,7 @@
-// The lease ids that are about to belong to other leases.
+// Finds the lease ids that unapplied log entries are about to reuse.
 //
-// A client may choose an id again. The leader's own commands name a lease only by its id, so they could hit the new one:
+// A client may grant a new lease with the id of a revoked lease. The leader's revocations and checkpoints identify a
+// lease only by its id, so a command meant for the old lease could affect the new lease:
 //
 //   entry 7   a client revokes lease 5, which has 1 s left
 //   entry 8   it grants lease 5 for 600 s
@@ -8,24 +9,41 @@
 import type { LogIndex, RaftNode } from "../../../raft/index.ts";
 import { type LeaseId, putsOf } from "../../mvcc/index.ts";
 import { decodeProposal, typeOfEntry } from "../commands/command-codec.ts";
+import type { MemberCommand } from "../commands/member-command.ts";
 
-/** The ids that the entries after `appliedIndex` revoke, and then grant. */
+/** Returns the lease ids that the entries after `appliedIndex` revoke and then grant again. */
 export function reusedIds(node: RaftNode, appliedIndex: LogIndex): ReadonlySet<LeaseId> {
-  const [revoked, reused] = [new Set<LeaseId>(), new Set<LeaseId>()];
+  const revoked = new Set<LeaseId>();
+  const reused = new Set<LeaseId>();
   if (appliedIndex >= node.lastIndex) return reused;
   for (const entry of node.entries({ from: appliedIndex + 1, to: node.lastIndex }) ?? []) {
+    if (entry.type !== "command") continue;
+    // Decode only the entries that can affect the result.
     const type = typeOfEntry(entry);
-    const mayReuse =
-      revoked.size > 0 && (type === "lease-grant" || type === "put" || type === "txn" || type === "increment");
-    if (entry.type !== "command" || (type !== "lease-revoke" && !mayReuse)) continue;
+    const mayGrant = type === "lease-grant" || type === "put" || type === "txn" || type === "increment";
+    const isRelevant = type === "lease-revoke" || (mayGrant && revoked.size > 0);
+    if (!isRelevant) continue;
     const command = decodeProposal(entry.command);
-    if (command?.type === "lease-revoke") revoked.add(command.id);
-    if (command?.type === "lease-grant" && revoked.has(command.id)) reused.add(command.id);
-    const offered = command?.type === "increment" ? command.request.expiry?.lease : undefined;
-    if (offered !== undefined && revoked.has(offered)) reused.add(offered);
-    if (command?.type !== "put" && command?.type !== "txn") continue;
-    for (const { lease = 0n, ttlSeconds, grantSeconds } of putsOf(command))
-      if ((grantSeconds ?? ttlSeconds) !== undefined && revoked.has(lease)) reused.add(lease);
+    if (command === undefined) continue;
+    if (command.type === "lease-revoke") revoked.add(command.id);
+    for (const id of idsGrantedBy(command)) if (revoked.has(id)) reused.add(id);
   }
   return reused;
+}
+
+/** Returns the ids of the leases that a command may grant. */
+function idsGrantedBy(command: MemberCommand): readonly LeaseId[] {
+  switch (command.type) {
+    case "lease-grant":
+      return [command.id];
+    case "increment":
+      return command.request.expiry === undefined ? [] : [command.request.expiry.lease];
+    case "put":
+    case "txn":
+      return putsOf(command)
+        .filter((put) => put.grantSeconds !== undefined || put.ttlSeconds !== undefined)
+        .map((put) => put.lease ?? 0n);
+    default:
+      return [];
+  }
 }

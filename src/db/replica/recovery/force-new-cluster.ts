@@ -8,7 +8,7 @@ import type { ReplicaStorage } from "../options.ts";
 import { latestMembership } from "./recorded-membership.ts";
 import { lastRecoveredIndex } from "./recover-store.ts";
 
-/** The same log, with every entry committed. */
+/** Returns a copy of the recovered log in which every entry is committed. */
 export function withAllCommitted(recovered: Recovered): Recovered {
   const { hardState } = recovered;
   return hardState === undefined
@@ -16,13 +16,13 @@ export function withAllCommitted(recovered: Recovered): Recovered {
     : { ...recovered, hardState: { ...hardState, commitIndex: lastRecoveredIndex(recovered) } };
 }
 
-/** A batch that makes `node` the only member, and the recovered log as it is after appending that batch. */
+/** Returns a WAL batch that makes `node` the only member, and the recovered log as it is after appending that batch. */
 export function asSoleMember(
   recovered: Recovered,
   node: NodeId,
 ): { readonly batch: Batch; readonly recovered: Recovered } {
   const index = lastRecoveredIndex(recovered) + 1;
-  // As if this member had won an election: no other leader has written an entry of this term here.
+  // Use a new term, as if this member had won an election, so that no entry in this log has the same term.
   const term = (recovered.hardState?.currentTerm ?? 0) + 1;
   const membership = { voters: [node], votersOutgoing: [], learners: [], learnersNext: [] };
   const entry: Entry = { type: "membership", index, term, membership };
@@ -36,5 +36,5 @@ export function asSoleMember(
 /** Whether no other member of the cluster has a vote, according to the log. */
 export function isOnlyVoter(node: NodeId, log: Pick<ReplicaStorage, "recovered" | "firstMembers">): boolean {
   const { voters, votersOutgoing } = latestMembership(log);
-  return voters.join() === node && votersOutgoing.length === 0;
+  return voters.length === 1 && voters[0] === node && votersOutgoing.length === 0;
 }

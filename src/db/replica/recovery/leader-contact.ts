@@ -1,13 +1,14 @@
-// The time from which a restarted node protects its previous leader.
+// Determines when a restarted node assumes that it last heard from a leader.
 //
-// The protection also delays the node's own election, by most of an election timeout. It must not be cut short if
-// another member may lead: that leader renews leases by its clock (leases/leader-leases.ts), relying on it.
+// For most of an election timeout after contact with a leader, a node neither grants votes nor campaigns. The leader
+// relies on this when it renews leases without consulting a majority (leases/leader-leases.ts). A restarted node does
+// not know when its last contact was, so it must wait the full period, unless no other member can be the leader.
 import { type InitialState, members } from "../../../raft/index.ts";
 import { type ReplicaOptions, raftConfigOf } from "../options.ts";
 
 /**
- * `now`, unless the caller says that the member is alone, and the memberships in its snapshot and log name it and no
- * other.
+ * Returns the assumed time of the last leader contact, which is normally `now`. If `options.isAlone` is set and the
+ * snapshot and log name only this member, it returns a time one election timeout ago, so the node can campaign at once.
  */
 export function leaderContactAt(options: ReplicaOptions, initial: InitialState, now: number): number {
   if (!options.isAlone) return now;

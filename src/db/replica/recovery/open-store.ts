@@ -7,17 +7,21 @@ const MIB = 1024 * 1024;
 
 /** The keys of a store need more memory than the process has. */
 export class StoreTooLargeError extends Error {
-  /** The store's `memoryBytes` are at most this. */
+  /** An upper bound for the memory that the store needs. */
   readonly memoryBytes: number;
 
   constructor({ memoryBytes, capacityBytes }: { readonly memoryBytes: number; readonly capacityBytes: number }) {
-    const [needed, capacity] = [Math.ceil(memoryBytes / MIB), Math.floor(capacityBytes / MIB)];
+    const needed = Math.ceil(memoryBytes / MIB);
+    const capacity = Math.floor(capacityBytes / MIB);
     super(`the keys of the store take up to ${needed} MiB of memory, but this process has ${capacity} MiB for them`);
     this.memoryBytes = memoryBytes;
   }
 }
 
-/** Throws StoreTooLargeError, and what Store.opening throws. */
+/**
+ * Opens the store in `engine`, in steps. Throws StoreTooLargeError if its keys need more than `capacityBytes` of
+ * memory. Errors from Store.opening are passed on.
+ */
 export function* openingStore(engine: Engine, capacityBytes = Number.POSITIVE_INFINITY): Steps<Store> {
   const store = yield* Store.opening(engine, capacityBytes);
   if (store instanceof Store) return store;

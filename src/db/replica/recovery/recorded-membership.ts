@@ -1,4 +1,4 @@
-// The cluster according to a member's files, before the member has started.
+// Reads the cluster membership from a member's store and log, before the member has started.
 import type { MemberAttributes, MemberId } from "../../../base/index.ts";
 import type { LogIndex, Membership, Term } from "../../../raft/index.ts";
 import { ClusterState } from "../cluster/cluster-state.ts";
@@ -8,9 +8,9 @@ import { lastRecoveredIndex, type RecoveredStore } from "./recover-store.ts";
 
 type RecoveredLog = Pick<ReplicaStorage, "recovered" | "firstMembers">;
 
-/** Entries count whether or not they are committed. */
+/** The membership and log position on disk. Uncommitted entries are taken into account, too. */
 export interface RecordedMembership {
-  /** It may include members that were removed since the store's last commit. */
+  /** The known members, possibly including some that were removed after the store's last commit. */
   readonly members: readonly Pick<MemberAttributes, "id" | "name" | "peerUrls">[];
   readonly voters: readonly MemberId[];
   readonly lastTerm: Term;
@@ -18,19 +18,22 @@ export interface RecordedMembership {
   readonly commitIndex: LogIndex;
 }
 
-/** Decodes the entries that the store hasn't applied, and changes nothing. */
+/** Combines the members in the store with those that unapplied log entries add or update. Writes nothing. */
 export function recordedMembership({ store, initial }: RecoveredStore, log: RecoveredLog): RecordedMembership {
   const { entries, snapshot } = log.recovered;
   const membership = latestMembership(log);
   const applied = new ClusterState(store, membership, log.firstMembers).members();
   const members = new Map(applied.map(({ id, name, peerUrls }) => [id, { id, name, peerUrls }]));
   for (const entry of entries) {
-    const command =
-      entry.type === "command" && entry.index > store.appliedIndex ? decodeProposal(entry.command) : undefined;
-    if (command?.type === "bootstrap") for (const member of command.members) members.set(member.id, member);
-    if (command?.type !== "member-add" && command?.type !== "member-update") continue;
-    const { id, peerUrls } = command;
-    members.set(id, { id, name: members.get(id)?.name ?? "", peerUrls });
+    if (entry.type !== "command" || entry.index <= store.appliedIndex) continue;
+    const command = decodeProposal(entry.command);
+    if (command === undefined) continue;
+    if (command.type === "bootstrap") {
+      for (const member of command.members) members.set(member.id, member);
+    } else if (command.type === "member-add" || command.type === "member-update") {
+      const { id, peerUrls } = command;
+      members.set(id, { id, name: members.get(id)?.name ?? "", peerUrls });
+    }
   }
   return {
     members: [...members.values()],

@@ -17,9 +17,9 @@ export interface RecoveredStore {
 }
 
 /**
- * Opens the store that the log names, and deletes incomplete engines. The store may be behind the log, which is then
- * applied again, or ahead of the recovered commit index. Throws CorruptionError if one of the two has lost durable
- * data, StoreTooLargeError, and StorageError if the store can't be opened for another reason.
+ * Opens the store that the log's snapshot refers to, and deletes all other engines. The store may be behind the log,
+ * whose entries are then applied again, or ahead of the recovered commit index. Throws CorruptionError if the store or
+ * the log has lost durable data, StoreTooLargeError if the store does not fit in memory, and StorageError otherwise.
  */
 export function* recoveringStore({
   recovered,
@@ -54,8 +54,9 @@ export function lastRecoveredIndex({ entries, snapshot }: Recovered): LogIndex {
 }
 
 /**
- * Opens the store. A failure becomes a CorruptionError only if the rows prove the damage, because a repair may follow
- * from that. Otherwise a release that can't open sound stores would have one member after the other replaced.
+ * Opens the store. An unexpected error becomes a CorruptionError only if a scan of the rows confirms the corruption,
+ * because that error can trigger the member's automatic replacement. Without the scan, a buggy release that cannot open
+ * intact stores would cause one member after another to be replaced.
  */
 function* openingIntact(engines: Engines, name: string, capacityBytes: number | undefined): Steps<Store> {
   const engine = engines.open(name);
@@ -77,6 +78,7 @@ function* requiringSoundRows(engine: Engine, name: string): Steps<void> {
   }
 }
 
+/** Whether an error already tells the operator the cause of the failure. */
 function isExplained(error: unknown): boolean {
   return error instanceof StorageError || error instanceof CorruptionError || error instanceof StoreTooLargeError;
 }
@@ -95,7 +97,10 @@ function snapshotRefOf({ snapshot }: Recovered): SnapshotRef | undefined {
   return ref;
 }
 
-/** The index up to which the store has applied the log. A store received from the leader may be ahead of the log. */
+/**
+ * Returns Raft's initial `lastApplied`: the store's applied index, capped at the end of the log, because a store
+ * received as a snapshot may be ahead of the log. Throws CorruptionError if the store or the log has lost data.
+ */
 function checkedLastApplied(
   store: Store,
   { engine, ref, recovered }: { engine: string; ref: SnapshotRef | undefined; recovered: Recovered },
@@ -115,7 +120,7 @@ function checkedLastApplied(
   return Math.min(appliedIndex, lastIndex);
 }
 
-/** What was applied was committed, even if the log doesn't say so yet. */
+/** Raises the commit index to `lastApplied`. An applied entry was committed, even if the WAL has not recorded that. */
 function raised(hardState: HardState, lastApplied: LogIndex): HardState {
   return { ...hardState, commitIndex: Math.max(hardState.commitIndex, lastApplied) };
 }

@@ -1,7 +1,7 @@
-// The beginning of the log of a member whose store was restored from a backup.
+// Initializes the log of a member whose store was restored from a backup.
 //
 // Problem: entries 1, 2, 3, … of a new log say nothing about the restored keys. A member with an empty directory would
-// apply those entries to an empty store, and answer reads with other data than its peers.
+// apply those entries to an empty store, and serve different data than its peers.
 //
 // Idea: the log begins with a snapshot, as if it had been compacted. A member that lacks the snapshot receives the
 // store, like any lagging member. All members restored from the same backup start with the same snapshot, so they need
@@ -21,8 +21,8 @@ import { encodeSnapshotRef, FIRST_ENGINE } from "../snapshots/snapshot-ref.ts";
 export const RESTORED = { index: 1, term: 1 } as const;
 
 /**
- * Connects a restored store, in the engine FIRST_ENGINE, with a new log. The store must be durable before this work is
- * done.
+ * Commits a restored store, which must be in FIRST_ENGINE, and returns the disk work that writes the initial snapshot
+ * to a new log. The caller must make the store durable before it performs that work.
  */
 export function beginRestoredLog(store: Store, wal: Wal, firstMembers: readonly MemberAttributes[]): Work | undefined {
   const { index, term } = RESTORED;

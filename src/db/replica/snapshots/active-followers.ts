@@ -4,8 +4,8 @@ import type { FollowerPosition, NodeId, RaftNode } from "../../../raft/index.ts"
 /** A follower that is silent for this many election timeouts is presumed to be down. */
 const SILENT_TIMEOUTS_MAX = 2;
 /**
- * The same limit from the start of a snapshot transfer until the follower has caught up. Writing a whole store can
- * stall the follower's disk, and with it the responses. Giving up then would waste the transfer.
+ * The longer limit that applies from the start of a snapshot transfer until the follower has caught up. Writing a whole
+ * store can stall the follower's disk, and with it the responses. Giving up then would waste the transfer.
  */
 const CATCH_UP_SILENT_TIMEOUTS_MAX = 30;
 

@@ -2,9 +2,9 @@
 // SnapshotRef, so this writes one small file, whatever the size of the store.
 //
 // A follower that receives a snapshot also needs every entry that is written during the transfer. If the leader dropped
-// those entries, the follower would need another snapshot, and so on for as long as the writes continue. Therefore the
-// entry count never drops entries that an active follower needs. Only the memory and disk limits do, which also bounds
-// the cost of a follower that responds but makes no progress.
+// those entries, the follower would need another snapshot, and so on for as long as the writes continue. Therefore
+// compaction by entry count never drops entries that an active follower needs. Only the memory and disk limits do,
+// which also bounds the cost of a follower that responds but makes no progress.
 import { type FollowerPosition, type LogIndex, members, type RaftNode } from "../../../raft/index.ts";
 import type { Wal, Work } from "../../wal/index.ts";
 import type { LogLimit, ReplicaObserver } from "../observer.ts";
@@ -12,12 +12,17 @@ import { ActiveFollowers } from "./active-followers.ts";
 import { encodeSnapshotRef } from "./snapshot-ref.ts";
 import type { SnapshotSender } from "./snapshot-sender.ts";
 
-/** The log on disk goes back two snapshots, so it grows to one and a half times this share of the free space. */
+/**
+ * The share of the free disk space that the log may use before it is compacted. The WAL retains the entries since the
+ * second newest snapshot, so its files grow to one and a half times this share.
+ */
 const FREE_SHARE = 1 / 4;
 const LOG_BYTES_MIN = 64 * 1024;
-/** An estimate of the heap that an entry's objects use. For a small entry, this is more than its counted bytes. */
+/** An estimate of the heap that an entry's objects use. For a small entry, this is more than its encoded size. */
 const ENTRY_HEAP_BYTES = 256;
-/** The share of `memoryBytesMax` for the objects of the entries that are retained beyond the entry count. */
+/**
+ * The share of `memoryBytesMax` for the objects of the entries that are retained beyond `snapshotCount + keepEntries`.
+ */
 const HEAP_SHARE = 1 / 4;
 /** The delay before another attempt to save a snapshot on a full disk. */
 const RETRY_TICKS = 10;
@@ -25,7 +30,7 @@ const RETRY_TICKS = 10;
 export interface CompactionLimits {
   /** The log is compacted when it has this many entries beyond `keepEntries`. */
   readonly snapshotCount: number;
-  /** Kept for followers that lag a little. */
+  /** The number of entries that are retained for slightly lagging followers. */
   readonly keepEntries: number;
   /** A larger log is compacted even if followers need its entries. */
   readonly logBytesMax: number;
@@ -37,9 +42,9 @@ export interface StoreInUse {
   readonly engine: string;
   /** The engine holds everything up to this index durably. */
   readonly durableIndex: LogIndex;
-  /** The store had data before the first entry of the log, as backups restored by release 0.1.0 do. */
+  /** Whether the store had data before the first entry of the log, as backups restored by release 0.1.0 do. */
   readonly beganFull: boolean;
-  /** The free bytes of the disk, if it is watched. */
+  /** The free disk space. Infinity if the host does not measure it. */
   readonly freeBytes: number;
 }
 
@@ -91,7 +96,7 @@ export class LogCompactor {
       this.observer.savedSnapshot?.();
       this.savedIndex = index;
       if (exceeded !== undefined) this.reportOverruns(index, exceeded);
-      // A follower may have returned while the snapshot was being saved.
+      // A follower may have become active again while the snapshot was being saved.
       const isForced = exceeded !== undefined || this.mustDropFirstEntry(state);
       const keepEntries = isForced ? 0 : Math.max(0, index - this.lastUnneeded());
       this.node.compact({ index, state: ref, keepEntries });
@@ -99,6 +104,9 @@ export class LogCompactor {
     return { work, done };
   }
 
+  /**
+   * Returns the index of the next snapshot, or undefined if none is due. `isLarge` means that a LogLimit is exceeded.
+   */
   private target(state: StoreInUse, { isLarge }: { readonly isLarge: boolean }): LogIndex | undefined {
     const { durableIndex, freeBytes } = state;
     const { firstIndex, lastApplied } = this.node;
@@ -113,7 +121,10 @@ export class LogCompactor {
     return index >= firstIndex && members(this.node.membershipAt(index)).length > 0 ? index : undefined;
   }
 
-  /** If the log began at entry 1, an empty member would replay it and miss the restored data. */
+  /**
+   * Whether entry 1 must be compacted away because the store's data predates the log. Otherwise an empty member would
+   * replay the log instead of receiving a snapshot, and miss the restored data.
+   */
   private mustDropFirstEntry({ beganFull }: StoreInUse): boolean {
     return beganFull && this.node.firstIndex === 1;
   }
@@ -132,7 +143,10 @@ export class LogCompactor {
     return Math.min(...this.followers.poll().map(({ index }) => index));
   }
 
-  /** Drops at least half of the log, except for the entries of followers whose backlog is within the limits. */
+  /**
+   * Returns an index that drops at least half of the log, except for the entries of followers whose backlog is within
+   * the limits.
+   */
   private targetBySize(freeBytes: number): LogIndex {
     const { firstIndex, lastApplied } = this.node;
     const kept = Math.min(this.limits.keepEntries, Math.floor((lastApplied - firstIndex) / 2));
@@ -143,7 +157,10 @@ export class LogCompactor {
     return Math.min(lastApplied - kept, ...affordable);
   }
 
-  /** A store that is being sent is newer than Raft's snapshot, so its receiver can do without the entries between. */
+  /**
+   * Returns the index after which a follower needs the log. A store that is being sent to the follower may be newer
+   * than Raft's snapshot, and replaces all entries up to its own applied index.
+   */
   private resumeIndexOf({ id, index }: FollowerPosition): LogIndex {
     return Math.max(index, Math.min(this.sender?.storeIndexFor(id) ?? 0, this.node.lastApplied));
   }

@@ -7,12 +7,13 @@ import type { Engines } from "../engines.ts";
 import type { ReplicaObserver } from "../observer.ts";
 
 const MIB = 1024 * 1024;
-/** Stays free for a log segment, and for a commit of the store in use. */
+/** The space that must stay free for a log segment, and for a commit of the store in use. */
 const RESERVE_BYTES = 20 * MIB;
 /** The approximate size of a commit of the SnapshotLoader. */
 const COMMIT_BYTES = 4 * MIB;
 /** In the worst case, a row takes this multiple of its size on disk. */
 const STORED_FACTOR = 3;
+/** How long to wait after a transfer did not fit, unless enough space becomes free earlier. */
 const RETRY_TICKS = 600;
 /** The leader starts a new transfer after each rejection, so rejections are at least this far apart. */
 const REJECTION_TICKS = 50;
@@ -39,7 +40,7 @@ export class ReceiverSpace {
     this.ticks++;
   }
 
-  /** Returns false if a new transfer would not fit. */
+  /** Starts accounting for a new transfer. Returns false if the transfer would not fit. */
   beginTransfer(): boolean {
     const freeBytes = this.freeBytes();
     if (this.isShort && freeBytes < (this.shortage?.neededBytes ?? 0)) return false;
@@ -48,7 +49,10 @@ export class ReceiverSpace {
     return this.admitChunk({ bytes: 0, unflushedCommits: 0 }) === "fits";
   }
 
-  /** Counts the chunk if it fits. "unknown": ask again when the earlier commits have reached the disk. */
+  /**
+   * Checks whether a chunk fits on the disk, and counts it as received if so. Returns "unknown" if that cannot be
+   * decided until the earlier commits have been flushed.
+   */
   admitChunk(chunk: { readonly bytes: number; readonly unflushedCommits: number }): "fits" | "unknown" | "full" {
     const { freeBytesAtStart, receivedBytes } = this.transfer;
     const unwrittenBytes = Math.min(receivedBytes, (chunk.unflushedCommits + 1) * COMMIT_BYTES) + chunk.bytes;

@@ -1,7 +1,7 @@
 // The follower's side of a snapshot: receives the leader's store.
 //
 // Problem: a follower that was away needs entries that the leader's log no longer has. The store that replaces them may
-// have gigabytes, and a crash in between must not leave half a store.
+// have gigabytes, and a crash during the transfer must not leave half a store.
 //
 // Idea: the store is written to a new engine, beside the one in use. Raft learns of the snapshot when the new engine is
 // durable, and saves only its name (a SnapshotRef). So after a crash the member has either the old store or the whole
@@ -15,12 +15,12 @@
 //   3         saves the reference, continues with store-2, and removes store-1
 //
 // Member 3 reads the keys of store-2 into memory before it reports "durable", so it serves without interruption. If the
-// keys of both stores don't fit, it only checks the rows then. After it has saved the reference, it frees the keys of
-// store-1 and reads those of store-2; reads wait meanwhile.
+// keys of both stores don't fit in memory, it only validates the rows at that point. After it has saved the reference,
+// it frees the keys of store-1 and reads those of store-2; reads wait meanwhile.
 //
-// The store may be ahead of the log that came with it. If the log falls behind the leader's again before it has caught
-// up, the member's store already covers the next snapshot, and another leader's store may even be older. So it keeps
-// its own, and reports "durable" at once.
+// The leader sends its current store, which may be ahead of the index in Raft's snapshot. So a follower can be offered
+// another snapshot that its store already covers; a new leader's store may even be older than the follower's. The
+// follower then keeps its own store, and reports "durable" without a transfer.
 import { assert, type Steps } from "../../../base/index.ts";
 import type { LogIndex, NodeId, RaftNode, Term } from "../../../raft/index.ts";
 import { type Engine, type OversizedStore, SnapshotLoader, Store } from "../../mvcc/index.ts";
@@ -40,16 +40,17 @@ type RaftView = Pick<RaftNode, "term" | "leader">;
 export interface OwnStore {
   readonly engine: string;
   readonly appliedIndex: LogIndex;
-  /** May be less than what is durable: after a start it is 0 until the first commit. */
+  /** A lower bound for the applied index that is durable in the engine. It is 0 from startup until the first commit. */
   readonly durableIndex: LogIndex;
   /** The memory that is left for other stores. */
   readonly spareBytes: number;
 }
 
 const NO_BYTES = new Uint8Array(0);
-/** While more commits than this wait for the disk, no chunk is acknowledged: they are in memory. */
+/** No chunk is acknowledged while more commits than this await the disk, because unflushed commits occupy memory. */
 const COMMITS_WAITING_MAX = 4;
 
+/** A store that is being received. `name` is the name of its engine. */
 interface Incoming {
   readonly leader: NodeId;
   readonly term: Term;
@@ -59,11 +60,11 @@ interface Incoming {
   readonly engine: Engine;
   readonly loader: SnapshotLoader;
   nextSequence: number;
-  /** The `nextSequence` that the leader knows. */
+  /** The last `nextSequence` that was reported to the leader. */
   acknowledged: number;
   /**
-   * "filled": complete, and being written to disk; "loading": durable, and its keys are being read; "ready": they have
-   * been read.
+   * The state is "filled" when all chunks have arrived but are not yet durable, "loading" while the keys of the durable
+   * store are being read into memory, and "ready" afterwards.
    */
   state: "receiving" | "filled" | "loading" | "ready";
   opening: Generator<void, void, void> | undefined;
@@ -85,7 +86,7 @@ export class SnapshotReceiver {
    * reference is being persisted, the leader may already send a later store.
    */
   private readonly reserved = new Map<string, Incoming>();
-  /** Names aren't reused, because a removed engine may still have readers. */
+  /** The name of the last engine created. Names aren't reused, because a removed engine may still have readers. */
   private lastName = "";
 
   constructor(
@@ -125,7 +126,9 @@ export class SnapshotReceiver {
       if (this.space.admitRejection()) this.respond(chunk, { nextSequence: 0, state: "failed" });
       return;
     }
-    if (chunk.sequence === incoming.nextSequence && chunk.chunk.length > 0 && !this.acceptChunk(incoming, chunk)) {
+    // An empty chunk is a probe, which only asks for the progress.
+    const isNextChunk = chunk.sequence === incoming.nextSequence && chunk.chunk.length > 0;
+    if (isNextChunk && !this.acceptChunk(incoming, chunk)) {
       this.drop();
       this.respond(chunk, { nextSequence: 0, state: "failed" });
       return;
@@ -155,7 +158,7 @@ export class SnapshotReceiver {
     return withRef(message, { engine: incoming.name, appliedIndex: incoming.appliedIndex });
   }
 
-  /** Continues when the disk has caught up, and drops a store that isn't needed any more. */
+  /** Resumes the transfer when the disk has caught up, and drops a store that isn't needed any more. */
   tick(): void {
     this.space.tick();
     const incoming = this.incoming;
@@ -173,7 +176,7 @@ export class SnapshotReceiver {
     return this.space.isShort;
   }
 
-  /** Whether a store waits for `take`. */
+  /** Whether Raft has accepted a snapshot that has not been installed yet. */
   get hasReserved(): boolean {
     return this.reserved.size > 0;
   }
@@ -184,7 +187,8 @@ export class SnapshotReceiver {
   }
 
   /**
-   * Reads some of the keys; heartbeats and requests are served in between. Notifies the leader when all have been read.
+   * Reads the next batch of the received store's keys into memory, so that heartbeats and requests are served between
+   * batches. Notifies the leader after the last batch.
    */
   load(): void {
     const incoming = this.incoming;
@@ -195,7 +199,7 @@ export class SnapshotReceiver {
     this.acknowledge(incoming);
   }
 
-  /** Raft has accepted the snapshot of this engine, and is about to persist it. */
+  /** Protects a received store from being discarded, once Raft has accepted the snapshot that refers to its engine. */
   reserve(name: string): void {
     if (this.incoming?.name !== name) return;
     this.observer.transferEnded?.({ direction: "receive", peer: this.incoming.leader }, "success");
@@ -204,8 +208,8 @@ export class SnapshotReceiver {
   }
 
   /**
-   * The snapshot of this engine is installed: returns its store. `openInstead` opens one that didn't fit beside the
-   * store in use.
+   * Hands over a reserved store for installation. If it did not fit in memory together with the current store, it is
+   * opened now with `openInstead`.
    */
   *take(name: string, openInstead: (engine: Engine) => Steps<Store>): Steps<Store> {
     const incoming = this.reserved.get(name);
@@ -221,7 +225,10 @@ export class SnapshotReceiver {
     return spareBytes;
   }
 
-  /** The stream of a chunk; undefined if its beginning was missed, or the disk has no space for it. */
+  /**
+   * Returns the transfer that a chunk belongs to, and starts a new transfer for a first chunk. Returns undefined if the
+   * first chunk was missed, or the disk has no space.
+   */
   private incomingOf({ from, term, stream, sequence, appliedIndex }: StoreChunk): Incoming | undefined {
     const incoming = this.incoming;
     if (incoming?.leader === from && incoming.term === term && incoming.stream === stream) return incoming;
@@ -233,15 +240,20 @@ export class SnapshotReceiver {
     this.observer.transferBegan?.({ direction: "receive", peer: from });
     const engine = this.engines.open(name);
     const loader = new SnapshotLoader(engine);
-    const place = { leader: from, term, stream, appliedIndex };
-    const beginning = {
+    this.incoming = {
+      leader: from,
+      term,
+      stream,
+      appliedIndex,
+      name,
+      engine,
+      loader,
       nextSequence: 0,
       acknowledged: 0,
       state: "receiving",
       opening: undefined,
       store: undefined,
-    } as const;
-    this.incoming = { ...place, name, engine, loader, ...beginning };
+    };
     return this.incoming;
   }
 
@@ -251,11 +263,14 @@ export class SnapshotReceiver {
     const unflushedCommits = incoming.engine.commits - incoming.engine.flushedCommits;
     const space = this.space.admitChunk({ bytes: chunk.length, unflushedCommits });
     if (space === "unknown") return true; // the leader resends the chunk, as if it had been lost
-    if (space === "full" || incoming.loader.push(chunk) !== undefined) return false;
+    if (space === "full") return false;
+    const chunkError = incoming.loader.push(chunk);
+    if (chunkError !== undefined) return false;
     incoming.nextSequence++;
     if (!isLast) return true;
     incoming.state = "filled";
-    return incoming.loader.finish() === undefined;
+    const streamError = incoming.loader.finish();
+    return streamError === undefined;
   }
 
   private noteDurable(incoming: Incoming): void {
@@ -264,14 +279,17 @@ export class SnapshotReceiver {
   }
 
   private drop(): void {
-    if (this.incoming !== undefined)
-      this.observer.transferEnded?.({ direction: "receive", peer: this.incoming.leader }, "failure");
-    this.incoming?.opening?.return();
-    if (this.incoming !== undefined) this.engines.remove(this.incoming.name);
+    if (this.incoming === undefined) return;
+    const { leader, opening, name } = this.incoming;
+    this.observer.transferEnded?.({ direction: "receive", peer: leader }, "failure");
+    opening?.return();
+    this.engines.remove(name);
     this.incoming = undefined;
   }
 
-  /** Reports progress to the leader; none while the disk is behind. */
+  /**
+   * Reports progress to the leader. While the disk is behind, it repeats the previous position to slow the leader down.
+   */
   private acknowledge(incoming: Incoming): void {
     if (!isDiskBehind(incoming)) incoming.acknowledged = incoming.nextSequence;
     const { leader: from, term, stream, acknowledged: nextSequence } = incoming;

@@ -1,4 +1,4 @@
-// The state of a Raft snapshot: a reference to the engine that holds the store, instead of a copy of the store.
+// The payload of a Raft snapshot: the name of the storage engine that holds the store, instead of a copy of the store.
 import { ByteReader, ByteWriter } from "../../../base/index.ts";
 import type { LogIndex } from "../../../raft/index.ts";
 
@@ -22,7 +22,7 @@ export function encodeSnapshotRef({ engine, appliedIndex }: SnapshotRef): Uint8A
   return writer.finish();
 }
 
-/** Undefined: these bytes aren't a SnapshotRef. */
+/** Decodes a snapshot's payload. Returns undefined if the bytes are not a valid SnapshotRef. */
 export function decodeSnapshotRef(bytes: Uint8Array): SnapshotRef | undefined {
   const reader = new ByteReader(bytes);
   const version = reader.uint8();
@@ -31,7 +31,7 @@ export function decodeSnapshotRef(bytes: Uint8Array): SnapshotRef | undefined {
   return reader.isWhole && version === FORMAT_VERSION && NAME.test(engine) ? { engine, appliedIndex } : undefined;
 }
 
-/** A new name that sorts after all of `names`. */
+/** Returns an engine name whose number is higher than that of FIRST_ENGINE and of all `names`. */
 export function nextEngineName(names: readonly string[]): string {
   const numbers = names.map((name) => Number(NAME.exec(name)?.[1] ?? 0));
   return `store-${Math.max(1, ...numbers) + 1}`;

@@ -1,8 +1,8 @@
 // The leader's side of a snapshot: streams the store to followers that need compacted entries. Raft's InstallSnapshot
 // holds only a SnapshotRef, and is held back until the follower has the whole store.
 //
-// Problem: on a stream transport, silence doesn't mean loss. The chunks may still be queued in the connection, and
-// sending them again would only lengthen the queue.
+// Problem: on a stream transport such as TCP, silence doesn't mean loss. The chunks may still be queued in the
+// connection, and sending them again would only lengthen the queue.
 //
 // Idea: after a timeout the leader sends a probe, an empty chunk that queues behind the others. It resends only if the
 // response shows a gap. Member 1 leads, and member 3 needs the store:
@@ -12,8 +12,8 @@
 //   1 -> 3   a probe, after RESEND_TICKS
 //   3 -> 1   "next is 1", although 3 chunks were sent before the probe: 1 and 2 are sent again
 //
-// While the follower answers heartbeats, the leader also waits much longer before it gives up: a chunk may hold a large
-// value, or be queued behind entries.
+// While the follower responds to heartbeats, the leader also waits much longer before it gives up: a chunk may hold a
+// large value, or be queued behind entries.
 import type { LogIndex, NodeId, RaftNode, Term } from "../../../raft/index.ts";
 import type { ReplicaOutbox } from "../effects.ts";
 import type { ReplicaObserver } from "../observer.ts";
@@ -21,12 +21,13 @@ import type { PeerMessage, StoreChunkResponse } from "../peer-message.ts";
 
 type InstallSnapshot = Extract<PeerMessage, { type: "InstallSnapshot" }>;
 
-/** The leader retries after this many ticks without an answer, and closes the stream after this many. */
+/** The leader retries after this many ticks without a response. */
 const RESEND_TICKS = 5;
+/** The leader aborts the transfer after this many ticks without a response. */
 const GIVE_UP_TICKS = 100;
 /**
- * The timeout for chunks that may still be queued. An open stream keeps the engine from reusing pages, so it must be
- * finite.
+ * The timeout for chunks that may still be queued. An open stream keeps the engine from reusing pages, so the timeout
+ * must be finite.
  */
 const QUEUED_TICKS_MAX = 6000;
 const NO_BYTES = new Uint8Array(0);
@@ -40,7 +41,7 @@ export interface StoreStream {
 interface Stream extends StoreStream {
   readonly number: number;
   readonly term: Term;
-  /** Sent and not acknowledged, from `acknowledged` on. */
+  /** The chunks that were sent but not acknowledged. The first of them has the sequence number `acknowledged`. */
   inFlight: { readonly chunk: Uint8Array; readonly isLast: boolean }[];
   acknowledged: number;
   /** On a stream transport, for each unanswered probe: the number of chunks that were sent before it. */
@@ -50,16 +51,16 @@ interface Stream extends StoreStream {
    * already handled.
    */
   staleAnswers: number;
-  /** Read ahead, to know whether the chunk before it is the last one. */
+  /** The next chunk to send. It is read in advance to find out whether the previous chunk is the last. */
   next: Uint8Array | undefined;
   isDurable: boolean;
-  /** Raft's message, until the follower has the store. */
+  /** Raft's InstallSnapshot message, which is held back until the follower has the store. */
   held: InstallSnapshot | undefined;
-  /** Ticks since the last answer that fits this stream. */
+  /** The number of ticks since the last response, ignoring responses that were out of sync. */
   silentTicks: number;
-  /** The value of `silentTicks` when `mayBeQueued` last held. Only later ticks count towards GIVE_UP_TICKS. */
+  /** The value of `silentTicks` when `mayBeQueued` was last true. Only later ticks count towards GIVE_UP_TICKS. */
   queuedTicks: number;
-  /** The last answer asked for chunks that were already acknowledged and discarded. */
+  /** Whether the last response asked for chunks that were already acknowledged and discarded. */
   isOutOfSync: boolean;
 }
 
@@ -91,7 +92,10 @@ export class SnapshotSender {
     this.chunksInFlightMax = chunksInFlightMax;
   }
 
-  /** Raft's message as it may be sent now: as a heartbeat, without its reference, until the follower has the store. */
+  /**
+   * Intercepts an outgoing InstallSnapshot, starts a transfer if necessary, and returns the message to send instead.
+   * Until the follower has the store, that message has no SnapshotRef and acts only as a heartbeat.
+   */
   pass(message: InstallSnapshot): InstallSnapshot {
     if (message.chunk.length === 0) return message;
     const stream = this.streamFor(message);
@@ -113,10 +117,10 @@ export class SnapshotSender {
       stream.acknowledged = nextSequence;
       stream.staleAnswers = 0;
     }
-    // On a stream, only a probe or a chunk behind a gap is answered without progress.
+    // On a stream transport, a response without progress belongs to a probe, or to a chunk that followed a lost chunk.
     if (arrived === 0) this.resendAfterGap(from, stream);
-    // A late duplicate of the first chunk restarts the follower. It then asks for discarded chunks, and the stream must
-    // time out.
+    // A late duplicate of the first chunk makes the follower restart the transfer. The follower then asks for discarded
+    // chunks, and the stream must time out.
     stream.isOutOfSync = arrived < 0;
     if (!stream.isOutOfSync) {
       stream.silentTicks = 0;
@@ -130,7 +134,7 @@ export class SnapshotSender {
     this.sendWhatFits(from, stream);
   }
 
-  /** The follower has installed the snapshot, or doesn't need one. */
+  /** Ends the transfer to a follower that has installed the snapshot, or does not need it. */
   installed(follower: NodeId): void {
     this.close(follower);
   }
@@ -151,8 +155,9 @@ export class SnapshotSender {
   }
 
   /**
-   * If the log was compacted beyond Raft's snapshot during the transfer, the follower can't continue from that snapshot.
-   * The store that it has received is newer, so announce the store's index instead, provided that the log still has it.
+   * Returns an InstallSnapshot from whose index the log can continue. If the log was compacted beyond Raft's snapshot
+   * during the transfer, the follower can't continue from that snapshot. The store that it has received is newer, so
+   * announce the store's index instead, provided that the log still has it.
    */
   private connectedToLog(message: InstallSnapshot, { appliedIndex }: Stream): InstallSnapshot {
     const compactedIndex = this.node.firstIndex - 1;
@@ -163,6 +168,7 @@ export class SnapshotSender {
     return { ...message, lastIncludedIndex, lastIncludedTerm, membership };
   }
 
+  /** Whether the unacknowledged chunks may still be queued in a working connection, rather than lost. */
   private mayBeQueued(follower: NodeId, { inFlight, isOutOfSync, silentTicks }: Stream): boolean {
     if (this.node.transport !== "stream" || inFlight.length === 0 || isOutOfSync) return false;
     return silentTicks < QUEUED_TICKS_MAX && this.node.hasJustHeardFrom(follower);
@@ -217,11 +223,18 @@ export class SnapshotSender {
     }
   }
 
+  /**
+   * Handles a response without progress: resends the chunks in flight if a chunk sent before the oldest probe is
+   * missing.
+   */
   private resendAfterGap(to: NodeId, stream: Stream): void {
     if (stream.staleAnswers > 0) {
       stream.staleAnswers--;
-    } else if (stream.acknowledged < (stream.probes.shift() ?? 0)) {
-      // The first chunk is lost. The others, and the probes, may still be answered.
+      return;
+    }
+    const sentBeforeProbe = stream.probes.shift();
+    if (sentBeforeProbe !== undefined && stream.acknowledged < sentBeforeProbe) {
+      // The first chunk in flight was lost. Responses to the other chunks and to the probes may still arrive.
       stream.staleAnswers = stream.inFlight.length - 1 + stream.probes.length;
       stream.probes = [];
       this.resend(to, stream);
@@ -238,7 +251,7 @@ export class SnapshotSender {
     this.push(to, stream, { sequence: stream.acknowledged + at, ...sent });
   }
 
-  /** An empty chunk: only the answer matters. */
+  /** Sends an empty chunk, which makes the follower report its progress. */
   private probe(to: NodeId, stream: Stream): void {
     this.push(to, stream, { sequence: stream.acknowledged, chunk: NO_BYTES, isLast: false });
   }
@@ -253,9 +266,9 @@ export class SnapshotSender {
 
   private close(follower: NodeId): void {
     const stream = this.streams.get(follower);
-    if (stream !== undefined)
-      this.observer.transferEnded?.({ direction: "send", peer: follower }, stream.isDurable ? "success" : "failure");
-    this.streams.get(follower)?.chunks.return();
+    if (stream === undefined) return;
+    this.observer.transferEnded?.({ direction: "send", peer: follower }, stream.isDurable ? "success" : "failure");
+    stream.chunks.return();
     this.streams.delete(follower);
   }
 }

@@ -1,14 +1,14 @@
 // The leader's entry point to the log, for its own commands and for those that followers forward.
 //
-// Problem: a follower proposes a command again when the leader refuses it. But the network may duplicate the forwarded
-// batch. If one copy is appended and the other refused, the command is applied twice.
+// Problem: a follower proposes a command again when the leader rejects it. But the network may duplicate the forwarded
+// batch. If one copy is appended and the other rejected, the command is applied twice.
 //
-// Idea: batches are numbered, and addressed to the leader of one term. Each is accepted at most once, and refused only
+// Idea: batches are numbered, and addressed to the leader of one term. Each is accepted at most once, and rejected only
 // if no copy can be in the log. Member 2 forwards batch 4 to member 1, the leader of term 5:
 //
 //   batch 4 arrives            appended
 //   a copy arrives             ignored: 4 is not above the last batch of member 2
-//   a copy arrives in term 6   ignored, not refused: member 1 accepted batches in term 5
+//   a copy arrives in term 6   ignored, not rejected: member 1 accepted batches in term 5
 //
 // Member 2 learns the outcome from the log (proposals.ts).
 
@@ -21,7 +21,7 @@ import type { ReplicaContext } from "../context.ts";
 import type { ReplicaOutbox } from "../effects.ts";
 import type { ProposalsForwarded, RefusedBy } from "../peer-message.ts";
 
-/** Appended in this term, or certainly not appended. */
+/** The term in which a command was appended, or the reason why it was rejected. */
 export type Appended = { readonly term: Term } | { readonly refused: RefusedBy };
 
 export class LeaderLog {
@@ -36,7 +36,7 @@ export class LeaderLog {
   private term: Term = 0;
   /** The terms in which this process has accepted batches. */
   private readonly acceptedIn = new Set<Term>();
-  /** The hard state at this start. It shows in which terms an earlier process of this member may have led. */
+  /** The hard state at startup. It shows in which terms an earlier process of this member may have led. */
   private readonly began: { readonly term: Term; readonly votedFor: NodeId | undefined };
 
   constructor({ self, node, cluster, auth, clock, outbox, limits }: ReplicaContext) {
@@ -50,19 +50,23 @@ export class LeaderLog {
   }
 
   /**
-   * Appends a command if this replica leads. A change of the membership is two entries: the command, and Raft's own.
+   * Appends a command if this replica leads. A membership change takes two entries: the command, and Raft's membership
+   * entry.
    */
   append(bytes: Uint8Array, command: MemberCommand, now: number): Appended {
     const changes = this.rules.changeOf(command);
     if (changes !== undefined) return this.appendChange(bytes, command, { changes, now });
+    // A new leader knows the cluster time only after it has applied all entries of earlier terms. The proposer retries.
     if (isTimed(bytes) && !this.clock.leads(this.node.term)) return { refused: "not-leader" };
-    const result = this.node.propose(isTimed(bytes) ? withTime(bytes, this.clock.timeAt(now)) : bytes, now);
+    const stamped = isTimed(bytes) ? withTime(bytes, this.clock.timeAt(now)) : bytes;
+    const result = this.node.propose(stamped, now);
     return result.accepted ? { term: result.term } : { refused: reasonOf(result.reason) };
   }
 
   /**
    * Appends a command whose outcome member `origin` is waiting for. A member doesn't receive the entries that follow
-   * its removal, so it could never report their outcome. They are rejected, and its clients retry at another member.
+   * its removal, so it could never report their outcome. A removed member's commands are therefore rejected, and its
+   * clients retry at another member.
    */
   appendFor(
     origin: NodeId,
@@ -74,27 +78,30 @@ export class LeaderLog {
     return isMember ? this.append(bytes, command, now) : { refused: "removed" };
   }
 
-  /** Appends what a follower forwarded, if this replica leads in the term that the follower meant. */
+  /**
+   * Appends a follower's proposals if this replica leads in the term that the message names, and reports rejections.
+   */
   appendForwarded({ from, term, incarnation, batch, proposals }: ProposalsForwarded, now: number): void {
     this.enterTerm(this.node.term);
     const origin = `${from} ${incarnation}`;
     const repeated = batch <= (this.lastBatch.get(origin) ?? 0);
-    // A batch that arrives twice gets no second answer.
+    // A batch that arrives twice gets no second response.
     if (repeated && term === this.term) return;
     const leads = this.node.role === "leader" && term === this.term;
     if (leads) {
       this.lastBatch.set(origin, batch);
       this.acceptedIn.add(term);
     } else if (this.mayHaveAccepted(term)) {
-      // This may be a copy of a batch that is in the log. The origin learns the outcome from the first entry of a later
-      // term.
+      // This may be a copy of a batch that is in the log. The follower learns the outcome from the first entry of a
+      // later term.
       return;
     }
     const refusals: { id: number; reason: RefusedBy }[] = [];
     for (const bytes of proposals) {
       const refused = leads ? this.appendOne(from, bytes, now) : "not-leader";
-      const id = refused === undefined ? undefined : proposalIdOf(bytes)?.number;
-      if (refused !== undefined && id !== undefined) refusals.push({ id, reason: refused });
+      if (refused === undefined) continue;
+      const id = proposalIdOf(bytes)?.number;
+      if (id !== undefined) refusals.push({ id, reason: refused });
     }
     if (refusals.length > 0) this.refuse(from, { term, incarnation, batch, refusals });
   }
@@ -104,9 +111,10 @@ export class LeaderLog {
    * term.
    */
   private mayHaveAccepted(term: Term): boolean {
-    const { term: first, votedFor } = this.began;
-    if (term > first) return this.acceptedIn.has(term);
-    return term < first || votedFor === this.self;
+    const { term: startupTerm, votedFor } = this.began;
+    if (term > startupTerm) return this.acceptedIn.has(term);
+    // An earlier process may have led in any older term, but in the startup term only if it voted for itself.
+    return term < startupTerm || votedFor === this.self;
   }
 
   private appendOne(origin: NodeId, bytes: Uint8Array, now: number): RefusedBy | undefined {
@@ -125,8 +133,8 @@ export class LeaderLog {
     if (refused !== undefined) return { refused };
     const first = this.node.propose(bytes, now);
     if (!first.accepted) return { refused: reasonOf(first.reason) };
-    // Raft's entry takes effect when it is appended, and can't be refused later. So if the user isn't root, only the
-    // command is appended, and every member refuses it when it is applied.
+    // Raft's entry takes effect when it is appended, and can't be rejected later. So if the user isn't root, only the
+    // command is appended, and every member rejects it when it is applied.
     if (this.authOf().refusalUnlessRoot(command.by) !== undefined) return { term: first.term };
     const second = this.node.proposeMembership(changes, now);
     return second.accepted ? { term: second.term } : { refused: reasonOf(second.reason) };
@@ -134,7 +142,7 @@ export class LeaderLog {
 
   private refusedByRaft(changes: readonly MembershipChange[]): RefusedBy | undefined {
     const refusal = this.node.refusalOfMembership(changes);
-    return refusal && reasonOf(refusal.reason);
+    return refusal === undefined ? undefined : reasonOf(refusal.reason);
   }
 
   private refuse(

@@ -3,8 +3,8 @@
 // Problem: a leader may crash after it received a command. If the command is proposed again, it may be executed twice.
 // If it isn't, it may be lost.
 //
-// Idea: terms never decrease in the log. Once this member applies an entry of a new term, what it gave to an earlier
-// leader either has been applied, or never will be. Only then is it proposed again.
+// Idea: terms never decrease in the log. Once this member applies an entry of a new term, a proposal that it sent to an
+// earlier leader either has been applied, or never will be. Only then is it proposed again.
 //
 // Member 1 leads in term 5, and a client of member 2 puts a key:
 //
@@ -22,22 +22,24 @@ import type { EnqueueResult, ProposalRefusal, RequestId } from "../outcome.ts";
 import type { ProposalsRefused } from "../peer-message.ts";
 import type { LeaderLog } from "./leader-log.ts";
 
-/** Bytes of proposals in one message; a larger proposal is sent alone. */
+/** No further proposal is added to a message that has reached this size. */
 const FORWARDED_BYTES_MAX = 1_048_576;
+/** The `term` of a proposal that is waiting to be sent. No leader has term 0. */
+const NOT_SENT: Term = 0;
 
-/** The local proposal behind an entry that is being applied. */
+/** A pending proposal of this member that was matched to the log entry being applied. */
 export interface Claim {
   readonly id: RequestId;
   readonly command: MemberCommand;
-  /** No one waits for its outcome. */
+  /** Whether the outcome goes unreported, because the replica proposed the command itself and no client is waiting. */
   readonly isSilent: boolean;
 }
 
 interface Pending extends Claim {
   readonly bytes: Uint8Array;
-  /** The term of the leader that received it; 0: none has yet. */
+  /** The term of the leader that the proposal was sent to, or NOT_SENT. */
   term: Term;
-  /** The number of the message that forwarded it. */
+  /** The number of the last ProposalsForwarded message that carried the proposal; 0 if it was never forwarded. */
   batch: number;
 }
 
@@ -46,13 +48,14 @@ export class Proposals {
   private readonly log: LeaderLog;
   private readonly pending = new TransientMap<RequestId, Pending>();
   private pendingBytes = 0;
+  /** The pending proposals that have yet to be sent to a leader. */
   private waiting: Pending[] = [];
   /** The last proposal number used. The first proposal has number 2, as in earlier releases. */
   private lastNumber = 1;
   private lastBatch = 0;
-  /** The leader refused. Nothing is sent until the next tick, or a new leader. */
+  /** Set after a "not-leader" rejection. Nothing is sent until the next tick or a leader change. */
   private isHeldBack = false;
-  /** The leader at the last turn. */
+  /** The leader and its term at the last call of `sendToLeader`. */
   private leader: NodeId | undefined;
   private leaderTerm: Term = 0;
   /** Member id and incarnation, encoded: the prefix of this replica's proposal ids. */
@@ -64,12 +67,12 @@ export class Proposals {
     this.origin = encodeOrigin(context.self);
   }
 
-  /** Proposals without an outcome. */
+  /** The number of proposals that have no outcome yet. */
   get count(): number {
     return this.pending.size;
   }
 
-  /** Encodes a command and queues it for the leader. `isSilent`: no one waits for its outcome. */
+  /** Encodes a command and queues it for the leader. With `isSilent`, no outcome is reported. */
   enqueue(requested: MemberCommand, { isSilent = false } = {}): EnqueueResult {
     const { config, limits, cluster } = this.context;
     const command = commandAt(cluster().version, requested);
@@ -79,31 +82,37 @@ export class Proposals {
     if (this.pending.size >= limits.pendingProposalsMax || this.pendingBytes + bytes.length > limits.pendingBytesMax) {
       return { refused: "too-many-requests" };
     }
-    const pending: Pending = { id, command, bytes, term: 0, batch: 0, isSilent };
+    const pending: Pending = { id, command, bytes, term: NOT_SENT, batch: 0, isSilent };
     this.pending.set(id, pending);
     this.pendingBytes += bytes.length;
     this.waiting.push(pending);
     return { id };
   }
 
-  /** For the leader's own commands: appends immediately, or not at all. `version`: what all members support. */
+  /**
+   * Appends a command that the leader itself issues, and returns whether that succeeded. The command is neither queued
+   * nor retried. `version` is the cluster version to encode it for, which all members must support.
+   */
   appendOwn(requested: MemberCommand, now: number, { version = this.context.cluster().version } = {}): boolean {
     const command = commandAt(version, requested);
-    return command !== undefined && !("refused" in this.log.append(this.encode(command).bytes, command, now));
+    if (command === undefined) return false;
+    const appended = this.log.append(this.encode(command).bytes, command, now);
+    return !("refused" in appended);
   }
 
+  /** Stops tracking a proposal. Returns "withdrawn" if it will never be executed, or "unknown" if it may be. */
   abandon(id: RequestId): "withdrawn" | "unknown" {
     const pending = this.pending.get(id);
     if (pending === undefined) return "unknown";
     this.forget(pending);
-    if (pending.term !== 0) return "unknown";
+    if (pending.term !== NOT_SENT) return "unknown";
     this.waiting = this.waiting.filter((other) => other !== pending);
     return "withdrawn";
   }
 
   /**
-   * Appends or forwards the queue, if a leader is known and this member is a voter or a permanent learner. Called once
-   * per turn.
+   * Appends or forwards the queue, if a leader is known and this member is a voter or a permanent learner. Called in
+   * every event loop iteration.
    */
   sendToLeader(now: number): void {
     const { self, node, cluster, watchable, limits } = this.context;
@@ -120,7 +129,7 @@ export class Proposals {
     else if (leader !== undefined) this.forwardToLeader(leader);
   }
 
-  /** Of the pending proposals. */
+  /** The total encoded size of the pending proposals. */
   get bytes(): number {
     return this.pendingBytes;
   }
@@ -138,18 +147,18 @@ export class Proposals {
   }
 
   /**
-   * The first entry of `term` is being applied. Terms never decrease in the log: proposals that leaders of earlier
-   * terms received are either applied by now, or never will be. Those are proposed again.
+   * Requeues the proposals that were sent to leaders of earlier terms. Call it when the first entry of `term` is being
+   * applied: terms never decrease in the log, so a proposal that has not been applied by then never will be.
    */
   termBegan(term: Term): void {
     for (const pending of this.pending.values()) {
-      if (pending.term === 0 || pending.term >= term) continue;
-      pending.term = 0;
+      if (pending.term === NOT_SENT || pending.term >= term) continue;
+      pending.term = NOT_SENT;
       this.waiting.push(pending);
     }
   }
 
-  /** The leader of a term did not append these. */
+  /** Handles the rejection of forwarded proposals. A response to an earlier attempt or process is ignored. */
   refusedByLeader({ term, incarnation, batch, refusals }: ProposalsRefused): void {
     if (incarnation !== this.context.self.incarnation) return;
     for (const { id, reason } of refusals) {
@@ -160,9 +169,9 @@ export class Proposals {
     }
   }
 
-  /** A snapshot has replaced a part of the log. It may contain the proposals that a leader had received. */
+  /** Reports all proposals that were sent to a leader as indeterminate, because the snapshot may include them. */
   snapshotInstalled(): void {
-    for (const pending of [...this.pending.values()].filter(({ term }) => term !== 0)) {
+    for (const pending of [...this.pending.values()].filter(({ term }) => term !== NOT_SENT)) {
       this.forget(pending);
       if (!pending.isSilent) this.context.outbox.outcomes.push({ type: "indeterminate", id: pending.id });
     }
@@ -208,7 +217,7 @@ export class Proposals {
   }
 
   private requeue(pending: Pending): void {
-    pending.term = 0;
+    pending.term = NOT_SENT;
     this.waiting.push(pending);
     this.isHeldBack = true;
   }

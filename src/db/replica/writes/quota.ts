@@ -1,8 +1,8 @@
-// The quota and the memory limit of a member (etcd: NOSPACE). Writes that exceed them are refused before they are
+// The quota and the memory limit of a member (etcd: NOSPACE). Writes that exceed them are rejected before they are
 // proposed.
 //
-// A member can't refuse what is already committed. For those entries, `awaitsCompaction` and `hasTooManyRows` slow down
-// the apply loop until memory is free.
+// A member can't reject entries that are already committed. For those entries, `awaitsCompaction` and `hasTooManyRows`
+// slow down the apply loop until memory is free.
 import { type DeleteRangeRequest, partsOf, type RequestOp } from "../../mvcc/index.ts";
 import type { MemberCommand } from "../commands/member-command.ts";
 import type { ReplicaContext } from "../context.ts";
@@ -25,21 +25,23 @@ const LEASE_BYTES = 64;
 const COUNTER_BYTES = String(Number.MIN_SAFE_INTEGER).length;
 
 /**
- * Under pressure, writes in flight may overfill the keys' memory until the compaction follows them. The alarm is raised
- * if more than this share stays filled for so many ticks: members with more memory are then still accepting writes.
+ * With `compactsUnderPressure`, writes in flight may exceed the store's memory limit until the next compaction. The
+ * alarm is raised anyway if usage stays above OVERDRAWN_SHARE of the limit for OVERDRAWN_TICKS, because that means that
+ * members with more memory are still accepting writes.
  */
 const OVERDRAWN_SHARE = 1.1;
 const OVERDRAWN_TICKS = 10;
 
-/** After so many ticks the alarm is proposed again, if it isn't raised yet. */
+/** The alarm is proposed again after this many ticks if it is not active yet. */
 const RETRY_TICKS = 10;
 
 /**
- * Under the alarm the whole cluster refuses writes that need space. A member raises it when a client's request doesn't
- * fit, and when commands of other members use up its memory: it can't refuse what is committed.
+ * Enforces the limits, and raises the NOSPACE alarm, during which the whole cluster rejects writes that need space. A
+ * member raises the alarm when a client's request does not fit, or when writes committed through other members exhaust
+ * its memory.
  */
 export class Quota {
-  /** See Replica.setDiskSpace. */
+  /** How much the store may still grow on disk. See Replica.setDiskSpace. */
   diskRoomBytes = Number.POSITIVE_INFINITY;
   private readonly context: ReplicaContext;
   private readonly proposals: Proposals;
@@ -51,14 +53,21 @@ export class Quota {
     this.proposals = proposals;
   }
 
+  /** Raises the alarm if the memory is full and compaction is not going to free enough of it. */
   tick(): void {
     if (this.ticksUntilRetry > 0) this.ticksUntilRetry--;
     if (this.used.memory < OVERDRAWN_SHARE) this.overdrawnTicks = 0;
     if (!this.isMemoryFull || this.awaitsCompaction) return;
-    if (!this.expectsRoom || ++this.overdrawnTicks > OVERDRAWN_TICKS) this.raiseAlarm();
+    if (!this.expectsRoom) return this.raiseAlarm();
+    this.overdrawnTicks++;
+    if (this.overdrawnTicks > OVERDRAWN_TICKS) this.raiseAlarm();
   }
 
-  /** Whether the store stays below both limits and fits its disk with `bytes` more, and `spareShare` of each remains free. */
+  /**
+   * Whether the store can grow by `bytes` within its quota and its disk space, and is below its memory limit.
+   * `spareShare`, from 0 to 1, requires headroom: that share of the quota, of the memory limit and, on disk, of the
+   * store's size.
+   */
   hasRoom(bytes: number, spareShare = 0): boolean {
     const { quotaBytes, memoryBytesMax } = this.context.limits;
     const isQuotaReached =
@@ -72,17 +81,19 @@ export class Quota {
     return !this.hasRoom(0, 1 / 2) || freeBytes < this.context.watchable.store.sizeBytes;
   }
 
-  /** Whether a compaction under pressure is running, or may still free something. CORRUPT refuses compactions. */
+  /**
+   * Whether automatic compaction (`compactsUnderPressure`) may still free space, because a compaction is running or
+   * could be started. None can be started during a CORRUPT alarm.
+   */
   get expectsRoom(): boolean {
     const { limits, watchable, cluster } = this.context;
     const { store } = watchable;
-    return (
-      limits.compactsUnderPressure &&
-      (store.compaction !== "done" || (store.isCompactable && !cluster().hasAlarm("corrupt")))
-    );
+    if (!limits.compactsUnderPressure) return false;
+    if (store.compaction !== "done") return true;
+    return store.isCompactable && !cluster().hasAlarm("corrupt");
   }
 
-  /** The used share of each limit. Writes are refused at 1. Without a limit it is 0. */
+  /** The used share of each limit, or 0 if that limit is disabled. Writes are rejected when a share reaches 1. */
   get used(): { readonly quota: number; readonly memory: number } {
     const { quotaBytes, memoryBytesMax } = this.context.limits;
     const { sizeBytes, memoryBytes } = this.context.watchable.store;
@@ -92,7 +103,7 @@ export class Quota {
     };
   }
 
-  /** The memory that is left for a second store, received from the leader. */
+  /** The memory left within the store's limit. A second store that is received from the leader may use it. */
   get spareBytes(): number {
     const { memoryBytesMax } = this.context.limits;
     if (memoryBytesMax === 0) return Number.POSITIVE_INFINITY;
@@ -100,19 +111,19 @@ export class Quota {
   }
 
   /**
-   * The next entry must wait until a compaction has freed memory. A member that catches up applies entries faster than
-   * it compacts, so it would hold the old keys and the new ones together, which the leader never did. Under the alarm
-   * no entry adds keys.
+   * Whether the next entry must wait until a compaction has freed memory. A member that catches up applies entries
+   * faster than it compacts, so it would hold the old keys and the new ones together, which the leader never did.
+   * During a NOSPACE alarm, no entry adds keys, so there is no need to wait.
    */
   get awaitsCompaction(): boolean {
     const { store, delaysCompaction } = this.context.watchable;
-    // Watchers hold a compaction only for a limited time, so it is safe to wait for them.
+    // Wait for a held compaction only if watchers are holding it, because they do so for a limited time.
     if (store.compaction === "done" || (store.compaction === "held" && !delaysCompaction)) return false;
     return this.isMemoryFull && !this.context.cluster().hasAlarm("nospace");
   }
 
   /**
-   * The rows that wait for a commit take too much of the free memory. Not every deletion can be refused in advance: a
+   * Whether the uncommitted rows take too much of the free memory. Not every deletion can be rejected in advance: a
    * lease expires with any number of keys, and deletions that fit one at a time may follow each other in the log.
    */
   get hasTooManyRows(): boolean {
@@ -121,7 +132,7 @@ export class Quota {
     return memoryBytesMax > 0 && pendingWrites * DELETION_BYTES > ROWS_SHARE * (memoryBytesMax - memoryBytes);
   }
 
-  /** The reason to refuse a command before it is proposed, if any. Raises the alarm if it doesn't fit. */
+  /** Returns the reason to reject a command before it is proposed, if any. "no-space" also raises the NOSPACE alarm. */
   refusalOf(command: MemberCommand): "no-space" | "too-many-deletions" | undefined {
     if (this.areTooMany(rangesDeletedBy(command))) return "too-many-deletions";
     const needed = spaceFor(command);
@@ -130,7 +141,10 @@ export class Quota {
     return "no-space";
   }
 
-  /** Counts the keys only if there may be too many. */
+  /**
+   * Whether deleting these ranges needs more memory than is free. Deleting a single key is always allowed. The keys in
+   * the ranges are counted only if the whole store has too many keys to delete at once.
+   */
   private areTooMany(ranges: readonly DeleteRangeRequest[]): boolean {
     const { memoryBytesMax } = this.context.limits;
     const { store } = this.context.watchable;
@@ -152,7 +166,8 @@ export class Quota {
 }
 
 /**
- * The bytes that a command may need, by etcd's estimate. Commands that need some are refused under the alarm NOSPACE.
+ * Returns the bytes that a command may add to the store, by etcd's estimate. During a NOSPACE alarm, commands with a
+ * nonzero estimate are rejected.
  */
 export function spaceFor(command: MemberCommand): number {
   if (command.type === "lease-grant") return LEASE_BYTES;
@@ -163,8 +178,7 @@ export function spaceFor(command: MemberCommand): number {
 function spaceForOp(op: RequestOp): number {
   if (op.type === "put") return VERSION_BYTES + op.request.key.length + (op.request.value?.length ?? 0);
   if (op.type !== "txn") return 0;
-  const [success, failure] = [op.request.success, op.request.failure].map(spaceForAll);
-  return Math.max(success ?? 0, failure ?? 0);
+  return Math.max(spaceForAll(op.request.success), spaceForAll(op.request.failure));
 }
 
 function spaceForAll(ops: readonly RequestOp[]): number {

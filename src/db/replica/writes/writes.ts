@@ -1,8 +1,8 @@
 // The write path, from a request to its entry in the log. Member 1 leads, and a client of member 2 puts a key:
 //
-//   member 2   quota.refusalOf, proposals.enqueue, and at the end of the turn proposals.sendToLeader
+//   member 2   quota.refusalOf, proposals.enqueue, and after this batch of events proposals.sendToLeader
 //   member 1   leaderLog.appendForwarded
-//   member 2   applies the entry: proposals.claim finds that its own client waits for it
+//   member 2   applies the entry: proposals.claim matches it to the waiting request
 
 import { LeaderMembership } from "../cluster/leader-membership.ts";
 import type { ReplicaContext } from "../context.ts";
@@ -14,7 +14,7 @@ export class Writes {
   readonly quota: Quota;
   readonly proposals: Proposals;
   readonly leaderLog: LeaderLog;
-  /** The leader's own proposals. */
+  /** Proposes the changes that the leader makes automatically: bootstrap, version upgrades and learner promotions. */
   readonly leaderMembership: LeaderMembership;
 
   constructor(context: ReplicaContext) {
