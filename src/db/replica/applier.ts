@@ -23,18 +23,18 @@ const TURN_BYTES = 256 * 1024;
  * Replaces TURN_BYTES while the log exceeds its memory limit. A socket delivers no more than this in one turn, so the
  * log stops growing.
  */
-const HURRIED_TURN_BYTES = 2 * 1024 * 1024;
+const BACKLOG_TURN_BYTES = 2 * 1024 * 1024;
 
 /** Callbacks for the side effects of applying an entry. */
 export interface ApplyListener {
   /** Called when the no-op entry that begins `term` has been applied, and with it all entries of earlier terms. */
-  reached(term: Term): void;
+  noOpApplied(term: Term): void;
   applied(command: MemberCommand, result: MemberCommandResult): void;
   membershipApplied(membership: Membership): void;
   /** Called before the first entry of a new term is applied, even if the store already includes it. */
   termBegan(term: Term): void;
   /** Called before an entry that carries the cluster time is applied, even if the store already includes it. */
-  timed(reading: ClockReading): void;
+  clockRead(reading: ClockReading): void;
   /** Called when the entry at `index` has been applied completely. */
   entryApplied(index: LogIndex): void;
 }
@@ -103,11 +103,11 @@ export class Applier {
       this.listener.termBegan(term);
     }
     const timeMs = timeOfEntry(entry);
-    if (timeMs !== undefined) this.listener.timed({ term, timeMs });
+    if (timeMs !== undefined) this.listener.clockRead({ term, timeMs });
     // A store received as a snapshot may already include this entry.
     if (index <= this._appliedIndex) return;
     assert(index === this._appliedIndex + 1, "entries are applied in order, each once");
-    if (entry.type !== "command") return this.end(entry, undefined);
+    if (entry.type !== "command") return this.finishEntry(entry, undefined);
     this.execute(entry, timeMs);
     this.pauseIfDue(entry);
   }
@@ -128,7 +128,7 @@ export class Applier {
   private pauseIfDue({ command }: CommandEntry): void {
     const { node, limits } = this.context;
     this.bytesSincePause += command.length;
-    const bytesMax = node.logBytes > limits.logBytesMax ? HURRIED_TURN_BYTES : TURN_BYTES;
+    const bytesMax = node.logBytes > limits.logBytesMax ? BACKLOG_TURN_BYTES : TURN_BYTES;
     const isDue = this.bytesSincePause >= bytesMax;
     if (isDue && !this.isBusy) this.begin(pause());
     if (this.isBusy) this.bytesSincePause = 0;
@@ -146,7 +146,7 @@ export class Applier {
     if (command === undefined) {
       throw new IncompatibleError(`entry ${index} of the log is a command that this version does not know`);
     }
-    const end = (result: MemberCommandResult): void => this.end(entry, { claim, command, result });
+    const end = (result: MemberCommandResult): void => this.finishEntry(entry, { claim, command, result });
     if (isClusterCommand(command)) return end(this.changeCluster(command));
     if (command.type === "auth") return end(auth().apply(command));
     const refused = auth().checkAuthorization(command) ?? this.refusedByAlarm(command);
@@ -154,10 +154,10 @@ export class Applier {
     // The store can skip building the response if no local client is waiting for it.
     const isAnswered = claim !== undefined && !claim.isSilent;
     if (command.type === "put") return end(watchable.apply(command, { isAnswered }).result);
-    this.begin(this.inSteps(command, { isAnswered, end }));
+    this.begin(this.applyInSteps(command, { isAnswered, end }));
   }
 
-  private *inSteps(
+  private *applyInSteps(
     command: Command,
     { isAnswered, end }: { isAnswered: boolean; end: (result: MemberCommandResult) => void },
   ): Steps<void> {
@@ -167,19 +167,19 @@ export class Applier {
   }
 
   /** Completes an entry after its command, if any, was executed: notifies the listener and reports the outcome. */
-  private end(entry: Entry, applied: AppliedCommand | undefined): void {
+  private finishEntry(entry: Entry, applied: AppliedCommand | undefined): void {
     const { index, term } = entry;
     const change = this.pendingChange;
     this.pendingChange = undefined;
     this._appliedIndex = index;
-    if (entry.type === "no-op") this.listener.reached(term);
-    if (applied !== undefined) this.endCommand(applied, entry);
+    if (entry.type === "no-op") this.listener.noOpApplied(term);
+    if (applied !== undefined) this.finishCommand(applied, entry);
     const result = entry.type === "membership" ? this.changeMembership(entry.membership) : undefined;
-    if (change?.claim !== undefined) this.endChange(change, { claim: change.claim, entry, result });
+    if (change?.claim !== undefined) this.finishMembershipChange(change, { claim: change.claim, entry, result });
     this.listener.entryApplied(index);
   }
 
-  private endCommand(
+  private finishCommand(
     { claim, command, result }: AppliedCommand,
     { index, term }: { index: LogIndex; term: Term },
   ): void {
@@ -193,7 +193,7 @@ export class Applier {
     if (succeeded && isMembershipCommand(command)) {
       this.pendingChange = { index: index + 1, term, claim };
     } else if (claim !== undefined) {
-      this.conclude(claim, { index, term }, result);
+      this.reportOutcome(claim, { index, term }, result);
     }
   }
 
@@ -202,7 +202,7 @@ export class Applier {
    * check (writes/leader-log.ts).
    */
   private changeCluster(command: ClusterCommand & Attributed): MemberCommandResult {
-    const refused = isForRoot(command) ? this.context.auth().refusalUnlessRoot(command.by) : undefined;
+    const refused = requiresRoot(command) ? this.context.auth().refusalUnlessRoot(command.by) : undefined;
     return refused === undefined ? this.context.cluster().apply(command) : { refused };
   }
 
@@ -223,15 +223,15 @@ export class Applier {
    * Reports the outcome of a membership command, given the entry that follows it. The leader appends the command and
    * Raft's membership entry together. If that entry is missing, a new leader has truncated it and the change failed.
    */
-  private endChange(
+  private finishMembershipChange(
     { index, term }: PendingChange,
     { claim, entry, result }: { claim: Claim; entry: Entry; result: MemberCommandResult | undefined },
   ): void {
     const isComplete = result !== undefined && entry.index === index && entry.term === term;
-    this.conclude(claim, { index, term }, isComplete ? result : { refused: "change-in-progress" });
+    this.reportOutcome(claim, { index, term }, isComplete ? result : { refused: "change-in-progress" });
   }
 
-  private conclude(
+  private reportOutcome(
     { id, isSilent }: Claim,
     { index, term }: { index: LogIndex; term: Term },
     result: MemberCommandResult,
@@ -245,7 +245,7 @@ function isMembershipCommand({ type }: MemberCommand): boolean {
 }
 
 /** Whether only root may issue this command. The others are proposed by the members themselves. */
-function isForRoot(command: ClusterCommand): boolean {
+function requiresRoot(command: ClusterCommand): boolean {
   return isMembershipCommand(command) || command.type === "member-update" || command.type === "alarm";
 }
 

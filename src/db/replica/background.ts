@@ -17,7 +17,7 @@ const COMMIT_BYTES = 4 * 1024 * 1024;
  * The disk space, in segments, that is needed to append while the spare is being preallocated: one for the spare, one
  * for the segment that an append creates if the spare is not ready in time, and one for the writes in flight.
  */
-const RACING_SEGMENTS = 3;
+const CONCURRENT_SEGMENTS = 3;
 
 export class Background {
   private readonly wal: Wal;
@@ -46,7 +46,7 @@ export class Background {
    * Whether appends must wait until the spare segment is ready, because the disk has no space for a second new segment.
    */
   holdsAppends(freeBytes: number): boolean {
-    return this.wal.isPreparingSpare && freeBytes <= RACING_SEGMENTS * this.wal.nextSegmentBytes + COMMIT_BYTES;
+    return this.wal.isPreparingSpare && freeBytes <= CONCURRENT_SEGMENTS * this.wal.nextSegmentBytes + COMMIT_BYTES;
   }
 
   private maintainLog(

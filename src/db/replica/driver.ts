@@ -81,7 +81,7 @@ export class Driver {
     if (messages.length > 0) send(messages);
     let isAppended = false;
     if (append !== undefined) {
-      if (!answers(effects) && !this.ended) isAppended = appendNow(append);
+      if (!completesRequests(effects) && !this.ended) isAppended = appendNow(append);
       if (!isAppended && !this.ended) this.ports.append(append);
     }
     if (background !== undefined && !this.ended) this.ports.background(background);
@@ -103,6 +103,6 @@ export class Driver {
  * Whether these effects complete client requests. Their responses must be built from the store as it is now, so a
  * synchronous append, which lets further entries be applied, must not come first.
  */
-function answers({ outcomes, reads, leases }: Effects): boolean {
+function completesRequests({ outcomes, reads, leases }: Effects): boolean {
   return outcomes.length + reads.length + leases.length > 0;
 }

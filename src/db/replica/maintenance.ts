@@ -40,7 +40,7 @@ export class Maintenance {
   private committedBytes: number;
   private isCommitDue = false;
   /** While a large commit is written ahead in chunks: the number of rows that may remain after the latest chunk. */
-  private leftRows = Number.POSITIVE_INFINITY;
+  private remainingRows = Number.POSITIVE_INFINITY;
   private areWatchersBehind = false;
   private readonly scanBudget: ScanBudget;
   private readonly isShortOfSpace: () => boolean;
@@ -125,7 +125,7 @@ export class Maintenance {
     this.isCommitDue = false;
     this.hasUncommittedScan = false;
     this.lastCommitAt = now;
-    this.leftRows = Number.POSITIVE_INFINITY;
+    this.remainingRows = Number.POSITIVE_INFINITY;
     this.watchable.store.commit(appliedIndex);
     this.committedBytes = this.watchable.store.sizeBytes;
   }
@@ -149,14 +149,14 @@ export class Maintenance {
 
   /** Does one chunk of work, and reports whether watchers were served and whether a compaction scan finished. */
   work(now: number, appliedIndex: LogIndex): { readonly synced: boolean; readonly compacted: boolean } {
-    let isAhead = false;
-    if (this.mustCommit) isAhead = this.commitAhead();
-    if (this.mustCommit && !isAhead) this.commit(now, appliedIndex);
+    let wroteAhead = false;
+    if (this.mustCommit) wroteAhead = this.commitAhead();
+    if (this.mustCommit && !wroteAhead) this.commit(now, appliedIndex);
     const synced = this.areWatchersBehind;
     if (synced) this.areWatchersBehind = !this.watchable.syncWatchers(this.limits.syncedEvents);
     // The scan pauses during a large commit. Its deletions cannot be written ahead, so they would enlarge the final
     // chunk.
-    if (isAhead || !this.isScanDue) return { synced, compacted: false };
+    if (wroteAhead || !this.isScanDue) return { synced, compacted: false };
     return { synced, compacted: this.continueScan() };
   }
 
@@ -181,7 +181,7 @@ export class Maintenance {
     if (pendingWrites <= rowsMax) return false;
     this.isCommitDue = true; // stays due until it is complete, however few rows remain
     // Rows that arrive meanwhile are included: otherwise a member under load would never complete the commit.
-    this.leftRows = Math.min(this.leftRows, pendingWrites) - this.chunkRows;
-    return store.commitAhead(Math.min(pendingWrites - this.leftRows, rowsMax));
+    this.remainingRows = Math.min(this.remainingRows, pendingWrites) - this.chunkRows;
+    return store.commitAhead(Math.min(pendingWrites - this.remainingRows, rowsMax));
   }
 }

@@ -40,13 +40,13 @@ export class Reads {
    */
   private open: { readonly id: RequestId; readonly since: number }[] = [];
   /** The batches that await the leader's confirmation, in id order, each with the time at which it was last sent. */
-  private readonly asked = new Map<RequestId, number>();
+  private readonly inFlight = new Map<RequestId, number>();
   /** The confirmed batches, which wait until the store has applied their `readIndex`. */
   private confirmed: { readonly id: RequestId; readonly readIndex: LogIndex }[] = [];
   private lastId = 0;
   /** The earliest time for the next round while another round is in flight. */
   private gapEndsAt = 0;
-  private askedInTerm: Term = 0;
+  private sentInTerm: Term = 0;
 
   constructor({ node, outbox, retryMs }: ReplicaContext) {
     this.node = node;
@@ -56,7 +56,7 @@ export class Reads {
 
   /** Adds a read to a batch and returns the batch's id, or undefined if too many batches are pending. */
   join(now: number): RequestId | undefined {
-    if (this.open.length + this.asked.size + this.confirmed.length >= BATCHES_MAX) return undefined;
+    if (this.open.length + this.inFlight.size + this.confirmed.length >= BATCHES_MAX) return undefined;
     const latest = this.open.at(-1);
     if (latest !== undefined && now - latest.since < this.retryMs) return latest.id;
     const id = ++this.lastId;
@@ -66,12 +66,12 @@ export class Reads {
 
   /** When the next round may start. Undefined unless a batch is waiting behind a round in flight. */
   get dueAt(): number | undefined {
-    return this.open.length > 0 && this.asked.size > 0 ? this.gapEndsAt : undefined;
+    return this.open.length > 0 && this.inFlight.size > 0 ? this.gapEndsAt : undefined;
   }
 
   abandon(id: RequestId): void {
     this.open = this.open.filter((batch) => batch.id !== id);
-    this.asked.delete(id);
+    this.inFlight.delete(id);
     this.confirmed = this.confirmed.filter((batch) => batch.id !== id);
   }
 
@@ -80,15 +80,15 @@ export class Reads {
    * event loop iteration.
    */
   askLeader(now: number): void {
-    if (this.asked.size > 0) this.askAgain(now);
-    if (this.open.length === 0 || (this.asked.size > 0 && now < this.gapEndsAt)) return;
+    if (this.inFlight.size > 0) this.retryNewest(now);
+    if (this.open.length === 0 || (this.inFlight.size > 0 && now < this.gapEndsAt)) return;
     let sent = 0;
     for (const { id } of this.open) {
-      if (!this.ask(id, now)) break;
+      if (!this.startRound(id, now)) break;
       sent++;
     }
     if (sent === 0) return;
-    this.askedInTerm = this.node.term;
+    this.sentInTerm = this.node.term;
     this.open = this.open.slice(sent);
   }
 
@@ -96,9 +96,9 @@ export class Reads {
   confirm({ context, readIndex }: ReadState): void {
     const newest = Number(context);
     if (Number.isNaN(newest)) return; // leases/leader-leases.ts started this round, with a non-numeric context
-    for (const id of this.asked.keys()) {
+    for (const id of this.inFlight.keys()) {
       if (id > newest) return;
-      this.asked.delete(id);
+      this.inFlight.delete(id);
       this.confirmed.push({ id, readIndex });
     }
   }
@@ -113,24 +113,24 @@ export class Reads {
   }
 
   /** Requests a read index. Returns false if Raft rejects the request. */
-  private ask(id: RequestId, now: number): boolean {
+  private startRound(id: RequestId, now: number): boolean {
     const { accepted } = this.node.readIndex(String(id), now);
     if (!accepted) return false;
-    this.asked.set(id, now);
-    const [oldestAt = now] = this.asked.values();
+    this.inFlight.set(id, now);
+    const [oldestAt = now] = this.inFlight.values();
     const gapMs = Math.max(ROUND_GAP_MS, (now - oldestAt) / ROUNDS_PER_TRIP);
     this.gapEndsAt = now + Math.min(gapMs, this.retryMs / ROUNDS_PER_RETRY_MIN);
     return true;
   }
 
   /** Resends the newest batch in flight if it has timed out or the term has changed. */
-  private askAgain(now: number): void {
+  private retryNewest(now: number): void {
     let newest = 0;
-    for (const id of this.asked.keys()) newest = id;
-    const askedAt = this.asked.get(newest);
-    if (askedAt === undefined) return;
-    const isDue = this.node.term !== this.askedInTerm || now - askedAt >= this.retryMs;
+    for (const id of this.inFlight.keys()) newest = id;
+    const sentAt = this.inFlight.get(newest);
+    if (sentAt === undefined) return;
+    const isDue = this.node.term !== this.sentInTerm || now - sentAt >= this.retryMs;
     if (!isDue) return;
-    if (this.ask(newest, now)) this.askedInTerm = this.node.term;
+    if (this.startRound(newest, now)) this.sentInTerm = this.node.term;
   }
 }

@@ -306,13 +306,13 @@ export class Replica {
    */
   leaseKeepAlive(lease: LeaseId, now: number): RequestId | undefined {
     this.now = now;
-    return this.leases.requests.ask("keep-alive", lease);
+    return this.leases.requests.enqueue("keep-alive", lease);
   }
 
   /** Requests a lease's remaining TTL. The result and the retries are as for `leaseKeepAlive`. */
   leaseTimeToLive(lease: LeaseId, now: number): RequestId | undefined {
     this.now = now;
-    return this.leases.requests.ask("time-to-live", lease);
+    return this.leases.requests.enqueue("time-to-live", lease);
   }
 
   /**
@@ -647,7 +647,7 @@ export class Replica {
   private applyListener(): ApplyListener {
     const { outbox } = this.context;
     return {
-      reached: (term) => this.reached(term),
+      noOpApplied: (term) => this.takeOverIfLeader(term),
       applied: (command, result) => {
         outbox.watchersHaveResponses = true;
         this.leases.leader.applied(command, result, this.now);
@@ -660,7 +660,7 @@ export class Replica {
         this.state.membershipApplied(membership);
       },
       termBegan: (term) => this.leases.overdueKeys.reached(term),
-      timed: (reading) => this.leases.timed(reading, this.now),
+      clockRead: (reading) => this.leases.clockRead(reading, this.now),
       entryApplied: (index) => this.state.hashes.applied(index, this.watchable.store),
     };
   }
@@ -669,7 +669,7 @@ export class Replica {
    * Starts the leader's tasks if this replica leads in `term`. It is called when the term's first entry has been
    * applied, so the store includes all entries of earlier terms.
    */
-  private reached(term: Term): void {
+  private takeOverIfLeader(term: Term): void {
     if (!this.leases.leader.takeOver(term, this.now)) return;
     this.writes.leaderMembership.tookOver(this.now);
     this.leases.keys.takeOver(this.now);

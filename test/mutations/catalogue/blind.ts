@@ -49,8 +49,8 @@ const BUGS: readonly Pick<PlantedBug, "name" | "system" | "kind" | "does" | "pat
     patches: [
       {
         file: "src/db/replica/leases/leader-leases.ts",
-        find: "if (forgivenUntil > expiresAt) this.clock.renew(id, forgivenUntil);",
-        replace: "this.clock.renew(id, forgivenUntil);",
+        find: "if (extendedUntil > expiresAt) this.clock.renew(id, extendedUntil);",
+        replace: "this.clock.renew(id, extendedUntil);",
       },
     ],
   },

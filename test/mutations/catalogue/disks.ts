@@ -22,7 +22,7 @@ const bugs: readonly Omit<PlantedBug, "system">[] = [
     name: "disk-judged-without-the-majority",
     number: 591,
     does: "a leader resigns because its disk is slow, although those of the others are as slow",
-    patches: [{ file: LOG_LAG, find: " && ownMs >= LATE_FACTOR * timed.commitMs", replace: "" }],
+    patches: [{ file: LOG_LAG, find: " && persistMs >= LATE_FACTOR * timed.commitMs", replace: "" }],
     kind: "L",
     ceiling: 500,
   },

@@ -163,6 +163,6 @@ export const leaseBugs: readonly PlantedBug[] = [
       kind: "L",
       ceiling: 500,
     },
-    ["db/replica/leases/lease-requests.ts", "now - asked.askedAt >= this.retryMs", "now - asked.askedAt < 0"],
+    ["db/replica/leases/lease-requests.ts", "now - pending.sentAt >= this.retryMs", "now - pending.sentAt < 0"],
   ),
 ];

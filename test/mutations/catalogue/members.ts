@@ -95,8 +95,8 @@ export const wholeMemberBugs: readonly PlantedBug[] = [
     },
     [
       "db/replica/snapshots/log-compactor.ts",
-      "const forgettable = Math.min(durableIndex, lastApplied);",
-      "const forgettable = lastApplied;",
+      "const compactable = Math.min(durableIndex, lastApplied);",
+      "const compactable = lastApplied;",
     ],
   ),
   memberBug(

@@ -175,7 +175,7 @@ export class ClusterState {
   changeMembership(membership: Membership): MemberCommandResult {
     const remaining = new Set(nodesOf(membership));
     const removed = [...this.attributes.keys()].filter((id) => !remaining.has(nodeIdOf(id)));
-    this.remember(removed);
+    this.recordRemoved(removed);
     this._membership = membership;
     this.store.putMeta(MEMBERSHIP, writeMembership(membership));
     this.setJoining(this.joiningMembers.filter((id) => membership.learners.includes(nodeIdOf(id))));
@@ -189,7 +189,7 @@ export class ClusterState {
    * `removed` from `attributes`, which every member builds from the log. It cannot use the previous Raft membership,
    * because a member that joined later does not know the membership that preceded the first change.
    */
-  private remember(removed: readonly MemberId[]): void {
+  private recordRemoved(removed: readonly MemberId[]): void {
     if (this._version < VERSION_WITH.removedIds || removed.length === 0) return;
     for (const id of removed) this.removed.add(id);
     this.store.putMeta(REMOVED, writeIds([...this.removed].sort((a, b) => (a < b ? -1 : 1))));

@@ -23,11 +23,11 @@ export class LeaderMembership {
   /** The term in which this leader has applied every entry of earlier terms. */
   private tookOverIn: Term = 0;
   /** The log position of the last "cluster-version" command that this leader appended. */
-  private raise: { readonly term: Term; readonly index: LogIndex } = { term: 0, index: 0 };
+  private versionEntry: { readonly term: Term; readonly index: LogIndex } = { term: 0, index: 0 };
   /** The log position of the last "bootstrap" command that this leader appended. */
-  private bootstrap: { readonly term: Term; readonly index: LogIndex } = { term: 0, index: 0 };
+  private bootstrapEntry: { readonly term: Term; readonly index: LogIndex } = { term: 0, index: 0 };
   /** The commit index at the last tick. Infinity if this replica did not lead then, so that no learner is promoted. */
-  private committedBefore: LogIndex = Number.POSITIVE_INFINITY;
+  private commitIndexAtLastTick: LogIndex = Number.POSITIVE_INFINITY;
 
   constructor({ self, node, cluster }: ReplicaContext, proposals: Proposals) {
     this.node = node;
@@ -51,7 +51,7 @@ export class LeaderMembership {
       this.raiseVersion(now);
       this.promoteOne(now);
     }
-    this.committedBefore = leads ? this.node.commitIndex : Number.POSITIVE_INFINITY;
+    this.commitIndexAtLastTick = leads ? this.node.commitIndex : Number.POSITIVE_INFINITY;
   }
 
   /**
@@ -60,11 +60,11 @@ export class LeaderMembership {
    */
   raiseVersion(now: number): void {
     const { membership, term, commitIndex } = this.node;
-    const isInFlight = this.raise.term === term && this.raise.index > commitIndex;
+    const isInFlight = this.versionEntry.term === term && this.versionEntry.index > commitIndex;
     const version = this.versions.common(members(membership));
     if (isInFlight || version <= this.clusterOf().version) return;
     if (!this.proposals.appendOwn({ type: "cluster-version", version }, now, { version })) return;
-    this.raise = { term, index: this.node.lastIndex };
+    this.versionEntry = { term, index: this.node.lastIndex };
   }
 
   /**
@@ -73,11 +73,11 @@ export class LeaderMembership {
    */
   private writeFirstMembers(now: number): void {
     const { term, lastApplied } = this.node;
-    const isInFlight = this.bootstrap.term === term && this.bootstrap.index > lastApplied;
+    const isInFlight = this.bootstrapEntry.term === term && this.bootstrapEntry.index > lastApplied;
     const members = this.clusterOf().unwrittenMembers;
     if (isInFlight || members.length === 0 || this.tookOverIn !== term) return;
     if (!this.proposals.appendOwn({ type: "bootstrap", members }, now)) return;
-    this.bootstrap = { term, index: this.node.lastIndex };
+    this.bootstrapEntry = { term, index: this.node.lastIndex };
   }
 
   /**
@@ -100,6 +100,6 @@ export class LeaderMembership {
    */
   private hasCaughtUp(node: NodeId): boolean {
     const match = this.node.matchIndexOf(node) ?? 0;
-    return match > 0 && match >= this.committedBefore && this.node.hasJustHeardFrom(node);
+    return match > 0 && match >= this.commitIndexAtLastTick && this.node.hasJustHeardFrom(node);
   }
 }

@@ -55,11 +55,11 @@ export class MembershipRules {
     if (this.areUsersChanging()) return "change-in-progress";
     switch (command.type) {
       case "member-add":
-        return this.refusalOfAdding(command);
+        return this.checkAdd(command);
       case "member-promote":
-        return this.refusalOfPromoting(command.id);
+        return this.checkPromote(command.id);
       case "member-remove":
-        return this.refusalOfRemoving(command.id);
+        return this.checkRemove(command.id);
       default:
         return undefined;
     }
@@ -71,7 +71,7 @@ export class MembershipRules {
     return unapplied.some(isAuthEntry);
   }
 
-  private refusalOfAdding({
+  private checkAdd({
     id,
     peerUrls,
     isLearner,
@@ -89,7 +89,7 @@ export class MembershipRules {
     return this.hasQuorumStarted([...membership.voters, nodeIdOf(id)]) ? undefined : "not-enough-started-members";
   }
 
-  private refusalOfPromoting(id: MemberId): ClusterRefusal | undefined {
+  private checkPromote(id: MemberId): ClusterRefusal | undefined {
     const { membership, lastIndex } = this.node;
     if (!isMember(membership, id)) return "member-not-found";
     const isLearner = membership.learners.includes(nodeIdOf(id)) && !this.clusterOf().joining().includes(nodeIdOf(id));
@@ -98,7 +98,7 @@ export class MembershipRules {
     return match < lastIndex * READY_SHARE ? "learner-not-ready" : undefined;
   }
 
-  private refusalOfRemoving(id: MemberId): ClusterRefusal | undefined {
+  private checkRemove(id: MemberId): ClusterRefusal | undefined {
     const { membership } = this.node;
     if (!isMember(membership, id)) return "member-not-found";
     if (!membership.voters.includes(nodeIdOf(id))) return undefined;

@@ -14,9 +14,9 @@ const LOG_LAG_MAX = 1.5;
 /** The shortest wait for a store commit that can count as a fault. */
 const STORE_WAIT_MIN = 2;
 /** How long a fault is still reported after it was last observed. A slow disk is observable only during writes. */
-const AFTERMATH = 5;
+const FAULT_HOLD = 5;
 /** How long a past commit wait serves as the baseline for later waits. */
-const STORE_MEMORY = 60;
+const STORE_BASELINE_WINDOW = 60;
 
 /** A healthy store may need this long for a large commit, however short the election timeout is. */
 const STORE_WAIT_MS_MIN = 2000;
@@ -26,7 +26,7 @@ export class DiskHealth {
   private readonly log: LogLag;
   private readonly store: StoreLag;
   private readonly gapMsMax: number;
-  private readonly aftermathMs: number;
+  private readonly faultHoldMs: number;
   private observedAt: number | undefined;
   /**
    * The elapsed time, counting at most `gapMsMax` between two observations. This excludes pauses of the process, after
@@ -34,15 +34,15 @@ export class DiskHealth {
    */
   private runningMs = 0;
   private wasLeader = false;
-  private last: { readonly fault: DiskFault; readonly at: number } | undefined;
+  private lastFault: { readonly fault: DiskFault; readonly at: number } | undefined;
 
   constructor({ heartbeatIntervalMs, electionTimeoutMs }: Record<"heartbeatIntervalMs" | "electionTimeoutMs", number>) {
     this.gapMsMax = 2 * heartbeatIntervalMs;
-    this.aftermathMs = AFTERMATH * electionTimeoutMs;
-    this.log = new LogLag({ lagMsMax: LOG_LAG_MAX * electionTimeoutMs, memoryMs: this.aftermathMs });
+    this.faultHoldMs = FAULT_HOLD * electionTimeoutMs;
+    this.log = new LogLag({ lagMsMax: LOG_LAG_MAX * electionTimeoutMs, memoryMs: this.faultHoldMs });
     this.store = new StoreLag({
       waitMsMin: Math.max(STORE_WAIT_MS_MIN, STORE_WAIT_MIN * electionTimeoutMs),
-      memoryMs: STORE_MEMORY * electionTimeoutMs,
+      memoryMs: STORE_BASELINE_WINDOW * electionTimeoutMs,
     });
   }
 
@@ -65,9 +65,9 @@ export class DiskHealth {
     this.wasLeader = replica.role === "leader";
     const log = this.log.observe(replica, at);
     const isStoreStalled = this.store.observe(store, at);
-    if (log !== undefined) this.last = { fault: "log is slow", at };
-    else if (isStoreStalled) this.last = { fault: "store hangs", at };
-    else if (this.last !== undefined && at - this.last.at > this.aftermathMs) this.last = undefined;
-    return log === "hung" ? "log hangs" : this.last?.fault;
+    if (log !== undefined) this.lastFault = { fault: "log is slow", at };
+    else if (isStoreStalled) this.lastFault = { fault: "store hangs", at };
+    else if (this.lastFault !== undefined && at - this.lastFault.at > this.faultHoldMs) this.lastFault = undefined;
+    return log === "hung" ? "log hangs" : this.lastFault?.fault;
   }
 }

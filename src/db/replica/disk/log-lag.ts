@@ -64,23 +64,23 @@ export class LogLag {
    * `lagMsMax`, "slow" if a late entry brings the accumulated lag to `lagMsMax`, and otherwise undefined.
    */
   observe(indexes: LogIndexes, now: number): "hung" | "slow" | undefined {
-    this.follow(indexes, now);
+    this.sample(indexes, now);
     const { timed } = this;
     if (timed === undefined) return undefined;
-    const ownMs = now - timed.appendedAt;
-    const spanMs = now - this.lastDurableAt;
-    const idleMs = spanMs - ownMs;
+    const persistMs = now - timed.appendedAt;
+    const sinceDurableMs = now - this.lastDurableAt;
+    const idleMs = sinceDurableMs - persistMs;
     if (idleMs > this.memoryMs) this.lagMs = 0;
     // Commits can be slow while a follower is down, which hides a slow local disk from the ratio test. So a large
     // absolute difference also counts. Similar disks never differ this much: the leader would lose its quorum first.
-    const isFarBehind = ownMs - timed.commitMs >= this.lagMsMax;
-    const isLate = isFarBehind || (ownMs >= LATE_MS_MIN && ownMs >= LATE_FACTOR * timed.commitMs);
-    const isSlow = isLate && this.lagMs + Math.min(spanMs, ownMs) >= this.lagMsMax;
+    const isFarBehind = persistMs - timed.commitMs >= this.lagMsMax;
+    const isLate = isFarBehind || (persistMs >= LATE_MS_MIN && persistMs >= LATE_FACTOR * timed.commitMs);
+    const isSlow = isLate && this.lagMs + Math.min(sinceDurableMs, persistMs) >= this.lagMsMax;
     if (timed.index > indexes.durableIndex) {
-      if (isLate && ownMs >= this.lagMsMax) return "hung";
+      if (isLate && persistMs >= this.lagMsMax) return "hung";
     } else {
-      const lateMs = Math.min(spanMs, ownMs + Math.min(ownMs, IDLE_MS_MAX));
-      const addedMs = isLate ? lateMs : -RECOVERY_FACTOR * spanMs;
+      const lateMs = Math.min(sinceDurableMs, persistMs + Math.min(persistMs, IDLE_MS_MAX));
+      const addedMs = isLate ? lateMs : -RECOVERY_FACTOR * sinceDurableMs;
       this.lagMs = Math.min(this.lagMsMax, Math.max(0, this.lagMs + addedMs));
       this.lastDurableAt = now;
       this.timed = this.next !== undefined && this.next.index > indexes.durableIndex ? this.next : undefined;
@@ -90,7 +90,7 @@ export class LogLag {
   }
 
   /** Starts measuring a newly appended entry, and records the commit latency of the entries being measured. */
-  private follow(indexes: LogIndexes, now: number): void {
+  private sample(indexes: LogIndexes, now: number): void {
     const { lastIndex } = indexes;
     if (lastIndex !== this.lastIndex) {
       const entry = { index: lastIndex, appendedAt: now, commitMs: Number.POSITIVE_INFINITY };

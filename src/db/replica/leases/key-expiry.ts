@@ -27,7 +27,7 @@ export class KeyExpiry {
   private isDue = false;
   private nextReportAt = 0;
   /** Samples of the newest orphan's number, oldest first. They show how long each orphan has existed. */
-  private marks: { readonly at: number; readonly lastOrphan: number }[] = [];
+  private orphanSamples: { readonly at: number; readonly lastOrphan: number }[] = [];
   /** The orphans up to this number have waited long enough. */
   private lastDueOrphan = 0;
 
@@ -41,7 +41,7 @@ export class KeyExpiry {
     this.context.clock.lead(this.context.node.term);
     this.lastIndex = 0;
     this.nextReportAt = now;
-    this.marks = [];
+    this.orphanSamples = [];
     this.lastDueOrphan = 0;
     this.tick(now, 0); // the applied index is irrelevant, because no entry is in flight yet
   }
@@ -49,12 +49,12 @@ export class KeyExpiry {
   tick(now: number, appliedIndex: LogIndex): void {
     const { size, lastOrphan } = this.context.watchable.store.keyLeases;
     if (size === 0 || !this.leads) return;
-    if (now >= this.nextReportAt) this.report(now);
-    const lastSampled = this.marks.at(-1)?.lastOrphan ?? this.lastDueOrphan;
-    if (lastOrphan > lastSampled) this.marks.push({ at: now, lastOrphan });
-    while (this.marks[0] !== undefined && now - this.marks[0].at >= this.context.limits.orphanLeaseMs) {
-      this.lastDueOrphan = this.marks[0].lastOrphan;
-      this.marks.shift();
+    if (now >= this.nextReportAt) this.broadcastTime(now);
+    const lastSampled = this.orphanSamples.at(-1)?.lastOrphan ?? this.lastDueOrphan;
+    if (lastOrphan > lastSampled) this.orphanSamples.push({ at: now, lastOrphan });
+    while (this.orphanSamples[0] !== undefined && now - this.orphanSamples[0].at >= this.context.limits.orphanLeaseMs) {
+      this.lastDueOrphan = this.orphanSamples[0].lastOrphan;
+      this.orphanSamples.shift();
     }
     this.isDue = true;
     this.expire(now, appliedIndex);
@@ -86,7 +86,7 @@ export class KeyExpiry {
     return node.role === "leader" && clock.leads(node.term);
   }
 
-  private report(now: number): void {
+  private broadcastTime(now: number): void {
     const { self, node, clock, outbox } = this.context;
     this.nextReportAt = now + REPORT_MS;
     const reading = { term: node.term, timeMs: clock.timeAt(now) };

@@ -157,11 +157,12 @@ export class LeaderLeases {
     if (command.type === "put" || command.type === "txn" || command.type === "lease-checkpoint") {
       for (const lease of this.actions.store().convertedLeases) {
         // A renewal converts a key lease through a checkpoint, and restarts its TTL. A put keeps the deadline.
-        if (command.type === "lease-checkpoint") this.clock.grant(lease.id, now + 1000 * this.secondsOf(lease));
+        if (command.type === "lease-checkpoint")
+          this.clock.grant(lease.id, now + 1000 * this.effectiveTtlSeconds(lease));
         else this.clock.grant(lease.id, this.expiryOf(lease) ?? now);
       }
       for (const lease of this.actions.store().grantedLeases)
-        if (lease.deadlineMs === undefined) this.clock.grant(lease.id, now + 1000 * this.secondsOf(lease));
+        if (lease.deadlineMs === undefined) this.clock.grant(lease.id, now + 1000 * this.effectiveTtlSeconds(lease));
     }
     if (command.type === "alarm" && command.action === "deactivate")
       this.expired = this.expired.concat(this.refused.splice(0));
@@ -176,12 +177,13 @@ export class LeaderLeases {
   }
 
   /** Returns a lease's TTL, raised to the minimum for ordinary leases. */
-  private secondsOf({ ttlSeconds }: Pick<Lease, "ttlSeconds">): number {
+  private effectiveTtlSeconds({ ttlSeconds }: Pick<Lease, "ttlSeconds">): number {
     return Math.max(ttlSeconds, this.settings.secondsMin);
   }
 
   private *ordinaryLeases(): Generator<Lease, void, undefined> {
-    for (const lease of this.actions.store().ordinaryLeases()) yield { ...lease, ttlSeconds: this.secondsOf(lease) };
+    for (const lease of this.actions.store().ordinaryLeases())
+      yield { ...lease, ttlSeconds: this.effectiveTtlSeconds(lease) };
   }
 
   private revoked(id: LeaseId): void {
@@ -201,7 +203,7 @@ export class LeaderLeases {
   /** Responds to the queued requests that are ready. Called in every event loop iteration. */
   answerRequests(now: number, appliedIndex: LogIndex): void {
     this.stopUnlessLeading();
-    this.forgiveStall(now);
+    this.extendAfterStall(now);
     if (this.clock === undefined || this.queue.length === 0) return;
     // A newer leader could expire a lease earlier than a response from this leader promises. So a majority must confirm
     // this leader after the request arrived, unless too little time has passed for another election. After a failed
@@ -235,7 +237,7 @@ export class LeaderLeases {
   /** Revokes expired leases and checkpoints long ones. Called at each tick. */
   tick(now: number, appliedIndex: LogIndex): void {
     this.stopUnlessLeading();
-    this.forgiveStall(now);
+    this.extendAfterStall(now);
     if (this.clock === undefined) return;
     this.revokeExpired(this.clock, { now, appliedIndex });
     if (now >= this.nextCheckpointAt && this.unvisited === undefined) {
@@ -285,7 +287,7 @@ export class LeaderLeases {
    * Extends leases after a stall, such as a suspended process or machine, during which no client could renew. Each
    * client gets time for one renewal, but never more than its lease had left before the stall.
    */
-  private forgiveStall(now: number): void {
+  private extendAfterStall(now: number): void {
     const stalledMs = now - this.lastSeenAt;
     this.lastSeenAt = now;
     const { graceMs } = this.settings;
@@ -293,8 +295,8 @@ export class LeaderLeases {
     for (const { id, ttlSeconds } of this.ordinaryLeases()) {
       const expiresAt = this.clock.expiryOf(id);
       if (expiresAt === undefined) continue;
-      const forgivenUntil = Math.min(expiresAt + stalledMs, now + graceMs + 1000 * ttlSeconds * RENEWAL_SHARE);
-      if (forgivenUntil > expiresAt) this.clock.renew(id, forgivenUntil);
+      const extendedUntil = Math.min(expiresAt + stalledMs, now + graceMs + 1000 * ttlSeconds * RENEWAL_SHARE);
+      if (extendedUntil > expiresAt) this.clock.renew(id, extendedUntil);
     }
   }
 
@@ -331,7 +333,7 @@ export class LeaderLeases {
       this.clearing.add(lease.id);
       return undefined;
     }
-    return { id: request.id, time: this.timeOf(lease, { action: request.action, expiresAt, now }) };
+    return { id: request.id, time: this.serve(lease, { action: request.action, expiresAt, now }) };
   }
 
   /**
@@ -341,19 +343,19 @@ export class LeaderLeases {
   private keepWaiting(queued: QueuedRequest, now: number): void {
     this.queue.push(queued);
     const { action, lease: id } = queued.request;
-    const ttlSeconds = this.secondsOf(this.actions.store().lease(id) ?? { ttlSeconds: 0 });
+    const ttlSeconds = this.effectiveTtlSeconds(this.actions.store().lease(id) ?? { ttlSeconds: 0 });
     const expiresAt = this.clock?.expiryOf(id) ?? 0;
     const keptUntil = now + 1000 * ttlSeconds;
     if (action === "keep-alive" && expiresAt > now && keptUntil > expiresAt) this.clock?.renew(id, keptUntil);
   }
 
   /** Renews the lease if the action is a keep-alive, and returns the TTL to report. */
-  private timeOf(
+  private serve(
     lease: Lease,
     { action, expiresAt, now }: { action: LeaseRequest["action"]; expiresAt: number; now: number },
   ): LeaseTtl {
     const { id } = lease;
-    const ttlSeconds = lease.deadlineMs === undefined ? this.secondsOf(lease) : lease.ttlSeconds;
+    const ttlSeconds = lease.deadlineMs === undefined ? this.effectiveTtlSeconds(lease) : lease.ttlSeconds;
     if (action === "time-to-live") {
       return { id, grantedSeconds: ttlSeconds, remainingSeconds: Math.floor(Math.max(0, expiresAt - now) / 1000) };
     }
@@ -364,8 +366,8 @@ export class LeaderLeases {
 
   private revokeExpired(clock: LeaseClock, { now, appliedIndex }: { now: number; appliedIndex: LogIndex }): void {
     this.revocations = this.revocations.filter((index) => index > appliedIndex);
-    const room = this.settings.revokesMax - this.revocations.length;
-    this.expired.push(...clock.takeExpired(now, Math.max(0, room - this.expired.length)));
+    const freeSlots = this.settings.revokesMax - this.revocations.length;
+    this.expired.push(...clock.takeExpired(now, Math.max(0, freeSlots - this.expired.length)));
     if (this.expired.length === 0) {
       if (this.revocations.length === 0) this.wereAnyOverdue = false;
       return;
@@ -374,7 +376,7 @@ export class LeaderLeases {
     // A lease whose id is about to be reused must not be revoked again. It moves to the end of the queue instead of
     // being dropped, because the revocation that is already in the log may still be rejected.
     this.expired.sort((one, other) => Number(reused.has(one)) - Number(reused.has(other)));
-    for (const id of this.expired.slice(0, room)) {
+    for (const id of this.expired.slice(0, freeSlots)) {
       if (reused.has(id)) return;
       if (!this.actions.append({ type: "lease-revoke", id, by: "cluster" }, now)) return;
       this.expired.shift();

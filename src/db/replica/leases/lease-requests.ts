@@ -11,10 +11,10 @@ import type { LeaderLeases } from "./leader-leases.ts";
 
 const REQUESTS_MAX = 100_000;
 
-interface Asked {
+interface PendingRequest {
   readonly request: LeaseRequest;
   /** When the request was last sent to the leader. Undefined if it has not been sent yet. */
-  askedAt: number | undefined;
+  sentAt: number | undefined;
 }
 
 export class LeaseRequests {
@@ -23,11 +23,11 @@ export class LeaseRequests {
   private readonly leases: LeaderLeases;
   private readonly outbox: ReplicaOutbox;
   private readonly retryMs: number;
-  private readonly open = new Map<RequestId, Asked>();
-  private unsent: Asked[] = [];
+  private readonly pending = new Map<RequestId, PendingRequest>();
+  private unsent: PendingRequest[] = [];
   private lastId = 0;
-  private askedLeader: NodeId | undefined;
-  private askedTerm: Term = 0;
+  private sentToLeader: NodeId | undefined;
+  private sentInTerm: Term = 0;
 
   constructor({ self, node, outbox, retryMs }: ReplicaContext, leases: LeaderLeases) {
     this.self = self;
@@ -38,49 +38,49 @@ export class LeaseRequests {
   }
 
   /** Queues a request and returns its id, or undefined if too many requests are pending. */
-  ask(action: LeaseRequest["action"], lease: LeaseId): RequestId | undefined {
-    if (this.open.size >= REQUESTS_MAX) return undefined;
+  enqueue(action: LeaseRequest["action"], lease: LeaseId): RequestId | undefined {
+    if (this.pending.size >= REQUESTS_MAX) return undefined;
     const id = ++this.lastId;
-    const asked: Asked = { request: { id, action, lease }, askedAt: undefined };
-    this.open.set(id, asked);
-    this.unsent.push(asked);
+    const pending: PendingRequest = { request: { id, action, lease }, sentAt: undefined };
+    this.pending.set(id, pending);
+    this.unsent.push(pending);
     return id;
   }
 
   abandon(id: RequestId): void {
-    this.open.delete(id);
+    this.pending.delete(id);
   }
 
   /**
    * Sends the queued requests, or all pending requests if the leader has changed. Called in every event loop iteration.
    */
   askLeader(now: number): void {
-    if (this.open.size === 0) return;
+    if (this.pending.size === 0) return;
     const { leader, term } = this.node;
     if (leader === undefined) return;
-    if (leader !== this.askedLeader || term !== this.askedTerm) this.unsent = [...this.open.values()];
-    this.askedLeader = leader;
-    this.askedTerm = term;
-    const requests = this.unsent.filter(({ request }) => this.open.has(request.id));
+    if (leader !== this.sentToLeader || term !== this.sentInTerm) this.unsent = [...this.pending.values()];
+    this.sentToLeader = leader;
+    this.sentInTerm = term;
+    const requests = this.unsent.filter(({ request }) => this.pending.has(request.id));
     this.unsent = [];
     if (requests.length > 0) this.send(leader, requests, now);
   }
 
   /** Retries requests that have timed out. */
   tick(now: number): void {
-    for (const asked of this.open.values()) {
-      if (asked.askedAt !== undefined && now - asked.askedAt >= this.retryMs) this.unsent.push(asked);
+    for (const pending of this.pending.values()) {
+      if (pending.sentAt !== undefined && now - pending.sentAt >= this.retryMs) this.unsent.push(pending);
     }
   }
 
   /** Completes requests with the leader's responses. Duplicates and responses to abandoned requests are ignored. */
   answered(answers: readonly LeaseAnswer[]): void {
-    for (const answer of answers) if (this.open.delete(answer.id)) this.outbox.leases.push(answer);
+    for (const answer of answers) if (this.pending.delete(answer.id)) this.outbox.leases.push(answer);
   }
 
-  private send(leader: NodeId, asked: readonly Asked[], now: number): void {
-    for (const each of asked) each.askedAt = now;
-    const requests = asked.map(({ request }) => request);
+  private send(leader: NodeId, pending: readonly PendingRequest[], now: number): void {
+    for (const each of pending) each.sentAt = now;
+    const requests = pending.map(({ request }) => request);
     const { node: from, incarnation } = this.self;
     if (leader === from) this.leases.receive(undefined, requests, now);
     else this.outbox.messages.push({ type: "LeasesAsked", from, to: leader, incarnation, requests });

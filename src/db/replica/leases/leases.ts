@@ -74,7 +74,7 @@ export class Leases {
   }
 
   /** Records the cluster time of an entry that is being applied. */
-  timed(reading: ClockReading, now: number): void {
+  clockRead(reading: ClockReading, now: number): void {
     this.context.watchable.store.keyLeases.noteTime(reading.timeMs);
     this.context.clock.committed(reading, now);
   }

@@ -12,7 +12,7 @@ import type { LeaderLeases } from "./leader-leases.ts";
 export class OverdueKeys {
   private readonly context: ReplicaContext;
   private readonly leases: Pick<LeaderLeases, "hasOverdue"> | undefined;
-  private isOver: boolean;
+  private isWaitOver: boolean;
   private appliedTerm: Term = 0;
   /** When this member first applied an entry of its leader's term. Keys that expire later do not delay requests. */
   private reachedAt: number | undefined;
@@ -25,7 +25,7 @@ export class OverdueKeys {
     this.context = context;
     this.leases = leases;
     const mayHaveTtls = keyLeases.size > 0 || (unapplied ?? []).some((entry) => timeOfEntry(entry) !== undefined);
-    this.isOver = leases === undefined && !mayHaveTtls;
+    this.isWaitOver = leases === undefined && !mayHaveTtls;
   }
 
   /** Records that all entries of the terms before `term` have been applied. */
@@ -35,14 +35,14 @@ export class OverdueKeys {
 
   /** Whether the overdue keys have been deleted, so that requests may proceed. Once true, the result stays true. */
   areGone(now: number): boolean {
-    if (this.isOver) return true;
+    if (this.isWaitOver) return true;
     const { node, cluster, watchable } = this.context;
     const { phase } = watchable.store;
     if (node.leader !== undefined && this.appliedTerm === node.term) this.reachedAt ??= now;
     if (this.reachedAt === undefined || phase === "applying" || phase === "replaced") return false;
     // Waiting during a CORRUPT alarm would deadlock: nothing expires, and disarming the alarm is itself a write.
-    this.isOver = cluster().hasAlarm("corrupt") || !this.hasOverdueAt(this.reachedAt);
-    return this.isOver;
+    this.isWaitOver = cluster().hasAlarm("corrupt") || !this.hasOverdueAt(this.reachedAt);
+    return this.isWaitOver;
   }
 
   private hasOverdueAt(at: number): boolean {

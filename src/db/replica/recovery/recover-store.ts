@@ -40,7 +40,7 @@ export function* recoveringStore({
     entries,
     lastApplied,
     ...(snapshot !== undefined && { snapshot }),
-    ...(hardState !== undefined && { hardState: raised(hardState, lastApplied) }),
+    ...(hardState !== undefined && { hardState: withAppliedCommitted(hardState, lastApplied) }),
   };
   return { engine, store, initial };
 }
@@ -64,17 +64,17 @@ function* openingIntact(engines: Engines, name: string, capacityBytes: number | 
     return yield* openingStore(engine, capacityBytes);
   } catch (error) {
     if (isExplained(error)) throw error;
-    yield* requiringSoundRows(engine, name);
-    throw unexplained(name, error);
+    yield* verifyingRows(engine, name);
+    throw cannotOpenError(name, error);
   }
 }
 
-function* requiringSoundRows(engine: Engine, name: string): Steps<void> {
+function* verifyingRows(engine: Engine, name: string): Steps<void> {
   try {
     const damage = yield* findingDamage(engine);
     if (damage !== undefined) throw new CorruptionError(name, `the store is damaged: ${damage}`);
   } catch (error) {
-    throw isExplained(error) ? error : unexplained(name, error);
+    throw isExplained(error) ? error : cannotOpenError(name, error);
   }
 }
 
@@ -83,7 +83,7 @@ function isExplained(error: unknown): boolean {
   return error instanceof StorageError || error instanceof CorruptionError || error instanceof StoreTooLargeError;
 }
 
-function unexplained(name: string, cause: unknown): StorageError {
+function cannotOpenError(name: string, cause: unknown): StorageError {
   return new StorageError(
     `cannot open ${name}: ${String(cause)}; no damage was found, so keep the files. After an upgrade, start the previous version; otherwise check the memory and the disk`,
     { cause },
@@ -121,6 +121,6 @@ function checkedLastApplied(
 }
 
 /** Raises the commit index to `lastApplied`. An applied entry was committed, even if the WAL has not recorded that. */
-function raised(hardState: HardState, lastApplied: LogIndex): HardState {
+function withAppliedCommitted(hardState: HardState, lastApplied: LogIndex): HardState {
   return { ...hardState, commitIndex: Math.max(hardState.commitIndex, lastApplied) };
 }

@@ -110,11 +110,11 @@ export class LogCompactor {
   private target(state: StoreInUse, { isLarge }: { readonly isLarge: boolean }): LogIndex | undefined {
     const { durableIndex, freeBytes } = state;
     const { firstIndex, lastApplied } = this.node;
-    const forgettable = Math.min(durableIndex, lastApplied);
-    if (this.mustDropFirstEntry(state) && forgettable >= 1) return 1;
+    const compactable = Math.min(durableIndex, lastApplied);
+    if (this.mustDropFirstEntry(state) && compactable >= 1) return 1;
     const wanted = isLarge ? this.targetBySize(freeBytes) : this.targetByCount();
     if (wanted === undefined) return undefined;
-    const index = Math.min(forgettable, wanted);
+    const index = Math.min(compactable, wanted);
     if (index <= this.savedIndex) return undefined;
     // A member that joined later doesn't know the voters from before it was added. A snapshot must not say that there
     // were none.

@@ -50,7 +50,7 @@ interface Stream extends StoreStream {
    * On a stream transport: how many responses from before the last resend may still arrive. The gap that they report is
    * already handled.
    */
-  staleAnswers: number;
+  staleResponses: number;
   /** The next chunk to send. It is read in advance to find out whether the previous chunk is the last. */
   next: Uint8Array | undefined;
   isDurable: boolean;
@@ -115,7 +115,7 @@ export class SnapshotSender {
     if (arrived > 0) {
       stream.inFlight.splice(0, arrived);
       stream.acknowledged = nextSequence;
-      stream.staleAnswers = 0;
+      stream.staleResponses = 0;
     }
     // On a stream transport, a response without progress belongs to a probe, or to a chunk that followed a lost chunk.
     if (arrived === 0) this.resendAfterGap(from, stream);
@@ -131,7 +131,7 @@ export class SnapshotSender {
       if (stream.held !== undefined) this.outbox.messages.push(this.connectedToLog(stream.held, stream));
       stream.held = undefined;
     }
-    this.sendWhatFits(from, stream);
+    this.fillWindow(from, stream);
   }
 
   /** Ends the transfer to a follower that has installed the snapshot, or does not need it. */
@@ -187,7 +187,7 @@ export class SnapshotSender {
       inFlight: [],
       acknowledged: 0,
       probes: [],
-      staleAnswers: 0,
+      staleResponses: 0,
       next: undefined,
       isDurable: false,
       held: undefined,
@@ -198,11 +198,11 @@ export class SnapshotSender {
     stream.next = nextOf(chunks);
     this.streams.set(to, stream);
     this.observer.transferBegan?.({ direction: "send", peer: to });
-    this.sendWhatFits(to, stream);
+    this.fillWindow(to, stream);
     return stream;
   }
 
-  private sendWhatFits(to: NodeId, stream: Stream): void {
+  private fillWindow(to: NodeId, stream: Stream): void {
     while (stream.next !== undefined && stream.inFlight.length < this.chunksInFlightMax) {
       const chunk = stream.next;
       stream.next = nextOf(stream.chunks);
@@ -228,14 +228,14 @@ export class SnapshotSender {
    * missing.
    */
   private resendAfterGap(to: NodeId, stream: Stream): void {
-    if (stream.staleAnswers > 0) {
-      stream.staleAnswers--;
+    if (stream.staleResponses > 0) {
+      stream.staleResponses--;
       return;
     }
     const sentBeforeProbe = stream.probes.shift();
     if (sentBeforeProbe !== undefined && stream.acknowledged < sentBeforeProbe) {
       // The first chunk in flight was lost. Responses to the other chunks and to the probes may still arrive.
-      stream.staleAnswers = stream.inFlight.length - 1 + stream.probes.length;
+      stream.staleResponses = stream.inFlight.length - 1 + stream.probes.length;
       stream.probes = [];
       this.resend(to, stream);
     }

@@ -37,7 +37,7 @@ export class LeaderLog {
   /** The terms in which this process has accepted batches. */
   private readonly acceptedIn = new Set<Term>();
   /** The hard state at startup. It shows in which terms an earlier process of this member may have led. */
-  private readonly began: { readonly term: Term; readonly votedFor: NodeId | undefined };
+  private readonly stateAtStartup: { readonly term: Term; readonly votedFor: NodeId | undefined };
 
   constructor({ self, node, cluster, auth, clock, outbox, limits }: ReplicaContext) {
     this.self = self.node;
@@ -46,7 +46,7 @@ export class LeaderLog {
     this.authOf = auth;
     this.clock = clock;
     this.outbox = outbox;
-    this.began = { term: node.term, votedFor: node.votedFor };
+    this.stateAtStartup = { term: node.term, votedFor: node.votedFor };
   }
 
   /**
@@ -111,7 +111,7 @@ export class LeaderLog {
    * term.
    */
   private mayHaveAccepted(term: Term): boolean {
-    const { term: startupTerm, votedFor } = this.began;
+    const { term: startupTerm, votedFor } = this.stateAtStartup;
     if (term > startupTerm) return this.acceptedIn.has(term);
     // An earlier process may have led in any older term, but in the startup term only if it voted for itself.
     return term < startupTerm || votedFor === this.self;

@@ -134,7 +134,7 @@ export class Quota {
 
   /** Returns the reason to reject a command before it is proposed, if any. "no-space" also raises the NOSPACE alarm. */
   refusalOf(command: MemberCommand): "no-space" | "too-many-deletions" | undefined {
-    if (this.areTooMany(rangesDeletedBy(command))) return "too-many-deletions";
+    if (this.deletesTooManyKeys(rangesDeletedBy(command))) return "too-many-deletions";
     const needed = spaceFor(command);
     if (needed === 0 || this.hasRoom(needed)) return undefined;
     this.raiseAlarm();
@@ -145,7 +145,7 @@ export class Quota {
    * Whether deleting these ranges needs more memory than is free. Deleting a single key is always allowed. The keys in
    * the ranges are counted only if the whole store has too many keys to delete at once.
    */
-  private areTooMany(ranges: readonly DeleteRangeRequest[]): boolean {
+  private deletesTooManyKeys(ranges: readonly DeleteRangeRequest[]): boolean {
     const { memoryBytesMax } = this.context.limits;
     const { store } = this.context.watchable;
     const deletionsMax = (memoryBytesMax - store.memoryBytes) / DELETION_BYTES;
