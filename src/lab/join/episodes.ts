@@ -101,12 +101,12 @@ function* changeAddress({ stage, random, victim }: Scene): Waiting {
 function* restartWithOtherSecret({ stage, random, victim, other }: Scene): Waiting {
   const endings = stage.machines.map(({ name }) => stage.network.noteDisturbance(victim.name, name));
   victim.secret = WRONG_SECRET;
-  victim.crash("another secret", random)();
+  victim.reboot("another secret", random);
   yield* wait(stage, HANDSHAKES_MS);
   if ((other.member?.peers.activeForMs(memberIdOn(victim)) ?? HANDSHAKES_MS) < HANDSHAKES_MS)
     throw new RuleBroken("ghost", "joining needs the secret", `${other.name} connects to ${victim.name} without it`);
   victim.secret = PEER_SECRET;
-  victim.crash("the right secret", random)();
+  victim.reboot("the right secret", random);
   for (const end of endings) end();
   stage.counts["episodes: another secret"]++;
 }
@@ -119,7 +119,7 @@ function* startWithoutVolumes({ stage, random }: Scene): Waiting {
     for (const machine of machines.filter((each) => !empty.includes(each)))
       timeline.queue.after(random.float() * OUTAGE_MS_MAX, machine.crash("crash", random));
   const mount = (machine: JoinMachine, directory: WatchedDirectory): void => {
-    machine.crash("another volume", random)();
+    machine.reboot("another volume", random);
     machine.directory = directory;
   };
   const volumes = new Map(empty.map((machine) => [machine, machine.directory]));

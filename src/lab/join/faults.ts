@@ -68,7 +68,7 @@ export class JoinFaults {
         machine.isNewcomer &&
         seedsOf(machine.server.config) !== seedsOf(machine.config())
       )
-        machine.crash("new flags", this.#random)();
+        machine.reboot("new flags", this.#random);
   }
 
   #disturbConnections(): void {

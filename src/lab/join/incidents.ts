@@ -117,7 +117,7 @@ export class Incidents {
 
   #correctFlags(machine: JoinMachine): void {
     if (machine.mistake === undefined) return;
-    machine.crash("the right flags", this.#random)();
+    machine.reboot("the right flags", this.#random);
     if (machine.mistake.type !== "force") machine.directory = new WatchedDirectory();
     machine.mistake = undefined;
   }

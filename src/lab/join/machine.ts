@@ -145,6 +145,12 @@ export class JoinMachine implements Peer {
     return restart;
   }
 
+  /** Crashes the machine, and lets it boot again without keeping it down. */
+  reboot(why: string, random: Prng): void {
+    const restart = this.crash(why, random);
+    restart();
+  }
+
   /** Updates `directory` from its files. A broken rule, or a damaged file, fails the run. */
   inspectDirectory(): void {
     const { timeline } = this.#context;

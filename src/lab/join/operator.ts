@@ -55,7 +55,7 @@ function finishMove({ machines, judge, timeline }: JoinStage): void {
     server?.config.initialCluster.some((seed) => sharesUrl(seed, moved)) === false;
   for (const machine of machines.filter(isOutdated)) {
     judge.exclude("excluded: a moved member that is its own only seed");
-    machine.crash("new flags", timeline.random("operator"))();
+    machine.reboot("new flags", timeline.random("operator"));
   }
 }
 
@@ -96,7 +96,7 @@ function tend(stage: JoinStage, machine: JoinMachine): void {
   const predatesEpoch = identity?.doubt === "rolled back" && leading !== undefined && identity.epoch !== leading.epoch;
   if (isForeign || isLeftOver || predatesEpoch) {
     judge.exclude("excluded: a directory of another cluster or epoch");
-    machine.crash("emptied by hand", timeline.random("operator"))();
+    machine.reboot("emptied by hand", timeline.random("operator"));
     machine.directory = new WatchedDirectory();
   }
   if (machine.waitCause === "budget" && machine.directory.files.exists(DATA_LAYOUT.repairs)) {

@@ -142,7 +142,7 @@ export class StartProbe {
     if (data.isForced) this.#count("starts: forced");
     if (machine.mistake?.type === "other cluster") return host;
     if (machine.mistake?.type === "restore")
-      this.#incarnation.after(0, () => machine.crash("restored", this.#incarnation.random)());
+      this.#incarnation.after(0, () => machine.reboot("restored", this.#incarnation.random));
     machine.mistake = undefined;
     return host;
   }

@@ -8,7 +8,7 @@ import { recovery } from "./ending.ts";
 import type { JoinMachine } from "./machine.ts";
 import { broken, drawVictims, idOn, noteVictims, type Scene } from "./scene.ts";
 import type { JoinStage } from "./stage.ts";
-import { expect, type Waiting, wait } from "./waiting.ts";
+import { expect, throughout, type Waiting, wait } from "./waiting.ts";
 
 const RULE = "repairs have limits";
 const SIZE_RULE = "a removed member waits while the cluster has its size";
@@ -53,7 +53,7 @@ export function* rollOutFaultyRelease(scene: Scene): Waiting {
   for (const isFaultyRelease of [true, false]) {
     for (const machine of ids.keys()) {
       machine.isFaultyRelease = isFaultyRelease;
-      machine.crash("another release", random)();
+      machine.reboot("another release", random);
     }
     yield* wait(stage, WATCHED_MS);
   }
@@ -83,7 +83,7 @@ export function* returnAfterRemoval(scene: Scene): Waiting {
     return victims.every(({ waitCause }) => waitCause === "surplus");
   });
   stage.timeline.queue.after(random.float() * RESTART_MS_MAX, restarted.crash("restart", random));
-  for (const _ of wait(stage, WATCHED_MS)) yield requireSize();
+  yield* throughout(stage, WATCHED_MS, requireSize);
   const revive = dying.crash("death", random);
   yield* expect(stage, { rule: SIZE_RULE, expected: "a removed member takes the place of a dead voter" }, () =>
     victims.some(({ member }) => member?.isReady),
@@ -95,7 +95,7 @@ export function* returnAfterRemoval(scene: Scene): Waiting {
 function* setSize({ stage, random }: Scene, clusterSize: number): Waiting {
   for (const machine of stage.machines) {
     machine.settings = { ...machine.settings, clusterSize };
-    machine.crash("new flags", random)();
+    machine.reboot("new flags", random);
   }
   yield* recovery(stage);
 }
@@ -129,17 +129,19 @@ function* corrupt({ stage }: Scene, machine: JoinMachine): Waiting {
   stage.counts["corrupt members that leave and wait"]++;
 }
 
-/** Also after a restart. */
+/** Fails unless the victims start waiting because of `cause`, and keep their member ids even after a restart. */
 function* requireWait({ stage, random }: Scene, victims: readonly JoinMachine[], cause: "budget" | "no-room"): Waiting {
   const ids = victims.map(idOn);
-  const areWaiting = (): boolean => {
+  const requireNotReplaced = (): void => {
     const replaced = victims.find((machine, at) => idOn(machine) !== ids[at]);
     if (replaced !== undefined) broken(RULE, `${replaced.name} is replaced, although it must wait: ${cause}`);
-    return victims.every(({ waitCause }) => waitCause === cause);
   };
-  yield* expect(stage, { rule: RULE, expected: `the members wait: ${cause}` }, areWaiting);
-  for (const machine of victims) machine.crash("restart", random)();
-  for (const _ of wait(stage, WATCHED_MS)) yield void areWaiting();
+  yield* expect(stage, { rule: RULE, expected: `the members wait: ${cause}` }, () => {
+    requireNotReplaced();
+    return victims.every(({ waitCause }) => waitCause === cause);
+  });
+  for (const machine of victims) machine.reboot("restart", random);
+  yield* throughout(stage, WATCHED_MS, requireNotReplaced);
 }
 
 /** All repairs were for damage, so the newest copy stays. */

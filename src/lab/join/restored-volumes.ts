@@ -59,7 +59,7 @@ export function* restoreNewestLast(scene: Scene): Waiting {
   const forked = minority.filter((machine) => identityOn(machine)?.forked);
   stage.counts["members that fork"] += forked.length;
   for (const machine of forked) {
-    if (random.chance(0.5)) machine.crash("restart", random)();
+    if (random.chance(0.5)) machine.reboot("restart", random);
     const alarm = { memberId: idOn(machine), type: "corrupt" } as const;
     if (random.chance(0.5)) clients.execute({ type: "alarm", action: "activate", alarm, by: "cluster" });
   }

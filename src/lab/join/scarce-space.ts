@@ -88,7 +88,7 @@ class ScarceSpace {
       counts["disks that are full"]++;
       this.#stage.annotate(`the disk of ${machine.name} is full`);
       files.isFull = true;
-      machine.crash("full disk", this.#random)();
+      machine.reboot("full disk", this.#random);
       timeline.queue.at(untilMs, () => {
         this.#stage.annotate(`the disk of ${machine.name} has room`);
         files.isFull = false;

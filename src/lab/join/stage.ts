@@ -137,7 +137,7 @@ export class JoinStage implements MachineContext, ProbeContext {
   /** Wipes an older volume before it does harm that no member could have prevented. */
   discard(machine: JoinMachine): void {
     this.judge.exclude("excluded: an older volume that no leader notices");
-    machine.crash("discarded", this.timeline.random("operator"))();
+    machine.reboot("discarded", this.timeline.random("operator"));
     machine.directory = new WatchedDirectory();
   }
 

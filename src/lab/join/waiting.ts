@@ -12,6 +12,14 @@ export function* wait(stage: JoinStage, ms: number): Waiting {
   for (const untilMs = stage.nowMs + ms; stage.nowMs < untilMs; ) yield;
 }
 
+/** Waits for `ms` of virtual time, and calls `check` at every step. `check` throws to fail the run. */
+export function* throughout(stage: JoinStage, ms: number, check: () => void): Waiting {
+  for (const _ of wait(stage, ms)) {
+    check();
+    yield;
+  }
+}
+
 /** Waits until `isDone`. Throws RuleBroken if that takes too long. */
 export function* expect(
   stage: JoinStage,

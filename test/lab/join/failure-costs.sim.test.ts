@@ -6,7 +6,7 @@ import { recovery } from "../../../src/lab/join/ending.ts";
 import type { JoinMachine } from "../../../src/lab/join/machine.ts";
 import { idOn } from "../../../src/lab/join/scene.ts";
 import type { JoinStage } from "../../../src/lab/join/stage.ts";
-import { type Waiting, wait } from "../../../src/lab/join/waiting.ts";
+import { throughout, type Waiting } from "../../../src/lab/join/waiting.ts";
 import { episode } from "./episode.ts";
 
 /** Longer than a seed listens, and than a restarted member delays an election. */
@@ -31,11 +31,10 @@ function wipe(machine: JoinMachine): void {
 /** Fails if a write that begins from now on is acknowledged, or if one of the machines starts its member. */
 function* requireWaiting(stage: JoinStage, machines: readonly JoinMachine[]): Waiting {
   const sinceMs = stage.nowMs;
-  for (const _ of wait(stage, WATCHED_MS)) {
+  yield* throughout(stage, WATCHED_MS, () => {
     assert.ok(stage.writes.lastAcknowledgedBeganMs < sinceMs, "a write is acknowledged");
     for (const { name, member } of machines) assert.ok(member === undefined, `${name} has started its member`);
-    yield;
-  }
+  });
 }
 
 episode("a majority that has moved waits, and continues with its ids once the last voter has moved", function* (stage) {
@@ -53,10 +52,9 @@ episode(
   "without auto, a cluster stops when all its addresses change",
   function* (stage) {
     reboot(stage, stage.machines, (machine) => machine.move());
-    for (const _ of wait(stage, WATCHED_MS)) {
+    yield* throughout(stage, WATCHED_MS, () => {
       assert.equal(stage.leaderOf()?.name, undefined, "a leader is elected");
-      yield;
-    }
+    });
     for (const { name, member } of stage.machines)
       assert.equal(member?.isReady, false, `${name} runs, and isn't ready`);
   },

@@ -246,7 +246,7 @@ for (const change of ["has moved", "was removed"] as const)
     yield* fork.requireLoss({ isReplaced: true });
     assert.ok(fork.isMovedAside);
     newer.settings = { movedAsideMax: 0 };
-    newer.crash("restart", stage.timeline.random("restart"))();
+    newer.reboot("restart", stage.timeline.random("restart"));
     yield* fork.until("its former files are deleted", () => !fork.isMovedAside);
   });
 
