@@ -3,13 +3,13 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { Recording } from "../../src/lab/explain/index.ts";
 import { SteppedRun } from "../../src/lab/simulator/index.ts";
-import type { ReplicaView, TraceEvent } from "../../src/lab/trace/index.ts";
+import type { TracedReplica, TraceEvent } from "../../src/lab/trace/index.ts";
 import { type Lesson, lessons } from "../../web/playground/lessons/index.ts";
 import { scenarioFor } from "../../web/playground/plan.ts";
 
 /** A lesson's run up to a moment. */
 class Past {
-  readonly #members: readonly (readonly [string, ReplicaView])[];
+  readonly #members: readonly (readonly [string, TracedReplica])[];
   readonly #events: readonly TraceEvent[];
 
   constructor(recording: Recording, ms: number) {
@@ -18,7 +18,7 @@ class Past {
     this.#events = Array.from({ length: last }, (_, index) => recording.event(index + 1));
   }
 
-  member(name: string): ReplicaView | undefined {
+  member(name: string): TracedReplica | undefined {
     return this.#members.find(([id]) => id === name)?.[1];
   }
 
@@ -61,8 +61,8 @@ class Past {
     );
   }
 
-  #having(name: string, lastIndexOf: (view: ReplicaView) => number | undefined): string {
-    const has = (view: ReplicaView) =>
+  #having(name: string, lastIndexOf: (view: TracedReplica) => number | undefined): string {
+    const has = (view: TracedReplica) =>
       view.log?.entries.some(
         ({ index, term, kind, text }) =>
           index <= (lastIndexOf(view) ?? 0) && (kind === "noop" ? `term ${term}` : text)?.endsWith(name),

@@ -1,6 +1,6 @@
 // The status and the text of an entry in a member's log.
 import { commandText } from "../../src/lab/explain/index.ts";
-import type { ReplicaView, TraceEntry } from "../../src/lab/trace/index.ts";
+import type { TracedReplica, TraceEntry } from "../../src/lab/trace/index.ts";
 
 /** The status of an entry in one member's log. */
 export interface EntryStatus {
@@ -12,7 +12,7 @@ export interface EntryStatus {
 }
 
 /** The status of an entry of `view`. `leader` is the member that leads the highest term. */
-export function entryStatusOf({ index, term }: TraceEntry, view: ReplicaView, leader?: ReplicaView): EntryStatus {
+export function entryStatusOf({ index, term }: TraceEntry, view: TracedReplica, leader?: TracedReplica): EntryStatus {
   const { commitIndex = 0, durable } = view;
   const ofLeader = leader?.log?.entries.find((entry) => entry.index === index);
   return {

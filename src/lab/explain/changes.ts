@@ -1,7 +1,7 @@
 // The changes that an event makes to a replica's state, in words.
 
 import { ownValue } from "../../base/index.ts";
-import type { ReplicaView, TraceEntry, TraceEvent, TraceNodeId } from "../trace/index.ts";
+import type { TracedReplica, TraceEntry, TraceEvent, TraceNodeId } from "../trace/index.ts";
 import type { Recording } from "./recording/recording.ts";
 import { type Phrase, say, strong } from "./text/phrase.ts";
 import { entryName, entryNames } from "./text/words.ts";
@@ -48,7 +48,7 @@ function simultaneousEventRange(
   return [first, last];
 }
 
-function roleChanges(before: ReplicaView, after: ReplicaView): readonly Phrase[] {
+function roleChanges(before: TracedReplica, after: TracedReplica): readonly Phrase[] {
   const [was, is] = [before, after].map(({ status, role }) => (status === "up" ? role : status));
   const changes: Phrase[] = [];
   if (is !== undefined && was !== is)
@@ -64,7 +64,7 @@ function roleChanges(before: ReplicaView, after: ReplicaView): readonly Phrase[]
   return changes;
 }
 
-function logChanges(before: ReplicaView, after: ReplicaView): readonly Phrase[] {
+function logChanges(before: TracedReplica, after: TracedReplica): readonly Phrase[] {
   if (after.log === undefined || after.log === before.log) return [];
   const { snapshotIndex, entries } = after.log;
   const [old, changes]: [readonly TraceEntry[], Phrase[]] = [before.log?.entries ?? [], []];
@@ -87,7 +87,7 @@ function logChanges(before: ReplicaView, after: ReplicaView): readonly Phrase[] 
   return changes;
 }
 
-function indexChanges(before: ReplicaView, after: ReplicaView): readonly Phrase[] {
+function indexChanges(before: TracedReplica, after: TracedReplica): readonly Phrase[] {
   const changes: Phrase[] = [];
   const { commitIndex, lastApplied, durable } = after;
   if (commitIndex !== undefined && commitIndex > (before.commitIndex ?? 0))

@@ -1,7 +1,7 @@
 // The headline above a page's drawing: one sentence on the cluster's state, and one on its cause.
 
 import { ownValue } from "../../base/index.ts";
-import type { ReplicaView, RunView, TraceEntry, TraceNodeId } from "../trace/index.ts";
+import type { RunView, TracedReplica, TraceEntry, TraceNodeId } from "../trace/index.ts";
 import { actingLeader } from "./recording/acting-leader.ts";
 import { holdersOf } from "./recording/entries.ts";
 import type { LaneSpan } from "./recording/lanes.ts";
@@ -51,11 +51,11 @@ class Moment {
     return this.recording.event(this.event).at;
   }
 
-  replica(id: TraceNodeId): ReplicaView {
+  replica(id: TraceNodeId): TracedReplica {
     return ownValue(this.view.replicas, id) ?? { status: "up" };
   }
 
-  withRole(role: ReplicaView["role"]): readonly TraceNodeId[] {
+  withRole(role: TracedReplica["role"]): readonly TraceNodeId[] {
     const replicas = Object.entries(this.view.replicas);
     const roleOf = (id: TraceNodeId) => (this.#inferred(id) ?? this.replica(id)).role;
     return replicas.filter(([id, view]) => view.status === "up" && roleOf(id) === role).map(([id]) => id);

@@ -9,8 +9,10 @@ export type {
   MessageView,
   OperationView,
   PartitionView,
-  ReplicaView,
   RunView,
+  TracedReplica,
+  /** @deprecated Use TracedReplica. */
+  TracedReplica as ReplicaView,
   TraceIndex,
 } from "./keyframe.ts";
 export type {

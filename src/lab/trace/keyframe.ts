@@ -12,7 +12,7 @@ export interface LogView {
 }
 
 /** One replica. Fields that the trace has not reported yet are absent. */
-export interface ReplicaView extends Omit<StateFields, "progress"> {
+export interface TracedReplica extends Omit<StateFields, "progress"> {
   readonly status: "up" | "paused" | "dead";
   /** Absent unless the replica leads. */
   readonly progress?: NonNullable<StateFields["progress"]>;
@@ -51,7 +51,7 @@ export interface PartitionView {
 
 /** The visible state of a run at one moment. */
 export interface RunView {
-  readonly replicas: { readonly [replica: TraceNodeId]: ReplicaView };
+  readonly replicas: { readonly [replica: TraceNodeId]: TracedReplica };
   /** Absent: all links work. */
   readonly partition?: PartitionView;
   readonly underway: readonly MessageView[];

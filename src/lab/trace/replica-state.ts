@@ -1,5 +1,5 @@
 // One replica's visible state, reconstructed from a trace's events.
-import type { ReplicaView } from "./keyframe.ts";
+import type { TracedReplica } from "./keyframe.ts";
 import { LogState } from "./log-state.ts";
 import type { DiskFields, PersistEvent, StateEvent, StateFields, TimerEvent, TraceRole } from "./replica-events.ts";
 
@@ -22,16 +22,16 @@ type KnownFields = { -readonly [Name in (typeof REPLACED)[number]]?: NonNullable
 
 /** Follows one replica. */
 export class ReplicaState {
-  #status: ReplicaView["status"];
+  #status: TracedReplica["status"];
   #fields: KnownFields = {};
-  #progress: ReplicaView["progress"];
-  #extra: ReplicaView["extra"];
+  #progress: TracedReplica["progress"];
+  #extra: TracedReplica["extra"];
   #log: LogState | undefined;
   #durable: DiskFields | undefined;
   readonly #timers: Map<string, number>;
 
   /** Starts from a keyframe's view or, by default, from an unknown state. */
-  constructor(view: ReplicaView = { status: "up" }) {
+  constructor(view: TracedReplica = { status: "up" }) {
     const { status, progress, extra, log, durable, timers = {} } = view;
     this.#status = status;
     this.#progress = progress;
@@ -133,10 +133,10 @@ export class ReplicaState {
   }
 
   /** A copy of the replica's known state. */
-  view(): ReplicaView {
+  view(): TracedReplica {
     return {
       status: this.#status,
-      ...(this.#fields as Omit<ReplicaView, "status">),
+      ...(this.#fields as Omit<TracedReplica, "status">),
       ...(this.#progress && { progress: this.#progress }),
       ...(this.#extra && { extra: this.#extra }),
       ...(this.#log && { log: this.#log.view() }),

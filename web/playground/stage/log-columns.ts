@@ -1,7 +1,7 @@
 // The columns of the logs: the newest entries in full, older ones and housekeeping folded into slivers. Every entry is
 // in a column.
 import type { Headline, PhrasePart } from "../../../src/lab/explain/index.ts";
-import type { ReplicaView, TraceEntry } from "../../../src/lab/trace/index.ts";
+import type { TracedReplica, TraceEntry } from "../../../src/lab/trace/index.ts";
 import { textOfEntry } from "../../shared/log-entry.ts";
 
 /** A column of the logs: one entry, or several that are folded. */
@@ -36,7 +36,7 @@ export function withoutHousekeeping({ title, detail }: Headline): Headline {
 
 /** The columns that fit into `width` px, from old to new. */
 export function columnsFor(
-  views: readonly ReplicaView[],
+  views: readonly TracedReplica[],
   { width, isNarrow }: { readonly width: number; readonly isNarrow: boolean },
 ): readonly LogColumn[] {
   const all = allColumns(views, { isNarrow });
@@ -56,7 +56,10 @@ export function columnsFor(
 }
 
 /** The columns at unlimited width. Consecutive indexes that hold only housekeeping share one. */
-function allColumns(views: readonly ReplicaView[], { isNarrow }: { readonly isNarrow: boolean }): readonly LogColumn[] {
+function allColumns(
+  views: readonly TracedReplica[],
+  { isNarrow }: { readonly isNarrow: boolean },
+): readonly LogColumn[] {
   const entries = views.flatMap(({ log }) => log?.entries ?? []);
   const widths = new Map<number, number>();
   for (const entry of entries) {

@@ -1,6 +1,6 @@
 // The state of the run at the displayed time, as the stage draws it.
 import type { Recording } from "../../../src/lab/explain/index.ts";
-import type { ReplicaView, RunView, SendEvent, TraceEntry, TraceRole } from "../../../src/lab/trace/index.ts";
+import type { RunView, SendEvent, TracedReplica, TraceEntry, TraceRole } from "../../../src/lab/trace/index.ts";
 import { textOfEntry } from "../../shared/log-entry.ts";
 import { cutOffFrom } from "./links.ts";
 import { isHousekeeping } from "./log-columns.ts";
@@ -49,7 +49,7 @@ function withoutLostDisks(view: RunView, readings: Readings, at: number): RunVie
 }
 
 /** The role to display. A crash or a pause overrides the Raft role. */
-export function roleOf(view: ReplicaView | undefined): TraceRole | undefined {
+export function roleOf(view: TracedReplica | undefined): TraceRole | undefined {
   if (view === undefined) return undefined;
   return view.status === "up" ? view.role : view.status;
 }
@@ -64,7 +64,7 @@ export function candidateOf(moment: Moment): string | undefined {
   return withRole("candidate") ?? withRole("pre-candidate");
 }
 
-function isLeading(view: ReplicaView | undefined): boolean {
+function isLeading(view: TracedReplica | undefined): boolean {
   return roleOf(view) === "leader";
 }
 

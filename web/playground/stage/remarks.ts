@@ -1,5 +1,5 @@
 // The words beside a member's log: harm, a lost disk, votes, or the copies of the newest entry.
-import type { ReplicaView, TraceEntry } from "../../../src/lab/trace/index.ts";
+import type { TracedReplica, TraceEntry } from "../../../src/lab/trace/index.ts";
 import { entryStatusOf } from "../../shared/log-entry.ts";
 import { type Harm, writeText } from "../bugs/harm.ts";
 import { isHousekeeping } from "./log-columns.ts";
@@ -42,7 +42,7 @@ export function remarkOn(
 }
 
 /** A vote matters until the member knows the leader of its term. */
-function voteRemark(member: string, replica: ReplicaView): Remark | undefined {
+function voteRemark(member: string, replica: TracedReplica): Remark | undefined {
   const { votedFor, leader } = replica;
   const isOpen = roleOf(replica) === "follower" && leader == null && votedFor != null && votedFor !== member;
   return isOpen ? { text: `voted for ${votedFor}` } : undefined;

@@ -2,7 +2,7 @@
 import type { JSX } from "preact";
 import { useLayoutEffect, useRef, useState } from "preact/hooks";
 import type { GaugeReading } from "../../../src/lab/simulator/index.ts";
-import type { ReplicaView, TraceEntry } from "../../../src/lab/trace/index.ts";
+import type { TracedReplica, TraceEntry } from "../../../src/lab/trace/index.ts";
 import { entryStatusOf } from "../../shared/log-entry.ts";
 import { Entry } from "../../shared/log-row.tsx";
 import { MemberLabel } from "../../shared/member-label.tsx";
@@ -214,7 +214,7 @@ function Slivers({
   replica,
 }: {
   readonly entries: readonly TraceEntry[];
-  readonly replica: ReplicaView;
+  readonly replica: TracedReplica;
 }): JSX.Element {
   const { length } = entries;
   const count = length === 1 ? "1 entry" : `${length} entries`;

@@ -2,7 +2,7 @@
 // be seen.
 import type { CSSProperties, JSX } from "preact";
 import type { Recording } from "../../../src/lab/explain/index.ts";
-import type { ReplicaView, RunView, TraceEntry, TraceNodeId } from "../../../src/lab/trace/index.ts";
+import type { RunView, TracedReplica, TraceEntry, TraceNodeId } from "../../../src/lab/trace/index.ts";
 import { entryStatusOf } from "../../shared/log-entry.ts";
 import { Entry } from "../../shared/log-row.tsx";
 import { termColour } from "../../shared/term-colour.ts";
@@ -67,8 +67,8 @@ function ReplicaLog({
 }: {
   readonly recording: Recording;
   readonly replica: TraceNodeId;
-  readonly view: ReplicaView | undefined;
-  readonly leader: ReplicaView | undefined;
+  readonly view: TracedReplica | undefined;
+  readonly leader: TracedReplica | undefined;
   readonly indexes: readonly number[];
   readonly last: number;
   readonly onPick: LogsProps["onPick"];
@@ -123,7 +123,7 @@ function Slivers({
   before,
 }: {
   readonly recording: Recording;
-  readonly view: ReplicaView;
+  readonly view: TracedReplica;
   readonly before: number;
 }): JSX.Element {
   const indexes = Array.from({ length: Math.min(SLIVERS, before - 1) }, (_, place) => before - 1 - place).reverse();
@@ -137,18 +137,18 @@ function Slivers({
 }
 
 /** An entry of a log. If it was compacted, it is looked up in the recording. */
-function entryAt(recording: Recording, { log }: ReplicaView, index: number): TraceEntry | undefined {
+function entryAt(recording: Recording, { log }: TracedReplica, index: number): TraceEntry | undefined {
   if (log !== undefined && index > log.snapshotIndex) return log.entries[index - log.snapshotIndex - 1];
   const commit = recording.entries.commitOf(index);
   return commit && recording.entries.origin(commit)?.entry;
 }
 
-function lastIndexOf(view: ReplicaView | undefined): number {
+function lastIndexOf(view: TracedReplica | undefined): number {
   return view?.log === undefined ? 0 : view.log.snapshotIndex + view.log.entries.length;
 }
 
 /** The leader with the highest term. */
-function newestLeader({ replicas }: RunView): ReplicaView | undefined {
+function newestLeader({ replicas }: RunView): TracedReplica | undefined {
   const leaders = Object.values(replicas).filter(({ role, status }) => role === "leader" && status === "up");
   return leaders.toSorted((one, other) => (other.term ?? 0) - (one.term ?? 0))[0];
 }
