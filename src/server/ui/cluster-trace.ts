@@ -2,7 +2,9 @@
 // own clock. Its offset is estimated from the round trip of its response, and a message never arrives before it was
 // sent.
 import type { Steps } from "../../base/index.ts";
-import type { MemberRecording, Note } from "./recorder.ts";
+import { RPC_CODES } from "../../protocol/etcd/index.ts";
+import { type DecodedNote, decodeNote, type MessageNote } from "./decode-note.ts";
+import type { MemberRecording } from "./recorder.ts";
 import { FollowedLog, type KnownLog } from "./trace-log.ts";
 
 /** The length of the trace; less if no member has run that long. */
@@ -46,7 +48,9 @@ export function* traceOf(members: readonly Recorded[], options: TraceOptions): S
   for (const { recording, offset, ...member } of members) {
     const bornAt = recording === undefined ? Number.POSITIVE_INFINITY : recording.begin + offset - begin;
     const { name } = member;
-    const notes = (recording?.notes ?? []).map((note) => ({ name, note, at: note[1] + offset - begin }));
+    const notes = (recording?.notes ?? [])
+      .map(decodeNote)
+      .map((note) => ({ name, note, at: note.recordedAt + offset - begin }));
     placed.push({ ...member, notes, bornAt });
     yield;
   }
@@ -83,10 +87,12 @@ function lineOf(event: Event): string {
 interface PlacedNote {
   /** The member that recorded it. */
   readonly name: string;
-  readonly note: Note;
+  readonly note: DecodedNote;
   /** Relative to the beginning of the trace; negative before it. */
   readonly at: number;
 }
+
+type PlacedMessage = PlacedNote & { readonly note: MessageNote };
 
 interface PlacedMember extends Pick<Recorded, "id" | "name" | "isOlder"> {
   /** In order of time. */
@@ -97,7 +103,11 @@ interface PlacedMember extends Pick<Recorded, "id" | "name" | "isOlder"> {
 
 type Members = readonly PlacedMember[];
 
-function nameIn(members: Members, id: string): string | undefined {
+function isMessage(placed: PlacedNote): placed is PlacedMessage {
+  return placed.note.type === "send" || placed.note.type === "deliver";
+}
+
+function nameIn(members: Members, id: string | undefined): string | undefined {
   return members.find((member) => member.id === id)?.name;
 }
 
@@ -113,18 +123,18 @@ function* addStates(
   const { name, notes, bornAt } = member;
   if (bornAt > 0) events.push(...seenByOthers(member, members));
   const followed = new FollowedLog(log);
-  const states = notes.filter(({ note }) => note[0] === "state");
+  const states = notes.filter(({ note }) => note.type === "state");
   const first = states.findLastIndex(({ at }) => at <= 0);
   let last: Readonly<Record<string, unknown>> = {};
   for (const [place, { note, at }] of states.slice(Math.max(0, first)).entries()) {
     if (place % STEP === 0) yield;
-    if (note[0] !== "state") continue;
-    const [, , role, term, leader, commitIndex, lastApplied, index, lastTerm] = note;
+    if (note.type !== "state") continue;
+    const { role, term, leader, commitIndex, lastApplied, lastIndex, lastTerm } = note;
     const state = { role, term, leader: nameIn(members, leader) ?? null, commitIndex, lastApplied };
     const before = last;
     const changed = Object.fromEntries(Object.entries(state).filter(([field, value]) => before[field] !== value));
     last = state;
-    const changes = followed.advanceTo({ index, term: lastTerm });
+    const changes = followed.advanceTo({ index: lastIndex, term: lastTerm });
     events.push({
       type: "state",
       at: Math.max(0, at, bornAt),
@@ -139,11 +149,14 @@ function seenByOthers(member: PlacedMember, members: Members): readonly Event[] 
   const { name, id, bornAt, isOlder } = member;
   const events: Event[] = [];
   const seen = members
-    .flatMap(({ notes }) => notes.find(({ note, at }) => note[0] === "state" && note[4] !== "" && at < bornAt) ?? [])
+    .flatMap(
+      ({ notes }) =>
+        notes.find(({ note, at }) => note.type === "state" && note.leader !== undefined && at < bornAt) ?? [],
+    )
     .at(0);
   const heardAt = lastHeard(member, members);
-  if (seen?.note[0] === "state" && heardAt !== undefined) {
-    const [, , , term, leader] = seen.note;
+  if (seen?.note.type === "state" && heardAt !== undefined) {
+    const { term, leader } = seen.note;
     const role = leader === id ? "leader" : "follower";
     events.push({ type: "state", at: Math.max(0, seen.at), replica: name, role, term, why: `as ${seen.name} saw it` });
   }
@@ -159,39 +172,40 @@ function seenByOthers(member: PlacedMember, members: Members): readonly Event[] 
 function lastHeard({ id, bornAt }: PlacedMember, members: Members): number | undefined {
   const times = members.flatMap(
     ({ notes }) =>
-      notes.findLast(({ note, at }) => note[0] === "deliver" && note[2] === id && at > 0 && at < bornAt)?.at ?? [],
+      notes.findLast(({ note, at }) => note.type === "deliver" && note.peer === id && at > 0 && at < bornAt)?.at ?? [],
   );
   return times.length === 0 ? undefined : Math.max(...times);
 }
 
 /** Pairs sends with deliveries. An unpaired message is left out, unless its receiver was down. */
 function* addMessages(events: Event[], members: Members): Steps<void> {
-  const sent = new Map<string, PlacedNote[]>();
+  const sent = new Map<string, PlacedMessage[]>();
   const names = new Map(members.map(({ id, name }) => [id, name]));
-  const identityOf = ({ name, note }: PlacedNote): string => {
-    const [type, , peer, message, term, key] = note;
-    const other = names.get(String(peer));
+  const identityOf = ({ name, note }: PlacedMessage): string => {
+    const { type, peer, message, term, key } = note;
+    const other = names.get(peer);
     return type === "send"
       ? `${name} ${other} ${message} ${term} ${key}`
       : `${other} ${name} ${message} ${term} ${key}`;
   };
   let id = 0;
-  const send = ({ note, name, at }: PlacedNote) => {
-    const to = note[0] === "send" ? names.get(note[2]) : undefined;
-    if (note[0] !== "send" || to === undefined) return undefined;
-    const [, , , message, term, , text] = note;
+  const send = ({ note, name, at }: PlacedMessage) => {
+    const { peer, message, term, summary } = note;
+    const to = names.get(peer);
+    if (to === undefined) return undefined;
     const envelope = { id: ++id, from: name, to, message };
-    const isQuiet = message === "AppendEntries" && text === "";
-    const rest = { ...(isQuiet && { heartbeat: true }), ...(text !== "" && { summary: text }) };
+    const isQuiet = message === "AppendEntries" && summary === "";
+    const rest = { ...(isQuiet && { heartbeat: true }), ...(summary !== "" && { summary }) };
     events.push({ type: "send", at, ...envelope, term, ...rest });
     return envelope;
   };
-  const received: PlacedNote[] = [];
+  const received: PlacedMessage[] = [];
   for (const { notes } of members) {
     for (const [place, one] of notes.entries()) {
       if (place % STEP === 0) yield;
-      if (one.note[0] === "deliver") received.push(one);
-      if (one.note[0] !== "send" || one.at < 0) continue;
+      if (!isMessage(one)) continue;
+      if (one.note.type === "deliver") received.push(one);
+      if (one.note.type !== "send" || one.at < 0) continue;
       const identity = identityOf(one);
       const queue = sent.get(identity);
       if (queue === undefined) sent.set(identity, [one]);
@@ -216,7 +230,7 @@ function* addMessages(events: Event[], members: Members): Steps<void> {
     ),
   );
   for (const lost of [...sent.values()].flat()) {
-    const absence = lost.note[0] === "send" ? absences.get(lost.note[2]) : undefined;
+    const absence = absences.get(lost.note.peer);
     if (absence === undefined || lost.at <= absence.from || lost.at > absence.to) continue;
     const envelope = send(lost);
     if (envelope !== undefined) events.push({ type: "drop", at: lost.at + 0.01, ...envelope, reason: "dead" });
@@ -242,7 +256,7 @@ function* addCalls(events: Event[], members: Members): Steps<readonly string[]> 
   let operation = 0;
   for (const { name, notes } of members) {
     const calls = notes.flatMap(({ note, at }) =>
-      note[0] === "call" && at - note[4] >= 0 ? [{ note, at, from: at - note[4] }] : [],
+      note.type === "call" && at - note.durationMs >= 0 ? [{ note, at, from: at - note.durationMs }] : [],
     );
     const rows = Array.from({ length: CLIENTS_MAX }, (_, row) => `${name} client ${row + 1}`);
     for (const [place, { note, at, from }] of calls.sort((a, b) => a.from - b.from).entries()) {
@@ -250,12 +264,19 @@ function* addCalls(events: Event[], members: Members): Steps<readonly string[]> 
       const client = rows.find((row) => (busyUntil.get(row) ?? 0) <= from);
       if (client === undefined) continue;
       busyUntil.set(client, at + 0.01);
-      const [, , method, status] = note;
+      const { method, status } = note;
       operation++;
       events.push({ type: "client-invoke", at: from, operation, client, name: NAMES[method] ?? method, key: "" });
-      const outcome = status === 0 ? "ok" : [4, 14].includes(status) ? "unknown" : "fail";
+      const outcome = outcomeOf(status);
       events.push({ type: "client-return", at, operation, client, outcome, replica: name });
     }
   }
   return [...busyUntil.keys()].sort();
+}
+
+/** Maps a gRPC status code to the outcome in the trace. After a timeout or an outage, the request may have succeeded. */
+function outcomeOf(status: number): "ok" | "unknown" | "fail" {
+  if (status === 0) return "ok";
+  if (status === RPC_CODES["deadline-exceeded"] || status === RPC_CODES.unavailable) return "unknown";
+  return "fail";
 }
