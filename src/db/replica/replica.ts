@@ -402,7 +402,7 @@ export class Replica {
     return this.maintenance.isDue || receiver.isLoading;
   }
 
-  /** Reports the duration of the last `maintain`, in ms. Background compaction scans get a bounded share of the time. */
+  /** Reports the duration of the last `maintain`, in ms. It is used to limit the CPU share of compaction scans. */
   maintained(ms: number): void {
     this.maintenance.worked(ms);
   }
