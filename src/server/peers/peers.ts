@@ -1,22 +1,16 @@
-// A member's peers over TCP: the transport of Raft's messages, and HTTP requests on the same ports.
+// A member's connections to its peers: the TCP transport for Raft's messages, and HTTP requests on the same ports. The
+// ports open before the member runs; local-member.ts describes the phases. `auto` stands for
+// --initial-cluster-state=auto, and a "seed" is a member that is listed in --initial-cluster.
 
-import type { Timer } from "../../base/index.ts";
+import { assert, type Timer } from "../../base/index.ts";
 import {
   KnownMembers,
   ListenError,
-  locatedMembers,
   type PeerStatistics,
   type Runtime,
   TcpTransport,
 } from "../../db/adapters/peers/index.ts";
-import {
-  addressRefusal,
-  isSameEpoch,
-  type Newcomer,
-  peerClusterId,
-  sharesUrl,
-  type Unfitness,
-} from "../../db/join/index.ts";
+import { addressRefusal, isSameEpoch, peerClusterId, sharesUrl, type Unfitness } from "../../db/join/index.ts";
 import {
   type EventLog,
   idText,
@@ -26,23 +20,25 @@ import {
   startAnnouncing,
   type TransferOutcome,
 } from "../../db/member/index.ts";
-import {
-  type ClusterMember,
-  memberIdOf,
-  nodeIdOf,
-  type PeerMessage,
-  RESTORED,
-  type StateHash,
-} from "../../db/replica/index.ts";
+import { memberIdOf, nodeIdOf, type PeerMessage, type StateHash } from "../../db/replica/index.ts";
 import { ServerConfigError } from "../config/config-error.ts";
 import type { StartConfig } from "../config/start-config.ts";
 import { isSecure } from "../config/values.ts";
-import { drawId, type MemberIdentity, originOf } from "../identity/index.ts";
+import { drawId, type MemberIdentity } from "../identity/index.ts";
 import { probeIpv6Twins } from "../ports/dual-stack.ts";
 import { removeStaleSocket } from "../ports/stale-socket.ts";
 import { RefusalLog } from "../tls/refusal-log.ts";
 import { announce, notifyUnfit } from "./join-requests.ts";
 import { answerToPost, requestTransfer } from "./leader-transfer.ts";
+import {
+  type IdentitySource,
+  type LocalMember,
+  membersOf,
+  type PeerSearch,
+  relocated,
+  type StartupPhase,
+} from "./local-member.ts";
+import { reportOf, runningVoters, tokensOf } from "./member-report.ts";
 import { type GuardOptions, servePeerHttp } from "./peer-http.ts";
 import type { PeerAccess } from "./peer-request.ts";
 import { callBack } from "./process-request.ts";
@@ -59,49 +55,21 @@ type PeerUrls = ReadonlyMap<string, readonly string[]>;
 
 type Access = PeerAccess & { readonly runtime: Runtime };
 
-/** A member's record, or a stand-in while it has none. */
-interface IdentitySource {
-  readonly identity: MemberIdentity;
-}
-
-type Searching = Pick<Newcomer, "report" | "moved" | "announced">;
-
-/** The state that changes while the member starts. */
-interface Self extends IdentitySource {
-  /** Until it runs, it answers as a first member that has cast no vote. Otherwise it is silent. */
-  isBlank: boolean;
-  source: IdentitySource;
-  /** Until the identity is final. */
-  newcomer: PeersOptions["newcomer"];
-  /** The member runs with --initial-cluster-state=auto. */
-  readonly isAuto: boolean;
-  /** See process-request.ts. 0 without `auto`. */
-  readonly processId: bigint;
-  /** --initial-cluster-token. */
-  readonly token: string;
-  listener: PeerListener | undefined;
-  /** Set while a member with `auto` runs. */
-  rivals: RivalWatch | undefined;
-  readonly isConnected: (member: bigint) => boolean;
-  /** The versions of peers that have connected; some do before `connect` is called. */
-  readonly versions: Map<string, number>;
-}
-
 interface PeersOptions {
   readonly identity: MemberIdentity;
   /** The data directory was empty, and the flags describe a new cluster. */
   readonly isFirstStart: boolean;
-  /** The member has no identity yet, and runs with `auto`. */
-  readonly newcomer: Searching | undefined;
+  /** The search for a cluster, if the member runs with `auto` and has no identity yet. */
+  readonly newcomer: PeerSearch | undefined;
   readonly access: Access;
   readonly log: EventLog;
   readonly onRoundTrip: (peer: string, seconds: number) => void;
-  /** See GuardOptions.answerGet. */
+  /** Handles a request from another member's web UI. See GuardOptions.answerGet. */
   readonly answerPage: (url: URL) => Promise<string> | string | undefined;
 }
 
 interface PeersParts {
-  readonly self: Self;
+  readonly self: LocalMember;
   readonly known: KnownMembers;
   readonly access: Access;
   readonly config: StartConfig;
@@ -110,13 +78,13 @@ interface PeersParts {
 
 export class Peers implements MemberPeers {
   readonly #transport: TcpTransport;
-  readonly #self: Self;
+  readonly #self: LocalMember;
   readonly #known: KnownMembers;
   readonly #access: Access;
   readonly #config: StartConfig;
   readonly #log: EventLog;
   #announcing: Timer | undefined;
-  /** The peers that the transport has. */
+  /** The peer URLs that were last passed to the transport, by node id. */
   #peerUrls: PeerUrls = new Map();
   #disconnecting: Timer | undefined;
 
@@ -130,8 +98,8 @@ export class Peers implements MemberPeers {
   }
 
   /**
-   * Opens the peer ports. Throws ServerConfigError if one can't be opened. Other members must wait until `connect` is
-   * called.
+   * Opens the peer ports. HTTP is served immediately, but Raft connections are accepted only after `connect`. Throws
+   * ServerConfigError if a port can't be opened.
    */
   static async listen(
     config: StartConfig,
@@ -139,17 +107,18 @@ export class Peers implements MemberPeers {
   ): Promise<Peers> {
     const { runtime } = access;
     const isAuto = config.initialClusterState === "auto";
-    const self: Self = {
-      source: { identity },
+    const initial = { source: { identity }, isBlank: isFirstStart };
+    const self: LocalMember = {
+      phase: newcomer === undefined ? { type: "starting", ...initial } : { type: "searching", ...initial, newcomer },
       get identity() {
-        return this.source.identity;
+        return this.phase.source.identity;
       },
-      newcomer,
-      isBlank: isFirstStart,
+      get listener() {
+        return this.phase.type === "running" ? this.phase.listener : undefined;
+      },
       isAuto,
       processId: isAuto ? drawId(runtime) : 0n,
       token: config.initialClusterToken,
-      listener: undefined,
       rivals: undefined,
       isConnected: (id) => id === self.identity.memberId || peers?.activeForMs(id) !== undefined,
       versions: new Map(),
@@ -186,8 +155,10 @@ export class Peers implements MemberPeers {
           socketFile: endpoint.socketFile,
         })),
         ...access,
-        onMessage: (message) => self.listener?.received(message),
-        isStarting: () => self.listener === undefined,
+        onMessage: (message) => {
+          if (self.phase.type === "running") self.phase.listener.received(message);
+        },
+        isStarting: () => self.phase.type !== "running",
         refuses: (from) => known.refusalOf(from),
         onRemoved: () => self.listener?.removed(),
         onVersion: (peer, version) => {
@@ -200,7 +171,7 @@ export class Peers implements MemberPeers {
           secret: access.secret,
           runtime,
           refused: (address, reason) => refusals.refused(address, reason),
-          answerGet: (url) => self.listener && answerPage(url),
+          answerGet: (url) => (self.phase.type === "running" ? answerPage(url) : undefined),
           answerPost: (url) => answerToPost(url, (target) => self.listener?.transferLeadership(target)),
           auto: isAuto ? autoHandlers(self, access) : undefined,
         }),
@@ -218,35 +189,41 @@ export class Peers implements MemberPeers {
     }
   }
 
-  /** The id under which this process answers at its peer URLs. */
+  /** The random id with which this process identifies itself at its peer URLs. */
   get processId(): bigint {
     return this.#self.processId;
   }
 
-  /** Whether this member is unready because another cluster claims it. */
+  /** Whether another cluster also counts this member as its own and takes precedence (db/join/rival.ts). */
   get hasRival(): boolean {
     return this.#self.rivals?.hasRival === true;
   }
 
-  /** The identity has turned out to be unusable, and `newcomer` looks for another. */
-  search(newcomer: Searching & IdentitySource): void {
-    this.#self.newcomer = newcomer;
-    this.#self.source = newcomer;
+  /** Enters the phase "searching", because the stored identity has turned out to be unusable. */
+  search(newcomer: PeerSearch & IdentitySource): void {
+    const { isBlank } = this.#startupPhase();
+    this.#self.phase = { type: "searching", source: newcomer, isBlank, newcomer };
   }
 
-  /** Its log shows that this first member has cast no vote, so it may say that before it runs. */
+  /** Lets an initial member report that it has never voted, before it runs. The caller must have checked its log. */
   answerAsBlank(): void {
-    this.#self.isBlank = true;
+    this.#self.phase = { ...this.#startupPhase(), isBlank: true };
   }
 
-  /** Sets the final identity, before `connect`: the answers of the peers may have changed it. */
+  /** Sets the final identity, which may differ from the one given to `listen`. Call it before `connect`. */
   identify(record: IdentitySource): void {
-    this.#self.newcomer = undefined;
-    this.#self.source = record;
+    const { isBlank } = this.#startupPhase();
+    this.#self.phase = { type: "starting", source: record, isBlank };
+  }
+
+  #startupPhase(): StartupPhase {
+    const { phase } = this.#self;
+    assert(phase.type === "starting" || phase.type === "searching", "the identity is final once the member runs");
+    return phase;
   }
 
   connect(listener: PeerListener): void {
-    this.#self.listener = listener;
+    this.#self.phase = { type: "running", source: this.#self.phase.source, listener };
     for (const [peer, version] of this.#self.versions) listener.connected(memberIdOf(peer), version);
     this.membersChanged();
     if (!this.#self.isAuto) return;
@@ -266,7 +243,10 @@ export class Peers implements MemberPeers {
     });
   }
 
-  /** See Announcement.leftUrls. A URL of a seed is in use, too: its member may be between its removal and its addition. */
+  /**
+   * Returns the URLs that the cluster has moved away from (Announcement.leftUrls). A seed's URL counts as still in use,
+   * because its member may have been removed and be about to rejoin.
+   */
   #leftUrls(): readonly string[] | undefined {
     const used = [...membersOf(this.#self), ...this.#config.initialCluster];
     const former = this.#self.identity.relocation?.flatMap(({ from }) => from);
@@ -340,16 +320,16 @@ export class Peers implements MemberPeers {
   }
 
   async askForHashes(): Promise<ReadonlyMap<bigint, readonly StateHash[]>> {
-    const answers = await this.#askMembers();
-    return new Map(
-      answers.flatMap(({ memberId, hashes }) =>
-        memberId !== undefined && hashes !== undefined ? [[memberId, hashes] as const] : [],
-      ),
-    );
+    const byMember = new Map<bigint, readonly StateHash[]>();
+    for (const { memberId, hashes } of await this.#askMembers()) {
+      if (memberId !== undefined && hashes !== undefined) byMember.set(memberId, hashes);
+    }
+    return byMember;
   }
 
   async askForForked(): Promise<readonly bigint[]> {
-    return (await this.#askMembers()).flatMap(({ memberId, hasForked }) => (hasForked ? (memberId ?? []) : []));
+    const forked = (await this.#askMembers()).filter(({ hasForked }) => hasForked);
+    return forked.map(({ memberId }) => memberId).filter((id) => id !== undefined);
   }
 
   /** The reports of the other members of this epoch that respond. */
@@ -360,7 +340,7 @@ export class Peers implements MemberPeers {
     return answers.filter((answer) => isSameEpoch(answer, identity));
   }
 
-  /** By member id in hexadecimal. */
+  /** Returns the transport's statistics for each peer, by member id in hexadecimal. */
   statistics(): ReadonlyMap<string, Readonly<PeerStatistics>> {
     return this.#transport.statistics();
   }
@@ -369,40 +349,31 @@ export class Peers implements MemberPeers {
     this.#announcing?.cancel();
     this.#disconnecting?.cancel();
     this.#self.rivals?.stop();
-    this.#self.listener = undefined;
+    const { phase } = this.#self;
+    if (phase.type === "running") this.#self.phase = { type: "stopped", source: phase.source };
     this.#transport.close();
   }
 }
 
-function membersOf({ identity, listener }: Self): readonly Pick<ClusterMember, "id" | "peerUrls">[] {
-  return relocated(locatedMembers(listener?.replica.members() ?? [], identity), identity);
-}
-
-/** After all voters have moved, the log has their old URLs until they have elected a leader at the new ones. */
-function relocated<Member extends Pick<ClusterMember, "id" | "peerUrls">>(
-  members: readonly Member[],
-  { relocation = [], isRelocating }: MemberIdentity,
-): readonly Member[] {
-  if (isRelocating !== true) return members;
-  return members.map((member) => ({
-    ...member,
-    peerUrls: relocation.find(({ id }) => id === member.id)?.to ?? member.peerUrls,
-  }));
-}
-
-/** The transport logs why a peer can't be reached, so regular requests don't. */
+/** Strips the logging callback from `access`, for periodic requests. The transport already logs unreachable peers. */
 function quietly({ sockets, secret, runtime }: Access): PeerAccess {
   return { sockets, secret, runtime };
 }
 
-function autoHandlers(self: Self, access: Access): GuardOptions["auto"] {
+/** Returns the handlers for the HTTP requests that only a member with `auto` serves. */
+function autoHandlers(self: LocalMember, access: Access): GuardOptions["auto"] {
   return {
     async admit(request) {
-      const refusal = self.listener && addressRefusal(request, await callBack(request, access));
-      return refusal ?? (await self.listener?.admit(request)) ?? { type: "refused", reason: "it is starting" };
+      if (self.phase.type === "running") {
+        const refusal = addressRefusal(request, await callBack(request, access));
+        if (refusal !== undefined) return refusal;
+      }
+      // There is no listener if the member hasn't started, or has stopped during the address check.
+      const outcome = await self.listener?.admit(request);
+      return outcome ?? { type: "refused", reason: "it is starting" };
     },
     announced(announcement) {
-      self.newcomer?.announced(announcement);
+      if (self.phase.type === "searching") self.phase.newcomer.announced(announcement);
       if (announcement.peerClusterId !== peerClusterId(self.identity)) self.rivals?.announced(announcement);
     },
     unfit(notice) {
@@ -415,55 +386,4 @@ function autoHandlers(self: Self, access: Access): GuardOptions["auto"] {
       return { processId, peerClusterId: peerClusterId(identity), memberId: identity.memberId };
     },
   };
-}
-
-/** The member's report about itself; undefined: it is still starting. */
-function reportOf(self: Self): RemoteMember | undefined {
-  const { identity, listener, newcomer, isAuto } = self;
-  const { clusterId, epoch, memberId, backup } = identity;
-  if (identity.forked) return { clusterId, epoch, memberId, isBlank: false, members: [], hasForked: true };
-  if (listener !== undefined) {
-    const { replica } = listener;
-    const members = relocated(replica.members(), identity);
-    const corrupt = replica.alarms().flatMap((alarm) => (alarm.type === "corrupt" ? alarm.memberId : []));
-    return {
-      clusterId,
-      memberId,
-      ...originOf(identity),
-      isBlank: replica.term <= (backup === undefined ? 0 : RESTORED.term),
-      members,
-      hashes: replica.stateHashes(),
-      isLeader: replica.role === "leader",
-      voters: replica.voters(),
-      servesJoin: isAuto,
-      // A member that is still replaying the log from before its joining has the members of that time.
-      hasLeader: reachesLeader(self) && members.some(({ id }) => id === memberId),
-      runningVoters: runningVoters(self),
-      appliedIndex: replica.appliedIndex,
-      tokens: tokensOf(self),
-      ...(corrupt.length > 0 && { corrupt }),
-    };
-  }
-  const { report: empty, moved } = newcomer ?? {};
-  if (moved !== undefined)
-    return { clusterId: moved.clusterId, epoch: moved.epoch, isBlank: false, members: [], moved };
-  if (empty !== undefined) return { clusterId, memberId: empty.id, isBlank: true, members: [], seen: empty.seen };
-  const members = identity.firstMembers.map((member) => ({ ...member, isLearner: false }));
-  return self.isBlank ? { clusterId, memberId, backup, isBlank: true, members } : undefined;
-}
-
-/** A learner never forgets its leader, so the connection decides. */
-function reachesLeader({ listener, isConnected }: Self): boolean {
-  const leader = listener?.replica.leader;
-  return leader !== undefined && isConnected(memberIdOf(leader));
-}
-
-function runningVoters({ listener, isConnected }: Self): number {
-  return listener?.replica.voters().filter(isConnected).length ?? 0;
-}
-
-/** Undefined after a restore by an earlier release, which didn't record its token. */
-function tokensOf({ identity: { backup, restoreToken }, token }: Self): readonly string[] | undefined {
-  if (restoreToken !== undefined) return [token, restoreToken];
-  return backup === undefined ? [token] : undefined;
 }

@@ -93,7 +93,11 @@ const BUGS: readonly Pick<PlantedBug, "name" | "kind" | "does" | "patches">[] = 
     kind: "D",
     does: "a first member that is still reading its files at a restart reports that it is blank",
     patches: [
-      { file: "src/server/peers/peers.ts", find: "return self.isBlank ? {", replace: "return members.length > 0 ? {" },
+      {
+        file: "src/server/peers/member-report.ts",
+        find: "return phase.isBlank ? {",
+        replace: "return members.length > 0 ? {",
+      },
     ],
   },
   {
@@ -229,8 +233,8 @@ const BUGS: readonly Pick<PlantedBug, "name" | "kind" | "does" | "patches">[] = 
     patches: [
       {
         file: "src/server/peers/peers.ts",
-        find: "self.newcomer?.announced(announcement)",
-        replace: "self.listener && self.newcomer?.announced(announcement)",
+        find: "self.phase.newcomer.announced(announcement)",
+        replace: "self.listener && self.phase.newcomer.announced(announcement)",
       },
     ],
   },

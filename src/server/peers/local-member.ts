@@ -1,0 +1,73 @@
+// The local member as its peer port sees it. The port opens before the member runs, and goes through these phases:
+//
+//   searching <-> starting -> running -> stopped
+import { locatedMembers } from "../../db/adapters/peers/index.ts";
+import type { Newcomer } from "../../db/join/index.ts";
+import type { PeerListener } from "../../db/member/index.ts";
+import type { ClusterMember } from "../../db/replica/index.ts";
+import type { MemberIdentity } from "../identity/index.ts";
+import type { RivalWatch } from "./rival-watch.ts";
+
+/** Provides the current identity: the member's identity file, or a placeholder while it has none. */
+export interface IdentitySource {
+  readonly identity: MemberIdentity;
+}
+
+/** The part of a member's search for its cluster that the peer port uses. */
+export type PeerSearch = Pick<Newcomer, "report" | "moved" | "announced">;
+
+interface Startup {
+  readonly source: IdentitySource;
+  /** Whether this is an initial member that is known never to have voted. It may report that before it runs. */
+  readonly isBlank: boolean;
+}
+
+export type StartupPhase =
+  /** The member is confirming its identity, or opening its files. */
+  | (Startup & { readonly type: "starting" })
+  /** The member has no usable identity, and polls its peers for one (--initial-cluster-state=auto). */
+  | (Startup & { readonly type: "searching"; readonly newcomer: PeerSearch });
+
+type Phase =
+  | StartupPhase
+  | { readonly type: "running"; readonly source: IdentitySource; readonly listener: PeerListener }
+  | { readonly type: "stopped"; readonly source: IdentitySource };
+
+export interface LocalMember {
+  phase: Phase;
+  /** The current identity, derived from `phase`. */
+  readonly identity: MemberIdentity;
+  /** The running member, derived from `phase`. Undefined in all other phases. */
+  readonly listener: PeerListener | undefined;
+  /** Whether the member runs with --initial-cluster-state=auto. */
+  readonly isAuto: boolean;
+  /** The random id of this process (process-request.ts), or 0 without `auto`. */
+  readonly processId: bigint;
+  /** The value of --initial-cluster-token. */
+  readonly token: string;
+  /** Watches for another cluster that claims this member. It is set once a member with `auto` runs. */
+  rivals: RivalWatch | undefined;
+  readonly isConnected: (member: bigint) => boolean;
+  /** The versions of the peers that have connected, by node id. Some connect before the member runs. */
+  readonly versions: Map<string, number>;
+}
+
+/** Returns the cluster's members with their current peer URLs. */
+export function membersOf({ identity, listener }: LocalMember): readonly Pick<ClusterMember, "id" | "peerUrls">[] {
+  return relocated(locatedMembers(listener?.replica.members() ?? [], identity), identity);
+}
+
+/**
+ * Substitutes the new peer URLs after all voters have changed their addresses. The log keeps the old URLs until the
+ * voters have elected a leader at the new ones.
+ */
+export function relocated<Member extends Pick<ClusterMember, "id" | "peerUrls">>(
+  members: readonly Member[],
+  { relocation = [], isRelocating }: MemberIdentity,
+): readonly Member[] {
+  if (isRelocating !== true) return members;
+  return members.map((member) => ({
+    ...member,
+    peerUrls: relocation.find(({ id }) => id === member.id)?.to ?? member.peerUrls,
+  }));
+}

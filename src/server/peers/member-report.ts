@@ -1,0 +1,80 @@
+// The report that a member gives about itself in response to GET /members on its peer port.
+import type { PeerListener } from "../../db/member/index.ts";
+import { memberIdOf, RESTORED } from "../../db/replica/index.ts";
+import { originOf } from "../identity/index.ts";
+import { type LocalMember, relocated, type StartupPhase } from "./local-member.ts";
+import type { RemoteMember } from "./remote-cluster.ts";
+
+/** Returns the member's report, or undefined if it has nothing reliable to say yet, or has stopped. */
+export function reportOf(self: LocalMember): RemoteMember | undefined {
+  const { identity, phase } = self;
+  const { clusterId, epoch, memberId } = identity;
+  if (identity.forked) return { clusterId, epoch, memberId, isBlank: false, members: [], hasForked: true };
+  switch (phase.type) {
+    case "searching":
+    case "starting":
+      return startupReport(phase);
+    case "running":
+      return runningReport(self, phase.listener);
+    case "stopped":
+      return undefined;
+  }
+}
+
+function startupReport(phase: StartupPhase): RemoteMember | undefined {
+  const { clusterId, memberId, backup, firstMembers } = phase.source.identity;
+  if (phase.type === "searching") {
+    const { report: empty, moved } = phase.newcomer;
+    if (moved !== undefined)
+      return { clusterId: moved.clusterId, epoch: moved.epoch, isBlank: false, members: [], moved };
+    if (empty !== undefined) return { clusterId, memberId: empty.id, isBlank: true, members: [], seen: empty.seen };
+  }
+  const members = firstMembers.map((member) => ({ ...member, isLearner: false }));
+  return phase.isBlank ? { clusterId, memberId, backup, isBlank: true, members } : undefined;
+}
+
+function runningReport(self: LocalMember, { replica }: PeerListener): RemoteMember {
+  const { identity } = self;
+  const { clusterId, memberId, backup } = identity;
+  const members = relocated(replica.members(), identity);
+  const corruptAlarms = replica.alarms().filter(({ type }) => type === "corrupt");
+  const initialTerm = backup === undefined ? 0 : RESTORED.term;
+  const report: RemoteMember = {
+    clusterId,
+    memberId,
+    ...originOf(identity),
+    isBlank: replica.term <= initialTerm,
+    members,
+    hashes: replica.stateHashes(),
+    isLeader: replica.role === "leader",
+    voters: replica.voters(),
+    servesJoin: self.isAuto,
+    // A member that doesn't list itself is still replaying the log from before it joined, so `members` is outdated.
+    hasLeader: reachesLeader(self) && members.some(({ id }) => id === memberId),
+    runningVoters: runningVoters(self),
+    appliedIndex: replica.appliedIndex,
+    tokens: tokensOf(self),
+  };
+  if (corruptAlarms.length === 0) return report;
+  return { ...report, corrupt: corruptAlarms.map((alarm) => alarm.memberId) };
+}
+
+/** Whether the member is connected to its leader. Knowing a leader isn't enough: a learner never forgets a dead one. */
+function reachesLeader({ listener, isConnected }: LocalMember): boolean {
+  const leader = listener?.replica.leader;
+  return leader !== undefined && isConnected(memberIdOf(leader));
+}
+
+/** Counts the voters that the member is connected to, including itself. */
+export function runningVoters({ listener, isConnected }: LocalMember): number {
+  return listener?.replica.voters().filter(isConnected).length ?? 0;
+}
+
+/**
+ * Returns the member's --initial-cluster-token and, in a restored cluster, the token of the restore. Returns undefined
+ * after a restore by an earlier release, which didn't record its token.
+ */
+export function tokensOf({ identity: { backup, restoreToken }, token }: LocalMember): readonly string[] | undefined {
+  if (restoreToken !== undefined) return [token, restoreToken];
+  return backup === undefined ? [token] : undefined;
+}
