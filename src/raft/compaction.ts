@@ -8,6 +8,7 @@ import type { Raft } from "./raft.ts";
  * one.
  */
 export function snapshotAt({ stateMachine }: Raft, { index, state }: { index: LogIndex; state: Uint8Array }): Snapshot {
+  // If a snapshot from the leader is still waiting for its Ready, `index` refers to the log that it replaced.
   const { log, memberships, snapshot } = stateMachine.replaced ?? stateMachine;
   const lastIncludedTerm = log.termAt(index);
   if (lastIncludedTerm === undefined && snapshot !== undefined && index < snapshot.lastIncludedIndex) return snapshot;
@@ -19,8 +20,8 @@ export function snapshotAt({ stateMachine }: Raft, { index, state }: { index: Lo
 }
 
 /**
- * The state machine's snapshot at `index` is durable, so the log before it may go. Keeps `keepEntries`, or what
- * followers still need.
+ * Records a durable snapshot at `index`, and discards the log entries that it covers. Keeps the last `keepEntries` of
+ * those entries or, by default, the ones that followers still need.
  */
 export function compact(
   raft: Raft,
@@ -41,17 +42,22 @@ export function compact(
 }
 
 /**
- * The last index up to `index` that no follower needs. Compacting further could cause endless snapshots, for example
- * with a round trip of 200 ms and a compaction every 150 ms. Dead followers, and those too far behind, don't count.
+ * Returns the last index up to `index` that no follower needs. Compacting further could make a follower need one
+ * snapshot after another, for example with a round trip of 200 ms and a compaction every 150 ms. Followers that are
+ * unresponsive, or more than `catchUpBytesMax` behind, are ignored.
  */
 function lastUnneeded({ leader, config, stateMachine }: Raft, index: LogIndex): LogIndex {
   const { log } = stateMachine;
   let last = index;
   for (const { state, matchIndex, transfer, responsive } of leader?.progress.values() ?? []) {
-    // The position of a probed follower is unknown until it responds.
-    const held = state === "probe" ? log.firstIndex - 1 : (transfer?.snapshot.lastIncludedIndex ?? matchIndex);
-    const isNear = held >= log.firstIndex - 1 && log.bytesAfter(held) - log.bytesAfter(index) <= config.catchUpBytesMax;
-    if (responsive && isNear) last = Math.min(last, held);
+    if (!responsive) continue;
+    let followerIndex = transfer?.snapshot.lastIncludedIndex ?? matchIndex;
+    // The position of a probed follower is unknown until it responds, so assume that it needs the whole log.
+    if (state === "probe") followerIndex = log.firstIndex - 1;
+    const needsSnapshot = followerIndex < log.firstIndex - 1;
+    if (needsSnapshot) continue;
+    const lagBytes = log.bytesAfter(followerIndex) - log.bytesAfter(index);
+    if (lagBytes <= config.catchUpBytesMax) last = Math.min(last, followerIndex);
   }
   return last;
 }

@@ -4,9 +4,12 @@ import type { Membership } from "./membership.ts";
 
 /** How a leader spreads new entries. */
 export type ReplicationMode =
-  /** To every member at once: lowest latency of the slowest follower. */
+  /** Sends entries to every member immediately, which minimizes follower lag. */
   | "eager"
-  /** To a bare majority first, in rotation; the others catch up with their next turn or heartbeat: fewest messages. */
+  /**
+   * Sends entries only to a bare majority, which minimizes the number of messages. The followers take turns, and each
+   * catches up when it is next chosen or receives a heartbeat.
+   */
   | "thrifty";
 
 /** The kind of transport. Safety doesn't depend on it: messages may always be lost, duplicated and reordered. */
@@ -23,21 +26,21 @@ export type TransportKind =
 export interface RaftConfig {
   readonly id: NodeId;
   /**
-   * Length of a tick in ms. Votes and leases are judged by the clock (`now`), not by ticks, because a process can be
-   * suspended.
+   * The length of a tick in ms. Leases are measured with the clock (`now`) rather than in ticks, because a suspended
+   * process misses ticks.
    */
   readonly tickMs: number;
   /**
-   * A follower without a leader campaigns after electionTimeoutTicks .. 2 * electionTimeoutTicks - 1, drawn each time
-   * (§5.2).
+   * A follower that hears from no leader campaigns after a random timeout between electionTimeoutTicks and 2 *
+   * electionTimeoutTicks - 1 (§5.2).
    */
   readonly electionTimeoutTicks: number;
   /** A follower that was sent nothing for this long receives a heartbeat. Less than half of electionTimeoutTicks. */
   readonly heartbeatTicks: number;
   /**
-   * A node that heard a leader refuses votes for this long (§6), so a leader's lease lasts as long. Default:
-   * electionTimeoutTicks less heartbeatTicks. Less lets a shell that notices a dead leader by itself call campaign()
-   * earlier; idle leaders then renew more often.
+   * How long a node rejects vote requests after hearing from a leader (§6), which also bounds the leader's lease.
+   * Default: electionTimeoutTicks - heartbeatTicks. A lower value lets a caller with its own failure detector call
+   * campaign() earlier, but an idle leader's lease then needs renewing more often.
    */
   readonly leaseTicks?: number;
   /**
@@ -66,13 +69,11 @@ export interface RaftConfig {
   readonly uncommittedBytesMax: number;
   readonly pendingReadsMax: number;
   /**
-   * Committed entries per Ready. After a restart many may be waiting, and the shell must get to other work in between.
+   * Limits the committed entries per Ready, so that a backlog after a restart doesn't block the caller's other work.
    */
   readonly committedEntriesPerReadyMax: number;
   readonly snapshotChunkBytesMax: number;
-  /**
-   * Compaction keeps the entries that a follower still needs, unless they have more bytes: then it receives a snapshot.
-   */
+  /** Compaction keeps up to this many bytes of entries for a lagging follower. One that needs more gets a snapshot. */
   readonly catchUpBytesMax: number;
   /** A follower refuses larger snapshots. */
   readonly snapshotBytesMax: number;
@@ -170,7 +171,7 @@ function requireTransport({ transport = "datagram", replication }: RaftConfig): 
   if (!["datagram", "stream"].includes(transport)) {
     throw new RangeError(`transport is ${transport}; allowed is datagram or stream`);
   }
-  // Thrifty replication turns to the next follower when it presumes entries lost.
+  // Thrifty replication switches to another follower when entries time out, but on a stream they never time out.
   if (transport === "stream" && replication === "thrifty") {
     throw new RangeError("transport is stream; allowed with thrifty replication is datagram");
   }

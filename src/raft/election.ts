@@ -1,5 +1,5 @@
-// Leader election on the candidate's side (§5.2), with PreVote (dissertation §9.6), and the protection of a living
-// leader (§6).
+// Leader election on the candidate's side (§5.2), with PreVote (dissertation §9.6). This file also implements leader
+// stickiness (§6): a node that has recently heard from a leader "protects" that leader by not voting for other nodes.
 import { isVoter, members } from "./membership.ts";
 import { countVotes } from "./quorum.ts";
 import { type Raft, resetElectionTimer, send, sendAfterPersist } from "./raft.ts";
@@ -7,7 +7,7 @@ import { becomeCandidate, becomeFollower, becomeLeader, becomePreCandidate } fro
 import type { ElectionStart } from "./state/voting-state.ts";
 import { missingPreVotes } from "./unanimous-start.ts";
 
-/** Starts a pre-election; after TimeoutNow the election itself. */
+/** Starts an election with its PreVote phase. A leadership transfer skips that phase. */
 export function startElection(raft: Raft, start: ElectionStart): void {
   raft.voting.electionStart = start;
   if (start === "transfer") {
@@ -20,7 +20,7 @@ export function startElection(raft: Raft, start: ElectionStart): void {
   recordVote(raft, { from: raft.node.id, granted: true });
 }
 
-/** Asks every voter that hasn't answered yet. Repeated while answers are missing (§5.1). */
+/** Requests a vote or pre-vote from every voter that hasn't responded yet. The timer calls it again to retry (§5.1). */
 export function askForVotes(raft: Raft): void {
   const { node, voting } = raft;
   for (const to of otherVoters(raft).filter((id) => !voting.votesReceived.has(id))) {
@@ -34,16 +34,17 @@ export function askForVotes(raft: Raft): void {
   }
 }
 
-/** Counts an answer to this node's own (pre-)election, and acts on the result. */
+/** Counts a response in this node's election or pre-election, and changes role once the outcome is decided. */
 export function recordVote(raft: Raft, { from, granted }: { from: string; granted: boolean }): void {
   const { voting, node, stateMachine } = raft;
-  // A refusal may answer an older request and arrive after the vote. A vote is never withdrawn.
+  // A late rejection of an older request must not overwrite a granted vote, because votes are never withdrawn.
   if (granted || !voting.votesReceived.has(from)) voting.votesReceived.set(from, granted);
   const result = countVotes(stateMachine.memberships.current, voting.votesReceived);
   if (result === "pending") return;
   if (result === "lost") becomeFollower(raft, { term: voting.currentTerm, leader: undefined });
   else if (node.role === "candidate") becomeLeader(raft);
   else if (missingPreVotes(raft).length === 0) {
+    // The pre-election is won, and no further pre-votes are required (unanimous-start.ts).
     becomeCandidate(raft);
     askForVotes(raft);
   }
@@ -61,16 +62,16 @@ export function countOwnVoteIfDurable(raft: Raft): void {
 }
 
 /**
- * How long after hearing from a leader a node refuses votes, ms (§6, last paragraph). By default one heartbeat interval
- * less than the election timeout, so that when the first follower gives up on a dead leader, those that heard its last
- * heartbeat later already agree.
+ * Returns how long (ms) a node rejects vote requests after hearing from a leader (§6, last paragraph). The default is
+ * the election timeout minus one heartbeat interval. When the first follower times out on a dead leader, followers that
+ * received the last heartbeat slightly later are then already free to vote.
  */
 export function voteProtectionMs(raft: Raft): number {
   const { electionTimeoutTicks, heartbeatTicks, leaseTicks, tickMs } = raft.config;
   return (leaseTicks ?? electionTimeoutTicks - heartbeatTicks) * tickMs;
 }
 
-/** Whether this node still protects a leader, so that only a candidate sent by that leader may disturb it. */
+/** Whether this node leads, or has recently heard from a leader. If so, it votes only in a leadership transfer. */
 export function protectsLeader(raft: Raft): boolean {
   return raft.leader !== undefined || raft.now - raft.node.lastLeaderContactAt < voteProtectionMs(raft);
 }
@@ -85,7 +86,7 @@ function lastLog(raft: Raft): { lastLogIndex: number; lastLogTerm: number } {
   return { lastLogIndex: log.lastIndex, lastLogTerm: log.lastTerm };
 }
 
-/** Follows a leader that has just proved itself, and restarts the election timeout. */
+/** Records a message from the leader of the current term: becomes its follower, and resets the election timer. */
 export function followLeader(raft: Raft, leader: string): void {
   const { node, voting } = raft;
   if (node.role !== "follower") becomeFollower(raft, { term: voting.currentTerm, leader });

@@ -24,7 +24,7 @@ export type Entry = { readonly index: LogIndex; readonly term: Term } & EntryPay
 /** The state besides the log that must survive a crash: Figure 2's term and vote, and etcd's commit index. */
 export interface HardState {
   readonly currentTerm: Term;
-  /** The candidate that this replica voted for in `currentTerm`; undefined: none yet. */
+  /** The candidate that this replica voted for in `currentTerm`, or undefined if it hasn't voted. */
   readonly votedFor: NodeId | undefined;
   /** A lower bound of what is committed; never above the last durable index. */
   readonly commitIndex: LogIndex;

@@ -1,5 +1,5 @@
-// The invariants of every node after every step. A node that breaks one stops. The simulator checks those of the whole
-// cluster.
+// The invariants that a node checks after every event. A violation stops the node. Invariants of the whole cluster are
+// checked by the simulator. "Handed out" means returned to the caller in a Ready.
 import { assert } from "../base/index.ts";
 import type { LogIndex, NodeId } from "./entry.ts";
 import type { Standing } from "./logger.ts";

@@ -3,9 +3,9 @@
 // Problem: when the leader dies, its followers wait for an election timeout, and writes stop. But most often they could
 // know at once: the kernel of a dead process closes its connections, and refuses new ones.
 //
-// Idea: a follower that has such evidence protects the dead leader no longer. The first one, in the order of their ids,
-// starts an election at once, the others each a little later, so that they don't split the vote. A voter without
-// evidence still refuses: one broken link deposes no leader.
+// Idea: a follower that has such evidence stops rejecting vote requests on the dead leader's behalf. The voter with the
+// lowest id starts an election at once, and the others each a little later, so that they don't split the vote. A voter
+// without evidence still withholds its vote, so a single broken link can't depose a leader.
 //
 // Member 1 leads, and is killed:
 //
@@ -14,9 +14,9 @@
 //   3        has the evidence, and answers
 //   2        is elected, some ms after the death
 //
-// Evidence can be wrong: a firewall can refuse connections, too. Then a living leader is replaced, which costs one
-// election and breaks no rule of Raft. Only leader leases rest on the promise to protect a leader, so with `leaseReads`
-// all evidence is ignored.
+// The evidence can be wrong, because a firewall can refuse connections, too. A healthy leader is then replaced, which
+// costs one election and breaks no rule of Raft. Only leader leases rely on followers withholding their votes, so with
+// `leaseReads` all evidence is ignored.
 import { startElection } from "./election.ts";
 import type { NodeId } from "./entry.ts";
 import { handlePreVote } from "./handlers/election-messages.ts";
@@ -29,16 +29,21 @@ export function noteDeath(raft: Raft, id: NodeId): void {
   if (config.leaseReads || node.role !== "follower" || voting.leader !== id) return;
   voting.leader = undefined;
   node.lastLeaderContactAt = Number.NEGATIVE_INFINITY;
-  // A stale PreVote would be refused for its outdated log, and its sender would count the refusal against its newer
-  // request.
+  // Respond to the held PreVote only if it is recent. A stale one would be rejected for its outdated log, and its
+  // sender would count that rejection against its newer request.
   const held = voting.heldPreVote;
   if (held !== undefined && raft.now - held.at <= config.heartbeatTicks * config.tickMs)
     handlePreVote(raft, held.message);
   voting.heldPreVote = undefined;
   if (!isPromotable(raft)) return;
   const membership = stateMachine.memberships.current;
-  const before = members(membership).filter((other) => other !== id && other < node.id && isVoter(membership, other));
-  if (before.length === 0 && !node.isReluctant) startElection(raft, "pre-vote");
-  // Add one tick, because the next one may be imminent.
-  else node.randomizedElectionTimeoutTicks = node.electionElapsedTicks + before.length + 1;
+  const votersAhead = members(membership).filter(
+    (other) => other !== id && other < node.id && isVoter(membership, other),
+  );
+  if (votersAhead.length === 0 && !node.isReluctant) {
+    startElection(raft, "pre-vote");
+    return;
+  }
+  // Wait one tick for each voter with a lower id, plus one because the next tick may be imminent.
+  node.randomizedElectionTimeoutTicks = node.electionElapsedTicks + votersAhead.length + 1;
 }

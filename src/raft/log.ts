@@ -17,15 +17,17 @@ export interface SliceBounds {
 export class RaftLog {
   #entries: Entry[] = [];
   /**
-   * Bytes of all entries up to and including the one at the same place in #entries, counted since this log was created.
+   * Running totals of the entry sizes, parallel to #entries. They may include compacted entries; only differences
+   * count.
    */
   #bytesThrough: number[] = [];
+  /** The index and term of the entry just before #entries. */
   #baseIndex: LogIndex;
   #baseTerm: Term;
   #handedIndex: LogIndex;
   #durableIndex: LogIndex;
 
-  /** A log that continues after index `baseIndex` (0: from the very beginning); `entries` are already durable. */
+  /** Creates a log that continues after `base` (index 0 for a new log). `entries` must already be durable. */
   constructor(base: { index: LogIndex; term: Term }, entries: readonly Entry[] = []) {
     this.#baseIndex = base.index;
     this.#baseTerm = base.term;
@@ -43,7 +45,7 @@ export class RaftLog {
   get lastTerm(): Term {
     return this.#entries.at(-1)?.term ?? this.#baseTerm;
   }
-  /** The last index that was handed out for persisting. */
+  /** The last index that a Ready has handed to the caller for persisting. */
   get handedIndex(): LogIndex {
     return this.#handedIndex;
   }
@@ -124,9 +126,9 @@ export class RaftLog {
   }
 
   /**
-   * The last index at or before `index` whose term is at most `term`: where a log with that (index, term) could still
-   * agree with this one. Skips whole terms in one step (§5.3, fast backtracking). An answer before firstIndex - 1 says:
-   * only in what is compacted.
+   * Returns the last index at or before `index` whose term is at most `term`. That is the last position at which a log
+   * containing (index, term) could match this one, so the leader can skip whole terms (§5.3, fast backtracking). A
+   * result below firstIndex - 1 means that the logs can only match in the compacted part.
    */
   lastPossibleAgreement({ index, term }: { index: LogIndex; term: Term }): LogIndex {
     let at = Math.min(index, this.lastIndex);
@@ -143,6 +145,7 @@ export class RaftLog {
     return [this.#baseIndex, this.#baseTerm, this.#entries, this.#handedIndex, this.#durableIndex];
   }
 
+  /** The running total of #bytesThrough just before the first entry. */
   get #bytesBeforeFirst(): number {
     const [first] = this.#entries;
     const [through] = this.#bytesThrough;

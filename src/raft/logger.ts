@@ -3,6 +3,7 @@ import type { NodeId, Term } from "./entry.ts";
 import type { Raft } from "./raft.ts";
 import type { Role } from "./state/node-state.ts";
 
+/** The part of a node's state whose changes are logged. */
 export interface Standing {
   readonly role: Role;
   readonly term: Term;
@@ -23,7 +24,7 @@ export function logStanding({ logger, node, voting }: Raft, before: Standing): v
   logger.info(`node ${node.id} ${news[role]}`);
 }
 
-/** Logs a fault. It isn't repeated with each heartbeat. */
+/** Logs a warning unless it equals the previous one, so that a lasting fault isn't logged with every heartbeat. */
 export function warn(raft: Raft, line: string): void {
   if (raft.lastWarning === line) return;
   raft.lastWarning = line;

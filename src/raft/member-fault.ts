@@ -1,10 +1,10 @@
-// Finds members whose disk doesn't fit this cluster's log. Raft relies on members keeping what they have acknowledged,
-// and starting from the same log. If one doesn't, no protocol helps, but the fault must be reported, and must not stop
-// the healthy members.
+// Detects members whose log is lost or has diverged from the cluster's. Raft assumes that members keep what they have
+// acknowledged, and that they start from the same log. The protocol can't repair a violation, but the fault must be
+// reported, and must not stop the healthy members.
 //
-//   Voter c restarts with an empty disk. It still answers, so it looks healthy, but it may vote against entries that
-//   were committed on its word. The leader knows that c had acknowledged entry 100, and receives its refusal because
-//   entry 1 is missing.
+// Example: voter 3 restarts with an empty disk. It still responds, so it looks healthy, but it may help to elect a
+// leader that lacks committed entries. The leader detects this because 3 had acknowledged entry 100, and now rejects an
+// append with an empty log.
 import type { LogIndex, NodeId, Term } from "./entry.ts";
 import { warn } from "./logger.ts";
 import { isVoter } from "./membership.ts";
@@ -18,13 +18,17 @@ const warnings: Readonly<Record<MemberFault, string>> = {
     "has committed what contradicts this log: it belongs to another cluster, or this member has lost its log",
 };
 
-/** The fault of the follower's disk that a response proves, if any. */
+/**
+ * Returns the fault that a follower's response proves, if any. If a learner has lost its log, this resets the learner's
+ * match index instead.
+ */
 export function faultShownBy(raft: Raft, progress: Progress, answer: AppendEntriesResponse): MemberFault | undefined {
   const { log, memberships } = raft.stateMachine;
   const { from, success, matchIndex, conflictIndex, sentAt } = answer;
   if (success) return matchIndex > log.lastIndex ? "other-log" : undefined;
+  // This is how a follower signals that our log contradicts its committed entries (refuseOtherLog).
   if (conflictIndex > matchIndex) return "other-log";
-  // Everything acknowledged before this message was sent was durable, and agreed with this log.
+  // The follower lacks entries that it had acknowledged before the request was sent, so reordering can't explain it.
   const isLost = conflictIndex < progress.matchIndex && sentAt > progress.matchedAt;
   if (!isLost) return undefined;
   if (isVoter(memberships.current, from)) return "lost-log";
@@ -33,7 +37,7 @@ export function faultShownBy(raft: Raft, progress: Progress, answer: AppendEntri
   return undefined;
 }
 
-/** From now on the member receives only heartbeats. Its answers show when it has been repaired. */
+/** Marks a follower as faulty. It then receives only heartbeats, until a response shows that it has been repaired. */
 export function noteFault(
   raft: Raft,
   progress: Progress,
@@ -44,7 +48,7 @@ export function noteFault(
   becomeProbe(progress, raft.stateMachine.log.lastIndex + 1);
 }
 
-/** The node has committed entries that the leader lacks. Its shell must stop it: see RaftNode.hasForked. */
+/** Records that this node has committed entries that the leader lacks. See RaftNode.hasForked. */
 export function noteFork(raft: Raft, leader: NodeId): void {
   warn(
     raft,
@@ -65,8 +69,10 @@ export function contradictsCommitted(
   const differs = (index: LogIndex, term: Term): boolean => {
     if (index > commitIndex) return false;
     const own = log.termAt(index);
-    // Terms never decrease, so a compacted entry is no newer than the last of them.
-    return own === undefined ? term > (log.termAt(log.firstIndex - 1) ?? term) : own !== term;
+    if (own !== undefined) return own !== term;
+    // The entry has been compacted. Terms never decrease, so its term was at most that of the last compacted entry.
+    const lastCompactedTerm = log.termAt(log.firstIndex - 1);
+    return lastCompactedTerm !== undefined && term > lastCompactedTerm;
   };
   if (differs(prevLogIndex, prevLogTerm)) return true;
   return prevLogIndex < commitIndex && entries.some(({ index, term }) => differs(index, term));

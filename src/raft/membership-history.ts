@@ -3,6 +3,7 @@ import { assert } from "../base/index.ts";
 import type { LogIndex } from "./entry.ts";
 import type { Membership } from "./membership.ts";
 
+/** A membership, and the log index at which it takes effect. */
 interface Step {
   readonly index: LogIndex;
   readonly membership: Membership;
@@ -37,7 +38,7 @@ export class MembershipHistory {
     this.#steps.push(step);
   }
 
-  /** Entries from `index` on were removed from the log, and their memberships with them (§6). */
+  /** Discards the memberships from `index` on, after their entries were removed from the log (§6). */
   truncateFrom(index: LogIndex): void {
     while (this.#steps.length > 1 && this.currentIndex >= index) this.#steps.pop();
     assert(this.currentIndex < index, "the base membership is never truncated");

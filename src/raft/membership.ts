@@ -96,6 +96,7 @@ export function leaveJoint(membership: Membership): Membership {
   return membershipOf(membership.voters, [...membership.learners, ...membership.learnersNext]);
 }
 
+/** Applies the changes, and returns the final configuration without any joint step. */
 function targetOf(current: Membership, changes: readonly MembershipChange[]): MembershipChangeResult {
   const voters = new Set(current.voters);
   const learners = new Set(current.learners);

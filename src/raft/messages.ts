@@ -5,11 +5,13 @@ import type { Membership } from "./membership.ts";
 interface Envelope {
   readonly from: NodeId;
   readonly to: NodeId;
-  /** The sender's currentTerm; in a PreVote and in its grant the term that the election would have. */
+  /**
+   * The sender's currentTerm. A PreVote, and a response that grants it, carry the term of the future election instead.
+   */
   readonly term: Term;
 }
 
-/** Echoed in the response, which thus proves that the leader still led at that time and in that read round. */
+/** Fields that a follower echoes in its response. They prove that it still followed the leader after that time. */
 export interface LeadershipProof {
   /** The leader's monotonic clock when it sent the message, ms; only the leader interprets it. */
   readonly sentAt: number;
@@ -28,12 +30,14 @@ export interface PreVoteResponse extends Envelope {
   readonly voteGranted: boolean;
 }
 
-/** §5.2 */
+/** A candidate's request for a vote (§5.2). */
 export interface RequestVote extends Envelope {
   readonly type: "RequestVote";
   readonly lastLogIndex: LogIndex;
   readonly lastLogTerm: Term;
-  /** The leader itself asked for this election, so voters need not protect it (dissertation §3.10). */
+  /**
+   * The leader asked for this election, so nodes may vote even if they have just heard from it (dissertation §3.10).
+   */
   readonly leadershipTransfer: boolean;
 }
 export interface RequestVoteResponse extends Envelope {
@@ -46,18 +50,18 @@ export interface TimeoutNow extends Envelope {
   readonly type: "TimeoutNow";
 }
 
-/** §5.3; without entries it is a heartbeat. */
+/** Replicates log entries (§5.3). Without entries it is a heartbeat. */
 export interface AppendEntries extends Envelope, LeadershipProof {
   readonly type: "AppendEntries";
   readonly prevLogIndex: LogIndex;
   readonly prevLogTerm: Term;
   readonly entries: readonly Entry[];
   readonly leaderCommit: LogIndex;
-  /** False on a heartbeat whose answer would tell the leader nothing. Refusals are always answered. */
+  /** False on a heartbeat that needs no acknowledgement. A follower that rejects the message responds anyway. */
   readonly replyWanted: boolean;
   /**
-   * For a stream transport: this message depends on no entries in flight, and should not queue behind them. The
-   * receiver ignores it.
+   * A hint for a stream transport: this message depends on no entries in flight, and should not queue behind them. The
+   * receiver ignores this field.
    */
   readonly mayOvertake?: true;
 }
@@ -65,12 +69,13 @@ export interface AppendEntriesResponse extends Envelope, LeadershipProof {
   readonly type: "AppendEntriesResponse";
   readonly success: boolean;
   /**
-   * On success: the last index known to agree with the leader, durable on the follower. On refusal: the refused
-   * prevLogIndex. 0, which is never refused: the message was of an older term, so only `term` counts.
+   * On success, the last index that matches the leader's log and is durable on the follower. On rejection, the rejected
+   * prevLogIndex. All logs match at index 0, so a rejection with 0 means that the request had an older term.
    */
   readonly matchIndex: LogIndex;
   /**
-   * On refusal: the last index at which the follower could still agree, and its term there (fast backtracking, §5.3).
+   * On rejection, the last index at which the logs could still match, and the follower's term there (fast backtracking,
+   * §5.3). A conflictIndex above matchIndex means that the leader's log contradicts committed entries.
    */
   readonly conflictIndex: LogIndex;
   readonly conflictTerm: Term;
@@ -92,8 +97,9 @@ export interface InstallSnapshotResponse extends Envelope, LeadershipProof {
   readonly lastIncludedIndex: LogIndex;
   /** The offset that the follower wants next. */
   readonly nextOffset: number;
-  /** True when the follower's log now reaches `matchIndex` by this snapshot (or did before). */
+  /** True if the follower needs no more chunks, because it has installed the snapshot or already had its entries. */
   readonly done: boolean;
+  /** If `done`, the index up to which the follower's log matches the leader's. Otherwise 0. */
   readonly matchIndex: LogIndex;
 }
 

@@ -2,7 +2,7 @@
 import { assert } from "../base/index.ts";
 import type { LogIndex, Snapshot } from "./entry.ts";
 
-/** This many consecutive misses can be ordinary packet loss. More, over a long time, suggest a crash or a partition. */
+/** Up to this many consecutive timeouts can be ordinary packet loss. More suggest a crash or a partition. */
 const chanceMissesMax = 4;
 
 /** Limits on messages in flight to one follower. */
@@ -44,9 +44,9 @@ export class Inflights {
 }
 
 /**
- * Why a follower receives only heartbeats, until it is repaired. lost-log: a voter has lost entries that it
- * acknowledged, and perhaps its vote, so it must not simply continue. other-log: what it has committed contradicts the
- * leader's log.
+ * Why a follower receives only heartbeats until it is repaired:
+ * - "lost-log": a voter has lost entries that it acknowledged, and perhaps its vote, so it must not simply catch up.
+ * - "other-log": the follower's committed entries contradict the leader's log.
  */
 export type MemberFault = "lost-log" | "other-log";
 
@@ -57,7 +57,7 @@ export interface Progress {
    * log.
    */
   matchIndex: LogIndex;
-  /** The leader's clock when matchIndex last grew: a follower that answers a later message has at least this much. */
+  /** The time (ms) at which matchIndex last grew. A response to any request sent later must reflect those entries. */
   matchedAt: number;
   fault: MemberFault | undefined;
   /** Next index to send. Ahead of matchIndex + 1 only while messages are in flight. */
@@ -69,31 +69,31 @@ export interface Progress {
   state: "probe" | "replicate" | "snapshot";
   /** In replicate: the messages in flight. Empty in the other states. */
   readonly inflights: Inflights;
-  /** Ticks since the oldest unanswered message; undefined if no answer is expected. */
+  /** How many ticks the leader has been waiting for a response, or undefined if it expects none. */
   awaitingTicks: number | undefined;
-  /** Consecutive unanswered messages; any answer resets it. */
+  /** The number of consecutive response timeouts. Any response resets it. */
   misses: number;
   /** False after requests have long gone unanswered. The follower then receives only heartbeats, until it responds. */
   responsive: boolean;
   /** Ticks since anything was sent; decides when a heartbeat is due. */
   ticksSinceSent: number;
-  /** With a stream transport: ticks since a message was sent that overtakes entries. */
+  /** With a stream transport, ticks since the last heartbeat that bypassed the queued entries (stream-transport.ts). */
   ticksSinceOvertaking: number;
-  /** With a stream transport: the leader's clock when a refusal last moved nextIndex back. */
+  /** With a stream transport, the time (ms) at which a rejection last moved nextIndex back. */
   rewoundAt: number;
   /**
-   * With a stream transport: the leader's clock when entries were first lost since matchIndex grew; undefined: none
-   * were.
+   * With a stream transport, the time (ms) at which the follower first reported lost entries. It is cleared whenever
+   * matchIndex grows (stalled-streams.ts).
    */
   firstGapAt: number | undefined;
   /** Ticks since anything was heard in this term; decides whether the leader still has a quorum (CheckQuorum). */
   ticksSinceHeard: number;
   /**
-   * The latest `sentAt` that was returned: at that time of the leader's clock the follower had not yet voted against
-   * it.
+   * The send time (ms) of the newest message that the follower has responded to. The follower had not voted for a later
+   * leader by then, which is the basis of the lease.
    */
   ackedSentAt: number;
-  /** The latest read round that was sent with a request for a response, and the latest that was acknowledged. */
+  /** The latest read round (read-index.ts) sent with a request for a response, and the latest one acknowledged. */
   sentRound: number;
   ackedRound: number;
   /** The highest leaderCommit that was sent; shows whether the follower still has to learn of a commit. */
@@ -161,7 +161,7 @@ export function heardFrom(progress: Progress, proof: { sentAt: number; round: nu
   progress.ackedRound = Math.max(progress.ackedRound, proof.round);
 }
 
-/** The follower's log agrees up to `index`. Returns whether that is new; stale answers change nothing. */
+/** Records that the follower's log matches up to `index`. Returns whether matchIndex grew. */
 export function advanceMatch(progress: Progress, index: LogIndex, now: number): boolean {
   progress.fault = undefined;
   progress.inflights.freeTo(index);

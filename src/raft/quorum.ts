@@ -1,18 +1,19 @@
-// Quorum arithmetic: what a majority, or both majorities of a joint configuration (§6), agree on.
+// Quorum arithmetic. A configuration has two halves, `voters` and `votersOutgoing`, and a quorum is a majority of each
+// (§6). Outside a joint configuration the second half is empty, and an empty half imposes no condition.
 import type { NodeId } from "./entry.ts";
 import type { Membership } from "./membership.ts";
 
 /** Result of counting votes: "pending" while the missing answers could still decide either way. */
 export type VoteResult = "won" | "lost" | "pending";
 
-/** The number of voters that make a majority of `count`. An empty half of a configuration agrees to everything. */
+/** The number of voters that make a majority of `count`. */
 export function majorityOf(count: number): number {
   return Math.floor(count / 2) + 1;
 }
 
 /**
- * The highest value that a quorum has reached, for values that only grow (match indexes, read rounds, send times).
- * Joint: the lower of both halves. `reached` gives -Infinity or 0 for voters that have reported nothing.
+ * Returns the highest value that a quorum has reached, for values that only grow (match indexes, read rounds, send
+ * times). `reached` returns a voter's value, or -Infinity or 0 if the voter has reported nothing.
  */
 export function quorumValue(membership: Membership, reached: (id: NodeId) => number): number {
   return Math.min(majorityValue(membership.voters, reached), majorityValue(membership.votersOutgoing, reached));
@@ -34,8 +35,8 @@ export function isQuorum(membership: Membership, ids: Nodes): boolean {
 }
 
 /**
- * The first of `candidates` that, together with `covered`, make a bare quorum: what thrifty replication sends to.
- * All useful candidates if they do not suffice.
+ * Picks just enough `candidates`, in order, to form a quorum together with `covered`. Thrifty replication sends only to
+ * these. If no quorum is possible, returns every candidate that brings one closer.
  */
 export function completeQuorum(
   membership: Membership,
@@ -57,6 +58,7 @@ export function completeQuorum(
   return chosen;
 }
 
+/** Returns how many more voters `ids` needs for a majority. Zero or less means that it has one. */
 function missingVoters(voters: readonly NodeId[], ids: Nodes): number {
   if (voters.length === 0) return 0;
   let missing = majorityOf(voters.length);
@@ -64,6 +66,7 @@ function missingVoters(voters: readonly NodeId[], ids: Nodes): number {
   return missing;
 }
 
+/** Returns the highest value that a majority of `voters` has reached, or Infinity for an empty half. */
 function majorityValue(voters: readonly NodeId[], reached: (id: NodeId) => number): number {
   if (voters.length === 0) return Number.POSITIVE_INFINITY;
   const values = voters.map(reached);

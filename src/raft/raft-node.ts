@@ -33,13 +33,14 @@ import { handleTick, reluctanceTicks } from "./timers.ts";
 import { sendTimeoutNowIfCaughtUp, stepDown } from "./transfer.ts";
 
 /**
- * One Raft replica as a function of its inputs. Every input carries `now`, a monotonic clock in ms that the shell reads
- * when it handles the event. After inputs, while `hasReady()`, the shell takes `ready()`, does what Ready says, and
- * calls `advance()`. A broken invariant throws AssertionError; the node must not be used afterwards.
+ * One Raft replica as a deterministic state machine. The caller, called the shell, does all I/O. Every input carries
+ * `now`, a monotonic clock in ms that the shell reads when it handles the event. After inputs, while `hasReady()`, the
+ * shell takes `ready()`, does what Ready says, and calls `advance()`. A broken invariant throws AssertionError; the
+ * node must not be used afterwards.
  */
 export class RaftNode {
   readonly #raft: Raft;
-  /** Nothing has happened since the outbox was filled. */
+  /** True if no event has been handled since the last #flush. */
   #flushed = false;
   /** The numbers of the latest Readys that were handed out, written and applied. */
   #lastReady = 0;
@@ -47,8 +48,9 @@ export class RaftNode {
   #lastApplied = 0;
 
   /**
-   * `initial` is what was durable when the node last stopped. Without `now` the clock begins with the first event that
-   * carries it. Throws RangeError that names a bad setting, AssertionError for an impossible past.
+   * Creates a follower. `initial` is the state that was durable when the node last stopped. If `now` is omitted, the
+   * clock starts with the first event. Throws RangeError for an invalid setting, and AssertionError if `initial` is
+   * inconsistent.
    */
   constructor(options: NodeOptions, initial: InitialState, now?: number) {
     this.#raft = createRaft(options, initial, now);
@@ -63,8 +65,8 @@ export class RaftNode {
   }
 
   /**
-   * A message has arrived. Messages may be lost, duplicated, delayed and reordered. Those that no member sends to this
-   * node are ignored.
+   * Handles a message from another node. Messages may be lost, duplicated, delayed and reordered. A message that is
+   * addressed to another node is ignored, and an invalid one is logged and ignored.
    */
   step(message: Message, now: number): void {
     this.#handle(now, (raft) => {
@@ -76,9 +78,9 @@ export class RaftNode {
   }
 
   /**
-   * Starts an election now (with PreVote) instead of at the election timeout. Does nothing on a leader, on a non-voter,
-   * and on a node that heard from a leader, or restarted, less than an election timeout ago: it still protects that
-   * leader.
+   * Starts an election now (with PreVote) instead of at the election timeout. Does nothing on a leader or a non-voter.
+   * It also does nothing within `leaseTicks` of a restart or of a message from a leader, whose lease may still be
+   * valid.
    */
   campaign(now: number): void {
     this.#handle(now, (raft) => {
@@ -105,16 +107,16 @@ export class RaftNode {
     return this.#handle(now, (raft) => handleProposeMembership(raft, changes));
   }
 
-  /** Why a change of the membership would be refused now; undefined: proposeMembership would append it. */
+  /** Returns why proposeMembership would reject these changes now, or undefined if it would accept them. */
   refusalOfMembership(changes: readonly MembershipChange[]): Refusal | undefined {
     const checked = checkMembershipChange(this.#raft, changes);
     return "accepted" in checked ? checked : undefined;
   }
 
   /**
-   * Asks for a linearizable read. A ReadState with the same context follows, in the Ready after whose entries the read
-   * may be served. It may never come, because the leader changed or a message was lost: then ask again. Each read needs
-   * its own context; otherwise a later read could receive the answer to an earlier one.
+   * Requests a linearizable read. A later Ready contains a ReadState with the same context; serve the read after
+   * applying that Ready's committed entries. If the leader changes or a message is lost, no ReadState arrives, and you
+   * must retry. Each read needs its own context; otherwise a later read could receive the result of an earlier one.
    */
   readIndex(context: string, now: number): RequestResult {
     return this.#handle(now, (raft) => handleReadIndex(raft, context));
@@ -132,33 +134,34 @@ export class RaftNode {
   }
 
   /**
-   * Transfers leadership to `target`. It has happened when this node is no longer leader. Given up after an election
-   * timeout.
+   * Starts to transfer leadership to `target`. The transfer is complete when this node is no longer the leader, and is
+   * abandoned after an election timeout.
    */
   transferLeadership(target: NodeId, now: number): RequestResult {
     return this.#handle(now, (raft) => handleTransferLeadership(raft, target));
   }
 
   /**
-   * Gives up leadership at once, without a successor; does nothing on other nodes. It needs no write, and no answer.
-   * The cluster has no leader for an election timeout, so try `transferLeadership` first.
+   * Gives up leadership immediately, without a successor, a disk write or a round trip. Does nothing on other nodes.
+   * The cluster then has no leader for an election timeout, so try `transferLeadership` first.
    */
   stepDown(now: number): void {
     this.#handle(now, stepDown);
   }
 
   /**
-   * A reluctant node leaves leadership to others, for example while its disk is slow. It ignores transfers to it, and
-   * waits three election timeouts longer before it campaigns. So it still leads if no other node can. It votes as usual.
+   * Sets whether this node avoids leadership, for example while its disk is slow. A reluctant node ignores leadership
+   * transfers, and waits three election timeouts longer before it campaigns. It still votes as usual, and still becomes
+   * leader if no other node can.
    */
   setReluctant(isReluctant: boolean): void {
     this.#raft.node.isReluctant = isReluctant;
   }
 
   /**
-   * The state machine's snapshot at `index` is durable, so the log before it may go (§7). Keeps the newest
-   * `keepEntries` for lagging followers; by default what followers that respond still need, up to `catchUpBytesMax`.
-   * `index` must be applied. A snapshot older than the current one is ignored.
+   * Discards log entries that a durable snapshot at `index` covers (§7). Keeps the newest `keepEntries` of them for
+   * lagging followers. By default it keeps those that responsive followers still need, up to `catchUpBytesMax`. `index`
+   * must be applied. A snapshot older than the current one is ignored.
    */
   compact({ index, state, keepEntries }: { index: LogIndex; state: Uint8Array; keepEntries?: number }): void {
     this.#change((raft) => compact(raft, { index, state, keepEntries }));
@@ -230,7 +233,7 @@ export class RaftNode {
     return ready;
   }
 
-  /** Everything in this Ready is done: durable, sent and applied. The same as `written` and `applied`. */
+  /** Reports that a Ready has been persisted, sent and applied. Equivalent to calling `written` and `applied`. */
   advance(ready: Ready): void {
     this.#change((raft) => {
       this.#noteApplied(raft, ready);
@@ -239,16 +242,16 @@ export class RaftNode {
   }
 
   /**
-   * Everything that this Ready persists is durable. The leader counts it immediately, while earlier entries are still
-   * being applied. Throws AssertionError if an earlier Ready isn't written yet.
+   * Reports that the writes of a Ready are durable. A leader counts them towards the commit index immediately, even if
+   * earlier entries are still being applied. Throws AssertionError if an earlier Ready isn't written yet.
    */
   written(ready: Ready): void {
     this.#change((raft) => this.#noteWritten(raft, ready));
   }
 
   /**
-   * The snapshot and the committed entries of this Ready are applied. Throws AssertionError if those of an earlier one
-   * aren't.
+   * Reports that the snapshot and the committed entries of a Ready are applied. Throws AssertionError if an earlier
+   * Ready isn't applied yet.
    */
   applied(ready: Ready): void {
     this.#change((raft) => this.#noteApplied(raft, ready));
@@ -260,12 +263,13 @@ export class RaftNode {
   }
 
   /**
-   * Everything that determines what the node does next, except the clock, the random numbers, and what it would answer
-   * after `peerDied`: JSON.stringify(node) is equal for nodes that would behave alike. Its fields may change with any
-   * version.
+   * Returns the state that determines what the node does next, so that JSON.stringify(node) is equal for nodes that
+   * would behave alike. It omits the settings, the clock, the random generator, and the PreVote request that is held
+   * for `peerDied`. The fields may change with any version.
    */
   toJSON(): unknown {
-    const { config: _, logger: __, prng: ___, now: ____, leader, voting, forwardedReads, ...rest } = this.#raft;
+    const { config: _config, logger: _logger, prng: _prng, now: _now, ...state } = this.#raft;
+    const { leader, voting, forwardedReads, ...rest } = state;
     return {
       ...rest,
       voting: { ...voting, votesReceived: [...voting.votesReceived], heldPreVote: undefined },
@@ -288,8 +292,8 @@ export class RaftNode {
     return this.#raft.voting.leader;
   }
   /**
-   * A leader has contradicted what is committed here, so a disk has lost entries, or belongs to another cluster. Stop the
-   * node: its state machine may hold writes that the cluster lacks.
+   * Whether a leader's log has contradicted entries that are committed here. That means that a disk has lost entries,
+   * or belongs to another cluster. Stop the node if so: its state machine may hold writes that the cluster lacks.
    */
   get hasForked(): boolean {
     return this.#raft.node.hasForked;
@@ -309,20 +313,17 @@ export class RaftNode {
   get membership(): Membership {
     return this.#raft.stateMachine.memberships.current;
   }
-  /** The membership according to the log up to `index`; the snapshot's, if that covers `index`. */
+  /** Returns the membership in effect at `index`. For a compacted index, returns the oldest known membership. */
   membershipAt(index: LogIndex): Membership {
     const { log, memberships } = this.#raft.stateMachine.replaced ?? this.#raft.stateMachine;
     return memberships.at(Math.max(index, log.firstIndex - 1));
   }
-  /**
-   * Entries of the log, committed or not: `from` to `to` (default: the last), within the bounds. Undefined: `from` has
-   * been compacted.
-   */
+  /** Returns the log entries within `bounds`, committed or not, or undefined if `from` has been compacted. */
   entries(bounds: SliceBounds): readonly Entry[] | undefined {
     const { log } = this.#raft.stateMachine;
     return bounds.from < log.firstIndex ? undefined : log.slice(bounds);
   }
-  /** Bytes of the entries in memory, as the limits count them. */
+  /** The size of the entries in memory: their commands, plus a fixed overhead for each entry. */
   get logBytes(): number {
     return this.logBytesAfter(this.firstIndex - 1);
   }
@@ -331,20 +332,21 @@ export class RaftNode {
     return this.#raft.stateMachine.log.bytesAfter(index);
   }
   /**
-   * The clock when a quorum was last certain to follow this node; Infinity if it needs no other for that, -Infinity if
-   * it doesn't lead.
+   * The latest time (ms) at which a quorum certainly followed this node. It is Infinity if the node is a quorum by
+   * itself, and -Infinity if the node doesn't lead.
    */
   get ledAt(): number {
     return ledAt(this.#raft);
   }
   /**
-   * Whether no other node can lead yet. Assumes that clocks drift apart no more than configured, and that no node was
-   * wrongly notified of this node's death (`peerDied`). For timed leases, which rely on clocks anyway.
+   * Whether the clock proves that no other node can have become leader yet. Assumes that clock drift stays within
+   * `clockDriftMax`, and that no node was wrongly notified of this node's death (`peerDied`). It is meant for an
+   * application's own leases, which rely on clocks anyway.
    */
   leadsByClock(now: number): boolean {
     return leadsByClock(this.#raft, now);
   }
-  /** Whether it leads with a lease, under which reads need no message. */
+  /** Whether this node holds a leader lease, and can therefore serve reads without contacting a quorum. */
   get lease(): boolean {
     return hasLease(this.#raft);
   }
@@ -367,9 +369,9 @@ export class RaftNode {
   }
   /** The voters whose votes, or pre-votes, this node has counted in its current campaign. */
   get votesGranted(): readonly NodeId[] {
-    return [...this.#raft.voting.votesReceived].flatMap(([id, isGranted]) => (isGranted ? [id] : []));
+    return [...this.#raft.voting.votesReceived].filter(([, isGranted]) => isGranted).map(([id]) => id);
   }
-  /** On the leader, whether a follower that responds is receiving a snapshot: it will need the log after that. */
+  /** Whether this node is sending a snapshot to a responsive follower, which will then need the entries after it. */
   get isSendingSnapshot(): boolean {
     const { leader } = this.#raft;
     return leader !== undefined && [...leader.progress.values()].some((p) => p.state === "snapshot" && p.responsive);
@@ -378,14 +380,14 @@ export class RaftNode {
   get followerPositions(): readonly FollowerPosition[] {
     return followerPositionsOf(this.#raft);
   }
-  /** On the leader, the index up to which a follower is known to agree; undefined elsewhere, and for other nodes. */
+  /** Returns a follower's match index, or undefined if this node doesn't lead or has no such follower. */
   matchIndexOf(follower: NodeId): LogIndex | undefined {
     return this.#raft.leader?.progress.get(follower)?.matchIndex;
   }
 
   /**
-   * On the leader, whether a follower has answered within the last heartbeat interval. The election, or the follower's
-   * addition, counts as an answer.
+   * On the leader, whether a follower has responded within the last heartbeat interval. It is also true for one
+   * interval after this node was elected or the follower was added.
    */
   hasJustHeardFrom(follower: NodeId): boolean {
     const { leader, config } = this.#raft;
@@ -417,14 +419,13 @@ export class RaftNode {
     const raft = this.#raft;
     assert(now >= raft.now, "the clock is monotonic");
     raft.now = now;
-    // If the node started without a clock, its start and the last contact may lie ahead. They then count from the first
-    // event.
+    // If the node was created without `now`, these times may be Infinity (raft.ts). The first event then sets them.
     raft.node.leaderlessStartAt = Math.min(raft.node.leaderlessStartAt, now);
     raft.node.lastLeaderContactAt = Math.min(raft.node.lastLeaderContactAt, now);
     return this.#change(handler);
   }
 
-  /** Handles a report of the shell about its own work, which carries no time. */
+  /** Runs a handler that changes the state, then logs any change of role and checks the invariants. */
   #change<Result>(handler: (raft: Raft) => Result): Result {
     const raft = this.#raft;
     this.#flushed = false;
@@ -435,7 +436,9 @@ export class RaftNode {
     return result;
   }
 
-  /** Everything that arrived since the last Ready shares its messages and its read round. */
+  /**
+   * Generates the leader's messages. Deferring this to the next Ready batches all proposals and reads since the last.
+   */
   #flush(): void {
     if (this.#flushed) return;
     this.#flushed = true;
@@ -448,7 +451,10 @@ export class RaftNode {
     return outbox.readStates.some((read) => read.readIndex <= stateMachine.handedToApply);
   }
 
-  /** A follower may learn the read index before it has the entries. */
+  /**
+   * Removes and returns the reads whose read index has been handed out for applying. The others must wait, because a
+   * follower may learn a read index before it has the entries.
+   */
   #takeServableReads(): ReadState[] {
     const { outbox, stateMachine } = this.#raft;
     const isServable = (read: ReadState) => read.readIndex <= stateMachine.handedToApply;

@@ -20,8 +20,8 @@ export interface Raft {
   lastWarning: string | undefined;
   readonly prng: Prng;
   /**
-   * The monotonic clock of the latest event, ms; never falls. -Infinity before the first, if the node was started
-   * without.
+   * The time of the latest event, in ms of a monotonic clock. If the node was created without a time, it is -Infinity
+   * until the first event.
    */
   now: number;
   readonly node: NodeState;
@@ -35,11 +35,11 @@ export interface Raft {
 
 /** The reads that this node has forwarded to its leader, and that aren't answered yet. */
 export interface ForwardedReads {
-  /** Identifies this run of the node. An answer to an earlier run says nothing about what is committed now. */
+  /** Distinguishes this run of the node from those before a restart, whose read indexes may be stale. */
   readonly life: string;
   /** The number of reads so far. */
   count: number;
-  /** The caller's context of each read, and what was committed when it began, by the context on the wire. */
+  /** Maps the context sent to the leader to the caller's context, and to the commit index when the read began. */
   readonly contexts: Map<string, { readonly context: string; readonly commitIndex: LogIndex }>;
 }
 
@@ -48,14 +48,15 @@ export interface Outbox {
   messages: Message[];
   messagesAfterPersist: Message[];
   readStates: ReadState[];
-  /** The state in the latest Ready. It is handed out again only after a change. */
+  /** The values that the caller last received in a Ready, kept to detect changes. */
   handedHardState: HardState;
   handedRole: Role;
   handedLeader: NodeId | undefined;
 }
 
 /**
- * Creates a follower with the given past. Throws RangeError for bad settings, AssertionError for an impossible past.
+ * Creates a follower from its persisted state. Throws RangeError for an invalid setting, and AssertionError if that
+ * state is inconsistent.
  */
 export function createRaft(options: NodeOptions, initial: InitialState, now: number | undefined): Raft {
   const { seed, logger, ...settings } = options;
@@ -70,18 +71,20 @@ export function createRaft(options: NodeOptions, initial: InitialState, now: num
   });
   for (const entry of entries) noteMembership(memberships, entry);
   const lastApplied = Math.max(initial.lastApplied ?? 0, base.index);
-  // The commit index need not be synced, so a state machine that survives can be ahead of it.
+  // The commit index is written without a sync, so a persistent state machine can be ahead of it after a crash.
   const commitIndex = Math.max(hardState?.commitIndex ?? 0, lastApplied);
   assert(commitIndex <= log.lastIndex, "the commit index lies within the durable log");
   const currentTerm = hardState?.currentTerm ?? 0;
   assert(currentTerm >= log.lastTerm, "the durable term is at least that of the last entry");
   const hasPast = hardState !== undefined;
+  // RaftNode replaces Infinity with the time of the first event. Below, -Infinity means "never".
+  const startedAt = now ?? Number.POSITIVE_INFINITY;
   const raft: Raft = {
     config,
     logger,
     lastWarning: undefined,
-    // Nodes with equal timeouts would split the vote forever. A string is used unchanged, because recorded runs depend
-    // on it.
+    // A numeric seed is mixed with the id, because nodes with equal timeouts would split the vote forever. A string
+    // seed is used unchanged, because recorded runs depend on it.
     prng: new Prng(typeof seed === "number" ? `${seed}/${config.id}` : seed),
     now: now ?? Number.NEGATIVE_INFINITY,
     node: {
@@ -89,9 +92,9 @@ export function createRaft(options: NodeOptions, initial: InitialState, now: num
       role: "follower",
       electionElapsedTicks: 0,
       randomizedElectionTimeoutTicks: 0,
-      // A restarted node may have answered a leader just before it crashed, and must protect it.
-      lastLeaderContactAt: hasPast ? (now ?? Number.POSITIVE_INFINITY) : Number.NEGATIVE_INFINITY,
-      leaderlessStartAt: config.unanimousStartTicks ? (now ?? Number.POSITIVE_INFINITY) : Number.NEGATIVE_INFINITY,
+      // A restarted node may have extended a leader's lease just before it crashed, so it must not vote immediately.
+      lastLeaderContactAt: hasPast ? startedAt : Number.NEGATIVE_INFINITY,
+      leaderlessStartAt: config.unanimousStartTicks ? startedAt : Number.NEGATIVE_INFINITY,
       isReluctant: false,
       hasForked: false,
     },
@@ -134,13 +137,16 @@ export function createRaft(options: NodeOptions, initial: InitialState, now: num
   return raft;
 }
 
-/** §7: after a crash the disk may still hold the log that the snapshot covers, or the one that it replaced. */
+/**
+ * Returns the stored entries that follow the snapshot at `base`. After a crash, the disk may still hold entries that
+ * the snapshot covers, or a conflicting log that the snapshot replaced entirely (§7).
+ */
 function entriesAfter(base: { index: LogIndex; term: Term }, stored: readonly Entry[] = []): readonly Entry[] {
   const isReplaced = stored.some(({ index, term }) => index === base.index && term !== base.term);
   return isReplaced ? [] : stored.filter(({ index }) => index > base.index);
 }
 
-/** A node that restarts with the same seed still has another clock, or another past. */
+/** Hashes the startup state into an id for this run. Even with the same seed, a restart has another time or log. */
 function nameOfLife(facts: readonly (number | string | undefined)[]): string {
   return new Prng(facts.join("/")).uint32().toString(36);
 }
@@ -162,9 +168,9 @@ export function appendToLog(raft: Raft, entries: readonly Entry[]): void {
 }
 
 /**
- * Whether this node may campaign: only voters lead. One whose removal isn't known to be committed still may
- * (dissertation §4.2.2): if the others' logs are too short for its vote, no other node could ever win. Its own vote
- * doesn't count.
+ * Whether this node may campaign: it must be a voter, and have no pending snapshot. A removed voter may campaign until
+ * it knows that its removal is committed, although its own vote doesn't count (dissertation §4.2.2). Otherwise there
+ * might never be a leader, because the others may need its vote and have logs that are too short to get it.
  */
 export function isPromotable({ node, stateMachine }: Raft): boolean {
   const { memberships, commitIndex, snapshotToPersist } = stateMachine;
@@ -172,12 +178,12 @@ export function isPromotable({ node, stateMachine }: Raft): boolean {
   return isVoter(memberships.current, node.id) || isVoter(memberships.at(commitIndex), node.id);
 }
 
-/** Sends a message that promises nothing that isn't durable yet. It may leave before the next write is done. */
+/** Queues a message that doesn't depend on unpersisted state, so it may be sent before the next write completes. */
 export function send(raft: Raft, message: Message): void {
   raft.outbox.messages.push(message);
 }
 
-/** Sends a message that may leave only when everything before it is durable. */
+/** Queues a message that may be sent only after all earlier state changes are durable. */
 export function sendAfterPersist(raft: Raft, message: Message): void {
   raft.outbox.messagesAfterPersist.push(message);
 }

@@ -1,4 +1,7 @@
 // Linearizable reads without writing to the log: read-index (dissertation §6.4) and leader leases (§6.4.1).
+//
+// The leader confirms reads in batches, called rounds. Its appends carry the current round number, and followers echo
+// it. When a quorum has echoed a round, the leader knows that it still led after the reads of that round had arrived.
 
 import { hasCommittedInTerm } from "./commit.ts";
 import { voteProtectionMs } from "./election.ts";
@@ -9,8 +12,8 @@ import { isQuorum, quorumValue } from "./quorum.ts";
 import { type Raft, send } from "./raft.ts";
 
 /**
- * The leader accepts a read. It waits for a round of heartbeats, unless there is a valid lease, or its own request
- * confirms the leader.
+ * Accepts a read on the leader. `from` is the follower that forwarded the read, or undefined for a local read. The read
+ * waits for a round of heartbeats, unless the lease is valid, or the leader and that follower form a quorum.
  */
 export function enqueueRead(raft: Raft, read: { context: string; from: NodeId | undefined }): void {
   const { leader, stateMachine } = raft;
@@ -23,15 +26,16 @@ export function enqueueRead(raft: Raft, read: { context: string; from: NodeId | 
 }
 
 /**
- * A follower's request has the leader's term (receive.ts), so the follower was in that term after its read began. The
- * answer to a heartbeat would prove no more. If the two are a quorum, no later leader had been elected by then.
+ * Whether a forwarded read confirms leadership without a round of heartbeats. The request has the leader's term
+ * (receive.ts checks that), so the follower was still in that term after the read began. A heartbeat response would
+ * prove no more. If the leader and the follower form a quorum, no later leader had been elected by then.
  */
 function isConfirmedBy({ node, stateMachine }: Raft, follower: NodeId | undefined): boolean {
   const has = (id: NodeId) => id === node.id || id === follower;
   return follower !== undefined && isQuorum(stateMachine.memberships.current, { has });
 }
 
-/** Answers the reads whose round a quorum has confirmed; under a valid lease all of them. */
+/** Responds to the pending reads whose round a quorum has confirmed, or to all of them if the lease is valid. */
 export function releaseReads(raft: Raft): void {
   const { leader, stateMachine } = raft;
   if (leader === undefined || leader.pendingReads.length === 0) return;
@@ -39,7 +43,7 @@ export function releaseReads(raft: Raft): void {
   const confirmed = hasLease(raft)
     ? Number.POSITIVE_INFINITY
     : quorumValue(stateMachine.memberships.current, (id) => confirmedRound(raft, id));
-  // A read without a round is younger than every round that could have confirmed it.
+  // A read that has no round yet arrived after the latest round began, so only the lease can confirm it.
   const isConfirmed = (round: number | undefined) => confirmed >= (round ?? Number.POSITIVE_INFINITY);
   while (isConfirmed(leader.pendingReads[0]?.round) && leader.pendingReads.length > 0) {
     const read = leader.pendingReads.shift();
@@ -48,9 +52,10 @@ export function releaseReads(raft: Raft): void {
 }
 
 /**
- * Whether no other leader can have been elected yet: a quorum answered something that was sent so recently that it
- * still refuses votes (§6), even if its clocks run faster than ours by the stated bound. Sending time counts, not
- * arrival of the answer (dissertation §6.4.1), and `now`, not ticks: a paused process must not trust its own count.
+ * Whether the clock proves that no other leader can have been elected yet. That holds if a quorum has acknowledged a
+ * message so recent that those voters still reject vote requests (§6), even if their clocks run faster by
+ * `clockDriftMax`. The period starts when the message was sent, not when the response arrived (dissertation §6.4.1). It
+ * is measured with `now` rather than in ticks, because a paused process misses ticks.
  */
 export function leadsByClock(raft: Raft, now = raft.now): boolean {
   const { leader, config } = raft;
@@ -59,8 +64,8 @@ export function leadsByClock(raft: Raft, now = raft.now): boolean {
 }
 
 /**
- * The latest time at which the leader sent a message that a quorum has answered: no other node led then. Infinity if it
- * is a quorum by itself.
+ * Returns the latest time (ms) at which this node certainly led: the send time of the newest message that a quorum has
+ * acknowledged. Returns Infinity if the node is a quorum by itself, and -Infinity if there is no such time.
  */
 export function ledAt({ leader, stateMachine, node }: Raft): number {
   if (leader === undefined) return Number.NEGATIVE_INFINITY;
@@ -69,7 +74,7 @@ export function ledAt({ leader, stateMachine, node }: Raft): number {
   );
 }
 
-/** Whether reads need no message: only if the settings trust the clocks. */
+/** Whether the leader may serve reads without contacting a quorum. This requires the `leaseReads` setting. */
 export function hasLease(raft: Raft): boolean {
   return raft.config.leaseReads && leadsByClock(raft);
 }
@@ -83,19 +88,23 @@ export function forwardRead(raft: Raft, context: string, leader: NodeId): void {
   const { contexts, life } = forwardedReads;
   const [oldest] = contexts.keys();
   if (oldest !== undefined && contexts.size >= config.pendingReadsMax) contexts.delete(oldest);
+  // The suffix makes the context unique across retries and restarts, so that a stale response matches no request.
   const onWire = `${context}#${life}.${now}.${++forwardedReads.count}`;
   contexts.set(onWire, { context, commitIndex: raft.stateMachine.commitIndex });
   send(raft, { type: "ReadIndexRequest", from: node.id, to: leader, term: voting.currentTerm, context: onWire });
 }
 
-/** The leader's answer. A duplicate, or an answer to an earlier run of this node, is too old for a current read. */
+/**
+ * Completes a forwarded read with the leader's response. Duplicates, and responses to requests from before a restart,
+ * are ignored, because their read index may be too old.
+ */
 export function takeForwardedRead(raft: Raft, { from, term, context: onWire, readIndex }: ReadIndexResponse): void {
   const { contexts } = raft.forwardedReads;
   const read = contexts.get(onWire);
   if (read === undefined) return;
   contexts.delete(onWire);
-  // A read index is an entry of the leader's term, and follows all that was committed before the read began. A leader
-  // whose log is only shorter than this one shows the fork in no other way.
+  // A read index points to an entry of the leader's term, and is at least the commit index from when the read began.
+  // Otherwise the two logs have diverged. If the leader's log is merely shorter than ours, only this check detects it.
   const position = { prevLogIndex: readIndex, prevLogTerm: term, entries: [] };
   if (readIndex < read.commitIndex || contradictsCommitted(raft, position)) noteFork(raft, from);
   else raft.outbox.readStates.push({ context: read.context, readIndex });

@@ -1,11 +1,12 @@
-// Ready: a node's pending effects, as data. The shell executes them in the stated order.
+// Ready: a node's pending effects, as data. The shell, which is the code that hosts the node and does its I/O, executes
+// them in the stated order.
 import type { Entry, HardState, LogIndex, NodeId, Snapshot } from "./entry.ts";
 import type { Message } from "./messages.ts";
 import type { Role } from "./state/node-state.ts";
 
 /**
- * A linearizable read may be served from the state machine, which has applied `readIndex` with the committed entries of
- * this Ready.
+ * Permits a linearizable read. Once the committed entries of the same Ready are applied, the state machine has reached
+ * `readIndex`, and the read can be served from it.
  */
 export interface ReadState {
   /** The context that was given to readIndex. */
@@ -15,17 +16,16 @@ export interface ReadState {
 
 /**
  * All outstanding work of a node. The shell must, in this order:
- * 1. send `messages` (they promise nothing that is not yet durable; they may leave while 2 is in progress);
+ * 1. send `messages`, which don't depend on step 2 and may be sent concurrently with it;
  * 2. make `snapshot` (replacing the whole log), `entries` (replacing whatever stood from the first one's index on) and
  *    `hardState` durable, together and in this order;
- * 3. send `messagesAfterPersist` (votes, acknowledgements: they promise what 2 made durable);
+ * 3. send `messagesAfterPersist`, such as votes and acknowledgements, which are only true once step 2 is done;
  * 4. load `snapshot` into the state machine, apply `committedEntries` in order, then serve `readStates`;
  * 5. call `advance(ready)`.
- * Several Readys may be in progress; each step is done, and each is advanced, in the order in which they were handed
- * out.
+ * Several Readys may be in progress. Each step must handle them in the order in which `ready()` returned them.
  */
 export interface Ready {
-  /** Readys count from 1; each is advanced after the one before it. */
+  /** The sequence number of this Ready, starting at 1. Readys must be advanced in this order. */
   readonly number: number;
   /** The node's role and known leader when this Ready is handed out. A change of either is enough to cause a Ready. */
   readonly role: Role;
@@ -34,7 +34,9 @@ export interface Ready {
   readonly snapshot: Snapshot | undefined;
   readonly entries: readonly Entry[];
   readonly hardState: HardState | undefined;
-  /** False if only the commit index must be written. That needs no sync, because no message promises it. */
+  /**
+   * Whether the write needs an fsync. A new commit index alone doesn't, because no message relies on its durability.
+   */
   readonly mustSync: boolean;
   readonly messagesAfterPersist: readonly Message[];
   readonly committedEntries: readonly Entry[];
@@ -52,8 +54,8 @@ export interface DurabilityPromise {
 }
 
 /**
- * The durability that a message promises to its receiver; undefined if it promises nothing. For simulators and
- * assertions.
+ * Returns the state that the sender must have persisted before it sends `message`, or undefined if there is no such
+ * requirement. Simulators and assertions use it to check the shell.
  */
 export function durabilityPromisedBy(message: Message): DurabilityPromise | undefined {
   const { term } = message;

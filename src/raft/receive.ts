@@ -1,4 +1,4 @@
-// Judges a message by its term (§5.1), and passes it to its handler.
+// Checks the term of an incoming message (§5.1), and passes the message to its handler.
 import { unreachable } from "../base/index.ts";
 import { protectsLeader } from "./election.ts";
 import { handleAppendEntries, handleAppendEntriesResponse } from "./handlers/append-entries-messages.ts";
@@ -22,7 +22,10 @@ import { becomeFollower } from "./roles.ts";
  */
 export function receive(raft: Raft, message: Message): void {
   const { voting } = raft;
-  if (message.term > voting.currentTerm && !meetNewerTerm(raft, message)) return;
+  if (message.term > voting.currentTerm) {
+    const hasEnteredTerm = meetNewerTerm(raft, message);
+    if (!hasEnteredTerm) return;
+  }
   if (message.term < voting.currentTerm) {
     answerOlderTerm(raft, message);
     return;
@@ -30,8 +33,12 @@ export function receive(raft: Raft, message: Message): void {
   dispatch(raft, message);
 }
 
-/** Enters the message's term, unless the message only asks about it. Returns whether the message must be handled. */
+/**
+ * Becomes a follower in the message's newer term, and returns true. Returns false if the term stays unchanged, in which
+ * case the message has already been handled or dropped.
+ */
 function meetNewerTerm(raft: Raft, message: Message): boolean {
+  // These messages carry the term of a future election, which must not be adopted (dissertation §9.6).
   if (message.type === "PreVote" || (message.type === "PreVoteResponse" && message.voteGranted)) {
     dispatch(raft, message);
     return false;

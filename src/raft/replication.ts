@@ -1,4 +1,7 @@
-// Log replication, eager or thrifty: the leader's messages to each follower in the next Ready.
+// Log replication: decides which messages the leader sends to each follower in the next Ready.
+//
+// Eager replication sends new entries to all followers. Thrifty replication sends them only to a bare quorum, and the
+// followers take turns. Messages also carry the read round, a counter that confirms pending reads (read-index.ts).
 import { assert } from "../base/index.ts";
 import { entryBytes, type LogIndex, type NodeId } from "./entry.ts";
 import { linksAreLossy } from "./link-quality.ts";
@@ -29,7 +32,8 @@ export function sendAppend(raft: Raft, id: NodeId, { replyWanted }: { replyWante
   const progress = leader?.progress.get(id);
   assert(leader !== undefined && progress !== undefined, "the leader knows whom it sends to");
   const { log } = stateMachine;
-  // Only its answer matters, and the end of the log is never compacted.
+  // A follower with a lost or diverged log must get only heartbeats. Probing at the end of the log ensures that: there
+  // are no entries to send, and that position never needs a snapshot.
   if (progress.fault !== undefined) progress.nextIndex = log.lastIndex + 1;
   const prevLogIndex = progress.nextIndex - 1;
   const prevLogTerm = log.termAt(prevLogIndex);
@@ -72,8 +76,8 @@ export function sendAppend(raft: Raft, id: NodeId, { replyWanted }: { replyWante
 }
 
 /**
- * Whether all entries up to `index` have reached the follower or are in flight. A follower that needs a snapshot never
- * counts.
+ * Whether all entries up to `index` have reached the follower or are in flight. A pending probe is assumed to succeed.
+ * Returns false for a follower that needs a snapshot.
  */
 function isCovered(progress: Progress, index: LogIndex): boolean {
   if (progress.fault !== undefined) return false;
@@ -89,6 +93,7 @@ function entryTargets(raft: Raft): NodeId[] {
   for (const [id, progress] of leader.progress) if (needsEntries(raft, id, progress)) waiting.push(id);
   if (config.replication === "eager") return waiting;
   const { lastIndex } = stateMachine.log;
+  // Snapshots and leadership transfers don't wait for the follower's turn.
   const hurried = waiting.filter(
     (id) => id === leader.transfer?.target || leader.progress.get(id)?.state === "snapshot",
   );
@@ -96,11 +101,14 @@ function entryTargets(raft: Raft): NodeId[] {
   if (linksAreLossy(leader)) return waiting;
   const covered = new Set([...leader.progress].filter(([, p]) => isCovered(p, lastIndex)).map(([id]) => id));
   covered.add(raft.node.id);
-  return [
-    ...new Set([...hurried, ...completeQuorum(stateMachine.memberships.current, covered, byTurn(raft, waiting))]),
-  ];
+  const quorum = completeQuorum(stateMachine.memberships.current, covered, byTurn(raft, waiting));
+  return [...new Set([...hurried, ...quorum])];
 }
 
+/**
+ * Whether there is something to send to the follower (entries, a probe, a chunk or a commit), and flow control allows
+ * it.
+ */
 function needsEntries(raft: Raft, id: NodeId, progress: Progress): boolean {
   const { leader, stateMachine, config } = raft;
   if (!progress.responsive || progress.fault !== undefined) return false;
@@ -110,21 +118,19 @@ function needsEntries(raft: Raft, id: NodeId, progress: Progress): boolean {
   return mustHearCommit && progress.sentCommit < stateMachine.commitIndex;
 }
 
-/** The order of the rotation: followers that answered last time come first, and among them the least recently used. */
+/** Sorts followers for thrifty replication: those without a missed response first, then the longest idle first. */
 function byTurn(raft: Raft, ids: readonly NodeId[]): NodeId[] {
-  const turnOf = (id: NodeId) => {
+  const followers = ids.map((id) => {
     const progress = raft.leader?.progress.get(id);
     assert(progress !== undefined, "only followers have a turn");
-    return { id, suspect: progress.misses > 0 ? 1 : 0, rested: progress.ticksSinceSent };
-  };
-  return ids
-    .map(turnOf)
-    .sort((a, b) => a.suspect - b.suspect || compareRested(b.rested, a.rested))
-    .map(({ id }) => id);
-}
-
-function compareRested(a: number, b: number): number {
-  return a === b ? 0 : a - b;
+    return { id, hasMissed: progress.misses > 0, idleTicks: progress.ticksSinceSent };
+  });
+  followers.sort((a, b) => {
+    if (a.hasMissed !== b.hasMissed) return a.hasMissed ? 1 : -1;
+    // Both values may be Infinity, whose difference is NaN.
+    return a.idleTicks === b.idleTicks ? 0 : b.idleTicks - a.idleTicks;
+  });
+  return followers.map(({ id }) => id);
 }
 
 /** Sends message after message, until the follower has everything or its window is full. */
@@ -139,15 +145,16 @@ function sendWhatFits(raft: Raft, id: NodeId): void {
 }
 
 /**
- * A probe has entries, too, because its guess is often right; but not on a stream, where each repetition would queue
- * them again. An unresponsive follower receives none: they would pile up.
+ * Whether the next append may contain entries. A probe normally does, because its guess of nextIndex is often right. On
+ * a stream it doesn't, because each retry would queue the entries again. They would also pile up for an unresponsive
+ * follower.
  */
 function mayCarryEntries(raft: Raft, progress: Progress): boolean {
   if (isStream(raft.config) && progress.state === "probe") return false;
   return progress.responsive && !progress.inflights.isFull(raft.config);
 }
 
-/** §5.2: heartbeats prevent elections during idle periods, so a follower that was just sent anything needs none. */
+/** Sends the heartbeats that are due. Any append prevents an election (§5.2), so only idle followers need one. */
 function sendHeartbeats(raft: Raft, leader: LeaderState): void {
   const due: NodeId[] = [];
   for (const [id, progress] of leader.progress) {
@@ -157,13 +164,17 @@ function sendHeartbeats(raft: Raft, leader: LeaderState): void {
     }
   }
   if (due.length === 0) return;
-  const asked = raft.config.replication === "eager" ? due : answersNeeded(raft, leader, due);
-  for (const id of due) sendAppend(raft, id, { replyWanted: asked === due || asked.includes(id) });
+  if (raft.config.replication === "eager") {
+    for (const id of due) sendAppend(raft, id, { replyWanted: true });
+    return;
+  }
+  const responders = answersNeeded(raft, leader, due);
+  for (const id of due) sendAppend(raft, id, { replyWanted: responders.includes(id) });
 }
 
 /**
- * Unresponsive followers receive heartbeats less often. Followers that are needed receive more when the leader is about
- * to lose its quorum.
+ * Whether the follower needs a heartbeat now. An unresponsive follower gets them at half the normal rate. When the
+ * leader is about to lose its quorum, silent followers get them at four times the normal rate.
  */
 function isHeartbeatDue(raft: Raft, progress: Progress): boolean {
   const { heartbeatTicks } = raft.config;
@@ -173,7 +184,8 @@ function isHeartbeatDue(raft: Raft, progress: Progress): boolean {
 }
 
 /**
- * Half the time until CheckQuorum has passed without answers from a quorum, and this follower is among the silent ones.
+ * Whether neither this follower nor a quorum has responded for half an election timeout. After a whole timeout,
+ * CheckQuorum makes the leader step down.
  */
 function isQuorumFading(raft: Raft, progress: Progress): boolean {
   const { leader, config, stateMachine, node } = raft;
@@ -185,8 +197,9 @@ function isQuorumFading(raft: Raft, progress: Progress): boolean {
 }
 
 /**
- * Thrifty heartbeats request a response only where it is needed: from enough followers for a recent quorum (for
- * CheckQuorum and the lease), and from those that missed the last request.
+ * Chooses the followers that must respond to a thrifty heartbeat: those that missed their last response, and enough
+ * others to keep the quorum fresh for CheckQuorum and the lease. A response is fresh for a quarter of an election
+ * timeout.
  */
 function answersNeeded(raft: Raft, leader: LeaderState, due: readonly NodeId[]): NodeId[] {
   const isFresh = (p: Progress) => 4 * p.ticksSinceHeard < raft.config.electionTimeoutTicks;
@@ -196,9 +209,7 @@ function answersNeeded(raft: Raft, leader: LeaderState, due: readonly NodeId[]):
   return [...doubtful, ...completeQuorum(raft.stateMachine.memberships.current, fresh, byTurn(raft, due))];
 }
 
-/**
- * Reads that arrived since the last Ready share one round (dissertation §6.4): every message from now on carries it.
- */
+/** Starts a new read round for all reads that arrived since the last Ready (dissertation §6.4). */
 function openReadRound(leader: LeaderState): void {
   if (leader.pendingReads.length === 0) return;
   const waiting = leader.pendingReads.filter((read) => read.round === undefined);
@@ -207,7 +218,10 @@ function openReadRound(leader: LeaderState): void {
   for (const read of waiting) read.round = leader.round;
 }
 
-/** Sends the current round to a quorum (thrifty) or to all voters (eager). Messages that carry it anyway count. */
+/**
+ * Sends the current read round to a quorum (thrifty) or to all voters (eager). Skips followers that have acknowledged
+ * the round, or to which it is already in flight.
+ */
 function spreadReadRound(raft: Raft, leader: LeaderState): void {
   if (leader.pendingReads.length === 0) return;
   const membership = raft.stateMachine.memberships.current;
@@ -228,13 +242,13 @@ function spreadReadRound(raft: Raft, leader: LeaderState): void {
   }
 }
 
-/** §7: the entries that this follower needs have been compacted. One chunk is in flight at a time. */
+/** Sends the next snapshot chunk to a follower that needs compacted entries (§7). One chunk is in flight at a time. */
 function sendSnapshotChunk(raft: Raft, id: NodeId, progress: Progress): void {
   const { config, leader, stateMachine } = raft;
   const { snapshot } = stateMachine;
   assert(leader !== undefined && snapshot !== undefined, "compacted entries are in a snapshot");
-  // A transfer is finished however often the leader compacts. Only if its follower has died, the next one starts with
-  // the newest snapshot.
+  // A transfer keeps its snapshot even if the leader compacts again. It switches to the newest snapshot only while the
+  // follower is unresponsive and the transfer is still at offset 0.
   const isIdle = !progress.responsive && progress.transfer?.offset === 0;
   if (progress.state !== "snapshot" || isIdle) becomeSnapshot(progress, snapshot);
   const { transfer } = progress;
@@ -261,7 +275,9 @@ function sendSnapshotChunk(raft: Raft, id: NodeId, progress: Progress): void {
   noteSent(progress, { round: leader.round });
 }
 
-/** `round`: the read round that an answer would confirm; undefined: no answer is expected. */
+/**
+ * Records a sent message. `round` is the read round that a response would confirm, or undefined if none is expected.
+ */
 function noteSent(progress: Progress, { round }: { round: number | undefined }): void {
   progress.ticksSinceSent = 0;
   if (round === undefined) return;

@@ -5,7 +5,7 @@ import { members } from "./membership.ts";
 import { newProgress, type Progress } from "./progress.ts";
 import { appendToLog, type Raft, resetElectionTimer } from "./raft.ts";
 
-/** Becomes a follower of `leader` (if known) in `term`. Within a term the vote is kept: there is only one (§5.2). */
+/** Becomes a follower of `leader` (if known) in `term`. If the term is unchanged, the vote is kept (§5.2). */
 export function becomeFollower(raft: Raft, { term, leader }: { term: Term; leader: NodeId | undefined }): void {
   enterTerm(raft, term);
   leaveRole(raft);
@@ -13,7 +13,7 @@ export function becomeFollower(raft: Raft, { term, leader }: { term: Term; leade
   raft.voting.leader = leader;
 }
 
-/** Asks for votes without disturbing the cluster: the term doesn't change yet (dissertation §9.6). */
+/** Enters the PreVote phase. The term doesn't change yet, so the cluster isn't disturbed (dissertation §9.6). */
 export function becomePreCandidate(raft: Raft): void {
   leaveRole(raft);
   raft.node.role = "pre-candidate";
@@ -58,7 +58,7 @@ export function appendAsLeader(raft: Raft, payload: EntryPayload): LogIndex {
   assert(raft.node.role === "leader", "only the leader creates entries");
   const index = raft.stateMachine.log.lastIndex + 1;
   const term = raft.voting.currentTerm;
-  // Commands are frequent, and a spread takes ten times as long.
+  // Commands are on the hot path, and listing their fields is ten times as fast as a spread.
   const entry =
     payload.type === "command"
       ? { type: payload.type, command: payload.command, index, term }

@@ -1,13 +1,14 @@
-// A leader whose heartbeats arrive, but whose entries don't (`transport: "stream"`).
+// Replaces a leader whose heartbeats arrive, but whose entries don't (`transport: "stream"`).
 //
-// Problem: a path may lose only large packets, or a firewall only the stream of entries. The followers still answer
-// heartbeats, so CheckQuorum keeps the leader, and it never commits again. Time alone proves nothing: on a slow link an
-// entry may need minutes.
+// Problem: a network path may drop only large packets, or a firewall may block only the stream of entries. The
+// followers still respond to heartbeats, so CheckQuorum keeps the leader, which never commits again. A timeout can't
+// detect this, because an entry may need minutes on a slow link.
 //
-// Idea: a slow stream loses nothing, and a stream that broke once delivers after it is reopened. So a follower is
-// stalled if it reports a gap, gains no entry, and reports another gap an election timeout or more later. A leader that
-// needs stalled followers for its quorum asks one to start an election. It stays if the followers that it hears are no
-// quorum without it: none of them could win, and it still serves reads.
+// Idea: a slow stream loses nothing, and a stream that broke once delivers after it is reopened. So a follower counts
+// as stalled if it reports a gap in its log, gains no entry, and reports another gap at least an election timeout
+// later. A leader that has no quorum without stalled followers asks a follower to start an election. The exception is
+// when the responding followers don't form a quorum on their own: none could win, so the leader stays and still serves
+// reads.
 //
 // Member 1 leads, and its link drops large packets:
 //
@@ -26,12 +27,13 @@ import type { Raft } from "./raft.ts";
 import { sendTimeoutNow } from "./transfer.ts";
 
 /**
- * A follower has refused an append, because entries that were in flight have not arrived. Call it after `rewoundAt` is
- * set.
+ * Records that a follower has rejected an append because entries in flight were lost, and hands over leadership if
+ * replication has stalled. The caller must have updated `progress.rewoundAt`.
  */
 export function noteGap(raft: Raft, progress: Progress): void {
   progress.firstGapAt ??= raft.now;
-  const successor = isStalled(raft, progress) ? chooseSuccessor(raft) : undefined;
+  if (!isStalled(raft, progress)) return;
+  const successor = chooseSuccessor(raft);
   if (successor !== undefined) sendTimeoutNow(raft, successor);
 }
 
@@ -39,7 +41,7 @@ function isStalled({ config }: Raft, { firstGapAt, rewoundAt }: Progress): boole
   return firstGapAt !== undefined && rewoundAt - firstGapAt >= config.electionTimeoutTicks * config.tickMs;
 }
 
-/** The voter with the longest log, if this leader can't commit and the others could. */
+/** Returns the responding voter with the longest log, or undefined if a change of leader wouldn't help. */
 function chooseSuccessor(raft: Raft): NodeId | undefined {
   const { leader, config, stateMachine, node } = raft;
   const membership = stateMachine.memberships.current;
@@ -47,7 +49,12 @@ function chooseSuccessor(raft: Raft): NodeId | undefined {
     ([id, { ticksSinceHeard, fault }]) =>
       isVoter(membership, id) && fault === undefined && ticksSinceHeard < config.electionTimeoutTicks,
   );
-  const reached = heard.filter(([, progress]) => !isStalled(raft, progress)).map(([id]) => id);
-  if (isQuorum(membership, new Set([node.id, ...reached])) || !isQuorum(membership, new Map(heard))) return undefined;
-  return heard.toSorted(([, one], [, other]) => other.matchIndex - one.matchIndex)[0]?.[0];
+  const replicating = heard.filter(([, progress]) => !isStalled(raft, progress)).map(([id]) => id);
+  const canCommit = isQuorum(membership, new Set([node.id, ...replicating]));
+  if (canCommit) return undefined;
+  const canOthersElect = isQuorum(membership, new Map(heard));
+  if (!canOthersElect) return undefined;
+  const candidates = heard.map(([id, { matchIndex }]) => ({ id, matchIndex }));
+  const [mostUpToDate] = candidates.toSorted((a, b) => b.matchIndex - a.matchIndex);
+  return mostUpToDate?.id;
 }

@@ -19,9 +19,9 @@ export interface RaftStatus {
   readonly commitIndex: LogIndex;
   readonly lastApplied: LogIndex;
   readonly membership: Membership;
-  /** Leading, and holding a lease under which reads need no message. */
+  /** Whether the node holds a leader lease, and can therefore serve reads without contacting a quorum. */
   readonly lease: boolean;
-  /** Leading, and transferring leadership to this member; changes of the log are refused meanwhile. */
+  /** The target of a leadership transfer in progress. The leader rejects proposals during the transfer. */
   readonly transferTarget: NodeId | undefined;
   /** Per follower, on the leader only. */
   readonly progress: ReadonlyMap<NodeId, ProgressStatus>;
@@ -33,7 +33,7 @@ export interface ProgressStatus {
   readonly state: "probe" | "replicate" | "snapshot";
   /** Consecutive unanswered messages. */
   readonly misses: number;
-  /** Its disk doesn't fit this cluster's log, so it receives no entries. */
+  /** Set if the follower has lost its log, or its log has diverged. It then receives only heartbeats. */
   readonly fault?: MemberFault;
 }
 
@@ -43,7 +43,10 @@ export interface FollowerPosition {
   /** The follower needs the entries after this index: its match index, or the index of the snapshot being sent. */
   readonly index: LogIndex;
   readonly needsSnapshot: boolean;
-  /** Election timeouts since the last response. The election, or the follower's addition, counts as a response. */
+  /**
+   * The time since the follower's last response, in election timeouts. Before its first response, the time counts from
+   * the leader's election or the follower's addition.
+   */
   readonly silentTimeouts: number;
 }
 
@@ -59,9 +62,11 @@ export function followerPositionsOf({ leader, config }: Raft): readonly Follower
 
 export function statusOf(raft: Raft): RaftStatus {
   const { node, voting, stateMachine, leader } = raft;
-  const progress = [...(leader?.progress ?? [])].map(([id, { matchIndex, nextIndex, state, misses, fault }]) => {
-    return [id, { matchIndex, nextIndex, state, misses, ...(fault && { fault }) }] as const;
-  });
+  const progress = new Map<NodeId, ProgressStatus>();
+  for (const [id, { matchIndex, nextIndex, state, misses, fault }] of leader?.progress ?? []) {
+    const status = { matchIndex, nextIndex, state, misses };
+    progress.set(id, fault === undefined ? status : { ...status, fault });
+  }
   return {
     id: node.id,
     role: node.role,
@@ -75,6 +80,6 @@ export function statusOf(raft: Raft): RaftStatus {
     membership: stateMachine.memberships.current,
     lease: hasLease(raft),
     transferTarget: leader?.transfer?.target,
-    progress: new Map(progress),
+    progress,
   };
 }

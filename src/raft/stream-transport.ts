@@ -51,7 +51,7 @@ export function sendOvertakingHeartbeat(raft: Raft, id: NodeId): void {
     from: node.id,
     to: id,
     term: voting.currentTerm,
-    // If that entry has been compacted: all logs agree at index 0.
+    // If the entry at matchIndex has been compacted, use index 0, where all logs match.
     prevLogIndex: matchTerm === undefined ? 0 : progress.matchIndex,
     prevLogTerm: matchTerm ?? 0,
     entries: [],

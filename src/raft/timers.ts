@@ -11,19 +11,21 @@ import { isStream } from "./stream-transport.ts";
 import { stepDown } from "./transfer.ts";
 import { warnOfSilentVoters } from "./unanimous-start.ts";
 
-/** A reluctant node waits this many election timeouts longer: the others' longest timeout, and most of a second one. */
+/**
+ * The extra election timeouts that a node waits if it avoids leadership (RaftNode.setReluctant). The other nodes time
+ * out within two, so this leaves them one attempt and most of a second.
+ */
 const RELUCTANCE_TIMEOUTS = 3;
 
-/** One tick of the node's own timer. Heartbeats and resends leave with the next Ready. */
+/** Advances the node's timers by one tick. The next Ready contains any heartbeats and retries that became due. */
 export function handleTick(raft: Raft): void {
   if (raft.leader !== undefined) tickLeader(raft);
   else tickElectionTimer(raft);
 }
 
 /**
- * §5.2: a follower or candidate that hears nothing for its election timeout starts an election. Its own vote is bound
- * by the same promise as those it gives to others: if the ticks ran faster than the clock, it waits, because a lease
- * may rely on it.
+ * Starts an election when the election timeout expires (§5.2). If ticks have run faster than the clock, the leader's
+ * lease may still be valid. The node then waits, because it must not vote for any candidate yet, including itself.
  */
 function tickElectionTimer(raft: Raft): void {
   const { node } = raft;
@@ -40,7 +42,7 @@ export function reluctanceTicks({ node, config }: Raft): number {
   return node.isReluctant ? RELUCTANCE_TIMEOUTS * config.electionTimeoutTicks : 0;
 }
 
-/** A lost request or answer need not cost an election: a candidate asks twice more, at growing intervals. */
+/** Whether to repeat the vote requests. A candidate retries twice, so that a lost message doesn't cost an election. */
 function isVoteRetryDue({ node, config }: Raft): boolean {
   const { electionElapsedTicks: elapsed, role } = node;
   return role !== "follower" && (elapsed === config.resendTicks || elapsed === 3 * config.resendTicks);

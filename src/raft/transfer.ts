@@ -6,7 +6,7 @@ import { isVoter } from "./membership.ts";
 import { type Raft, resetElectionTimer, send } from "./raft.ts";
 import { becomeFollower } from "./roles.ts";
 
-/** Begins a transfer. Until it ends or is given up, the leader refuses proposals, and its lease is void. */
+/** Begins a transfer. Until it completes or times out, the leader rejects proposals and doesn't use its lease. */
 export function startTransfer(raft: Raft, target: NodeId): void {
   const { leader } = raft;
   if (leader === undefined) return;
@@ -42,8 +42,8 @@ export function sendTimeoutNowIfCaughtUp(raft: Raft): void {
 }
 
 /**
- * Asks a follower to start an election. The voters won't protect this leader against it, so the lease is void for the
- * rest of the term.
+ * Asks a follower to start an election. Voters grant it their votes even if they have just heard from this leader, so
+ * the lease is invalid for the rest of the term.
  */
 export function sendTimeoutNow(raft: Raft, to: NodeId): void {
   const { leader, node, voting } = raft;

@@ -1,8 +1,8 @@
-// A stricter pre-election after a start, for disks that may have been set back to an older state.
+// A stricter pre-election after startup, in case a disk has been rolled back to an older state.
 //
-// Problem: a node with an older disk looks like one that was only down. With a second node that lags, it is a majority
-// that lacks committed entries. If all nodes start together, that majority may elect a leader a moment before the node
-// with the complete log answers.
+// Problem: a node whose disk was rolled back looks like one that was merely down. Together with a lagging node, it can
+// form a majority that lacks committed entries. If all nodes start together, that majority may elect a leader a moment
+// before the node with the complete log responds.
 //
 // Idea: for `unanimousStartTicks` after its start, a node that has neither followed a leader nor led needs the pre-vote
 // of every voter. So only the most up-to-date log wins. This only delays elections, so it breaks no rule of Raft.
@@ -20,7 +20,7 @@ import { isVoter, members } from "./membership.ts";
 import { countVotes } from "./quorum.ts";
 import type { Raft } from "./raft.ts";
 
-/** The voters whose pre-votes this node needs beyond a majority, and doesn't have. Empty when the rule doesn't apply. */
+/** Returns the voters that haven't granted their pre-vote, or an empty list if unanimity isn't required now. */
 export function missingPreVotes({ node, voting, stateMachine, config, now }: Raft): NodeId[] {
   const { unanimousStartTicks = 0, tickMs } = config;
   const { role, leaderlessStartAt } = node;
@@ -29,7 +29,10 @@ export function missingPreVotes({ node, voting, stateMachine, config, now }: Raf
   return members(membership).filter((id) => isVoter(membership, id) && voting.votesReceived.get(id) !== true);
 }
 
-/** Logs why a pre-election with a majority has timed out. A voter that has refused can be elected itself. */
+/**
+ * Logs the voters whose silence has blocked a pre-election that had a majority. Voters that rejected the request aren't
+ * reported, because they can be elected themselves.
+ */
 export function warnOfSilentVoters(raft: Raft): void {
   const { voting, stateMachine, config } = raft;
   const silent = missingPreVotes(raft).filter((id) => !voting.votesReceived.has(id));

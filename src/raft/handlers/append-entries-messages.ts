@@ -1,4 +1,4 @@
-// Handlers of the append-entries family: replication and heartbeats (§5.3).
+// Handlers for AppendEntries and its response: log replication and heartbeats (§5.3).
 import { assert } from "../../base/index.ts";
 import { advanceCommit, commitTo } from "../commit.ts";
 import { followLeader } from "../election.ts";
@@ -15,7 +15,7 @@ import { sendTimeoutNowIfCaughtUp } from "../transfer.ts";
 
 type Answer = Pick<AppendEntriesResponse, "success" | "matchIndex" | "conflictIndex" | "conflictTerm">;
 
-/** A follower appends the leader's entries, if they connect to its log (§5.3). */
+/** On a follower, appends the leader's entries if the log matches at prevLogIndex (§5.3). */
 export function handleAppendEntries(raft: Raft, message: AppendEntries): void {
   followLeader(raft, message.from);
   if (contradictsCommitted(raft, message)) {
@@ -23,8 +23,8 @@ export function handleAppendEntries(raft: Raft, message: AppendEntries): void {
     return;
   }
   const { log, commitIndex } = raft.stateMachine;
-  // The leader has everything that is committed here (Leader Completeness), so an old message that ends before it says
-  // nothing new.
+  // The leader has every entry that is committed here (Leader Completeness). So the logs match below the commit index,
+  // even if the entry at prevLogIndex has been compacted.
   const connects = message.prevLogIndex < commitIndex || log.termAt(message.prevLogIndex) === message.prevLogTerm;
   if (!connects) {
     refuse(raft, message);
@@ -32,7 +32,7 @@ export function handleAppendEntries(raft: Raft, message: AppendEntries): void {
   }
   storeEntries(raft, message.entries);
   const lastVerified = Math.max(message.prevLogIndex + message.entries.length, commitIndex);
-  // §5.3: only as far as this message has verified the log; later entries may be another leader's.
+  // §5.3: commit only as far as this message has verified the log. Later entries may come from another leader.
   commitTo(raft, Math.max(commitIndex, Math.min(message.leaderCommit, lastVerified)));
   if (message.replyWanted) accept(raft, message, lastVerified);
 }
@@ -57,14 +57,17 @@ export function handleAppendEntriesResponse(raft: Raft, message: AppendEntriesRe
 }
 
 /**
- * The sender was already in this term, but answered a message of an older one. That proves neither leadership nor
- * anything about its log.
+ * Whether the follower rejected a message because of its older term; receive.ts then sets all positions to 0. Such a
+ * response neither confirms leadership nor says anything about the follower's log.
  */
 function answersOlderTerm({ success, matchIndex, conflictIndex }: AppendEntriesResponse): boolean {
   return !success && matchIndex === 0 && conflictIndex === 0;
 }
 
-/** Refuses the leader's log at `index` permanently: no earlier index would match either. */
+/**
+ * Rejects a leader whose log contradicts entries that are committed here, so that backtracking can't help. The response
+ * signals this with a conflictIndex above matchIndex, which no ordinary rejection has (member-fault.ts).
+ */
 export function refuseOtherLog(raft: Raft, message: AppendEntries | InstallSnapshot, index: LogIndex): void {
   noteFork(raft, message.from);
   respond(raft, message, { success: false, matchIndex: index, conflictIndex: index + 1, conflictTerm: 0 });
@@ -127,14 +130,15 @@ function hasReachedSnapshot({ matchIndex, transfer }: Progress): boolean {
   return transfer === undefined || matchIndex >= transfer.snapshot.lastIncludedIndex;
 }
 
-/** §5.3: after a refusal, the leader goes back by whole terms to where both logs could agree. */
+/** Handles a rejected append: moves nextIndex back, by whole terms, to where the two logs could match (§5.3). */
 function retryEarlier(raft: Raft, progress: Progress, message: AppendEntriesResponse): void {
   const { matchIndex: refusedIndex, conflictIndex: index, conflictTerm: term } = message;
-  // A refusal of something acknowledged since is an old message. So is one of another position than the one being
-  // probed. Either way, the answer that is still expected may come.
+  // Ignore stale rejections: those of an index that has since been acknowledged, and those of an index other than the
+  // one being probed. The response to the current request may still arrive.
   if (progress.state === "snapshot" || refusedIndex <= progress.matchIndex) return;
   if (progress.state === "probe" && progress.fault === undefined && refusedIndex !== progress.nextIndex - 1) return;
-  // Every message behind a gap is refused, and on a slow stream those refusals arrive long after the gap was handled.
+  // The follower rejects every append after a lost one. On a slow stream, those rejections keep arriving long after
+  // nextIndex was moved back.
   if (message.sentAt < progress.rewoundAt) return;
   if (isStream(raft.config)) progress.rewoundAt = raft.now;
   if (isStreamBusy(raft, progress)) noteGap(raft, progress);

@@ -28,9 +28,12 @@ export interface Refusal {
   readonly detail?: string;
 }
 
-/** The entry's place in the leader's log. It is committed if committedEntries has an entry with this index and term. */
+/**
+ * The position of a proposed entry in the leader's log, or a rejection. The proposal is committed when
+ * `Ready.committedEntries` contains an entry with this index and term.
+ */
 export type ProposeResult = { readonly accepted: true; readonly index: LogIndex; readonly term: Term } | Refusal;
-/** The request was accepted. */
+/** The result of a request that appends no entry, such as a read or a leadership transfer. */
 export type RequestResult = { readonly accepted: true } | Refusal;
 
 export function handlePropose(raft: Raft, command: Uint8Array): ProposeResult {
@@ -45,7 +48,8 @@ export function handlePropose(raft: Raft, command: Uint8Array): ProposeResult {
 }
 
 /**
- * §6 and dissertation §4.1: one change at a time, and none before this leader has committed an entry of its own term.
+ * Appends a membership change. Only one change may be in progress, and the leader must first have committed an entry of
+ * its own term (§6, dissertation §4.1).
  */
 export function handleProposeMembership(raft: Raft, changes: readonly MembershipChange[]): ProposeResult {
   const checked = checkMembershipChange(raft, changes);
@@ -70,7 +74,10 @@ export function checkMembershipChange(
   return result.ok ? { membership: result.membership } : refuse(raft, "invalid-change", result.reason);
 }
 
-/** The leader starts to confirm its leadership; a follower asks the leader. A ReadState follows. */
+/**
+ * Starts a linearizable read. A leader confirms its leadership, and a follower forwards the read to its leader. The
+ * result arrives as a ReadState in a later Ready.
+ */
 export function handleReadIndex(raft: Raft, context: string): RequestResult {
   const { leader, voting, config, outbox } = raft;
   if (leader !== undefined) {

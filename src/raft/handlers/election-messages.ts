@@ -1,17 +1,19 @@
-// Handlers of the election family: PreVote, RequestVote, their answers, TimeoutNow (§5.2, §5.4.1, §6; dissertation
-// §3.10, §9.6).
+// Handlers for PreVote, RequestVote, their responses, and TimeoutNow (§5.2, §5.4.1, §6; dissertation §3.10, §9.6).
 import { protectsLeader, recordVote, startElection } from "../election.ts";
 import type { PreVote, PreVoteResponse, RequestVote, RequestVoteResponse, TimeoutNow } from "../messages.ts";
 import { isPromotable, type Raft, resetElectionTimer, sendAfterPersist } from "../raft.ts";
 
-/** Whether this node would vote for the sender. Nothing is promised; a node that protects a leader doesn't answer. */
+/**
+ * Tells the sender whether this node would vote for it, without casting a vote. A node that has recently heard from a
+ * leader doesn't respond. It holds the request in case that leader turns out to be dead (leader-death.ts).
+ */
 export function handlePreVote(raft: Raft, message: PreVote): void {
   const { voting } = raft;
   const isHeld = protectsLeader(raft);
   voting.heldPreVote = isHeld ? { message, at: raft.now } : undefined;
   if (isHeld) return;
   const voteGranted = message.term > voting.currentTerm && isLogUpToDate(raft, message);
-  // A grant has the term of the future election, a refusal the node's term: the candidate may be behind.
+  // A grant carries the term of the future election. A rejection carries our term, so that a stale sender catches up.
   const term = voteGranted ? message.term : voting.currentTerm;
   sendAfterPersist(raft, { type: "PreVoteResponse", from: raft.node.id, to: message.from, term, voteGranted });
 }
@@ -24,14 +26,14 @@ export function handlePreVoteResponse(raft: Raft, message: PreVoteResponse): voi
 }
 
 /**
- * §5.2: one vote per term, first come first served; §5.4.1: only for a log at least as up to date. A repeated request
- * gets the same answer.
+ * Grants or denies a vote. A node casts one vote per term, first come first served (§5.2), and only for a log that is
+ * at least as up to date as its own (§5.4.1). A repeated request gets the same response.
  */
 export function handleRequestVote(raft: Raft, message: RequestVote): void {
   const { node, voting } = raft;
   const free = voting.votedFor === undefined || voting.votedFor === message.from;
-  // §6: another message can have brought this node into the term while an earlier leader's lease still counts on its
-  // protection.
+  // §6: receive.ts protects the leader only against requests of a newer term. Another message may already have moved
+  // this node into the candidate's term, while the previous leader's lease still relies on this node not voting.
   const bound = voting.votedFor !== message.from && !message.leadershipTransfer && protectsLeader(raft);
   const voteGranted = free && !bound && voting.leader === undefined && isLogUpToDate(raft, message);
   if (voteGranted) {
@@ -47,7 +49,10 @@ export function handleRequestVoteResponse(raft: Raft, message: RequestVoteRespon
   if (raft.node.role === "candidate") recordVote(raft, { from: message.from, granted: message.voteGranted });
 }
 
-/** Dissertation §3.10: the leader asks this node to take over. */
+/**
+ * Starts an election immediately, because the leader is transferring leadership to this node (dissertation §3.10). A
+ * node that has been told to avoid leadership (RaftNode.setReluctant) ignores the request.
+ */
 export function handleTimeoutNow(raft: Raft, message: TimeoutNow): void {
   if (raft.node.isReluctant) return;
   const fromLeader = raft.voting.leader === undefined || raft.voting.leader === message.from;

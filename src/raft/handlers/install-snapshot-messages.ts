@@ -1,4 +1,5 @@
-// Handlers of the install-snapshot family (§7): chunks arrive in order, are joined, and replace the log.
+// Handlers for InstallSnapshot and its response (§7). The follower collects the chunks in order, and then replaces its
+// log with the snapshot.
 import { assert } from "../../base/index.ts";
 import { advanceCommit, commitTo } from "../commit.ts";
 import { followLeader } from "../election.ts";
@@ -44,6 +45,7 @@ export function handleInstallSnapshotResponse(raft: Raft, message: InstallSnapsh
   const { leader } = raft;
   const progress = leader?.progress.get(message.from);
   if (leader === undefined || progress === undefined) return;
+  // An unresponsive follower is sent no chunk data. Read the flag before heardFrom resets it.
   const isChunkInFlight = progress.responsive;
   noteAnswered(leader, progress);
   heardFrom(progress, message);
@@ -53,8 +55,8 @@ export function handleInstallSnapshotResponse(raft: Raft, message: InstallSnapsh
 }
 
 /**
- * Moves to the chunk that the follower wants. If that is the one in flight, the answer is a duplicate, or answers a
- * heartbeat.
+ * Moves the transfer to the offset that the follower requests. If the chunk at that offset is already in flight, the
+ * response is a duplicate or belongs to a heartbeat, and is ignored.
  */
 function continueTransfer(
   progress: Progress,
@@ -68,16 +70,16 @@ function continueTransfer(
   progress.awaitingTicks = undefined;
 }
 
+/** Adds a chunk to the incoming snapshot if it is the next in order. A chunk of another snapshot starts over. */
 function receiveChunk(raft: Raft, message: InstallSnapshot): IncomingSnapshot {
   const { stateMachine } = raft;
   const { term, lastIncludedIndex, lastIncludedTerm, totalBytes } = message;
-  const same = stateMachine.incoming;
-  const continues =
-    same?.term === term && same.lastIncludedIndex === lastIncludedIndex && same.totalBytes === totalBytes;
-  const incoming: IncomingSnapshot =
-    continues && same !== undefined
-      ? same
-      : { term, lastIncludedIndex, lastIncludedTerm, totalBytes, chunks: [], offset: 0 };
+  const partial = stateMachine.incoming;
+  const isSameSnapshot =
+    partial?.term === term && partial.lastIncludedIndex === lastIncludedIndex && partial.totalBytes === totalBytes;
+  const incoming: IncomingSnapshot = isSameSnapshot
+    ? partial
+    : { term, lastIncludedIndex, lastIncludedTerm, totalBytes, chunks: [], offset: 0 };
   stateMachine.incoming = incoming;
   if (message.offset === incoming.offset && message.chunk.byteLength > 0) {
     incoming.chunks.push(message.chunk);
@@ -101,6 +103,7 @@ function install(raft: Raft, message: InstallSnapshot, state: Uint8Array): void 
   }
   const snapshot = { lastIncludedIndex, lastIncludedTerm, membership, state };
   const { log, memberships, snapshot: former } = stateMachine;
+  // Keep the state that the shell last saw, even if a second snapshot arrives before the next Ready.
   stateMachine.replaced ??= { log, memberships, snapshot: former };
   stateMachine.log = new RaftLog({ index: lastIncludedIndex, term: lastIncludedTerm });
   stateMachine.memberships = new MembershipHistory({ index: lastIncludedIndex, membership });
@@ -110,6 +113,7 @@ function install(raft: Raft, message: InstallSnapshot, state: Uint8Array): void 
   commitTo(raft, lastIncludedIndex);
 }
 
+/** Resumes log replication to a follower that reports the snapshot as installed or unnecessary. */
 function finishTransfer(raft: Raft, progress: Progress, { from, matchIndex }: InstallSnapshotResponse): void {
   if (matchIndex > raft.stateMachine.log.lastIndex) {
     noteFault(raft, progress, { id: from, fault: "other-log" });

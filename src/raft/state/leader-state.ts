@@ -1,18 +1,18 @@
-// Group 4 of a replica's state: the leader's view of the whole system. Exists only while leading.
+// The part of a replica's state (raft.ts) that exists only while it leads.
 import type { LogIndex, NodeId } from "../entry.ts";
 import type { Progress } from "../progress.ts";
 
 export interface LeaderState {
-  /** nextIndex, matchIndex and the rest for every member but the leader itself (Figure 2); sorted by id. */
+  /** The replication progress of every member except the leader itself (Figure 2). */
   readonly progress: Map<NodeId, Progress>;
   /**
-   * Index of the no-op that opened this leader's term: until it is committed, nothing of earlier terms is known to be
-   * (§8).
+   * The index of the no-op entry that began this leader's term. Until it is committed, the leader doesn't know which
+   * entries of earlier terms are committed (§8).
    */
   readonly termStartIndex: LogIndex;
   /** Reads that wait for proof of leadership, oldest first. */
   readonly pendingReads: PendingRead[];
-  /** Number of the latest read round; every message carries it. */
+  /** The number of the latest read round: a batch of reads that one exchange of heartbeats confirms (read-index.ts). */
   round: number;
   /** The moving average of the share of requests that followers answered in time (link-quality.ts). Starts at 1. */
   answeredShare: number;
@@ -24,11 +24,11 @@ export interface LeaderState {
 
 export interface PendingRead {
   readonly context: string;
-  /** The follower that asked for its client; undefined: this node. */
+  /** The follower that forwarded the read, or undefined for a local read. */
   readonly from: NodeId | undefined;
-  /** The commit index when the read arrived. */
+  /** The commit index when the read arrived, but at least `termStartIndex`. */
   readonly readIndex: LogIndex;
-  /** The round that confirms it; undefined until the round starts, with the next Ready. */
+  /** The round that confirms this read. It is undefined until the next Ready starts that round. */
   round: number | undefined;
 }
 

@@ -1,4 +1,4 @@
-// Group 1 of a replica's state: the node itself, its role and its timers.
+// The part of a replica's state (raft.ts) that holds its id, its role and its timers.
 import type { NodeId } from "../entry.ts";
 
 /** The roles of §5.2, and the one that PreVote adds (dissertation §9.6). */
@@ -9,20 +9,20 @@ export interface NodeState {
   role: Role;
   /** Ticks since the election timer was last reset (§5.2). */
   electionElapsedTicks: number;
-  /** Drawn at every reset, so that split votes are rare (§5.2). */
+  /** Chosen at random at every reset, so that split votes are rare (§5.2). */
   randomizedElectionTimeoutTicks: number;
   /**
-   * The clock (ms) when this node last heard from a current leader; after a restart, the time of the start. Within an
-   * election timeout of it, votes are refused (§6, last paragraph), which makes leader leases safe.
+   * The time (ms) at which this node last heard from a current leader, or restarted. The node rejects vote requests for
+   * up to an election timeout afterwards (§6, last paragraph), which makes leader leases safe.
    */
   lastLeaderContactAt: number;
   /**
-   * The clock (ms) at the start, until this node follows a leader or leads; then -Infinity. Always -Infinity without
-   * `unanimousStartTicks`.
+   * The time (ms) at which this node started, for the rule in unanimous-start.ts. It is -Infinity if that rule is
+   * disabled, and once the node has followed a leader or has led.
    */
   leaderlessStartAt: number;
-  /** Set by the shell: another node should lead, if one can. See RaftNode.setReluctant. */
+  /** Whether this node leaves leadership to others if possible. See RaftNode.setReluctant. */
   isReluctant: boolean;
-  /** A leader has contradicted what is committed here. It lasts until the node restarts. See member-fault.ts. */
+  /** Whether a leader's log has contradicted entries committed here (member-fault.ts). Only a restart clears it. */
   hasForked: boolean;
 }

@@ -1,11 +1,11 @@
-// Group 3 of a replica's state: the log, how far it is committed and applied, and the membership it implies.
+// The part of a replica's state (raft.ts) that holds the log, its commit and apply positions, and the membership.
 import type { LogIndex, Snapshot, Term } from "../entry.ts";
 import type { RaftLog } from "../log.ts";
 import type { MembershipHistory } from "../membership-history.ts";
 
 export interface StateMachineState {
   log: RaftLog;
-  /** Highest index known to be committed; only grows within an incarnation. */
+  /** Highest index known to be committed. It never decreases while the node runs. */
   commitIndex: LogIndex;
   /** Highest index handed out in a Ready for applying. Invariant: lastApplied <= handedToApply <= commitIndex. */
   handedToApply: LogIndex;
@@ -15,11 +15,11 @@ export interface StateMachineState {
   memberships: MembershipHistory;
   /** The latest snapshot, which stands for the log before firstIndex; undefined until the first compaction. */
   snapshot: Snapshot | undefined;
-  /** A snapshot from the leader that the next Ready hands to the shell. */
+  /** A snapshot from the leader that the next Ready hands to the caller. */
   snapshotToPersist: Snapshot | undefined;
   /**
-   * The state that this snapshot replaced. Until the Ready, the shell knows only that state, and may still take a
-   * snapshot of it.
+   * The state that `snapshotToPersist` replaced. Until the next Ready, the caller knows only this older state, and may
+   * still take a snapshot of it.
    */
   replaced: Pick<StateMachineState, "log" | "memberships" | "snapshot"> | undefined;
   /** Chunks of a snapshot that is still arriving (§7). */

@@ -1,4 +1,4 @@
-// Group 2 of a replica's state: the term and its election.
+// The part of a replica's state (raft.ts) that holds the current term and its election.
 import type { NodeId, Term } from "../entry.ts";
 import type { PreVote } from "../messages.ts";
 
@@ -6,7 +6,7 @@ import type { PreVote } from "../messages.ts";
 export type ElectionStart = "pre-vote" | "transfer";
 
 export interface VotingState {
-  /** Latest term seen; only grows; durable before any answer that carries it (Figure 2). */
+  /** The latest term seen. It only grows, and is persisted before any response that carries it (Figure 2). */
   currentTerm: Term;
   /**
    * The candidate that this node voted for in currentTerm; changes at most once per term, and is durable before the
@@ -15,15 +15,15 @@ export interface VotingState {
   votedFor: NodeId | undefined;
   /** The leader of currentTerm as far as known. */
   leader: NodeId | undefined;
-  /** Answers to this node's own (pre-)election; empty in other roles. */
+  /** Whether each voter that has responded granted its vote or pre-vote. Empty unless this node is campaigning. */
   readonly votesReceived: Map<NodeId, boolean>;
   /**
-   * The latest PreVote that this node ignored to protect a leader, and its arrival time. It is answered if the leader
-   * turns out to be dead.
+   * The latest PreVote that this node ignored because it had recently heard from a leader, and its arrival time (ms).
+   * The node responds to it if that leader turns out to be dead (leader-death.ts).
    */
   heldPreVote: { readonly message: PreVote; readonly at: number } | undefined;
   /** How this node's latest election began. */
   electionStart: ElectionStart;
-  /** The term up to which the hard state is durable: a candidate counts its own vote only when that vote is. */
+  /** The latest term that has been persisted. A candidate counts its own vote only once this equals currentTerm. */
   durableTerm: Term;
 }

@@ -120,7 +120,7 @@ export const inventedBugs: readonly PlantedBug[] = [
       ceiling: 1000,
     },
     "src/raft/raft.ts",
-    "lastLeaderContactAt: hasPast ? (now ?? Number.POSITIVE_INFINITY) : Number.NEGATIVE_INFINITY,",
+    "lastLeaderContactAt: hasPast ? startedAt : Number.NEGATIVE_INFINITY,",
     "lastLeaderContactAt: hasPast && now < 0 ? now : Number.NEGATIVE_INFINITY,",
   ),
   invention(
@@ -132,8 +132,8 @@ export const inventedBugs: readonly PlantedBug[] = [
       ceiling: 500,
     },
     INSTALL,
-    "same?.term === term && same.lastIncludedIndex === lastIncludedIndex && same.totalBytes === totalBytes;",
-    "same?.totalBytes === totalBytes;",
+    "partial?.term === term && partial.lastIncludedIndex === lastIncludedIndex && partial.totalBytes === totalBytes;",
+    "partial?.totalBytes === totalBytes;",
   ),
   invention(
     {
