@@ -1,5 +1,6 @@
-// The record of answered puts. The course counts a second answer as a fault, and a missing one makes later gets wrong.
-// So when a leader dies, its successor has to know which puts were answered.
+// Tracks which puts have been answered, that is, acknowledged to their client. The course's simulator counts a second
+// response as an error. If the response is missing, it counts later gets of that value as wrong. So when a leader dies,
+// its successor has to know which puts were answered.
 //
 // The leader answers a put when it has applied it, and notifies one follower. Say 1 answers put 7, notifies 2, and
 // crashes; 3 is elected. In the new term every replica reports what it knows: 2 reports put 7, so 3 does not answer it
@@ -26,7 +27,7 @@ export interface AnsweredReport extends Answered {
   readonly term: number;
 }
 
-/** What one replica knows about answers. */
+/** One replica's knowledge of answered puts. A put is "open" if it is applied, but not known to be answered. */
 export class Answers {
   readonly #others: readonly CourseAddress[];
   readonly #doubtMs: number;
@@ -43,7 +44,7 @@ export class Answers {
    */
   #predecessor: CourseAddress | undefined;
 
-  /** `answered`: what this replica knew before a restart. */
+  /** `answered` is the record that was persisted before a restart, if any. */
   constructor({
     others,
     doubtMs,
@@ -68,12 +69,12 @@ export class Answers {
     return this.#open.length > 0;
   }
 
-  /** Whether a put of this key may be unanswered: a client must not see its value in a get before it has the answer. */
+  /** Whether a put of this key is open. A get must not return its value before the put is answered. */
   isOpen(key: string): boolean {
     return this.#open.some(({ command }) => command.key === key);
   }
 
-  /** This replica's term and leader, after every event. */
+  /** Updates the replica's term and leader. In a new term, all replicas must report again. */
   follow({ term, leader }: { readonly term: number; readonly leader: CourseAddress | undefined }, now: number): void {
     if (term !== this.#term) {
       this.#term = term;
@@ -84,23 +85,23 @@ export class Answers {
     this.#leader = leader ?? this.#leader;
   }
 
-  /** Another replica reports what it knows. */
+  /** Merges another replica's record into this one. */
   hear(from: CourseAddress, report: AnsweredReport): void {
     if (report.term === this.#term) this.#witnesses.add(from);
     this.#answered = merge(this.#answered, report);
     this.#open = this.#open.filter(({ index }) => !covers(this.#answered, index));
   }
 
-  /** A put was applied. */
+  /** Records an applied put as open, unless it is already known to be answered. */
   applied(put: AppliedPut): void {
     if (!covers(this.#answered, put.index)) this.#open.push(put);
   }
 
   /**
-   * For the leader: removes and returns the puts up to the index `through` that it must answer now, in log order. It
-   * has applied all of them. Puts of earlier terms stay open until all replicas have reported their answers, or
-   * `doubtMs` has passed. So do newer puts of their keys, because a client takes the latest answer for the latest
-   * value.
+   * Returns the puts up to index `through` that the leader must answer now, in log order, and marks them as answered.
+   * The leader must have applied that index. Puts of earlier terms stay open until all replicas have reported, or
+   * `doubtMs` has passed. Newer puts of the same keys wait too, because a client assumes that the put answered last
+   * holds the latest value.
    */
   takeDue(through: number, now: number): PutCommand[] {
     const inDoubt = !this.#haveAllReported() && now - this.#termBeganAt < this.#doubtMs;

@@ -4,9 +4,11 @@
 // Raft is driven in three steps. An event goes in: `step` (a message), `tick`, `propose` (a put). `ready` says what to
 // do now: messages to send, entries to persist, committed entries to apply. `advance` says that it is done.
 //
-// Before a leader answers a client, it must know that it still leads: another could have been elected while it was cut
-// off. `readIndex` asks for this proof; it arrives in a later `ready`, once a majority has answered, or at once while
-// the answers of a majority are recent (a lease).
+// Before a leader responds to a client, it must confirm that it still leads, because another leader could have been
+// elected during a partition. `readIndex` requests this confirmation. It arrives in a later `ready` once a majority has
+// responded, or immediately if a majority has responded recently (a lease).
+//
+// A MID is the unique id of a client's request.
 import { Prng } from "../../base/index.ts";
 import { type Entry, type HardState, type Message, membershipOf, RaftNode, type Ready } from "../../raft/index.ts";
 import {
@@ -25,7 +27,10 @@ import { courseSettings, type ReplicaSettings } from "./settings.ts";
 import { CourseStore, decodePutCommand, encodePutCommand } from "./store.ts";
 import { WaitingRequests } from "./waiting-requests.ts";
 
-/** The state that survives a restart. Each field replaces the earlier one; entries do so from their first index on. */
+/**
+ * The state that survives a restart, or an update to it. In an update, each field replaces the stored value, except
+ * that `entries` replace the log only from their first index on.
+ */
 export interface DurableState {
   readonly hardState?: HardState;
   readonly entries?: readonly Entry[];
@@ -43,8 +48,8 @@ export interface CourseReplicaOptions {
   /** What this replica persisted before a restart. Without it this is its first start. */
   readonly restored?: DurableState;
   /**
-   * Makes state durable before any message that promises it is sent. A replica without it must not be restarted: it
-   * could vote twice in a term, lose entries that it has acknowledged, or answer a put again.
+   * Persists state before any message that depends on it is sent. A replica without this function must not be
+   * restarted: it could vote twice in a term, lose entries that it has acknowledged, or answer a put again.
    */
   readonly persist?: (changes: DurableState) => void;
   /** Receives a short description of each action. */
@@ -72,11 +77,11 @@ export class CourseReplica {
    * request.
    */
   #reads = 0;
-  /** The continuation of each pending read index, by its context. */
+  /** The callback of each pending read index, by its context. */
   readonly #uses = new Map<string, (now: number) => void>();
   /** The other replicas, the one that has been silent for longest first. */
   #bySilence: readonly CourseAddress[];
-  /** Before this time it sends messages only to replicas that have sent it one. */
+  /** Ticks are ignored until this time, so that no election starts before the other replicas are up (see quietMs). */
   #quietUntil: number;
   /** The last term in which this replica led. */
   #ledTerm = 0;
@@ -154,9 +159,9 @@ export class CourseReplica {
   // ---- clients
 
   /**
-   * A request waits until a replica proves that it leads. The proof is a read index: a leader gets one only while a
-   * majority follows it. If this replica leads, it then serves the request. Otherwise it redirects the client as soon
-   * as it hears from the leader.
+   * Queues a client's request until a leader is confirmed, and ignores duplicates. A leader serves the request once a
+   * read index shows that a majority still follows it. Any other replica redirects the client as soon as it hears from
+   * the leader.
    */
   #receiveRequest(request: RequestDatagram, now: number): void {
     const { MID, src, type, key } = request;
@@ -174,10 +179,10 @@ export class CourseReplica {
     this.#whenProved(now, (later) => this.#serve(request, later));
   }
 
-  /** Calls `use` once a read index confirms that this replica leads now. */
-  #whenProved(now: number, use: (now: number) => void): void {
+  /** Calls `onConfirmed` once a read index confirms that this replica leads now. */
+  #whenProved(now: number, onConfirmed: (now: number) => void): void {
     const context = String(++this.#reads);
-    this.#uses.set(context, use);
+    this.#uses.set(context, onConfirmed);
     this.#node.readIndex(context, now);
   }
 
@@ -187,7 +192,7 @@ export class CourseReplica {
   #serve(request: RequestDatagram, now: number): void {
     const { src: client, MID, type, key } = request;
     if (!this.#waiting.has(MID)) return;
-    // A client must not read a put before the put is answered. The request stays; the next tick tries it again.
+    // A get must not return the value of a put that is still unanswered. The get stays queued, and a tick retries it.
     if (type === "get" && this.#answers.isOpen(key)) return;
     this.#waiting.remove(MID);
     if (type === "get") return this.#answer(client, { type: "ok", MID, value: this.#store.get(key) });
@@ -208,7 +213,9 @@ export class CourseReplica {
     }
   }
 
-  /** Does nothing while this replica still protects a leader, whose lease counts on it; the next tick tries again. */
+  /**
+   * Starts an election. Raft ignores the call while the last leader's lease may be valid; the next tick then retries.
+   */
   #campaign(now: number): void {
     this.#node.campaign(now);
     if (this.#node.role !== "follower") this.#search.electionBegan(now, { clientsWait: !this.#waiting.isEmpty });
@@ -219,7 +226,7 @@ export class CourseReplica {
     this.#askForSignOfLife(now);
   }
 
-  /** A follower's read index is answered by its leader. */
+  /** Pings the leader if a ping is due. A read index request serves as the ping, because the leader responds to it. */
   #askForSignOfLife(now: number): void {
     if (this.#search.takeQuestion(now)) this.#node.readIndex(String(++this.#reads), now);
   }
@@ -252,7 +259,7 @@ export class CourseReplica {
     if (message !== undefined) this.#node.step(message, now);
     this.#answers.follow(this.#node, now);
     this.#answers.hear(from, answered);
-    // That candidate cannot win the election, but this replica could.
+    // A candidate with a shorter log won't get our vote. It suspects the leader, so check, and campaign if necessary.
     const isOutdated = message?.type === "PreVote" && message.lastLogIndex < this.#node.lastIndex;
     if (isOutdated && this.#node.role !== "leader") this.#searchLeader(now);
     if (from !== this.#node.leader) return;
@@ -262,6 +269,7 @@ export class CourseReplica {
 
   // ---- effects of Raft
 
+  /** Executes all pending Readys, and persists the record of answered puts. */
   #settle(now: number): void {
     while (this.#node.hasReady()) this.#execute(this.#node.ready(), now);
     this.#persistAnswered();
@@ -279,7 +287,8 @@ export class CourseReplica {
     const leads = this.#node.role === "leader";
     if (leads && this.#node.term !== this.#ledTerm) this.#beginToLead(now);
     this.#sendRaft(ready.messages);
-    this.#persist({ entries: ready.entries, ...(ready.hardState && { hardState: ready.hardState }) });
+    const { entries, hardState } = ready;
+    this.#persist(hardState === undefined ? { entries } : { entries, hardState });
     this.#sendRaft(ready.messagesAfterPersist);
     for (const entry of ready.committedEntries) this.#apply(entry, now);
     const lastEntry = ready.committedEntries.at(-1);
@@ -288,7 +297,7 @@ export class CourseReplica {
     this.#node.advance(ready);
   }
 
-  /** Runs the continuation of a read index, which proves that this replica led after requesting it. */
+  /** Runs the callback of a completed read index. Pings have no callback. */
   #useProof(context: string, now: number): void {
     this.#uses.get(context)?.(now);
     this.#uses.delete(context);
@@ -301,9 +310,9 @@ export class CourseReplica {
       this.#waiting.addAgain(request, now);
       this.#seekProof(request, now);
     }
-    if (command !== undefined && this.#store.put(command)) {
-      this.#answers.applied({ index: entry.index, term: entry.term, command });
-    }
+    if (command === undefined) return;
+    const isNew = this.#store.put(command);
+    if (isNew) this.#answers.applied({ index: entry.index, term: entry.term, command });
   }
 
   /**
@@ -315,7 +324,8 @@ export class CourseReplica {
   }
 
   /**
-   * Answers puts up to this index, and reports it to a follower: if this leader crashes, its successor learns it there.
+   * Responds to the puts up to index `through`. It also notifies a follower, so that the next leader won't respond
+   * again, unless requests are so frequent that the next append will do that.
    */
   #answerPuts(through: number, now: number): void {
     const due = this.#answers.takeDue(through, now);
@@ -324,8 +334,8 @@ export class CourseReplica {
   }
 
   /**
-   * Sends a notice to the follower that has most of the log: it can win the next election. While links lose messages,
-   * and after several answers at once, more followers receive it.
+   * Sends the record of answered puts to the most up-to-date follower, which can win the next election. More followers
+   * receive it if links are lossy, or if several puts were answered at once.
    */
   #reportAnswers(count: number): void {
     const matchIndex = (id: CourseAddress) => this.#node.matchIndexOf(id) ?? 0;
@@ -334,7 +344,7 @@ export class CourseReplica {
     for (const id of mostUpToDateFirst.slice(0, copies)) this.#sendPeer(id, undefined);
   }
 
-  /** A restarted replica must not answer again what it knew to be answered. */
+  /** Persists the record of answered puts if it has changed, so that a restart causes no duplicate responses. */
   #persistAnswered(): void {
     const { answered } = this.#answers;
     if (answered === this.#persistedAnswered) return;
@@ -359,7 +369,7 @@ export class CourseReplica {
   }
 }
 
-/** Whether a datagram is a whole request of a client. */
+/** Whether a datagram is a well-formed get or put. */
 function isClientRequest(message: JsonObject): message is JsonObject & RequestDatagram {
   const { type, src, MID, key, value } = message;
   const named = typeof src === "string" && typeof MID === "string" && typeof key === "string";

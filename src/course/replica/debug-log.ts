@@ -10,6 +10,7 @@ const standardOutput = 1;
 
 /** Writes lines of ASCII. Those of the full log begin with the time in seconds since the process started. */
 export class DebugLog {
+  /** The file descriptor of the full log, or undefined if that log is disabled. */
   readonly #descriptor: number | undefined;
   readonly #traces: boolean;
   #role = "";
@@ -59,7 +60,10 @@ export class DebugLog {
   }
 }
 
-/** The original simulator splits output at arbitrary bytes, and crashes on half a UTF-8 character. */
+/**
+ * Replaces everything but printable ASCII with "?". The course's original simulator splits output at arbitrary bytes,
+ * and crashes on half a UTF-8 character.
+ */
 function toAscii(text: string): string {
   return text.replace(/[^ -~]/g, "?");
 }

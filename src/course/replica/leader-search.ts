@@ -4,12 +4,11 @@
 import type { Prng } from "../../base/index.ts";
 import type { ReplicaSettings } from "./settings.ts";
 
-/**
- * The search of one replica for its leader: begins when a request needs one, and ends when the leader sends a message.
- */
+/** The timers of a search for the leader. A search begins when a request needs a leader, and ends when one is heard. */
 export class LeaderSearch {
   readonly #settings: Pick<ReplicaSettings, "askMs" | "searchTimeoutMs">;
   readonly #random: Prng;
+  /** The times (ms) of the next ping and the next election. Both are Infinity while no search is active. */
   #askAt = Number.POSITIVE_INFINITY;
   #electionAt = Number.POSITIVE_INFINITY;
   /** Elections since the last message from a leader. */
@@ -24,14 +23,14 @@ export class LeaderSearch {
     return this.#electionAt !== Number.POSITIVE_INFINITY;
   }
 
-  /** A request needs a leader from `now` on. */
+  /** Starts a search at `now`, unless one is already active. */
   begin(now: number): void {
     if (this.isOn) return;
     this.#askAt = now;
     this.#scheduleElection(now);
   }
 
-  /** The leader has sent a message, or this replica leads. */
+  /** Ends the search, because the leader has sent a message or this replica has become leader. */
   end(): void {
     this.#askAt = Number.POSITIVE_INFINITY;
     this.#electionAt = Number.POSITIVE_INFINITY;
@@ -45,23 +44,30 @@ export class LeaderSearch {
     return true;
   }
 
-  /** Whether an election is due. */
   isElectionDue(now: number): boolean {
     return now >= this.#electionAt;
   }
 
-  /** An election has begun. Another follows only while clients wait. */
+  /**
+   * Records the start of an election. Schedules another attempt if clients are waiting, and otherwise stops the timers.
+   */
   electionBegan(now: number, { clientsWait }: { clientsWait: boolean }): void {
     this.#elections++;
-    if (clientsWait) this.#scheduleElection(now);
-    else this.#electionAt = this.#askAt = Number.POSITIVE_INFINITY;
+    if (clientsWait) {
+      this.#scheduleElection(now);
+      return;
+    }
+    this.#askAt = Number.POSITIVE_INFINITY;
+    this.#electionAt = Number.POSITIVE_INFINITY;
   }
 
   /**
-   * Randomized, so that two replicas seldom start together (§5.2). Backs off exponentially, because no election
-   * succeeds without a majority.
+   * Schedules the next election. The delay is randomized, so that two replicas seldom start together (§5.2). It grows
+   * exponentially, because retries in a minority partition only waste messages.
    */
   #scheduleElection(now: number): void {
-    this.#electionAt = now + this.#settings.searchTimeoutMs * (1 + this.#random.float()) * 4 ** this.#elections;
+    const jitter = 1 + this.#random.float();
+    const backoff = 4 ** this.#elections;
+    this.#electionAt = now + this.#settings.searchTimeoutMs * jitter * backoff;
   }
 }

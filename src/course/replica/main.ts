@@ -63,8 +63,8 @@ function run({ port, id, others }: Arguments): void {
     socket.connect(port, "127.0.0.1", () => {
       replica.start(machineClockMs());
       flush();
-      // Node saves its compiled code when it exits, but not when a signal kills it. Saved now, it makes the next start
-      // 70 of 100 ms shorter.
+      // Node saves its compile cache on exit, but not when a signal kills it. Saving the cache now cuts the next
+      // startup from about 100 ms to 30 ms.
       flushCompileCache();
       ticks.reschedule();
     });
@@ -72,8 +72,9 @@ function run({ port, id, others }: Arguments): void {
 }
 
 /**
- * Exits when the simulator has exited without killing its replicas. The kernel reports a refused datagram to the next
- * call on the socket: to a read, which becomes an "error" event, or to a send. Pass the returned function to each send.
+ * Makes the process exit if the simulator has exited without killing its replicas. The kernel reports ECONNREFUSED on
+ * the next use of the socket, which is either a read (an "error" event) or a send. So pass the returned function as the
+ * callback of every send.
  */
 function endWithSimulator(socket: Socket): (error: NodeJS.ErrnoException | null) => void {
   let refusedSince: number | undefined;
@@ -92,6 +93,7 @@ function endWithSimulator(socket: Socket): (error: NodeJS.ErrnoException | null)
   return noteRefusal;
 }
 
+/** Returns the parsed arguments, or an error message. */
 function parseArguments([port, id, ...others]: readonly string[]): Arguments | string {
   if (port === undefined || id === undefined || others.length === 0) return usage;
   const number = Number(port);

@@ -9,22 +9,23 @@ import { decodePutCommand, encodePutCommand } from "./store.ts";
 /** A datagram to send: the course's envelope and whatever belongs to its type. */
 export type Outgoing = JsonObject & { src: CourseAddress; dst: CourseAddress; leader: CourseAddress; type: string };
 
-/** A message of Raft, and with it which puts have been answered (answers.ts). */
+/** A Raft message, together with the sender's record of answered puts (answers.ts). */
 export interface CoursePeerMessage {
   readonly from: CourseAddress;
   readonly answered: AnsweredReport;
-  /** undefined in a notice that a put has been answered. */
+  /** Undefined in a notice, which carries only the record of answered puts. */
   readonly raft: Message | undefined;
 }
 
 /** The type of datagrams that only report answered puts. */
 const NOTICE = "Answered";
 
-/** The datagram of a message to `to`; `leader` as the course's envelope wants it. */
+/** Encodes a message as a datagram. The course's protocol requires every datagram to name the presumed `leader`. */
 export function encodePeerMessage(
   { from, answered, raft }: CoursePeerMessage,
   { to, leader }: { to: CourseAddress; leader: CourseAddress },
 ): Outgoing {
+  // The envelope's `src` and `dst` replace Raft's `from` and `to`.
   const { from: _from, to: _to, type = NOTICE, ...fields } = raft ?? {};
   const encoded = "entries" in fields ? { ...fields, entries: fields.entries.map(encodeEntry) } : fields;
   const message = {
@@ -38,16 +39,17 @@ export function encodePeerMessage(
   return { ...message, sum: checksum(message) };
 }
 
-/** The message in a datagram of another replica; undefined when it is none, or was damaged on its way. */
+/** Decodes another replica's datagram. Returns undefined if it isn't a peer message, or is corrupt. */
 export function decodePeerMessage(datagram: JsonObject): CoursePeerMessage | undefined {
   const { sum, ...message } = datagram;
   const { src: from, dst: to, type } = message;
   const answered = decodeReport(message.answered);
   if (sum !== checksum(message) || !isAddress(from) || !isAddress(to) || answered === undefined) return undefined;
   if (type === NOTICE) return { from, answered, raft: undefined };
-  const fields = fieldsOf.get(String(type)) ?? [];
+  const fields = fieldsOf.get(String(type));
+  if (fields === undefined) return undefined;
   const decoded = fields.map(([name, decode]) => [name, decode(message[name])] as const);
-  if (fields.length === 0 || decoded.some(([, value]) => value === undefined)) return undefined;
+  if (decoded.some(([, value]) => value === undefined)) return undefined;
   return { from, answered, raft: { type, from, to, ...Object.fromEntries(decoded) } as Message };
 }
 
@@ -57,7 +59,7 @@ function decodeReport(value: unknown): AnsweredReport | undefined {
   return isCount(term) && isCount(through) && doubtful.every(isCount) ? { term, through, doubtful } : undefined;
 }
 
-/** An entry as an array: index, term, and for a put what the client wants. A no-op has nothing more. */
+/** Encodes a put as [index, term, [client, MID, key, value]], and a no-op as [index, term]. */
 export function encodeEntry(entry: Entry): JsonValue {
   const { index, term } = entry;
   if (entry.type !== "command") return [index, term];
@@ -77,13 +79,14 @@ export function decodeEntry(encoded: unknown): Entry | undefined {
 }
 
 /**
- * An end-to-end checksum. UDP's does not cover damage between two sockets, and a replica would trust a damaged vote or
- * acknowledgement.
+ * Computes an end-to-end checksum. UDP's checksum doesn't cover corruption in the simulator that relays the datagram,
+ * and a replica would otherwise trust a corrupt vote or acknowledgement.
  */
 function checksum(message: JsonObject): number {
   return crc32(JSON.stringify(message));
 }
 
+/** Returns the decoded value of a field, or undefined if the value is invalid. */
 type Decoder = (value: unknown) => unknown;
 
 function isCount(value: unknown): value is number {
@@ -95,7 +98,8 @@ const clock: Decoder = (value) => (Number.isFinite(value) ? value : undefined);
 const flag: Decoder = (value) => (typeof value === "boolean" ? value : undefined);
 const text: Decoder = (value) => (typeof value === "string" ? value : undefined);
 const entries: Decoder = (value) => {
-  const decoded = Array.isArray(value) ? value.map(decodeEntry) : [undefined];
+  if (!Array.isArray(value)) return undefined;
+  const decoded = value.map(decodeEntry);
   return decoded.includes(undefined) ? undefined : decoded;
 };
 

@@ -1,8 +1,10 @@
 // The puts that this replica has proposed as a leader and whose outcome is still unknown.
 import type { RequestDatagram } from "../protocol.ts";
 
-/** A put that takes longer has lost a message: Raft sends it again after 30 to 40 ms (resendTicks in settings.ts). */
+/** A put that takes longer to commit has probably needed a retry, which Raft sends after 30 to 40 ms (settings.ts). */
 const slowMs = 25;
+/** The weight of the newest put in the moving average. */
+const sampleWeight = 1 / 8;
 
 interface Proposal {
   readonly index: number;
@@ -14,12 +16,12 @@ interface Proposal {
 
 export class ProposedPuts {
   #open: Proposal[] = [];
-  /** The share of slow ones among the recent puts, 0 to 1. */
+  /** The fraction of recent puts that were slow, as an exponential moving average. */
   #slowShare = 0;
 
   /**
-   * Whether more than a quarter of the recent puts were slow. With 10 % of the messages lost, it is a third; on clean
-   * links, hardly any.
+   * Whether more than a quarter of the recent puts were slow, which indicates lossy links. With 10 % message loss about
+   * a third are slow, and without loss hardly any.
    */
   get areOftenSlow(): boolean {
     return this.#slowShare > 0.25;
@@ -30,13 +32,20 @@ export class ProposedPuts {
   }
 
   /**
-   * This entry is committed. Returns the puts that therefore can never be committed: the entry has replaced theirs, or
-   * it stands before theirs and has a later term. Terms never decrease in a log.
+   * Records that the entry at (index, term) is committed, and returns the puts that can therefore never commit. These
+   * are puts at the same index with another term, and puts at a later index with an older term, because terms never
+   * decrease in a log.
    */
   settle({ index, term }: { readonly index: number; readonly term: number }, now: number): RequestDatagram[] {
     const committed = this.#open.find((put) => put.index === index && put.term === term);
-    if (committed !== undefined) this.#slowShare += (Number(now - committed.at > slowMs) - this.#slowShare) / 8;
-    const isLost = (put: Proposal) => (put.index === index ? put.term !== term : put.index > index && put.term < term);
+    if (committed !== undefined) {
+      const sample = now - committed.at > slowMs ? 1 : 0;
+      this.#slowShare += (sample - this.#slowShare) * sampleWeight;
+    }
+    const isLost = (put: Proposal) => {
+      if (put.index === index) return put.term !== term;
+      return put.index > index && put.term < term;
+    };
     const lost = this.#open.filter(isLost);
     this.#open = this.#open.filter((put) => put.index !== index && !isLost(put));
     return lost.map(({ request }) => request);

@@ -1,12 +1,15 @@
-// The settings of a replica. Message counts are means of simple-2 (400 puts and 100 gets); its bonus tier ends at 2,200
-// messages. To compare values, change one and run `keelson simulate --config all --seeds 1..10` before and after.
+// The settings of the course's replica. The message counts below are averages for the course's test simple-2 (400 puts
+// and 100 gets), which awards a bonus for up to 2,200 messages. To compare values, change one and run `keelson simulate
+// --config all --seeds 1..10` before and after.
+//
+// A notice is a message in which the leader tells a follower which puts it has answered (answers.ts).
 import type { RaftConfig } from "../../raft/index.ts";
 
 /** Times in ms of the replica's monotonic clock, unless in ticks. */
 export interface ReplicaSettings {
   /**
-   * A new replica sends nothing before this age: the course counts a replica as dead that gets a message before it has
-   * said hello.
+   * How long a new replica waits before it contacts the others. The course's simulator treats a replica as dead if a
+   * message is addressed to it before it has sent its hello.
    */
   readonly quietMs: number;
   /**
@@ -14,15 +17,15 @@ export interface ReplicaSettings {
    * twice as much.
    */
   readonly searchTimeoutMs: number;
-  /** While a client waits, a follower asks its leader for a sign of life this often. */
+  /** The interval at which a follower pings its leader while a client waits. */
   readonly askMs: number;
-  /** A request that has waited this long is sent to a replica that may be on the other side of a partition. */
+  /** A request that has waited this long is redirected to a replica that may be on the other side of a partition. */
   readonly handOverMs: number;
   /** A new leader waits at most this long for all other replicas to report which older puts have been answered. */
   readonly doubtMs: number;
   /**
-   * While requests come at shorter intervals than this, the leader sends no notice after an answer: the next append
-   * reports it.
+   * If requests arrive at shorter intervals than this, the leader sends no notices, because the next append carries the
+   * same information soon enough.
    */
   readonly noticeGapMs: number;
   /** The number of followers that receive a notice while links lose messages. Otherwise one does. */
@@ -32,19 +35,18 @@ export interface ReplicaSettings {
 
 /** What `3700kvstore` runs with. */
 export const courseSettings: ReplicaSettings = {
-  // Clients come 5 s after the simulator has started, and a leader is elected within 0.3 s. The rest is for machines
-  // that start replicas slowly.
+  // Clients start 5 s after the simulator, and an election takes up to 0.3 s. The remaining 0.4 s are a margin for
+  // machines that start replicas slowly.
   quietMs: 4_300,
   searchTimeoutMs: 100,
   askMs: 40,
   handOverMs: 350,
   // The course's partitions last 5 s at most.
   doubtMs: 10_000,
-  // With a notice for every answer: 2,100 messages instead of 1,700, and more than the bonus tier allows where links
-  // lose messages.
+  // A notice after every response would cost 2,100 messages instead of 1,700, and would miss the bonus on lossy links.
   noticeGapMs: 67,
-  // With one: 0.25 duplicates per run of advanced-2 and advanced-3 instead of 0.03, and 350 messages less. 2 % of the
-  // runs have several duplicates then, instead of 0.2 %.
+  // A single notice would save 350 messages in advanced-2 and advanced-3, but cause 0.25 duplicate responses per run
+  // instead of 0.03. Then 2 % of the runs would have several duplicates, instead of 0.2 %.
   noticesUnderLoss: 3,
   raft: {
     tickMs: 10,
@@ -52,9 +54,9 @@ export const courseSettings: ReplicaSettings = {
     // heartbeats.
     electionTimeoutTicks: 300,
     heartbeatTicks: 100,
-    // A shorter lease lets a crashed leader be replaced sooner; a longer one lets more gets do without a message.
+    // A shorter lease speeds up failover. A longer one lets the leader serve more gets without contacting followers.
     leaseTicks: 23,
-    // Above the latency of a busy machine, below the distance of two requests.
+    // Longer than a round trip on a busy machine, but shorter than the interval between two requests.
     resendTicks: 4,
     // Appends go to two of four followers: 1,700 messages instead of 6,600.
     replication: "thrifty",
@@ -63,7 +65,7 @@ export const courseSettings: ReplicaSettings = {
     clockDriftMax: 0.05,
     // A datagram holds 65,507 bytes; the fields around one entry take less than 500.
     commandBytesMax: 65_000,
-    // Some systems allow 9 KB. Only a single entry that is longer goes beyond.
+    // Some systems limit datagrams to 9 KB. A message exceeds this setting only if a single entry does.
     messageBytesMax: 7_500,
   },
 };

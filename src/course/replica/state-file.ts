@@ -10,7 +10,7 @@ import type { DurableState } from "./course-replica.ts";
 import { decodeEntry, encodeEntry } from "./peer-messages.ts";
 
 const header = '{"keelson":"course-state","version":2}';
-/** Format version 1 kept a put as the JSON of its parts, and no record of answers. */
+/** Format version 1 stored each put as a nested JSON string, and had no record of answered puts. */
 const headerOfVersion1 = '{"keelson":"course-state","version":1}';
 
 /** Thrown when the file is not one of ours, or is damaged before its last line. */
@@ -43,10 +43,11 @@ export class StateFile {
   }
 }
 
-/** Everything that is saved together is one line, so a torn write loses all of it or nothing. */
+/** Encodes the changes as a single line, so that a torn write loses all or none of them. No changes yield no line. */
 function encode({ entries = [], hardState, answered }: DurableState): string[] {
   if (entries.length === 0 && hardState === undefined && answered === undefined) return [];
-  return [JSON.stringify({ ...(entries.length > 0 && { entries: entries.map(encodeEntry) }), hardState, answered })];
+  const encodedEntries = entries.length > 0 ? entries.map(encodeEntry) : undefined;
+  return [JSON.stringify({ entries: encodedEntries, hardState, answered })];
 }
 
 function load(path: string): DurableState {
@@ -63,13 +64,14 @@ function load(path: string): DurableState {
     try {
       state = append(state, parse(line));
     } catch (cause) {
-      throw new StateFileError(`${path}:${at + 2} is damaged; the replica's state cannot be trusted`, { cause });
+      const lineNumber = at + 2; // line 1 is the header
+      throw new StateFileError(`${path}:${lineNumber} is damaged; the replica's state cannot be trusted`, { cause });
     }
   }
   return state;
 }
 
-/** The state after a further line. Its entries replace all entries from the first of them on. */
+/** Applies the changes of one line to the state. New entries replace the log from their first index on. */
 function append(state: DurableState, { entries: added = [], ...rest }: DurableState): DurableState {
   const from = added[0]?.index ?? Number.POSITIVE_INFINITY;
   const entries = [...(state.entries ?? []).filter(({ index }) => index < from), ...added];
@@ -91,6 +93,7 @@ function parse(text: string): DurableState {
 
 function decodeEntries(value: unknown): Entry[] {
   return (value as unknown[][]).map(([index, term, put]) => {
+    // A put is a string only in format version 1.
     const parts = typeof put === "string" ? JSON.parse(put) : put;
     const entry = decodeEntry(parts === undefined ? [index, term] : [index, term, parts]);
     if (entry === undefined) throw new TypeError("not an entry");

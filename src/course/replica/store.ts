@@ -3,7 +3,10 @@
 const encoder = new TextEncoder();
 const decoder = new TextDecoder();
 
-/** The command in the log for a client's put. Client and MID let a later leader answer for a dead one. */
+/**
+ * The log command for a client's put. It includes the client and the request id (MID), so that a new leader can respond
+ * if the original leader crashes.
+ */
 export interface PutCommand {
   readonly client: string;
   readonly MID: string;
@@ -16,9 +19,7 @@ export function encodePutCommand({ client, MID, key, value }: PutCommand): Uint8
   return encoder.encode(JSON.stringify([client, MID, key, value]));
 }
 
-/**
- * The inverse of encodeCommand; commands come from this program's own log, so a malformed one is a broken invariant.
- */
+/** The inverse of encodePutCommand. It doesn't validate, because commands come from this program's own log. */
 export function decodePutCommand(command: Uint8Array): PutCommand {
   const [client, MID, key, value] = JSON.parse(decoder.decode(command)) as [string, string, string, string];
   return { client, MID, key, value };
@@ -29,12 +30,12 @@ export class CourseStore {
   readonly #values = new Map<string, string>();
   readonly #applied = new Set<string>();
 
-  /** The value of a key; "" for an unknown one, as the course wants it. */
+  /** Returns the value of a key, or "" for an unknown key, as the course's protocol requires. */
   get(key: string): string {
     return this.#values.get(key) ?? "";
   }
 
-  /** Carries out a put, once: false if a put with this MID was applied before. */
+  /** Applies a put and returns true. Returns false without a change if a put with this MID was applied before. */
   put({ MID, key, value }: PutCommand): boolean {
     if (this.#applied.has(MID)) return false;
     this.#applied.add(MID);

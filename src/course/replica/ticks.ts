@@ -12,12 +12,12 @@ export function machineClockMs(): number {
   return Number(process.hrtime.bigint()) / 1e6;
 }
 
-/** Delivers a replica's ticks: one by one while it is urgent, otherwise in batches. */
+/** Delivers a replica's ticks: one by one while a client waits (`isUrgent`), and otherwise in batches. */
 export class Ticks {
   readonly #replica: CourseReplica;
   readonly #afterwards: () => void;
   #timer: NodeJS.Timeout | undefined;
-  /** How many ticks the timer stands for; 0: it is not set. */
+  /** The number of ticks that the pending timer will deliver, or 0 if no timer is pending. */
   #ticks = 0;
 
   constructor(replica: CourseReplica, afterwards: () => void) {
@@ -26,8 +26,8 @@ export class Ticks {
   }
 
   /**
-   * Sets the timer. When an idle replica becomes urgent, the ticks of the idle time are dropped. Counting them would
-   * make the messages that it has just sent look lost.
+   * Sets the timer, or shortens it if an idle replica has become urgent. In that case the ticks of the elapsed idle
+   * time are dropped, because they would make the messages that the replica has just sent time out.
    */
   reschedule(): void {
     const ticks = this.#replica.isUrgent ? 1 : idleTicks;
@@ -37,7 +37,9 @@ export class Ticks {
     this.#timer = setTimeout(() => this.#pass(), ticks * tickMs);
   }
 
-  /** A late timer delivers no extra ticks: on a busy machine, the awaited messages are late too, and not lost. */
+  /**
+   * Delivers the scheduled ticks. A late timer adds none, because on a busy machine responses are late too, not lost.
+   */
   #pass(): void {
     for (let tick = 0; tick < this.#ticks; tick++) this.#replica.tick(machineClockMs());
     this.#afterwards();

@@ -1,5 +1,12 @@
-// Client requests that wait until a replica proves that it leads. Clients never resend, so none may get lost.
+// Client requests that wait until a leader is confirmed. Clients never retry, so no request may be dropped. A MID is
+// the unique id of a request.
 import type { RequestDatagram } from "../protocol.ts";
+
+/** The interval between requests is an exponential moving average, in which the newest interval has this weight. */
+const sampleWeight = 1 / 8;
+const initialGapMs = 100;
+/** Longer intervals count as this long, so that one idle period doesn't dominate the average. */
+const gapMsMax = 1_000;
 
 /** Requests in order of arrival, each with the clock (ms) of when it began to wait. */
 export class WaitingRequests {
@@ -7,27 +14,25 @@ export class WaitingRequests {
   /** The MIDs of all requests that this replica has ever received. */
   readonly #received = new Set<string>();
   #lastAt = Number.NEGATIVE_INFINITY;
-  #gapMs = 100;
+  #gapMs = initialGapMs;
 
   /** The recent average interval between requests, ms. */
   get gapMs(): number {
     return this.#gapMs;
   }
 
-  /**
-   * Adds a new request. False: this MID was received before, so the request must be neither executed nor answered
-   * again.
-   */
+  /** Adds a new request. Returns false for a duplicate MID, which must be neither executed nor answered again. */
   add(request: RequestDatagram, now: number): boolean {
     if (this.#received.has(request.MID)) return false;
     this.#received.add(request.MID);
-    this.#gapMs += (Math.min(now - this.#lastAt, 1_000) - this.#gapMs) / 8;
+    const latestGapMs = Math.min(now - this.#lastAt, gapMsMax);
+    this.#gapMs += (latestGapMs - this.#gapMs) * sampleWeight;
     this.#lastAt = now;
     this.addAgain(request, now);
     return true;
   }
 
-  /** Adds a request again whose put was lost from the log. */
+  /** Queues a request without checking for duplicates, as needed to retry a put whose log entry was overwritten. */
   addAgain(request: RequestDatagram, now: number): void {
     this.#byMID.set(request.MID, { request, since: now });
   }
@@ -49,7 +54,7 @@ export class WaitingRequests {
     this.#byMID.delete(MID);
   }
 
-  /** Removes and returns the requests that have waited since `moment` or longer. */
+  /** Removes and returns the requests that began to wait at or before `moment`. */
   takeSince(moment: number): RequestDatagram[] {
     const due = [...this.#byMID.values()].filter(({ since }) => since <= moment).map(({ request }) => request);
     for (const { MID } of due) this.remove(MID);
