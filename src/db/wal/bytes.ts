@@ -6,13 +6,15 @@ export function hex(value: number | bigint, digits: number): string {
   return value.toString(16).padStart(digits, "0");
 }
 
-/** Whether all bytes are zero. */
+/** Whether all bytes from `from` up to, but excluding, `to` are zero. */
 export function isZero(bytes: Uint8Array, { from = 0, to = bytes.length } = {}): boolean {
   const view = viewOf(bytes);
   let at = from;
-  // A start checks up to 16 MiB, so this takes eight bytes at a time.
-  for (const end = Math.min(to, bytes.length) - 8; at <= end; at += 8)
+  // Recovery checks up to 16 MiB, so compare eight bytes at a time, and only the remainder one by one.
+  const lastWordAt = Math.min(to, bytes.length) - 8;
+  for (; at <= lastWordAt; at += 8) {
     if ((view.getInt32(at) | view.getInt32(at + 4)) !== 0) return false;
+  }
   for (; at < to; at++) if (bytes[at] !== 0) return false;
   return true;
 }

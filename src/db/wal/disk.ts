@@ -1,7 +1,7 @@
-// The disk port: operations on the files of one directory, as data, and the reads that recovery needs.
+// The log's interface to the disk: write operations on one directory, as data, and the reads that recovery needs.
 
 /**
- * One operation on the directory. The shell executes a list in order, and stops at the first failure. A file's bytes
+ * One operation on the directory. The caller executes a list in order, and stops at the first failure. A file's bytes
  * are durable only after `sync`, and its name only after `sync-directory`.
  */
 export type DiskOperation =

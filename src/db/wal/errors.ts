@@ -1,8 +1,8 @@
 // The fatal errors of storage. Each message is one line: what is wrong, in which file, and what to do.
 
 /**
- * The disk failed: an operation, a sync, no space. It isn't known what is durable, so the process must stop. Never
- * retried.
+ * A disk operation failed, for example a sync, or a write to a full disk. It is then unknown what is durable, so the
+ * process must stop instead of retrying.
  */
 export class StorageError extends Error {
   override readonly name = "StorageError";
@@ -11,7 +11,7 @@ export class StorageError extends Error {
 /** Something that was durable is damaged or missing. Nothing has been changed on the disk. */
 export class CorruptionError extends Error {
   override readonly name = "CorruptionError";
-  /** The message without its advice. */
+  /** The file and what is wrong with it, without the advice that `message` adds. */
   readonly damage: string;
 
   constructor(file: string, wrong: string) {
@@ -27,7 +27,7 @@ export class IncompatibleError extends Error {
   override readonly name = "IncompatibleError";
 }
 
-/** A file of the log is another member's. */
+/** A log file belongs to another member, identified by `owner`. */
 export class ForeignLogError extends IncompatibleError {
   readonly owner: { readonly clusterId: bigint; readonly memberId: bigint };
 

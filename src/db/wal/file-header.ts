@@ -4,7 +4,7 @@ import { crc32c, setUint64, uint64, viewOf } from "../../base/index.ts";
 import { hex } from "./bytes.ts";
 import { CorruptionError, ForeignLogError, IncompatibleError } from "./errors.ts";
 
-/** The owner of the files; 64 bits each. */
+/** The member that owns the files. Both ids have 64 bits. */
 export interface Identity {
   readonly clusterId: bigint;
   readonly memberId: bigint;
@@ -15,12 +15,15 @@ export type FileKind = "segment" | "snapshot" | "synced mark";
 export interface FileHeader {
   readonly kind: FileKind;
   readonly identity: Identity;
-  /** Random at each opening of the log, so that two files with the same `number` have different salts. */
+  /**
+   * Chosen at random each time the log is opened, so that files with the same `number` differ in their salt (saltOf).
+   */
   readonly nonce: number;
   /** Segments only: the segment's number. */
   readonly number: number;
-  /** Segments only: the sequence of its first record, and the chain value that this record continues. */
+  /** Segments only: the sequence number of the first record. */
   readonly firstSequence: number;
+  /** Segments only: the checksum of the previous segment's last record, which links the two segments (record.ts). */
   readonly chain: number;
 }
 
@@ -30,7 +33,7 @@ const MAGIC = { segment: 0x4c41574b, snapshot: 0x414e534b, "synced mark": 0x4b52
 const MAGIC_TAIL = 0x0a1a0a0d; // detects a conversion of line endings
 const CRC_AT = 60;
 
-/** The bytes of a header. Its own checksum, the last four bytes, salts the checksums of what follows (see saltOf). */
+/** Encodes a header. The last four bytes are its checksum. */
 export function encodeFileHeader(header: FileHeader): Uint8Array {
   const bytes = new Uint8Array(FILE_HEADER_BYTES);
   const view = viewOf(bytes);
@@ -48,14 +51,16 @@ export function encodeFileHeader(header: FileHeader): Uint8Array {
 }
 
 /**
- * The header's checksum. It seeds the other checksums of the file, so that stale blocks of another file never verify.
+ * Returns a file's salt, which is the checksum of its header. The salt seeds the other checksums in the file, so that
+ * stale blocks from another file fail verification.
  */
 export function saltOf(bytes: Uint8Array): number {
   return viewOf(bytes).getUint32(CRC_AT, true);
 }
 
 /**
- * Reads and checks a header. Throws CorruptionError when it is damaged, IncompatibleError when it is foreign or newer.
+ * Decodes and validates a header. Throws CorruptionError if it is corrupt, and IncompatibleError if the file belongs to
+ * another member or has another format version.
  */
 export function readFileHeader(
   bytes: Uint8Array,

@@ -1,4 +1,5 @@
-// The durable log of a member: hard state, entries and snapshots on a disk, as effects. Format: docs/internals/storage-format.md.
+// A member's write-ahead log: hard state, entries and snapshots. It returns disk operations for the caller to perform.
+// docs/internals/storage-format.md describes the format.
 export type { DiskOperation, DiskReader } from "./disk.ts";
 export { CorruptionError, ForeignLogError, IncompatibleError, StorageError } from "./errors.ts";
 export type { Identity } from "./file-header.ts";

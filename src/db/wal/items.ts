@@ -2,15 +2,15 @@
 import { decodeText, encodeText, Slab, setUint64, uint64, viewOf } from "../../base/index.ts";
 import type { Entry, HardState, LogIndex, Membership, Term } from "../../raft/index.ts";
 
-/** A snapshot's place in the log. */
+/** The index and term of the last entry that a snapshot covers. */
 export interface SnapshotPlace {
   readonly index: LogIndex;
   readonly term: Term;
 }
 
-/** One statement about the log. */
+/** One change to the persistent state. Recovery replays the items in order. */
 export type Item =
-  /** Replaces all entries from this index on. */
+  /** Appends an entry, after discarding any existing entries from its index on. */
   | { readonly type: "entry"; readonly entry: Entry }
   | { readonly type: "hard state"; readonly hardState: HardState }
   /** A snapshot of this log is durable; the entries before it may be forgotten. */
@@ -20,15 +20,15 @@ export type Item =
   /** At the head of a segment: the state of the log so far, because earlier segments may be deleted. */
   | { readonly type: "position"; readonly lastIndex: LogIndex; readonly snapshots: readonly SnapshotPlace[] };
 
-/** Kind, three zero bytes, length of the payload, and two 64-bit numbers, usually index and term. */
+/** The item header: kind (u8), three zero bytes, payload length (u32), and the fields `first` and `second` (u64). */
 const ITEM_HEADER_BYTES = 24;
 const KIND = { command: 1, "no-op": 2, membership: 3, hardState: 4, compacted: 5, installed: 6, position: 7 } as const;
 const PLACE_BYTES = 16;
 const EMPTY = new Uint8Array(0);
-/** Records are dropped as soon as they are written. */
+/** Allocates record buffers from shared blocks. That is cheap, because records are dropped once they are written. */
 const records = new Slab();
 
-/** An item in the form in which it is written. */
+/** An item as it is stored. `first` and `second` depend on the kind, and are usually an index and a term. */
 interface Encoded {
   readonly kind: number;
   readonly first: number;
@@ -36,7 +36,10 @@ interface Encoded {
   readonly payload: Uint8Array;
 }
 
-/** Writes the items after `headerBytes` bytes that the caller fills in; the result ends with the last item. */
+/**
+ * Encodes the items into a new buffer, leaving `headerBytes` at the start for the caller. The buffer is padded to a
+ * multiple of `paddedTo`. The returned `length` excludes that padding.
+ */
 export function encodeItems(
   items: readonly Item[],
   headerBytes: number,
@@ -59,7 +62,7 @@ export function encodeItems(
   return { bytes, length };
 }
 
-/** Reads items; the payloads of commands are views of `bytes`. Undefined when they are not what encodeItems writes. */
+/** Decodes items, or returns undefined if they are malformed. Commands are views of `bytes`, not copies. */
 export function decodeItems(
   bytes: Uint8Array,
   { from, to }: { readonly from: number; readonly to: number },
@@ -114,7 +117,8 @@ function decodeItem(kind: number, first: number, second: number, payload: Uint8A
       return { type: "entry", entry: { type: "no-op", index: first, term: second } };
     case KIND.membership: {
       const membership = decodeMembership(payload);
-      return membership && { type: "entry", entry: { type: "membership", index: first, term: second, membership } };
+      if (membership === undefined) return undefined;
+      return { type: "entry", entry: { type: "membership", index: first, term: second, membership } };
     }
     case KIND.hardState: {
       const votedFor = payload.length === 0 ? undefined : decodeText(payload);

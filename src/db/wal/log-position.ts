@@ -1,10 +1,10 @@
-// The state of a log after a sequence of items. The head of each segment repeats it, and later items are checked
-// against it.
+// A summary of the log after a sequence of items: hard state, last index and snapshots. Each segment begins with this
+// summary, so that earlier segments can be deleted. Every new item is validated against it.
 import type { HardState, LogIndex } from "../../raft/index.ts";
 import type { Item, SnapshotPlace } from "./items.ts";
 
 /**
- * The number of snapshots kept, with the log after the oldest. So one damaged snapshot file doesn't lose the member.
+ * The number of snapshots kept. The log after the oldest is kept too, so recovery survives one corrupt snapshot file.
  */
 const SNAPSHOTS_KEPT = 2;
 
@@ -29,9 +29,10 @@ export class LogPosition {
     return hardState === undefined ? [position] : [position, { type: "hard state", hardState }];
   }
 
-  /** The entries up to here may be deleted: two snapshots cover them. */
+  /** The index up to which entries may be deleted: that of the older snapshot, or 0 until there are two snapshots. */
   get compactedIndex(): LogIndex {
-    return this.snapshots.length < SNAPSHOTS_KEPT ? 0 : (this.snapshots[0]?.index ?? 0);
+    if (this.snapshots.length < SNAPSHOTS_KEPT) return 0;
+    return this.snapshots[0]?.index ?? 0;
   }
 
   /** Applies an item. Returns a description of the problem if it is inconsistent with the log. */

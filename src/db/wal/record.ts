@@ -8,9 +8,16 @@ import { decodeItems, encodeItems, type Item } from "./items.ts";
 export const SECTOR_BYTES = 512;
 
 /**
- * Length of the body, checksum of the body, sequence, chain value of the record before, zero, and the checksum of all
- * this: the record's own chain value. It is salted with the file's header, and covers the body's checksum: equal chain
- * values mean equal histories.
+ * The record header, by byte offset:
+ *
+ *    0  u32  length of the body
+ *    4  u32  checksum of the body
+ *    8  u64  sequence number
+ *   16  u32  chain value of the previous record
+ *   20  u64  zero
+ *   28  u32  chain value: the checksum of the fields above, seeded with the file's salt
+ *
+ * A chain value depends on the body and on the previous chain value, so equal chain values imply equal histories.
  */
 const RECORD_HEADER_BYTES = 32;
 const CRC_AT = 28;
@@ -28,6 +35,7 @@ export interface RecordPlace {
   readonly sequence: number;
   /** The chain value of the record before. */
   readonly previous: number;
+  /** The checksum of the file header (see saltOf). */
   readonly salt: number;
 }
 
@@ -50,7 +58,7 @@ export interface DecodedRecord {
   readonly end: number;
 }
 
-/** The record at `at`; undefined unless it is intact and has the expected position. */
+/** Decodes the record at offset `at`. Returns undefined unless it is intact and matches `place`. */
 export function decodeRecord(bytes: Uint8Array, at: number, place: RecordPlace): DecodedRecord | undefined {
   const header = readHeader(bytes, at, place.salt);
   if (header === undefined || header.sequence !== place.sequence || header.previous !== place.previous)
@@ -59,12 +67,13 @@ export function decodeRecord(bytes: Uint8Array, at: number, place: RecordPlace):
   const to = from + header.length;
   if (to > bytes.length || crc32c(bytes, { from, to }) !== header.bodyCrc) return undefined;
   const items = decodeItems(bytes, { from, to });
-  return items && { items, chain: header.chain, end: Math.ceil(to / SECTOR_BYTES) * SECTOR_BYTES };
+  if (items === undefined) return undefined;
+  return { items, chain: header.chain, end: Math.ceil(to / SECTOR_BYTES) * SECTOR_BYTES };
 }
 
 /**
- * The offset of the first record after `from` whose sequence is above `sequence`, if any. An intact header is proof
- * enough that all earlier records were synced.
+ * Returns the offset of the first record from `from` on whose sequence number is above `sequence`, if any. Only its
+ * header must be intact: a record is written after all earlier ones are synced, so the header proves that they were.
  */
 export function findLaterRecord(
   bytes: Uint8Array,
@@ -93,6 +102,7 @@ function readHeader(bytes: Uint8Array, at: number, salt: number): RecordHeader |
   if (!isPlausible) return undefined;
   const chain = view.getUint32(at + CRC_AT, true);
   if (crc32c(bytes, { before: salt, from: at, to: at + CRC_AT }) !== chain) return undefined;
-  const [bodyCrc, previous] = [view.getUint32(at + 4, true), view.getUint32(at + 16, true)];
+  const bodyCrc = view.getUint32(at + 4, true);
+  const previous = view.getUint32(at + 16, true);
   return { length, bodyCrc, sequence: uint64(view, at + 8), previous, chain };
 }

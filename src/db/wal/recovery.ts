@@ -1,5 +1,5 @@
-// Recovery of a log: the newest intact snapshot, the entries after it, and the hard state. A torn tail is cut off, and
-// other damage is refused; wal.ts explains the difference.
+// Recovers a log: the newest intact snapshot, the entries after it, and the hard state. A torn write at the end is
+// truncated, and corruption of synced records is an error. wal.ts explains how the synced mark tells them apart.
 import type { Steps } from "../../base/index.ts";
 import type { Entry, HardState, Snapshot } from "../../raft/index.ts";
 import type { DiskOperation, DiskReader } from "./disk.ts";
@@ -18,7 +18,7 @@ export interface Recovered {
   readonly snapshot: Snapshot | undefined;
   /** The entries after the snapshot. */
   readonly entries: readonly Entry[];
-  /** The directory held no log; there is a new one now. */
+  /** True if the directory held no log, so that a new one is created. */
   readonly created: boolean;
   /** Bytes of a write that a crash tore, and that have been cut off. None of them was ever acknowledged. */
   readonly tornBytes: number;
@@ -44,7 +44,10 @@ export interface WalState {
   readonly repairs: readonly DiskOperation[];
 }
 
-/** Reads one segment per step. Returns only the mark if there is no log yet. Errors as Wal.open. */
+/**
+ * Reads the log, and yields after each segment. If there is no log yet, returns only the synced mark, if any. Throws
+ * the same errors as Wal.open.
+ */
 export function* recoveringLog(
   disk: DiskReader,
   { identity, segmentBytes }: { readonly identity: Identity; readonly segmentBytes: number },
@@ -68,9 +71,10 @@ export function* recoveringLog(
     damagedSnapshots,
   };
   const last = run[run.length - 1] ?? 0;
+  // Records beyond the mark may exist only in the page cache, so they need rewriting even if none is torn.
   const isClean = tornBytes === 0 && mark.sequence === end.sequence - 1;
   const rewritten = isClean ? [] : rewriteSegment(segmentName(last), { bytes: lastBytes, end: end.at, segmentBytes });
-  // A leftover file whose name this repair reuses is gone by the time of the clean-up.
+  // The rewrite may reuse and rename a leftover temporary file, which cleanUp must then not try to remove.
   const left = names.filter((name) => !rewritten.some((step) => step.type === "create" && step.name === name));
   const repairs = [
     ...SyncedMark.settle,
@@ -98,13 +102,14 @@ function readMark(
   return mark;
 }
 
-/** The last numbers without a gap: segments before a gap were being deleted. */
+/** Returns the last run of consecutive segment numbers. Segments before a gap remain from an interrupted deletion. */
 function lastRun(numbers: readonly number[]): readonly number[] {
   let start = numbers.length - 1;
   while (start > 0 && numbers[start - 1] === (numbers[start] ?? 0) - 1) start--;
   return numbers.slice(start);
 }
 
+/** Replays the segments in order, and checks that each continues the previous one. Yields after each segment. */
 function* readingSegments(
   disk: DiskReader,
   numbers: readonly number[],
@@ -161,6 +166,7 @@ function chooseSnapshot(
       damagedSnapshots.push(error.message);
     }
   }
+  // No snapshot is needed if the log is complete from index 1.
   if (replay.reaches(undefined)) return { snapshot: undefined, damagedSnapshots };
   throw (
     failure ?? new CorruptionError(segmentName(first - 1), "it is missing, and no snapshot stands for what it held")

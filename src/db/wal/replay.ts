@@ -1,4 +1,4 @@
-// Replay of a log's items, in order, into its entries and hard state.
+// Rebuilds a log's entries and hard state during recovery, by replaying its items in order.
 import type { Entry, HardState, LogIndex } from "../../raft/index.ts";
 import type { Item, SnapshotPlace } from "./items.ts";
 import { LogPosition } from "./log-position.ts";
@@ -24,7 +24,7 @@ export class Replay {
     return undefined;
   }
 
-  /** Whether nothing is missing between this snapshot (undefined: the very beginning) and the end. */
+  /** Whether all entries after this snapshot are present. Without a snapshot, the log must begin at index 1. */
   reaches(snapshot: SnapshotPlace | undefined): boolean {
     return (snapshot?.index ?? 0) >= this.firstIndex - 1;
   }
@@ -34,26 +34,28 @@ export class Replay {
     return this.entries.slice((snapshot?.index ?? 0) + 1 - this.firstIndex);
   }
 
-  /** Undefined if the entry is no longer held. */
+  /** Returns the entry at `index`, or undefined if it isn't in memory. */
   entryAt(index: LogIndex): Entry | undefined {
     return this.entries[index - this.firstIndex];
   }
 
-  /** The latest hard state; everything that a snapshot covers is committed. */
+  /** Returns the latest hard state, with its commit index raised to the snapshot's index if that is higher. */
   hardStateWith(snapshot: SnapshotPlace | undefined): HardState | undefined {
     const { hardState } = this.position;
     if (hardState === undefined || snapshot === undefined) return hardState;
     return { ...hardState, commitIndex: Math.max(hardState.commitIndex, snapshot.index) };
   }
 
+  /** Starts from the summary at the head of the oldest segment, which stands in for any deleted segments. */
   private begin({ lastIndex, snapshots }: Item & { type: "position" }): void {
     this.position.lastIndex = lastIndex;
     this.position.snapshots = snapshots;
     this.restart(lastIndex);
   }
 
+  /** Adds an entry, after discarding any entries from its index on. */
   private put(entry: Entry): void {
-    // The entry precedes all that were collected. It replaces them, and the entries before it are still missing.
+    // An entry may overwrite one in a deleted segment. It then replaces all collected entries, and becomes the first.
     if (entry.index < this.firstIndex) this.firstIndex = entry.index;
     const place = entry.index - this.firstIndex;
     if (place < this.entries.length) this.entries.length = place;
@@ -65,12 +67,11 @@ export class Replay {
     this.firstIndex = lastIndex + 1;
   }
 
-  /** Frees the entries that no kept snapshot needs. */
+  /** Frees the entries before the snapshot at `index`. */
   private forget(index: LogIndex): void {
-    const count = index + 1 - this.firstIndex;
-    // The entry at the snapshot's own index stays: its term must be the snapshot's.
-    if (count <= 1) return;
-    this.entries = this.entries.slice(count - 1);
-    this.firstIndex += count - 1;
+    // The entry at `index` itself stays, so that recovery can compare its term with the snapshot's.
+    if (index <= this.firstIndex) return;
+    this.entries = this.entries.slice(index - this.firstIndex);
+    this.firstIndex = index;
   }
 }

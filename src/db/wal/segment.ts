@@ -1,5 +1,5 @@
-// One segment: a preallocated file that begins with a header and its first record, both synced before the file got its
-// name.
+// Reading and creating segments, the preallocated files of the log. A segment begins with a header and its first
+// record. Both are synced under a temporary file name, so a crash can't tear them.
 import { hex, isZero } from "./bytes.ts";
 import { CorruptionError } from "./errors.ts";
 import { encodeFileHeader, type FileHeader, type Identity, readFileHeader, saltOf } from "./file-header.ts";
@@ -16,15 +16,19 @@ export function numberOfSegment(name: string): number | undefined {
   return found === null ? undefined : Number(`0x${found[1]}`);
 }
 
-/** Where the next record goes. */
+/** The end of a segment's records, with the values that are needed to append the next record (record.ts). */
 export interface SegmentEnd {
+  /** The sequence number of the next record. */
   readonly sequence: number;
+  /** The checksum of the last record, which the next record repeats. */
   readonly chain: number;
+  /** The checksum of the file header, which seeds the record checksums. */
   readonly salt: number;
+  /** The byte offset of the next record. */
   readonly at: number;
 }
 
-/** The first bytes of a segment, and the position after them. */
+/** Encodes the header and the first record of a new segment, and returns them with the position after them. */
 export function beginSegment(
   items: readonly Item[],
   header: Omit<FileHeader, "kind">,
@@ -47,7 +51,10 @@ export interface OpenSegment {
   readonly header: FileHeader;
 }
 
-/** Throws CorruptionError when the header is damaged, IncompatibleError when it is foreign or newer. */
+/**
+ * Validates a segment's header. Throws CorruptionError if it is corrupt, and IncompatibleError if the file belongs to
+ * another member or has another format version.
+ */
 export function openSegment(
   bytes: Uint8Array,
   { number, identity }: { number: number; identity: Identity },
@@ -59,8 +66,8 @@ export function openSegment(
 }
 
 /**
- * Passes every intact record to `take`, in order, and returns where they end. Throws CorruptionError if even the first
- * is damaged.
+ * Passes the items of each record to `take`, up to the first unreadable record, and returns that position. Throws
+ * CorruptionError if the first record is unreadable, or if `take` returns the description of a problem.
  */
 export function readRecords(segment: OpenSegment, take: (items: readonly Item[]) => string | undefined): SegmentEnd {
   const { file, bytes, header } = segment;
@@ -82,8 +89,9 @@ export function readRecords(segment: OpenSegment, take: (items: readonly Item[])
 }
 
 /**
- * The number of torn bytes after the last intact record of the last segment. Throws CorruptionError if a later record
- * or the mark shows that they were synced.
+ * Returns the length of the torn write after the last intact record of the last segment, or 0 if there is none. Throws
+ * CorruptionError if the unreadable record had been synced, as shown by a later record or by `syncedSequence`
+ * (synced-mark.ts).
  */
 export function tornTail({ file, bytes }: OpenSegment, end: SegmentEnd, syncedSequence: number): number {
   const damaged = `record ${end.sequence} at byte ${end.at} is damaged or missing`;

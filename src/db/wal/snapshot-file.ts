@@ -1,5 +1,7 @@
-// Snapshot files. They are written under a temporary name, synced and renamed. The state is stored in chunks with a
-// checksum each.
+// Snapshot files. They are written under a temporary name, synced and renamed.
+//
+// A file consists of the common file header, a "head" with the snapshot's metadata, and the state in chunks. Each chunk
+// has a checksum that continues the previous one.
 
 import { crc32c, encodeText, setUint64, uint64, viewOf } from "../../base/index.ts";
 import type { Snapshot } from "../../raft/index.ts";
@@ -12,9 +14,12 @@ import { decodeMembership, type SnapshotPlace } from "./items.ts";
 const SUFFIX = ".snap";
 const NEW_SNAPSHOT_SUFFIX = ".snap.new";
 const CHUNK_BYTES = 1024 * 1024;
-/** Checksum and length. */
+/** Each chunk begins with its checksum (u32) and its length (u32). */
 const CHUNK_HEADER_BYTES = 8;
-/** Index, term, length of the state, length of the membership; then the membership; then the checksum of all this. */
+/**
+ * The fixed part of the head: index (u64), term (u64), state length (u64) and membership length (u32). It is followed
+ * by the membership as JSON, and by the checksum of the head (u32).
+ */
 const HEAD_BYTES = 28;
 
 export function snapshotName({ index, term }: SnapshotPlace): string {
@@ -62,8 +67,8 @@ export function* writeSnapshotFile(
 }
 
 /**
- * Reads a snapshot's file. Throws CorruptionError when any of it is damaged, IncompatibleError when it is foreign or
- * newer.
+ * Decodes a snapshot file. Throws CorruptionError if any part is corrupt, and IncompatibleError if the file belongs to
+ * another member or has another format version.
  */
 export function readSnapshot(
   bytes: Uint8Array,
@@ -124,6 +129,7 @@ function encodeHead(
   return { bytes, crc };
 }
 
+/** Decodes the snapshot's metadata. Returns undefined if it is truncated or corrupt. */
 function decodeHead(bytes: Uint8Array) {
   const view = viewOf(bytes);
   const start = FILE_HEADER_BYTES + HEAD_BYTES;
@@ -133,6 +139,7 @@ function decodeHead(bytes: Uint8Array) {
   const crc = crc32c(bytes, { before: saltOf(bytes), from: FILE_HEADER_BYTES, to: crcAt });
   const membership = decodeMembership(bytes.subarray(start, crcAt));
   if (crc !== view.getUint32(crcAt, true) || membership === undefined) return undefined;
-  const [index, term] = [uint64(view, FILE_HEADER_BYTES), uint64(view, FILE_HEADER_BYTES + 8)];
+  const index = uint64(view, FILE_HEADER_BYTES);
+  const term = uint64(view, FILE_HEADER_BYTES + 8);
   return { index, term, stateBytes: uint64(view, FILE_HEADER_BYTES + 16), membership, end: crcAt + 4, crc };
 }

@@ -10,8 +10,10 @@ import { SECTOR_BYTES } from "./record.ts";
 export const MARK_FILE = "synced";
 const NEW_MARK_FILE = "synced.new";
 
+/** A slot holds the sequence number (u64), the counter (u64) and their checksum (u32). */
 const SLOT_BYTES = 20;
 const CRC_AT = 16;
+/** One sector for the file header, and one for each slot. */
 const FILE_BYTES = 3 * SECTOR_BYTES;
 
 interface Slot {
@@ -21,7 +23,7 @@ interface Slot {
   readonly counter: number;
 }
 
-/** Two slots, written in turn, each in a sector of its own: one of them is always intact. */
+/** The mark is written alternately to two slots in separate sectors, so a torn write leaves one of them intact. */
 export class SyncedMark {
   private readonly salt: number;
   private slot: Slot;
@@ -52,7 +54,8 @@ export class SyncedMark {
   }
 
   /**
-   * Reads the file. Throws CorruptionError when neither slot is intact, IncompatibleError when it is foreign or newer.
+   * Decodes the file. Throws CorruptionError if neither slot is intact, and IncompatibleError if the file belongs to
+   * another member or has another format version.
    */
   static read(bytes: Uint8Array, identity: Identity): SyncedMark {
     readFileHeader(bytes, { file: MARK_FILE, kind: "synced mark", identity });
@@ -64,8 +67,8 @@ export class SyncedMark {
   }
 
   /**
-   * Perform these after reading, before raising the mark. A killed process may have left one slot in the page cache
-   * only, and a power failure could then tear both.
+   * The operations that sync an existing mark. Perform them after `read` and before `raise`: a killed process may have
+   * left one slot only in the page cache, and a power failure during the next write could then tear both slots.
    */
   static readonly settle: readonly DiskOperation[] = [{ type: "sync", name: MARK_FILE }];
 

@@ -1,13 +1,14 @@
-// The write-ahead log of one member: Raft's hard state, entries and snapshots. It returns disk operations as data, and
-// a shell performs them.
+// The write-ahead log of one member: Raft's hard state, entries and snapshots. It does no I/O, but returns disk
+// operations for the caller to perform. The log is a series of preallocated files (segments), and each append writes
+// one record. The next segment is prepared in the background as a "spare" file.
 //
 // Problem: a power failure may leave the last record incomplete. It was never acknowledged, so it may be cut off. But a
 // record may also be unreadable because the disk damaged it. If the member forgot that one, the cluster could lose a
 // committed entry.
 //
-// Idea: a record is written only when the one before it is synced. So an unreadable record with an intact one behind it
-// is damage. For the last records there is the synced mark, a small file that says up to which record the log is known
-// to be synced.
+// Idea: a record is written only after the previous one is synced. So an unreadable record that is followed by an
+// intact one must be corrupt. The last records are covered by the synced mark, a small file that says up to which
+// record the log is known to be synced.
 //
 // Member 1 leads, member 3 is down, and member 2 restarts after a power failure. Its record 12 is unreadable:
 //
@@ -32,14 +33,15 @@ const DEFAULT_SEGMENT_BYTES = 16 * 1024 * 1024;
 
 export interface WalOptions {
   readonly identity: Identity;
-  /** 32 random bits, drawn at each opening. */
+  /** 32 random bits, chosen anew each time the log is opened. See FileHeader.nonce. */
   readonly nonce: number;
-  /** Preallocated size of a segment; a larger batch makes a larger one. Default 16 MiB. */
+  /** The preallocated size of a segment. A batch that exceeds it gets a larger segment. Default: 16 MiB. */
   readonly segmentBytes?: number;
 }
 
 /**
- * What a Ready asks to persist, together and in this order: the snapshot replaces the log, the entries replace its end.
+ * The state that a Ready asks to persist, atomically and in this order. The snapshot replaces the whole log, and the
+ * entries replace the log from their first index on.
  */
 export interface Batch {
   readonly snapshot: Snapshot | undefined;
@@ -50,11 +52,11 @@ export interface Batch {
 /** Disk operations to perform in order, up to the first failure. Then call `done`, or after a failure Wal.fail. */
 export interface Work {
   readonly operations: Iterable<DiskOperation>;
-  /** What an append makes durable. */
+  /** The batches that this work makes durable. Only appends have them. */
   readonly batches?: readonly Batch[];
   /**
-   * Present if the log can continue without this work. If there is no space to create or write `temporaryFile`, the shell
-   * may remove that file, set `isSkipped` and call `done`. Any other failure, including a failed sync, is fatal.
+   * Present if the log can continue without this work. If there is no space to create or write `temporaryFile`, the
+   * caller may remove that file, set `isSkipped` and call `done`. Any other failure, including a failed sync, is fatal.
    */
   readonly optional?: { readonly temporaryFile: string; isSkipped: boolean };
   /** Call this when all operations are done. */
@@ -69,8 +71,8 @@ export interface OpenedWal {
 }
 
 /**
- * Two lanes of work may be in flight, each with one piece: appends (`append`), and background work (`saveSnapshot`,
- * `background`).
+ * An open log. At most one append (`append`) and one background task (`saveSnapshot` or `background`) may be in flight
+ * at a time.
  */
 export class Wal {
   private readonly identity: Identity;
@@ -78,13 +80,16 @@ export class Wal {
   private readonly segmentBytes: number;
   private readonly mark: SyncedMark;
   private segments: readonly SegmentSpan[];
-  /** The last of them whose name is durable: an append may be creating the next one. */
+  /** The number of the last segment whose file name is durable. An append may be creating the next one. */
   private lastNamed: number;
-  /** The file that records are written to. Each one needs it, and a new string would have to be hashed again. */
+  /**
+   * The file name of the current segment. It is cached, because a new string would be hashed again for every append.
+   */
   private openSegment: string;
   private end: SegmentEnd;
-  /** The position after everything that was handed out, and after what is durable of it. */
+  /** The state of the log, including the append in flight. */
   private position: LogPosition;
+  /** The state of the log after the last completed append. */
   private durable: LogPosition;
   private syncedSequence: number;
   /**
@@ -92,11 +97,12 @@ export class Wal {
    * record.
    */
   private lazy: HardState | undefined;
-  /** Items that need a record soon. */
+  /** The "compacted" items of saved snapshots, which the next append must write. */
   private due: Item[] = [];
   /**
-   * "taken": the spare file is being renamed; until then no new one may have its name. "skipped": the disk had no space
-   * for it, so an append creates the next segment when it is needed.
+   * The state of the spare file.
+   * - "taken": an append is renaming the file, so no new spare may be created yet.
+   * - "skipped": the disk had no space for it, so an append creates the next segment when that is needed.
    */
   private spare: "none" | "preparing" | "ready" | "taken" | "skipped" = "none";
   private appending = false;
@@ -135,12 +141,12 @@ export class Wal {
     return finish(Wal.opening(disk, options));
   }
 
-  /** `open`, one segment per step. */
+  /** Like `open`, but yields after each segment, so that the caller can do other work in between. */
   static *opening(disk: DiskReader, options: WalOptions): Steps<OpenedWal> {
     const settings = { segmentBytes: DEFAULT_SEGMENT_BYTES, ...options };
     const past = yield* recoveringLog(disk, settings);
-    const { repairs, recovered, ...rest } =
-      "end" in past ? past : createLog(past.mark, { ...settings, names: disk.list() });
+    const hasLog = "end" in past;
+    const { repairs, recovered, ...rest } = hasLog ? past : createLog(past.mark, { ...settings, names: disk.list() });
     return { wal: new Wal(settings, rest), recovered, repairs: { operations: repairs, done: () => undefined } };
   }
 
@@ -154,8 +160,9 @@ export class Wal {
   }
 
   /**
-   * Makes these batches durable as one record: one write and one sync, after their snapshots. Undefined: nothing needs
-   * the disk now. A commit index alone waits for the next record, unless `flush`. Throws StorageError after a failure.
+   * Returns the work that makes these batches durable: their snapshot files, and then one record with one write and one
+   * sync. Returns undefined if nothing needs writing now. A change of only the commit index is deferred to the next
+   * record, unless `flush` is set. Throws StorageError if the log has failed.
    */
   append(batches: readonly Batch[], { flush = false } = {}): Work | undefined {
     this.requireAlive();
@@ -177,7 +184,9 @@ export class Wal {
       batches,
       done: () => {
         this.appending = false;
-        this.mayPrune ||= position.snapshots !== this.durable.snapshots || this.lastNamed !== this.lastSegment;
+        const hasNewSnapshot = position.snapshots !== this.durable.snapshots;
+        const hasNewSegment = this.lastNamed !== this.lastSegment;
+        if (hasNewSnapshot || hasNewSegment) this.mayPrune = true;
         this.lastNamed = this.lastSegment;
         if (this.spare === "taken") this.spare = "none";
         this.durable = position;
@@ -197,18 +206,22 @@ export class Wal {
     return { name: this.openSegment, bytes: this.end.at, isOnlySegment: this.segments.length === 1 };
   }
 
-  /** The free bytes that even the shortest log needs soon: it spans two segments whenever it begins a new one. */
+  /**
+   * The free disk space to reserve for the next segment. It is needed when that segment is due or being created, and
+   * while there is only one segment, because even the shortest log occupies two when it rolls over.
+   */
   get reserveBytes(): number {
     const isCreating = this.lastNamed !== this.lastSegment && this.spare !== "taken";
-    return this.segments.length < 2 || this.isHalfFull || isCreating ? this.nextSegmentBytes : 0;
+    const needsSegment = this.segments.length < 2 || this.isHalfFull || isCreating;
+    return needsSegment ? this.nextSegmentBytes : 0;
   }
 
-  /** An append that needs the next segment now would create a second one beside the spare. */
+  /** Whether the spare file is being written. An append that fills the segment now would allocate a second new file. */
   get isPreparingSpare(): boolean {
     return this.spare === "preparing";
   }
 
-  /** The free bytes that the next segment takes. */
+  /** The disk space that the next segment still needs, which is none if the spare file is ready. */
   get nextSegmentBytes(): number {
     return this.spare === "ready" ? 0 : this.segmentBytes;
   }
@@ -230,14 +243,15 @@ export class Wal {
     return { ...work, optional };
   }
 
-  /** Whether a saved snapshot needs an append, even an empty one. */
+  /** Whether a saved snapshot still has to be recorded in the log. If so, call `append`, even without batches. */
   get isAppendDue(): boolean {
     return this.due.length > 0;
   }
 
   /**
-   * Work that can be done concurrently with appends: raising the synced mark, if `isMarkDue`; deleting what a snapshot
-   * replaces; preparing the next segment, if the disk `hasRoom`. Undefined: there is none, or some is in flight.
+   * Returns the next task that can run concurrently with appends, or undefined if there is none or one is in flight. In
+   * order of priority, the tasks are: raising the synced mark (if `isMarkDue`), deleting obsolete files, and preparing
+   * the spare file (if `hasRoom`, meaning that the disk has space for it).
    */
   background({
     isMarkDue,
@@ -248,11 +262,18 @@ export class Wal {
   }): Work | undefined {
     this.requireAlive();
     if (this.inBackground) return undefined;
-    return (isMarkDue ? this.raiseMark() : undefined) ?? this.prune() ?? (hasRoom ? this.prepareSpare() : undefined);
+    if (isMarkDue) {
+      const marking = this.raiseMark();
+      if (marking !== undefined) return marking;
+    }
+    const pruning = this.prune();
+    if (pruning !== undefined) return pruning;
+    return hasRoom ? this.prepareSpare() : undefined;
   }
 
   /**
-   * The disk has failed: it isn't known what is durable, so nothing more is written. Returns the error to stop with.
+   * Records a disk failure, and returns the error to stop with. All further writes are rejected, because it is no
+   * longer known what is durable.
    */
   fail(cause: unknown): StorageError {
     this.failure ??= messageOf(cause);
@@ -263,21 +284,20 @@ export class Wal {
     if (this.failure !== undefined) throw new StorageError(this.failure);
   }
 
+  /** Collects the items of the next record. Only the latest hard state is written, and it may be deferred. */
   private itemsOf(batches: readonly Batch[], flush: boolean): Item[] {
     const items: Item[] = this.due;
     this.due = [];
     let hardState = this.lazy;
-    let urgent = flush && hardState !== undefined;
-    const promised = this.position.hardState;
     for (const batch of batches) {
       if (batch.snapshot !== undefined) items.push(installed(batch.snapshot));
       for (const entry of batch.entries) items.push({ type: "entry", entry });
       hardState = batch.hardState ?? hardState;
     }
-    if (hardState !== undefined) urgent ||= flush || !samePromise(promised, hardState);
-    const isNeeded = urgent || items.length > 0;
-    this.lazy = isNeeded ? undefined : hardState;
-    if (isNeeded && hardState !== undefined) items.push({ type: "hard state", hardState });
+    if (hardState === undefined) return items;
+    const mustWrite = flush || items.length > 0 || !samePromise(this.position.hardState, hardState);
+    if (mustWrite) items.push({ type: "hard state", hardState });
+    this.lazy = mustWrite ? undefined : hardState;
     return items;
   }
 
@@ -295,7 +315,10 @@ export class Wal {
     ];
   }
 
-  /** The content comes first, the name last: a segment with its name begins with a complete record. */
+  /**
+   * Starts a new segment with these items. The file gets its final name only after it is synced, so every segment
+   * begins with a complete record.
+   */
   private writeSegment(items: readonly Item[], previous: LogPosition): readonly DiskOperation[] {
     const number = this.lastSegment + 1;
     const { sequence: firstSequence, chain } = this.end;
@@ -305,14 +328,14 @@ export class Wal {
     this.segments = [...this.segments, { number, startIndex: previous.lastIndex }];
     const to = segmentName(number);
     this.openSegment = to;
-    const isSpare = this.spare === "ready";
-    const from = isSpare ? SPARE_FILE : `${to}.new`;
-    if (isSpare) this.spare = "taken";
+    if (this.spare === "ready") {
+      this.spare = "taken";
+      return named(bytes, { from: SPARE_FILE, to });
+    }
     if (this.spare === "skipped") this.spare = "none";
-    return [
-      ...(isSpare ? [] : [{ type: "create" as const, name: from, length: Math.max(this.segmentBytes, bytes.length) }]),
-      ...named(bytes, { from, to }),
-    ];
+    const from = `${to}.new`;
+    const length = Math.max(this.segmentBytes, bytes.length);
+    return [{ type: "create", name: from, length }, ...named(bytes, { from, to })];
   }
 
   private *withSnapshots(
@@ -347,12 +370,12 @@ export class Wal {
   private prune(): Work | undefined {
     if (!this.mayPrune) return undefined;
     const { compactedIndex } = this.durable;
-    // The entries of a segment that are still part of the log end where the next segment begins.
+    // Find the last durable segment that starts within the compacted entries. All segments before it are obsolete.
     const kept = this.segments.findLastIndex(({ number, startIndex }) => {
       return number <= this.lastNamed && startIndex <= compactedIndex;
     });
     const removed = this.segments.slice(0, Math.max(0, kept));
-    const due = this.due.flatMap((item) => (item.type === "compacted" ? [item] : []));
+    const due = this.due.filter((item) => item.type === "compacted");
     const needed = new Set([...this.durable.snapshots, ...this.position.snapshots, ...due].map(snapshotName));
     const snapshots = [...this.snapshotFiles].filter((name) => !needed.has(name));
     this.mayPrune = removed.length > 0 || snapshots.length > 0;
@@ -385,14 +408,13 @@ export class Wal {
   }
 }
 
-/** The start of a log in an empty directory. */
+/** Returns the state of a new log, and the operations that create it. `found` is the mark of an interrupted attempt. */
 function createLog(
   found: SyncedMark | undefined,
   { identity, nonce, segmentBytes, names }: Required<WalOptions> & { readonly names: readonly string[] },
 ): WalState {
-  const created = found === undefined ? SyncedMark.create(identity, nonce) : undefined;
-  const mark = found ?? created?.mark;
-  assert(mark !== undefined, "a mark is found or created");
+  const { mark, operations: markOperations } =
+    found === undefined ? SyncedMark.create(identity, nonce) : { mark: found, operations: SyncedMark.settle };
   const position = new LogPosition();
   const to = segmentName(1);
   const from = `${to}.new`;
@@ -400,7 +422,7 @@ function createLog(
   const { bytes, end } = beginSegment(position.items, header);
   const repairs: DiskOperation[] = [
     ...cleanUp(names, { firstSegment: 1, snapshots: [] }),
-    ...(created?.operations ?? SyncedMark.settle),
+    ...markOperations,
     { type: "create", name: from, length: Math.max(segmentBytes, bytes.length) },
     ...named(bytes, { from, to }),
     ...mark.raise(1),
