@@ -1,24 +1,25 @@
-// The leader's answer to a request to join, as a function of its members. It uses the commands of `member remove` and
-// `member add`.
+// Decides how the leader handles a join request from a "newcomer", a process that needs a member id. The leader uses
+// the same log commands as `member remove` and `member add`.
 //
-// Problem: an id must be handed out once. Member 4 is added, gets its id, acknowledges entries and loses its disk, all
-// before it has published itself. To the leader, its next request looks like a retry of the first.
+// Problem: an id must be handed out only once. Suppose that member 4 is added, gets its id, acknowledges entries and
+// loses its disk, all before it has published its name. To the leader, its next request looks like a retry of the
+// first.
 //
-// Idea: the leader commits the member's name under the id before it answers. An id with a name is never handed out
-// again, only replaced. A newcomer that crashes at any point asks again, and the steps continue from the state of the
-// log:
+// Idea: the leader commits the member's name under the id before it responds. An id with a name counts as used: it is
+// never handed out again, only replaced. A newcomer that crashes at any point asks again, and the leader derives the
+// next step from the current membership:
 //
-//   it has the data of a listed id                     remove that id, if the others can do without it
-//   its URL has an id with a name, or one that votes   remove that id
-//   it was removed, and the cluster has its size       wait
-//   its URL isn't listed                               add a new id, which gets its vote when it has caught up
-//   its URL has an id without a name                   write the name, and then hand out the id
+//   the newcomer has the data of a current member       remove that member, if the others can do without it
+//   its URL belongs to a member with a name or a vote   remove that member
+//   it was removed, and --cluster-size is reached       reject the request for now
+//   its URL belongs to no member                        add a new id, which becomes a voter when it has caught up
+//   its URL belongs to an unused id                     commit the name, and then hand out the id
 import type { ClusterMember, MemberId } from "../../base/index.ts";
 import type { MemberCommand, Replica } from "../replica/index.ts";
 import { type Peer, sharesUrl } from "./peer.ts";
 import { type ClusterHealth, replacementObstacle } from "./repair.ts";
 
-/** All members of this cluster version understand the requests of `auto`. */
+/** The cluster version from which all members understand the requests of --initial-cluster-state=auto. */
 export const JOIN_VERSION = 4;
 
 const SURPLUS =
@@ -26,24 +27,28 @@ const SURPLUS =
 
 export interface JoinRequest extends Peer {
   /**
-   * The cluster that the newcomer will store. Another may have begun at the leader's URL before the request arrives.
+   * The cluster that the newcomer intends to join. The leader checks it, because another cluster may have started at
+   * the leader's URL before the request arrives.
    */
   readonly clusterId?: bigint | undefined;
   readonly epoch?: bigint | undefined;
-  /** A random id of the process that asks. Earlier releases have none. */
+  /** The random id of the requesting process. Earlier releases don't send it. */
   readonly processId?: bigint | undefined;
-  /** The member whose data it has, and will move aside. */
+  /** The id of the member whose data is in the newcomer's directory. That data is quarantined after admission. */
   readonly formerId?: MemberId | undefined;
   /**
-   * The used id under which the newcomer found its URL. No other is removed, so a late duplicate of the request can't
-   * remove its successor.
+   * The used id that the cluster listed for the newcomer's URL when the request was made. The leader removes the member
+   * at that URL only if it has this id, so a delayed duplicate of the request can't remove the newly admitted member.
    */
   readonly replaces: MemberId | undefined;
-  /** It is to remain without a vote. */
+  /** Whether the newcomer is to remain a learner instead of being promoted. */
   readonly isLearner: boolean;
-  /** It has the data of a member that the cluster has removed. */
+  /** Whether the newcomer has the data of a member that the cluster has removed. */
   readonly wasRemoved?: boolean | undefined;
-  /** It can't join yet, and only asks for the removal of its former id. A leader of an earlier release admits it anyway. */
+  /**
+   * Set if the newcomer can't join yet, and only asks for the removal of its former id. A leader of an earlier release
+   * ignores this field, and admits the newcomer.
+   */
   readonly onlyLeaves?: boolean | undefined;
 }
 
@@ -56,37 +61,42 @@ export type JoinOutcome =
     }
   | JoinRefusal;
 
-/** The newcomer asks again. */
+/** The rejection of a join request. The newcomer retries later. */
 export interface JoinRefusal {
   readonly type: "refused";
-  /** One line. */
+  /** A one-line explanation for the newcomer's log, in which "it" is the leader. */
   readonly reason: string;
-  /** The cluster has its size without it. */
+  /** Set if the cluster already has --cluster-size voters without the newcomer. */
   readonly isSurplus?: boolean | undefined;
 }
 
+/**
+ * The leader's next action. After committing `command`, the leader responds with the id in `admits`. If `admits` is
+ * absent, it calls nextJoinStep again.
+ */
 export type JoinStep =
-  /** Commit the command. Then hand out the id `admits`, or take the next step if there is none. */
-  { readonly type: "commit"; readonly command: MemberCommand; readonly admits?: MemberId } | JoinRefusal;
+  | { readonly type: "commit"; readonly command: MemberCommand; readonly admits?: MemberId }
+  | JoinRefusal;
 
 interface LeaderView {
   readonly clusterId: bigint;
   readonly epoch?: bigint | undefined;
-  /** It has applied everything that was committed when the request arrived. */
+  /** The leader's replica, which must have applied everything that was committed when the request arrived. */
   readonly replica: Pick<Replica, "role" | "members" | "voters" | "clusterVersion">;
-  /** True for the leader itself. */
+  /** Whether the leader is connected to a member. The leader counts as connected to itself. */
   readonly isConnected: (id: MemberId) => boolean;
-  /** A random id. */
+  /** A random id, to be used if a member is added. */
   readonly newId: MemberId;
   /** Needed for a request with `formerId`. */
   readonly health?: ClusterHealth | undefined;
-  /** The result of `isAtSize`. */
+  /** Whether the cluster has reached --cluster-size (see `isAtSize`). */
   readonly isFull?: boolean;
 }
 
 /**
- * Why the newcomer hasn't proved its address, if so. Anyone can copy another member's flags, but not receive the calls
- * to its URL. `answering` has the process at each of its URLs that answered; undefined for one of an earlier release.
+ * Returns a rejection unless the newcomer is the process that responds at its advertised URLs. A process can copy
+ * another member's flags, but can't receive the requests to that member's URL. `answering` holds the process id from
+ * each URL that responded to the leader; an element is undefined for a process of an earlier release.
  */
 export function addressRefusal(
   { processId, peerUrls }: JoinRequest,
@@ -100,9 +110,11 @@ export function addressRefusal(
   return { type: "refused", reason };
 }
 
+/** Returns the next step for a join request, following the table at the top of this file. */
 export function nextJoinStep(request: JoinRequest, view: LeaderView): JoinStep {
   const { clusterId, replica, isConnected, newId, health } = view;
-  if ((request.clusterId ?? clusterId) !== clusterId) return refuse(`it now belongs to cluster ${hex(clusterId)}`);
+  const isForOtherCluster = request.clusterId !== undefined && request.clusterId !== clusterId;
+  if (isForOtherCluster) return refuse(`it now belongs to cluster ${hex(clusterId)}`);
   if (request.epoch !== view.epoch)
     return refuse("its cluster was forced or has moved, which this member doesn't know; upgrade it if this lasts");
   if (replica.role !== "leader") return refuse("it is no longer the leader");
@@ -121,22 +133,24 @@ export function nextJoinStep(request: JoinRequest, view: LeaderView): JoinStep {
     return refuse(`members ${hex(former.id)} and ${hex(second.id)} each have one of these peer URLs`);
   if (request.onlyLeaves && (former === undefined || former.id !== request.replaces))
     return refuse("the member only asked to leave");
-  // Its address has changed, or is spelled differently. Beside its former self it would raise the quorum without adding
-  // a voter.
+  // A member with the same name is probably the newcomer's old entry, under a changed or differently spelled address.
+  // Keeping both would raise the quorum without adding a running voter.
   const namesake = members.find((member) => member !== former && member.name === name);
   if (namesake !== undefined)
     return refuse(
       `member ${hex(namesake.id)} has the name ${JSON.stringify(name)} and other peer URLs; choose another --name, or remove it with keelson member remove`,
     );
-  // Its machine was given up, and has booted again. Another newcomer may be meant to replace a voter that still runs.
-  if (former === undefined && view.isFull && !isLearner && (request.wasRemoved || formerId !== undefined))
-    return { type: "refused", reason: SURPLUS, isSurplus: true };
-  if (former === undefined)
-    return replica.clusterVersion >= JOIN_VERSION
-      ? { type: "commit", command: { type: "member-add", id: newId, peerUrls, isLearner, by: "cluster" } }
-      : refuse(
-          `the cluster has version ${replica.clusterVersion}, and joining needs ${JOIN_VERSION}; start and upgrade all its members, or use keelson member add`,
-        );
+  if (former === undefined) {
+    // A full cluster rejects a machine that it had given up on and that has come back. It still admits a new machine,
+    // which may be meant to replace a running voter.
+    const isReturning = request.wasRemoved || formerId !== undefined;
+    if (view.isFull && !isLearner && isReturning) return { type: "refused", reason: SURPLUS, isSurplus: true };
+    if (replica.clusterVersion < JOIN_VERSION)
+      return refuse(
+        `the cluster has version ${replica.clusterVersion}, and joining needs ${JOIN_VERSION}; start and upgrade all its members, or use keelson member add`,
+      );
+    return { type: "commit", command: { type: "member-add", id: newId, peerUrls, isLearner, by: "cluster" } };
+  }
   const { id } = former;
   if (isConnected(id)) return refuse(`member ${hex(id)} has these peer URLs, and is running`);
   if (isUnused(former, replica.voters()))
@@ -145,7 +159,7 @@ export function nextJoinStep(request: JoinRequest, view: LeaderView): JoinStep {
   return { type: "commit", command: { type: "member-remove", id, by: "cluster" } };
 }
 
-/** Whether no directory can have had this id, so that it may be handed out. */
+/** Whether no process can have run under this member's id yet, so that the id may be handed out. */
 export function isUnused({ id, name, clientUrls }: ClusterMember, voters: readonly MemberId[]): boolean {
   return name === "" && clientUrls.length === 0 && !voters.includes(id);
 }

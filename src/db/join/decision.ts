@@ -1,17 +1,18 @@
-// The decision of a member without a usable identity, as a function of one round of answers from its peers. Silence
-// decides nothing.
+// Decides whether a member without usable data bootstraps a cluster, joins one, or waits. The input is one round of
+// responses from its peers. A peer that doesn't respond is never assumed to be empty. A "seed" is a member that is
+// listed in --initial-cluster.
 //
-// An id belongs to one data directory. Otherwise a member could vote, lose its disk, and vote again in the same term.
-// So the ids of a new cluster aren't derived from the flags: each seed draws one, and stores it before it answers a
-// peer. A directory that was wiped has drawn another.
+// An id must belong to one data directory. Otherwise a member could vote, lose its disk, and vote again in the same
+// term. So the ids of a new cluster aren't derived from the flags: each seed chooses a random id, and stores it before
+// it responds to a peer. A directory that was wiped gets a new id.
 //
-// Problem: seeds 1, 2, 3 have drawn a, b, c. Seed 1 finds all empty, and begins the cluster {a, b, c}. Seed 3 has an
-// older answer of 1. Meanwhile 2 is wiped and draws d, so 3 begins {a, d, c}. There are two clusters, and neither may
-// ever get a majority.
+// Problem: seeds 1, 2 and 3 have chosen the ids a, b and c. Seed 1 finds all seeds empty, and bootstraps the cluster
+// {a, b, c}. Seed 3 still has an older response in which 1 was empty. Meanwhile 2 is wiped and chooses d, so 3
+// bootstraps {a, d, c}. Now there are two clusters, and possibly neither ever gets a majority.
 //
-// Idea: each seed also reports the ids that it saw in its last round. It begins only if all seeds report the ids that
-// it sees now. Seed 1 never reports {a, d, c}, so 3 waits, finds the cluster of 1, and takes its place there. Seed 2
-// finds it too, and replaces b.
+// Idea: each seed also reports the ids that it saw in its last round. It bootstraps only if all seeds report the ids
+// that it sees now. Seed 1 never reports {a, d, c}, so 3 waits, finds the cluster of 1, and starts there as c. Seed 2
+// finds that cluster too, and replaces b.
 
 import type { ClusterMember, MemberAttributes, MemberId } from "../../base/index.ts";
 import { isUnused, type JoinRequest } from "./admission.ts";
@@ -21,32 +22,33 @@ import { type Peer, sharesUrl } from "./peer.ts";
 import type { Unfitness } from "./repair.ts";
 import { type MemberAnswer, type MovedReport, membersAmong, type PeerAnswer } from "./reports.ts";
 
-/** The member whose data is in the directory. Its cluster hasn't removed it, as far as it knows. */
+/** The member whose data is in the local directory, provided that it isn't known to have been removed. */
 export interface FormerSelf extends ClusterEpoch {
   readonly memberId: MemberId;
-  /** Undefined: the data can't be trusted, wherever it is. */
+  /** Set if the data is intact, but the peer URLs have changed. Otherwise the data itself can't be trusted. */
   readonly moved?: MovedReport | undefined;
-  /** Its log has forked, so it never asks for its own removal. */
+  /** Set if the committed log has diverged from the cluster's. Such a member never asks for its own removal. */
   readonly forked?: true | undefined;
   readonly unfit?: Unfitness | undefined;
 }
 
-/** The member that decides. */
+/** The local member. */
 interface Self extends Peer {
-  /** The id that it has drawn. Undefined: its directory holds the data of an earlier member, so it can only join. */
+  /** The random id of an empty directory. Undefined if the directory holds old data, which rules out bootstrapping. */
   readonly id: MemberId | undefined;
   readonly isSeed: boolean;
-  /** Its cluster has listed it as a learner. */
+  /** Whether the cluster has listed this member as a learner, so that it rejoins as one. */
   readonly isLearner: boolean;
-  /** It has run long enough for every running member of a cluster to have announced itself. */
+  /** Whether this member has run long enough for the members of any existing cluster to contact it (newcomer.ts). */
   readonly hasListened: boolean;
   /** --initial-cluster-token, if it was given. */
   readonly explicitToken?: string | undefined;
-  /** The cluster of the data in its directory. It needs no token to join that one again. */
+  /** The cluster that the data in the directory belongs to. Rejoining that cluster needs no matching token. */
   readonly formerClusterId?: bigint | undefined;
   readonly former?: FormerSelf | undefined;
 }
 
+/** Why a member must wait. "These peers" are the `peers` of the decision. */
 export type WaitCause =
   /** These peers didn't answer, and may have data. */
   | "silent"
@@ -56,7 +58,7 @@ export type WaitCause =
   | "other-token"
   /** These peers belong to another cluster or epoch than the data in the directory. */
   | "other-epoch"
-  /** The directory has moved, and neither has its cluster a leader, nor have all voters moved. */
+  /** The peer URLs have changed, the cluster has no leader, and not all voters have moved (move.ts). */
   | "moved"
   /** The log has forked, and no leader has shown that the member was removed. */
   | "forked"
@@ -64,17 +66,18 @@ export type WaitCause =
   | "no-leader"
   /** The leader doesn't run with `auto`. */
   | "leader-without-auto"
-  /**
-   * All peers are empty, and this member can't begin a cluster: it is no seed, or has the data of an earlier cluster.
-   */
+  /** All peers are empty, but this member can't bootstrap a cluster, because it isn't a seed or has old data. */
   | "no-cluster"
   /**
-   * These seeds haven't confirmed the ids that this one sees. That takes a round, unless their lists of seeds differ.
+   * These seeds haven't confirmed the ids that this member sees. That takes one round, unless their seed lists differ.
    */
   | "unconfirmed";
 
 export type StartDecision =
-  /** Take the drawn id, as one of `firstMembers`. `isLate`: another seed has begun, and the cluster may have data. */
+  /**
+   * Start as one of `firstMembers`, under the chosen random id. `isLate` means that another seed has already
+   * bootstrapped the cluster, which may therefore have data.
+   */
   | {
       readonly type: "begin";
       readonly clusterId: bigint;
@@ -83,8 +86,8 @@ export type StartDecision =
       readonly isLate: boolean;
     }
   /**
-   * Take the drawn id. The cluster began with it, and has changed since, so its first members must be learned from the
-   * log.
+   * Start under the chosen random id, which the cluster was bootstrapped with. The membership has changed since, so the
+   * initial membership must be learned from the log.
    */
   | {
       readonly type: "catch-up";
@@ -92,7 +95,10 @@ export type StartDecision =
       readonly epoch?: bigint | undefined;
       readonly members: readonly ClusterMember[];
     }
-  /** `mustLeave`: its former id keeps the cluster from writing, so that must go even if the member can't join yet. */
+  /**
+   * Ask the leader for a new id. `mustLeave` means that a CORRUPT alarm for the former id blocks the cluster's writes,
+   * so that id must be removed even if this member can't join yet.
+   */
   | {
       readonly type: "join";
       readonly leader: Peer;
@@ -102,7 +108,10 @@ export type StartDecision =
   | Resumption
   | { readonly type: "wait"; readonly cause: WaitCause; readonly peers: readonly Peer[] };
 
-/** `answers` has every known peer but this member. `seen` is for its next EmptyReport. */
+/**
+ * Decides how to start after one round of polling. `answers` must have an element for every known peer except this
+ * member. The returned `seen` goes into this member's next EmptyReport.
+ */
 export function decideStart(
   self: Self,
   answers: readonly PeerAnswer[],
@@ -110,6 +119,7 @@ export function decideStart(
   if (self.former !== undefined) return { decision: decideWithData(self, self.former, answers), seen: [] };
   const members = membersAmong(answers);
   if (members.length > 0) return { decision: decideInCluster(self, members), seen: [] };
+  // Moved and forked peers have data, so they prevent a new cluster just as silent peers do.
   const silent = answers.filter(({ report }) => report?.type !== "empty");
   if (silent.length > 0) return { decision: wait("silent", silent), seen: [] };
   const { id, peerUrls } = self;
@@ -131,13 +141,19 @@ export function decideStart(
   return { decision: { type: "begin", clusterId: clusterIdOf(firstMembers), firstMembers, isLate: false }, seen };
 }
 
-/** Only the member's own epoch may take its data: another one may be a minority that was forced by mistake. */
+/**
+ * Decides for a member that has old data. Only a leader of the same epoch may replace that member, because another
+ * epoch may be a minority that was started with --force-new-cluster by mistake.
+ */
 function decideWithData(self: Self, former: FormerSelf, answers: readonly PeerAnswer[]): StartDecision {
-  const resumption = former.moved && decideMove(former.moved, answers);
-  if (resumption !== undefined) return resumption;
+  if (former.moved !== undefined) {
+    const resumption = decideMove(former.moved, answers);
+    if (resumption !== undefined) return resumption;
+  }
   const members = membersAmong(answers);
   const own = members.filter(({ report }) => isSameEpoch(report, former));
   if (former.forked) {
+    // A forked member rejoins only after an operator has removed it from the cluster.
     const leaders = own.filter(({ report }) => report.isLeader);
     const isListed = leaders.some(({ report }) => report.members.some(({ id }) => id === former.memberId));
     return leaders.length === 0 || isListed ? wait("forked", []) : askLeader(self, leaders);
@@ -147,45 +163,50 @@ function decideWithData(self: Self, former: FormerSelf, answers: readonly PeerAn
   return wait(former.moved === undefined ? "no-leader" : "moved", answers);
 }
 
-/** Any member forbids a new cluster, whatever its cluster's id. */
+/** Decides when at least one peer belongs to a cluster. That rules out a new cluster, whatever the cluster's id. */
 function decideInCluster(self: Self, answers: readonly MemberAnswer[]): StartDecision {
   if (new Set(answers.map(({ report }) => peerClusterId(report))).size > 1) return wait("two-clusters", answers);
   const listing = answers.find(({ report }) => report.members.some(({ id }) => id === self.id))?.report;
   if (listing !== undefined) {
     const { clusterId, epoch, members } = listing;
-    const cluster = { clusterId, ...(epoch !== undefined && { epoch }) };
-    return clusterIdOf(members) === clusterId
+    const cluster = epoch === undefined ? { clusterId } : { clusterId, epoch };
+    const hasInitialMembership = clusterIdOf(members) === clusterId;
+    return hasInitialMembership
       ? { type: "begin", ...cluster, firstMembers: members, isLate: true }
       : { type: "catch-up", ...cluster, members };
   }
   const { explicitToken, formerClusterId } = self;
-  const isMeant = ({ report }: MemberAnswer): boolean =>
-    explicitToken === undefined ||
-    report.clusterId === formerClusterId ||
-    (report.tokens?.includes(explicitToken) ?? true);
-  return answers.some(isMeant) ? askLeader(self, answers) : wait("other-token", answers);
+  const isIntendedCluster = ({ report }: MemberAnswer): boolean => {
+    if (report.clusterId === formerClusterId) return true;
+    if (explicitToken === undefined || report.tokens === undefined) return true;
+    return report.tokens.includes(explicitToken);
+  };
+  return answers.some(isIntendedCluster) ? askLeader(self, answers) : wait("other-token", answers);
 }
 
+/** Builds the join request for the leader among `answers`, or waits if no leader can handle it. */
 function askLeader(self: Self, answers: readonly MemberAnswer[]): StartDecision {
   const leader = answers.find(({ report }) => report.isLeader);
   if (leader === undefined) return wait("no-leader", answers);
   if (!leader.report.servesJoin) return wait("leader-without-auto", [leader]);
   const { name, peerUrls, isLearner } = self;
   const { clusterId, epoch, members, voters } = leader.report;
-  // An unused id is about to become this member's. If the request named it, a late duplicate would remove it.
+  // An unused id at our URL is about to become ours. If the request named it, a delayed duplicate would remove it.
   const replaces = members.find((member) => sharesUrl(member, self) && !isUnused(member, voters))?.id;
   const formerId = self.former?.forked ? undefined : self.former?.memberId;
-  const optional = { ...(epoch !== undefined && { epoch }), ...(formerId !== undefined && { formerId }) };
-  const request = { clusterId, name, peerUrls, isLearner, replaces, ...optional };
+  let request: JoinRequest & { readonly clusterId: bigint } = { clusterId, name, peerUrls, isLearner, replaces };
+  if (epoch !== undefined) request = { ...request, epoch };
+  if (formerId !== undefined) request = { ...request, formerId };
   const usedId = formerId ?? replaces;
   const isCorrupt = self.former?.unfit === "corrupt" || leader.report.corrupt?.some((id) => id === usedId);
   const mustLeave = isCorrupt && members.some(({ id }) => id === usedId);
-  return { type: "join", leader: leader.peer, request, ...(mustLeave && { mustLeave }) };
+  if (mustLeave) return { type: "join", leader: leader.peer, request, mustLeave };
+  return { type: "join", leader: leader.peer, request };
 }
 
 /**
- * The ids are random, so a cluster that begins again at the same URLs gets another id, and the members of the two
- * refuse each other.
+ * Derives a cluster's id from its initial members. Their ids are random, so a second cluster at the same URLs gets
+ * another id, and the members of the two clusters reject each other.
  */
 function clusterIdOf(firstMembers: readonly Pick<MemberAttributes, "id">[]): bigint {
   return firstMembers.reduce((sum, { id }) => sum ^ id, 0n);

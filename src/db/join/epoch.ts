@@ -1,10 +1,11 @@
 // The epoch of a cluster. It distinguishes histories that share a cluster id.
 //
-// Problem: members 1, 2, 3, and 1 is started with --force-new-cluster while 2 and 3 are only cut off. Clients must see
-// the old cluster id, so both halves have it. Member 1 has "removed" the others, and would tell them so.
+// Problem: in a cluster of members 1, 2 and 3, member 1 is started with --force-new-cluster while 2 and 3 are only
+// partitioned away. Clients must keep seeing the old cluster id, so both halves have it. Member 1 has removed the
+// others from its membership, and would tell them so when the partition heals.
 //
-// Idea: the forced member draws a random epoch, and so do members that have all moved (move.ts). Peers of different
-// epochs treat each other like members of different clusters.
+// Idea: the forced member chooses a random epoch. A cluster whose voters have all changed their addresses gets one too
+// (move.ts). Peers of different epochs treat each other like members of different clusters.
 
 export interface ClusterEpoch {
   readonly clusterId: bigint;
@@ -12,7 +13,10 @@ export interface ClusterEpoch {
   readonly epoch?: bigint | undefined;
 }
 
-/** The id that peers compare. In the first epoch it is the cluster id, which earlier releases compare. */
+/**
+ * Returns the cluster id for the peer protocol, which includes the epoch. In the first epoch it equals the plain
+ * cluster id, so it is compatible with releases that have no epochs.
+ */
 export function peerClusterId({ clusterId, epoch = 0n }: ClusterEpoch): bigint {
   return clusterId ^ epoch;
 }

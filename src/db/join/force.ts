@@ -1,25 +1,30 @@
-// The guard of --force-new-cluster, which is meant for a cluster that has lost its majority.
+// The safety check for --force-new-cluster, which is only meant for a cluster that has lost its majority.
 import type { MemberId } from "../../base/index.ts";
 import type { Peer } from "./peer.ts";
 import { hasLeader, majorityOf, membersAmong, type PeerAnswer } from "./reports.ts";
 
+/** The member that was started with --force-new-cluster. */
 interface Forced {
   readonly clusterId: bigint;
   readonly memberId: MemberId;
-  /** According to its log. */
+  /** The cluster's voters according to this member's log. */
   readonly voters: readonly MemberId[];
 }
 
 /**
- * The peers that show the cluster to be alive: one with a leader, or a majority that is about to elect one. Their epoch
- * doesn't matter: a survivor that was forced earlier is the cluster now.
+ * Returns the peers that prove that the cluster is still alive, or an empty list. These are the peers that have a
+ * leader or, failing that, a majority of running voters, which is about to elect one. Peers of any epoch (epoch.ts)
+ * count, because a member that was forced earlier has taken over the cluster.
  */
 export function livingPeers({ clusterId, memberId, voters }: Forced, answers: readonly PeerAnswer[]): readonly Peer[] {
-  const own = membersAmong(answers).filter(({ report }) => report.clusterId === clusterId);
-  const led = own.filter(({ report }) => hasLeader(report));
-  if (led.length > 0) return led.map(({ peer }) => peer);
-  const running = voters.flatMap(
-    (id) => own.find(({ report }) => id !== memberId && report.memberId === id)?.peer ?? [],
-  );
+  const sameCluster = membersAmong(answers).filter(({ report }) => report.clusterId === clusterId);
+  const withLeader = sameCluster.filter(({ report }) => hasLeader(report));
+  if (withLeader.length > 0) return withLeader.map(({ peer }) => peer);
+  const running: Peer[] = [];
+  for (const id of voters) {
+    if (id === memberId) continue;
+    const answer = sameCluster.find(({ report }) => report.memberId === id);
+    if (answer !== undefined) running.push(answer.peer);
+  }
   return running.length >= majorityOf(voters) ? running : [];
 }

@@ -1,36 +1,40 @@
-// The decision of a member whose directory has moved: its peer URL flag has changed, and its log has the old URL.
+// Decides whether a member may keep its id after its data directory has moved, that is, when it advertises other peer
+// URLs than its log records.
 //
 // Problem: the directory may be a copy, and the original may still exist. Members 1, 2, 3, and 2 is cloned. If the
 // clone acknowledges entries as 2, leader 1 commits them. Then 1 crashes, and the real 2 elects 3 without them.
 //
-// Idea: a moved directory never votes or acknowledges in its old epoch, unless the cluster has recorded the new URL.
+// Idea: a moved directory never votes or acknowledges in its old epoch (epoch.ts), unless the cluster has recorded the
+// new URL.
 //
-//   a peer lists the new URL under this id   `member update` came first: continue
-//   a peer has a leader                      replace the former self through the log (decision.ts)
-//   all voters have moved, and answer        continue together in a new epoch, which the originals refuse
+//   a peer lists the new URL under this id   an operator ran `member update`, so continue
+//   the cluster has a leader                 have the old id removed, and join under a new one (decision.ts)
+//   all voters have moved, and respond       continue together in a new epoch, which the originals reject
 //
 // The new epoch combines the random ids that the voters have stored, so each of them computes the same one.
 import type { MemberId } from "../../base/index.ts";
 import { isSameEpoch } from "./epoch.ts";
 import { sharesUrl } from "./peer.ts";
-import { type MovedReport, membersAmong, type PeerAnswer, type Relocation } from "./reports.ts";
+import { type IdentifiedReport, type MovedReport, membersAmong, type PeerAnswer, type Relocation } from "./reports.ts";
 
-/** The member continues under its id. `relocation` is undefined if its epoch stays. */
+/** The decision to continue under the same member id. `relocation` is set only if a new epoch begins. */
 export interface Resumption {
   readonly type: "resume";
   readonly epoch: bigint | undefined;
   readonly relocation: Relocation | undefined;
 }
 
-/** Undefined: it must not continue under its id, at least not yet. */
+/** Returns how the member can continue under its id, or undefined if it must not, at least not yet. */
 export function decideMove(self: MovedReport, answers: readonly PeerAnswer[]): Resumption | undefined {
   const { id, moveId, to } = self.mover;
   const members = membersAmong(answers).map(({ report }) => report);
+  // Another member may already have started a new epoch that includes this move.
   const begun = members.find(
     ({ clusterId, relocation = [] }) => clusterId === self.clusterId && relocation.some((one) => one.moveId === moveId),
   );
   if (begun !== undefined) return { type: "resume", epoch: begun.epoch, relocation: begun.relocation };
 
+  // A peer's membership counts only if it is newer than ours. Earlier releases report no index, and are trusted.
   const unmoved = members.filter((report) => isSameEpoch(report, self));
   const isRecorded = unmoved.some(
     ({ members: listed, appliedIndex = Number.POSITIVE_INFINITY }) =>
@@ -38,17 +42,35 @@ export function decideMove(self: MovedReport, answers: readonly PeerAnswer[]): R
       listed.some((member) => member.id === id && sharesUrl(member, { peerUrls: to })),
   );
   if (isRecorded) return { type: "resume", epoch: self.epoch, relocation: undefined };
+  return decideNewEpoch(self, answers, unmoved);
+}
 
-  const others = answers.flatMap(({ report }) => (report?.type === "moved" && isSameEpoch(report, self) ? report : []));
-  // Two URLs may lead to one process, but two processes under one id are two copies.
-  const moved = [...new Map([self, ...others].map((report) => [report.mover.moveId, report])).values()];
+/** Starts a new epoch if all voters have moved. `unmoved` are the members that still run in the old epoch. */
+function decideNewEpoch(
+  self: MovedReport,
+  answers: readonly PeerAnswer[],
+  unmoved: readonly IdentifiedReport[],
+): Resumption | undefined {
+  const others = answers
+    .map(({ report }) => report)
+    .filter((report) => report?.type === "moved")
+    .filter((report) => isSameEpoch(report, self));
+  // Two URLs may lead to the same process, so deduplicate by move id.
+  const byMoveId = new Map([self, ...others].map((report) => [report.mover.moveId, report]));
+  const moved = [...byMoveId.values()];
   const ids = new Set<MemberId>(moved.map(({ mover }) => mover.id));
+  const hasTwoCopiesOfMember = ids.size < moved.length;
+  if (hasTwoCopiesOfMember) return undefined;
+
   const { voters, lastIndex } = moved.reduce((newest, report) => (isNewer(report, newest) ? report : newest));
   const isOutdated = unmoved.some(({ isLeader, appliedIndex = 0 }) => isLeader || appliedIndex > lastIndex);
-  if (isOutdated || ids.size < moved.length || voters.length === 0 || voters.some((voter) => !ids.has(voter)))
-    return undefined;
+  if (isOutdated) return undefined;
+  const haveAllVotersMoved = voters.length > 0 && voters.every((voter) => ids.has(voter));
+  if (!haveAllVotersMoved) return undefined;
+
   const relocation = moved.map(({ mover }) => mover);
-  const epoch = relocation.reduce((sum, mover) => (voters.includes(mover.id) ? sum ^ mover.moveId : sum), 0n);
+  const movedVoters = relocation.filter(({ id }) => voters.includes(id));
+  const epoch = movedVoters.reduce((combined, { moveId }) => combined ^ moveId, 0n);
   return { type: "resume", epoch, relocation };
 }
 

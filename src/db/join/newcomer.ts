@@ -1,14 +1,16 @@
-// A member without a usable identity, from one round of questions to the next.
+// The state of a "newcomer", a member without usable data that polls its peers in rounds to find its cluster. A "seed"
+// is a member that is listed in --initial-cluster.
 //
-// Problem: members 1 to 5, of which 1, 2 and 3 are the seeds. These three lose their disks, and find each other empty.
-// They would begin a second cluster beside 4 and 5, which aren't in their flags.
+// Problem: a cluster has members 1 to 5, of which 1, 2 and 3 are the seeds. These three lose their disks, and find each
+// other empty. They would bootstrap a second cluster, because 4 and 5 aren't in their flags.
 //
-// Idea: a member announces itself to each member and each seed that is silent. A seed listens for a while before it may
-// begin. A peer that it has heard of is asked in every later round, and from then on that peer's silence forbids a new
-// cluster.
+// Idea: a running member announces itself to every member and seed that it doesn't hear from. A seed listens for
+// announcements for a while before it may bootstrap. It polls every peer that it has heard of in all later rounds, and
+// doesn't bootstrap while such a peer is silent.
 //
-// An address may have gone to another cluster since. So an announcement names its addressee and its cluster's tokens.
-// A cluster that has moved may be a copy, so it also names the URLs that it has left. A seed there means the original.
+// An address may have been reassigned to another cluster, so an announcement names its recipient and its cluster's
+// tokens. A cluster that has moved to new addresses may be a copy, so it also names its old URLs. A newcomer with a
+// seed at one of those URLs is configured for the original cluster, and ignores the announcement.
 import type { MemberId } from "../../base/index.ts";
 import { decideStart, type FormerSelf, type StartDecision } from "./decision.ts";
 import { isSameEpoch } from "./epoch.ts";
@@ -20,41 +22,43 @@ export const ROUND_INTERVAL_MS = 100;
 /** The pause between two announcements to one peer. */
 export const ANNOUNCE_INTERVAL_MS = 400;
 /**
- * An announcement that left while this machine was down takes 2 s to time out, and the next one follows within an
- * interval.
+ * How long a seed listens before it may bootstrap. An announcement that was sent while this machine was down takes 2 s
+ * to time out, and the next one follows within ANNOUNCE_INTERVAL_MS.
  */
 const LISTEN_MS = 3000;
-/** Far more than a cluster has members. */
+/** Bounds the list of known peers. Real clusters are far smaller. */
 const PEERS_MAX = 64;
 
 interface NewcomerOptions extends Peer {
-  /** Random, and already on disk. Undefined: the directory holds the data of an earlier member. */
+  /**
+   * The random id of an empty directory, already persisted. Undefined if the directory holds an earlier member's data.
+   */
   readonly id: MemberId | undefined;
   /** All of --initial-cluster, with or without this member. */
   readonly seeds: readonly Peer[];
-  /** --initial-cluster-token, given or not. */
+  /** The value of --initial-cluster-token, which may be the default. */
   readonly token?: string | undefined;
-  /** See the same fields of decideStart's `self`. */
+  /** `Self` in decision.ts describes this field and the next two. */
   readonly explicitToken?: string | undefined;
   readonly formerClusterId?: bigint | undefined;
   readonly former?: FormerSelf | undefined;
-  /** An earlier process has found `isLearner`. */
+  /** Whether the member found itself listed as a learner before its last restart. */
   readonly wasLearner?: boolean | undefined;
 }
 
 /** A member's notice to a silent peer. Earlier releases leave out the optional fields. */
 export interface Announcement extends Peer {
-  /** The name under which the member knows the addressee; undefined: it knows none. */
+  /** The name under which the sender knows the recipient, if it knows one. */
   readonly to?: string | undefined;
   /** See IdentifiedReport.tokens. */
   readonly tokens?: readonly string[] | undefined;
   /** See peerClusterId. */
   readonly peerClusterId?: bigint | undefined;
-  /** The peer URLs from which its voters have moved, and which none of its members has now. */
+  /** The peer URLs that the sender's cluster has moved away from, and that none of its members uses now. */
   readonly leftUrls?: readonly string[] | undefined;
 }
 
-/** Rounds must not overlap: ask all `peers`, wait for every answer or its timeout, and then call `decide`. */
+/** In each round, poll all `peers`, wait for every response or timeout, and call `decide`. Rounds must not overlap. */
 export class Newcomer {
   private readonly self: NewcomerOptions;
   private readonly startedMs: number;
@@ -63,7 +67,7 @@ export class Newcomer {
   private isListedAsLearner: boolean;
   private hasIdentity = false;
 
-  /** `now`: when its peer port opened. */
+  /** `now` is the time (ms) at which the peer port opened. */
   constructor(self: NewcomerOptions, now: number) {
     this.self = self;
     this.startedMs = now;
@@ -71,7 +75,7 @@ export class Newcomer {
     this.known = self.seeds.filter(({ name }) => name !== self.name);
   }
 
-  /** Its cluster has listed it as a learner, so it joins as one. */
+  /** Whether the cluster has listed this member as a learner, so that it rejoins as one. */
   get isLearner(): boolean {
     return this.isListedAsLearner;
   }
@@ -81,48 +85,50 @@ export class Newcomer {
     return [...this.known];
   }
 
-  /** Its answer to a peer. Undefined: it must not answer, because it isn't empty. */
+  /** The report that tells peers that this member is empty. Undefined if it has old data, or has just taken its id. */
   get report(): EmptyReport | undefined {
     const { id } = this.self;
     return id === undefined || this.hasIdentity ? undefined : { type: "empty", id, seen: this.seen };
   }
 
-  /** Its answer to a peer, if its directory has moved. */
+  /** The report for peers if this member's data directory has moved to another address. */
   get moved(): MovedReport | undefined {
     return this.self.former?.moved;
   }
 
-  /** Whether it knows no peer, although every running member of its cluster would have announced itself. */
+  /** Whether no peer is known, although every running member of the cluster has had time to announce itself. */
   isAlone(now: number): boolean {
     return this.known.length === 0 && now - this.startedMs >= LISTEN_MS;
   }
 
-  /** A member of a cluster has announced itself to this address. */
+  /** Adds the sender of an announcement to the known peers, unless the announcement is meant for another member. */
   announced(announcement: Announcement): void {
     const { name, token, formerClusterId, seeds } = this.self;
     const { to = name, tokens, leftUrls = [] } = announcement;
     if (seeds.some((seed) => sharesUrl(seed, { peerUrls: leftUrls }))) return;
-    // With data, the cluster's id decides which peers count.
-    const isOwnCluster = formerClusterId !== undefined || token === undefined || (tokens?.includes(token) ?? true);
+    // A member with old data recognizes its cluster by id (decision.ts), so it needn't compare tokens.
+    const hasOtherToken = token !== undefined && tokens !== undefined && !tokens.includes(token);
+    const isOwnCluster = formerClusterId !== undefined || !hasOtherToken;
     if (to === name && isOwnCluster) this.heardOf(announcement);
   }
 
-  /** A member of a cluster has announced itself, or is in another member's list. */
+  /** Adds a peer to those that are polled, unless one of its URLs is already known. */
   heardOf({ name, peerUrls }: Peer): void {
     const peer = { name, peerUrls };
     const isNew = peerUrls.length > 0 && ![this.self, ...this.known].some((other) => sharesUrl(other, peer));
     if (isNew && this.known.length < PEERS_MAX) this.known.push(peer);
   }
 
-  /** Ends a round. `reports` has the answers of those `peers` that responded. */
+  /** Ends a round, and returns what to do next. `reports` has the reports of those `peers` that responded. */
   decide(reports: ReadonlyMap<Peer, PeerReport | undefined>, now: number): StartDecision {
     const { self } = this;
     const { former } = self;
-    const members = [...reports.values()].flatMap((report) =>
-      report?.type === "member" && isSameEpoch(report, former ?? report) ? report.members : [],
-    );
+    const members = [...reports.values()]
+      .filter((report) => report?.type === "member")
+      .filter((report) => former === undefined || isSameEpoch(report, former))
+      .flatMap((report) => report.members);
     for (const member of members) this.heardOf(member);
-    // Remembered, because the leader forgets the role when it removes the former id.
+    // Remember the learner role, because the leader forgets it when it removes the former id.
     this.isListedAsLearner ||= members.some(
       (member) => member.isLearner && (member.id === former?.memberId || sharesUrl(member, self)),
     );

@@ -1,15 +1,16 @@
-// The leader's repairs of its cluster, as a function of its members' states. One is made at a time.
+// Decides which automatic repair the leader makes next, given the state of its members. Repairs run one at a time.
 //
-// A member whose data can't be trusted is replaced like a lost disk. The leader only notifies it. The member then stops
-// voting, and asks to join under a new id (admission.ts); it moves its files aside once it has been admitted.
+// A member whose data is rolled back or corrupt is called "unfit", and is replaced as if it had lost its disk. The
+// leader only notifies it. The member then stops voting, asks to join under a new id (admission.ts), and quarantines
+// its files once it has been admitted.
 //
-// A member whose log has forked is never replaced. Members 1 and 2 are restored from older snapshots than 3, and elect
-// a leader. The data of 3 differs, but it is the only copy of the last writes. So 3 stops by itself, and the leader only
-// ends an alarm that the difference has raised.
+// A member whose committed log has diverged from the leader's ("forked") is never replaced. Suppose that members 1 and
+// 2 are restored from older snapshots than 3, and elect a leader. The data of 3 differs, but it is the only copy of the
+// last writes. So 3 stops serving, and the leader only clears the CORRUPT alarm that the difference has raised.
 import type { Alarm, MemberId } from "../../base/index.ts";
 import { majorityOf } from "./reports.ts";
 
-/** "rolled-back": it lacks entries that it had acknowledged. "corrupt": the CORRUPT alarm names it. */
+/** Why a member must be replaced: it lacks entries that it had acknowledged, or a CORRUPT alarm names it. */
 export type Unfitness = "rolled-back" | "corrupt";
 
 /** The leader's view of its cluster. */
@@ -19,8 +20,9 @@ export interface ClusterHealth {
   readonly voters: readonly MemberId[];
   /** Members that are catching up, and get their vote afterwards. */
   readonly joining: readonly MemberId[];
-  /** The leader is among them. */
+  /** The members that the leader is connected to, including the leader. */
   readonly connected: readonly MemberId[];
+  /** Members that lack entries that they had acknowledged. */
   readonly rolledBack: readonly MemberId[];
   /** Members whose committed log contradicts the leader's. */
   readonly forked: readonly MemberId[];
@@ -32,7 +34,7 @@ export interface ClusterHealth {
 export interface RepairPolicy {
   /** The leader runs with --initial-cluster-state=auto. */
   readonly isAuto: boolean;
-  /** --cluster-size. */
+  /** The intended number of voters (--cluster-size). If it is undefined, dead members are never removed. */
   readonly clusterSize: number | undefined;
   /** The members that have been silent for longer than a restart takes. */
   readonly dead: readonly MemberId[];
@@ -40,26 +42,39 @@ export interface RepairPolicy {
 
 export type Repair =
   | { readonly type: "notify"; readonly id: MemberId; readonly unfitness: Unfitness }
-  /** The leader itself is corrupt. It would send its store to newcomers, and can't replace itself. */
+  /** Transfers leadership, because a corrupt leader can't replace itself, and would send its store to new members. */
   | { readonly type: "hand-over"; readonly to: MemberId }
   | { readonly type: "disarm"; readonly alarm: Alarm }
   | { readonly type: "remove"; readonly id: MemberId };
 
-/** In a CORRUPT alarm: some member's data differs, but it is unclear which. */
+/** The member id in a CORRUPT alarm when the members' data differs, but it is unclear which member is wrong. */
 export const UNKNOWN_MEMBER = 0n;
 
-export function nextRepair(health: ClusterHealth, { isAuto, clusterSize, dead }: RepairPolicy): Repair | undefined {
-  const repair = alarmOfFork(health) ?? (isAuto ? (unfitMember(health) ?? outlivedAlarm(health)) : undefined);
-  if (repair !== undefined || clusterSize === undefined) return repair;
+/** Returns the most urgent repair, or undefined if none is needed or possible now. */
+export function nextRepair(health: ClusterHealth, policy: RepairPolicy): Repair | undefined {
+  const forkRepair = alarmOfFork(health);
+  if (forkRepair !== undefined) return forkRepair;
+  if (policy.isAuto) {
+    // Replace members first, and clear their alarms afterwards.
+    const repair = unfitMember(health) ?? outlivedAlarm(health);
+    if (repair !== undefined) return repair;
+  }
+  return removeDeadVoter(health, policy);
+}
+
+/** Returns a repair that removes a dead voter, provided that --cluster-size other voters are working. */
+function removeDeadVoter(health: ClusterHealth, { clusterSize, dead }: RepairPolicy): Repair | undefined {
+  if (clusterSize === undefined) return undefined;
   const voters = health.voters.filter((voter) => !health.forked.includes(voter));
   const id = dead.find((voter) => voters.includes(voter) && !health.connected.includes(voter));
-  const voting = voters.filter((voter) => health.connected.includes(voter) && !health.rolledBack.includes(voter));
-  return id !== undefined && voting.length >= clusterSize ? { type: "remove", id } : undefined;
+  if (id === undefined) return undefined;
+  const working = voters.filter((voter) => health.connected.includes(voter) && !health.rolledBack.includes(voter));
+  return working.length >= clusterSize ? { type: "remove", id } : undefined;
 }
 
 /**
- * Whether --cluster-size sound members vote, or are about to. One that is only restarting still counts: otherwise a
- * rolling update would let a further voter in.
+ * Whether at least --cluster-size healthy members are voters, or are about to be promoted. A member that is only
+ * restarting still counts, because a rolling update would otherwise let an extra voter in.
  */
 export function isAtSize(health: ClusterHealth, { clusterSize, dead }: Omit<RepairPolicy, "isAuto">): boolean {
   const lost = [...dead, ...unsoundMembers(health)];
@@ -67,7 +82,9 @@ export function isAtSize(health: ClusterHealth, { clusterSize, dead }: Omit<Repa
   return clusterSize !== undefined && sound.length >= clusterSize;
 }
 
-/** Why member `id` can't give up its data now, in words. */
+/**
+ * Returns why it isn't safe to replace member `id` now, or undefined if it is. In the text, "its" refers to the leader.
+ */
 export function replacementObstacle(id: MemberId, health: ClusterHealth): string | undefined {
   const { voters, joining, connected, agreeing } = health;
   const other = joining.find((member) => member !== id && connected.includes(member));
@@ -79,21 +96,26 @@ export function replacementObstacle(id: MemberId, health: ClusterHealth): string
   return areEqual ? undefined : "no majority of the members is known to have equal data";
 }
 
+/** Returns the next step towards replacing a rolled-back or corrupt member, if there is one. */
 function unfitMember(health: ClusterHealth): Repair | undefined {
   const { leader, connected, rolledBack } = health;
-  // Whether or not it can be replaced now, it must not vote: it may help to elect a leader that lacks committed entries.
+  // A rolled-back member must stop voting even if it can't be replaced yet, because it could help to elect a leader
+  // that lacks committed entries.
   const lost = rolledBack.find((id) => connected.includes(id));
   if (lost !== undefined) return { type: "notify", id: lost, unfitness: "rolled-back" };
   const corrupt = namedByAlarms(health).filter((id) => health.members.includes(id) && connected.includes(id));
   const [to] = soundVoters(health);
   if (corrupt.includes(leader)) return to === undefined ? undefined : { type: "hand-over", to };
-  // Its log is sound, so it keeps voting until the others can do without it.
+  // A member with a corrupt store still has an intact log, so it keeps voting until the others can do without it.
   const [id] = corrupt;
   if (id === undefined || replacementObstacle(id, health) !== undefined) return undefined;
   return { type: "notify", id, unfitness: "corrupt" };
 }
 
-/** An alarm ends when its member has left. One that names no member ends with it, if the remaining voters agree. */
+/**
+ * Returns a repair that clears a CORRUPT alarm whose member has been removed. If there is also an alarm for
+ * UNKNOWN_MEMBER, that one is cleared first, and only once the remaining voters have equal data.
+ */
 function outlivedAlarm(health: ClusterHealth): Repair | undefined {
   const { members } = health;
   const memberId = namedByAlarms(health).find((id) => !members.includes(id));
@@ -103,12 +125,16 @@ function outlivedAlarm(health: ClusterHealth): Repair | undefined {
   return doVotersAgree(health) ? { type: "disarm", alarm: unknown } : undefined;
 }
 
-/** A fork explains different data. An alarm that names no member ends only if all other voters agree. */
+/**
+ * Returns a repair that clears a CORRUPT alarm that a forked member explains. An alarm for UNKNOWN_MEMBER is cleared
+ * only if all other voters have equal data.
+ */
 function alarmOfFork(health: ClusterHealth): Repair | undefined {
   const memberId = namedByAlarms(health).find((id) => health.forked.includes(id));
   if (memberId !== undefined) return { type: "disarm", alarm: { memberId, type: "corrupt" } };
-  const unknown = health.forked.length > 0 && doVotersAgree(health) ? unknownAlarm(health) : undefined;
-  return unknown && { type: "disarm", alarm: unknown };
+  if (health.forked.length === 0 || !doVotersAgree(health)) return undefined;
+  const unknown = unknownAlarm(health);
+  return unknown === undefined ? undefined : { type: "disarm", alarm: unknown };
 }
 
 function unknownAlarm({ alarms }: ClusterHealth): Alarm | undefined {
@@ -129,5 +155,7 @@ function unsoundMembers(health: ClusterHealth): readonly MemberId[] {
 }
 
 function namedByAlarms({ alarms }: ClusterHealth): readonly MemberId[] {
-  return alarms.flatMap(({ type, memberId }) => (type === "corrupt" && memberId !== UNKNOWN_MEMBER ? memberId : []));
+  return alarms
+    .filter(({ type, memberId }) => type === "corrupt" && memberId !== UNKNOWN_MEMBER)
+    .map(({ memberId }) => memberId);
 }

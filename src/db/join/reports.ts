@@ -1,65 +1,75 @@
-// The answers of peers to GET /members, as the rules of this folder see them.
+// The reports that peers give about themselves in response to GET /members. A starting member polls its peers in
+// rounds, and decides from these reports. A "seed" is a member that is listed in --initial-cluster.
 import type { ClusterMember, MemberAttributes, MemberId } from "../../base/index.ts";
 import type { ClusterEpoch } from "./epoch.ts";
 import type { Peer } from "./peer.ts";
 
-/** The answer of a process that has no identity. */
+/** The report of a process with an empty data directory. */
 export interface EmptyReport {
   readonly type: "empty";
-  /** The id that it has drawn. */
+  /** The random id that the process will use if it bootstraps a cluster. */
   readonly id: MemberId;
-  /** The sorted ids of all seeds, if its last round found no trace of a cluster. Otherwise empty. */
+  /**
+   * The sorted ids of all seeds, if the process found all its peers empty in its last round. Otherwise an empty list.
+   */
   readonly seen: readonly MemberId[];
 }
 
-/** The answer of a member of a cluster. Earlier releases leave out the optional fields. */
+/** The report of a cluster member. Earlier releases leave out the optional fields. */
 export interface IdentifiedReport extends ClusterEpoch {
   readonly type: "member";
   readonly memberId?: MemberId | undefined;
-  /** As far as it has applied its log. */
+  /** The membership as of the peer's applied index. */
   readonly members: readonly ClusterMember[];
-  /** Those of them that have a vote by now. */
+  /** The members that are currently voters. */
   readonly voters: readonly MemberId[];
   readonly isLeader: boolean;
-  /** It runs with `auto`. */
+  /** Whether the peer handles join requests, which requires --initial-cluster-state=auto. */
   readonly servesJoin: boolean;
-  /** It leads, or follows a leader. */
+  /** Whether the peer is the leader, or is connected to it. */
   readonly hasLeader?: boolean | undefined;
-  /** The voters that it is connected to, itself included. */
+  /** The number of voters that the peer is connected to, including itself. */
   readonly runningVoters?: number | undefined;
   readonly appliedIndex?: number | undefined;
   /** The members that a CORRUPT alarm names. */
   readonly corrupt?: readonly MemberId[] | undefined;
-  /** Its --initial-cluster-token, and that of its cluster's restore. Undefined: they aren't known. */
+  /**
+   * The peer's --initial-cluster-token and, if its cluster was restored from a backup, the token of that restore.
+   * Undefined if the tokens aren't known.
+   */
   readonly tokens?: readonly string[] | undefined;
-  /** The move with which its epoch began. */
+  /** The address changes that began the peer's epoch, if any (move.ts). */
   readonly relocation?: Relocation | undefined;
 }
 
-/** The answer of a process whose directory has moved to another address, and takes no part in its cluster yet. */
+/**
+ * The report of a process whose data directory has moved to another address, and that hasn't rejoined yet (move.ts).
+ */
 export interface MovedReport extends ClusterEpoch {
   readonly type: "moved";
   readonly mover: Mover;
-  /** The voters according to the end of its log, and the position of that end. */
+  /** The voters according to the latest membership in the peer's log. */
   readonly voters: readonly MemberId[];
   readonly lastTerm: number;
   readonly lastIndex: number;
   readonly commitIndex: number;
 }
 
+/** The address change of one member. */
 export interface Mover {
   readonly id: MemberId;
-  /** Random, and on its disk. Another copy of the directory draws another. */
+  /** A random id for this move, stored in the data directory. It tells apart copies of the same directory. */
   readonly moveId: bigint;
-  /** Its peer URLs in the cluster's log, and in its flags. */
+  /** The old peer URLs, from the cluster's log. */
   readonly from: MemberAttributes["peerUrls"];
+  /** The new peer URLs, from the member's flags. */
   readonly to: MemberAttributes["peerUrls"];
 }
 
-/** The members that have moved together. Their new URLs hold until the log has them. */
+/** The members that have moved together. Their new URLs override the membership until the log records them. */
 export type Relocation = readonly Mover[];
 
-/** The answer of a member whose log has forked. It takes no part in its cluster, but has data. */
+/** The report of a member whose committed log has diverged from its cluster's. It has data, but doesn't participate. */
 interface ForkedReport extends ClusterEpoch {
   readonly type: "forked";
   readonly memberId: MemberId;
@@ -67,7 +77,7 @@ interface ForkedReport extends ClusterEpoch {
 
 export type PeerReport = EmptyReport | IdentifiedReport | MovedReport | ForkedReport;
 
-/** One peer in one round. `report` is undefined if it didn't answer. */
+/** The result of polling one peer. `report` is undefined if the peer didn't respond. */
 export interface PeerAnswer {
   readonly peer: Peer;
   readonly isSeed: boolean;
@@ -79,6 +89,7 @@ export interface MemberAnswer {
   readonly report: IdentifiedReport;
 }
 
+/** Selects the responses of peers that are active members of a cluster. */
 export function membersAmong(answers: readonly PeerAnswer[]): readonly MemberAnswer[] {
   return answers.flatMap(({ peer, report }) => (report?.type === "member" ? [{ peer, report }] : []));
 }

@@ -1,15 +1,18 @@
-// The rule that keeps only one of two clusters ready, when both claim the same machine.
+// Detects a "rival": another cluster that also counts this machine as its member. Only one of the two clusters may pass
+// its readiness checks.
 //
-// Problem: members 1, 2, 3 are behind one Service. A backup is restored on 1 alone, as a cluster of one. Members 2 and 3
-// still have a quorum, and list 1 as a member that is down. Clients would see two sets of data.
+// Problem: members 1, 2 and 3 are behind one load balancer. A backup is restored on 1 alone, as a single-member
+// cluster. Members 2 and 3 still have a quorum, and list 1 as a member that is down. Clients would see two sets of
+// data.
 //
-// Idea: a member isn't ready while another cluster lists its name and URL, and has a leader and more running voters.
-// Members that were each forced list no one else. They have one cluster id, and each other as seeds, which counts, too.
+// Idea: a member isn't ready while another cluster lists its name and URL, has a leader, and has more running voters.
+// Two members that were each started with --force-new-cluster no longer list each other. They are rivals all the same
+// if they share a cluster id, and have each other in --initial-cluster.
 import { type ClusterEpoch, isSameEpoch, peerClusterId } from "./epoch.ts";
 import { type Peer, sharesUrl } from "./peer.ts";
 import { hasLeader, type MemberAnswer, majorityOf, membersAmong, type PeerAnswer } from "./reports.ts";
 
-/** The member that decides. */
+/** The local member, which another cluster may claim. */
 export interface Claimed extends Peer, ClusterEpoch {
   /** The members of its own cluster. */
   readonly members: readonly Pick<Peer, "peerUrls">[];
@@ -18,19 +21,23 @@ export interface Claimed extends Peer, ClusterEpoch {
 }
 
 /**
- * The answer of a cluster that takes precedence, if there is one. Here `isSeed` means that the peer and this member are
- * each other's seeds.
+ * Returns the response of a peer whose cluster takes precedence over this member's, if there is one. In `answers`,
+ * `isSeed` means that the peer and this member have each other in --initial-cluster.
  */
 export function findRival(self: Claimed, answers: readonly PeerAnswer[]): MemberAnswer | undefined {
   return membersAmong(answers).find(({ peer, report }) => {
     // A member that has never started has no name yet.
     const isListed = report.members.some((member) => sharesUrl(member, self) && [self.name, ""].includes(member.name));
     const isSibling = report.clusterId === self.clusterId && answers.some((one) => one.peer === peer && one.isSeed);
-    if (isSameEpoch(report, self) || !hasLeader(report) || !(isListed || isSibling)) return false;
+    if (isSameEpoch(report, self) || !hasLeader(report)) return false;
+    if (!isListed && !isSibling) return false;
+    // Earlier releases don't report the number, but a cluster with a leader has at least a majority.
     const { runningVoters = majorityOf(report.voters) } = report;
     if (runningVoters !== self.runningVoters) return runningVoters > self.runningVoters;
-    // The peer applies this rule, too, and exactly one of the two must yield.
+    // The peer breaks the tie by the same rule, so that exactly one side yields. If only one cluster lists the other's
+    // member, that cluster wins. Otherwise the lower id wins.
     const listsPeer = self.members.some((member) => sharesUrl(member, peer));
-    return isListed === listsPeer ? peerClusterId(report) < peerClusterId(self) : isListed;
+    if (isListed !== listsPeer) return isListed;
+    return peerClusterId(report) < peerClusterId(self);
   });
 }

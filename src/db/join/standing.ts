@@ -1,11 +1,12 @@
-// The standing of a starting member: what its directory and its flags allow, before it has asked any peer.
+// Determines a member's "standing": how it may start, judging only by its data directory and its flags.
 //
-// The marks of the identity decide first. A member that may restart then opens its files, and the members that those
-// record decide whether it has moved.
+// There are two steps. `standingOf` looks at the marks, which are status fields in the member's identity file. If they
+// allow a restart, the member opens its log and store, and `standingWithData` compares the membership recorded there
+// with the flags.
 import { sharesUrl } from "./peer.ts";
 import type { Unfitness } from "./repair.ts";
 
-/** The part of a member's identity that decides. server/identity/identity-file.ts describes the fields. */
+/** The fields of the identity file that affect startup. server/identity/identity-file.ts describes them. */
 export interface Marks {
   readonly removed: boolean;
   readonly unfit?: Unfitness | undefined;
@@ -21,11 +22,11 @@ interface Flags {
   readonly forceNewCluster: boolean;
   readonly initialAdvertisePeerUrls: readonly string[];
   readonly initialCluster: readonly unknown[];
-  /** A member that was alone may become a seed of several. */
+  /** Whether a single-member cluster may grow when --initial-cluster lists further members. */
   readonly growsFromOne?: boolean | undefined;
 }
 
-/** The member's place according to its log and its store. */
+/** What the member's log and store say about its membership. */
 interface Recorded {
   readonly ownUrls: readonly string[];
   /** The cluster began with this member, and has no other now. */
@@ -33,28 +34,35 @@ interface Recorded {
 }
 
 export type Standing =
-  /** It becomes the only member of a new epoch. */
+  /** --force-new-cluster applies: the member becomes the only member of a new epoch (epoch.ts). */
   | "forcing"
-  /** It never votes again under its id. With `auto`, it joins under another. */
+  /** The member was removed, and never votes under its id again. With `auto`, it rejoins under a new id. */
   | "removed"
-  /** A leader has contradicted its committed log. It may hold the only copy of some writes, so a person must decide. */
+  /**
+   * The member's committed log has diverged from a leader's. It may hold the only copy of some writes, so an operator
+   * must decide which data to keep.
+   */
   | "forked"
-  /** Its leader has found that it must be replaced. Only `auto` can do that. */
+  /** The leader found the member's data rolled back or corrupt, so the member is replaced. This requires `auto`. */
   | "unfit"
-  /** It opens its files. */
+  /** The member may open its log and store as usual. */
   | "restart";
 
 export function standingOf(marks: Marks, flags: Flags): Standing {
   if (marks.removed) return "removed";
-  // The flag applies only once: it may remain in a service's settings.
-  if (marks.forcing === true || (flags.forceNewCluster && marks.forced !== true)) return "forcing";
+  // The flag applies only once, because it may have been left in a service's configuration.
+  const isNewlyForced = flags.forceNewCluster && marks.forced !== true;
+  if (marks.forcing === true || isNewlyForced) return "forcing";
   if (marks.forked) return "forked";
-  return marks.unfit !== undefined && flags.initialClusterState === "auto" ? "unfit" : "restart";
+  if (marks.unfit !== undefined && flags.initialClusterState === "auto") return "unfit";
+  return "restart";
 }
 
 /**
- * The standing of a member that may restart, once its files are open. "growing": it was alone, and must first find the
- * other seeds empty; one that is relocating has done so. "moved": see move.ts.
+ * Refines the standing "restart" once the member's files are open.
+ * - "growing": a single-member cluster now lists other initial members, and must first check that they are all empty.
+ *   If `isRelocating` is set, an earlier start has already done that.
+ * - "moved": the member's peer URLs have changed (move.ts).
  */
 export function standingWithData(marks: Marks, flags: Flags, recorded: Recorded): "growing" | "moved" | "restart" {
   const maySeedOthers = flags.initialClusterState === "auto" && flags.growsFromOne && flags.initialCluster.length > 1;
@@ -63,8 +71,8 @@ export function standingWithData(marks: Marks, flags: Flags, recorded: Recorded)
 }
 
 /**
- * Whether the peer URLs in the flags are neither those of the last start nor those in the member's files. So stale flags
- * and NAT are no move.
+ * Whether the advertised peer URLs match neither those of the last start nor those in the recorded membership. Flags
+ * that merely differ from the membership, because they are stale or because of NAT, don't count as a move.
  */
 export function hasMoved(
   { peerUrls: last }: Marks,

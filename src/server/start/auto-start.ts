@@ -1,5 +1,6 @@
-// The start of a member with --initial-cluster-state=auto that can't simply restart: its directory is empty, or its
-// data is removed, damaged, moved or forked. It asks its peers until db/join decides which member it is.
+// Starts a member with --initial-cluster-state=auto that can't simply restart: its directory is empty, it was removed,
+// its data is corrupt or has diverged ("forked"), or its address has changed ("moved"). It polls its peers in rounds
+// until the rules in db/join give it an identity. A "seed" is a member that is listed in --initial-cluster.
 
 import { assert } from "../../base/index.ts";
 import type { FileSystem } from "../../db/adapters/files/index.ts";
@@ -32,10 +33,14 @@ import { forkedWait } from "./forked.ts";
 import { deleteOldCopies, type FormerData, type Obstacle, Replacement } from "./replacement.ts";
 import { type Wait, type WaitOptions, WaitReporter } from "./wait-reporter.ts";
 
-/** Includes the time for which a seed listens before it begins. */
+/** A shorter wait is normal, and isn't logged. It includes the time for which a seed listens before it bootstraps. */
 const QUIET_MS = 5000;
 
+/** The number of earlier member ids that the identity file remembers. */
 const FORMER_IDS_MAX = 16;
+
+/** Stands for a cluster id or member id that isn't known yet. */
+const UNKNOWN_ID = 0n;
 
 const ADVICE: Readonly<Record<Exclude<WaitCause, "forked">, string>> = {
   silent:
@@ -58,7 +63,7 @@ const ADVICE: Readonly<Record<Exclude<WaitCause, "forked">, string>> = {
     "all peers are empty, but have not confirmed the members of the new cluster. They need the same --initial-cluster, each URL leading to another process, and must all reach each other",
 };
 
-/** An identity whose directory is new. */
+/** The default fields of the identity in a new data directory. */
 const UNUSED = { firstMembers: [], foundMembers: [], logCreated: false, removed: false } as const;
 
 interface AutoStartPorts {
@@ -66,7 +71,10 @@ interface AutoStartPorts {
   readonly files: FileSystem;
 }
 
-/** The last three refer to a request to join. */
+/**
+ * Why a round ended without a decision. "mount" is the wait for the disk of --wal-dir. "surplus", "refused" and
+ * "unanswered" are outcomes of a join request.
+ */
 export type UndecidedCause =
   | WaitCause
   | NonNullable<Obstacle["cause"]>
@@ -77,9 +85,9 @@ export type UndecidedCause =
 
 /** The outcomes of the rounds, for an observer. */
 export interface AutoStartEvents {
-  /** A round has decided nothing. */
+  /** Called after a round without a decision. `own` is this member's report, if its directory is empty. */
   undecided?(cause: UndecidedCause, own: EmptyReport | undefined): void;
-  /** The member has found its place, which isn't on disk yet. */
+  /** Called when the member's cluster and id are decided, before they are persisted. */
   decided?(place: FoundPlace): void;
   /** See MemberObserver.repaired. */
   repaired?(kind: RepairKind): void;
@@ -88,12 +96,15 @@ export interface AutoStartEvents {
 /** A member whose identity is on disk. */
 export interface Identified {
   readonly record: MemberRecord;
-  /** "restart": the identity existed, and the flags about the initial cluster are ignored. */
+  /**
+   * How the member starts: with an existing identity, as an initial member of a new cluster, or by joining one. A
+   * restart ignores the flags about the initial cluster.
+   */
   readonly start: "restart" | "first" | "join";
 }
 
 interface RunOptions extends Required<WaitOptions>, AutoStartEvents {
-  /** The id under which the peer port answers the leader's call. */
+  /** The random id of this process, with which the leader verifies that the advertised URLs lead here. */
   readonly processId: bigint;
 }
 
@@ -101,15 +112,15 @@ export class AutoStart {
   readonly #ports: AutoStartPorts;
   readonly #config: StartConfig;
   readonly #newcomer: Newcomer;
-  /** Undefined: the directory is empty. */
+  /** The old data in the directory, or undefined if the directory is empty. */
   readonly #former: FormerData | undefined;
   /**
-   * A placeholder for the peer port, which accepts no member yet. Its id is the drawn one, or that of the former member.
-   * A member that has forked keeps its identity, and reports it.
+   * A placeholder identity for the peer port, which accepts no Raft connections yet. It has the random id of an empty
+   * directory, or the id of the former member. A forked member keeps its real identity, and reports it.
    */
   readonly identity: MemberIdentity;
 
-  /** The caller has locked the directory, and closed the files of `former`. */
+  /** The caller must have locked the directory, and closed the files of `former`. */
   constructor(config: StartConfig, former: FormerData | undefined, ports: AutoStartPorts) {
     const id = former === undefined ? ensureDrawnId(dataLayout(config), ports.files, ports.runtime) : undefined;
     const { name, initialAdvertisePeerUrls: peerUrls, initialCluster: seeds, initialClusterToken: token } = config;
@@ -132,13 +143,20 @@ export class AutoStart {
       },
       ports.runtime.clock.now(),
     );
-    // After a move, only the seeds are called: the addresses in the identity may be those of the original's peers.
-    if (identity?.removed === false && identity.peerUrls?.join() === peerUrls.join() && identity.epoch === undefined)
-      for (const member of [...identity.firstMembers, ...identity.foundMembers])
-        if (member.id !== identity.memberId) this.#newcomer.heardOf(member);
-    this.identity = identity?.forked
-      ? identity
-      : { ...UNUSED, clusterId: 0n, memberId: id ?? identity?.memberId ?? 0n };
+    if (identity !== undefined) this.#addRecordedPeers(identity);
+    const memberId = id ?? identity?.memberId ?? UNKNOWN_ID;
+    this.identity = identity?.forked ? identity : { ...UNUSED, clusterId: UNKNOWN_ID, memberId };
+  }
+
+  /** Adds the peers in the former member's identity file to those that are polled. */
+  #addRecordedPeers(identity: MemberIdentity): void {
+    if (identity.removed) return;
+    // After a change of address or epoch, this directory may be a copy, and the recorded peers may be the original's.
+    const hasSameUrls = identity.peerUrls?.join() === this.#config.initialAdvertisePeerUrls.join();
+    if (!hasSameUrls || identity.epoch !== undefined) return;
+    for (const member of [...identity.firstMembers, ...identity.foundMembers]) {
+      if (member.id !== identity.memberId) this.#newcomer.heardOf(member);
+    }
   }
 
   /** See Newcomer.report. */
@@ -146,7 +164,7 @@ export class AutoStart {
     return this.#newcomer.report;
   }
 
-  /** Its answer to a peer, if its directory has moved. */
+  /** See Newcomer.moved. */
   get moved(): MovedReport | undefined {
     return this.#newcomer.moved;
   }
@@ -157,8 +175,8 @@ export class AutoStart {
   }
 
   /**
-   * Resolves when the identity is on disk, however long that takes. The peer port must be open. Rejects with
-   * FormerData.damage, or with DirectoryChangedError.
+   * Finds the member's identity and persists it, without a timeout. The peer port must be open. Rejects with
+   * FormerData.damage if the data is corrupt and there is no peer to recover from, or with DirectoryChangedError.
    */
   async run(access: PeerAccess, options: RunOptions): Promise<Identified> {
     const { files } = this.#ports;
@@ -168,10 +186,11 @@ export class AutoStart {
       options.log.warn({ problem }, "this member does not vote until its peers have decided about its data");
     const origins = new Map<bigint, ClusterOrigin>();
     const ports = { files, clock: this.#ports.runtime.clock, log: options.log };
-    const replacement = this.#former && new Replacement(this.#config, this.#former, ports);
+    const replacement = this.#former === undefined ? undefined : new Replacement(this.#config, this.#former, ports);
     const place = await this.#find(access, options, { origins, replacement });
     options.requireUnchanged();
-    if ("type" in place) return this.#resume(place, options);
+    const isResumption = "type" in place;
+    if (isResumption) return this.#resume(place, options);
     options.decided?.(place);
     const { how, clusterId, replaces, firstMembers } = place;
     if (how === "admitted")
@@ -191,6 +210,7 @@ export class AutoStart {
     return { record, start: firstMembers.length > 0 ? "first" : "join" };
   }
 
+  /** Polls the peers until there is a decision. Fills `origins` with the origin of each cluster that responds. */
   #find(
     access: PeerAccess,
     options: RunOptions,
@@ -201,23 +221,15 @@ export class AutoStart {
     const { problem, damage, moved } = this.#former ?? {};
     const { name, initialCluster } = this.#config;
     const { removed, forked } = this.#former?.record?.identity ?? {};
+    // A forked member only asks to join after an operator has removed it.
     const wasRemoved = removed || forked;
     const isSeed = initialCluster.some((seed) => seed.name === name);
     const ask = askMemberBy(askBy(access));
     const reporter = new WaitReporter(options, { quietMs: QUIET_MS, clock });
-    const waits = (
-      peers: readonly Peer[],
-      { cause, step, advice }: Partial<Pick<Wait, "cause" | "step">> & { advice: string },
-    ): void =>
-      reporter.waits({
-        cause,
-        step:
-          step ??
-          `it has no cluster yet${peers.length > 0 ? `, and waits for ${peers.map(({ name }) => name || "a peer").join(", ")}` : ""}`,
-        peers: peers.map(({ name, peerUrls }) => `${name}=${peerUrls.join()}`).join(),
-        message: `waiting to begin or join a cluster: ${problem === undefined ? "" : `${problem}; `}${advice}`,
-      });
-    // The leader forgets the role when it removes the former id, and the member may restart before it has a new one.
+    const reportWait = (peers: readonly Peer[], reason: WaitReason): void =>
+      reporter.waits(describeWait(peers, reason, problem));
+    // Persist the learner role. The leader forgets it when it removes the former id, and this member may restart before
+    // it has a new id.
     const rememberRole = (): void => {
       if (this.#newcomer.isLearner) this.#former?.record?.foundLearner();
     };
@@ -227,7 +239,7 @@ export class AutoStart {
         const answer = await ask(peer);
         const report = reportIn(answer);
         if (report?.type === "member") origins.set(peerClusterId(report), originOf(answer));
-        // The seeds decide about a move, so they must learn the new address of a voter that is no seed.
+        // Moved members poll only the seeds at first, so a moved member that isn't a seed must tell them its address.
         if (report?.type === "moved" && moved !== undefined && !isSeed && isSameEpoch(report, moved))
           await announce(peer, { name, peerUrls: moved.mover.to }, access);
         return report;
@@ -239,31 +251,38 @@ export class AutoStart {
         options.requireUnchanged();
         if (obstacle === undefined) return true;
         options.undecided?.(obstacle.cause ?? "mount", undefined);
-        waits([], obstacle);
+        reportWait([], obstacle);
         return false;
       },
       requestJoin: (leader, request) => requestJoin(leader, { ...request, processId, wasRemoved }, access),
       waits: (cause, peers) => {
         options.requireUnchanged();
         rememberRole();
-        if (damage !== undefined && !replacement?.awaitsMount && this.#newcomer.isAlone(clock.now())) throw damage;
+        const needsPeerToRecover = damage !== undefined && !replacement?.awaitsMount;
+        if (needsPeerToRecover && this.#newcomer.isAlone(clock.now())) throw damage;
         options.undecided?.(cause, this.report);
         if (cause === "forked") reporter.waits(forkedWait(this.#config, this.identity));
-        else waits(peers, { advice: ADVICE[cause] });
+        else reportWait(peers, { advice: ADVICE[cause] });
       },
       refused: (leader, refusal) => {
-        const cause = refusal?.isSurplus ? "surplus" : undefined;
-        options.undecided?.(cause ?? (refusal === undefined ? "unanswered" : "refused"), this.report);
-        const advice =
-          refusal === undefined
-            ? "the leader did not answer the request to join"
-            : `the leader refuses: ${refusal.reason}`;
-        waits([leader], { cause, advice, ...(cause && { step: "it was removed, and its cluster has enough voters" }) });
+        if (refusal === undefined) {
+          options.undecided?.("unanswered", this.report);
+          reportWait([leader], { advice: "the leader did not answer the request to join" });
+          return;
+        }
+        const advice = `the leader refuses: ${refusal.reason}`;
+        if (refusal.isSurplus) {
+          options.undecided?.("surplus", this.report);
+          reportWait([leader], { cause: "surplus", advice, step: "it was removed, and its cluster has enough voters" });
+          return;
+        }
+        options.undecided?.("refused", this.report);
+        reportWait([leader], { advice });
       },
     });
   }
 
-  /** The moved member keeps its id and its data. */
+  /** Records that a moved member continues at its new address, with its id and its data. */
   #resume(resumption: Resumption, { log, repaired }: RunOptions): Identified {
     const record = this.#former?.record;
     assert(record !== undefined, "only a member with an identity has moved");
@@ -278,6 +297,24 @@ export class AutoStart {
   }
 }
 
+interface WaitReason extends Partial<Pick<Wait, "cause" | "step">> {
+  readonly advice: string;
+}
+
+/** Describes a wait for `peers`. `problem` says what is wrong with the member's old data, if anything. */
+function describeWait(peers: readonly Peer[], { cause, step, advice }: WaitReason, problem: string | undefined): Wait {
+  const names = peers.map(({ name }) => name || "a peer").join(", ");
+  const defaultStep = peers.length > 0 ? `it has no cluster yet, and waits for ${names}` : "it has no cluster yet";
+  const explanation = problem === undefined ? advice : `${problem}; ${advice}`;
+  return {
+    cause,
+    step: step ?? defaultStep,
+    peers: peers.map(({ name, peerUrls }) => `${name}=${peerUrls.join()}`).join(),
+    message: `waiting to begin or join a cluster: ${explanation}`,
+  };
+}
+
+/** Builds the identity to persist for a member that has bootstrapped or joined a cluster. */
 function identityAt(
   place: FoundPlace,
   {
@@ -286,8 +323,7 @@ function identityAt(
     former,
   }: { origin: ClusterOrigin | undefined; peerUrls: readonly string[]; former: FormerData | undefined },
 ): MemberIdentity {
-  const last = former?.record?.identity;
-  return {
+  let identity: MemberIdentity = {
     ...UNUSED,
     ...origin,
     clusterId: place.clusterId,
@@ -295,8 +331,13 @@ function identityAt(
     firstMembers: place.firstMembers.map(unstarted),
     foundMembers: place.foundMembers.map(unstarted),
     peerUrls,
-    ...(last && { formerIds: [...(last.formerIds ?? []), last.memberId].slice(-FORMER_IDS_MAX) }),
-    ...(former?.lacksLog && { beganWithoutLog: true }),
-    ...(place.how !== "begin" && { catchingUp: true }),
   };
+  const previous = former?.record?.identity;
+  if (previous !== undefined) {
+    const formerIds = [...(previous.formerIds ?? []), previous.memberId];
+    identity = { ...identity, formerIds: formerIds.slice(-FORMER_IDS_MAX) };
+  }
+  if (former?.lacksLog) identity = { ...identity, beganWithoutLog: true };
+  if (place.how !== "begin") identity = { ...identity, catchingUp: true };
+  return identity;
 }

@@ -1,5 +1,5 @@
-// The wait at a first start: a member with an empty data directory polls the other first members until it may begin.
-// first-start.ts has the rule.
+// The first start with --initial-cluster-state=new. A member with an empty data directory polls the other members of
+// --initial-cluster until it knows whether it is new or has lost its data. first-start.ts has the rule.
 import type { Clock } from "../../base/index.ts";
 import { NODE_RUNTIME } from "../../db/adapters/peers/index.ts";
 import { idText, sleep } from "../../db/member/index.ts";
@@ -12,6 +12,7 @@ import { type FirstMember, type FirstStartVerdict, verdictOn } from "./first-sta
 import { type Wait, type WaitOptions, WaitReporter } from "./wait-reporter.ts";
 
 const POLL_MS = 100;
+/** A shorter wait is normal, and isn't logged. */
 const QUIET_MS = 2000;
 
 interface PollingPorts {
@@ -20,8 +21,9 @@ interface PollingPorts {
 }
 
 /**
- * Resolves with the member's identity when it may start: immediately if it is alone. If the others were restored from a
- * backup, it joins their cluster. Throws ServerConfigError if the cluster knows its id, so that it has lost its data.
+ * Resolves with the member's identity once it may start, which is immediately in a single-member cluster. If the other
+ * members were restored from a backup, it joins their cluster. Throws ServerConfigError if the cluster has already seen
+ * or removed this member, which means that the member has lost its data.
  */
 export async function awaitFirstStart(
   config: StartConfig,
@@ -33,29 +35,33 @@ export async function awaitFirstStart(
   if (others.length === 0) return identity;
   const answers = new Map<bigint, RemoteMember | undefined>();
   /**
-   * The cluster of each member that belongs to another one. Silence doesn't clear an entry: that member may only be
-   * restarting.
+   * Maps each peer that belongs to another cluster to that cluster's id. An entry stays when its peer stops responding,
+   * because the peer may only be restarting.
    */
   const foreign = new Map<bigint, bigint>();
   const decided = Promise.withResolvers<Exclude<FirstStartVerdict, object>>();
   let isDecided = false;
   const reporter = new WaitReporter(options, { quietMs: QUIET_MS, clock });
   options.onWaiting(stepOf(others, foreign), { isLong: false });
+  const decide = (): void => {
+    const verdict = verdictOn(identity.memberId, others, { answers, hasForeign: foreign.size > 0 });
+    if (typeof verdict === "object") {
+      reporter.waits(waitFor(verdict.waitsFor, foreign));
+      return;
+    }
+    isDecided = true;
+    decided.resolve(verdict);
+  };
   const poll = async (other: FirstMember): Promise<void> => {
     while (!isDecided) {
       const answer = await ask(other);
+      // The id of a restored cluster also depends on the hash of its backup.
       const isOurs = answer?.clusterId === firstIdentity(config, answer?.backup).clusterId;
       answers.set(other.id, isOurs ? answer : undefined);
       if (isOurs) foreign.delete(other.id);
       else if (answer !== undefined) foreign.set(other.id, answer.clusterId);
-      // Until each has been asked once, a quick answer could hide the decisive one.
-      const verdict =
-        answers.size === others.length
-          ? verdictOn(identity.memberId, others, { answers, hasForeign: foreign.size > 0 })
-          : undefined;
-      isDecided ||= typeof verdict === "string";
-      if (typeof verdict === "string") decided.resolve(verdict);
-      else if (verdict !== undefined) reporter.waits(waitFor(verdict.waitsFor, foreign));
+      // Wait until every peer has been polled once. Otherwise a fast response could hide a slower, decisive one.
+      if (answers.size === others.length) decide();
       await sleep(clock, POLL_MS);
     }
   };
@@ -67,8 +73,8 @@ export async function awaitFirstStart(
   const restored = [...answers.values()].find((answer) => answer?.backup !== undefined);
   const found = firstIdentity(config, restored?.backup);
   if (verdict !== "begin") throw dataLossError(found, verdict);
-  // Without the backup's data it must not form a majority with others like it. It learns the members from the log that
-  // it receives.
+  // This member lacks the backup's data, so it must not form a majority with other empty members. It therefore starts
+  // without a membership, and learns it from the leader.
   if (restored !== undefined)
     return {
       ...found,
@@ -77,21 +83,23 @@ export async function awaitFirstStart(
       foundMembers: restored.members.map(unstarted),
       catchingUp: true,
     };
-  // If a majority is blank, nothing is committed, and an empty member is up to date.
+  // If no peer has voted or stored an entry (all are "blank"), nothing is committed, and there is no need to catch up.
   const earlier = [...answers.values()].find((answer) => answer !== undefined && answer.isBlank !== true);
   return earlier === undefined ? identity : { ...identity, ...originOf(earlier), catchingUp: true };
 }
 
+/** Describes the wait for health probes and clients. */
 function stepOf(awaited: readonly FirstMember[], foreign: ReadonlyMap<bigint, bigint>): string {
   const names = awaited.map(({ id, name }) => (foreign.has(id) ? `${name} (of another cluster)` : name));
   return `its data directory is empty, and it waits for ${names.join(", ")} of --initial-cluster`;
 }
 
-/** `foreign`: the cluster of each member that belongs to another one. */
+/** Describes the wait for `members`. `foreign` maps each peer that belongs to another cluster to that cluster's id. */
 function waitFor(members: readonly FirstMember[], foreign: ReadonlyMap<bigint, bigint>): Wait {
   const describe = ({ id, name, peerUrls }: FirstMember): string => {
     const clusterId = foreign.get(id);
-    return `${name}=${peerUrls.join()}${clusterId === undefined ? "" : ` (of cluster ${idText(clusterId)})`}`;
+    const peer = `${name}=${peerUrls.join()}`;
+    return clusterId === undefined ? peer : `${peer} (of cluster ${idText(clusterId)})`;
   };
   return {
     step: stepOf(members, foreign),

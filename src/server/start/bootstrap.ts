@@ -1,4 +1,5 @@
-// The identity of a member with an empty directory and without `auto`: a first member of a new cluster, or one that joins.
+// Determines the identity (cluster id and member id) of a member with an empty data directory, for
+// --initial-cluster-state=new and existing. The "first members" are those that a cluster is bootstrapped with.
 import type { FileSystem } from "../../db/adapters/files/index.ts";
 import { deriveClusterId, deriveMemberId, idText } from "../../db/member/index.ts";
 import type { ClusterMember } from "../../db/replica/index.ts";
@@ -14,15 +15,15 @@ const JOIN_ATTEMPTS_MAX = 4;
 
 interface BootstrapPorts {
   readonly ask: AskPeers;
-  /** These two are the system's by default. */
+  /** `files` and `resolve` default to the real file system and DNS. */
   readonly files?: FileSystem;
   readonly resolve?: Resolve | undefined;
 }
 
 /**
- * Returns an identity that must still be written; that of a first member only after awaitFirstStart, which may change
- * it. Throws ServerConfigError if the directory has other files, or if the flags fit neither a new cluster nor the
- * existing one. The caller has locked the directory.
+ * Returns the member's identity without persisting it. In a new cluster it is provisional until awaitFirstStart has
+ * confirmed it. Throws ServerConfigError if the directory has other files, or if the flags fit neither a new cluster
+ * nor the existing one. The caller must have locked the directory.
  */
 export async function bootstrap(config: StartConfig, { ask, files, resolve }: BootstrapPorts): Promise<MemberIdentity> {
   requireUnused(config, dataLayout(config), files);
@@ -48,7 +49,10 @@ export async function requireSelf(config: StartConfig, resolve?: Resolve): Promi
   );
 }
 
-/** With `auto`, a member needn't be a seed. If it is one, by its name or by a URL, both must be its own. */
+/**
+ * Validates --initial-cluster for `auto`, where the list needn't include this member. Throws ServerConfigError if an
+ * entry (a "seed") matches this member's name but not its URLs, or the reverse.
+ */
 export async function requireOwnSeed(config: StartConfig, resolve: Resolve | undefined): Promise<void> {
   const { name, initialCluster, initialAdvertisePeerUrls: own } = config;
   const other = initialCluster.find((seed) => seed.name !== name && seed.peerUrls.some((url) => own.includes(url)));
@@ -60,15 +64,15 @@ export async function requireOwnSeed(config: StartConfig, resolve: Resolve | und
 }
 
 /**
- * The identity of a first member, from its flags. The cluster begins empty, or with the data of the backup with this
- * hash.
+ * Derives the identity of a first member from its flags. `backup` is the hash of the backup that the cluster is
+ * restored from, if any.
  */
 export function firstIdentity(config: StartConfig, backup?: string): MemberIdentity {
   const firstMembers = firstMembersOf(config).map(unstarted);
   const ids = firstMembers.map(({ id }) => id);
   return {
     clusterId: deriveClusterId(ids, backup),
-    // The other members compute the same id, from the same text.
+    // Use the URLs as --initial-cluster spells them, so that the other members derive the same id.
     memberId: deriveMemberId(ownEntry(config).peerUrls, config.initialClusterToken),
     firstMembers,
     foundMembers: [],
@@ -87,14 +91,14 @@ export function firstMembersOf({ initialCluster, initialClusterToken }: StartCon
   }));
 }
 
-/** The answers of the other first members that respond. */
+/** Queries the other first members, and returns the reports of those that respond. */
 export function askOthers({ memberId, firstMembers }: MemberIdentity, ask: AskPeers): ReturnType<AskPeers> {
   return ask(firstMembers.filter(({ id }) => id !== memberId).flatMap(({ peerUrls }) => peerUrls));
 }
 
 /**
- * Retries while no member answers. A lost packet or a busy peer can cost one attempt its 2 s; a refused attempt ends at
- * once.
+ * Queries the peers, and retries while none responds. A lost packet or a busy peer can make an attempt time out after 2
+ * s, whereas a refused connection fails immediately.
  */
 async function askWithRetries(peerUrls: readonly string[], ask: AskPeers): ReturnType<AskPeers> {
   for (let attempt = 1; ; attempt++) {
@@ -103,7 +107,7 @@ async function askWithRetries(peerUrls: readonly string[], ask: AskPeers): Retur
   }
 }
 
-/** A member that was added to a running cluster, which knows it by its peer URLs. */
+/** Fetches the identity that `member add` has assigned to this member's peer URLs in a running cluster. */
 async function join(config: StartConfig, { ask, resolve }: BootstrapPorts): Promise<MemberIdentity> {
   const own = config.initialAdvertisePeerUrls;
   const others = config.initialCluster.filter(({ name }) => name !== config.name).flatMap(({ peerUrls }) => peerUrls);
@@ -111,7 +115,7 @@ async function join(config: StartConfig, { ask, resolve }: BootstrapPorts): Prom
     throw new ServerConfigError(
       "--initial-cluster-state=existing needs --initial-cluster with the existing members and this one",
     );
-  // A blank member has no member list yet.
+  // Ignore "blank" peers, which have no log yet, and so don't know the current membership.
   const answers = (await askWithRetries(others, ask)).filter(({ isBlank }) => isBlank !== true);
   const [first] = answers;
   if (first === undefined)
@@ -119,7 +123,8 @@ async function join(config: StartConfig, { ask, resolve }: BootstrapPorts): Prom
       `cannot fetch cluster info from peer urls: no answer from ${others.join(", ")}; with --initial-cluster-state=existing, at least one other member must be running`,
     );
   const found = (await Promise.all(answers.map((remote) => findSelf(remote, own, resolve)))).flat();
-  // A lagging member may not know yet that this one was added, or that its id has been published.
+  // An entry with client URLs shows that this member has run before. Prefer it, because a lagging peer may not know
+  // that yet, or may not list this member at all.
   const self = found.find(({ entry }) => entry.clientUrls.length > 0) ?? found[0];
   if (self === undefined)
     throw new ServerConfigError(
@@ -141,6 +146,7 @@ async function join(config: StartConfig, { ask, resolve }: BootstrapPorts): Prom
   };
 }
 
+/** Returns the entries of a peer's member list whose peer URLs resolve to this member's addresses. */
 async function findSelf(
   remote: RemoteMember,
   own: readonly string[],

@@ -1,5 +1,5 @@
-// The refusal to start a member that its cluster knows, but whose data directory is empty: its votes and
-// acknowledgements are lost.
+// The error for a member that its cluster already knows, but whose data directory is empty. It must not start, because
+// it has forgotten its votes and the entries that it acknowledged.
 
 import { idText } from "../../db/member/index.ts";
 import { ServerConfigError } from "../config/config-error.ts";
@@ -10,9 +10,13 @@ type Ids = Pick<MemberIdentity, "memberId" | "clusterId">;
 
 export class DataLossError extends ServerConfigError {}
 
-/** The error explains what happened to the member, and what to do. */
+/**
+ * Creates an error that explains what happened and what to do. "published" means that the cluster has recorded the
+ * member's client URLs, which proves that the member has run before.
+ */
 export function dataLossError({ memberId, clusterId }: Ids, state: "published" | "removed"): ServerConfigError {
-  const [member, cluster] = [idText(memberId), idText(clusterId)];
+  const member = idText(memberId);
+  const cluster = idText(clusterId);
   return new DataLossError(
     state === "removed"
       ? `member ${member} was removed from cluster ${cluster}; add it again (keelson member add), and start it with --initial-cluster-state=existing`

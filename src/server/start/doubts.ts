@@ -1,4 +1,5 @@
-// The marks that keep a member from voting, in words.
+// Log messages for "doubts": the safety marks in identity.json that keep a member from voting, because its data can't
+// be trusted.
 import type { EventLog } from "../../db/member/index.ts";
 import type { Doubt } from "../identity/index.ts";
 
@@ -9,7 +10,7 @@ export const DOUBTS: Readonly<Record<Doubt, string>> = {
   copy: "another process has answered under this member's id",
 };
 
-/** `cause` names the flags that have ended these marks. */
+/** Logs a warning for each safety mark that the operator has overridden. `cause` is the flag that overrode them. */
 export function warnOfOverrides(log: EventLog, doubts: readonly Doubt[], cause: string): void {
   for (const mark of doubts)
     log.warn(

@@ -1,4 +1,5 @@
-// The steps before --force-new-cluster changes the log: the refusal beside a living cluster, and the new epoch.
+// The steps before --force-new-cluster changes the log: check that the old cluster is really down, and choose a new
+// epoch, which keeps the old members from connecting (db/join/epoch.ts).
 
 import type { Runtime } from "../../db/adapters/peers/index.ts";
 import { hasMoved, livingPeers } from "../../db/join/index.ts";
@@ -17,7 +18,7 @@ interface ForceParts {
   readonly log: EventLog;
 }
 
-/** Records a new epoch, unless an earlier start has. Throws ServerConfigError if the cluster is alive. */
+/** Persists a new epoch, unless an interrupted start already did. Throws ServerConfigError if the cluster is alive. */
 export async function beginForcing(config: StartConfig, record: MemberRecord, parts: ForceParts): Promise<void> {
   const { recorded, access } = parts;
   const { identity } = record;
@@ -26,12 +27,14 @@ export async function beginForcing(config: StartConfig, record: MemberRecord, pa
   const epoch = drawId(access.runtime);
   const from = recorded.members.find(({ id }) => id === identity.memberId)?.peerUrls ?? [];
   const mover = { id: identity.memberId, moveId: epoch, from, to: config.initialAdvertisePeerUrls };
-  // The members that join it must call the new address.
+  // If the member's address has changed too, record that, so that joining members connect to the new address.
   const isElsewhere = config.initialClusterState === "auto" && hasMoved(identity, config, { ownUrls: from });
-  const doubts = record.beganForcing(epoch, isElsewhere || identity.isRelocating ? [mover] : undefined);
+  const relocation = isElsewhere || identity.isRelocating ? [mover] : undefined;
+  const doubts = record.beganForcing(epoch, relocation);
   warnOfOverrides(parts.log, doubts, "--force-new-cluster");
 }
 
+/** Throws ServerConfigError if the peers show that the cluster still has a leader or a running majority. */
 async function requireLost(
   config: StartConfig,
   identity: MemberIdentity,

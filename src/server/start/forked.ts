@@ -1,5 +1,5 @@
-// The start of a member whose committed log a leader has contradicted. It serves nothing until a person has chosen
-// between its data and that of its cluster.
+// Startup of a "forked" member, whose committed log has diverged from a leader's. It serves nothing until an operator
+// has chosen between the member's data and the cluster's.
 import type { Clock } from "../../base/index.ts";
 import { idText, sleep } from "../../db/member/index.ts";
 import type { StartConfig } from "../config/start-config.ts";
@@ -9,7 +9,10 @@ import { type Wait, type WaitOptions, WaitReporter } from "./wait-reporter.ts";
 
 const POLL_MS = 1000;
 
-/** Without `auto`, only a change of the directory ends the wait. Rejects with DirectoryChangedError. */
+/**
+ * Keeps reporting the fork, for a member without --initial-cluster-state=auto. Never resolves, but rejects with
+ * DirectoryChangedError when the data directory changes.
+ */
 export async function awaitChoice(
   config: StartConfig,
   identity: MemberIdentity,
@@ -17,19 +20,23 @@ export async function awaitChoice(
 ): Promise<never> {
   const { clock } = options;
   const reporter = new WaitReporter(options, { quietMs: 0, clock });
-  for (; ; await sleep(clock, POLL_MS)) reporter.waits(forkedWait(config, identity));
+  for (;;) {
+    reporter.waits(forkedWait(config, identity));
+    await sleep(clock, POLL_MS);
+  }
 }
 
-/** What has happened, and the commands for both choices. */
+/** Describes the fork for the operator, with the commands to keep either the cluster's data or this member's. */
 export function forkedWait(config: StartConfig, { memberId }: MemberIdentity): Wait {
   const { name, dataDir, walDir, initialAdvertisePeerUrls, initialClusterState } = config;
   const id = idText(memberId);
   const { member, wal } = dataLayout(config);
-  const directories = `--data-dir ${dataDir}${walDir === undefined ? "" : ` --wal-dir ${walDir}`}`;
+  const directories = walDir === undefined ? `--data-dir ${dataDir}` : `--data-dir ${dataDir} --wal-dir ${walDir}`;
+  const filesToMove = walDir === undefined ? member : `${member} and the files in ${wal}`;
   const rejoining =
     initialClusterState === "auto"
       ? `; this member then moves its files to ${member}.forked-${id}, and joins again`
-      : `, stop this member, move ${member}${walDir === undefined ? "" : ` and the files in ${wal}`} away, run "keelson member add ${name} --peer-urls ${initialAdvertisePeerUrls.join()}", and start it with --initial-cluster-state=existing`;
+      : `, stop this member, move ${filesToMove} away, run "keelson member add ${name} --peer-urls ${initialAdvertisePeerUrls.join()}", and start it with --initial-cluster-state=existing`;
   return {
     cause: "forked",
     step: "its log has forked from its cluster's, and it waits for a person",

@@ -1,10 +1,11 @@
-// The start of a member that was alone, and whose flags now name other seeds.
+// Grows a single-member cluster whose --initial-cluster now lists other members ("seeds").
 //
-// Problem: three copies of a service have each run alone, and now get the same seeds. If each continued, there would be
-// three clusters, and each would grant every lock.
+// Problem: three instances of a service have each run alone, and are now given the same seeds. If each continued, there
+// would be three clusters, and each would grant every lock.
 //
-// Idea: such a member continues only when every other seed has answered that it is empty. Until then it answers as a
-// moved directory (db/join/move.ts), which is never empty. So at most one continues, and the empty ones join it.
+// Idea: such a member continues only when every other seed has reported that it is empty. While it waits, it reports
+// itself as a moved directory (db/join/move.ts), so the others see that it has data. Thus at most one member continues,
+// and the empty ones join it.
 //
 // A backup that was restored on only one of the seeds is the same case: that member becomes the only voter once every
 // other seed has answered that it is empty.
@@ -18,17 +19,20 @@ import type { PeerAccess } from "../peers/index.ts";
 import { askKnownPeers } from "./known-peers.ts";
 import { type WaitOptions, WaitReporter } from "./wait-reporter.ts";
 
+/** A shorter wait is normal, and isn't logged. */
 const QUIET_MS = 5000;
-/** A member that refuses still answers for this long, so that the other one refuses, too. */
+/** A member that finds data on another seed keeps responding for this long, so that both detect the conflict. */
 const LAST_ANSWERS_MS = 1000;
 
 interface GrowthPorts extends WaitOptions {
   readonly access: PeerAccess & { readonly runtime: Runtime };
-  /** Called after each round that has decided nothing. */
+  /** Called after each round of polling in which a seed didn't respond. */
   waiting?(): void;
 }
 
-/** Resolves when all other seeds are empty, however long they are silent. Throws ServerConfigError if one has data. */
+/**
+ * Waits, without a timeout, until all other seeds report that they are empty. Throws ServerConfigError if one has data.
+ */
 export async function awaitEmptySeeds(
   config: StartConfig,
   identity: MemberIdentity,
@@ -37,7 +41,7 @@ export async function awaitEmptySeeds(
   const { access } = ports;
   const { clock } = access.runtime;
   const reporter = new WaitReporter(ports, { quietMs: QUIET_MS, clock });
-  for (; ; await sleep(clock, ROUND_INTERVAL_MS)) {
+  for (;;) {
     const answers = await askKnownPeers(config, { identity, members: [], access: { ...access, isNewcomer: true } });
     const others = answers.filter(({ report }) => report?.type !== "empty");
     if (others.length === 0) return;
@@ -55,12 +59,13 @@ export async function awaitEmptySeeds(
       message:
         "waiting to grow into a cluster: start all other members, with empty directories and the same secret or CA",
     });
+    await sleep(clock, ROUND_INTERVAL_MS);
   }
 }
 
 /**
- * For a restored first member that has never voted. Resolves with true when all other seeds are empty, and with false
- * when one has data, however long they are silent.
+ * Finds out whether a backup was restored only on this member, which must not have voted yet. Resolves with true once
+ * all other seeds report that they are empty, and with false once one has data. There is no timeout.
  */
 export async function isOnlyRestoredSeed(
   config: StartConfig,
@@ -71,7 +76,7 @@ export async function isOnlyRestoredSeed(
   const { clock } = access.runtime;
   const reporter = new WaitReporter(ports, { quietMs: QUIET_MS, clock });
   const known = { identity, members: identity.firstMembers, access: { ...access, isNewcomer: true } };
-  for (; ; await sleep(clock, ROUND_INTERVAL_MS)) {
+  for (;;) {
     const others = (await askKnownPeers(config, known)).filter(({ report }) => report?.type !== "empty");
     if (others.length === 0) return true;
     if (others.some(({ report }) => report !== undefined)) return false;
@@ -82,6 +87,7 @@ export async function isOnlyRestoredSeed(
       message:
         "waiting after a restore: start the other members, all with the same backup or all with empty directories",
     });
+    await sleep(clock, ROUND_INTERVAL_MS);
   }
 }
 

@@ -1,4 +1,4 @@
-// The start of a member whose directory is at other peer URLs than at its last start. db/join/move.ts has the rule.
+// Startup helpers for a member whose peer URLs have changed since its last start. db/join/move.ts has the rule.
 import type { Runtime } from "../../db/adapters/peers/index.ts";
 import type { MovedReport } from "../../db/join/index.ts";
 import type { RecordedMembership } from "../../db/replica/index.ts";
@@ -8,25 +8,28 @@ import { drawId, type MemberIdentity, type MemberRecord } from "../identity/inde
 export const MOVED_WITHOUT_AUTO =
   "--initial-advertise-peer-urls has changed, and this member's log has the old URLs. If the member has moved, run keelson member update unless you have. If the directory is a copy, stop it: two members with one id can lose acknowledged writes";
 
-/** Stores a random id for the move, unless there is one, and returns the member's report to its peers. */
+/** Persists a random id for the move, unless one exists, and returns the report that the member gives to its peers. */
 export function beginMove(
   { initialAdvertisePeerUrls: to }: StartConfig,
   record: MemberRecord,
   { recorded, runtime }: { readonly recorded: RecordedMembership; readonly runtime: Runtime },
 ): MovedReport {
-  const { clusterId, epoch, memberId: id, moveId = drawId(runtime) } = record.identity;
+  const { clusterId, epoch, memberId: id } = record.identity;
+  const moveId = record.identity.moveId ?? drawId(runtime);
   record.moved(moveId);
   const { members, ...log } = recorded;
   const from = members.find((member) => member.id === id)?.peerUrls ?? [];
   return { type: "moved", clusterId, epoch, mover: { id, moveId, from, to }, ...log };
 }
 
-/** The member's peer URLs in its files. One that has just joined is in no list of its own log yet. */
+/**
+ * Returns the member's peer URLs according to its own files. The log of a member that has just joined doesn't list it
+ * yet, so this falls back to the member list that it received when it joined.
+ */
 export function recordedUrls(
   { memberId, foundMembers }: MemberIdentity,
   { members }: RecordedMembership,
 ): readonly string[] {
-  return (
-    [...members, ...foundMembers].find(({ id, peerUrls }) => id === memberId && peerUrls.length > 0)?.peerUrls ?? []
-  );
+  const own = [...members, ...foundMembers].find(({ id, peerUrls }) => id === memberId && peerUrls.length > 0);
+  return own?.peerUrls ?? [];
 }

@@ -1,4 +1,5 @@
-// The second half of a start: a member with an identity opens its files, which may show that it must not restart.
+// The second half of startup: a member that has an identity opens its log and store, and checks that it may restart
+// with them. `auto` stands for --initial-cluster-state=auto, and a "seed" is a member listed in --initial-cluster.
 
 import { isSameEpoch, standingOf, standingWithData } from "../../db/join/index.ts";
 import { idText } from "../../db/member/index.ts";
@@ -21,6 +22,7 @@ import { awaitOwnAddress } from "./own-address.ts";
 import type { FormerData } from "./replacement.ts";
 import type { StartHost, WaitingHost } from "./start-host.ts";
 
+/** After this many consecutive crashes while reading the data files, they are suspected to be corrupt. */
 const CRASHES_MAX = 3;
 
 type ListeningHost = WaitingHost & { readonly peers: Peers };
@@ -30,10 +32,15 @@ interface Opened {
   readonly data: DataFiles;
 }
 
-/** "reopen": the identity has changed, and the files must be opened again. */
+/**
+ * The result of opening the files:
+ * - DataFiles: the member can start.
+ * - FormerData: the data is corrupt or has moved, so the member must consult its peers. This happens only with `auto`.
+ * - "reopen": the identity has changed, and the files must be opened again.
+ */
 type Outcome = DataFiles | FormerData | "reopen";
 
-/** Opens the files. Under `auto`, it returns what is wrong with them instead, if the peers must decide about that. */
+/** Opens the member's log and store. Throws the errors of `openDataFiles`, except those that `auto` can repair. */
 export async function openData(
   config: StartConfig,
   { record, start }: Identified,
@@ -57,14 +64,17 @@ export async function openData(
   try {
     data = await openDataFiles(config, options).finally(endReading);
   } catch (error) {
-    const finding = mayRepair ? findingIn(error, { config, identity: record.identity, files: host.files }) : undefined;
+    if (!mayRepair) throw error;
+    const finding = findingIn(error, { config, identity: record.identity, files: host.files });
     if (finding === undefined) throw error;
     return { ...finding, record, damage: error };
   }
   return isRestart ? await restart(config, { record, data }, host) : recordStart(config, { record, data }, host);
 }
 
-/** What an error of the files says about them. Undefined: nothing that a replacement would mend. */
+/**
+ * Describes the problem behind an error from opening the files. Returns undefined if replacing the member won't help.
+ */
 function findingIn(
   error: unknown,
   { config, identity, files }: { config: StartConfig; identity: MemberIdentity; files: StartHost["files"] },
@@ -78,9 +88,11 @@ function findingIn(
     };
   if (error instanceof ForeignLogError) {
     const { memberId } = error.owner;
-    // Earlier releases have recorded no former ids.
+    // Earlier releases didn't record former ids, so also look for the quarantined directory of that id.
     const isFormer = identity.formerIds?.includes(memberId) || files.exists(`${member}.removed-${idText(memberId)}`);
-    // A member that began without its log has waited for this disk. For any other, this may be the bare mount point.
+    // The real log may be on a disk that isn't mounted yet, with this stale log lying under its mount point. That
+    // doesn't apply if this member was created because the log was missing: then this is the missing disk, mounted
+    // late.
     const mayBeSound = config.walDir !== undefined && !identity.beganWithoutLog ? "unmounted" : undefined;
     return isFormer
       ? { problem: `${wal} holds the log of this member's former id ${idText(memberId)}`, mayBeSound }
@@ -90,6 +102,7 @@ function findingIn(
   return problem === undefined ? undefined : { problem };
 }
 
+/** Completes a restart, after checking whether the cluster is growing from one member, or the address has changed. */
 async function restart(config: StartConfig, opened: Opened, host: ListeningHost): Promise<Outcome> {
   const { record, data } = opened;
   const { identity } = record;
@@ -98,11 +111,13 @@ async function restart(config: StartConfig, opened: Opened, host: ListeningHost)
   const standing = standingWithData(identity, config, { ownUrls: recordedUrls(identity, recorded), beganAndIsAlone });
   if (standing === "growing") return await grow(config, opened, host);
   if (standing === "restart" && (await growsFromBackup(config, opened, host))) {
+    // Become the only voter, as with --force-new-cluster, so that the empty seeds can join.
     record.beganForcing(drawId(host.runtime), undefined);
     return "reopen";
   }
-  const [last, now] = [identity.peerUrls ?? [], config.initialAdvertisePeerUrls];
-  // Another name of the same address is no move.
+  const last = identity.peerUrls ?? [];
+  const now = config.initialAdvertisePeerUrls;
+  // A new host name for the same address doesn't count as a move.
   if (standing === "moved" && !(await areSameAddresses(last, now, { resolve: host.resolve }))) {
     host.events.moved?.(identity, recorded.members);
     const problem = `the peer URLs have changed from ${last.join()} to ${now.join()}`;
@@ -113,7 +128,10 @@ async function restart(config: StartConfig, opened: Opened, host: ListeningHost)
   return recordStart(config, opened, host);
 }
 
-/** A member that was alone usually has no address in its log. It gets one as a moved directory does. */
+/**
+ * Prepares a single-member cluster to grow, by waiting until all other seeds are empty (growth.ts). The member's log
+ * usually lacks its new peer URLs, so they are recorded in the same way as after a move.
+ */
 async function grow(config: StartConfig, opened: Opened, host: ListeningHost): Promise<DataFiles | FormerData> {
   const { record, data } = opened;
   const { runtime } = host;
@@ -124,13 +142,19 @@ async function grow(config: StartConfig, opened: Opened, host: ListeningHost): P
   return from.join() === to.join() ? recordStart(config, opened, host) : { record, moved };
 }
 
-/** Empty seeds can't vote, so a member that alone was restored would never find a majority. */
+/**
+ * Whether a backup was restored on this member only, while all other seeds are empty. Empty seeds can't vote, so this
+ * member would never find a majority.
+ */
 async function growsFromBackup(config: StartConfig, { record, data }: Opened, host: ListeningHost): Promise<boolean> {
   const { identity } = record;
   const mayGrow = config.growsFromOne === true && config.initialClusterState === "auto";
   const isRestoredSeed = identity.backup !== undefined && identity.firstMembers.length > 1;
-  if (!mayGrow || !isRestoredSeed || identity.epoch !== undefined || !beginsCluster(identity, data)) return false;
-  host.peers.answerAsBlank(); // the other seeds may be waiting here, too
+  if (!mayGrow || !isRestoredSeed) return false;
+  const wasForcedOrMoved = identity.epoch !== undefined;
+  if (wasForcedOrMoved || !beginsCluster(identity, data)) return false;
+  // Other restored seeds may be waiting at this point too, so respond to them to avoid a deadlock.
+  host.peers.answerAsBlank();
   const access = { ...host.access, runtime: host.runtime };
   return await isOnlyRestoredSeed(config, identity, { ...host.waits, access });
 }
@@ -146,7 +170,7 @@ function recordStart(config: StartConfig, { record, data }: Opened, { log }: Sta
   return { ...data, storage: { ...data.storage, beganUnderPressureCompaction } };
 }
 
-/** Whether this is a first member, new or restored, that has taken no part in an election. */
+/** Whether this is an initial member of a new or restored cluster that hasn't taken part in an election yet. */
 function beginsCluster(identity: MemberIdentity, { recovered }: DataFiles): boolean {
   const firstTerm = identity.backup === undefined ? 0 : RESTORED.term;
   const isFirst = identity.firstMembers.length > 0 && identity.catchingUp !== true;
@@ -154,8 +178,9 @@ function beginsCluster(identity: MemberIdentity, { recovered }: DataFiles): bool
 }
 
 /**
- * Some damaged pages crash the process instead of causing an error. Too little memory does so, too, and then on all
- * members. So the files count as damaged only while the cluster has a leader without them.
+ * Whether repeated crashes at startup indicate corrupt files. Some corrupt pages crash the process instead of causing
+ * an error. A lack of memory does so too, but on all members. So the files count as corrupt only if the rest of the
+ * cluster has a leader.
  */
 async function keepsCrashing(
   config: StartConfig,

@@ -1,7 +1,8 @@
-// The start of a member up to startMember: it finds the member's identity, and opens its peer port and its files.
+// The startup steps before startMember: determine the member's identity (its cluster id and member id), and open its
+// peer port and its files. `auto` stands for --initial-cluster-state=auto.
 //
-// The order of these steps decides what a crash leaves behind. So they reach the clock, sockets and files only through
-// a StartHost, and src/lab/engine runs them under faults.
+// The order of these steps determines what a crash leaves on disk. They use the clock, sockets and files only through a
+// StartHost, so that the simulator (src/lab/engine) can run them with injected faults.
 
 import path from "node:path";
 import { standingOf } from "../../db/join/index.ts";
@@ -29,7 +30,7 @@ import { deleteOldCopies, type FormerData } from "./replacement.ts";
 import { type StartHost, type WaitingHost, withWaits } from "./start-host.ts";
 
 export interface OpenedMember extends Pick<Identified, "start"> {
-  /** As it is on disk when the member starts. */
+  /** The contents of the identity file when the member starts. */
   readonly identity: MemberIdentity;
   readonly peers: Peers;
   readonly data: DataFiles;
@@ -49,42 +50,51 @@ export async function openMember(config: StartConfig, host: StartHost): Promise<
   for (const directory of [member, path.dirname(member)]) host.files.sync(directory);
   await deleteOldCopies(config, host);
   const { peers, ...first } = await findIdentity(config, host);
-  for (let found: Identified = first; ; ) {
+  let found: Identified = first;
+  for (;;) {
     const resources = host.resources.use(new AsyncDisposableStack());
     const waiting = withWaits(config, host);
     const opened = await openData(config, found, { ...waiting, resources, peers });
-    if (opened !== "reopen" && "storage" in opened) {
+    const isUsable = opened !== "reopen" && "storage" in opened;
+    if (isUsable) {
       peers.identify(found.record);
       return { identity: found.record.identity, start: found.start, peers, data: opened };
     }
     await resources.disposeAsync();
     if (opened === "reopen") continue;
+    // The data is corrupt or has moved, so the peers must decide which identity this member continues under.
     const newcomer = new AutoStart(config, opened, host);
     peers.search(newcomer);
     found = await search(newcomer, waiting, peers);
   }
 }
 
-/** Decides which member this is. The peer port opens on the way, because members without an identity ask each other. */
+/**
+ * Determines the member's identity. It also opens the peer port, because members without an identity poll each other.
+ */
 async function findIdentity(config: StartConfig, host: StartHost): Promise<Listening> {
   const isAuto = config.initialClusterState === "auto";
   const stored = readStored(config, host);
-  if (stored === undefined)
-    return await (isAuto ? findPlace(config, undefined, host) : takePlace(config, withWaits(config, host)));
+  if (stored === undefined) {
+    if (isAuto) return await findPlace(config, undefined, host);
+    return await takePlace(config, withWaits(config, host));
+  }
+  // A crash may have left behind the provisional id from before the identity was written.
   if (isAuto) forgetDrawnId(dataLayout(config), host.files);
   const { record } = stored;
   if (record === undefined) return await findPlace(config, stored, host);
   const { identity } = record;
   const standing = standingOf(identity, config);
+  // --force-new-cluster applies only once, until a start without it. These members won't open their log, which is where
+  // such a start is normally recorded.
   if ((standing === "forked" || standing === "unfit") && !config.forceNewCluster) record.startedWithoutForce();
   switch (standing) {
     case "removed":
       if (!isAuto) throw removedError(config, identity);
       return await findPlace(config, { record }, host);
     case "forked":
-      return await (isAuto
-        ? findPlace(config, { record }, host)
-        : standAside(config, identity, withWaits(config, host)));
+      if (isAuto) return await findPlace(config, { record }, host);
+      return await standAside(config, identity, withWaits(config, host));
     case "unfit":
       return await findPlace(config, { record, problem: identity.unfit && DOUBTS[identity.unfit] }, host);
     case "forcing":
@@ -93,11 +103,14 @@ async function findIdentity(config: StartConfig, host: StartHost): Promise<Liste
   }
 }
 
-/** Undefined: the directory has no identity. Throws DamagedIdentityError unless the member can be replaced. */
+/**
+ * Reads the identity file, or returns undefined if there is none. If the file is corrupt, the result has no `record`,
+ * or DamagedIdentityError is thrown if the member can't be replaced automatically.
+ */
 function readStored(config: StartConfig, { files }: StartHost): FormerData | undefined {
   try {
     const record = MemberRecord.open(dataLayout(config).identity, files);
-    return record && { record };
+    return record === undefined ? undefined : { record };
   } catch (error) {
     const mayReplace = config.initialClusterState === "auto" && !config.forceNewCluster;
     if (!(error instanceof DamagedIdentityError && mayReplace)) throw error;
@@ -111,14 +124,14 @@ async function keepPlace(config: StartConfig, record: MemberRecord, host: Waitin
   return { record, start: "restart", peers };
 }
 
-/** The peer port stays open, so that the leader learns of the fork. */
+/** Waits for an operator, because the log has diverged. The peer port stays open, so that the leader learns of that. */
 async function standAside(config: StartConfig, identity: MemberIdentity, host: WaitingHost): Promise<never> {
   await listen(config, host, { identity });
   host.events.waiting?.();
   return await awaitChoice(config, identity, { ...host.waits, clock: host.runtime.clock });
 }
 
-/** With `auto`, the peers decide. */
+/** Obtains an identity by polling the peers, for a member with `auto` that has no usable data. */
 async function findPlace(config: StartConfig, former: FormerData | undefined, host: StartHost): Promise<Listening> {
   if (former === undefined) requireUnused(config, dataLayout(config), host.files);
   const newcomer = new AutoStart(config, former, host);
@@ -129,7 +142,7 @@ async function findPlace(config: StartConfig, former: FormerData | undefined, ho
   return { ...(await search(newcomer, waiting, peers)), peers };
 }
 
-/** Without `auto`, the flags describe the place of an empty directory, and the peers only confirm it. */
+/** Creates the identity for an empty directory without `auto`. The flags determine it, and the peers confirm it. */
 async function takePlace(config: StartConfig, host: WaitingHost): Promise<Listening> {
   const { runtime, files, resolve, events } = host;
   const ask = askBy({ ...host.access, runtime, isNewcomer: true });

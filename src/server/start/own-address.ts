@@ -1,7 +1,8 @@
-// The check of a restarting member with --initial-cluster-state=auto for a second process under its id.
+// Checks that no other process runs under the id of a member that restarts with --initial-cluster-state=auto.
 //
-// A volume that is copied together with its settings hasn't moved: its flags name the original's URL. It shows as a copy
-// only while the original answers there. The directory remembers that, and waits until the URL leads to itself.
+// If a volume is copied together with its settings, the copy advertises the original's peer URL, so no change of
+// address gives it away. It can only be detected while the original responds at that URL. The member then marks its
+// directory as a copy, and waits, even across restarts, until the URL leads to its own process.
 
 import type { Runtime } from "../../db/adapters/peers/index.ts";
 import { isSameEpoch, peerClusterId } from "../../db/join/index.ts";
@@ -11,7 +12,7 @@ import type { MemberIdentity, MemberRecord } from "../identity/index.ts";
 import { askBy, askProcesses, type PeerAccess } from "../peers/index.ts";
 import { type WaitOptions, WaitReporter } from "./wait-reporter.ts";
 
-/** Short, because every restart waits this long if the member can't call itself. */
+/** The timeout is short, because every restart can take this much longer if the member can't reach its own URL. */
 const TIMEOUT_MS = 1000;
 const POLL_MS = 1000;
 
@@ -20,7 +21,7 @@ interface OwnAddressPorts extends WaitOptions {
   readonly processId: bigint;
 }
 
-/** Resolves when the member may start. The peer port must be open. */
+/** Resolves once there is no reason to believe that the data directory is a copy. The peer port must be open. */
 export async function awaitOwnAddress(
   config: StartConfig,
   record: MemberRecord,
@@ -29,9 +30,13 @@ export async function awaitOwnAddress(
   const { clock } = ports.access.runtime;
   const urls = config.initialAdvertisePeerUrls;
   const reporter = new WaitReporter(ports, { quietMs: 0, clock });
-  for (; ; await sleep(clock, POLL_MS)) {
+  for (;;) {
     const { hasTwin, leadHere } = await callOwnUrls(urls, record.identity, ports);
-    if (!hasTwin && (leadHere || !record.identity.isCopy)) return record.foundOriginal();
+    const isCopy = hasTwin || (record.identity.isCopy && !leadHere);
+    if (!isCopy) {
+      record.foundOriginal();
+      return;
+    }
     record.foundCopy();
     reporter.waits({
       step: "its data directory is a copy of another member's",
@@ -39,22 +44,28 @@ export async function awaitOwnAddress(
       message:
         "another process has answered under this member's id at its peer URL, so the data directory is a copy. Waiting until the URL leads here. For a separate cluster, give each copy its own --initial-advertise-peer-urls and --initial-cluster. If the original is gone for good, start once with --initial-cluster-state=existing",
     });
+    await sleep(clock, POLL_MS);
   }
 }
 
-/** `hasTwin`: another process answers under this member's id. `leadHere`: this process answers at every URL. */
+/**
+ * Queries the member's own peer URLs. `hasTwin` means that another process responds under this member's id, and
+ * `leadHere` that this process responds at every URL.
+ */
 async function callOwnUrls(
   urls: readonly string[],
   identity: MemberIdentity,
   { access: { sockets, secret, runtime }, processId }: OwnAddressPorts,
 ): Promise<{ readonly hasTwin: boolean; readonly leadHere: boolean }> {
-  // A member that can't call itself isn't worth a warning.
+  // Leave out the logging callback of `access`: failing to reach one's own URL isn't worth a warning.
   const quiet = { sockets, secret, runtime, timeoutMs: TIMEOUT_MS };
   const deadlineMs = runtime.clock.now() + TIMEOUT_MS;
   const answers = await askProcesses(urls, quiet);
   const others = answers.filter((answer) => answer.processId !== processId);
-  // An original of an earlier release, or without `auto`, has no /process. This process has no /members yet.
-  const members = answers.length < urls.length && runtime.clock.now() < deadlineMs ? await askBy(quiet)(urls) : [];
+  // An original that runs an earlier release, or without `auto`, doesn't serve /process, so fall back to /members.
+  // This process doesn't serve /members yet, so any response comes from another one.
+  const needsFallback = answers.length < urls.length && runtime.clock.now() < deadlineMs;
+  const members = needsFallback ? await askBy(quiet)(urls) : [];
   const hasTwin =
     others.some((other) => other.memberId === identity.memberId && other.peerClusterId === peerClusterId(identity)) ||
     members.some((other) => other.memberId === identity.memberId && isSameEpoch(other, identity));

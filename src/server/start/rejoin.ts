@@ -1,5 +1,4 @@
-// The second start, within one process, of a member with --initial-cluster-state=auto that was removed while it was
-// away, or must be replaced. Any member starts again if its directory changes while it waits.
+// Restarts a member within the same process, when a new start can resolve the reason for which it stopped.
 
 import type { FileSystem } from "../../db/adapters/files/index.ts";
 import type { EventLog, ExitReason } from "../../db/member/index.ts";
@@ -7,9 +6,11 @@ import type { StartConfig } from "../config/start-config.ts";
 import { DirectoryChangedError, dataLayout, MemberRecord } from "../identity/index.ts";
 
 /**
- * Calls `run`, which runs one member to its end, and again if that member learned of its removal before it had seen a
- * leader. The removal then was meant for an earlier process, and this one was started to join. It also calls
- * it again for a member that is unfit, whose identity says so by then.
+ * Calls `run`, which runs the member until it stops, and returns why it stopped. Calls `run` again in three cases:
+ * - The data directory changed during startup, for example because a volume was mounted late.
+ * - The member is "unfit": its identity file now marks its data as untrusted, which the next start deals with.
+ * - With --initial-cluster-state=auto, the member learned of its removal before it saw a leader. The removal was then
+ *   meant for an earlier process, and this process was started in order to join.
  */
 export async function runAndRejoin(
   config: StartConfig,
@@ -26,7 +27,8 @@ export async function runAndRejoin(
       return "changed" as const;
     });
     if (ending === "unfit" || ending === "changed") continue;
-    if (ending !== "removed" || hadLeader || config.initialClusterState !== "auto") return ending;
+    const wasRemovedWhileDown = ending === "removed" && !hadLeader;
+    if (!wasRemovedWhileDown || config.initialClusterState !== "auto") return ending;
     MemberRecord.open(dataLayout(config).identity, files)?.removed();
     log.info("the member was removed while it was away; joining again");
   }

@@ -1,5 +1,6 @@
-// The replacement of a member under a new id, as its own directory sees it: the limits that come first, and the clearing
-// of the directory afterwards.
+// The local side of replacing a member under a new id. Before the member asks to join, it checks the daily repair limit
+// (the "budget") and the free disk space. After admission, it quarantines its old data by moving it to another
+// directory, called an "old copy".
 import { type Clock, isSystemError } from "../../base/index.ts";
 import type { FileSystem } from "../../db/adapters/files/index.ts";
 import type { MovedReport } from "../../db/join/index.ts";
@@ -31,19 +32,23 @@ const MOUNT_MS = 30_000;
 
 /** The data of a member that must not restart. */
 export interface FormerData {
-  /** Undefined: its file is damaged. */
+  /** The member's identity file, or undefined if that file is corrupt. */
   readonly record: MemberRecord | undefined;
-  /** In words. Undefined: the member was removed. */
+  /**
+   * What is wrong with the data, for log messages. Undefined if nothing is, as for a member that was merely removed.
+   */
   readonly problem?: string | undefined;
   /** The error that ends the start if the member has no peer to get the data from. */
   readonly damage?: unknown;
   /**
-   * Why the damage isn't certain. "unmounted": the disk of --wal-dir may still be mounted. "crashes": the cause may be
-   * the release, or too little memory.
+   * Set if the data may be intact after all, with the reason:
+   * - "unmounted": the disk of --wal-dir may not be mounted yet.
+   * - "crashes": the crashes at startup may be caused by a bug in this release, or by too little memory.
    */
   readonly mayBeSound?: "unmounted" | "crashes" | undefined;
-  /** --wal-dir is empty. */
+  /** Whether --wal-dir is empty although the member had a log. */
   readonly lacksLog?: boolean;
+  /** Set if the member's peer URLs have changed. */
   readonly moved?: MovedReport;
 }
 
@@ -55,7 +60,7 @@ interface Ports {
 
 /** Why a member doesn't ask for a new id yet. */
 export interface Obstacle extends Pick<Wait, "step"> {
-  /** Undefined: it ends by itself. */
+  /** Undefined for the wait for a mount, which ends without manual intervention. */
   readonly cause?: "budget" | "no-room";
   readonly advice: string;
 }
@@ -68,7 +73,10 @@ export class Replacement {
   readonly #cause: CopyCause;
   readonly #formerId: string | undefined;
   readonly #mountedMs: number;
-  /** The budget is judged as of this time, so that a member beyond it waits for a person, and not for the next day. */
+  /**
+   * The wall-clock time at which the problem was found. The budget is evaluated as of this time, so that a member that
+   * has exhausted it waits for an operator instead of continuing the next day.
+   */
   readonly #foundWallMs: number;
 
   constructor(config: StartConfig, former: FormerData, ports: Ports) {
@@ -82,15 +90,18 @@ export class Replacement {
     this.#foundWallMs = ports.clock.wallMs();
   }
 
-  /** The disk with the log may still be mounted. */
+  /** Whether the member is still waiting for the disk of --wal-dir to be mounted. */
   get awaitsMount(): boolean {
     return this.#ports.clock.now() < this.#mountedMs;
   }
 
-  /** Call it when a leader could admit the member: it deletes old copies early if their room is needed. */
+  /**
+   * Returns why the member can't be replaced yet, or undefined if it can. Call it only when a leader could admit the
+   * member, because it may delete old copies to reclaim disk space.
+   */
   async obstacle(): Promise<Obstacle | undefined> {
     const obstacle = await this.#findObstacle();
-    // A person may now mend the cause, so the next start must try the files again.
+    // An operator may now fix the cause of the crashes. Reset the crash count, so that the next start tries the files.
     if (obstacle !== undefined && this.#former.mayBeSound === "crashes")
       forgetReadings(this.#layout, this.#ports.files);
     return obstacle;
@@ -118,12 +129,15 @@ export class Replacement {
     };
   }
 
-  /** The cluster has admitted a new id, so it no longer lists the former one. A crash at any step repeats none. */
+  /**
+   * Quarantines the old data. Call it after the cluster has admitted the new id, and so no longer lists the former one.
+   * It is safe to run again after a crash at any step.
+   */
   async clearDirectory(): Promise<void> {
     const { files, clock, log } = this.#ports;
     const { record, problem } = this.#former;
-    const label =
-      record === undefined ? "damaged" : `${this.#cause === "forked" ? "forked" : "removed"}-${this.#formerId}`;
+    const prefix = this.#cause === "forked" ? "forked" : "removed";
+    const label = record === undefined ? "damaged" : `${prefix}-${this.#formerId}`;
     const directory = asideDirectory(this.#layout, label, files);
     beginCopy(this.#layout, { directory, cause: this.#cause }, files);
     if (this.#cause === "damaged") countRepair(this.#layout, { atMs: clock.wallMs(), formerId: this.#formerId }, files);
@@ -137,20 +151,25 @@ export class Replacement {
     );
   }
 
-  /** Returns the free bytes that the new member needs: about as much as the former store and log. */
+  /**
+   * Returns the free bytes that the new member needs, which is about the size of the former store and log. If the disk
+   * has less, deletes the old copies that --max-moved-aside would delete after the repair, provided that this suffices.
+   */
   async #makeRoom(): Promise<number> {
     const { files } = this.#ports;
     const { member, store, wal } = this.#layout;
     const { walDir, movedAsideMax = Number.POSITIVE_INFINITY } = this.#config;
-    // Files that may turn out sound don't take the place of the newest damaged copy.
+    // The newest damaged copy is always kept as evidence. Data that may be intact must not displace that copy.
     const own: OldCopy = { directory: member, cause: this.#former.mayBeSound ? "removed" : this.#cause };
     const expired = expiredCopies([own, ...oldCopies(this.#layout, files)], movedAsideMax);
     const logBytes = await files.sizeOf(wal);
-    // A log on another disk is copied to this one, and the new log takes its place there.
-    const newBytes =
-      (await files.sizeOf(store)) +
-      (walDir === undefined ? Math.max(logBytes, ROOM_MIB * MIB) : logBytes + ROOM_MIB * MIB);
-    const neededBytes = newBytes - (expired.includes(own) && !this.#former.mayBeSound ? await files.sizeOf(member) : 0);
+    const storeBytes = await files.sizeOf(store);
+    const reserveBytes = ROOM_MIB * MIB;
+    // Without --wal-dir, the new log needs space on this disk. With it, the old log is copied to this disk instead.
+    const logAndReserveBytes = walDir === undefined ? Math.max(logBytes, reserveBytes) : logBytes + reserveBytes;
+    let neededBytes = storeBytes + logAndReserveBytes;
+    const reclaimsOwnData = expired.includes(own) && !this.#former.mayBeSound;
+    if (reclaimsOwnData) neededBytes -= await files.sizeOf(member);
     const older = expired.filter((copy) => copy !== own);
     let lackingBytes = neededBytes - files.freeBytes(member);
     if (lackingBytes <= 0) return neededBytes;
@@ -160,7 +179,7 @@ export class Replacement {
   }
 }
 
-/** Applies --max-moved-aside. */
+/** Deletes the quarantined directories that exceed --max-moved-aside. */
 export async function deleteOldCopies(config: StartConfig, ports: Omit<Ports, "clock">): Promise<void> {
   const { movedAsideMax } = config;
   if (movedAsideMax === undefined) return;
@@ -168,7 +187,10 @@ export async function deleteOldCopies(config: StartConfig, ports: Omit<Ports, "c
   await discard(layout, () => expiredCopies(oldCopies(layout, ports.files), movedAsideMax), ports);
 }
 
-/** A copy that can't be read or deleted must not keep a sound member from starting. */
+/**
+ * Deletes the copies that `select` returns. File system errors, including those of `select`, are only logged, because
+ * an old copy must not keep a healthy member from starting.
+ */
 async function discard(
   layout: DataLayout,
   select: () => readonly OldCopy[],

@@ -1,4 +1,5 @@
-// The ports of a member's start. server/member-server.ts implements them on Node, and src/lab/engine in virtual time.
+// The interfaces through which startup reaches the outside world. server/member-server.ts implements them on Node, and
+// the simulator (src/lab/engine) in virtual time.
 
 import type { FileSystem } from "../../db/adapters/files/index.ts";
 import type { Runtime } from "../../db/adapters/peers/index.ts";
@@ -21,12 +22,13 @@ export interface StartHost {
   readonly adapters: StorageAdapters;
   readonly log: EventLog;
   readonly events: StartEvents;
-  /** See GuardOptions.answerGet. */
+  /** Handles a request from another member's web UI. See GuardOptions.answerGet. */
   readonly answerPage?: (url: URL) => Promise<string> | string | undefined;
-  /** The host disposes it when the start fails, or the member has stopped. */
+  /** Collects what startup opens. The host disposes of it when startup fails, or the member has stopped. */
   readonly resources: AsyncDisposableStack;
 }
 
+/** Optional callbacks that report the progress of startup. */
 export interface StartEvents extends AutoStartEvents {
   /** The directory has no usable identity. */
   unidentified?(): void;
@@ -34,18 +36,21 @@ export interface StartEvents extends AutoStartEvents {
   waiting?(): void;
   /** See WaitOptions.onWaiting. */
   step?(step: string, state: StepState): void;
-  /** The data files are about to be read. Returns a function that is called when they have been read or refused. */
+  /** The data files are about to be read. Returns a function that is called when reading has finished or failed. */
   reading?(): () => void;
-  /** The directory has moved, and nothing was written yet. An error ends the start. */
+  /** The member's peer URLs have changed. Nothing has been written yet, so the callback may throw to abort startup. */
   moved?(identity: MemberIdentity, members: RecordedMembership["members"]): void;
   /** A peer has answered a ping. This continues after the start. */
   roundTrip?(peer: string, seconds: number): void;
 }
 
-/** A host for one phase of the start, whose waits end if the directories change. */
+/** A host with the callbacks for waiting on peers. Such a wait is aborted if the data directories change. */
 export type WaitingHost = StartHost & { readonly waits: StartEvents & Required<WaitOptions> };
 
-/** Call it in the turn in which the directories are read. */
+/**
+ * Adds `waits` to a host, and records the current state of the data directories for `requireUnchanged`. Call it in the
+ * same event loop iteration in which the directories are read, so that no change is missed.
+ */
 export function withWaits(config: StartConfig, host: StartHost): WaitingHost {
   const { events, log, files } = host;
   const requireUnchanged = watchDirectories(dataLayout(config), files);
