@@ -2,11 +2,11 @@
 // checked by the simulator. "Handed out" means returned to the caller in a Ready.
 import { assert } from "../base/index.ts";
 import type { LogIndex, NodeId } from "./entry.ts";
-import type { Standing } from "./logger.ts";
+import type { RoleState } from "./logger.ts";
 import type { Raft } from "./raft.ts";
 
 /** The state before the step, for invariants that compare the two. */
-export interface Observed extends Standing {
+export interface Observed extends RoleState {
   readonly votedFor: NodeId | undefined;
   readonly commitIndex: LogIndex;
   readonly lastIndex: LogIndex;

@@ -4,24 +4,24 @@ import type { Raft } from "./raft.ts";
 import type { Role } from "./state/node-state.ts";
 
 /** The part of a node's state whose changes are logged. */
-export interface Standing {
+export interface RoleState {
   readonly role: Role;
   readonly term: Term;
   readonly leader: NodeId | undefined;
 }
 
 /** Logs the node's role, term and leader if they have changed. */
-export function logStanding({ logger, node, voting }: Raft, before: Standing): void {
+export function logRoleChange({ logger, node, voting }: Raft, before: RoleState): void {
   const { role } = node;
   const { currentTerm: term, leader } = voting;
   if (logger === undefined || (role === before.role && term === before.term && leader === before.leader)) return;
-  const news = {
+  const descriptions = {
     follower: leader === undefined ? `knows no leader in term ${term}` : `follows ${leader} in term ${term}`,
     "pre-candidate": `asks for support for term ${term + 1}`,
     candidate: `is a candidate in term ${term}`,
     leader: `leads term ${term}`,
   };
-  logger.info(`node ${node.id} ${news[role]}`);
+  logger.info(`node ${node.id} ${descriptions[role]}`);
 }
 
 /** Logs a warning unless it equals the previous one, so that a lasting fault isn't logged with every heartbeat. */

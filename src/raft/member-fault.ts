@@ -22,11 +22,11 @@ const warnings: Readonly<Record<MemberFault, string>> = {
  * Returns the fault that a follower's response proves, if any. If a learner has lost its log, this resets the learner's
  * match index instead.
  */
-export function faultShownBy(raft: Raft, progress: Progress, answer: AppendEntriesResponse): MemberFault | undefined {
+export function faultShownBy(raft: Raft, progress: Progress, response: AppendEntriesResponse): MemberFault | undefined {
   const { log, memberships } = raft.stateMachine;
-  const { from, success, matchIndex, conflictIndex, sentAt } = answer;
+  const { from, success, matchIndex, conflictIndex, sentAt } = response;
   if (success) return matchIndex > log.lastIndex ? "other-log" : undefined;
-  // This is how a follower signals that our log contradicts its committed entries (refuseOtherLog).
+  // This is how a follower signals that our log contradicts its committed entries (rejectDivergedLog).
   if (conflictIndex > matchIndex) return "other-log";
   // The follower lacks entries that it had acknowledged before the request was sent, so reordering can't explain it.
   const isLost = conflictIndex < progress.matchIndex && sentAt > progress.matchedAt;

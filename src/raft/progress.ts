@@ -3,7 +3,7 @@ import { assert } from "../base/index.ts";
 import type { LogIndex, Snapshot } from "./entry.ts";
 
 /** Up to this many consecutive timeouts can be ordinary packet loss. More suggest a crash or a partition. */
-const chanceMissesMax = 4;
+const toleratedMissesMax = 4;
 
 /** Limits on messages in flight to one follower. */
 export interface InflightLimits {
@@ -181,7 +181,7 @@ export function advanceMatch(progress: Progress, index: LogIndex, now: number): 
  */
 export function noteMiss(progress: Progress, silenceTicks: number): void {
   progress.misses++;
-  if (progress.misses > chanceMissesMax && progress.ticksSinceHeard >= silenceTicks) progress.responsive = false;
+  if (progress.misses > toleratedMissesMax && progress.ticksSinceHeard >= silenceTicks) progress.responsive = false;
   progress.awaitingTicks = progress.inflights.count > 0 ? 0 : undefined;
 }
 

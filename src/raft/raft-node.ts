@@ -18,7 +18,7 @@ import {
 import { checkInvariants, type Observed, observe } from "./invariants.ts";
 import { noteDeath } from "./leader-death.ts";
 import type { SliceBounds } from "./log.ts";
-import { logStanding, warn } from "./logger.ts";
+import { logRoleChange, warn } from "./logger.ts";
 import { isVoter, type Membership, type MembershipChange } from "./membership.ts";
 import { faultOf } from "./message-fault.ts";
 import type { Message } from "./messages.ts";
@@ -197,7 +197,7 @@ export class RaftNode {
     const { config, outbox, stateMachine, node, voting } = this.#raft;
     this.#flush();
     const hardState = this.#changedHardState();
-    const isNewPromise =
+    const hasNewTermOrVote =
       hardState !== undefined &&
       (hardState.currentTerm !== outbox.handedHardState.currentTerm ||
         hardState.votedFor !== outbox.handedHardState.votedFor);
@@ -220,7 +220,7 @@ export class RaftNode {
       messages: outbox.messages,
       snapshot,
       entries,
-      mustSync: snapshot !== undefined || entries.length > 0 || isNewPromise,
+      mustSync: snapshot !== undefined || entries.length > 0 || hasNewTermOrVote,
       hardState,
       messagesAfterPersist: outbox.messagesAfterPersist,
       committedEntries,
@@ -431,7 +431,7 @@ export class RaftNode {
     this.#flushed = false;
     const before: Observed = observe(raft);
     const result = handler(raft);
-    logStanding(raft, before);
+    logRoleChange(raft, before);
     checkInvariants(raft, before);
     return result;
   }

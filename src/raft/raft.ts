@@ -36,7 +36,7 @@ export interface Raft {
 /** The reads that this node has forwarded to its leader, and that aren't answered yet. */
 export interface ForwardedReads {
   /** Distinguishes this run of the node from those before a restart, whose read indexes may be stale. */
-  readonly life: string;
+  readonly runId: string;
   /** The number of reads so far. */
   count: number;
   /** Maps the context sent to the leader to the caller's context, and to the commit index when the read began. */
@@ -76,7 +76,7 @@ export function createRaft(options: NodeOptions, initial: InitialState, now: num
   assert(commitIndex <= log.lastIndex, "the commit index lies within the durable log");
   const currentTerm = hardState?.currentTerm ?? 0;
   assert(currentTerm >= log.lastTerm, "the durable term is at least that of the last entry");
-  const hasPast = hardState !== undefined;
+  const isRestart = hardState !== undefined;
   // RaftNode replaces Infinity with the time of the first event. Below, -Infinity means "never".
   const startedAt = now ?? Number.POSITIVE_INFINITY;
   const raft: Raft = {
@@ -93,7 +93,7 @@ export function createRaft(options: NodeOptions, initial: InitialState, now: num
       electionElapsedTicks: 0,
       randomizedElectionTimeoutTicks: 0,
       // A restarted node may have extended a leader's lease just before it crashed, so it must not vote immediately.
-      lastLeaderContactAt: hasPast ? startedAt : Number.NEGATIVE_INFINITY,
+      lastLeaderContactAt: isRestart ? startedAt : Number.NEGATIVE_INFINITY,
       leaderlessStartAt: config.unanimousStartTicks ? startedAt : Number.NEGATIVE_INFINITY,
       isReluctant: false,
       hasForked: false,
@@ -128,7 +128,7 @@ export function createRaft(options: NodeOptions, initial: InitialState, now: num
       handedLeader: undefined,
     },
     forwardedReads: {
-      life: nameOfLife([seed, now, currentTerm, log.lastIndex, commitIndex]),
+      runId: deriveRunId([seed, now, currentTerm, log.lastIndex, commitIndex]),
       count: 0,
       contexts: new Map(),
     },
@@ -147,7 +147,7 @@ function entriesAfter(base: { index: LogIndex; term: Term }, stored: readonly En
 }
 
 /** Hashes the startup state into an id for this run. Even with the same seed, a restart has another time or log. */
-function nameOfLife(facts: readonly (number | string | undefined)[]): string {
+function deriveRunId(facts: readonly (number | string | undefined)[]): string {
   return new Prng(facts.join("/")).uint32().toString(36);
 }
 

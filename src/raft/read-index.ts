@@ -85,11 +85,11 @@ export function hasLease(raft: Raft): boolean {
  */
 export function forwardRead(raft: Raft, context: string, leader: NodeId): void {
   const { forwardedReads, config, node, now, voting } = raft;
-  const { contexts, life } = forwardedReads;
+  const { contexts, runId } = forwardedReads;
   const [oldest] = contexts.keys();
   if (oldest !== undefined && contexts.size >= config.pendingReadsMax) contexts.delete(oldest);
   // The suffix makes the context unique across retries and restarts, so that a stale response matches no request.
-  const onWire = `${context}#${life}.${now}.${++forwardedReads.count}`;
+  const onWire = `${context}#${runId}.${now}.${++forwardedReads.count}`;
   contexts.set(onWire, { context, commitIndex: raft.stateMachine.commitIndex });
   send(raft, { type: "ReadIndexRequest", from: node.id, to: leader, term: voting.currentTerm, context: onWire });
 }

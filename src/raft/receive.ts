@@ -23,11 +23,11 @@ import { becomeFollower } from "./roles.ts";
 export function receive(raft: Raft, message: Message): void {
   const { voting } = raft;
   if (message.term > voting.currentTerm) {
-    const hasEnteredTerm = meetNewerTerm(raft, message);
+    const hasEnteredTerm = handleNewerTerm(raft, message);
     if (!hasEnteredTerm) return;
   }
   if (message.term < voting.currentTerm) {
-    answerOlderTerm(raft, message);
+    rejectOlderTerm(raft, message);
     return;
   }
   dispatch(raft, message);
@@ -37,7 +37,7 @@ export function receive(raft: Raft, message: Message): void {
  * Becomes a follower in the message's newer term, and returns true. Returns false if the term stays unchanged, in which
  * case the message has already been handled or dropped.
  */
-function meetNewerTerm(raft: Raft, message: Message): boolean {
+function handleNewerTerm(raft: Raft, message: Message): boolean {
   // These messages carry the term of a future election, which must not be adopted (dissertation §9.6).
   if (message.type === "PreVote" || (message.type === "PreVoteResponse" && message.voteGranted)) {
     dispatch(raft, message);
@@ -50,7 +50,7 @@ function meetNewerTerm(raft: Raft, message: Message): boolean {
 }
 
 /** Sends the current term to a node that is behind, which might otherwise wait forever (etcd issue 8501). */
-function answerOlderTerm(raft: Raft, message: Message): void {
+function rejectOlderTerm(raft: Raft, message: Message): void {
   const envelope = { from: raft.node.id, to: message.from, term: raft.voting.currentTerm };
   switch (message.type) {
     case "AppendEntries":

@@ -23,7 +23,7 @@ export function replicate(raft: Raft): void {
   openReadRound(leader);
   sendHeartbeats(raft, leader);
   for (const id of entryTargets(raft)) sendWhatFits(raft, id);
-  spreadReadRound(raft, leader);
+  sendReadRound(raft, leader);
 }
 
 /** Sends one AppendEntries (or snapshot chunk), with as many entries as fit, or none. */
@@ -48,7 +48,7 @@ export function sendAppend(raft: Raft, id: NodeId, { replyWanted }: { replyWante
         bytesMax: config.messageBytesMax,
       })
     : [];
-  const answered = replyWanted || entries.length > 0 || progress.state === "probe";
+  const expectsResponse = replyWanted || entries.length > 0 || progress.state === "probe";
   const message: AppendEntries = {
     type: "AppendEntries",
     from: raft.node.id,
@@ -58,7 +58,7 @@ export function sendAppend(raft: Raft, id: NodeId, { replyWanted }: { replyWante
     prevLogTerm,
     entries,
     leaderCommit: stateMachine.commitIndex,
-    replyWanted: answered,
+    replyWanted: expectsResponse,
     sentAt: raft.now,
     round: leader.round,
   };
@@ -72,7 +72,7 @@ export function sendAppend(raft: Raft, id: NodeId, { replyWanted }: { replyWante
     const bytes = entries.reduce((sum, entry) => sum + entryBytes(entry), 0);
     progress.inflights.add({ lastIndex: progress.nextIndex - 1, bytes });
   }
-  noteSent(progress, { round: answered ? leader.round : undefined });
+  noteSent(progress, { round: expectsResponse ? leader.round : undefined });
 }
 
 /**
@@ -94,15 +94,15 @@ function entryTargets(raft: Raft): NodeId[] {
   if (config.replication === "eager") return waiting;
   const { lastIndex } = stateMachine.log;
   // Snapshots and leadership transfers don't wait for the follower's turn.
-  const hurried = waiting.filter(
+  const urgent = waiting.filter(
     (id) => id === leader.transfer?.target || leader.progress.get(id)?.state === "snapshot",
   );
-  if (stateMachine.commitIndex >= lastIndex) return hurried;
+  if (stateMachine.commitIndex >= lastIndex) return urgent;
   if (linksAreLossy(leader)) return waiting;
   const covered = new Set([...leader.progress].filter(([, p]) => isCovered(p, lastIndex)).map(([id]) => id));
   covered.add(raft.node.id);
-  const quorum = completeQuorum(stateMachine.memberships.current, covered, byTurn(raft, waiting));
-  return [...new Set([...hurried, ...quorum])];
+  const quorum = completeQuorum(stateMachine.memberships.current, covered, inRotationOrder(raft, waiting));
+  return [...new Set([...urgent, ...quorum])];
 }
 
 /**
@@ -119,7 +119,7 @@ function needsEntries(raft: Raft, id: NodeId, progress: Progress): boolean {
 }
 
 /** Sorts followers for thrifty replication: those without a missed response first, then the longest idle first. */
-function byTurn(raft: Raft, ids: readonly NodeId[]): NodeId[] {
+function inRotationOrder(raft: Raft, ids: readonly NodeId[]): NodeId[] {
   const followers = ids.map((id) => {
     const progress = raft.leader?.progress.get(id);
     assert(progress !== undefined, "only followers have a turn");
@@ -168,7 +168,7 @@ function sendHeartbeats(raft: Raft, leader: LeaderState): void {
     for (const id of due) sendAppend(raft, id, { replyWanted: true });
     return;
   }
-  const responders = answersNeeded(raft, leader, due);
+  const responders = chooseResponders(raft, leader, due);
   for (const id of due) sendAppend(raft, id, { replyWanted: responders.includes(id) });
 }
 
@@ -180,14 +180,14 @@ function isHeartbeatDue(raft: Raft, progress: Progress): boolean {
   const { heartbeatTicks } = raft.config;
   const heartbeatIntervals = progress.responsive ? 1 : 2;
   if (progress.ticksSinceSent >= heartbeatIntervals * heartbeatTicks) return true;
-  return 4 * progress.ticksSinceSent >= heartbeatTicks && isQuorumFading(raft, progress);
+  return 4 * progress.ticksSinceSent >= heartbeatTicks && isQuorumAtRisk(raft, progress);
 }
 
 /**
  * Whether neither this follower nor a quorum has responded for half an election timeout. After a whole timeout,
  * CheckQuorum makes the leader step down.
  */
-function isQuorumFading(raft: Raft, progress: Progress): boolean {
+function isQuorumAtRisk(raft: Raft, progress: Progress): boolean {
   const { leader, config, stateMachine, node } = raft;
   const isSilent = (ticks: number) => 2 * ticks >= config.electionTimeoutTicks;
   if (leader === undefined || !isSilent(progress.ticksSinceHeard)) return false;
@@ -201,12 +201,12 @@ function isQuorumFading(raft: Raft, progress: Progress): boolean {
  * others to keep the quorum fresh for CheckQuorum and the lease. A response is fresh for a quarter of an election
  * timeout.
  */
-function answersNeeded(raft: Raft, leader: LeaderState, due: readonly NodeId[]): NodeId[] {
+function chooseResponders(raft: Raft, leader: LeaderState, due: readonly NodeId[]): NodeId[] {
   const isFresh = (p: Progress) => 4 * p.ticksSinceHeard < raft.config.electionTimeoutTicks;
   const fresh = new Set([...leader.progress].filter(([, progress]) => isFresh(progress)).map(([id]) => id));
   fresh.add(raft.node.id);
-  const doubtful = due.filter((id) => (leader.progress.get(id)?.misses ?? 0) > 0);
-  return [...doubtful, ...completeQuorum(raft.stateMachine.memberships.current, fresh, byTurn(raft, due))];
+  const missed = due.filter((id) => (leader.progress.get(id)?.misses ?? 0) > 0);
+  return [...missed, ...completeQuorum(raft.stateMachine.memberships.current, fresh, inRotationOrder(raft, due))];
 }
 
 /** Starts a new read round for all reads that arrived since the last Ready (dissertation §6.4). */
@@ -222,19 +222,19 @@ function openReadRound(leader: LeaderState): void {
  * Sends the current read round to a quorum (thrifty) or to all voters (eager). Skips followers that have acknowledged
  * the round, or to which it is already in flight.
  */
-function spreadReadRound(raft: Raft, leader: LeaderState): void {
+function sendReadRound(raft: Raft, leader: LeaderState): void {
   if (leader.pendingReads.length === 0) return;
   const membership = raft.stateMachine.memberships.current;
-  const knows = (p: Progress) =>
+  const hasRound = (p: Progress) =>
     p.ackedRound >= leader.round || (p.sentRound >= leader.round && p.awaitingTicks !== undefined);
   const covered = new Set([raft.node.id]);
   const voters: NodeId[] = [];
   for (const [id, progress] of leader.progress) {
-    if (knows(progress)) covered.add(id);
+    if (hasRound(progress)) covered.add(id);
     else if (progress.responsive && isVoter(membership, id)) voters.push(id);
   }
   const chosen =
-    raft.config.replication === "eager" ? voters : completeQuorum(membership, covered, byTurn(raft, voters));
+    raft.config.replication === "eager" ? voters : completeQuorum(membership, covered, inRotationOrder(raft, voters));
   for (const id of chosen) {
     const progress = leader.progress.get(id);
     if (progress !== undefined && isStreamBusy(raft, progress)) sendOvertakingHeartbeat(raft, id);

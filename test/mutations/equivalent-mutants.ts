@@ -88,7 +88,7 @@ export const equivalentMutants: readonly EquivalentMutant[] = [
   },
   {
     file: "handlers/append-entries-messages.ts",
-    line: "const connects = message.prevLogIndex < commitIndex || log.termAt(message.prevLogIndex) === message.prevLogTerm;",
+    line: "const logsMatch = message.prevLogIndex < commitIndex || log.termAt(message.prevLogIndex) === message.prevLogTerm;",
     was: "<",
     becomes: "<=",
     why: `${COMPLETE}: the term at the commit index is the same`,
@@ -102,7 +102,7 @@ export const equivalentMutants: readonly EquivalentMutant[] = [
   },
   {
     file: "handlers/append-entries-messages.ts",
-    line: "const agreement = log.lastPossibleAgreement({ index: Math.min(index, refusedIndex - 1), term });",
+    line: "const agreement = log.lastPossibleAgreement({ index: Math.min(index, rejectedIndex - 1), term });",
     was: " - 1",
     becomes: "",
     why: "the follower's term at a refused index is smaller than the leader's there, so the search goes down at least one step",
@@ -115,12 +115,12 @@ export const equivalentMutants: readonly EquivalentMutant[] = [
     why: "an empty chunk more in the list is no byte more in the snapshot",
   },
   ...[
-    ["news", skipped("news")],
-    ["news", "!(news)"],
+    ["hasAdvanced", skipped("hasAdvanced")],
+    ["hasAdvanced", "!(hasAdvanced)"],
     ["advanceCommit(raft);", ";"],
   ].map(([was = "", becomes = ""]) => ({
     file: "handlers/install-snapshot-messages.ts",
-    line: "if (news) advanceCommit(raft);",
+    line: "if (hasAdvanced) advanceCommit(raft);",
     was,
     becomes,
     why: "a snapshot, and what its receiver has committed, ends before the first entry of the term that is not committed yet",

@@ -37,7 +37,7 @@ export class Answers {
   #term = 0;
   #termBeganAt = 0;
   /** The replicas that have reported what they know since the current term began. */
-  readonly #witnesses = new Set<CourseAddress>();
+  readonly #reporters = new Set<CourseAddress>();
   #leader: CourseAddress | undefined;
   /**
    * The last leader before the current term. It has probably crashed, so the new leader does not wait for its report.
@@ -79,7 +79,7 @@ export class Answers {
     if (term !== this.#term) {
       this.#term = term;
       this.#termBeganAt = now;
-      this.#witnesses.clear();
+      this.#reporters.clear();
       this.#predecessor = this.#leader;
     }
     this.#leader = leader ?? this.#leader;
@@ -87,7 +87,7 @@ export class Answers {
 
   /** Merges another replica's record into this one. */
   hear(from: CourseAddress, report: AnsweredReport): void {
-    if (report.term === this.#term) this.#witnesses.add(from);
+    if (report.term === this.#term) this.#reporters.add(from);
     this.#answered = merge(this.#answered, report);
     this.#open = this.#open.filter(({ index }) => !covers(this.#answered, index));
   }
@@ -117,7 +117,7 @@ export class Answers {
   }
 
   #haveAllReported(): boolean {
-    return this.#others.every((id) => id === this.#predecessor || this.#witnesses.has(id));
+    return this.#others.every((id) => id === this.#predecessor || this.#reporters.has(id));
   }
 }
 

@@ -78,7 +78,7 @@ export class CourseReplica {
    */
   #reads = 0;
   /** The callback of each pending read index, by its context. */
-  readonly #uses = new Map<string, (now: number) => void>();
+  readonly #readCallbacks = new Map<string, (now: number) => void>();
   /** The other replicas, the one that has been silent for longest first. */
   #bySilence: readonly CourseAddress[];
   /** Ticks are ignored until this time, so that no election starts before the other replicas are up (see quietMs). */
@@ -110,7 +110,7 @@ export class CourseReplica {
   /** Sends hello, from which the simulator learns this replica's port. */
   start(now: number): void {
     this.#send({ dst: BROADCAST, type: "hello" });
-    this.#settle(now);
+    this.#processReadys(now);
   }
 
   /** A datagram has arrived; anything that is not understood is ignored. */
@@ -120,18 +120,18 @@ export class CourseReplica {
       const message = decodePeerMessage(datagram);
       if (message !== undefined && this.#others.includes(message.from)) this.#receivePeer(message, now);
     }
-    this.#settle(now);
+    this.#processReadys(now);
   }
 
   /** One tick of settings.raft.tickMs has passed. */
   tick(now: number): void {
     if (now < this.#quietUntil) return;
     this.#node.tick(now);
-    this.#askForSignOfLife(now);
+    this.#pingLeader(now);
     if (this.#search.isElectionDue(now)) this.#campaign(now);
     if (this.#node.lease) this.#retryHeld(now);
-    else this.#handOver(now);
-    this.#settle(now);
+    else this.#redirectOverdue(now);
+    this.#processReadys(now);
   }
 
   /**
@@ -141,7 +141,7 @@ export class CourseReplica {
   get isUrgent(): boolean {
     const { role, commitIndex, lastIndex } = this.#node;
     const owesAnswers = role === "leader" && (commitIndex < lastIndex || this.#answers.hasOpen);
-    return this.#search.isOn || !this.#waiting.isEmpty || owesAnswers;
+    return this.#search.isActive || !this.#waiting.isEmpty || owesAnswers;
   }
 
   /** The datagrams to send, in order; empties the list. */
@@ -167,22 +167,22 @@ export class CourseReplica {
     const { MID, src, type, key } = request;
     if (this.#store.hasApplied(MID) || !this.#waiting.add(request, now)) return;
     this.#log(`${src} wants to ${type} ${key} (${MID})`);
-    this.#seekProof(request, now);
+    this.#serveOrFindLeader(request, now);
   }
 
-  #seekProof(request: RequestDatagram, now: number): void {
-    if (this.#node.role === "leader") this.#serveWhenProved(request, now);
+  #serveOrFindLeader(request: RequestDatagram, now: number): void {
+    if (this.#node.role === "leader") this.#serveWhenConfirmed(request, now);
     else this.#searchLeader(now);
   }
 
-  #serveWhenProved(request: RequestDatagram, now: number): void {
-    this.#whenProved(now, (later) => this.#serve(request, later));
+  #serveWhenConfirmed(request: RequestDatagram, now: number): void {
+    this.#confirmLeadership(now, (later) => this.#serve(request, later));
   }
 
   /** Calls `onConfirmed` once a read index confirms that this replica leads now. */
-  #whenProved(now: number, onConfirmed: (now: number) => void): void {
+  #confirmLeadership(now: number, onConfirmed: (now: number) => void): void {
     const context = String(++this.#reads);
-    this.#uses.set(context, onConfirmed);
+    this.#readCallbacks.set(context, onConfirmed);
     this.#node.readIndex(context, now);
   }
 
@@ -223,12 +223,12 @@ export class CourseReplica {
 
   #searchLeader(now: number): void {
     this.#search.begin(now);
-    this.#askForSignOfLife(now);
+    this.#pingLeader(now);
   }
 
   /** Pings the leader if a ping is due. A read index request serves as the ping, because the leader responds to it. */
-  #askForSignOfLife(now: number): void {
-    if (this.#search.takeQuestion(now)) this.#node.readIndex(String(++this.#reads), now);
+  #pingLeader(now: number): void {
+    if (this.#search.takeDuePing(now)) this.#node.readIndex(String(++this.#reads), now);
   }
 
   /**
@@ -237,15 +237,15 @@ export class CourseReplica {
    * while the leader's lease holds.
    */
   #retryHeld(now: number): void {
-    if (this.#answers.hasOpen) this.#answerWhenProved(this.#node.lastApplied, now);
-    for (const request of this.#waiting.list()) this.#serveWhenProved(request, now);
+    if (this.#answers.hasOpen) this.#answerWhenConfirmed(this.#node.lastApplied, now);
+    for (const request of this.#waiting.list()) this.#serveWhenConfirmed(request, now);
   }
 
   /**
    * Redirects requests that have waited too long for a leader: this side of a partition probably has no majority. They
    * go to the replica that has been silent for longest, which may be on the other side.
    */
-  #handOver(now: number): void {
+  #redirectOverdue(now: number): void {
     const [mostSilent] = this.#bySilence;
     if (mostSilent !== undefined) this.#redirect(this.#waiting.takeSince(now - this.#settings.handOverMs), mostSilent);
   }
@@ -270,7 +270,7 @@ export class CourseReplica {
   // ---- effects of Raft
 
   /** Executes all pending Readys, and persists the record of answered puts. */
-  #settle(now: number): void {
+  #processReadys(now: number): void {
     while (this.#node.hasReady()) this.#execute(this.#node.ready(), now);
     this.#persistAnswered();
   }
@@ -279,8 +279,8 @@ export class CourseReplica {
   #beginToLead(now: number): void {
     this.#ledTerm = this.#node.term;
     this.#search.end();
-    this.#uses.clear();
-    for (const request of this.#waiting.list()) this.#serveWhenProved(request, now);
+    this.#readCallbacks.clear();
+    for (const request of this.#waiting.list()) this.#serveWhenConfirmed(request, now);
   }
 
   #execute(ready: Ready, now: number): void {
@@ -292,15 +292,15 @@ export class CourseReplica {
     this.#sendRaft(ready.messagesAfterPersist);
     for (const entry of ready.committedEntries) this.#apply(entry, now);
     const lastEntry = ready.committedEntries.at(-1);
-    if (leads && this.#answers.hasOpen && lastEntry !== undefined) this.#answerWhenProved(lastEntry.index, now);
-    if (leads) for (const { context } of ready.readStates) this.#useProof(context, now);
+    if (leads && this.#answers.hasOpen && lastEntry !== undefined) this.#answerWhenConfirmed(lastEntry.index, now);
+    if (leads) for (const { context } of ready.readStates) this.#runReadCallback(context, now);
     this.#node.advance(ready);
   }
 
   /** Runs the callback of a completed read index. Pings have no callback. */
-  #useProof(context: string, now: number): void {
-    this.#uses.get(context)?.(now);
-    this.#uses.delete(context);
+  #runReadCallback(context: string, now: number): void {
+    this.#readCallbacks.get(context)?.(now);
+    this.#readCallbacks.delete(context);
   }
 
   #apply(entry: Entry, now: number): void {
@@ -308,7 +308,7 @@ export class CourseReplica {
     // A put whose entry was replaced by another leader's was never applied, so its request can be served again.
     for (const request of this.#proposals.settle(entry, now)) {
       this.#waiting.addAgain(request, now);
-      this.#seekProof(request, now);
+      this.#serveOrFindLeader(request, now);
     }
     if (command === undefined) return;
     const isNew = this.#store.put(command);
@@ -319,8 +319,8 @@ export class CourseReplica {
    * Answers the applied puts once a read index confirms that this replica still leads. If this process was paused,
    * another replica may lead by now and have answered them.
    */
-  #answerWhenProved(lastApplied: number, now: number): void {
-    this.#whenProved(now, (later) => this.#answerPuts(lastApplied, later));
+  #answerWhenConfirmed(lastApplied: number, now: number): void {
+    this.#confirmLeadership(now, (later) => this.#answerPuts(lastApplied, later));
   }
 
   /**

@@ -9,7 +9,7 @@ export class LeaderSearch {
   readonly #settings: Pick<ReplicaSettings, "askMs" | "searchTimeoutMs">;
   readonly #random: Prng;
   /** The times (ms) of the next ping and the next election. Both are Infinity while no search is active. */
-  #askAt = Number.POSITIVE_INFINITY;
+  #pingAt = Number.POSITIVE_INFINITY;
   #electionAt = Number.POSITIVE_INFINITY;
   /** Elections since the last message from a leader. */
   #elections = 0;
@@ -19,28 +19,28 @@ export class LeaderSearch {
     this.#random = random;
   }
 
-  get isOn(): boolean {
+  get isActive(): boolean {
     return this.#electionAt !== Number.POSITIVE_INFINITY;
   }
 
   /** Starts a search at `now`, unless one is already active. */
   begin(now: number): void {
-    if (this.isOn) return;
-    this.#askAt = now;
+    if (this.isActive) return;
+    this.#pingAt = now;
     this.#scheduleElection(now);
   }
 
   /** Ends the search, because the leader has sent a message or this replica has become leader. */
   end(): void {
-    this.#askAt = Number.POSITIVE_INFINITY;
+    this.#pingAt = Number.POSITIVE_INFINITY;
     this.#electionAt = Number.POSITIVE_INFINITY;
     this.#elections = 0;
   }
 
   /** Whether to ping the leader now. If so, the next ping is due askMs later. */
-  takeQuestion(now: number): boolean {
-    if (now < this.#askAt) return false;
-    this.#askAt = now + this.#settings.askMs;
+  takeDuePing(now: number): boolean {
+    if (now < this.#pingAt) return false;
+    this.#pingAt = now + this.#settings.askMs;
     return true;
   }
 
@@ -57,7 +57,7 @@ export class LeaderSearch {
       this.#scheduleElection(now);
       return;
     }
-    this.#askAt = Number.POSITIVE_INFINITY;
+    this.#pingAt = Number.POSITIVE_INFINITY;
     this.#electionAt = Number.POSITIVE_INFINITY;
   }
 

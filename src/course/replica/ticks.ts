@@ -15,14 +15,14 @@ export function machineClockMs(): number {
 /** Delivers a replica's ticks: one by one while a client waits (`isUrgent`), and otherwise in batches. */
 export class Ticks {
   readonly #replica: CourseReplica;
-  readonly #afterwards: () => void;
+  readonly #afterTicks: () => void;
   #timer: NodeJS.Timeout | undefined;
   /** The number of ticks that the pending timer will deliver, or 0 if no timer is pending. */
   #ticks = 0;
 
-  constructor(replica: CourseReplica, afterwards: () => void) {
+  constructor(replica: CourseReplica, afterTicks: () => void) {
     this.#replica = replica;
-    this.#afterwards = afterwards;
+    this.#afterTicks = afterTicks;
   }
 
   /**
@@ -34,15 +34,15 @@ export class Ticks {
     if (this.#ticks > 0 && this.#ticks <= ticks) return;
     clearTimeout(this.#timer);
     this.#ticks = ticks;
-    this.#timer = setTimeout(() => this.#pass(), ticks * tickMs);
+    this.#timer = setTimeout(() => this.#deliver(), ticks * tickMs);
   }
 
   /**
    * Delivers the scheduled ticks. A late timer adds none, because on a busy machine responses are late too, not lost.
    */
-  #pass(): void {
+  #deliver(): void {
     for (let tick = 0; tick < this.#ticks; tick++) this.#replica.tick(machineClockMs());
-    this.#afterwards();
+    this.#afterTicks();
     this.#ticks = 0;
     this.reschedule();
   }

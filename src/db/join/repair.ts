@@ -52,11 +52,11 @@ export const UNKNOWN_MEMBER = 0n;
 
 /** Returns the most urgent repair, or undefined if none is needed or possible now. */
 export function nextRepair(health: ClusterHealth, policy: RepairPolicy): Repair | undefined {
-  const forkRepair = alarmOfFork(health);
+  const forkRepair = clearForkAlarm(health);
   if (forkRepair !== undefined) return forkRepair;
   if (policy.isAuto) {
     // Replace members first, and clear their alarms afterwards.
-    const repair = unfitMember(health) ?? outlivedAlarm(health);
+    const repair = replaceUnfitMember(health) ?? clearStaleAlarm(health);
     if (repair !== undefined) return repair;
   }
   return removeDeadVoter(health, policy);
@@ -77,9 +77,9 @@ function removeDeadVoter(health: ClusterHealth, { clusterSize, dead }: RepairPol
  * restarting still counts, because a rolling update would otherwise let an extra voter in.
  */
 export function isAtSize(health: ClusterHealth, { clusterSize, dead }: Omit<RepairPolicy, "isAuto">): boolean {
-  const lost = [...dead, ...unsoundMembers(health)];
-  const sound = [...health.voters, ...health.joining].filter((id) => !lost.includes(id));
-  return clusterSize !== undefined && sound.length >= clusterSize;
+  const lost = [...dead, ...unhealthyMembers(health)];
+  const healthy = [...health.voters, ...health.joining].filter((id) => !lost.includes(id));
+  return clusterSize !== undefined && healthy.length >= clusterSize;
 }
 
 /**
@@ -89,22 +89,22 @@ export function replacementObstacle(id: MemberId, health: ClusterHealth): string
   const { voters, joining, connected, agreeing } = health;
   const other = joining.find((member) => member !== id && connected.includes(member));
   if (other !== undefined) return `member ${other.toString(16)} is still catching up`;
-  const sound = soundVoters(health).filter((voter) => voter !== id);
-  if (!sound.includes(health.leader)) return "its own data is in doubt";
-  if (sound.length < majorityOf(voters)) return "the other sound members are no majority; start those that are down";
-  const areEqual = sound.filter((voter) => agreeing.includes(voter)).length >= majorityOf(voters);
+  const healthy = healthyVoters(health).filter((voter) => voter !== id);
+  if (!healthy.includes(health.leader)) return "its own data is in doubt";
+  if (healthy.length < majorityOf(voters)) return "the other sound members are no majority; start those that are down";
+  const areEqual = healthy.filter((voter) => agreeing.includes(voter)).length >= majorityOf(voters);
   return areEqual ? undefined : "no majority of the members is known to have equal data";
 }
 
 /** Returns the next step towards replacing a rolled-back or corrupt member, if there is one. */
-function unfitMember(health: ClusterHealth): Repair | undefined {
+function replaceUnfitMember(health: ClusterHealth): Repair | undefined {
   const { leader, connected, rolledBack } = health;
   // A rolled-back member must stop voting even if it can't be replaced yet, because it could help to elect a leader
   // that lacks committed entries.
   const lost = rolledBack.find((id) => connected.includes(id));
   if (lost !== undefined) return { type: "notify", id: lost, unfitness: "rolled-back" };
   const corrupt = namedByAlarms(health).filter((id) => health.members.includes(id) && connected.includes(id));
-  const [to] = soundVoters(health);
+  const [to] = healthyVoters(health);
   if (corrupt.includes(leader)) return to === undefined ? undefined : { type: "hand-over", to };
   // A member with a corrupt store still has an intact log, so it keeps voting until the others can do without it.
   const [id] = corrupt;
@@ -116,7 +116,7 @@ function unfitMember(health: ClusterHealth): Repair | undefined {
  * Returns a repair that clears a CORRUPT alarm whose member has been removed. If there is also an alarm for
  * UNKNOWN_MEMBER, that one is cleared first, and only once the remaining voters have equal data.
  */
-function outlivedAlarm(health: ClusterHealth): Repair | undefined {
+function clearStaleAlarm(health: ClusterHealth): Repair | undefined {
   const { members } = health;
   const memberId = namedByAlarms(health).find((id) => !members.includes(id));
   if (memberId === undefined) return undefined;
@@ -129,7 +129,7 @@ function outlivedAlarm(health: ClusterHealth): Repair | undefined {
  * Returns a repair that clears a CORRUPT alarm that a forked member explains. An alarm for UNKNOWN_MEMBER is cleared
  * only if all other voters have equal data.
  */
-function alarmOfFork(health: ClusterHealth): Repair | undefined {
+function clearForkAlarm(health: ClusterHealth): Repair | undefined {
   const memberId = namedByAlarms(health).find((id) => health.forked.includes(id));
   if (memberId !== undefined) return { type: "disarm", alarm: { memberId, type: "corrupt" } };
   if (health.forked.length === 0 || !doVotersAgree(health)) return undefined;
@@ -145,12 +145,12 @@ function doVotersAgree({ voters, forked, agreeing }: ClusterHealth): boolean {
   return voters.every((id) => agreeing.includes(id) || forked.includes(id));
 }
 
-function soundVoters(health: ClusterHealth): readonly MemberId[] {
-  const unfit = unsoundMembers(health);
+function healthyVoters(health: ClusterHealth): readonly MemberId[] {
+  const unfit = unhealthyMembers(health);
   return health.voters.filter((id) => health.connected.includes(id) && !unfit.includes(id));
 }
 
-function unsoundMembers(health: ClusterHealth): readonly MemberId[] {
+function unhealthyMembers(health: ClusterHealth): readonly MemberId[] {
   return [...health.rolledBack, ...health.forked, ...namedByAlarms(health)];
 }
 

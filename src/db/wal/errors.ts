@@ -14,11 +14,11 @@ export class CorruptionError extends Error {
   /** The file and what is wrong with it, without the advice that `message` adds. */
   readonly damage: string;
 
-  constructor(file: string, wrong: string) {
+  constructor(file: string, problem: string) {
     super(
-      `${file}: ${wrong}; nothing was changed. Remove this member from the cluster and add it again with an empty data directory`,
+      `${file}: ${problem}; nothing was changed. Remove this member from the cluster and add it again with an empty data directory`,
     );
-    this.damage = `${file}: ${wrong}`;
+    this.damage = `${file}: ${problem}`;
   }
 }
 

@@ -81,7 +81,7 @@ export function readFileHeader(
   const found = { clusterId: view.getBigUint64(16, true), memberId: view.getBigUint64(24, true) };
   if (found.clusterId !== identity.clusterId || found.memberId !== identity.memberId) {
     throw new ForeignLogError(
-      `${file} belongs to ${named(found)}, not to ${named(identity)}. Give this member its own data directory`,
+      `${file} belongs to ${describeOwner(found)}, not to ${describeOwner(identity)}. Give this member its own data directory`,
       found,
     );
   }
@@ -95,6 +95,6 @@ export function readFileHeader(
   };
 }
 
-function named({ clusterId, memberId }: Identity): string {
+function describeOwner({ clusterId, memberId }: Identity): string {
   return `member ${hex(memberId, 16)} of cluster ${hex(clusterId, 16)}`;
 }

@@ -14,8 +14,8 @@ export class Replay {
   apply(items: readonly Item[]): string | undefined {
     for (const item of items) {
       if (!this.begun && item.type === "position") this.begin(item);
-      const wrong = this.position.apply(item);
-      if (wrong !== undefined) return wrong;
+      const problem = this.position.apply(item);
+      if (problem !== undefined) return problem;
       if (item.type === "entry") this.put(item.entry);
       if (item.type === "installed") this.restart(item.index);
       if (item.type === "compacted") this.forget(this.position.compactedIndex);

@@ -77,8 +77,8 @@ export function readRecords(segment: OpenSegment, take: (items: readonly Item[])
   for (;;) {
     const record = decodeRecord(bytes, at, { sequence, previous: chain, salt });
     if (record === undefined) break;
-    const wrong = take(record.items);
-    if (wrong !== undefined) throw new CorruptionError(file, `record ${sequence}: ${wrong}`);
+    const problem = take(record.items);
+    if (problem !== undefined) throw new CorruptionError(file, `record ${sequence}: ${problem}`);
     chain = record.chain;
     at = record.end;
     sequence++;

@@ -81,7 +81,7 @@ export class Wal {
   private readonly mark: SyncedMark;
   private segments: readonly SegmentSpan[];
   /** The number of the last segment whose file name is durable. An append may be creating the next one. */
-  private lastNamed: number;
+  private lastDurableSegment: number;
   /**
    * The file name of the current segment. It is cached, because a new string would be hashed again for every append.
    */
@@ -96,7 +96,7 @@ export class Wal {
    * A hard state that differs only in its commit index. It isn't worth its own sync, so it is written with the next
    * record.
    */
-  private lazy: HardState | undefined;
+  private deferredHardState: HardState | undefined;
   /** The "compacted" items of saved snapshots, which the next append must write. */
   private due: Item[] = [];
   /**
@@ -123,7 +123,7 @@ export class Wal {
     this.segmentBytes = segmentBytes;
     this.mark = past.mark;
     this.segments = past.segments;
-    this.lastNamed = this.lastSegment;
+    this.lastDurableSegment = this.lastSegment;
     this.openSegment = segmentName(this.lastSegment);
     this.end = past.end;
     this.position = past.position;
@@ -172,8 +172,8 @@ export class Wal {
     this.appending = true;
     const previous = this.position.copy();
     for (const item of items) {
-      const wrong = this.position.apply(item);
-      assert(wrong === undefined, `a batch fits the log: ${wrong}`);
+      const problem = this.position.apply(item);
+      assert(problem === undefined, `a batch fits the log: ${problem}`);
     }
     const position = this.position.copy();
     const snapshots = batches.flatMap(({ snapshot }) => snapshot ?? []);
@@ -185,9 +185,9 @@ export class Wal {
       done: () => {
         this.appending = false;
         const hasNewSnapshot = position.snapshots !== this.durable.snapshots;
-        const hasNewSegment = this.lastNamed !== this.lastSegment;
+        const hasNewSegment = this.lastDurableSegment !== this.lastSegment;
         if (hasNewSnapshot || hasNewSegment) this.mayPrune = true;
-        this.lastNamed = this.lastSegment;
+        this.lastDurableSegment = this.lastSegment;
         if (this.spare === "taken") this.spare = "none";
         this.durable = position;
         for (const snapshot of snapshots) this.snapshotFiles.add(snapshotName(placeOf(snapshot)));
@@ -211,7 +211,7 @@ export class Wal {
    * while there is only one segment, because even the shortest log occupies two when it rolls over.
    */
   get reserveBytes(): number {
-    const isCreating = this.lastNamed !== this.lastSegment && this.spare !== "taken";
+    const isCreating = this.lastDurableSegment !== this.lastSegment && this.spare !== "taken";
     const needsSegment = this.segments.length < 2 || this.isHalfFull || isCreating;
     return needsSegment ? this.nextSegmentBytes : 0;
   }
@@ -288,16 +288,16 @@ export class Wal {
   private itemsOf(batches: readonly Batch[], flush: boolean): Item[] {
     const items: Item[] = this.due;
     this.due = [];
-    let hardState = this.lazy;
+    let hardState = this.deferredHardState;
     for (const batch of batches) {
       if (batch.snapshot !== undefined) items.push(installed(batch.snapshot));
       for (const entry of batch.entries) items.push({ type: "entry", entry });
       hardState = batch.hardState ?? hardState;
     }
     if (hardState === undefined) return items;
-    const mustWrite = flush || items.length > 0 || !samePromise(this.position.hardState, hardState);
+    const mustWrite = flush || items.length > 0 || !sameTermAndVote(this.position.hardState, hardState);
     if (mustWrite) items.push({ type: "hard state", hardState });
-    this.lazy = mustWrite ? undefined : hardState;
+    this.deferredHardState = mustWrite ? undefined : hardState;
     return items;
   }
 
@@ -330,12 +330,12 @@ export class Wal {
     this.openSegment = to;
     if (this.spare === "ready") {
       this.spare = "taken";
-      return named(bytes, { from: SPARE_FILE, to });
+      return writeAndRename(bytes, { from: SPARE_FILE, to });
     }
     if (this.spare === "skipped") this.spare = "none";
     const from = `${to}.new`;
     const length = Math.max(this.segmentBytes, bytes.length);
-    return [{ type: "create", name: from, length }, ...named(bytes, { from, to })];
+    return [{ type: "create", name: from, length }, ...writeAndRename(bytes, { from, to })];
   }
 
   private *withSnapshots(
@@ -371,10 +371,10 @@ export class Wal {
     if (!this.mayPrune) return undefined;
     const { compactedIndex } = this.durable;
     // Find the last durable segment that starts within the compacted entries. All segments before it are obsolete.
-    const kept = this.segments.findLastIndex(({ number, startIndex }) => {
-      return number <= this.lastNamed && startIndex <= compactedIndex;
+    const firstKept = this.segments.findLastIndex(({ number, startIndex }) => {
+      return number <= this.lastDurableSegment && startIndex <= compactedIndex;
     });
-    const removed = this.segments.slice(0, Math.max(0, kept));
+    const removed = this.segments.slice(0, Math.max(0, firstKept));
     const due = this.due.filter((item) => item.type === "compacted");
     const needed = new Set([...this.durable.snapshots, ...this.position.snapshots, ...due].map(snapshotName));
     const snapshots = [...this.snapshotFiles].filter((name) => !needed.has(name));
@@ -424,7 +424,7 @@ function createLog(
     ...cleanUp(names, { firstSegment: 1, snapshots: [] }),
     ...markOperations,
     { type: "create", name: from, length: Math.max(segmentBytes, bytes.length) },
-    ...named(bytes, { from, to }),
+    ...writeAndRename(bytes, { from, to }),
     ...mark.raise(1),
   ];
   const nothing = { hardState: undefined, snapshot: undefined, entries: [], tornBytes: 0, damagedSnapshots: [] };
@@ -433,7 +433,7 @@ function createLog(
 }
 
 /** Writes the beginning of a file under another name, syncs it, and renames it. */
-function named(
+function writeAndRename(
   bytes: Uint8Array,
   { from, to }: { readonly from: string; readonly to: string },
 ): readonly DiskOperation[] {
@@ -454,6 +454,6 @@ function placeOf({ lastIncludedIndex: index, lastIncludedTerm: term }: Snapshot)
 }
 
 /** Whether two hard states differ at most in their commit index. */
-function samePromise(a: HardState | undefined, b: HardState): boolean {
+function sameTermAndVote(a: HardState | undefined, b: HardState): boolean {
   return a !== undefined && a.currentTerm === b.currentTerm && a.votedFor === b.votedFor;
 }

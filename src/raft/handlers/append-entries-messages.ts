@@ -19,15 +19,15 @@ type Answer = Pick<AppendEntriesResponse, "success" | "matchIndex" | "conflictIn
 export function handleAppendEntries(raft: Raft, message: AppendEntries): void {
   followLeader(raft, message.from);
   if (contradictsCommitted(raft, message)) {
-    refuseOtherLog(raft, message, message.prevLogIndex);
+    rejectDivergedLog(raft, message, message.prevLogIndex);
     return;
   }
   const { log, commitIndex } = raft.stateMachine;
   // The leader has every entry that is committed here (Leader Completeness). So the logs match below the commit index,
   // even if the entry at prevLogIndex has been compacted.
-  const connects = message.prevLogIndex < commitIndex || log.termAt(message.prevLogIndex) === message.prevLogTerm;
-  if (!connects) {
-    refuse(raft, message);
+  const logsMatch = message.prevLogIndex < commitIndex || log.termAt(message.prevLogIndex) === message.prevLogTerm;
+  if (!logsMatch) {
+    reject(raft, message);
     return;
   }
   storeEntries(raft, message.entries);
@@ -68,7 +68,7 @@ function answersOlderTerm({ success, matchIndex, conflictIndex }: AppendEntriesR
  * Rejects a leader whose log contradicts entries that are committed here, so that backtracking can't help. The response
  * signals this with a conflictIndex above matchIndex, which no ordinary rejection has (member-fault.ts).
  */
-export function refuseOtherLog(raft: Raft, message: AppendEntries | InstallSnapshot, index: LogIndex): void {
+export function rejectDivergedLog(raft: Raft, message: AppendEntries | InstallSnapshot, index: LogIndex): void {
   noteFork(raft, message.from);
   respond(raft, message, { success: false, matchIndex: index, conflictIndex: index + 1, conflictTerm: 0 });
 }
@@ -93,7 +93,7 @@ function accept(raft: Raft, message: AppendEntries, matchIndex: LogIndex): void 
   respond(raft, message, { success: true, matchIndex, conflictIndex: 0, conflictTerm: 0 });
 }
 
-function refuse(raft: Raft, message: AppendEntries): void {
+function reject(raft: Raft, message: AppendEntries): void {
   const { log } = raft.stateMachine;
   const conflictIndex = log.lastPossibleAgreement({ index: message.prevLogIndex, term: message.prevLogTerm });
   const conflictTerm = log.termAt(conflictIndex) ?? 0;
@@ -120,10 +120,10 @@ function respond(
 }
 
 function acknowledge(raft: Raft, progress: Progress, matchIndex: LogIndex): void {
-  const news = advanceMatch(progress, matchIndex, raft.now);
+  const hasAdvanced = advanceMatch(progress, matchIndex, raft.now);
   if (progress.state === "probe") becomeReplicate(progress);
   if (progress.state === "snapshot" && hasReachedSnapshot(progress)) becomeReplicate(progress);
-  if (news) advanceCommit(raft);
+  if (hasAdvanced) advanceCommit(raft);
 }
 
 function hasReachedSnapshot({ matchIndex, transfer }: Progress): boolean {
@@ -132,18 +132,18 @@ function hasReachedSnapshot({ matchIndex, transfer }: Progress): boolean {
 
 /** Handles a rejected append: moves nextIndex back, by whole terms, to where the two logs could match (§5.3). */
 function retryEarlier(raft: Raft, progress: Progress, message: AppendEntriesResponse): void {
-  const { matchIndex: refusedIndex, conflictIndex: index, conflictTerm: term } = message;
+  const { matchIndex: rejectedIndex, conflictIndex: index, conflictTerm: term } = message;
   // Ignore stale rejections: those of an index that has since been acknowledged, and those of an index other than the
   // one being probed. The response to the current request may still arrive.
-  if (progress.state === "snapshot" || refusedIndex <= progress.matchIndex) return;
-  if (progress.state === "probe" && progress.fault === undefined && refusedIndex !== progress.nextIndex - 1) return;
+  if (progress.state === "snapshot" || rejectedIndex <= progress.matchIndex) return;
+  if (progress.state === "probe" && progress.fault === undefined && rejectedIndex !== progress.nextIndex - 1) return;
   // The follower rejects every append after a lost one. On a slow stream, those rejections keep arriving long after
   // nextIndex was moved back.
   if (message.sentAt < progress.rewoundAt) return;
   if (isStream(raft.config)) progress.rewoundAt = raft.now;
   if (isStreamBusy(raft, progress)) noteGap(raft, progress);
   const { log } = raft.stateMachine;
-  const agreement = log.lastPossibleAgreement({ index: Math.min(index, refusedIndex - 1), term });
+  const agreement = log.lastPossibleAgreement({ index: Math.min(index, rejectedIndex - 1), term });
   progress.fault = undefined;
   becomeProbe(progress, Math.max(agreement, progress.matchIndex) + 1);
 }

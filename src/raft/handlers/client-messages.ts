@@ -68,8 +68,11 @@ export function checkMembershipChange(
   if (leader.transfer !== undefined) return refuse(raft, "transferring");
   if (!hasCommittedInTerm(raft)) return refuse(raft, "term-not-committed");
   if (stateMachine.memberships.currentIndex > stateMachine.commitIndex) return refuse(raft, "change-in-progress");
-  const unfit = changes.find(({ type, id }) => type === "add-voter" && leader.progress.get(id)?.fault !== undefined);
-  if (unfit !== undefined) return refuse(raft, "invalid-change", `the log of member ${unfit.id} is not this cluster's`);
+  const faultyVoter = changes.find(
+    ({ type, id }) => type === "add-voter" && leader.progress.get(id)?.fault !== undefined,
+  );
+  if (faultyVoter !== undefined)
+    return refuse(raft, "invalid-change", `the log of member ${faultyVoter.id} is not this cluster's`);
   const result = changeMembership(stateMachine.memberships.current, changes);
   return result.ok ? { membership: result.membership } : refuse(raft, "invalid-change", result.reason);
 }

@@ -31,11 +31,11 @@ export function handlePreVoteResponse(raft: Raft, message: PreVoteResponse): voi
  */
 export function handleRequestVote(raft: Raft, message: RequestVote): void {
   const { node, voting } = raft;
-  const free = voting.votedFor === undefined || voting.votedFor === message.from;
+  const canVote = voting.votedFor === undefined || voting.votedFor === message.from;
   // §6: receive.ts protects the leader only against requests of a newer term. Another message may already have moved
   // this node into the candidate's term, while the previous leader's lease still relies on this node not voting.
-  const bound = voting.votedFor !== message.from && !message.leadershipTransfer && protectsLeader(raft);
-  const voteGranted = free && !bound && voting.leader === undefined && isLogUpToDate(raft, message);
+  const mustProtectLeader = voting.votedFor !== message.from && !message.leadershipTransfer && protectsLeader(raft);
+  const voteGranted = canVote && !mustProtectLeader && voting.leader === undefined && isLogUpToDate(raft, message);
   if (voteGranted) {
     voting.votedFor = message.from;
     // §5.2: granting a vote restarts the timer, refusing one does not.

@@ -12,7 +12,7 @@ import { advanceMatch, becomeProbe, becomeReplicate, heardFrom, type Progress } 
 import { type Raft, sendAfterPersist } from "../raft.ts";
 import { releaseReads } from "../read-index.ts";
 import type { IncomingSnapshot } from "../state/state-machine-state.ts";
-import { refuseOtherLog } from "./append-entries-messages.ts";
+import { rejectDivergedLog } from "./append-entries-messages.ts";
 
 /** A follower receives one chunk; with the last one the snapshot is installed. */
 export function handleInstallSnapshot(raft: Raft, message: InstallSnapshot): void {
@@ -21,7 +21,7 @@ export function handleInstallSnapshot(raft: Raft, message: InstallSnapshot): voi
   if (message.lastIncludedIndex <= stateMachine.commitIndex) {
     const last = { prevLogIndex: message.lastIncludedIndex, prevLogTerm: message.lastIncludedTerm, entries: [] };
     if (contradictsCommitted(raft, last)) {
-      refuseOtherLog(raft, message, message.lastIncludedIndex);
+      rejectDivergedLog(raft, message, message.lastIncludedIndex);
       return;
     }
     // This node has already committed everything in the snapshot. An older state is never loaded.
@@ -119,13 +119,13 @@ function finishTransfer(raft: Raft, progress: Progress, { from, matchIndex }: In
     noteFault(raft, progress, { id: from, fault: "other-log" });
     return;
   }
-  const news = advanceMatch(progress, matchIndex, raft.now);
+  const hasAdvanced = advanceMatch(progress, matchIndex, raft.now);
   if (progress.state === "snapshot") {
     const includesTransfer = matchIndex >= (progress.transfer?.snapshot.lastIncludedIndex ?? 0);
     if (includesTransfer) becomeReplicate(progress);
     else becomeProbe(progress, progress.matchIndex + 1);
   }
-  if (news) advanceCommit(raft);
+  if (hasAdvanced) advanceCommit(raft);
 }
 
 function respond(

@@ -64,7 +64,7 @@ const ADVICE: Readonly<Record<Exclude<WaitCause, "forked">, string>> = {
 };
 
 /** The default fields of the identity in a new data directory. */
-const UNUSED = { firstMembers: [], foundMembers: [], logCreated: false, removed: false } as const;
+const NEW_IDENTITY = { firstMembers: [], foundMembers: [], logCreated: false, removed: false } as const;
 
 interface AutoStartPorts {
   readonly runtime: Runtime;
@@ -145,7 +145,7 @@ export class AutoStart {
     );
     if (identity !== undefined) this.#addRecordedPeers(identity);
     const memberId = id ?? identity?.memberId ?? UNKNOWN_ID;
-    this.identity = identity?.forked ? identity : { ...UNUSED, clusterId: UNKNOWN_ID, memberId };
+    this.identity = identity?.forked ? identity : { ...NEW_IDENTITY, clusterId: UNKNOWN_ID, memberId };
   }
 
   /** Adds the peers in the former member's identity file to those that are polled. */
@@ -324,7 +324,7 @@ function identityAt(
   }: { origin: ClusterOrigin | undefined; peerUrls: readonly string[]; former: FormerData | undefined },
 ): MemberIdentity {
   let identity: MemberIdentity = {
-    ...UNUSED,
+    ...NEW_IDENTITY,
     ...origin,
     clusterId: place.clusterId,
     memberId: place.memberId,

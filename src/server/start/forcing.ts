@@ -23,7 +23,7 @@ export async function beginForcing(config: StartConfig, record: MemberRecord, pa
   const { recorded, access } = parts;
   const { identity } = record;
   if (identity.forcing === true) return;
-  if (config.forceDespiteLeader !== true) await requireLost(config, identity, parts);
+  if (config.forceDespiteLeader !== true) await requireClusterDown(config, identity, parts);
   const epoch = drawId(access.runtime);
   const from = recorded.members.find(({ id }) => id === identity.memberId)?.peerUrls ?? [];
   const mover = { id: identity.memberId, moveId: epoch, from, to: config.initialAdvertisePeerUrls };
@@ -35,7 +35,7 @@ export async function beginForcing(config: StartConfig, record: MemberRecord, pa
 }
 
 /** Throws ServerConfigError if the peers show that the cluster still has a leader or a running majority. */
-async function requireLost(
+async function requireClusterDown(
   config: StartConfig,
   identity: MemberIdentity,
   { recorded, access }: ForceParts,

@@ -22,7 +22,7 @@ import { type WaitOptions, WaitReporter } from "./wait-reporter.ts";
 /** A shorter wait is normal, and isn't logged. */
 const QUIET_MS = 5000;
 /** A member that finds data on another seed keeps responding for this long, so that both detect the conflict. */
-const LAST_ANSWERS_MS = 1000;
+const LINGER_MS = 1000;
 
 interface GrowthPorts extends WaitOptions {
   readonly access: PeerAccess & { readonly runtime: Runtime };
@@ -47,7 +47,7 @@ export async function awaitEmptySeeds(
     if (others.length === 0) return;
     const withData = others.filter(({ report }) => report !== undefined);
     if (withData.length > 0) {
-      await sleep(clock, LAST_ANSWERS_MS);
+      await sleep(clock, LINGER_MS);
       throw new ServerConfigError(
         `${config.dataDir} holds a member that is alone, and there is other data at ${namesOf(withData)}; keep one of the directories, and give the other members an empty --data-dir`,
       );

@@ -54,7 +54,7 @@ export async function openData(
     return {
       record,
       problem: `${CRASHES_MAX} starts in a row have crashed while they read the data files`,
-      mayBeSound: "crashes",
+      mayBeIntact: "crashes",
     };
   host.waits.requireUnchanged();
   const force = (recorded: RecordedMembership) => beginForcing(config, record, { recorded, access, log: host.log });
@@ -65,7 +65,7 @@ export async function openData(
     data = await openDataFiles(config, options).finally(endReading);
   } catch (error) {
     if (!mayRepair) throw error;
-    const finding = findingIn(error, { config, identity: record.identity, files: host.files });
+    const finding = diagnose(error, { config, identity: record.identity, files: host.files });
     if (finding === undefined) throw error;
     return { ...finding, record, damage: error };
   }
@@ -75,15 +75,15 @@ export async function openData(
 /**
  * Describes the problem behind an error from opening the files. Returns undefined if replacing the member won't help.
  */
-function findingIn(
+function diagnose(
   error: unknown,
   { config, identity, files }: { config: StartConfig; identity: MemberIdentity; files: StartHost["files"] },
-): Pick<FormerData, "problem" | "mayBeSound" | "lacksLog"> | undefined {
+): Pick<FormerData, "problem" | "mayBeIntact" | "lacksLog"> | undefined {
   const { member, wal } = dataLayout(config);
   if (error instanceof LostLogError && config.walDir !== undefined)
     return {
       problem: `the log is missing from ${wal}; if its disk is not mounted yet, mount it`,
-      mayBeSound: "unmounted",
+      mayBeIntact: "unmounted",
       lacksLog: true,
     };
   if (error instanceof ForeignLogError) {
@@ -93,9 +93,9 @@ function findingIn(
     // The real log may be on a disk that isn't mounted yet, with this stale log lying under its mount point. That
     // doesn't apply if this member was created because the log was missing: then this is the missing disk, mounted
     // late.
-    const mayBeSound = config.walDir !== undefined && !identity.beganWithoutLog ? "unmounted" : undefined;
+    const mayBeIntact = config.walDir !== undefined && !identity.beganWithoutLog ? "unmounted" : undefined;
     return isFormer
-      ? { problem: `${wal} holds the log of this member's former id ${idText(memberId)}`, mayBeSound }
+      ? { problem: `${wal} holds the log of this member's former id ${idText(memberId)}`, mayBeIntact }
       : undefined;
   }
   const problem = damageIn(error);
@@ -115,12 +115,12 @@ async function restart(config: StartConfig, opened: Opened, host: ListeningHost)
     record.beganForcing(drawId(host.runtime), undefined);
     return "reopen";
   }
-  const last = identity.peerUrls ?? [];
-  const now = config.initialAdvertisePeerUrls;
+  const previousUrls = identity.peerUrls ?? [];
+  const currentUrls = config.initialAdvertisePeerUrls;
   // A new host name for the same address doesn't count as a move.
-  if (standing === "moved" && !(await areSameAddresses(last, now, { resolve: host.resolve }))) {
+  if (standing === "moved" && !(await areSameAddresses(previousUrls, currentUrls, { resolve: host.resolve }))) {
     host.events.moved?.(identity, recorded.members);
-    const problem = `the peer URLs have changed from ${last.join()} to ${now.join()}`;
+    const problem = `the peer URLs have changed from ${previousUrls.join()} to ${currentUrls.join()}`;
     if (config.initialClusterState === "auto")
       return { record, problem, moved: beginMove(config, record, { recorded, runtime: host.runtime }) };
     host.log.warn(MOVED_WITHOUT_AUTO);

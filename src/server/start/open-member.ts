@@ -76,13 +76,13 @@ async function findIdentity(config: StartConfig, host: StartHost): Promise<Liste
   const isAuto = config.initialClusterState === "auto";
   const stored = readStored(config, host);
   if (stored === undefined) {
-    if (isAuto) return await findPlace(config, undefined, host);
-    return await takePlace(config, withWaits(config, host));
+    if (isAuto) return await discoverIdentity(config, undefined, host);
+    return await createIdentityFromFlags(config, withWaits(config, host));
   }
   // A crash may have left behind the provisional id from before the identity was written.
   if (isAuto) forgetDrawnId(dataLayout(config), host.files);
   const { record } = stored;
-  if (record === undefined) return await findPlace(config, stored, host);
+  if (record === undefined) return await discoverIdentity(config, stored, host);
   const { identity } = record;
   const standing = standingOf(identity, config);
   // --force-new-cluster applies only once, until a start without it. These members won't open their log, which is where
@@ -91,15 +91,15 @@ async function findIdentity(config: StartConfig, host: StartHost): Promise<Liste
   switch (standing) {
     case "removed":
       if (!isAuto) throw removedError(config, identity);
-      return await findPlace(config, { record }, host);
+      return await discoverIdentity(config, { record }, host);
     case "forked":
-      if (isAuto) return await findPlace(config, { record }, host);
-      return await standAside(config, identity, withWaits(config, host));
+      if (isAuto) return await discoverIdentity(config, { record }, host);
+      return await waitAsForked(config, identity, withWaits(config, host));
     case "unfit":
-      return await findPlace(config, { record, problem: identity.unfit && DOUBTS[identity.unfit] }, host);
+      return await discoverIdentity(config, { record, problem: identity.unfit && DOUBTS[identity.unfit] }, host);
     case "forcing":
     case "restart":
-      return await keepPlace(config, record, withWaits(config, host));
+      return await keepIdentity(config, record, withWaits(config, host));
   }
 }
 
@@ -118,21 +118,25 @@ function readStored(config: StartConfig, { files }: StartHost): FormerData | und
   }
 }
 
-async function keepPlace(config: StartConfig, record: MemberRecord, host: WaitingHost): Promise<Listening> {
+async function keepIdentity(config: StartConfig, record: MemberRecord, host: WaitingHost): Promise<Listening> {
   const peers = await listen(config, host, { identity: record.identity });
   host.waits.requireUnchanged();
   return { record, start: "restart", peers };
 }
 
 /** Waits for an operator, because the log has diverged. The peer port stays open, so that the leader learns of that. */
-async function standAside(config: StartConfig, identity: MemberIdentity, host: WaitingHost): Promise<never> {
+async function waitAsForked(config: StartConfig, identity: MemberIdentity, host: WaitingHost): Promise<never> {
   await listen(config, host, { identity });
   host.events.waiting?.();
   return await awaitChoice(config, identity, { ...host.waits, clock: host.runtime.clock });
 }
 
 /** Obtains an identity by polling the peers, for a member with `auto` that has no usable data. */
-async function findPlace(config: StartConfig, former: FormerData | undefined, host: StartHost): Promise<Listening> {
+async function discoverIdentity(
+  config: StartConfig,
+  former: FormerData | undefined,
+  host: StartHost,
+): Promise<Listening> {
   if (former === undefined) requireUnused(config, dataLayout(config), host.files);
   const newcomer = new AutoStart(config, former, host);
   const waiting = withWaits(config, host);
@@ -143,7 +147,7 @@ async function findPlace(config: StartConfig, former: FormerData | undefined, ho
 }
 
 /** Creates the identity for an empty directory without `auto`. The flags determine it, and the peers confirm it. */
-async function takePlace(config: StartConfig, host: WaitingHost): Promise<Listening> {
+async function createIdentityFromFlags(config: StartConfig, host: WaitingHost): Promise<Listening> {
   const { runtime, files, resolve, events } = host;
   const ask = askBy({ ...host.access, runtime, isNewcomer: true });
   const expected = await bootstrap(config, { ask, files, resolve });

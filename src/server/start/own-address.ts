@@ -31,8 +31,8 @@ export async function awaitOwnAddress(
   const urls = config.initialAdvertisePeerUrls;
   const reporter = new WaitReporter(ports, { quietMs: 0, clock });
   for (;;) {
-    const { hasTwin, leadHere } = await callOwnUrls(urls, record.identity, ports);
-    const isCopy = hasTwin || (record.identity.isCopy && !leadHere);
+    const { hasDuplicate, reachesSelf } = await callOwnUrls(urls, record.identity, ports);
+    const isCopy = hasDuplicate || (record.identity.isCopy && !reachesSelf);
     if (!isCopy) {
       record.foundOriginal();
       return;
@@ -49,14 +49,14 @@ export async function awaitOwnAddress(
 }
 
 /**
- * Queries the member's own peer URLs. `hasTwin` means that another process responds under this member's id, and
- * `leadHere` that this process responds at every URL.
+ * Queries the member's own peer URLs. `hasDuplicate` means that another process responds under this member's id, and
+ * `reachesSelf` that this process responds at every URL.
  */
 async function callOwnUrls(
   urls: readonly string[],
   identity: MemberIdentity,
   { access: { sockets, secret, runtime }, processId }: OwnAddressPorts,
-): Promise<{ readonly hasTwin: boolean; readonly leadHere: boolean }> {
+): Promise<{ readonly hasDuplicate: boolean; readonly reachesSelf: boolean }> {
   // Leave out the logging callback of `access`: failing to reach one's own URL isn't worth a warning.
   const quiet = { sockets, secret, runtime, timeoutMs: TIMEOUT_MS };
   const deadlineMs = runtime.clock.now() + TIMEOUT_MS;
@@ -66,8 +66,8 @@ async function callOwnUrls(
   // This process doesn't serve /members yet, so any response comes from another one.
   const needsFallback = answers.length < urls.length && runtime.clock.now() < deadlineMs;
   const members = needsFallback ? await askBy(quiet)(urls) : [];
-  const hasTwin =
+  const hasDuplicate =
     others.some((other) => other.memberId === identity.memberId && other.peerClusterId === peerClusterId(identity)) ||
     members.some((other) => other.memberId === identity.memberId && isSameEpoch(other, identity));
-  return { hasTwin, leadHere: answers.length === urls.length && others.length === 0 };
+  return { hasDuplicate, reachesSelf: answers.length === urls.length && others.length === 0 };
 }

@@ -45,7 +45,7 @@ export interface FormerData {
    * - "unmounted": the disk of --wal-dir may not be mounted yet.
    * - "crashes": the crashes at startup may be caused by a bug in this release, or by too little memory.
    */
-  readonly mayBeSound?: "unmounted" | "crashes" | undefined;
+  readonly mayBeIntact?: "unmounted" | "crashes" | undefined;
   /** Whether --wal-dir is empty although the member had a log. */
   readonly lacksLog?: boolean;
   /** Set if the member's peer URLs have changed. */
@@ -72,7 +72,7 @@ export class Replacement {
   readonly #ports: Ports;
   readonly #cause: CopyCause;
   readonly #formerId: string | undefined;
-  readonly #mountedMs: number;
+  readonly #mountDeadlineMs: number;
   /**
    * The wall-clock time at which the problem was found. The budget is evaluated as of this time, so that a member that
    * has exhausted it waits for an operator instead of continuing the next day.
@@ -86,13 +86,13 @@ export class Replacement {
     this.#ports = ports;
     this.#cause = causeOf(former);
     this.#formerId = former.record && idText(former.record.identity.memberId);
-    this.#mountedMs = ports.clock.now() + (former.mayBeSound === "unmounted" ? MOUNT_MS : 0);
+    this.#mountDeadlineMs = ports.clock.now() + (former.mayBeIntact === "unmounted" ? MOUNT_MS : 0);
     this.#foundWallMs = ports.clock.wallMs();
   }
 
   /** Whether the member is still waiting for the disk of --wal-dir to be mounted. */
   get awaitsMount(): boolean {
-    return this.#ports.clock.now() < this.#mountedMs;
+    return this.#ports.clock.now() < this.#mountDeadlineMs;
   }
 
   /**
@@ -102,7 +102,7 @@ export class Replacement {
   async obstacle(): Promise<Obstacle | undefined> {
     const obstacle = await this.#findObstacle();
     // An operator may now fix the cause of the crashes. Reset the crash count, so that the next start tries the files.
-    if (obstacle !== undefined && this.#former.mayBeSound === "crashes")
+    if (obstacle !== undefined && this.#former.mayBeIntact === "crashes")
       forgetReadings(this.#layout, this.#ports.files);
     return obstacle;
   }
@@ -120,7 +120,7 @@ export class Replacement {
         step: "it was repaired too often, and waits for a person",
         advice: `this member was replaced ${REPAIRS_PER_DAY_MAX} times within a day. Check its disk and its release; to allow further repairs, delete ${this.#layout.repairs}, or give it a new disk`,
       };
-    const neededBytes = await this.#makeRoom();
+    const neededBytes = await this.#reclaimDiskSpace();
     if (this.#ports.files.freeBytes(this.#layout.member) >= neededBytes) return undefined;
     return {
       cause: "no-room",
@@ -155,12 +155,12 @@ export class Replacement {
    * Returns the free bytes that the new member needs, which is about the size of the former store and log. If the disk
    * has less, deletes the old copies that --max-moved-aside would delete after the repair, provided that this suffices.
    */
-  async #makeRoom(): Promise<number> {
+  async #reclaimDiskSpace(): Promise<number> {
     const { files } = this.#ports;
     const { member, store, wal } = this.#layout;
     const { walDir, movedAsideMax = Number.POSITIVE_INFINITY } = this.#config;
     // The newest damaged copy is always kept as evidence. Data that may be intact must not displace that copy.
-    const own: OldCopy = { directory: member, cause: this.#former.mayBeSound ? "removed" : this.#cause };
+    const own: OldCopy = { directory: member, cause: this.#former.mayBeIntact ? "removed" : this.#cause };
     const expired = expiredCopies([own, ...oldCopies(this.#layout, files)], movedAsideMax);
     const logBytes = await files.sizeOf(wal);
     const storeBytes = await files.sizeOf(store);
@@ -168,7 +168,7 @@ export class Replacement {
     // Without --wal-dir, the new log needs space on this disk. With it, the old log is copied to this disk instead.
     const logAndReserveBytes = walDir === undefined ? Math.max(logBytes, reserveBytes) : logBytes + reserveBytes;
     let neededBytes = storeBytes + logAndReserveBytes;
-    const reclaimsOwnData = expired.includes(own) && !this.#former.mayBeSound;
+    const reclaimsOwnData = expired.includes(own) && !this.#former.mayBeIntact;
     if (reclaimsOwnData) neededBytes -= await files.sizeOf(member);
     const older = expired.filter((copy) => copy !== own);
     let lackingBytes = neededBytes - files.freeBytes(member);

@@ -42,8 +42,8 @@ export const controls: readonly Control[] = [
     "every-message-answered",
     "a leader wants an answer to every message",
     REPLICATION,
-    'const answered = replyWanted || entries.length > 0 || progress.state === "probe";',
-    "const answered = true;",
+    'const expectsResponse = replyWanted || entries.length > 0 || progress.state === "probe";',
+    "const expectsResponse = true;",
   ),
   control(
     "probes-without-entries",

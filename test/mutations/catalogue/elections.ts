@@ -85,14 +85,14 @@ export const electionBugs: readonly PlantedBug[] = [
     patches: [
       {
         file: VOTES,
-        find: "const free = voting.votedFor === undefined || voting.votedFor === message.from;",
+        find: "const canVote = voting.votedFor === undefined || voting.votedFor === message.from;",
         replace:
-          'const free = voting.votedFor === undefined || voting.votedFor === message.from || node.role !== "follower";',
+          'const canVote = voting.votedFor === undefined || voting.votedFor === message.from || node.role !== "follower";',
       },
       {
         file: VOTES,
-        find: "free && !bound && voting.leader === undefined &&",
-        replace: "free && (voting.leader === undefined || voting.leader === node.id) &&",
+        find: "canVote && !mustProtectLeader && voting.leader === undefined &&",
+        replace: "canVote && (voting.leader === undefined || voting.leader === node.id) &&",
       },
       oneVoteAsserted,
       withoutAssertion(
@@ -209,8 +209,8 @@ export const electionBugs: readonly PlantedBug[] = [
       { file: VOTES, find: "  if (isHeld) return;\n", replace: "" },
       {
         file: VOTES,
-        find: "const bound = voting.votedFor !== message.from && !message.leadershipTransfer && protectsLeader(raft);",
-        replace: "const bound = false;",
+        find: "const mustProtectLeader = voting.votedFor !== message.from && !message.leadershipTransfer && protectsLeader(raft);",
+        replace: "const mustProtectLeader = false;",
       },
       {
         file: RECEIVE,

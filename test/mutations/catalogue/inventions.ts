@@ -120,8 +120,8 @@ export const inventedBugs: readonly PlantedBug[] = [
       ceiling: 1000,
     },
     "src/raft/raft.ts",
-    "lastLeaderContactAt: hasPast ? startedAt : Number.NEGATIVE_INFINITY,",
-    "lastLeaderContactAt: hasPast && now < 0 ? now : Number.NEGATIVE_INFINITY,",
+    "lastLeaderContactAt: isRestart ? startedAt : Number.NEGATIVE_INFINITY,",
+    "lastLeaderContactAt: isRestart && now < 0 ? now : Number.NEGATIVE_INFINITY,",
   ),
   invention(
     {

@@ -119,8 +119,8 @@ export const membershipBugs: readonly PlantedBug[] = [
       },
       {
         file: VOTES,
-        find: "const voteGranted = free && ",
-        replace: "const voteGranted = isPromotable(raft) && free && ",
+        find: "const voteGranted = canVote && ",
+        replace: "const voteGranted = isPromotable(raft) && canVote && ",
       },
     ],
     kind: "L",

@@ -71,7 +71,7 @@ const BUGS: readonly Pick<PlantedBug, "name" | "kind" | "does" | "patches">[] = 
     name: "corrupt-alarm-outlives-its-member",
     kind: "L",
     does: "the CORRUPT alarm stays after its member was replaced",
-    patches: [{ file: REPAIR, find: " ?? outlivedAlarm(health)", replace: "" }],
+    patches: [{ file: REPAIR, find: " ?? clearStaleAlarm(health)", replace: "" }],
   },
   {
     name: "move-id-not-stored",

@@ -152,8 +152,8 @@ export const shellBugs: readonly PlantedBug[] = [
     patches: [
       {
         file: WAL,
-        find: "const removed = this.segments.slice(0, Math.max(0, kept));",
-        replace: "const removed = this.segments.slice(0, Math.min(this.segments.length - 1, kept + 1));",
+        find: "const removed = this.segments.slice(0, Math.max(0, firstKept));",
+        replace: "const removed = this.segments.slice(0, Math.min(this.segments.length - 1, firstKept + 1));",
       },
     ],
     kind: "D",

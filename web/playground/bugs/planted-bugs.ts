@@ -64,8 +64,8 @@ export const plantedBugs: readonly PlantedBug[] = [
     switches: [
       {
         file: "src/raft/handlers/election-messages.ts",
-        find: "const free = voting.votedFor === undefined || voting.votedFor === message.from;",
-        replace: `const free = (${isOn("two-votes")} && node.role === "follower") || voting.votedFor === undefined || voting.votedFor === message.from;`,
+        find: "const canVote = voting.votedFor === undefined || voting.votedFor === message.from;",
+        replace: `const canVote = (${isOn("two-votes")} && node.role === "follower") || voting.votedFor === undefined || voting.votedFor === message.from;`,
       },
       oneVoteAsserted,
     ],
