@@ -14,7 +14,7 @@ export function startTransfer(raft: Raft, target: NodeId): void {
   sendTimeoutNowIfCaughtUp(raft);
 }
 
-/** Gives up leadership without a successor. The followers elect one after their timeout, as if this node had crashed. */
+/** Gives up leadership without a successor. The followers elect a leader after their timeout, as after a crash. */
 export function stepDown(raft: Raft): void {
   if (raft.leader === undefined) return;
   becomeFollower(raft, { term: raft.voting.currentTerm, leader: undefined });

@@ -79,7 +79,7 @@ export class CourseReplica {
   #reads = 0;
   /** The callback of each pending read index, by its context. */
   readonly #readCallbacks = new Map<string, (now: number) => void>();
-  /** The other replicas, the one that has been silent for longest first. */
+  /** The other replicas, ordered from least to most recently heard. */
   #bySilence: readonly CourseAddress[];
   /** Ticks are ignored until this time, so that no election starts before the other replicas are up (see quietMs). */
   #quietUntil: number;

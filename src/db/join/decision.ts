@@ -60,7 +60,7 @@ export type WaitCause =
   | "other-epoch"
   /** The peer URLs have changed, the cluster has no leader, and not all voters have moved (move.ts). */
   | "moved"
-  /** The log has forked, and no leader has shown that the member was removed. */
+  /** The committed log has diverged from the cluster's, and no leader has shown that the member was removed. */
   | "forked"
   /** These peers have a cluster, but none of them leads it. */
   | "no-leader"

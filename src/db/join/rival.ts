@@ -14,9 +14,9 @@ import { hasLeader, type MemberAnswer, majorityOf, membersAmong, type PeerAnswer
 
 /** The local member, which another cluster may claim. */
 export interface Claimed extends Peer, ClusterEpoch {
-  /** The members of its own cluster. */
+  /** The members of this member's own cluster. */
   readonly members: readonly Pick<Peer, "peerUrls">[];
-  /** The voters that it is connected to, itself included. */
+  /** The number of voters that this member is connected to, including itself. */
   readonly runningVoters: number;
 }
 

@@ -19,7 +19,7 @@ const FILE_BYTES = 3 * SECTOR_BYTES;
 interface Slot {
   /** The last record that is known to be synced. */
   readonly sequence: number;
-  /** Counts the writes of the mark. The slot with the higher count is valid. */
+  /** Counts the writes of the mark. The slot with the higher count is the current one. */
   readonly counter: number;
 }
 
