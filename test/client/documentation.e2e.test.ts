@@ -1,6 +1,7 @@
-// The examples of docs/use/client.md and docs/reference/client-api.md run as they stand there, with the results that their comments show.
+// Runs the examples in the client's guides, reference pages and docstrings, and checks the results in their comments.
 //
-// So do those of the client's docstrings. Each block is a module of this process, with a new member. The reference's first block precedes its others.
+// Each example is imported as a module and uses a new member. The first block of docs/reference/client-api.md is
+// prepended to the other reference examples and to the docstring examples.
 import assert from "node:assert/strict";
 import { readFileSync, writeFileSync } from "node:fs";
 import path from "node:path";
@@ -26,8 +27,9 @@ const PRINTED = /console\.log\(.*; \/\/ (.*)/g;
 const RESULT = /^(.*); \/\/ => (.*)$/gm;
 
 const read = (page: string): string => readFileSync(path.join(ROOT, "docs", page), "utf8");
-const reference = read("reference/client-api.md");
-const programs = ["start.md", "use/client.md"].map(read).flatMap(examplesOf);
+const REFERENCE_TOPICS = ["api", "keys", "watches", "leases", "coordination", "administration"];
+const reference = REFERENCE_TOPICS.map((topic) => read(`reference/client-${topic}.md`)).join("\n");
+const programs = ["start.md", "use/client.md", "use/locks.md", "use/from-redis.md"].map(read).flatMap(examplesOf);
 const [prelude, ...fragments] = examplesOf(reference);
 const inDocstrings = DOCSTRINGS.flatMap(({ method, text }) => examplesOf(`${method}\n${text}`));
 const examples = [
@@ -76,7 +78,7 @@ for (const [at, { heading, text }] of examples.entries()) {
   });
 }
 
-test("both pages have examples", () => assert.ok(programs.length >= 5 && fragments.length >= 10));
+test("the guides and the reference have examples", () => assert.ok(programs.length >= 5 && fragments.length >= 10));
 
 test("the reference has a signature and an example of every method", () => {
   const prose = reference.replaceAll(/```.*?```/gs, "");

@@ -1,4 +1,4 @@
-// The client behind nginx, which forwards gRPC calls, and behind HAProxy, which balances TCP connections. The settings are those of docs/use/client.md.
+// The client behind nginx, which forwards gRPC calls, and behind HAProxy, which balances TCP connections. The settings are those of docs/use/proxies.md.
 import assert from "node:assert/strict";
 import { once } from "node:events";
 import { readFileSync, writeFileSync } from "node:fs";
@@ -13,7 +13,7 @@ import { eventually } from "../../support/eventually.ts";
 import { RunningProgram } from "../../support/run-program.ts";
 import { skipWithout } from "../../support/system-programs.ts";
 
-const page = readFileSync(new URL("../../../docs/use/client.md", import.meta.url), "utf8");
+const page = readFileSync(new URL("../../../docs/use/proxies.md", import.meta.url), "utf8");
 
 const PROXIES = {
   nginx: {
