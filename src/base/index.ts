@@ -14,6 +14,7 @@ export { asError, isSystemError, messageOf, stackOf, UsageError } from "./errors
 export { Heap } from "./heap.ts";
 export { escapeHtml } from "./html.ts";
 export { JsonError, parseJsonInput } from "./json.ts";
+export { toListenUrl } from "./listen-url.ts";
 export { ownValue } from "./own-value.ts";
 export { printable, printableCopy, printableLines } from "./printable.ts";
 export { Prng } from "./prng.ts";

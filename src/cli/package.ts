@@ -1,5 +1,5 @@
 // The running package as its user sees it: the version, the manual, and the name of the program.
-import { existsSync } from "node:fs";
+import { existsSync, realpathSync } from "node:fs";
 import path from "node:path";
 import { shellWords } from "../base/index.ts";
 import { PACKAGE_ROOT, packageVersion } from "../platform/package/index.ts";
@@ -20,12 +20,26 @@ export function isInClone(): boolean {
   return existsSync(path.join(PACKAGE_ROOT, "src"));
 }
 
-/**
- * The name that a user types for this program, quoted for a shell. In a clone it is the path of the script, which is
- * not on PATH.
- */
+/** The command that starts this program from the user's shell and working directory, quoted for a shell. */
 export function programName(): string {
-  if (isInClone()) return shellWords([path.relative(process.cwd(), path.join(PACKAGE_ROOT, "bin", "keelson"))]);
+  const launcher = path.join(PACKAGE_ROOT, "bin", "keelson");
+  const onPath = findOnUserPath("keelson");
+  if (isInClone()) {
+    if (onPath !== undefined && realpathSync(onPath) === launcher) return "keelson";
+    const script = path.relative(process.cwd(), launcher);
+    return shellWords([script.includes(path.sep) ? script : `./${script}`]);
+  }
   // npx sets this variable. It runs the package of the current project, whose programs are not on PATH.
-  return process.env["npm_command"] === "exec" ? "npx keelson" : "keelson";
+  if (process.env["npm_command"] === "exec") return "npx keelson";
+  const isOnlyInProject = onPath === undefined && existsSync("node_modules/.bin/keelson");
+  return isOnlyInProject ? "npx keelson" : "keelson";
+}
+
+/** Skips the directories that npm adds to PATH while it runs a script. */
+function findOnUserPath(program: string): string | undefined {
+  const directories = (process.env["PATH"] ?? "").split(path.delimiter);
+  return directories
+    .filter((directory) => !directory.endsWith("node_modules/.bin"))
+    .map((directory) => path.join(directory, program))
+    .find((file) => existsSync(file));
 }

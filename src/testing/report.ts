@@ -124,10 +124,16 @@ function testCommand({ env, argv, execArgv }: Pick<NodeJS.Process, "env" | "argv
     const hasFlag = execArgv.includes(flag) || env["NODE_OPTIONS"]?.includes(flag) === true;
     return hasFlag ? `NODE_OPTIONS=${flag} npx jest` : "npx jest";
   }
-  const [, file, ...args] = argv;
+  const [node = "node", file, ...args] = argv;
   const flags = env["NODE_TEST_CONTEXT"] === undefined ? execArgv : [...loadingFlags(execArgv), "--test"];
   const program = file === undefined ? [] : [path.relative(process.cwd(), file), ...args];
-  return commandLine(["node", ...flags, ...program]);
+  return commandLine([shortPath(node), ...flags, ...program]);
+}
+
+/** The path of the running Node, relative if the project contains it. The `node` on PATH may be an older version. */
+function shortPath(node: string): string {
+  const relative = path.relative(process.cwd(), node);
+  return relative.startsWith(`node_modules${path.sep}`) ? relative : node;
 }
 
 /**

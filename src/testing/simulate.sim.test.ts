@@ -44,7 +44,10 @@ test("a failure names its seed and the faults that it needs, and KEELSON_SEED re
   const [, seed = ""] = /^seed (\d+) fails: the app started 2 times\n/.exec(message) ?? assert.fail(message);
   assert.match(message, /^ +\d+\.\d{3} s {2}worker {2}crashes/m);
   assert.match(message, /^Shrinking has left 1 of \d+ faults\.$/m);
-  assert.match(replay, new RegExp(`^replay, with a trace: KEELSON_SEED=${seed} node .*simulate\\.sim\\.test\\.ts$`));
+  assert.match(
+    replay,
+    new RegExp(`^replay, with a trace: KEELSON_SEED=${seed} .*/node'? .*simulate\\.sim\\.test\\.ts$`),
+  );
   assert.ok(cause instanceof assert.AssertionError);
 
   replaying(t, seed);
@@ -233,6 +236,7 @@ test("the replay command is that of the test runner", () => {
     commandUnder({ NODE_TEST_CONTEXT: "child-v8" }, { execArgv }),
     "KEELSON_SEED=4 node --import=tsx --env-file=.env --test 'my test.js'",
   );
+  assert.equal(commandUnder({}, { argv: ["/opt/node 24/node", "a.js"] }), "KEELSON_SEED=4 '/opt/node 24/node' a.js");
   assert.equal(commandUnder({ VITEST: "true" }), "KEELSON_SEED=4 npx vitest run");
   assert.equal(commandUnder({ JEST_WORKER_ID: "1" }), "KEELSON_SEED=4 npx jest");
   assert.equal(

@@ -1,6 +1,7 @@
 // The actions of the top bar: open a trace, back up, add a member, sign out.
 import type { JSX } from "preact";
 import { useState } from "preact/hooks";
+import { toListenUrl } from "../../src/base/index.ts";
 import type { ClusterState } from "./cluster-state.ts";
 import { Dialog } from "./dialog.tsx";
 import { CallError, type MemberCalls } from "./member-calls.ts";
@@ -121,8 +122,8 @@ function AddMember({ calls, state, close }: OpenProps): JSX.Element {
       [
         "keelson serve --name NAME --initial-cluster-state existing",
         `--initial-cluster ${[...others, `NAME=${url.trim()}`].join(",")}`,
-        `--listen-peer-urls ${url.trim()} --initial-advertise-peer-urls ${url.trim()}`,
-        `--listen-client-urls ${clientUrl} --advertise-client-urls ${clientUrl}`,
+        `--listen-peer-urls ${toListenUrl(url.trim())} --initial-advertise-peer-urls ${url.trim()}`,
+        `--listen-client-urls ${toListenUrl(clientUrl)} --advertise-client-urls ${clientUrl}`,
       ].join(" \\\n  "),
     );
     await new Promise<void>(() => undefined); // the dialog stays open, and shows the next step

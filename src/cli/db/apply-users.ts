@@ -1,10 +1,11 @@
 // The changes that give a cluster the users and roles of a file. Only differences are written: setting a password again
 // would end its tokens.
-import { printable } from "../../base/index.ts";
+import { printable, shellWords } from "../../base/index.ts";
 import { AuthCalls, keyRange, type Permission } from "../../client/index.ts";
 import { errorNameOf } from "../../client/internal/index.ts";
 import { writeStderr, writeStdout } from "../../platform/terminal/index.ts";
 import { Auth } from "../../protocol/etcd/proto/index.ts";
+import { programName } from "../package.ts";
 import { rangeText } from "./output/auth-renderings.ts";
 import { CommandFailure, type Session } from "./session.ts";
 import { type DeclaredUser, isSameRange, type UsersFile } from "./users-file.ts";
@@ -48,7 +49,7 @@ export async function applyUsers(session: Session, { users, roles }: UsersFile):
 async function requireSignIn(session: Session, user: Login): Promise<void> {
   if (await signsIn(session, user)) return;
   throw new CommandFailure(
-    `${user.name} can't sign in with the new password. A user that was created without one never gets one: run keelson user delete, and apply the file again`,
+    `${user.name} can't sign in with the new password. A user that was created without one never gets one: run ${programName()} user delete ${shellWords([user.name])}, and apply the file again`,
   );
 }
 

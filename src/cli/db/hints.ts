@@ -1,15 +1,19 @@
 // Hints for failed requests, in terms of commands and flags.
+import path from "node:path";
 import { type ErrorName, errorNameOf, UnreachableError } from "../../client/internal/index.ts";
-import { isInClone, programName } from "../package.ts";
+import { isInClone, PACKAGE_ROOT, programName } from "../package.ts";
 
 const HINT_BY_ERROR: ReadonlyMap<ErrorName, string> = new Map([
   ["empty-user", "authentication is on: sign in with --user NAME, or set ETCDCTL_USER"],
-  ["wrong-password", "check --user and the password; root sets a new one with `user passwd`"],
-  ["permission-denied", "sign in with another --user, or let root grant the keys with `role grant-permission`"],
+  ["wrong-password", "check --user and the password; root sets a new one with `user passwd NAME`"],
+  [
+    "permission-denied",
+    "sign in with another --user, or let root grant the keys with `role grant-permission ROLE readwrite KEY`",
+  ],
   ["no-root-user", "add it first: `user add root`"],
   ["no-root-role", "grant it first: `user grant-role root root`"],
-  ["user-not-found", "`user list` shows the users, and `user add` adds one"],
-  ["role-not-found", "`role list` shows the roles, and `role add` adds one"],
+  ["user-not-found", "`user list` shows the users, and `user add NAME` adds one"],
+  ["role-not-found", "`role list` shows the roles, and `role add NAME` adds one"],
   ["lease-not-found", "the lease has expired, or never existed; `lease list` shows the IDs"],
   ["empty-key", 'to select all keys, give the key "" with --prefix'],
   ["member-not-found", "`member list` shows the IDs"],
@@ -20,7 +24,7 @@ const HINT_BY_ERROR: ReadonlyMap<ErrorName, string> = new Map([
     "the member is starting, catching up or unhealthy (/readyz says why): wait, or give another one in --endpoints",
   ],
   ["request-too-large", "split the value, or raise --max-request-bytes of the members"],
-  ["no-space", "delete keys, then run `compact`, `defrag` and `alarm disarm`"],
+  ["no-space", "delete keys, then run `compact REVISION`, `defrag --cluster` and `alarm disarm`"],
 ]);
 
 /**
@@ -34,7 +38,7 @@ export function unreachableHint(error: unknown): string | undefined {
     return "this may be a peer port (2380 by default) or another service: give a client port (2379) in --endpoints";
   if (obstacles.includes("unknown-host")) return "check the host name in --endpoints";
   if (obstacles.includes("refused-locally")) {
-    const start = isInClone() ? "npm start" : `${programName()} dev`;
+    const start = isInClone() && path.relative("", PACKAGE_ROOT) === "" ? "npm start" : `${programName()} dev`;
     return `start a local cluster with \`${start}\`, or list the running members in --endpoints`;
   }
   if (obstacles.includes("refused"))

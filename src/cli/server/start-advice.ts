@@ -1,7 +1,6 @@
 // The `keelson serve` command for a member that was just added or restored, ready to paste. It is advice, so it goes to
 // standard error.
-import { isIP } from "node:net";
-import { printable, shellWords } from "../../base/index.ts";
+import { printable, shellWords, toListenUrl } from "../../base/index.ts";
 import { isLoopback, type ServerConfig, unreachableUrls } from "../../server/index.ts";
 
 /** The words on one line of a command. */
@@ -19,7 +18,7 @@ export interface AddedMember {
 }
 
 /** Instructions for starting a member that was added to a running cluster. */
-export function joinAdvice({ name, peerUrls, initialCluster }: AddedMember): string {
+export function joinAdvice({ name, peerUrls, initialCluster }: AddedMember, program = "keelson"): string {
   const hasTls = peerUrls.some((url) => url.startsWith("https:"));
   return advice(
     `Start the member on its machine. Adjust the data directory, which must be empty, and the client URLs${hasTls ? ", and add the TLS flags" : ""}:`,
@@ -29,11 +28,12 @@ export function joinAdvice({ name, peerUrls, initialCluster }: AddedMember): str
       ["--initial-advertise-peer-urls", peerUrls.join(","), ...peerListenFlags(peerUrls)],
       clientFlags(peerUrls),
     ],
+    program,
   );
 }
 
 /** Instructions for starting a member that was restored with these flags. Empty if the flags suffice. */
-export function restoreAdvice(config: ServerConfig, flags: readonly string[]): string {
+export function restoreAdvice(config: ServerConfig, flags: readonly string[], program = "keelson"): string {
   const { initialAdvertisePeerUrls: peerUrls, listenPeerUrls, listenClientUrls, advertiseClientUrls } = config;
   const clientUrls = [...listenClientUrls.map(({ url }) => url), ...advertiseClientUrls];
   if (unreachableUrls(listenPeerUrls, peerUrls).length === 0) return "";
@@ -41,12 +41,13 @@ export function restoreAdvice(config: ServerConfig, flags: readonly string[]): s
   return advice(
     `To start the member, add the addresses to listen on.${lacksClientUrls ? " Adjust the client URLs:" : ""}`,
     [flags, peerListenFlags(peerUrls), lacksClientUrls ? clientFlags(peerUrls) : []],
+    program,
   );
 }
 
-function advice(introduction: string, lines: readonly Line[]): string {
+function advice(introduction: string, lines: readonly Line[], program: string): string {
   const flags = lines.filter((words) => words.length > 0).map((words) => printable(shellWords(words)));
-  return `\n${introduction}\n\n  keelson serve ${flags.join(" \\\n    ")}\n`;
+  return `\n${introduction}\n\n  ${program} serve ${flags.join(" \\\n    ")}\n`;
 }
 
 function peerListenFlags(peerUrls: readonly string[]): Line {
@@ -65,11 +66,4 @@ function clientFlags([peerUrl = ""]: readonly string[]): Line {
   const coversLoopback = listening !== advertised || isLoopback(advertised);
   const urls = coversLoopback ? [listening] : [listening, urlAt("127.0.0.1")];
   return ["--listen-client-urls", urls.join(","), "--advertise-client-urls", advertised];
-}
-
-/** A member can't listen on a host name, so it listens on all addresses instead. */
-function toListenUrl(url: string): string {
-  const [, scheme, host, port] = URL_PARTS.exec(url) ?? [];
-  if (host === undefined || host === "localhost" || isIP(host.replaceAll(/[[\]]/g, "")) !== 0) return url;
-  return `${scheme}://0.0.0.0:${port}`;
 }

@@ -1,5 +1,6 @@
 // Tracks whether a running member can serve its clients. db/api/outage-guard.ts rejects calls while it cannot.
 import type { Clock } from "../../base/index.ts";
+import { shellWords } from "../../base/index.ts";
 import type { MemberAvailability, MemberDisk, Outage } from "../api/index.ts";
 import type { PeerMessage, ReplicaView } from "../replica/index.ts";
 import type { MemberConfig } from "./config.ts";
@@ -78,7 +79,7 @@ export class Availability implements MemberAvailability {
     return [
       "this member lacks committed entries, and its leader does not send them. It rejects requests, so that clients use other members.",
       "If its data directory was restored from an older snapshot, the leader's log reports a lost log. In that case, replace this member:",
-      `stop it, run "keelson member remove ${id}" and "keelson member add ${config.name} --peer-urls ${peerUrls.join()}" with the --endpoints of another member,`,
+      `stop it, run "keelson member remove ${id}" and "keelson member add ${shellWords([config.name, "--peer-urls", peerUrls.join()])}" with the --endpoints of another member,`,
       "and start it with an empty data directory and --initial-cluster-state=existing. Otherwise, check that it can reach the leader's peer URL",
     ].join(" ");
   }

@@ -1,6 +1,6 @@
 // Startup of a "forked" member, whose committed log has diverged from a leader's. It serves nothing until an operator
 // has chosen between the member's data and the cluster's.
-import type { Clock } from "../../base/index.ts";
+import { type Clock, shellWords } from "../../base/index.ts";
 import { idText, sleep } from "../../db/member/index.ts";
 import type { StartConfig } from "../config/start-config.ts";
 import { dataLayout, type MemberIdentity } from "../identity/index.ts";
@@ -31,12 +31,12 @@ export function forkedWait(config: StartConfig, { memberId }: MemberIdentity): W
   const { name, dataDir, walDir, initialAdvertisePeerUrls, initialClusterState } = config;
   const id = idText(memberId);
   const { member, wal } = dataLayout(config);
-  const directories = walDir === undefined ? `--data-dir ${dataDir}` : `--data-dir ${dataDir} --wal-dir ${walDir}`;
+  const directories = shellWords(["--data-dir", dataDir, ...(walDir === undefined ? [] : ["--wal-dir", walDir])]);
   const filesToMove = walDir === undefined ? member : `${member} and the files in ${wal}`;
   const rejoining =
     initialClusterState === "auto"
       ? `; this member then moves its files to ${member}.forked-${id}, and joins again`
-      : `, stop this member, move ${filesToMove} away, run "keelson member add ${name} --peer-urls ${initialAdvertisePeerUrls.join()}", and start it with --initial-cluster-state=existing`;
+      : `, stop this member, move ${filesToMove} away, run "keelson member add ${shellWords([name, "--peer-urls", initialAdvertisePeerUrls.join()])}", and start it with --initial-cluster-state=existing`;
   return {
     cause: "forked",
     step: "its log has forked from its cluster's, and it waits for a person",

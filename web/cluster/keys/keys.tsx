@@ -244,7 +244,7 @@ function Empty({ prefix, isWhole }: { readonly prefix: Bytes; readonly isWhole: 
     <div class="empty">
       <h2>There are no keys yet</h2>
       <p>Write the first one in a terminal:</p>
-      <pre>{`keelson --endpoints ${location.host} put greeting hello`}</pre>
+      <pre>{`keelson --endpoints ${location.origin} put greeting hello`}</pre>
       <p class="quiet">
         etcdctl does the same. In a clone of Keelson, the program is <code>bin/keelson</code>.
       </p>

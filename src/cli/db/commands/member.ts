@@ -2,7 +2,7 @@
 import { Command, InvalidArgumentError } from "commander";
 import { writeStderr } from "../../../platform/terminal/index.ts";
 import { Cluster } from "../../../protocol/etcd/proto/index.ts";
-import { manualPage } from "../../package.ts";
+import { manualPage, programName } from "../../package.ts";
 import {
   initialClusterOf,
   memberAddedRendering,
@@ -76,7 +76,8 @@ function addCommand(): Command {
         if (flags.writeOut !== "simple") return;
         // Loads the server, which no other subcommand needs.
         const { joinAdvice } = await import("../../server/start-advice.ts");
-        writeStderr(joinAdvice({ name, peerUrls: flags.peerUrls, initialCluster: initialClusterOf(name, response) }));
+        const added = { name, peerUrls: flags.peerUrls, initialCluster: initialClusterOf(name, response) };
+        writeStderr(joinAdvice(added, programName()));
       },
     );
 }

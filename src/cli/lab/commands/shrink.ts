@@ -2,7 +2,7 @@
 import { writeFileSync } from "node:fs";
 import { setImmediate as nextTurn } from "node:timers/promises";
 import { Command } from "commander";
-import { messageOf } from "../../../base/index.ts";
+import { messageOf, shellWords } from "../../../base/index.ts";
 import { SEED_MAX } from "../../../lab/campaign/index.ts";
 import {
   drawSettings,
@@ -60,7 +60,7 @@ async function shrinkSeed(flags: ShrinkFlags): Promise<void> {
   const seed = String(flags.seed);
   if (!hasScenarios(flags.system)) {
     throw new ConfigError(
-      `--system ${flags.system} has no scenario files, so its seeds can't be shrunk; see the run with keelson simulate --system ${flags.system} --seed ${seed} --view`,
+      `--system ${flags.system} has no scenario files, so its seeds can't be shrunk; see the run with ${programName()} simulate --system ${flags.system} --seed ${seed} --view`,
     );
   }
   const settings = drawSettings(seed, { system: flags.system, voters: flags.replicas });
@@ -81,7 +81,7 @@ async function shrinkSeed(flags: ShrinkFlags): Promise<void> {
   const { best, replays } = last;
   writeStdout(
     `${flags.out}: ${best.decisions.length} decisions of ${report.decisions?.length ?? 0}, ${best.settings.nodes.length} replicas of ` +
-      `${settings.nodes.length}, after ${replays} replays (${how})\n  ${programName()} replay ${flags.out}\n`,
+      `${settings.nodes.length}, after ${replays} replays (${how})\n  ${programName()} replay ${shellWords([flags.out])}\n`,
   );
   if (how === "interrupted") process.exitCode = 130;
 }

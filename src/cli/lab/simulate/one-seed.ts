@@ -3,6 +3,7 @@ import { runOwnReplica } from "../../../course/distribution/index.ts";
 import { formatRun } from "../../../course/report/index.ts";
 import { type LoadedCourseConfig, type RunResult, runEventOf } from "../../../course/runner/index.ts";
 import { type ClusterJob, prepareJob, systemOfKind, type TaskReport } from "../../../lab/campaign/index.ts";
+import { replayCommand } from "../../../lab/simulator/index.ts";
 import { hasScenarios, SYSTEMS } from "../../../lab/systems/index.ts";
 import type { TraceEvent } from "../../../lab/trace/index.ts";
 import { paintFor } from "../../../platform/terminal/index.ts";
@@ -13,7 +14,16 @@ import { type FailureOptions, formatFailure } from "./summary.ts";
 
 /** Runs one seed of a simulated system. */
 export function runClusterSeed(job: ClusterJob, seed: string, traceFile: string | undefined): Promise<TaskReport> {
-  return tracedAsync(traceFile, async (trace) => prepareJob(job, SYSTEMS, trace)({ seed, config: 0 }));
+  return tracedAsync(traceFile, async (write) => {
+    const trace = write && ((event: TraceEvent) => write(withReplayCommand(event, job, seed)));
+    return prepareJob(job, SYSTEMS, trace)({ seed, config: 0 });
+  });
+}
+
+/** The simulator doesn't know whether the cluster size came from --replicas, which a replay must repeat. */
+function withReplayCommand(event: TraceEvent, { kind, replicas }: ClusterJob, seed: string): TraceEvent {
+  if (event.type !== "run" || replicas === undefined) return event;
+  return { ...event, replay: replayCommand(systemOfKind(kind), seed, replicas) };
 }
 
 /** Runs a seed of the synchronous simulator again to explain its failure. Undefined if there is no explanation. */

@@ -1,4 +1,6 @@
 // File operations of `keelson cert` whose errors name the command that helps.
+
+import { shellWords } from "../../../base/index.ts";
 import {
   authorityFiles,
   CertificateError,
@@ -17,7 +19,8 @@ export function readAuthority(directory: string): CertifiedKey {
     return readCredentials(authorityFiles(directory));
   } catch (error) {
     if (!(error instanceof ServerConfigError)) throw error;
-    const creation = `\`${programName()} cert ca\``;
+    const flags = directory === "certs" ? [] : ["--dir", directory];
+    const creation = `\`${programName()} ${shellWords(["cert", "ca", ...flags])}\``;
     throw new ConfigError(`${error.message}; create an authority with ${creation}, or name its directory with --dir`);
   }
 }
@@ -28,7 +31,7 @@ export function saveCredentials(credentials: CertifiedKey, files: CredentialFile
     writeCredentials(credentials, files);
   } catch (error) {
     if (!(error instanceof CertificateError)) throw error;
-    const renewal = `\`${programName()} cert renew ${files.certFile}\``;
+    const renewal = `\`${programName()} cert renew ${shellWords([files.certFile])}\``;
     throw new ConfigError(
       `${error.message}; to keep the key, renew it with ${renewal}; for a new key, as after a revocation, move both files away`,
     );
