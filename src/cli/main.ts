@@ -9,11 +9,13 @@
 //    such as two flags that exclude each other, throw ConfigError. Lower layers throw their own kinds of UsageError.
 // 4. Set `process.exitCode`, because `process.exit` can cut the output short. 0 is success, 1 a failed job or a system
 //    error such as a full disk, 2 a UsageError, and 3 a bug in Keelson.
-// 5. Write results to stdout, and progress and warnings to stderr.
+// 5. Write results to stdout, and progress and warnings to stderr. A closed stdout exits the process, unless the command
+//    opts out (closed-output.ts).
 import { CommanderError } from "commander";
 import { isSystemError, printable, stackOf, UsageError } from "../base/index.ts";
 import { InputError } from "../platform/input/index.ts";
 import { writeStderr } from "../platform/terminal/index.ts";
+import { exitWhenOutputIsClosed } from "./closed-output.ts";
 import { withBooleanValues, withFlagsBehind } from "./db/leading-flags.ts";
 import { exitOnUnhandledSignals } from "./init-signals.ts";
 import { programFor } from "./program.ts";
@@ -23,7 +25,7 @@ await main(process.argv.slice(2));
 /** Runs the command that `args` name; sets the exit status, never throws. */
 async function main(args: readonly string[]): Promise<void> {
   exitOnUnhandledSignals();
-  endQuietlyWhenOutputIsClosed();
+  exitWhenOutputIsClosed();
   try {
     const words = normalizeArguments(args);
     const program = await programFor(words);
@@ -58,12 +60,4 @@ function reportError(error: unknown): void {
     writeStderr(`keelson: a bug in keelson, please report it:\n${trace}\n`);
     process.exitCode = 3;
   }
-}
-
-/** Exits quietly, with the exit status unchanged, if stdout is closed early, as in `keelson … | head`. */
-function endQuietlyWhenOutputIsClosed(): void {
-  process.stdout.on("error", (error: NodeJS.ErrnoException) => {
-    if (error.code === "EPIPE") process.exit();
-    throw error;
-  });
 }

@@ -44,9 +44,15 @@ const UNSUPPORTED_FLAGS = byWord({
   "--write-out": ["--output", "-o", "--format", "--json"],
   "--command-timeout": ["--timeout", "--total-timeout"],
   "--rev": ["--after-index", "--revision"],
-  "--lease": ["--ttl"],
+  "--no-wait": ["--nonblock", "--try"],
   "--out": ["--output"],
   "--version": ["-v", "-V"],
+});
+
+/** By command: advice for a timeout flag. --command-timeout limits each request, but not the wait of these commands. */
+const TIMEOUT_ADVICE = byWord({
+  "to limit the wait for the lock, use --timeout 30s": ["lock"],
+  "this command has no time limit; stop it with Ctrl-C or SIGTERM": ["watch", "elect", "keep-alive"],
 });
 
 /** The usual first flags of etcd, which needs no command before them. */
@@ -108,6 +114,8 @@ function unknownOption(word: string, command: Command): string {
   if (command.parent === null && MEMBER_FLAG.test(name))
     return `${problem}; to run a member: keelson serve ${word} ...`;
   const foreign = flags.filter((flag) => flag === UNSUPPORTED_FLAGS.get(name));
+  const timeoutAdvice = foreign.includes("--command-timeout") ? TIMEOUT_ADVICE.get(command.name()) : undefined;
+  if (timeoutAdvice !== undefined && !hasProgram(command)) return `${problem}; ${timeoutAdvice}`;
   const meant = foreign.length > 0 ? foreign : similarNames(name.replace(/^-(?=[^-].{2})/, "--"), flags);
   const dashes = DASH_ADVICE.get(command.name());
   // In `put key -hello` and `lock job tar --format pax`, the word is no flag of keelson, whatever it resembles.
@@ -123,6 +131,7 @@ function hasProgram({ args, registeredArguments }: Command): boolean {
 
 function adviceForExcess(command: Command): string {
   if (command.name() === "put") return 'put a value with spaces in quotes: keelson put KEY "two words"';
+  if (command.name() === "elect") return "give one proposal; to run a program, use keelson lock NAME -- PROGRAM";
   return `usage: ${commandPath(command)} ${command.usage()}`;
 }
 

@@ -255,7 +255,6 @@ describe("commands on a database", () => {
     ["lease grant soon", /Allowed: an integer from 0/],
     ["elect e", "give a proposal, or --listen"],
     ["watch a b c", "too many keys: b c; put -- before the program to run"],
-    ["snapshot save f --endpoints h:1,i:2", "snapshot save needs exactly one endpoint, not 2: h:1, i:2"],
     ["member add m --peer-urls here", /Allowed: http:\/\/host:port/],
     ["role grant-permission app constructor k", /Allowed: read, write, readwrite/],
     ["txn", /the transaction is cut short/],

@@ -124,6 +124,11 @@ export class RunningProgram implements AsyncDisposable {
     this.#child.stdin.write(text);
   }
 
+  /** Closes the reading end of an output pipe, as `head` does when it has read enough. */
+  closePipe(stream: "stdout" | "stderr" = "stdout"): void {
+    this.#child[stream].destroy();
+  }
+
   kill(signal: NodeJS.Signals = "SIGKILL"): void {
     this.#child.kill(signal);
   }

@@ -1,9 +1,9 @@
 // Requests that go to each endpoint separately.
 
-import { printable } from "../../base/index.ts";
+import { messageOf, printable } from "../../base/index.ts";
 import { type Connection, RpcError } from "../../client/index.ts";
 import { writeStderr } from "../../platform/terminal/index.ts";
-import { Cluster } from "../../protocol/etcd/proto/index.ts";
+import { Cluster, KV } from "../../protocol/etcd/proto/index.ts";
 import { connectTo } from "./connect.ts";
 import { hintLine } from "./hints.ts";
 import { CommandFailure, type DatabaseFlags, type Session } from "./session.ts";
@@ -44,6 +44,30 @@ export async function askEach<T>(
       }
     }),
   );
+}
+
+/**
+ * Returns the first endpoint to complete a linearizable read, which proves that its member has every acknowledged
+ * write. Throws CommandFailure with each endpoint's reason if none does.
+ */
+export async function findCurrentEndpoint({ flags, read }: Session): Promise<string> {
+  const candidates = flags.endpoints.map((endpoint) => ({ endpoint, connection: connectTo([endpoint], flags) }));
+  try {
+    return await Promise.any(
+      candidates.map(async ({ endpoint, connection }) => {
+        await connection.unary(KV.method.range, { key: Buffer.from("health"), countOnly: true }, read);
+        return endpoint;
+      }),
+    );
+  } catch (error) {
+    if (!(error instanceof AggregateError)) throw error;
+    const reasons = flags.endpoints.map((endpoint, index) => `${endpoint} (${messageOf(error.errors[index])})`);
+    throw new CommandFailure(
+      `no endpoint passed a linearizable read: ${reasons.join(", ")}; to use a member that has no quorum, pass only that member in --endpoints`,
+    );
+  } finally {
+    for (const { connection } of candidates) connection.close();
+  }
 }
 
 /** Returns the answers. Prints each failure to standard error, and sets the exit status. */

@@ -35,6 +35,8 @@ export interface GetFlags extends SelectionFlags {
 
 export interface PutFlags {
   readonly lease: bigint;
+  /** In seconds. */
+  readonly ttl?: number;
   readonly prevKv?: boolean;
   readonly ignoreValue?: boolean;
   readonly ignoreLease?: boolean;
@@ -84,6 +86,11 @@ export function putWords(): Command {
     .argument("[value]", "value; omitted or -: read standard input")
     .addOption(
       new Option("--lease <id>", "attach the key to this lease (hexadecimal)").argParser(leaseId).default(0n, "none"),
+    )
+    .addOption(
+      new Option("--ttl <seconds>", "delete the key after this time, unless it is written again")
+        .argParser(integer({ from: 1, to: 9_000_000_000 }))
+        .conflicts(["lease", "ignoreLease"]),
     )
     .option("--prev-kv", "print the previous key and value")
     .option("--ignore-value", "keep the current value")

@@ -1,5 +1,5 @@
 // Programs that a command starts: under a lock, or for each event of a watch.
-import { spawn } from "node:child_process";
+import { type ChildProcess, spawn } from "node:child_process";
 import { constants } from "node:os";
 import { CommandFailure } from "./session.ts";
 
@@ -9,22 +9,33 @@ import { CommandFailure } from "./session.ts";
  * Aborting `signal` sends it SIGTERM.
  */
 export async function runProgram(
-  [program = "", ...words]: readonly string[],
+  program: readonly string[],
   { environment, signal }: { readonly environment: Readonly<Record<string, string>>; readonly signal?: AbortSignal },
 ): Promise<number> {
-  const child = spawn(program, words, { stdio: "inherit", env: { ...process.env, ...environment } });
+  const { child, exited } = startProgram(program, environment);
   const end = (): void => {
     child.kill("SIGTERM");
   };
   signal?.addEventListener("abort", end, { once: true });
   if (signal?.aborted === true) end();
   try {
-    return await new Promise((resolve, reject) => {
-      const cure = program.includes(" ") ? "; give the program and its arguments as separate words, or use sh -c" : "";
-      child.on("error", (error) => reject(new CommandFailure(`cannot run ${program}: ${error.message}${cure}`)));
-      child.on("close", (status, by) => resolve(status ?? 128 + (by === null ? 0 : constants.signals[by])));
-    });
+    return await exited;
   } finally {
     signal?.removeEventListener("abort", end);
   }
+}
+
+/** Starts a program. `exited` settles as described for `runProgram`. */
+export function startProgram(
+  [program = "", ...words]: readonly string[],
+  environment: Readonly<Record<string, string>>,
+): { readonly child: ChildProcess; readonly exited: Promise<number> } {
+  if (program === "") throw new CommandFailure("cannot run the program: its name is empty");
+  const child = spawn(program, words, { stdio: "inherit", env: { ...process.env, ...environment } });
+  const exited = new Promise<number>((resolve, reject) => {
+    const cure = program.includes(" ") ? "; give the program and its arguments as separate words, or use sh -c" : "";
+    child.on("error", (error) => reject(new CommandFailure(`cannot run ${program}: ${error.message}${cure}`)));
+    child.on("close", (status, by) => resolve(status ?? 128 + (by === null ? 0 : constants.signals[by])));
+  });
+  return { child, exited };
 }

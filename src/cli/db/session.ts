@@ -1,5 +1,7 @@
 // The common part of all database commands: the flags for connecting and printing, and the connection while a command
 // runs.
+
+import { once } from "node:events";
 import { Command, InvalidArgumentError, Option } from "commander";
 import { messageOf, printable } from "../../base/index.ts";
 import { addressOf, type Connection, EndpointError, IndeterminateError, RpcError } from "../../client/index.ts";
@@ -137,30 +139,42 @@ export async function inSession(given: DatabaseFlags, action: (session: Session)
 /** A failure of a command whose arguments are valid. */
 export class CommandFailure extends Error {
   override readonly name = "CommandFailure";
+  readonly exitStatus: number = 1;
 }
 
 /** Prints a call's error and sets the exit status. Rethrows other errors. */
-function reportFailure(error: unknown): void {
+export function reportFailure(error: unknown): void {
   if (!(error instanceof RpcError) && !(error instanceof CommandFailure)) throw error;
   const isUnknown = error instanceof IndeterminateError && errorNameOf(error) !== "applied";
   const doubt = isUnknown ? " (whether it was carried out is unknown)" : "";
   const hint = unreachableHint(error);
   const end = hint === undefined ? `\n${hintLine(error, process.stderr)}` : `; ${hint}\n`;
   writeStderr(`Error: ${printable(error.message)}${doubt}${end}`);
-  process.exitCode = 1;
+  process.exitCode = error instanceof CommandFailure ? error.exitStatus : 1;
 }
 
-/** A signal that Ctrl-C or SIGTERM aborts. `stop` restores their default effect. */
-export function untilInterrupted(): { readonly signal: AbortSignal; readonly stop: () => void } {
+/** The signals after which a command removes its lock or its unfinished file. */
+export const TERMINATING_SIGNALS: readonly NodeJS.Signals[] = ["SIGINT", "SIGTERM", "SIGHUP"];
+
+/** Returns an AbortSignal that any of these process signals aborts. `stop` restores their default effect. */
+export function untilInterrupted(names: readonly NodeJS.Signals[] = ["SIGINT", "SIGTERM"]): {
+  readonly signal: AbortSignal;
+  readonly stop: () => void;
+} {
   const controller = new AbortController();
   const abort = (): void => controller.abort();
-  process.once("SIGINT", abort).once("SIGTERM", abort);
+  for (const name of names) process.once(name, abort);
   return {
     signal: controller.signal,
     stop: () => {
-      process.off("SIGINT", abort).off("SIGTERM", abort);
+      for (const name of names) process.off(name, abort);
     },
   };
+}
+
+/** Resolves when `signal` is aborted, or immediately if it already is. */
+export async function whenAborted(signal: AbortSignal): Promise<void> {
+  if (!signal.aborted) await once(signal, "abort");
 }
 
 function endpointList(text: string): readonly string[] {

@@ -173,6 +173,8 @@ function parseOperationWords([name, ...words]: readonly Word[]): Operation | und
     case "put": {
       const { args, flags } = read<PutFlags>(putWords(), words);
       const [key = "", value] = args;
+      if (flags.ttl !== undefined)
+        throw new ConfigError("--ttl is not supported in a transaction; grant a lease, and pass its ID with --lease");
       if (value === undefined && flags.ignoreValue !== true) throw new ConfigError("put needs a key and a value");
       return { request: { case: "requestPut", value: putRequestOf(bytes(key), bytes(value ?? ""), flags) } };
     }

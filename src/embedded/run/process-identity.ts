@@ -24,7 +24,7 @@ export function ownIdentity(): ProcessIdentity {
     .digest("hex")
     .slice(0, 16);
   const isOwnProc = orNone(() => readlinkSync("/proc/self")) === String(pid); // it may be another namespace's
-  return { pid, startedAt: (isOwnProc && statusOf(pid)?.[START_FIELD]) || "0", scope };
+  return { pid, startedAt: (isOwnProc && procStatFields(pid)?.[START_FIELD]) || "0", scope };
 }
 
 /** One word, which is the same in all threads of the process. */
@@ -43,12 +43,13 @@ export function stateOf(
   } catch (error) {
     if (isSystemError(error) && error.code === "ESRCH") return "ended";
   }
-  const status = startedAt === "0" || own.startedAt === "0" ? undefined : statusOf(pid);
+  const status = startedAt === "0" || own.startedAt === "0" ? undefined : procStatFields(pid);
   // A zombie has ended, but its parent hasn't noticed yet.
   return status !== undefined && (status[0] === "Z" || status[START_FIELD] !== startedAt) ? "ended" : "running";
 }
 
-function statusOf(pid: number): readonly string[] | undefined {
+/** The fields of /proc/PID/stat after the program's name, which may contain any character. Undefined if unreadable. */
+export function procStatFields(pid: number): readonly string[] | undefined {
   const text = orNone(() => readFileSync(`/proc/${pid}/stat`, "utf8"));
   return text ? text.slice(text.lastIndexOf(")") + 2).split(" ") : undefined;
 }

@@ -7,6 +7,7 @@ import {
   RotateKeyResponseSchema,
   Tokens,
 } from "../../../protocol/etcd/proto/index.ts";
+import { continueWhenOutputIsClosed } from "../../closed-output.ts";
 import { authStatusRendering, doneRendering } from "../output/auth-renderings.ts";
 import { DatabaseCommand, type DatabaseFlags, inSession } from "../session.ts";
 import { untilSettled } from "../until-settled.ts";
@@ -80,6 +81,7 @@ export function authCommand(): Command {
 }
 
 async function apply(file: string, flags: DatabaseFlags): Promise<void> {
+  continueWhenOutputIsClosed();
   // They load the parsers of YAML and of schemas, which no other subcommand needs.
   const [{ readUsersFile }, { applyUsers }] = await Promise.all([
     import("../users-file.ts"),

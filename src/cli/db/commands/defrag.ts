@@ -3,6 +3,7 @@ import type { Command } from "commander";
 import { printable } from "../../../base/index.ts";
 import { writeStderr, writeStdout } from "../../../platform/terminal/index.ts";
 import { Maintenance } from "../../../protocol/etcd/proto/index.ts";
+import { continueWhenOutputIsClosed } from "../../closed-output.ts";
 import { askEach, endpointsToAsk } from "../each-endpoint.ts";
 import { DatabaseCommand, type DatabaseFlags } from "../session.ts";
 
@@ -14,6 +15,7 @@ export function defragCommand(): Command {
     )
     .option("--cluster", "defragment all members of the cluster, not only --endpoints", false)
     .sessionAction(async (session, flags: DatabaseFlags & { readonly cluster: boolean }) => {
+      continueWhenOutputIsClosed();
       for (const endpoint of await endpointsToAsk(session, flags)) {
         const [done] = await askEach([endpoint], session.flags, (connection) =>
           connection.unary(Maintenance.method.defragment, {}, session.write),

@@ -3,7 +3,9 @@ import { Command } from "commander";
 import { printable } from "../../../base/index.ts";
 import { writeStderr } from "../../../platform/terminal/index.ts";
 import { KV, Maintenance } from "../../../protocol/etcd/proto/index.ts";
+import { continueWhenOutputIsClosed } from "../../closed-output.ts";
 import { integer } from "../../flags.ts";
+import { programName } from "../../package.ts";
 import { askEach, endpointsToAsk, reportFailedEndpoints } from "../each-endpoint.ts";
 import { hintLine } from "../hints.ts";
 import {
@@ -70,6 +72,7 @@ function healthCommand(): Command {
     .sessionAction(async (session, flags: DatabaseFlags & ClusterFlag) => {
       const endpoints = await endpointsToAsk(session, flags);
       const healths = await Promise.all(endpoints.map((endpoint) => checkHealth(endpoint, session)));
+      continueWhenOutputIsClosed();
       session.print(healthRendering(healths));
       const sick = healths.filter(({ error }) => error !== undefined);
       if (flags.writeOut === "simple") writeStderr(sick.map(healthLine).join(""));
@@ -130,5 +133,7 @@ async function warnOfAlarms(endpoint: string, { flags, read }: Session): Promise
     return;
   }
   for (const type of new Set(listed.answer.alarms.map(({ alarm }) => alarmName(alarm))))
-    writeStderr(`keelson: warning: the ${type} alarm is active, so puts are refused; see keelson alarm --help\n`);
+    writeStderr(
+      `keelson: warning: the ${type} alarm is active, so puts are refused; see ${programName()} alarm --help\n`,
+    );
 }

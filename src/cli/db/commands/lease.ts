@@ -92,9 +92,9 @@ function keepAliveCommand(): Command {
     .sessionAction(async ({ connection, print }, id: bigint, flags: DatabaseFlags & { readonly once: boolean }) => {
       const askedMs = performance.now();
       const first = await renewLease(connection, id, { timeoutMs: flags.commandTimeout });
-      print(keepAliveRendering(first));
-      if (flags.once) return;
+      if (flags.once) return print(keepAliveRendering(first));
       const { signal, stop } = untilInterrupted();
+      print(keepAliveRendering(first));
       const rest = renewals(connection, { id, ttlSeconds: Number(first.TTL), askedMs, signal });
       for await (const renewal of rest) print(keepAliveRendering(renewal));
       stop();

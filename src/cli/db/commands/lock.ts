@@ -1,22 +1,50 @@
 // `keelson lock`: holds a lock, alone or while a program runs.
-import type { Command } from "commander";
-import { Lock } from "../../../client/index.ts";
-import { KV } from "../../../protocol/etcd/proto/index.ts";
+import { type Command, Option } from "commander";
+import { type Connection, type KeptLease, Lock } from "../../../client/index.ts";
+import { firstInQueue, LinkedAbort, within } from "../../../client/internal/index.ts";
 import { integer } from "../../flags.ts";
-import { rangeRendering } from "../output/kv-renderings.ts";
-import { runProgram } from "../run-program.ts";
-import { CommandFailure, DatabaseCommand, type DatabaseFlags, type Session, untilInterrupted } from "../session.ts";
-import { grantSessionLease } from "../session-lease.ts";
+import { runJob } from "../job.ts";
+import { CommandFailure, DatabaseCommand } from "../session.ts";
+import { holdWithLease, printKeyAndWait } from "../session-lease.ts";
+import { duration } from "../units.ts";
+
+interface LockFlags {
+  readonly ttl: number;
+  readonly wait: boolean;
+  /** In milliseconds. */
+  readonly timeout?: number;
+}
+
+interface Waiter {
+  readonly name: string;
+  readonly lease: KeptLease;
+  readonly signal: AbortSignal;
+}
+
+class LockBusy extends CommandFailure {
+  /** EX_TEMPFAIL of sysexits.h. */
+  override readonly exitStatus = 75;
+
+  constructor(name: string) {
+    super(`the lock ${name} is busy: another client holds it`);
+  }
+}
+
+const RECHECK_INTERVAL_MS = 50;
 
 const HELP = `
 Examples:
   keelson lock backup                      prints the lock's key when acquired
   keelson lock backup -- tar -cf b.tar .   holds the lock while tar runs
+  keelson lock backup --no-wait -- ./job   skips the job if the lock is busy
 
 The program gets the lock's key and revision in ETCD_LOCK_KEY and ETCD_LOCK_REV.
-Its exit status becomes that of keelson. Ctrl-C releases the lock. If keelson
-crashes or loses the cluster, the lock expires after --ttl seconds; if keelson is
-still running then, it terminates the program.`;
+After SIGINT, SIGTERM or SIGHUP, or if the lock is lost, keelson sends SIGTERM to
+the program and its descendants, and releases the lock when they have exited.
+If keelson crashes or loses the cluster, the lock expires after --ttl seconds.
+
+Exit status: that of the program; 75 the lock is busy (--no-wait, --timeout);
+1 the program did not run for another reason, or the lock was lost`;
 
 export function lockCommand(): Command {
   return new DatabaseCommand("lock")
@@ -30,41 +58,55 @@ export function lockCommand(): Command {
       integer({ from: 1, to: 9_000_000_000 }),
       10,
     )
+    .option("--no-wait", "exit with status 75 if the lock is busy")
+    .addOption(
+      new Option("--timeout <time>", "exit with status 75 if the lock is still busy after this time, such as 30s")
+        .argParser(duration)
+        .conflicts("wait"),
+    )
     .addHelpText("after", HELP)
-    .sessionAction(
-      async (session, name: string, program: readonly string[], flags: DatabaseFlags & { readonly ttl: number }) => {
-        await holdLock(session, { name, program, ttlSeconds: flags.ttl });
-      },
-    );
+    .sessionAction((session, name: string, program: readonly string[], flags: LockFlags) => {
+      const timeoutMs = flags.wait ? flags.timeout : 0;
+      return holdWithLease(session, {
+        subject: "lock",
+        ttlSeconds: flags.ttl,
+        acquire: (lease, signal) => acquire(session.connection, { name, lease, signal }, timeoutMs),
+        hold: async (lock, ended) => {
+          if (program.length === 0) return printKeyAndWait(session, lock.key, ended);
+          const environment = { ETCD_LOCK_KEY: lock.key, ETCD_LOCK_REV: String(lock.header.revision) };
+          process.exitCode = await runJob(program, { environment, signal: ended });
+        },
+      });
+    });
 }
 
-async function holdLock(
-  session: Session,
-  {
-    name,
-    program,
-    ttlSeconds,
-  }: { readonly name: string; readonly program: readonly string[]; readonly ttlSeconds: number },
+/** Throws LockBusy if another client holds the lock after `timeoutMs`. */
+async function acquire(connection: Connection, waiter: Waiter, timeoutMs: number | undefined): Promise<Lock> {
+  if (timeoutMs === undefined) return Lock.acquire(connection, waiter);
+  if (timeoutMs === 0) {
+    const lock = await Lock.tryAcquire(connection, waiter);
+    if (lock === undefined) throw new LockBusy(waiter.name);
+    return lock;
+  }
+  using wait = new LinkedAbort([waiter.signal]);
+  const limited = { ...waiter, signal: wait.signal };
+  rejectIfBusyAfter(connection, limited, timeoutMs).catch((error: unknown) => wait.abort(error));
+  return await Lock.acquire(connection, limited);
+}
+
+/**
+ * An elapsed timeout doesn't prove that the lock is busy: the request for a free lock may still be in flight, or the
+ * cluster may be down. So this reads the holder, and rejects with LockBusy or with the error of that read.
+ */
+async function rejectIfBusyAfter(
+  connection: Connection,
+  { name, lease, signal }: Waiter,
+  timeoutMs: number,
 ): Promise<void> {
-  const { connection } = session;
-  const { signal, stop } = untilInterrupted();
-  try {
-    const lease = await grantSessionLease(session, ttlSeconds);
-    await using lock = await Lock.acquire(connection, { name, lease, signal });
-    const over = AbortSignal.any([signal, lock.lost]);
-    if (program.length === 0) {
-      session.print(
-        rangeRendering(await connection.unary(KV.method.range, { key: Buffer.from(lock.key) }, session.read)),
-      );
-      await new Promise<void>((resolve) => over.addEventListener("abort", () => resolve(), { once: true }));
-    } else {
-      const environment = { ETCD_LOCK_KEY: lock.key, ETCD_LOCK_REV: String(lock.header.revision) };
-      process.exitCode = await runProgram(program, { environment, signal: over });
-    }
-    if (lock.lost.aborted) throw new CommandFailure("lost the lock: its lease could not be renewed in time");
-  } catch (error) {
-    if (!signal.aborted || error instanceof CommandFailure) throw error;
-  } finally {
-    stop();
+  for (let delayMs = timeoutMs; ; delayMs = RECHECK_INTERVAL_MS) {
+    await within(undefined, { timeMs: performance.now() + delayMs, signals: [signal] });
+    if (signal.aborted) return;
+    const { kv: holder } = await firstInQueue(connection, name, { signal });
+    if (holder !== undefined && holder.lease !== lease.id) throw new LockBusy(name);
   }
 }

@@ -11,6 +11,7 @@ import {
   type MemberListResponse,
   type StatusResponse,
 } from "../../../protocol/etcd/proto/index.ts";
+import { continueWhenOutputIsClosed } from "../../closed-output.ts";
 import { ConfigError, integer } from "../../flags.ts";
 import { askEach } from "../each-endpoint.ts";
 import { memberRemovedRendering } from "../output/member-renderings.ts";
@@ -80,6 +81,7 @@ export function trimCommand(): Command {
       if (missing !== undefined) return warnUnchecked(`${missing} is missing`);
       const hosts = { pattern: flags.peerUrl, count };
       const restarts = flags.rollout?.from !== flags.rollout?.to;
+      continueWhenOutputIsClosed();
       await inSession(flags, (session) =>
         flags.check ? check(session, hosts, { restarts }) : untilSettled(session, () => trim(session, hosts)),
       );

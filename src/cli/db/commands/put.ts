@@ -1,5 +1,6 @@
 // `keelson put`: writes a key.
 import type { Command } from "commander";
+import { putExpiring } from "../../../client/internal/index.ts";
 import { put } from "../../../client/kv/index.ts";
 import { readStandardInput } from "../../../platform/input/index.ts";
 import { writeStderr } from "../../../platform/terminal/index.ts";
@@ -13,6 +14,7 @@ Examples:
   keelson put greeting hello
   keelson put photo < photo.jpg            reads the value from standard input
   keelson put greeting -- -hello-          a value that starts with -
+  keelson put session x --ttl 60           deleted after 60 seconds
   keelson put session x --lease 6a1f2b     deleted when the lease expires
   keelson put greeting --ignore-value      a new version with the same value`;
 
@@ -22,9 +24,14 @@ export function putCommand(): Command {
     .addHelpText("after", HELP)
     .action(async (key: string, value: string | undefined, flags: PutFlags & DatabaseFlags) => {
       if (flags.ignoreValue === true && value !== undefined) throw new ConfigError("--ignore-value allows no value");
-      const request = putRequestOf(Buffer.from(key), await readValue(value, flags), flags);
+      const bytes = await readValue(value, flags);
+      const { ttl: ttlSeconds, prevKv, ignoreValue } = flags;
       await inSession(flags, async ({ connection, write, print }) => {
-        print(putRendering(await put(connection, request, write)));
+        const result =
+          ttlSeconds === undefined
+            ? await put(connection, putRequestOf(Buffer.from(key), bytes, flags), write)
+            : await putExpiring(connection, { key, value: bytes, ttlSeconds }, { prevKv, ignoreValue });
+        print(putRendering(result));
       });
     });
 }
@@ -34,5 +41,10 @@ async function readValue(value: string | undefined, { ignoreValue }: PutFlags): 
   if (value !== undefined && value !== "-") return Buffer.from(value);
   // Without a notice, `put key=value` would seem to hang.
   if (process.stdin.isTTY === true) writeStderr("keelson: no value given; type it and press Ctrl-D\n");
-  return readStandardInput();
+  const input = await readStandardInput();
+  if (input.length === 0)
+    writeStderr(
+      'keelson: warning: standard input is empty, so the value is empty; if you intend that, pass "" as the value\n',
+    );
+  return input;
 }

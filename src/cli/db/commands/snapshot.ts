@@ -16,23 +16,31 @@ import {
   type ServerConfig,
   withOfflineBackup,
 } from "../../../server/index.ts";
+import { continueWhenOutputIsClosed } from "../../closed-output.ts";
 import { ConfigError, integer } from "../../flags.ts";
-import { manualPage } from "../../package.ts";
+import { manualPage, programName } from "../../package.ts";
 import { restoreAdvice } from "../../server/start-advice.ts";
+import { connectTo } from "../connect.ts";
+import { findCurrentEndpoint } from "../each-endpoint.ts";
 import { TransferDisplay } from "../output/transfer-display.ts";
 import {
   CommandFailure,
   DatabaseCommand,
   type DatabaseFlags,
   inSession,
+  reportFailure,
   type Session,
+  TERMINATING_SIGNALS,
   untilInterrupted,
 } from "../session.ts";
 import { type SaveTarget, saveInSeries, seriesIn } from "../snapshot-series.ts";
 
+const INTERRUPTED = "interrupted; no snapshot is saved";
+
 const HELP = `
 The file appears under its name only when it is complete, verified and synced.
-Give exactly one endpoint: a snapshot is the store of one member.
+A snapshot is the store of one member. With several endpoints, the command uses
+one that passes a linearizable read, and names it on standard error.
 
 --data-dir asks the embedded member that runs there. If there is none, it reads
 the store and the log of a stopped member, and changes neither.
@@ -73,16 +81,18 @@ function saveCommand(): Command {
         throw new ConfigError(`snapshot save: ${file} is a directory; name a file, or add --keep`);
       if (flags.walDir !== undefined && flags.dataDir === undefined)
         throw new ConfigError("snapshot save: --wal-dir needs --data-dir");
+      continueWhenOutputIsClosed();
       const saveBy = (write: (target: SaveTarget) => Promise<void>): Promise<void> =>
         keep === undefined ? write({ path: file }) : saveInSeries(file, { keep, makeRoom, save: write });
       if (flags.dataDir !== undefined && !(await hasRunningMember(flags.dataDir)))
-        return saveBy((target) => saveOffline(target, flags));
+        return saveBy((target) => saveOffline(target, flags)).catch(reportFailure);
       await inSession(flags, async (session) => {
         const { endpoints } = session.flags;
         if (endpoints.length === 1) return saveBy((target) => save(session, target));
-        throw new ConfigError(
-          `snapshot save needs exactly one endpoint, not ${endpoints.length}: ${endpoints.join(", ")}`,
-        );
+        const endpoint = await findCurrentEndpoint(session);
+        writeStderr(`keelson: saving the snapshot from ${printable(endpoint)}\n`);
+        const connection = connectTo([endpoint], session.flags);
+        await saveBy((target) => save({ ...session, connection }, target)).finally(() => connection.close());
       });
     });
 }
@@ -100,6 +110,7 @@ interface OfflineFlags {
 async function saveOffline({ path, reserve }: SaveTarget, flags: OfflineFlags): Promise<void> {
   await withOfflineBackup(offlineConfig(flags), async ({ chunks, totalBytes, revision, keys, logError, unapplied }) => {
     reserve?.(totalBytes);
+    const { signal, stop } = untilInterrupted(TERMINATING_SIGNALS);
     const file = await openFile(path);
     try {
       file.requireSpace(totalBytes);
@@ -107,6 +118,7 @@ async function saveOffline({ path, reserve }: SaveTarget, flags: OfflineFlags): 
       for (const chunk of chunks) {
         hash.update(chunk);
         await file.write(chunk);
+        if (signal.aborted) throw new CommandFailure(INTERRUPTED);
       }
       await file.write(hash.digest());
       await file.finish();
@@ -114,6 +126,7 @@ async function saveOffline({ path, reserve }: SaveTarget, flags: OfflineFlags): 
       throw writeFailure(path, error);
     } finally {
       await file.close();
+      stop();
     }
     if (logError !== undefined)
       writeStderr(`warning: the log cannot be read (${logError}): the last writes are missing\n`);
@@ -129,7 +142,7 @@ async function saveOffline({ path, reserve }: SaveTarget, flags: OfflineFlags): 
 async function save({ connection, read }: Session, { path, reserve }: SaveTarget): Promise<void> {
   // This comes first, so that a member that cannot be reached leaves no file behind.
   const status = await connection.unary(Maintenance.method.status, {}, read);
-  const { signal, stop } = untilInterrupted();
+  const { signal, stop } = untilInterrupted(TERMINATING_SIGNALS);
   const display = new TransferDisplay(process.stderr);
   const file = await openFile(path);
   try {
@@ -142,13 +155,13 @@ async function save({ connection, read }: Session, { path, reserve }: SaveTarget
       await file.write(blob);
       display.show({ doneBytes: file.bytes, totalBytes: file.bytes + Number(remainingBytes) });
     }
-    if (signal.aborted) throw new CommandFailure("interrupted; no snapshot is saved");
+    if (signal.aborted) throw new CommandFailure(INTERRUPTED);
     await file.finish();
     display.close();
     warnIfOutdated(status);
     writeStdout(`Snapshot saved at ${path}\n`);
   } catch (error) {
-    if (signal.aborted) throw new CommandFailure("interrupted; no snapshot is saved");
+    if (signal.aborted) throw new CommandFailure(INTERRUPTED);
     throw writeFailure(path, error);
   } finally {
     display.close();
@@ -211,7 +224,7 @@ function restoreCommand(): Command {
     .option("--mark-compacted", "compact the history up to the new revision, which ends older watches with an error")
     .addHelpText("after", RESTORE_HELP)
     .action((file: string, _flags: readonly string[], options: RestoreFlags, { args }: Command) =>
-      restore(file, args, options),
+      restore(file, args, options).catch(reportFailure),
     );
 }
 
@@ -226,6 +239,7 @@ async function restore(
   words: readonly string[],
   { skipHashCheck = false, bumpRevision = 0, markCompacted = false }: RestoreFlags,
 ): Promise<void> {
+  continueWhenOutputIsClosed();
   const display = new TransferDisplay(process.stderr);
   try {
     if (file.startsWith("-")) throw new ConfigError("snapshot restore: the file comes first, then the flags");
@@ -243,7 +257,7 @@ async function restore(
     writeStdout(
       `Restored member ${config.name} in ${config.dataDir}: ${keys} ${keys === 1 ? "key" : "keys"}, revision ${revision}\n`,
     );
-    writeStderr(restoreAdvice(config, flags));
+    writeStderr(restoreAdvice(config, flags, programName()));
   } finally {
     display.close();
   }

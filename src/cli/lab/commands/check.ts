@@ -20,6 +20,7 @@ import {
 } from "../../../lab/checker/index.ts";
 import { InputError, readText } from "../../../platform/input/index.ts";
 import { StatusLines, writeStderr, writeStdout } from "../../../platform/terminal/index.ts";
+import { continueWhenOutputIsClosed } from "../../closed-output.ts";
 import { ConfigError, integer, type ValueParser } from "../../flags.ts";
 import { manualPage } from "../../package.ts";
 import { writePage } from "../../site/index.ts";
@@ -97,6 +98,7 @@ async function checkFiles(files: readonly string[], options: CheckOptions): Prom
   if (files.filter((file) => file === "-").length > 1)
     throw new ConfigError("standard input (-) can be given only once");
   let shown: { readonly name: string; readonly picture: ViolationPicture } | undefined;
+  continueWhenOutputIsClosed();
   const statuses: number[] = [];
   for (const file of files) {
     const result = await checkFile(file, options);

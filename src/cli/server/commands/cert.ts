@@ -22,6 +22,7 @@ import {
   revocationListFile,
   serialNumbersOf,
 } from "../../../server/certificates/index.ts";
+import { continueWhenOutputIsClosed } from "../../closed-output.ts";
 import { ConfigError, integer } from "../../flags.ts";
 import { programName } from "../../package.ts";
 import { describeCertificate, describeValidity, isExpired } from "../cert/certificate-text.ts";
@@ -128,6 +129,7 @@ function renewCommand(): Command {
     .argument("<files...>", "certificates, such as certs/m1.crt")
     .option("--dir <directory>", "directory of the CA (default: that of the certificate)")
     .action(async (certFiles: readonly string[], { dir, days }: Partial<CertFlags>) => {
+      continueWhenOutputIsClosed();
       for (const certFile of certFiles) await renew(certFile, { dir, days });
     });
 }

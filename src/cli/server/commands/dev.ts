@@ -46,13 +46,13 @@ export function devCommand(): Command {
 const HELP = `
 Clients connect to the ports 2379, 22379 and 32379. Ctrl-C stops all members; the next start continues with their data.
 
-Exit status: 0 stopped, 1 a member cannot start, 2 invalid flags or a port in use`;
+Exit status: 0 stopped, 1 a member cannot start or --once was interrupted, 2 invalid flags or a port in use`;
 
 async function dev(flags: DevFlags, extra: readonly string[]): Promise<void> {
   const plan = await planAndPrepareCluster(flags);
+  const signal = nextSignal();
   print(`starting three members on 127.0.0.1, data and logs in ${path.relative("", plan.directory) || "."}`);
   const cluster = startCluster(plan, extra);
-  const signal = nextSignal();
   const end = await Promise.race([cluster.ready, signal, cluster.failed]);
   if (end === "ready") {
     print(`ready, ${leaderText(cluster)}\n\n${whatToTry(plan, cluster.pids)}\n`);
@@ -61,6 +61,7 @@ async function dev(flags: DevFlags, extra: readonly string[]): Promise<void> {
       buildSiteIfStale().catch((error) => print(`cannot build the pages of /ui: ${messageOf(error)}`));
     await Promise.race([signal, cluster.failed, ...stopAfter(flags)]);
   }
+  if (flags.once === true && end !== "ready") process.exitCode = 1;
   print("stopping");
   await cluster.stop();
   print("stopped");

@@ -1,0 +1,125 @@
+// The job of `keelson lock`: a program and its descendants, which must all exit before an interrupted lock is released.
+//
+// The job stays in our process group so that it keeps its terminal. That group may also contain our caller, so the
+// job's processes are signalled one by one. They are collected first, because the children of a process that has
+// exited get a new parent. For example, after SIGTERM to `sh backup.sh`, nothing links its `pg_dump` to the job.
+//
+// Ctrl-C signals the whole group, so the shell may be gone before we look. On Linux, its children are still
+// recognized: they are in our process group, and have inherited the lock's environment variables.
+import type { ChildProcess } from "node:child_process";
+import { setTimeout as delay, setImmediate as nextIteration } from "node:timers/promises";
+import { isSystemError, messageOf } from "../../base/index.ts";
+import { writeStderr } from "../../platform/terminal/index.ts";
+import { hasEnvironment, listProcesses, type ProcessEntry } from "./process-table.ts";
+import { startProgram } from "./run-program.ts";
+import { TERMINATING_SIGNALS, whenAborted } from "./session.ts";
+
+const POLL_INTERVAL_MS = 50;
+
+type Environment = Readonly<Record<string, string>>;
+
+/**
+ * Like `runProgram`, but aborting `signal` also sends SIGTERM to the program's descendants, and waits without a time
+ * limit until they have exited. `environment` must be unique to this job.
+ */
+export async function runJob(
+  program: readonly string[],
+  { environment, signal }: { readonly environment: Environment; readonly signal: AbortSignal },
+): Promise<number> {
+  let remaining: readonly ProcessEntry[] = [];
+  // Without a listener, a second signal would kill this process, and the lock would expire under the running job.
+  const reportRemaining = (): void => {
+    if (remaining.length === 0) return;
+    writeStderr(`keelson: waiting for these processes to exit: ${remaining.map(({ pid }) => pid).join(" ")}\n`);
+  };
+  for (const name of TERMINATING_SIGNALS) process.on(name, reportRemaining);
+  try {
+    const { child, exited } = startProgram(program, environment);
+    await Promise.race([exited, whenAborted(signal)]);
+    await nextIteration(); // the program's exit may be reported just before the Ctrl-C that caused it
+    if (signal.aborted) {
+      for await (const processes of terminate(child, environment)) remaining = processes;
+    }
+    return await exited;
+  } finally {
+    for (const name of TERMINATING_SIGNALS) process.off(name, reportRemaining);
+  }
+}
+
+/**
+ * Signals the job, and yields its remaining processes until there are none. A process that starts after the signal
+ * may be a cleanup command of a shell's trap, so it is signalled only if it outlives its parent.
+ */
+async function* terminate(child: ChildProcess, environment: Environment): AsyncGenerator<readonly ProcessEntry[]> {
+  const signalled = new Set<string>();
+  try {
+    let processes = await findProcesses(child, environment, []);
+    let targets = processes;
+    while (processes.length > 0) {
+      for (const target of targets) {
+        if (!signalled.has(identityOf(target))) sendTerm(target.pid);
+        signalled.add(identityOf(target));
+      }
+      yield processes;
+      await delay(POLL_INTERVAL_MS);
+      const known = processes;
+      processes = await findProcesses(child, environment, known);
+      // A listing is not atomic: it misses both a parent that exits meanwhile and the child that it has just forked.
+      if (processes.length === 0) processes = await findProcesses(child, environment, known);
+      targets = rootsOf(processes);
+    }
+  } catch (error) {
+    writeStderr(
+      `keelson: warning: cannot find the program's descendants, which may keep running: ${messageOf(error)}\n`,
+    );
+  }
+  if (signalled.size === 0) child.kill("SIGTERM");
+}
+
+/** The job's running processes. `known` is the previous result. */
+async function findProcesses(
+  child: ChildProcess,
+  environment: Environment,
+  known: readonly ProcessEntry[],
+): Promise<readonly ProcessEntry[]> {
+  const table = await listProcesses();
+  const ownGroupId = table.find(({ pid }) => pid === process.pid)?.groupId;
+  const identities = new Set(known.map(identityOf));
+  const found: ProcessEntry[] = [];
+  for (const entry of table) {
+    const isProgram = entry.pid === child.pid && entry.parentPid === process.pid;
+    if (isProgram || identities.has(identityOf(entry))) found.push(entry);
+    else if (entry.groupId === ownGroupId && (await hasEnvironment(entry.pid, environment))) found.push(entry);
+  }
+  return withDescendants(rootsOf(found), table);
+}
+
+/** Parents come before their children: a shell that saw its command die first would start the next command. */
+function withDescendants(roots: readonly ProcessEntry[], table: readonly ProcessEntry[]): readonly ProcessEntry[] {
+  const childrenByPid = Map.groupBy(table, ({ parentPid }) => parentPid);
+  const tree = new Set(roots);
+  for (const parent of tree) {
+    for (const child of childrenByPid.get(parent.pid) ?? []) tree.add(child);
+  }
+  return [...tree];
+}
+
+/** The processes whose parent is not in the list. */
+function rootsOf(processes: readonly ProcessEntry[]): readonly ProcessEntry[] {
+  const pids = new Set(processes.map(({ pid }) => pid));
+  return processes.filter(({ parentPid }) => !pids.has(parentPid));
+}
+
+function identityOf({ pid, startedAt }: ProcessEntry): string {
+  return `${pid} ${startedAt}`;
+}
+
+function sendTerm(pid: number): void {
+  try {
+    process.kill(pid, "SIGTERM");
+    process.kill(pid, "SIGCONT"); // a suspended process would never act on the signal
+  } catch (error) {
+    if (isSystemError(error) && error.code === "ESRCH") return;
+    writeStderr(`keelson: warning: cannot signal process ${pid} (${messageOf(error)}); waiting for it to exit\n`);
+  }
+}

@@ -1,0 +1,136 @@
+// `keelson lock` with a job: the lock outlasts all processes of the job, and the exit status says whether it ran.
+import assert from "node:assert/strict";
+import { writeFileSync } from "node:fs";
+import path from "node:path";
+import { describe, test } from "node:test";
+import { listProcesses } from "../../src/cli/db/process-table.ts";
+import { Cable } from "../support/cable.ts";
+import { eventually } from "../support/eventually.ts";
+import { KEELSON, ROOT } from "../support/repository.ts";
+import { startShell } from "./shell.ts";
+
+const { client, directory, endpoint, queued, queueLength, run, start } = await startShell();
+
+// After a signal, this step keeps running until the file $1 exists. Its name is hard to parse in /proc/PID/stat.
+const STEP = "./a) Z 1 (b";
+const STEP_SCRIPT = `#!/bin/sh
+trap 'echo stopping' INT TERM
+echo started
+while [ -e "$0" ] && [ ! -e "$1" ]; do sleep 0.1; done`;
+writeFileSync(path.join(directory, STEP), STEP_SCRIPT, { mode: 0o755 });
+
+const job = (name: string, script: string, ...flags: string[]) => ["lock", name, ...flags, "--", "sh", "-c", script];
+const stepJob = (name: string, ...flags: string[]) => job(name, `'${STEP}' ${name}; echo next step`, ...flags);
+const finish = (name: string) => writeFileSync(path.join(directory, name), "");
+const LINUX_ONLY = { skip: process.platform !== "linux" };
+
+async function awaitRenewal(name: string): Promise<void> {
+  let previous = Number.POSITIVE_INFINITY;
+  const [key] = (await client.get(`${name}/`, { prefix: true })).kvs;
+  assert.ok(key !== undefined, "the lock is still held");
+  await eventually("the lease is renewed", async () => {
+    const before = previous;
+    previous = (await client.leaseTime(key.lease)).ttlSeconds;
+    return previous > before;
+  });
+}
+
+describe("a job under a lock", { concurrency: 3 }, () => {
+  const withPs = { NODE_OPTIONS: `--import=${path.join(ROOT, "test/support/imitate-macos.ts")}` };
+  for (const [name, signal, env] of [
+    ["term", "SIGTERM", {}],
+    ["hup", "SIGHUP", {}],
+    ["ps", "SIGINT", withPs],
+  ] as const) {
+    test(`after repeated ${signal}, the lock is renewed until a descendant exits (${name})`, async () => {
+      const lock = start(stepJob(name, "--ttl=6"), { env });
+      await lock.prints("started");
+      lock.kill(signal);
+      await lock.prints("stopping");
+      lock.kill(signal);
+      await lock.prints("waiting for these processes", { on: "stderr" });
+      await awaitRenewal(name);
+      finish(name);
+      assert.deepEqual([await lock.ended(), lock.stdout, await queueLength(name)], [143, "started\nstopping\n", 0]);
+    });
+  }
+
+  test("a signal to the process group doesn't hide the children of the shell that it kills", LINUX_ONLY, async () => {
+    const lock = start([KEELSON, ...stepJob("group", "--ttl=6")], { program: "setsid" });
+    await lock.prints("started");
+    process.kill(-(lock.pid ?? assert.fail()), "SIGTERM");
+    await lock.prints("stopping");
+    await awaitRenewal("group");
+    finish("group");
+    assert.equal(await lock.ended(), 143);
+  });
+
+  test("a trap's cleanup finishes, and a process that the trap leaves behind is stopped", async () => {
+    const trap = "trap 'sleep 600 & sleep 1 && echo cleaned; exit 9' TERM";
+    const lock = start(job("trap", `${trap}; sleep 600 & echo started; wait`));
+    await lock.prints("started");
+    assert.deepEqual([await lock.stop("SIGTERM"), lock.stdout], [9, "started\ncleaned\n"]);
+  });
+
+  test("zombies and suspended processes don't block the release", async () => {
+    const lock = start(job("zombie", "true & sleep 600 & kill -STOP $!; echo started; exec sleep 600"));
+    await lock.prints("started");
+    assert.equal(await lock.stop("SIGTERM"), 143);
+  });
+
+  test("a lost lock stops the descendants, and fails even if the job exits with 0", async () => {
+    const lock = start(job("lost", "trap 'exit 0' TERM; sleep 600 & echo started; wait"));
+    await lock.prints("started");
+    await client.delete("lost/", { prefix: true });
+    assert.equal(await lock.ended(), 1);
+  });
+
+  test("the daemon of a successful job stays alive, in the caller's process group", async () => {
+    const { status, stdout } = await run(job("daemon", "sleep 600 >/dev/null 2>&1 & echo $!"));
+    assert.equal(status, 0);
+    const table = await listProcesses();
+    const [daemon, own] = [Number(stdout), process.pid].map((id) => table.find(({ pid }) => pid === id));
+    assert.ok(daemon !== undefined);
+    process.kill(daemon.pid);
+    assert.equal(daemon.groupId, own?.groupId);
+  });
+
+  test("a failed release keeps the job's status", async () => {
+    const cable = await Cable.to(endpoint);
+    const lock = start(job("release", "echo started; read line; exit 7", "--ttl=60", `--endpoints=${cable.endpoint}`));
+    await lock.prints("started");
+    await cable[Symbol.asyncDispose]();
+    lock.write("\n");
+    assert.equal(await lock.ended(), 7);
+    assert.match(lock.stderr, /^keelson: warning: the key for the lock may remain/);
+  });
+
+  for (const flag of ["--no-wait", "--timeout=0", "--timeout=1ns", "--timeout=100ms"]) {
+    test(`${flag} takes a free lock, doesn't limit the job, and skips a busy lock`, async () => {
+      const name = `skip${flag}`;
+      assert.equal((await run(job(name, "sleep 0.2; exit 7", flag))).status, 7);
+      await using _held = await client.lock(name);
+      const { status, stdout } = await run(job(name, "echo ran", flag));
+      assert.deepEqual([status, stdout, await queueLength(name)], [75, "", 1]);
+    });
+  }
+
+  test("a timeout beyond the range of a timer waits for the release", async () => {
+    const held = await client.lock("long");
+    const lock = start(job("long", "echo ran", "--timeout=9999h"));
+    await queued("long", 2);
+    await held.release();
+    assert.deepEqual([await lock.ended(), lock.output], [0, "ran\n"]);
+  });
+
+  test("a cluster that is lost during or before the wait is not reported as a busy lock", async () => {
+    await using _held = await client.lock("down");
+    const cable = await Cable.to(endpoint);
+    const words = job("down", "echo ran", `--endpoints=${cable.endpoint}`, "--dial-timeout=1s", "--timeout=3s");
+    const lock = start(words);
+    await queued("down", 2);
+    await cable[Symbol.asyncDispose]();
+    const late = await run(words.map((word) => word.replace("=3s", "=1ms")));
+    assert.deepEqual([await lock.ended(), late.status], [1, 1]);
+  });
+});

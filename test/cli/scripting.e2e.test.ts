@@ -1,0 +1,90 @@
+// Short commands in scripts: puts, backups, output that is not read, and suggested commands that are pasted.
+import assert from "node:assert/strict";
+import { existsSync, readFileSync, writeFileSync } from "node:fs";
+import path from "node:path";
+import { describe, test } from "node:test";
+import { Cable } from "../support/cable.ts";
+import { skipWithout } from "../support/system-programs.ts";
+import { startShell } from "./shell.ts";
+
+const shell = await startShell();
+const { client, directory, endpoint, run, start } = shell;
+
+async function checkTtl({ client, run }: typeof shell): Promise<void> {
+  await client.put("ttl", "old");
+  assert.equal((await run(["put", "ttl", "--ttl=600", "--prev-kv"], "new")).stdout, "OK\nttl\nold\n");
+  assert.equal((await run(["put", "ttl", "--ttl=900", "--ignore-value"])).stderr, "");
+  const { text, lease } = (await client.getKey("ttl")) ?? assert.fail();
+  assert.deepEqual([text, (await client.leaseTime(lease)).grantedTtlSeconds], ["new", 900]);
+}
+
+test("put --ttl works with etcd", { skip: skipWithout("etcd") }, async () => checkTtl(await startShell("etcd")));
+
+describe("commands in a script", { concurrency: 3 }, () => {
+  test("put --ttl attaches a lease", () => checkTtl(shell));
+
+  test("txn rejects put --ttl", async () => {
+    const { status, stderr } = await run(["txn"], "\nput a b --ttl 5\n\n\n");
+    assert.equal(status, 2);
+    assert.match(stderr, /--ttl is not supported in a transaction/);
+  });
+
+  test("put warns of an empty value only if it comes from standard input", async () => {
+    assert.match((await run(["put", "empty"])).stderr, /^keelson: warning: standard input is empty/);
+    assert.equal((await client.getKey("empty"))?.text, "");
+    assert.equal((await run(["put", "empty", ""])).stderr, "");
+    const unread = start(["get", "empty"], { env: { ETCDCTL_ENDPOINT: "misspelled" } });
+    unread.closePipe("stderr");
+    assert.equal(await unread.ended(), 0);
+  });
+
+  test("snapshot save chooses a working endpoint and names it", async () => {
+    await using silent = await Cable.to(endpoint);
+    silent.hold();
+    assert.deepEqual(await run(["snapshot", "save", "a.db", `--endpoints=${silent.endpoint},${endpoint}`]), {
+      status: 0,
+      stdout: "Snapshot saved at a.db\n",
+      stderr: `keelson: saving the snapshot from ${endpoint}\n`,
+    });
+    const failed = await run(["snapshot", "save", "b.db", `--endpoints=${silent.endpoint},${silent.endpoint}`]);
+    assert.equal(failed.status, 1);
+    assert.match(failed.stderr, /^Error: no endpoint passed a linearizable read: /);
+  });
+
+  test("an offline backup into a missing directory is an ordinary failure", async () => {
+    assert.equal((await run(["snapshot", "save", "missing", "--keep=1", "--data-dir=stopped"])).status, 1);
+  });
+
+  for (const line of ["defrag", "endpoint health"]) {
+    test(`a closed pipe doesn't hide a failure of ${line}`, async () => {
+      await using silent = await Cable.to(endpoint);
+      silent.hold();
+      const command = start([...line.split(" "), `--endpoints=${endpoint},${silent.endpoint}`]);
+      command.closePipe();
+      assert.equal(await command.ended(), 1);
+    });
+  }
+
+  test("the commands that cert suggests work when pasted", async () => {
+    for (const words of [["client", "ann"], ["ca"]]) {
+      const { stderr } = await run(["cert", ...words, "--dir=my certs"]);
+      const pasted = start(["-c", /`(.*)`/.exec(stderr)?.[1] ?? assert.fail(stderr)], { program: "sh" });
+      assert.equal(await pasted.ended(), 0, pasted.output);
+    }
+    assert.ok(existsSync(path.join(directory, "my certs/ca.crt")));
+  });
+
+  test("the replay command of a trace repeats --replicas", async () => {
+    await run(["simulate", "--seed=1", "--replicas=1", "--trace=t.jsonl"]);
+    const [head = ""] = readFileSync(path.join(directory, "t.jsonl"), "utf8").split("\n", 1);
+    assert.match(JSON.parse(head).replay, /--seed 1 --replicas 1$/);
+  });
+});
+
+test("auth apply finishes after a closed pipe", async () => {
+  writeFileSync(path.join(directory, "users.yaml"), "users:\n  root: { passwordEnv: PASSWORD, roles: [root] }\n");
+  const apply = start(["auth", "apply", "users.yaml"], { env: { PASSWORD: "secret" } });
+  apply.closePipe();
+  assert.equal(await apply.ended(), 0, apply.stderr);
+  await assert.rejects(client.get("a"), /user name is empty/);
+});
