@@ -7,7 +7,7 @@
 //
 // Idea: only a few hundred renewals and a few hundred watch creations are in flight at a time. The others wait here,
 // earliest deadline first. Renewals and watches have separate limiters, so a renewal never waits for a watcher's slot.
-import { Heap } from "../base/index.ts";
+import { assert, Heap } from "../base/index.ts";
 import { clearTimeout, setTimeout } from "./real-time.ts";
 import { within } from "./within.ts";
 
@@ -56,7 +56,10 @@ export class ConcurrencyLimiter {
     readonly deadlineMs: number;
     readonly signals: readonly AbortSignal[];
   }): Promise<Slot | undefined> {
-    if (this.#inFlight < this.#limits.inFlightMax) return this.#occupy();
+    if (this.#inFlight < this.#limits.inFlightMax) {
+      assert(this.#waiters.size === 0, "callers wait only while all slots are taken");
+      return this.#occupy();
+    }
     const waiter: Waiter = { deadlineMs, arrival: this.#arrivals++, admit: undefined };
     const admitted = new Promise<Slot>((resolve) => {
       waiter.admit = resolve;

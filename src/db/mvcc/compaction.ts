@@ -8,6 +8,7 @@
 // scan starts; otherwise frequent compactions would never free the keys that sort last. If compactions at 8 and 9
 // arrive during the scan for 6, that scan records 6 as finished, and a single further scan compacts at 9. New readers
 // are never below the revision of a scan, so overlapping reads cannot block it forever.
+import { assert } from "../../base/index.ts";
 import type { Dropped } from "./key-history.ts";
 import { type Refused, refuse } from "./requests.ts";
 import { revisionKey } from "./revision.ts";
@@ -79,6 +80,7 @@ function deleteRecord({ buffer, pendingHashes }: StoreState, record: Dropped): v
 }
 
 function finishScan(state: StoreState, revision: number): void {
+  assert(revision <= state.compactRevision, "a scan deletes only history that has been compacted");
   state.finishedCompactRevision = revision;
   writeNumber(state.buffer, "finishedCompactRev", revision);
   state.compaction = revision < state.compactRevision ? newScan(state.compactRevision) : undefined;

@@ -86,6 +86,7 @@ export class ReadyPipeline {
   startAppend(released: Message[], { flush }: { readonly flush: boolean }): Work | undefined {
     if (this.work !== undefined) return undefined;
     if (this.queue.length === this.persisted && !this.wal.isAppendDue && !flush) return undefined;
+    assert(this.appending === 0, "only one append is in flight at a time");
     const waiting = this.queue.slice(this.persisted);
     const work = this.wal.append(
       waiting.map(({ ready }) => ready),
@@ -146,6 +147,7 @@ export class ReadyPipeline {
   }
 
   private markPersisted(released: Message[]): void {
+    assert(this.persisted + this.appending <= this.queue.length, "a Ready stays queued until it is durable");
     const before = this.persisted;
     this.persisted += this.appending;
     this.appending = 0;
