@@ -1,19 +1,21 @@
-// docs/course/course-runner.md says what the code does: options, verdicts and the example.
+// The course runner's manual matches the code: options, verdicts and the example config.
 import assert from "node:assert/strict";
 import { readFileSync } from "node:fs";
 import { test } from "node:test";
 import { courseCommand } from "../../src/cli/course/course.ts";
 import { parseConfig } from "../../src/course/runner/index.ts";
 
-const page = readFileSync(new URL("../../docs/course/course-runner.md", import.meta.url), "utf8");
+const readPage = (name: string) => readFileSync(new URL(`../../docs/course/${name}`, import.meta.url), "utf8");
 
 test("every option is documented", () => {
+  const page = readPage("course-runner.md");
   const { options } = courseCommand();
   assert.ok(options.length > 5);
   for (const { long } of options) assert.ok(page.includes(`| \`${long}`), long ?? "an option without a long name");
 });
 
 test("every verdict is documented, and none that does not exist", () => {
+  const page = readPage("protocol.md");
   const source = readFileSync(new URL("../../src/course/runner/result/result.ts", import.meta.url), "utf8");
   const union = /export type VerdictCode =([^;]*);/.exec(source)?.[1] ?? "";
   const codes = [...union.matchAll(/"([\w-]+)"/g)].map((match) => match[1]);
@@ -22,6 +24,7 @@ test("every verdict is documented, and none that does not exist", () => {
 });
 
 test("the example config is valid", () => {
+  const page = readPage("configs.md");
   const [example] = [...page.matchAll(/```json\n(.*?)```/gs)].map((match) => match[1] ?? "");
   const result = parseConfig(example ?? "", { file: "example.json" });
   assert.ok(result.ok, JSON.stringify(result));
