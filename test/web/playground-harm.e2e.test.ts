@@ -92,8 +92,8 @@ const proofs: Readonly<Record<string, Proof>> = {
       "c2 n5 read nothing, c1 n1 waiting",
     ],
     harms: [
-      "k0=fig was acknowledged, and is gone. c1 was told that it is written. It was entry 2, and n5 has committed another entry there.",
-      "c2 read nothing after k0=fig was acknowledged. c1 had its answer 544 ms before c2 asked.",
+      "k0=fig was acknowledged, and is gone. c1 was told that the write succeeded. The write was entry 2, and n5 has committed another entry there.",
+      "c2 read nothing after k0=fig was acknowledged. c1 got the acknowledgement 544 ms before c2 sent the read.",
     ],
   },
   "forgotten-vote": {
@@ -114,7 +114,7 @@ const proofs: Readonly<Record<string, Proof>> = {
     steps: ["n1 paused 1, n1 cut off, n1 stores k0=fig", "n5 leader 2, c2 n5 written", "c3 n1 waiting"],
     withBug: ["n1 leader 1, c3 n1 read fig, n5 stores k0=kiwi"],
     withoutBug: ["n1 leader 1, c3 n1 waiting", "c3 n2 read kiwi"],
-    harms: ["c3 read fig after k0=kiwi was acknowledged. c2 had its answer 112 ms before c3 asked."],
+    harms: ["c3 read fig after k0=kiwi was acknowledged. c2 got the acknowledgement 112 ms before c3 sent the read."],
   },
 };
 

@@ -81,7 +81,7 @@ test("a lost disk holds no log, and the suggestions lead back to five voters", (
 test("the loss of a disk is refused with a reason where the simulator would pass over it", () => {
   for (const acts of ["wipe:a1@1500", "wipe:a1@1500 wipe:a2@1600"]) {
     const plan = planOf(acts);
-    const wipe = actsOn("a3", shown(plan, 2000).moment, plan.acts).find(({ label }) => label === "Lose its disk");
+    const wipe = actsOn("a3", shown(plan, 2000).moment, plan.acts).find(({ label }) => label === "Erase its disk");
     const { readings } = shown(planOf(`${acts} wipe:a3@2000`), 2000).moment;
     assert.equal(wipe?.refusal === undefined, readings.of("a3", 2000)?.isDiskLost, acts);
   }

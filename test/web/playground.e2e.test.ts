@@ -223,7 +223,7 @@ test("the stage shows timers, votes, stored values, and a write without effect",
   assert.deepEqual(await page.locator("[data-is-ineffective] .entry").allInnerTexts(), Array(5).fill("k0=lime"));
   assert.deepEqual(await page.locator(".store code").allInnerTexts(), Array(5).fill("k0=fig"));
   // Ten quiet seconds later, this is still the last thing that happened.
-  await page.locator(".happenings").getByText("c2 gets its answer").waitFor();
+  await page.locator(".happenings").getByText("c2 gets a response").waitFor();
   await page.getByRole("button", { name: "More" }).click();
   await page.getByRole("textbox", { name: /Key and value/ }).fill("name=alice");
   await page.getByText("Keys here are k0, k1, k2").waitFor();
@@ -237,7 +237,7 @@ test("lost disks are empty, and the loss of a third one is refused without a bra
   await row(page, "a1").getByText("disk lost").waitFor();
   assert.equal(await row(page, "a1").locator(".entry").count(), 0);
   await page.locator('[data-member="a3"]').click();
-  await page.getByRole("button", { name: "Lose its disk" }).click();
+  await page.getByRole("button", { name: "Erase its disk" }).click();
   await page.getByText("a3 keeps its disk").waitFor();
   assert.equal(await page.locator(".branch").count(), 0);
   await page.evaluate(`location.hash = "${link},wipe:a4@1700"`);
@@ -257,7 +257,7 @@ test("keelson playground FILE opens the file, served under a strict policy", { s
   page.on("console", (message) => message.type() === "error" && errors.push(message.text()));
   try {
     await page.goto(site.url);
-    await page.getByRole("button", { name: "As the file says" }).waitFor();
+    await page.getByRole("button", { name: "Loaded from a file" }).waitFor();
     await titleOf(page, /No leader/);
     assert.deepEqual(errors, []);
   } finally {

@@ -197,7 +197,7 @@ test("a damaged file names its line and the reason, and shows what precedes it",
   const damaged = path.join(directory, "damaged.jsonl");
   writeFileSync(damaged, lines.join("\n"));
   const { page, errors } = await open([damaged]);
-  await title(page, "damaged.jsonl is damaged at line 10,000");
+  await title(page, "damaged.jsonl is corrupt at line 10,000");
   await page.getByText("Not JSON. Everything before that line is shown.").waitFor();
   await page.getByText("Show line 10,000").click();
   await page.getByText("<script>alert(1)</script>").waitFor();
@@ -252,8 +252,8 @@ test("two runs are compared at their first difference, also if one ends early", 
   await title(page, "3 runs: 3 without a verdict");
   await page.getByRole("button", { name: "one.jsonl" }).click();
   await page.getByRole("combobox", { name: "Compare with" }).selectOption("1");
-  await title(page, "The runs part at 2.000 s");
-  await page.getByText(`Up to there, their ${shared} events are the same.`).waitFor();
+  await title(page, "The runs diverge at 2.000 s");
+  await page.getByText(`Until then, their ${shared} events are the same.`).waitFor();
   const eventOf = (name: string) =>
     page
       .getByRole("region", { name })
@@ -300,7 +300,7 @@ test("100 runs are listed by name, each with its recorded verdict", { skip }, as
   const row = (name: string) => page.getByRole("row").filter({ has: page.getByRole("button", { name, exact: true }) });
   assert.match((await row("simple-1, seed 10").textContent()) ?? "", /✕ Failed.*1 of 1 puts got no answer/);
   assert.match((await row("simple-1, seed 11").textContent()) ?? "", /No verdict/);
-  assert.match((await row("large.jsonl (10)").textContent()) ?? "", /No verdict.*Damaged at line 1/);
+  assert.match((await row("large.jsonl (10)").textContent()) ?? "", /No verdict.*Corrupt at line 1/);
   assert.match((await row("gone.jsonl").textContent()) ?? "", /gone.jsonl no longer exists/);
   await keepPicture(page, "trace-runs");
   await assertAccessible(page);

@@ -87,7 +87,7 @@ export function parseAct(text: string): Act | undefined {
 export function actsFrom(text: string): readonly Act[] {
   return text.split(" ").map((each) => {
     const act = parseAct(each);
-    if (act === undefined) throw new RangeError(`${each} is no act`);
+    if (act === undefined) throw new RangeError(`${each} is not a valid action`);
     return act;
   });
 }
@@ -123,7 +123,7 @@ export function describeAct({ verb, args }: Act): string {
     case "watch":
       return `watch at ${one}`;
     case "wipe":
-      return `lose ${one}'s disk`;
+      return `erase ${one}'s disk`;
     case "campaign":
       return `${one} campaigns`;
     case "lease":
@@ -252,5 +252,5 @@ function linksInCut(what: string, members: readonly string[]): readonly string[]
 }
 
 function unreachable(verb: never): never {
-  throw new Error(`unknown act ${String(verb)}`);
+  throw new Error(`unknown action ${String(verb)}`);
 }

@@ -183,7 +183,7 @@ function Verdict({ recording, event }: { readonly recording: Recording; readonly
       {verdict !== undefined && answers > 0 && (
         <>
           <br />
-          {answers} {answers === 1 ? "answer" : "answers"}, {verdict}
+          {answers} {answers === 1 ? "response" : "responses"}, {verdict}
         </>
       )}
     </p>
@@ -300,7 +300,7 @@ function useLink(
       if (misread.length > 0) {
         // Playing would clear the notice.
         playground.isPlaying = false;
-        playground.showNotice(`This link has parts that mean nothing here: ${misread.join(", ")}`);
+        playground.showNotice(`These parts of the link were not recognized: ${misread.join(", ")}`);
       }
     };
     const open = async () => {

@@ -13,15 +13,15 @@ export interface KeyTargets {
 
 /** The list that `?` shows. */
 export const KEYS: KeyList = [
-  ["← →", "previous, next event; with Shift: of the selected member"],
+  ["← →", "previous, next event; with Shift: only the selected member's events"],
   ["Space", "play or pause"],
   ["E C V", "next election, commit, violation; with Shift: previous"],
   ["↑ ↓", "select a member"],
-  ["Enter", "go to what can be done to the selected member"],
+  ["Enter", "go to the actions for the selected member"],
   ["Esc", "clear the selection"],
   ["0", "back to the beginning"],
-  ["P", "larger type, for projectors"],
-  ["?", "this list"],
+  ["P", "larger text, for projectors"],
+  ["?", "show these shortcuts"],
 ];
 
 /** Handles a key press. Returns whether the key is a shortcut. */

@@ -311,7 +311,7 @@ export class Playground {
     if (found !== undefined) this.goTo(found);
     else if (this.reachedMs >= limitMs || this.violation !== undefined) {
       this.#goal = undefined;
-      this.notice = `No ${goal} in the next ${SEARCH_MS / 1000} s, unless you interfere.`;
+      this.notice = `No ${goal} in the next ${SEARCH_MS / 1000} s. Try a write or a fault.`;
     } else this.#simulateUntil(this.reachedMs + SEARCH_STEP_MS);
   }
 }

@@ -107,7 +107,7 @@ function suggestWipe(member: string, moment: Moment): Suggestion {
   const left = moment.voters.filter((voter) => voter !== member && !hasLostDisk(moment, voter));
   const isFatal = left.length * 2 <= moment.voters.length;
   const acts = [doing(moment)("wipe", member)];
-  return { label: "Lose its disk", acts, ...(isFatal && { refusal: keptDiskText(member) }) };
+  return { label: "Erase its disk", acts, ...(isFatal && { refusal: keptDiskText(member) }) };
 }
 
 /** A put of a value that wasn't written before. */
@@ -150,7 +150,7 @@ export function actsOn(member: string, moment: Moment, acts: readonly Act[]): re
   if (status !== "up") return found;
   if (member !== leader) {
     found.push({ label: "Ask for votes", acts: [act("campaign", member)] });
-    if (leader !== undefined) found.push({ label: "Let it lead", acts: [act("lead", leader, member)] });
+    if (leader !== undefined) found.push({ label: "Make it the leader", acts: [act("lead", leader, member)] });
   }
   found.push({ label: "Read k0", acts: [act("get", member, "k0")] });
   if (isBareCore(moment)) return found;

@@ -10,13 +10,13 @@ import {
 import type { DropEvent, ProbeEvent, SendEvent, StateEvent, TraceEvent } from "../../src/lab/trace/index.ts";
 
 const LOST: Readonly<Record<string, string>> = {
-  loss: "lost on its way",
+  loss: "lost in transit",
   partition: "lost: the link is cut",
   dead: "lost: the receiver is down",
   "not-ready": "lost: the receiver isn't ready yet",
   overflow: "lost: the queue is full",
   malformed: "ignored: malformed",
-  aimed: "lost: a fault was aimed at it",
+  aimed: "lost: dropped by an injected fault",
 };
 
 /** "n3 → n1: RequestVote, last 52/5". */
@@ -132,7 +132,7 @@ export function labelOf(recording: Recording, row: number): string {
 
 /** "K: 0003 returned v2, the last acknowledged value." */
 export function probeLine({ key, outcome, replica, value = "", acknowledged }: ProbeEvent): Phrase {
-  if (outcome === "unanswered") return [{ code: key }, ": no answer."];
+  if (outcome === "unanswered") return [{ code: key }, ": no response."];
   const returned = [{ code: key }, `: ${replica ?? "a replica"} returned `];
   if (value === acknowledged) return [...returned, "the last acknowledged value."];
   const other = acknowledged === undefined ? [] : [", not ", { code: acknowledged }];

@@ -5,7 +5,7 @@ import type { KeyList } from "../shared/keys-dialog.tsx";
 import type { Goal, Walk } from "./search/navigation.ts";
 
 export const KEYS: KeyList = [
-  ["← →", "previous, next event; with Shift: of the selected member"],
+  ["← →", "previous, next event; with Shift: only the selected member's events"],
   ["E", "next election; with Shift: previous"],
   ["C", "next commit; with Shift: previous"],
   ["V", "next broken rule; with Shift: previous"],
@@ -16,8 +16,8 @@ export const KEYS: KeyList = [
   ["Enter", "explain the selected member"],
   ["Esc", "clear the selection"],
   ["/", "search"],
-  ["P", "larger type, for projectors"],
-  ["?", "this list"],
+  ["P", "larger text, for projectors"],
+  ["?", "show these shortcuts"],
 ];
 
 /** The keys that every page of the viewer has: larger type, the list of keys, and the search where there is one. */

@@ -201,7 +201,7 @@ function OpenRun({
         ))}
       {areKeysShown && (
         <KeysDialog keys={KEYS} onClose={hideKeys}>
-          <p class="quiet">On the timeline: the wheel zooms, dragging pans, a click selects.</p>
+          <p class="quiet">On the timeline: scroll to zoom, drag to pan, and click to select.</p>
         </KeysDialog>
       )}
     </>

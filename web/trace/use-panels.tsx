@@ -17,7 +17,7 @@ export function usePanels(
   const shown = all[chosen ?? -1] ?? all.findLast(({ isBroken }) => isBroken) ?? all.at(-1);
   const tabs = (
     <fieldset class="panel-tabs">
-      <legend class="for-readers">Step in the drawing</legend>
+      <legend class="for-readers">Step in the diagram</legend>
       {all.map((panel, place) => (
         <button
           type="button"

@@ -178,7 +178,7 @@ function entryDetail({ view, voters }: Moment, leader: TraceNodeId): Phrase | un
   const copies = say`${capitalized(entryName(next))} is on ${holders.length} of ${voters.length} disks`;
   if (!canDecide(view, holders, leader)) return say`${copies}, and commits when a majority has it.`;
   if (term !== undefined && next.term < term)
-    return say`${copies}. It is of term ${next.term}, so it commits with the first entry of term ${term}.`;
+    return say`${copies}. It is from term ${next.term}, so it commits with the first entry of term ${term}.`;
   return say`${copies}: a majority has it.`;
 }
 
@@ -202,7 +202,7 @@ function withoutLeader(moment: Moment): Headline {
   const most = majoritySize(voters.length);
   if (living.length < most) {
     return {
-      title: say`No leader: only ${living.length} of ${voters.length} members are up, and ${most} must agree on one.`,
+      title: say`No leader: only ${living.length} of ${voters.length} members are up, and ${most} are needed to elect a leader.`,
     };
   }
   return { title: say`No leader. ${campaignWords(moment)}`, detail };
@@ -223,7 +223,7 @@ function campaignWords(moment: Moment): string {
   const [first] = moment.withRole("pre-candidate");
   if (candidates.length > 1) return `${listText(candidates)} compete for the votes.`;
   if (candidates.length === 1) return `${listText(candidates)} asks the others for their votes.`;
-  if (first !== undefined) return `${first} asks whether the others miss one, too.`;
+  if (first !== undefined) return `${first} starts a pre-vote.`;
   return "The first member whose election timer fires will ask for votes.";
 }
 

@@ -109,11 +109,13 @@ function clientName(client: string): string {
 
 function timerLines(recording: Recording, { replica, timer, action, at }: TimerEvent, number: number): readonly Line[] {
   if (action !== "fire") return [];
-  if (timer === "check quorum") return [{ text: () => say`${replica} hears from no majority any more` }];
+  if (timer === "check quorum") return [{ text: () => say`${replica} loses contact with the majority` }];
   if (timer !== "election") return [];
   const leader = recording.transitions.roleStateAfter(replica, number).leader;
   const text =
-    leader === undefined ? say`${replica} hears from no leader` : say`${replica} misses the heartbeats of ${leader}`;
+    leader === undefined
+      ? say`${replica} times out waiting for a leader`
+      : say`${replica} times out waiting for a heartbeat from ${leader}`;
   return [{ text: () => text, key: `timer:${replica}:${at}` }];
 }
 
@@ -165,9 +167,9 @@ function roleLines(recording: Recording, { replica, role, term }: StateEvent, nu
     case "leader":
       return [{ text: () => say`${replica} wins the election for term ${inTerm}` }];
     case "candidate":
-      return [{ text: () => say`${replica} stands for election in term ${inTerm}` }];
+      return [{ text: () => say`${replica} starts an election in term ${inTerm}` }];
     case "pre-candidate":
-      return [{ text: () => say`${replica} asks whether the others miss the leader, too` }];
+      return [{ text: () => say`${replica} starts a pre-vote` }];
     case "follower":
       return before === "leader" ? [{ text: () => say`${replica} steps down` }] : [];
     default:
@@ -208,6 +210,6 @@ function carriedLines({ messages }: Recording, { id, at, from, to, summary = "" 
 }
 
 function outcomeText({ outcome, value }: Extract<TraceEvent, { type: "client-return" }>): Phrase {
-  if (outcome === "ok") return say`gets its answer: ${value === undefined ? "done" : code(valueText(value))}`;
-  return outcome === "fail" ? say`is refused` : say`gets no answer`;
+  if (outcome === "ok") return say`gets a response: ${value === undefined ? "done" : code(valueText(value))}`;
+  return outcome === "fail" ? say`gets an error` : say`gets no response`;
 }

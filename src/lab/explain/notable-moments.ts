@@ -77,7 +77,7 @@ function slowestAnswer({ operations }: Recording): readonly NarrationLine[] {
   for (const { event, invoked, returned } of operations.all) {
     if (returned?.outcome !== "ok" || returned.at - invoked.at <= slowestMs) continue;
     slowestMs = returned.at - invoked.at;
-    const text = say`${strong("Slowest answer")}: ${durationText(slowestMs)} for ${invoked.name} ${code(invoked.key)}`;
+    const text = say`${strong("Slowest response")}: ${durationText(slowestMs)} for ${invoked.name} ${code(invoked.key)}`;
     slowest = { event, at: invoked.at, text };
   }
   return slowest === undefined ? [] : [slowest];

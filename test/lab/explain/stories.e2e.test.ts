@@ -94,7 +94,7 @@ test("messages of any program show who acts as the leader and why, and answers t
   const explanation = why(recording, { kind: "role", replica: "n1", event: end });
   assert.equal(
     explanation && lineOf(explanation.steps[0] ?? { at: 0, text: [] }),
-    "0.102 n2 voted for it: 2 of 3 votes with its own",
+    "0.102 n2 voted for it: 2 of 3 votes, including its own",
   );
   const told = story(recording);
   assert.equal(plainText(told?.title ?? []), "c1 got an answer that fits nowhere: get k → nothing");

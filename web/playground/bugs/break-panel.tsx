@@ -32,7 +32,7 @@ export function BreakPanel({ playground, close }: PanelProps): JSX.Element {
   return (
     <section class="break" aria-label="Break it">
       <h2>Break it</h2>
-      <p class="quiet">Plant a famous bug in the Raft core, and watch the harm that it does.</p>
+      <p class="quiet">Inject a well-known bug into Raft and see what goes wrong.</p>
       <div class="answers">
         {demonstrations.map((each) => (
           <button
@@ -97,7 +97,9 @@ function Run({
       {isScripted ? (
         <Steps playground={playground} steps={stepsOf(shown, hasBug)} />
       ) : (
-        <p class="quiet">This is not the prepared run. The switch keeps its faults and requests.</p>
+        <p class="quiet">
+          This run differs from the prepared run. Switching the bug on or off keeps your faults and requests.
+        </p>
       )}
       <div class="choices">
         <button type="button" class="button" onClick={() => play(playground, shown, { hasBug })}>

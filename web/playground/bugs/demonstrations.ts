@@ -31,7 +31,7 @@ export const demonstrations: readonly Demonstration[] = [
     harm: "two leaders",
     plan: planOf(`${BRIDGE} campaign:n1@100 campaign:n5@110 put:n1:k0:fig@280 put:n5:k0:kiwi@400`),
     steps: [
-      [154, "n1 and n5 stand for term 1. Only n3 hears both."],
+      [154, "n1 and n5 are candidates in term 1. Only n3 hears from both."],
       [168, "n3 votes for n1."],
     ],
     withBug: [
@@ -40,8 +40,8 @@ export const demonstrations: readonly Demonstration[] = [
       [450, "Each has a different write as entry 2."],
     ],
     withoutBug: [
-      [198, "n3 has refused n5, which stays at 2 votes."],
-      [600, "n1 alone leads, and commits both writes."],
+      [198, "n3 has rejected n5, which stays at 2 votes."],
+      [600, "n1 is the only leader, and commits both writes."],
     ],
   },
   {
@@ -64,9 +64,9 @@ export const demonstrations: readonly Demonstration[] = [
       [1800, "c2 reads k0, and finds nothing."],
     ],
     withoutBug: [
-      [1160, "fig is of term 1, so n1 did not commit it. n1 crashed."],
+      [1160, "fig is from term 1, so n1 did not commit it. n1 crashed."],
       [1600, "n5 wins term 4, and replaces fig."],
-      [1800, "c2 finds nothing. No promise is broken: c1 got no answer."],
+      [1800, "c2 finds nothing. That is correct: the write was never acknowledged."],
     ],
   },
   {
@@ -78,7 +78,7 @@ export const demonstrations: readonly Demonstration[] = [
     ),
     steps: [
       [188, "n1 wins term 1 with the vote of n3."],
-      [230, "n3 crashes. n5 stands for term 1 and has 2 votes."],
+      [230, "n3 crashes. n5 is a candidate in term 1 and has 2 votes."],
     ],
     withBug: [
       [260, "n3 restarts without its vote."],
@@ -87,8 +87,8 @@ export const demonstrations: readonly Demonstration[] = [
     ],
     withoutBug: [
       [260, "n3 restarts, and finds its vote on its disk."],
-      [444, "n3 has refused n5, which stays at 2 votes."],
-      [700, "n1 alone leads, and commits both writes."],
+      [444, "n3 has rejected n5, which stays at 2 votes."],
+      [700, "n1 is the only leader, and commits both writes."],
     ],
   },
   {
@@ -102,9 +102,9 @@ export const demonstrations: readonly Demonstration[] = [
       [990, "n5 leads term 2, and tells c2 that k0=kiwi is written."],
       [1120, "c3 asks n1 for k0."],
     ],
-    withBug: [[1220, "n1 wakes up, still takes itself for the leader, and answers fig."]],
+    withBug: [[1220, "n1 wakes up, still believes it is the leader, and returns fig."]],
     withoutBug: [
-      [1220, "n1 wakes up. No majority confirms it, so it does not answer."],
+      [1220, "n1 wakes up. It can't confirm its leadership, so it does not respond."],
       [1720, "c3 tries another member, and reads kiwi."],
     ],
   },

@@ -100,7 +100,7 @@ function lostWrites(recording: Recording): readonly Harm[] {
       if (entry === undefined || entry.operation === operation.invoked.operation) continue;
       acknowledged.delete(operation);
       const title = say`${code(writeText(operation))} was acknowledged, and is gone`;
-      const detail = say`${operation.invoked.client} was told that it is written. It was entry ${index}, and ${member} has committed another entry there.`;
+      const detail = say`${operation.invoked.client} was told that the write succeeded. The write was entry ${index}, and ${member} has committed another entry there.`;
       harms.push({ kind: "lost-write", name: "Lost write", event, title, detail, operation, member, index });
     }
   }
@@ -125,7 +125,7 @@ function staleReads(recording: Recording): readonly Harm[] {
       const member = memberAsked(recording, operation, event);
       const title = say`${invoked.client} read ${code(valueText(returned.value))} after ${code(writeText(newer))} was acknowledged`;
       const ms = Math.round(invoked.at - (newer.returned?.at ?? 0));
-      const detail = say`${newer.invoked.client} had its answer ${ms} ms before ${invoked.client} asked.`;
+      const detail = say`${newer.invoked.client} got the acknowledgement ${ms} ms before ${invoked.client} sent the read.`;
       return [{ kind: "stale-read", name: "Stale read", event, title, detail, operation, member }];
     });
   });

@@ -72,7 +72,7 @@ export const plantedBugs: readonly PlantedBug[] = [
   },
   {
     name: "older-terms",
-    title: "Commit an entry of an older term by counting",
+    title: "Commit an entry of an older term by counting copies",
     rule: "Raft §5.4.2",
     switches: [
       {
@@ -84,7 +84,7 @@ export const plantedBugs: readonly PlantedBug[] = [
   },
   {
     name: "forgotten-vote",
-    title: "Forget the vote in a restart",
+    title: "Forget the vote after a restart",
     rule: "Raft §5.2, Figure 2",
     switches: [
       {

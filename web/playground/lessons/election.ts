@@ -10,16 +10,16 @@ export const election: Lesson = {
   questions: [
     {
       story: [
-        { at: 0, text: "Five servers, the members, must agree on one log. For that they need a leader." },
+        { at: 0, text: "Five servers, called members, must agree on one log. For that they need a leader." },
         { at: 250, text: "Each member waits to hear from a leader, while its election timer runs down." },
       ],
       at: 530,
-      question: "The timer of a3 is about to run out. What does a3 do?",
+      question: "The election timer of a3 is about to expire. What does a3 do?",
       answers: ["It declares itself the leader", "It asks the others for votes", "It waits for a1, the first member"],
       correct: 1,
       until: 596,
       reason:
-        "Timeouts are random, and a3 drew the shortest. It first asks whether the others would vote for it (the pre-vote). Then it starts term 1 as a candidate, and requests their votes.",
+        "Timeouts are random, and a3 has the shortest. It first asks whether the others would vote for it (the pre-vote). Then it starts term 1 as a candidate, and requests their votes.",
       rule: "Raft §5.2",
     },
     {

@@ -38,7 +38,7 @@ export function LessonList({
   return (
     <section class="lesson-list">
       <h2>Lessons</h2>
-      <p class="quiet">Each plays a short story, and asks what happens next.</p>
+      <p class="quiet">Each lesson plays a short scenario, and asks what happens next.</p>
       <ol>
         {lessons.map((lesson, index) => (
           <li key={lesson.name}>

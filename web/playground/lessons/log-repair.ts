@@ -42,7 +42,7 @@ export const logRepair: Lesson = {
       correct: 0,
       until: 3240,
       reason:
-        "a5 finds the last entry on which the logs agree, and sends its own from there on. kiwi and plum never committed, so no client was told that they were written.",
+        "a5 finds the last entry on which the logs agree, and sends its own entries from there on. kiwi and plum never committed, so no client was told that they were written.",
       rule: "Raft §5.3",
     },
   ],

@@ -20,7 +20,7 @@ export const staleRead: Lesson = {
       ],
       at: 2130,
       question: "A client asks a3 for k0. What does a3 do?",
-      answers: ["It answers fig, from its store", "It forwards the request to a5", "It contacts the others first"],
+      answers: ["It returns fig from its store", "It forwards the request to a5", "It contacts the others first"],
       correct: 2,
       until: 2160,
       reason:
@@ -35,7 +35,7 @@ export const staleRead: Lesson = {
       correct: 1,
       until: 2760,
       reason:
-        "a3 never answers, and steps down. After half a second the client retries at a4, which checks the commit index with a5 and answers lime. The stale value is never read.",
+        "a3 never responds, and steps down. After half a second the client retries at a4, which checks the commit index with a5 and returns lime. The stale value is never read.",
       rule: "Raft §8",
     },
   ],

@@ -126,7 +126,7 @@ function branchName({ plan }: Branch, branches: readonly Branch[]): string {
   const done = listed.length === 0 ? "No changes" : listed.map(describeAct).join(", ");
   // Names of members stay as they are.
   const text = /^[a-z]\d/.test(done) ? done : `${done[0]?.toUpperCase()}${done.slice(1)}`;
-  if (opened !== undefined && acts.length === 0) return "As the file says";
+  if (opened !== undefined && acts.length === 0) return "Loaded from a file";
   return isAlike ? text : `${text}, seed ${seed}`;
 }
 

@@ -16,12 +16,12 @@ export function VersionDialog({ version, answer }: VersionQuestion): JSX.Element
     <dialog
       ref={dialog}
       class="version-dialog panel"
-      aria-label="Link of another version"
+      aria-label="Link from another version"
       onClose={({ currentTarget }) => answer(currentTarget.returnValue === "run")}
       onKeyDown={(event) => event.stopPropagation()}
     >
       <h2>This link was made by Keelson {version}</h2>
-      <p>This is Keelson {KEELSON_VERSION}. The same seed and acts may give a different run here.</p>
+      <p>This is Keelson {KEELSON_VERSION}. The same seed and actions may give a different run here.</p>
       <form method="dialog">
         <button type="submit" class="button main" value="run">
           Run it anyway

@@ -30,7 +30,7 @@ export function isHousekeeping({ kind, text = "" }: Pick<TraceEntry, "kind" | "t
 /** Rewords a headline about a housekeeping entry in terms that a visitor understands. */
 export function withoutHousekeeping({ title, detail }: Headline): Headline {
   const isOwn = (part: PhrasePart) => typeof part === "object" && "code" in part && isHousekeeping({ text: part.code });
-  const shown = title.map((part) => (isOwn(part) ? "an entry of the database itself" : part));
+  const shown = title.map((part) => (isOwn(part) ? "an internal database entry" : part));
   return detail === undefined || detail.some(isOwn) ? { title: shown } : { title: shown, detail };
 }
 

@@ -127,7 +127,7 @@ function chipOf(recording: Recording, row: number, view: RunView): Pick<Chip, "t
     case "RequestVote":
       return { term, text: "vote?", form: "vote" };
     case "PreVote":
-      return { term, text: "would you?", form: "vote" };
+      return { term, text: "pre-vote?", form: "vote" };
     case "RequestVoteResponse":
     case "PreVoteResponse":
       return { term, text: summary === "granted" ? "yes" : "no", form: "vote" };

@@ -75,6 +75,6 @@ function harmText(harm: Harm, member: string, { view }: Moment): string | undefi
     case "lost-write":
       return member === harm.member ? `${writeText(harm.operation)} is gone` : undefined;
     case "stale-read":
-      return member === harm.member ? "stale answer" : undefined;
+      return member === harm.member ? "stale read" : undefined;
   }
 }

@@ -221,7 +221,7 @@ function Slivers({
   const shown =
     length <= 4 ? entries : [0, 1, 2, 3].flatMap((at) => entries[Math.floor((at * (length - 1)) / 3)] ?? []);
   return (
-    <span class="slivers" title={entries.every(isHousekeeping) ? `${count} of the database itself` : count}>
+    <span class="slivers" title={entries.every(isHousekeeping) ? `${count} internal` : count}>
       {shown.map((entry) => (
         <i
           key={entry.index}

@@ -247,7 +247,7 @@ export function paintAnswerTimes(
   context.textAlign = "left";
   context.textBaseline = "middle";
   context.fillStyle = palette.ink3;
-  context.fillText("slowest answer", scale.left + 4, top + 10 * unit);
+  context.fillText("slowest response", scale.left + 4, top + 10 * unit);
   context.fillText("unknown outcome", scale.left + 4, base + 30 + 10 * unit);
   slowest.forEach((ms, column) => {
     const high = room * Math.sqrt(ms / most);

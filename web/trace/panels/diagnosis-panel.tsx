@@ -128,7 +128,7 @@ function Candidates({ cause: { certainty, candidates } }: { readonly cause: Caus
   if (certainty !== "unknown" && candidates.length === 0) return null;
   return (
     <section class="guess">
-      <h2>{certainty === "unknown" ? "Too little evidence to name the mistake" : "Other candidates"}</h2>
+      <h2>{certainty === "unknown" ? "Not enough evidence to identify the bug" : "Other possible causes"}</h2>
       {candidates.map(({ kind, mistake, check }) => (
         <p key={kind} class="candidate">
           {sentence(mistake)} <span class="quiet">To check: {check}.</span>

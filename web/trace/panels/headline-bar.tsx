@@ -100,7 +100,7 @@ function titleOf({
     const { line, reason } = progress.damage;
     const rest = eventCount > 0 ? " Everything before that line is shown." : "";
     const detail = [`${sentence(reason)}${rest}`];
-    return { title: [`${name} is damaged at line ${line.toLocaleString("en")}`], detail };
+    return { title: [`${name} is corrupt at line ${line.toLocaleString("en")}`], detail };
   }
   return moment.kind === "event" ? headline(recording, moment.event) : wholeTitle(recording);
 }
@@ -108,7 +108,8 @@ function titleOf({
 /** The first level of the diagnosis. */
 function factsOf({ verdict, failures, causes }: Diagnosis, told: Story | undefined): string {
   if (verdict === "not recorded") return "The trace does not record whether the run passed.";
-  if (verdict === "passed") return causes.length === 0 ? "" : "The run passed all checks. Its trace also has findings.";
+  if (verdict === "passed")
+    return causes.length === 0 ? "" : "The run passed all checks. However, its trace shows possible problems.";
   return causes.length === 0 && told !== undefined ? told.badge : failures.map(besideBadge).join(" ");
 }
 
@@ -128,7 +129,7 @@ function wholeTitle(recording: Recording): Headline {
 function progressOf(recording: Recording, { state, damage, part }: Progress): readonly string[] {
   const operations = recordsOperations(recording) ? [countOf(recording.operations.all.length)] : [];
   if (state === "reading") return [part === undefined ? "Reading" : `${Math.round(part * 100)} % read`, ...operations];
-  if (damage !== undefined) return [`Damaged at line ${damage.line.toLocaleString("en")}`, ...operations];
+  if (damage !== undefined) return [`Corrupt at line ${damage.line.toLocaleString("en")}`, ...operations];
   if (state === "stopped") return ["Reading was stopped", ...operations];
   const isInferred = recording.replicas.some((replica) => recording.isInferred(replica));
   return isInferred ? [...operations, "Roles inferred from messages"] : operations;

@@ -51,9 +51,9 @@ export function ProgramView({
               <VerdictBadge verdict="failed" />
             </p>
           )}
-          <h1>{error?.text.replace(/^.*?throws /, "") ?? "The calls of the program"}</h1>
+          <h1>{error?.text.replace(/^.*?throws /, "") ?? "Application calls"}</h1>
           {caveat !== undefined && <p class="second">{caveat}</p>}
-          <p class="second">A bar shows that an app believes it holds a lock. Hatching shows that a fault lasts.</p>
+          <p class="second">A bar shows that an app believes it holds a lock. Hatching marks an active fault.</p>
         </div>
         <div class="verdict">{controls}</div>
       </div>

@@ -66,7 +66,7 @@ class Reading {
       damage = await this.#lines(this.#text(chunks));
       if (damage === undefined && this.#reader.run === undefined) damage = { line: 1, reason: "the file is empty" };
     } catch (error) {
-      const reason = error instanceof TypeError ? "the compressed data is damaged or ends early" : String(error);
+      const reason = error instanceof TypeError ? "the compressed data is corrupt or truncated" : String(error);
       damage = { line: this.#reader.lineNumber + 1, reason };
     }
     // A response that is left half read would keep its connection.

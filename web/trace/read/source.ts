@@ -44,11 +44,13 @@ function addressSource(place: string): Source {
     name,
     async open() {
       const response = await fetch(url).catch(() => {
-        throw new Error("The server of this page does not answer. Run the command again.");
+        throw new Error("The viewer's server is not responding. Run the command again.");
       });
       if (!response.ok) {
         throw new Error(
-          response.status === 404 ? `${name} no longer exists.` : `${name}: the server answers ${response.status}.`,
+          response.status === 404
+            ? `${name} no longer exists.`
+            : `${name}: the server responded with status ${response.status}.`,
         );
       }
       const length = Number(response.headers.get("content-length") ?? Number.NaN);

@@ -56,10 +56,10 @@ export function Comparison({ runs: [one, other], palette, onClose }: ComparisonP
       <div class="headline">
         <div>
           <h1>{isReady ? comparisonTitle(at, { areUnrelated, endsEarly }) : "Reading both runs"}</h1>
-          {areUnrelated && <p class="second">Both are shown whole, on the same time axis.</p>}
+          {areUnrelated && <p class="second">Both runs are shown in full, on the same time axis.</p>}
           {event !== undefined && (
             <p class="second">
-              Up to there, their {(endsEarly ? event : event - 1).toLocaleString("en")} events are the same.
+              Until then, their {(endsEarly ? event : event - 1).toLocaleString("en")} events are the same.
             </p>
           )}
         </div>
@@ -91,7 +91,7 @@ function comparisonTitle(
   if (areUnrelated) return "The runs differ from the start";
   if (partingMs === undefined) return "The runs don't differ";
   const time = `${(partingMs / 1000).toFixed(3)} s`;
-  return endsEarly ? `One run ends at ${time}, and the other continues` : `The runs part at ${time}`;
+  return endsEarly ? `One run ends at ${time}, and the other continues` : `The runs diverge at ${time}`;
 }
 
 const HEIGHTS = { axis: 28, lane: 48, clients: 0, bar: 18 };

@@ -49,7 +49,7 @@ function read(source: Source, signal: AbortSignal): Promise<{ recording: Recordi
 function summaryOf(recording: Recording, progress: Progress, source: Source): Summary {
   const { verdict = "not recorded", failures = [], causes = [], busyMachine } = diagnosisOf(recording, progress) ?? {};
   const told = verdict !== "passed" && causes.length === 0 ? story(recording) : undefined;
-  const { damage, problem = damage && `Damaged at line ${damage.line.toLocaleString("en")}: ${damage.reason}.` } =
+  const { damage, problem = damage && `Corrupt at line ${damage.line.toLocaleString("en")}: ${damage.reason}.` } =
     progress;
   const cause = causes[0] ?? (told && { title: plainText(told.title) });
   return {

@@ -15,8 +15,8 @@ import { timeTexts } from "./layout.ts";
 const KEYS: KeyList = [
   ["← →", "previous, next operation"],
   ["V", "the operation that fits nowhere"],
-  ["P", "larger type, for projectors"],
-  ["?", "this list"],
+  ["P", "larger text, for projectors"],
+  ["?", "show these shortcuts"],
 ];
 
 /** `source` holds a `ViolationPicture`, gzipped. */
@@ -137,8 +137,8 @@ function LegalOrder({
   const last = { event: 0, at: 0, text: [{ code: misfit.description }, " fits nowhere"], isBroken: true };
   return (
     <section>
-      <h2>The longest legal order of what came before</h2>
-      <p class="quiet">Numbers in the drawing show where each operation can have taken effect.</p>
+      <h2>The longest legal order of the earlier operations</h2>
+      <p class="quiet">Numbers in the diagram show when each operation could have taken effect.</p>
       <Causes steps={[last, ...steps]} goTo={goTo} />
       {left > 0 ? (
         <p>
@@ -176,5 +176,5 @@ function processLabel(process: string): string {
 
 function placeInOrderText(place: number | undefined, isBlocked: boolean | undefined): string {
   if (place !== undefined) return `Number ${place} in the legal order.`;
-  return isBlocked ? "No order has a place for it." : "Not in the legal order.";
+  return isBlocked ? "No legal order can include this operation." : "Not in the legal order.";
 }

@@ -25,11 +25,11 @@ export function eventText(recording: Recording, number: number): Phrase {
       return say`${event.client} asks for ${code(requestText(event))}`;
     case "client-return": {
       const { client, outcome, value } = event;
-      if (outcome === "unknown") return say`${client} gives up: it never learns what became of its request`;
+      if (outcome === "unknown") return say`${client} gives up: the outcome of its request is unknown`;
       if (outcome === "fail") return say`${client} learns that its request had no effect`;
       return value === undefined
-        ? say`${client} gets its answer: done`
-        : say`${client} gets its answer: ${code(valueText(value))}`;
+        ? say`${client} gets a response: done`
+        : say`${client} gets a response: ${code(valueText(value))}`;
     }
     case "state":
       return stateText(event);
@@ -78,14 +78,14 @@ function stateText({
   const because = why === undefined ? "" : ` (${why})`;
   const inTerm = term === undefined ? "" : ` in term ${term}`;
   if (role === "leader") return say`${replica} becomes the leader${inTerm}${because}`;
-  if (role === "candidate") return say`${replica} stands for election${inTerm}${because}`;
-  if (role === "pre-candidate") return say`${replica} asks whether the others miss the leader, too${because}`;
+  if (role === "candidate") return say`${replica} starts an election${inTerm}${because}`;
+  if (role === "pre-candidate") return say`${replica} starts a pre-vote${because}`;
   if (votedFor != null) return say`${replica} votes for ${votedFor}${inTerm}${because}`;
   const appended = log.flatMap((change) => (change.kind === "append" ? change.entries : []));
   if (appended.length > 0) return say`${replica} appends ${entryNames(appended)}`;
   if (role !== undefined) return say`${replica} becomes a ${role}${inTerm}${because}`;
   if (leader != null) return say`${replica} follows ${leader}${because}`;
-  if (leader === null) return say`${replica} knows of no leader any more${because}`;
+  if (leader === null) return say`${replica} no longer has a leader${because}`;
   if (commitIndex !== undefined)
     return say`${replica} knows that the entries up to ${commitIndex} are committed${because}`;
   if (lastApplied !== undefined) return say`${replica} has applied the entries up to ${lastApplied}`;
@@ -102,11 +102,11 @@ function persistText({ replica, phase, lastIndex, detail }: PersistEvent): Phras
         ? say`${replica} writes to its disk`
         : say`${replica} writes the entries up to ${lastIndex} to its disk`;
     case "done":
-      return say`${replica} has it on its disk`;
+      return say`${replica} completes a disk write`;
     case "failed":
       return say`the disk of ${replica} fails${detail === undefined ? "" : `: ${detail}`}`;
     case "lost":
-      return say`${replica} loses what its disk had not stored yet`;
+      return say`${replica} loses its unsynced disk writes`;
   }
 }
 
@@ -116,7 +116,7 @@ function otherText(event: TraceEvent): Phrase {
       const { replica, timer, action } = event;
       if (action !== "fire") return say`${replica} ${action === "set" ? "sets" : "stops"} its ${timer} timer`;
       return timer === "check quorum"
-        ? say`${replica} hears from no majority any more`
+        ? say`${replica} loses contact with the majority`
         : say`the ${timer} timer of ${replica} fires`;
     }
     case "kill":

@@ -17,18 +17,18 @@ export function messageContents(
   switch (kind) {
     case "vote":
       if (!isAnswer) return say`a request for a vote`;
-      return isYes === false ? say`a refusal to vote for it` : say`a vote`;
+      return isYes === false ? say`a vote rejection` : say`a vote`;
     case "pre-vote":
-      if (!isAnswer) return say`the question whether a leader is missing`;
-      return isYes === false ? say`the answer that no election is needed` : say`the answer that a leader is missing`;
+      if (!isAnswer) return say`a pre-vote request`;
+      return isYes === false ? say`a pre-vote rejection` : say`a pre-vote`;
     case "handover":
-      return say`the request to take over`;
+      return say`a leadership transfer request`;
     case "snapshot":
-      return isAnswer ? say`word on the snapshot` : say`a piece of a snapshot`;
+      return isAnswer ? say`a snapshot response` : say`a snapshot chunk`;
     case "append":
       return isAnswer ? appendAnswer(event, isYes) : appendContents(event, isQuiet);
     case "read":
-      return isAnswer ? say`the confirmation of a read` : say`a read to confirm`;
+      return isAnswer ? say`the confirmation of a read` : say`a request to confirm a read`;
     default:
       return say`${code(event.message)}`;
   }
@@ -39,13 +39,13 @@ function appendContents({ summary = "", body }: SendEvent, isQuiet: boolean): Ph
   if (from !== undefined && to !== undefined) return from === to ? say`entry ${from}` : say`entries ${from} to ${to}`;
   const entries = fieldOf(body, "entries");
   if (Array.isArray(entries) && entries.length > 0) return say`${count(entries.length, "entry")}`;
-  return isQuiet ? say`a heartbeat` : say`its log's end`;
+  return isQuiet ? say`a heartbeat` : say`an append without entries`;
 }
 
 function appendAnswer({ summary = "" }: SendEvent, isYes: boolean | undefined): Phrase {
   const { index } = /^holds up to (?<index>\d+)/.exec(summary)?.groups ?? {};
-  if (index !== undefined) return say`word that it holds the entries up to ${index}`;
-  return isYes === false ? say`word that its log differs` : say`its answer`;
+  if (index !== undefined) return say`an acknowledgement of the entries up to ${index}`;
+  return isYes === false ? say`a rejection (log mismatch)` : say`a response`;
 }
 
 /** The contents of a message between a client and a replica; undefined for other messages. */
@@ -61,6 +61,6 @@ function clientContents(recording: Recording, event: SendEvent): Phrase | undefi
     return say`${code(requestText(operation))}`;
   }
   if (!isClient(event.to)) return undefined;
-  if (/refused|redirect/.test(`${event.summary} ${event.message}`)) return say`the word to ask another member`;
-  return say`its answer`;
+  if (/refused|redirect/.test(`${event.summary} ${event.message}`)) return say`a redirect to another member`;
+  return say`a response`;
 }

@@ -67,11 +67,11 @@ function waitingStep(
     return {
       event,
       at,
-      text: say`${copies}, but it is of term ${entry.term}: it commits with the first entry of term ${term}`,
+      text: say`${copies}, but it is from term ${entry.term}: it commits with the first entry of term ${term}`,
       rule: "Raft §5.4.2",
     };
   }
-  return { event, at, text: say`${copies}: the leader commits it when it has heard so`, rule: "Raft §5.3" };
+  return { event, at, text: say`${copies}: the leader commits it when the acknowledgements arrive`, rule: "Raft §5.3" };
 }
 
 /** The leader that appended the entry, and the client that requested it. */
@@ -88,7 +88,7 @@ function beginningSteps(recording: Recording, entry: TraceEntry): readonly Expla
   const operation = entry.operation === undefined ? undefined : recording.operations.of(entry.operation);
   if (operation !== undefined) {
     const { client, at } = operation.invoked;
-    steps.push({ event: operation.event, at, text: say`${client} asked for it` });
+    steps.push({ event: operation.event, at, text: say`${client} sent the request` });
   }
   return steps;
 }

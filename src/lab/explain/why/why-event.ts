@@ -58,10 +58,10 @@ function whyLost(recording: Recording, { at, to, from, reason, detail }: DropEve
 }
 
 const LOSSES: Readonly<Record<string, string>> = {
-  loss: "the run lost it by chance: networks do that",
-  aimed: "the run lost this very message on purpose",
+  loss: "the simulated network dropped it at random",
+  aimed: "an injected fault dropped this message",
   "not-ready": "its receiver was not ready yet",
-  overflow: "its receiver took in messages too slowly",
+  overflow: "the receiver's queue was full",
   malformed: "it was not well-formed",
 };
 

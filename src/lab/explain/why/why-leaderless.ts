@@ -25,7 +25,8 @@ function ownStep(recording: Recording, { event, at, replica, before, after }: Ro
   if (after.term === before.term) return { event, at, text: say`it asked for votes, and did not get enough` };
   const heard = event > 1 ? messageEndedBy(recording, event - 1) : undefined;
   const term = after.term ?? "?";
-  if (heard?.sent.to !== replica) return { event, at, text: say`it entered term ${term}, and knows no leader of it` };
+  if (heard?.sent.to !== replica)
+    return { event, at, text: say`it entered term ${term}, and has not heard from a leader in that term` };
   const { kind, isAnswer } = recording.meaningOf(heard.sent);
   const text =
     kind === "vote" && !isAnswer

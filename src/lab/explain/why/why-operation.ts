@@ -34,7 +34,7 @@ export function whyOperation(recording: Recording, number: number): Explanation 
   const { invoked, returned } = operation;
   const attempts = attemptsOf(recording, operation);
   const what = code(requestText(invoked));
-  const first = { event: operation.event, at: invoked.at, text: say`${invoked.client} asked for it` };
+  const first = { event: operation.event, at: invoked.at, text: say`${invoked.client} sent the request` };
   if (returned?.outcome === "ok") {
     const question =
       returned.value === undefined || (returned.value === null && invoked.value !== undefined)
@@ -58,13 +58,13 @@ function answerSteps(
   const last = attempts.findLast(({ answer }) => answer !== undefined);
   const took = durationText(returned.at - invoked.at);
   if (last?.answer === undefined) {
-    steps.push({ event: returnedEvent, at: returned.at, text: say`${invoked.client} got its answer after ${took}` });
+    steps.push({ event: returnedEvent, at: returned.at, text: say`${invoked.client} got a response after ${took}` });
   } else {
     const { event, sent, row } = last.answer;
     steps.push({
       event,
       at: sent.at,
-      text: say`${strong(`${sent.from} answered`)}, ${took} after it was asked for`,
+      text: say`${strong(`${sent.from} answered`)}, ${took} after the request`,
       messages: [row],
     });
   }
@@ -72,7 +72,7 @@ function answerSteps(
   const won = recording.transitions.all.findLast(
     (each) => each.at > invoked.at && each.at < returned.at && becomesLeader(each),
   );
-  if (won !== undefined) steps.push({ event: won.event, at: won.at, text: say`${won.replica} came to lead` });
+  if (won !== undefined) steps.push({ event: won.event, at: won.at, text: say`${won.replica} became the leader` });
   const origin = recording.entries.ofOperation(invoked.operation);
   const commit = origin === undefined ? undefined : recording.entries.commitOf(origin.entry.index);
   if (origin !== undefined && commit !== undefined && commit.term === origin.entry.term) {
@@ -159,14 +159,14 @@ function attemptStep(recording: Recording, { event, sent, row, end: arrival, ans
     const when = end.at - sent.at < 1 ? "at that very moment" : `${durationText(end.at - sent.at)} later`;
     return { ...base, text: say`it went to ${to}, which crashed ${when}` };
   }
-  if (answer !== undefined) return { ...base, text: say`it went to ${to}, which did not lead and sent it away` };
+  if (answer !== undefined) return { ...base, text: say`it went to ${to}, which was not the leader and rejected it` };
   const cut = recording.partitions.at(sent.at);
   const voters = recording.votersAt(sent.at);
   const side = sideOf(cut, to, voters).length;
   if (side < majoritySize(voters.length)) {
     return { ...base, text: say`it went to ${to}, which reached only ${side} of ${voters.length} members` };
   }
-  return { ...base, text: say`it went to ${to}, which gave no answer in time` };
+  return { ...base, text: say`it went to ${to}, which did not respond in time` };
 }
 
 function attemptsOf(

@@ -85,7 +85,7 @@ function electionSteps(
   const steps: ExplanationStep[] = [];
   if (isWon) steps.push(voteStep(recording, transition, election));
   if (election.preVotes.length > 0) {
-    const text = say`${listText(namesOf(election.preVotes))} agreed that a leader was missing`;
+    const text = say`${listText(namesOf(election.preVotes))} granted its pre-vote request`;
     steps.push({
       ...lastArrival(election.preVotes),
       text,
@@ -136,9 +136,9 @@ function voteStep(
   const inTerm = after.term === undefined ? "" : ` in term ${after.term}`;
   if (voters.length === 1) return { event, at, text: say`it is the only voter`, rule: "Raft §5.2" };
   if (others.length === 0)
-    return { event, at, text: say`it says so; no message was recognized as a vote for it${inTerm}` };
+    return { event, at, text: say`it claims to be the leader; no message was recognized as a vote for it${inTerm}` };
   // A leader that removes itself from the cluster has no vote of its own.
-  const [own, words] = voters.includes(replica) ? [1, " with its own"] : [0, ""];
+  const [own, words] = voters.includes(replica) ? [1, ", including its own"] : [0, ""];
   const text: Phrase = say`${strong(`${listText(others)} voted for it`)}: ${others.length + own} of ${voters.length} votes${words}`;
   return { event, at, text, messages: rowsOf(votes), rule: "Raft §5.2" };
 }
@@ -161,10 +161,10 @@ function silenceWords(recording: Recording, transition: RoleTransition): string 
 
 function endStep(recording: Recording, { event, at, replica }: RoleTransition): ExplanationStep {
   const end = recording.event(event);
-  if (end.type === "crash") return { event, at, text: say`it ended by itself: ${end.detail}` };
+  if (end.type === "crash") return { event, at, text: say`it exited unexpectedly: ${end.detail}` };
   if (end.type !== "kill") return { event, at, text: say`the run paused ${replica}` };
   const detail = end.detail === undefined ? "" : `: ${end.detail}`;
-  return { event, at, text: say`the run ended ${replica}${detail}` };
+  return { event, at, text: say`the run killed ${replica}${detail}` };
 }
 
 function whyFollower(
@@ -203,8 +203,7 @@ function whyFollower(
 function steppedDownText(recording: Recording, { event, before, after }: RoleTransition): Phrase {
   const cause = recording.event(event);
   const reason = cause.type === "state" ? cause.why : undefined;
-  if (reason?.startsWith("check quorum") === true)
-    return say`it had not heard from a majority for long enough, and stepped down`;
+  if (reason?.startsWith("check quorum") === true) return say`it lost contact with the majority, and stepped down`;
   if ((after.term ?? 0) > (before.term ?? 0)) return say`it heard of term ${after.term ?? "?"}, and stepped down`;
   return reason === undefined ? say`it stepped down` : say`it stepped down: ${reason}`;
 }
