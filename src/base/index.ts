@@ -1,4 +1,4 @@
-// Leaf functions that two or more folders need; this folder imports nothing.
+// General-purpose code that several layers share. This layer imports no other layer.
 export { AssertionError, assert, unreachable } from "./assert.ts";
 export { countWhile, partitionPoint } from "./binary-search.ts";
 export { ByteReader } from "./byte-reader.ts";

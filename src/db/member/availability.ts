@@ -8,6 +8,7 @@ import { FollowerLag } from "./follower-lag.ts";
 import { idText } from "./ids.ts";
 import type { EventLog, MemberStorage } from "./ports.ts";
 
+/** Explanations for clients. Outages with other causes have no text of their own. */
 const REASONS: Readonly<Partial<Record<Outage["cause"], string>>> = {
   "not-replicating": "this member lacks committed entries, and its leader does not send them; see the member's log",
   "disk-full": "the disk of this member is full; it only serves serializable reads",
@@ -46,12 +47,12 @@ export class Availability implements MemberAvailability {
     return () => this.listeners.delete(listener);
   }
 
-  /** Call it after the replica has handled a peer's message. */
+  /** Updates the follower's lag. Call this after the replica has handled a peer's message. */
   received(message: PeerMessage): void {
     this.lag.received(message, this.parts.clock.now());
   }
 
-  /** Call it after each turn. */
+  /** Recomputes `outage`, and notifies the listeners if it has changed. Call this after each turn of ReplicaLoop. */
   observe(): void {
     const { replica, log } = this.parts;
     if (replica.leader !== undefined) this.awaitsFirstLeader = false;
@@ -66,7 +67,7 @@ export class Availability implements MemberAvailability {
     const { replica, disk, clock } = this.parts;
     const lag = this.lag.observe(clock.now());
     if (disk.trouble?.isHung === true) return "disk-hung";
-    // The state lasts through further attempts, until one of them succeeds.
+    // Once a snapshot has not fitted on the disk, keep reporting "disk-full" during the retries, until one succeeds.
     const lacksSpace = replica.lacksSpaceForSnapshot || this.outage?.cause === "disk-full";
     if (lag === "catching-up" && lacksSpace) return "disk-full";
     return this.awaitsFirstLeader ? "no-leader-yet" : lag;

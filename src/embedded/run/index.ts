@@ -1,4 +1,5 @@
-// The directory `run` in the data directory of an embedded member, through which other processes find that member.
+// The `run` subdirectory of an embedded member's data directory. It contains the sockets through which other processes
+// reach the member, and the files that record which process holds which locks.
 export { type Holder, holdersIn, LockLeases, readSeries, seriesOf } from "./holders.ts";
 export { PinnedDirectory } from "./pinned-directory.ts";
 export { nameOf, ownIdentity, type ProcessIdentity, procStatFields, stateOf } from "./process-identity.ts";

@@ -1,4 +1,4 @@
-// The identity of a process, by which another one can find out that it has certainly ended.
+// Identifies a process, so that another process can reliably tell whether it has exited, even if its pid is reused.
 import { createHash } from "node:crypto";
 import { readFileSync, readlinkSync } from "node:fs";
 import { hostname } from "node:os";
@@ -6,13 +6,20 @@ import { isSystemError } from "../../base/index.ts";
 
 export interface ProcessIdentity {
   readonly pid: number;
-  /** Its start in clock ticks since the boot, which distinguishes processes with one id. "0": there is no /proc. */
+  /** The start time in clock ticks since boot, which distinguishes processes with the same pid, or UNKNOWN_START. */
   readonly startedAt: string;
-  /** A hash of the boot and the namespaces in which those two have a meaning; outside Linux, of the host's name. */
+  /**
+   * Identifies where `pid` and `startedAt` are valid. On Linux it is a hash of the boot id and the pid and time
+   * namespaces. Elsewhere it is a hash of the host name.
+   */
   readonly scope: string;
 }
 
-/** In /proc/PID/stat, counted from the field after the program's name. */
+/** The value of `startedAt` if /proc is not available. */
+const UNKNOWN_START = "0";
+
+/** Indexes into the result of `procStatFields`. */
+const STATE_FIELD = 0;
 const START_FIELD = 19;
 
 export function ownIdentity(): ProcessIdentity {
@@ -23,16 +30,21 @@ export function ownIdentity(): ProcessIdentity {
     .update([boot, ...links].join())
     .digest("hex")
     .slice(0, 16);
-  const isOwnProc = orNone(() => readlinkSync("/proc/self")) === String(pid); // it may be another namespace's
-  return { pid, startedAt: (isOwnProc && procStatFields(pid)?.[START_FIELD]) || "0", scope };
+  // The mounted /proc may belong to another pid namespace, in which this pid means a different process.
+  const isOwnProc = orNone(() => readlinkSync("/proc/self")) === String(pid);
+  const status = isOwnProc ? procStatFields(pid) : undefined;
+  return { pid, startedAt: status?.[START_FIELD] || UNKNOWN_START, scope };
 }
 
-/** One word, which is the same in all threads of the process. */
+/** Formats an identity for use in file names and messages. All threads of a process get the same name. */
 export function nameOf({ pid, startedAt, scope }: ProcessIdentity): string {
   return `${pid}-${startedAt}-${scope}`;
 }
 
-/** "unknown": it ran in another container, on another machine, or before a reboot. */
+/**
+ * Determines whether a process is still running. `own` is the caller's identity. Returns "ended" only if that is
+ * certain, and "unknown" if the process ran in another container, on another machine, or before a reboot.
+ */
 export function stateOf(
   { pid, startedAt, scope }: ProcessIdentity,
   own: ProcessIdentity,
@@ -43,12 +55,17 @@ export function stateOf(
   } catch (error) {
     if (isSystemError(error) && error.code === "ESRCH") return "ended";
   }
-  const status = startedAt === "0" || own.startedAt === "0" ? undefined : procStatFields(pid);
-  // A zombie has ended, but its parent hasn't noticed yet.
-  return status !== undefined && (status[0] === "Z" || status[START_FIELD] !== startedAt) ? "ended" : "running";
+  if (startedAt === UNKNOWN_START || own.startedAt === UNKNOWN_START) return "running";
+  const status = procStatFields(pid);
+  if (status === undefined) return "running";
+  const isZombie = status[STATE_FIELD] === "Z"; // it has exited, but its parent hasn't reaped it yet
+  const isPidReused = status[START_FIELD] !== startedAt;
+  return isZombie || isPidReused ? "ended" : "running";
 }
 
-/** The fields of /proc/PID/stat after the program's name, which may contain any character. Undefined if unreadable. */
+/**
+ * Returns the fields of /proc/PID/stat that follow the parenthesized command name, or undefined if it is unreadable.
+ */
 export function procStatFields(pid: number): readonly string[] | undefined {
   const text = orNone(() => readFileSync(`/proc/${pid}/stat`, "utf8"));
   return text ? text.slice(text.lastIndexOf(")") + 2).split(" ") : undefined;
