@@ -2,12 +2,21 @@
 // A test takes the blocks of one section in order, and does what the text between them says. Every block must be run or excused.
 import assert from "node:assert/strict";
 import { describe, test } from "node:test";
-import { checkOut, skipWithout as skipWithoutRelease } from "../releases/releases.ts";
 import { skipWithoutNamespaces } from "../support/cluster/machines.ts";
-import { ROOT } from "../support/repository.ts";
 import { skipWithout } from "../support/system-programs.ts";
 import { assertRefusedByEtcd, newestOf, START_ETCD, useEtcdPaths, Watcher } from "./manual/migration.ts";
-import { assertCluster, type Host, pasteOnAll, putData, Site, startAll, withSecret } from "./manual/operator.ts";
+import {
+  assertCluster,
+  type Host,
+  loseDisk,
+  pasteOnAll,
+  pasteWithPackage,
+  putData,
+  replaceC,
+  Site,
+  startAll,
+  withSecret,
+} from "./manual/operator.ts";
 import { type Block, Section } from "./manual/page.ts";
 import { proceduresOf } from "./manual/procedures.ts";
 
@@ -16,10 +25,12 @@ const { procedure, alsoTested, testEverySectionIsCovered } = proceduresOf([
   "operating",
   "security",
   "maintenance",
+  "membership",
+  "backup",
   "migration",
 ]);
 
-const ID = { a: "4294cd242dee662a", c: "49cc23ede3f683b9" };
+const ID_OF_A = "4294cd242dee662a";
 const WITH_ETCD = { skip: skipWithout("etcd", "etcdctl") };
 const ADD_D = "keelson member add d --peer-urls http://10.0.0.4:2380";
 
@@ -45,16 +56,9 @@ describe("the manual", { skip: skipWithoutNamespaces(), concurrency: 2 }, () => 
     ["install", "Run it as a service"],
     async (section, site) => {
       const a = await site.host("a");
-      // The clone may be below /opt, so that is covered only while the block runs.
-      await a.machine.run(`
-        cp -r '${ROOT}/deploy' .
-        mount -t tmpfs tmpfs /opt
-        mkdir -p /opt/keelson/node_modules
-        ln -s "$PWD" /opt/keelson/node_modules/keelson`);
-      await a.paste(section.next());
+      await pasteWithPackage(a, section.next());
       section.excuse("useradd", "the machines have one user, and don't run systemd");
       const complaints = await a.machine.run(`
-        umount /opt
         program=$(command -v keelson)
         mount -t tmpfs tmpfs /usr/local/bin
         mount -t tmpfs tmpfs /run
@@ -85,20 +89,18 @@ describe("the manual", { skip: skipWithoutNamespaces(), concurrency: 2 }, () => 
   alsoTested(["security", "Add users"]);
   alsoTested(["security", "After a disk is lost or stolen"]);
   procedure(["security", "Set up TLS"], async (section, site) => {
-    const hosts = await Promise.all([site.host("a"), site.host("b"), site.host("c")]);
+    const hosts = await site.configuredWithAuto();
     const client = await site.host("d");
     await client.paste(section.next());
-    const serve = section.next().text;
-    const start = async (host: Host, at: number): Promise<void> => {
-      const name = `m${at + 1}`;
-      const certs = `'${client.machine.directory}/certs'`;
-      await host.machine.run(`mkdir certs; cp ${certs}/ca.crt ${certs}/revoked.crl ${certs}/${name}.* certs`);
-      // Not in the lists of all members.
-      await startAll([host], serve.replaceAll(/m1(?![,=])/g, name).replaceAll(/10\.0\.0\.1(?!:2380,)/g, host.address));
-    };
-    await Promise.all(hosts.map(start));
+    for (const { name, machine } of hosts) {
+      await machine.run(`
+        mkdir /etc/keelson/certs
+        cd '${client.machine.directory}/certs'
+        cp ca.crt revoked.crl ${name}.crt ${name}.key /etc/keelson/certs`);
+    }
+    await pasteOnAll(hosts, section.next());
+    await startAll(hosts);
     await client.paste(section.next());
-    section.excuse("(umask", "it is only a part of a command; the test of the first cluster has a secret");
 
     const users = new Section("security", "Add users");
     await client.paste(withPassword(users.next()));
@@ -109,11 +111,7 @@ describe("the manual", { skip: skipWithoutNamespaces(), concurrency: 2 }, () => 
     stolen.assertFinished();
   });
 
-  procedure(["security", "Access log"], async (section) => {
-    section.excuse('{"ts"', "it is a sample of the log, and no command");
-  });
-
-  procedure(["maintenance", "Add a member"], async (section, site) => {
+  procedure(["membership", "Add a member"], async (section, site) => {
     const [a, b, c] = await site.cluster();
     const d = await site.host("d");
     await a.paste(section.next());
@@ -139,7 +137,7 @@ describe("the manual", { skip: skipWithoutNamespaces(), concurrency: 2 }, () => 
     await assertCluster([d, a, b, c]);
   });
 
-  procedure(["maintenance", "Remove a member"], async (section, site) => {
+  procedure(["membership", "Remove a member"], async (section, site) => {
     const [a, b, c] = await site.cluster();
     await a.paste(section.next());
     await c.logs(section.next());
@@ -147,13 +145,13 @@ describe("the manual", { skip: skipWithoutNamespaces(), concurrency: 2 }, () => 
     await assertCluster([a, b]);
   });
 
-  procedure(["maintenance", "Replace a member"], async (section, site) => {
+  procedure(["membership", "Replace a member"], async (section, site) => {
     const [a, b, c] = await site.cluster();
     await replaceC(section, { a, c });
     await assertCluster([c, a, b]);
   });
 
-  procedure(["maintenance", "Move a member to another address"], async (section, site) => {
+  procedure(["membership", "Move a member to another address"], async (section, site) => {
     const [a, b, c] = await site.cluster();
     await b.stop();
     await a.paste(section.next());
@@ -164,44 +162,44 @@ describe("the manual", { skip: skipWithoutNamespaces(), concurrency: 2 }, () => 
   test("a member of a cluster of two moves if its address is updated before it stops", async () => {
     await using site = new Site();
     const [a, b] = await site.cluster();
-    await a.paste(new Section("maintenance", "Remove a member").next());
-    const section = new Section("maintenance", "Move a member to another address");
+    await a.paste(new Section("membership", "Remove a member").next());
+    const section = new Section("membership", "Move a member to another address");
     await a.paste(section.next());
     await b.stop();
     await restartAtNewAddress(b, section.next());
     await assertCluster([b, a]);
   });
 
-  procedure(["maintenance", "Transfer leadership"], async (section, site) => {
+  procedure(["membership", "Transfer leadership"], async (section, site) => {
     const [a, , c] = await site.cluster();
-    await a.machine.run(`keelson move-leader ${ID.a} --endpoints 10.0.0.1:2379,10.0.0.2:2379,10.0.0.3:2379`);
+    await a.machine.run(`keelson move-leader ${ID_OF_A} --endpoints 10.0.0.1:2379,10.0.0.2:2379,10.0.0.3:2379`);
     await c.paste(section.next());
   });
 
-  procedure(["maintenance", "Back up"], async (section, site) => {
+  procedure(["backup", "Back up"], async (section, site) => {
     const [a] = await site.cluster();
     await a.paste(section.next());
     await a.paste(section.next());
-    const files = await a.machine.run(`
-      mkdir /var/backups/keelson
+    // Copies of the first backup, dated to the years 1801 to 1968, bring the directory to its limit of 168 files.
+    const listing = await a.machine.run(`
+      run-parts --exit-on-error /etc/cron.hourly
       cd /var/backups/keelson
-      touch -d '8 days ago' expired.db
-      touch -d '6 days ago' recent.db
+      first=$(ls)
+      for year in $(seq 1801 1968); do ln "$first" "$(echo "$first" | sed -E "s/[0-9]{4}/$year/")"; done
+      rm "$first"
       run-parts --exit-on-error /etc/cron.hourly
       stat -c '%n %a' *`);
-    assert.match(files, /^\d{4}-\d\d-\d\dT\d{4}\.db 600\nrecent\.db \d+\n$/);
-    assert.match(
-      await a.machine.run("keelson snapshot restore /var/backups/keelson/*T*.db"),
-      /: 2 keys, revision 3\n$/,
-    );
+    assert.equal(listing.match(/\.db 600$/gm)?.length, 168);
+    assert.match(listing, /^\D*1802/);
+    assert.match(await a.machine.run("keelson snapshot restore /var/backups/keelson"), /: 2 keys, revision 3\n$/);
   });
 
-  procedure(["maintenance", "Restore"], async (section, site) => {
+  procedure(["backup", "Restore"], async (section, site) => {
     const hosts = await site.cluster();
     const [a, b, c] = hosts;
     await c.machine.run("echo 'initial-cluster-state: existing' >>/etc/keelson/member.yaml"); // as after a replacement
     const oldId = await assertCluster(hosts);
-    await a.paste(new Section("maintenance", "Back up").next());
+    await a.paste(new Section("backup", "Back up").next());
     await a.machine.run("keelson del --prefix data/");
     for (const host of hosts) await host.stop();
     a.copyTo([b, c], "backup.db");
@@ -217,7 +215,7 @@ describe("the manual", { skip: skipWithoutNamespaces(), concurrency: 2 }, () => 
     await a.machine.run("keelson snapshot save backup.db");
     a.copyTo([b], "backup.db");
     for (const host of [a, b, c]) await host.stop();
-    const restore = new Section("maintenance", "Restore").next();
+    const restore = new Section("backup", "Restore").next();
     for (const host of [a, b]) await host.paste(restore);
     await startAll([a, b]);
     await c.machine.run("rm -r /var/lib/keelson/member");
@@ -251,7 +249,7 @@ describe("the manual", { skip: skipWithoutNamespaces(), concurrency: 2 }, () => 
     await assertCluster(hosts);
   });
 
-  procedure(["maintenance", "Recover without a majority"], async (section, site) => {
+  procedure(["backup", "Recover without a majority"], async (section, site) => {
     const [a, b, c] = await site.cluster();
     await Promise.all([b, c].map(({ member }) => member.stop("SIGKILL")));
     await a.stop();
@@ -261,7 +259,7 @@ describe("the manual", { skip: skipWithoutNamespaces(), concurrency: 2 }, () => 
     await a.logs(section.next());
     await a.paste(section.next());
     await assertCluster([a]);
-    const replace = new Section("maintenance", "Replace a member");
+    const replace = new Section("membership", "Replace a member");
     replace.excuse("$ keelson member remove", "the old members are gone");
     const prepare = replace.next();
     for (const host of [b, c]) {
@@ -281,83 +279,39 @@ describe("the manual", { skip: skipWithoutNamespaces(), concurrency: 2 }, () => 
     const [a, b, c] = hosts;
     await startAll(hosts);
     await putData(a);
-    await a.paste(new Section("maintenance", "Back up").next());
+    await a.paste(new Section("backup", "Back up").next());
     a.copyTo([b], "backup.db");
     for (const host of hosts) await host.stop();
-    await pasteOnAll([a, b], new Section("maintenance", "Restore").next());
+    await pasteOnAll([a, b], new Section("backup", "Restore").next());
     await loseDisk(c);
     await startAll(hosts);
     await assertCluster(hosts);
 
     await Promise.all([b, c].map(loseDisk));
     await a.stop();
-    const recovery = new Section("maintenance", "Recover without a majority");
+    const recovery = new Section("backup", "Recover without a majority");
     await a.paste(recovery.next());
     await a.paste(recovery.next());
     await startAll(hosts);
     await assertCluster(hosts);
   });
 
-  procedure(["maintenance", "Members with different data"], async (section, site) => {
-    const [a, b, c] = await site.cluster();
-    // test/server/storage/corrupt.e2e.test.ts shows that different data raises this alarm.
-    const body = JSON.stringify({ action: "ACTIVATE", alarm: "CORRUPT", memberID: String(BigInt(`0x${ID.c}`)) });
-    const request = `fetch("http://127.0.0.1:2379/v3/maintenance/alarm", { method: "POST", body: process.argv[1] })`;
-    await a.machine.run(`'${process.execPath}' -e '${request}' '${body}'`);
-    await a.paste(section.next());
-    await replaceC(new Section("maintenance", "Replace a member"), { a, c });
-    await a.paste(section.next());
-    await assertCluster([c, a, b]);
-  });
-
-  procedure(
-    ["maintenance", "Upgrade"],
-    async (section, site) => {
-      const release = checkOut("d036a0c");
-      try {
-        const hosts = await site.configured();
-        await startAll(hosts, `'${release}/bin/keelson' serve --config-file /etc/keelson/member.yaml`);
-        await putData(hosts[0]);
-        for (const host of hosts) {
-          await host.stop();
-          await startAll([host]);
-          await host.machine.run("keelson endpoint health --cluster");
-        }
-        await hosts[0].paste(section.next());
-        const upgraded = section.next();
-        for (const host of hosts) await host.logs(upgraded);
-        await assertCluster(hosts);
-      } finally {
-      }
-    },
-    { skip: skipWithoutRelease("d036a0c") },
-  );
-
-  procedure(["maintenance", "Free space"], async (section, site) => {
+  alsoTested(["maintenance", "Defragmentation"]);
+  procedure(["maintenance", "Compaction"], async (section, site) => {
     const hosts = await site.configured();
     const [a] = hosts;
+    await pasteOnAll(hosts, section.next());
     await startAll(hosts, "keelson serve --config-file /etc/keelson/member.yaml --quota-backend-bytes 3000000");
     await putData(a);
-    await a.machine.run("while head -c 1000000 /dev/zero | keelson put logs/$((n += 1)); do :; done");
-    await a.member.prints("NOSPACE alarm: ");
-    await a.paste(section.next());
-    await a.paste(section.next());
+    // Without compaction, these values would exceed the quota.
+    await a.machine.run("for n in 1 2 3 4 5 6 7 8; do head -c 500000 /dev/zero | keelson put large; done");
+    const defragmentation = new Section("maintenance", "Defragmentation");
+    await a.paste(defragmentation.next());
+    defragmentation.assertFinished();
     await assertCluster(hosts);
   });
 
-  procedure(["maintenance", "A full disk"], async (section, site) => {
-    const [a, b, c] = await site.cluster();
-    await c.stop();
-    await c.machine.run("mount -o remount,size=64m /var; cat /dev/zero >/var/filler || true");
-    c.start();
-    await c.logs(section.next());
-    assert.equal(await c.machine.run("keelson get data/1 --consistency s"), "data/1\none\n");
-    await c.machine.run("rm /var/filler; mount -o remount,size=512m /var");
-    await c.member.prints("the disk has room again");
-    await c.machine.run("until keelson endpoint health; do sleep 0.2; done");
-    await assertCluster([c, a, b]);
-  });
-
+  alsoTested(["migration", "Undo the migration"]);
   procedure(
     ["migration", "A single member"],
     async (section, site) => {
@@ -374,7 +328,9 @@ describe("the manual", { skip: skipWithoutNamespaces(), concurrency: 2 }, () => 
       assert.equal(await a.machine.run("keelson member list"), members);
       await a.stop();
       await assertRefusedByEtcd(a);
-      await a.paste(section.next());
+      const undo = new Section("migration", "Undo the migration");
+      await a.paste(undo.next());
+      undo.assertFinished();
       await startAll([a], START_ETCD);
       await assertCluster([a]);
     },
@@ -452,19 +408,6 @@ describe("the manual", { skip: skipWithoutNamespaces(), concurrency: 2 }, () => 
 
   testEverySectionIsCovered();
 });
-
-/** Follows "Replace a member". */
-async function replaceC(section: Section, { a, c }: { readonly a: Host; readonly c: Host }): Promise<void> {
-  await c.member.stop("SIGKILL");
-  await a.paste(section.next());
-  await c.paste(section.next());
-  await startAll([c]);
-}
-
-async function loseDisk({ member, machine }: Host): Promise<void> {
-  await member.stop("SIGKILL");
-  await machine.run("rm -r /var/lib/keelson");
-}
 
 /** Types root's password when the block's first command asks for it. */
 function withPassword(block: Block): Block {

@@ -5,6 +5,7 @@ import path from "node:path";
 import * as z from "zod";
 import { type Machine, Network } from "../../support/cluster/machines.ts";
 import { eventually } from "../../support/eventually.ts";
+import { ROOT } from "../../support/repository.ts";
 import type { RunningProgram } from "../../support/run-program.ts";
 import { assertShown, type Block, Section, stepsOf } from "./page.ts";
 
@@ -22,7 +23,7 @@ export class Host {
   address: string;
   readonly machine: Machine;
   #member: RunningProgram | undefined;
-  /** The pasted `export` commands, which last as they do in a terminal. */
+  /** The pasted `export` and `.` commands, whose variables stay set as they do in a terminal. */
   #exports = "";
 
   constructor(name: string, address: string, machine: Machine) {
@@ -40,7 +41,7 @@ export class Host {
   async paste(block: Block): Promise<string> {
     let output = "";
     for (const { command, shown } of stepsOf(this.#adapted(block))) {
-      if (command.startsWith("export ")) this.#exports += `${command}\n`;
+      if (command.startsWith("export ") || command.startsWith(". ")) this.#exports += `${command}\n`;
       const finished = await this.#runWithRetries(this.#exports + command);
       output = finished.output;
       assert.equal(await finished.ended(), shown?.startsWith("Error: ") ? 1 : 0, `${command}\n${output}`);
@@ -137,7 +138,32 @@ export async function pasteOnAll(hosts: readonly Host[], block: Block): Promise<
   await Promise.all(hosts.map((host) => host.paste(block)));
 }
 
-/** The block after the page's "set the variable `SECRET`". */
+/** Runs a block that copies deployment files from the installed package. */
+export async function pasteWithPackage(host: Host, block: Block): Promise<void> {
+  // The clone may be below /opt, so /opt is replaced only while the block runs.
+  await host.machine.run(`
+    cp -r '${ROOT}/deploy' .
+    mount -t tmpfs tmpfs /opt
+    mkdir -p /opt/keelson/node_modules
+    ln -s "$PWD" /opt/keelson/node_modules/keelson`);
+  await host.paste(block);
+  await host.machine.run("umount /opt");
+}
+
+/** Follows "Replace a member" in membership.md. */
+export async function replaceC(section: Section, { a, c }: { readonly a: Host; readonly c: Host }): Promise<void> {
+  await c.member.stop("SIGKILL");
+  await a.paste(section.next());
+  await c.paste(section.next());
+  await startAll([c]);
+}
+
+export async function loseDisk({ member, machine }: Host): Promise<void> {
+  await member.stop("SIGKILL");
+  await machine.run("rm -r /var/lib/keelson");
+}
+
+/** Sets the variable `SECRET` before the block runs, as the page instructs. */
 export function withSecret(block: Block): Block {
   return { ...block, text: `SECRET=${"0123456789abcdef".repeat(4)}\n${block.text}` };
 }

@@ -95,12 +95,15 @@ function certificateFlags(text: string): readonly string[] {
   return flags.filter((flag) => /^--\S*(cert|key|ca)-/.test(flag)).sort();
 }
 
-test("docs/operate/security.md starts a member with the flags that `cert member` prints", () => {
-  const page = readFileSync(new URL("../../../../docs/operate/security.md", import.meta.url), "utf8");
-  const [command = ""] = /^keelson serve --name m1[^`]+/m.exec(page) ?? [];
+test("the manual configures a member with the flags that `cert member` prints", () => {
   ok("ca", "--dir", "documented");
-  const printed = ok("member", "m1", "--dir", "documented").replaceAll("documented/", "certs/");
-  assert.deepEqual(certificateFlags(command), certificateFlags(printed.replace("OTHER_MEMBERS", "m2,m3")));
+  const printed = ok("member", "a", "--dir", "documented").replaceAll("documented/", "/etc/keelson/certs/");
+  for (const name of ["security", "production"]) {
+    const page = readFileSync(new URL(`../../../../docs/operate/${name}.md`, import.meta.url), "utf8");
+    const settings = [...page.replaceAll("$NAME", "a").matchAll(/^([a-z-]+): (\S+)$/gm)];
+    const flags = settings.map(([, key, value]) => (value === "true" ? `--${key}` : `--${key} ${value}`));
+    assert.deepEqual(certificateFlags(flags.join(" ")), certificateFlags(printed.replace("OTHER_MEMBERS", "b,c")));
+  }
 });
 
 test("revoke extends the list of its authority, which OpenSSL accepts", () => {
