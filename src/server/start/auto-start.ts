@@ -54,7 +54,7 @@ const ADVICE: Readonly<Record<Exclude<WaitCause, "forked">, string>> = {
   moved:
     "the directory may be a copy, so it waits for a leader, or until all voters have moved and answer. If it is the member's only directory, start it once with --initial-cluster-state=existing, and run keelson member update. If it is a copy for a separate cluster, add --force-new-cluster",
   "no-leader":
-    'the cluster has no leader that this member can reach, so it cannot join. Start the other members. If a majority is lost for good, see "Recover without a majority" in docs/operate/maintenance.md',
+    'the cluster has no leader that this member can reach, so it cannot join. Start the other members. If a majority is lost for good, see "Recover without a majority" in docs/operate/backup.md',
   "leader-without-auto":
     "the leader does not run with --initial-cluster-state=auto. Restart it with that flag, or use keelson member add and --initial-cluster-state=existing",
   "no-cluster":

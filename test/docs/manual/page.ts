@@ -81,7 +81,7 @@ const VARIABLE = [
   /(?<=took = )\S+/g,
   /(?<=^Member ) *[0-9a-f]+(?= added)/gm,
   /(?<=^Leadership transferred from )[0-9a-f]+/gm,
-  /\d+ keys, revision \d+/g,
+  /\d+ keys?, revision \d+/g,
   /^term \d+, revision \d+, index \d+$/gm,
 ];
 

@@ -24,7 +24,7 @@ const PEER_URLS = "comma-separated URLs at which the other members reach it";
 
 const HELP = `
 To replace a lost member: remove it first, then add the new one.
-More: ${manualPage("operate/maintenance")}`;
+More: ${manualPage("operate/membership")}`;
 
 const ADD_HELP = `
 Standard output has etcdctl's format: four variables, without "export" and

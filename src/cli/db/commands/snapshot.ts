@@ -207,7 +207,7 @@ Example, on the first of three machines:
   keelson serve --name a --data-dir /var/lib/keelson-new --listen-peer-urls http://10.0.0.1:2380 \\
     --listen-client-urls http://10.0.0.1:2379,http://127.0.0.1:2379 --advertise-client-urls http://10.0.0.1:2379
 
-More: ${manualPage("operate/maintenance")}`;
+More: ${manualPage("operate/backup")}`;
 
 function restoreCommand(): Command {
   return new Command("restore")

@@ -65,7 +65,7 @@ async function readBeforeCatchUp(stage: RunStage, joiner: string): Promise<void>
 
 /**
  * A new voter is listed as one before it has its vote. It serves linearizable reads only afterwards
- * (docs/operate/maintenance.md).
+ * (docs/operate/membership.md).
  */
 async function awaitVote(stage: RunStage, joiner: string): Promise<void> {
   await using client = stage.connect("root", { members: [joiner] });
