@@ -21,27 +21,25 @@ function tableAfter(page: string, heading: string): string[][] {
   );
 }
 
-test("the messages that docs/operate/operating.md explains are those of the program", () => {
-  const files = globSync("src/**/*.ts", { cwd: root, exclude: (file) => file.endsWith(".test.ts") });
+/** Checks that the source files contain each message that `text` quotes as bold code. "..." marks a variable part. */
+function assertMessagesExist(text: string, files: readonly string[]): void {
   const source = files.map(read).join("\n");
-  const [, , ...rows] = tableAfter(read("docs/operate/operating.md"), "## When a member does not start");
-  assert.ok(rows.length > 8);
-  for (const [message = ""] of rows) {
-    // Without what the program fills in: "...", N, and the member X of cluster Y. Some rows add words of their own.
-    const constant = message
-      .replace(/ \(a warning\).*/, "")
-      .split(/\.\.\.|process N|N|member X of cluster Y|, or a | with a file.*/);
-    for (const part of constant) assert.ok(source.includes(part.trim()), `no message has "${part.trim()}"`);
-  }
+  const messages = [...text.matchAll(/\*\*`([^`]+)`\*\*/g)].map(([, message = ""]) => message);
+  assert.ok(messages.length > 15);
+  for (const part of messages.flatMap((message) => message.split("...")))
+    assert.ok(source.includes(part.trim()), `no message has "${part.trim()}"`);
+}
+
+test("the messages that the troubleshooting pages explain exist in the source code", () => {
+  const files = globSync("src/**/*.ts", { cwd: root, exclude: (file) => file.endsWith(".test.ts") });
+  assertMessagesExist(read("docs/operate/troubleshooting.md"), files);
+  assertMessagesExist(read("docs/operate/troubleshooting-startup.md"), files);
 });
 
-test("the reasons that docs/reference/joining-rules.md explains are those of the program", () => {
+test("the documented reasons why a member waits to join exist in the startup code", () => {
   const starts = ["auto-start", "open-data", "replacement"].map((name) => `src/server/start/${name}.ts`);
-  const source = [...starts, "src/db/join/admission.ts"].map(read).join("\n");
-  const [, , ...rows] = tableAfter(read("docs/reference/joining-rules.md"), "## Reasons to wait");
-  assert.ok(rows.length > 6);
-  for (const part of rows.flatMap(([reason = ""]) => reason.split(/: | X |\.\.\./)))
-    assert.ok(source.includes(part.trim()), `no message has "${part.trim()}"`);
+  const [, section = ""] = read("docs/operate/troubleshooting-startup.md").split("\n## A member waits to join\n");
+  assertMessagesExist(section, [...starts, "src/db/join/admission.ts"]);
 });
 
 /** The anchor that GitHub makes of a heading. */

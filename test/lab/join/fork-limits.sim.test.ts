@@ -1,4 +1,4 @@
-// The limits of fork detection that docs/guarantees.md lists. If one of them is lifted, correct that page.
+// The limits of fork detection that docs/reference/disk-rollback.md lists. If a limit is lifted, correct that page.
 //
 // All volumes are restored. Only the newer member's volume has the key NEWER. The two older members start first, elect a
 // leader, and put the key OLDER.

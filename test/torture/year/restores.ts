@@ -52,7 +52,7 @@ export async function restoreNewestLast(site: Site): Promise<void> {
   assert.ok(segmentWith(path.join(copy, "wal"), onlyInNewest), `${copy} lacks a write that only it had`);
 }
 
-/** Otherwise the newest member could win an election, or miss the fork: see docs/guarantees.md. */
+/** Otherwise the newest member could win an election, or miss the fork: see docs/reference/disk-rollback.md. */
 async function takeSnapshotsInOneTerm(site: Site) {
   const [newest, oldest, older] = await site.roles();
   const term = await oldest.term();
