@@ -3,6 +3,9 @@
 // A long command, such as a range deletion, runs in steps of a few ms. Between two steps the member exchanges
 // heartbeats, but applies, commits and installs nothing else. A backlog of short commands is also spread over several
 // turns (event loop iterations), because a lagging member may need seconds to apply it.
+//
+// Every member applies a command, but only the member that proposed it reports the outcome. That member matches the
+// entry to its pending proposal, which is called a `Claim`. On all other members, `claim` is undefined.
 
 import { assert, type Steps } from "../../base/index.ts";
 import type { Entry, LogIndex, Membership, Term } from "../../raft/index.ts";
@@ -129,16 +132,19 @@ export class Applier {
     const { node, limits } = this.context;
     this.bytesSincePause += command.length;
     const bytesMax = node.logBytes > limits.logBytesMax ? BACKLOG_TURN_BYTES : TURN_BYTES;
-    const isDue = this.bytesSincePause >= bytesMax;
-    if (isDue && !this.isBusy) this.begin(pause());
-    if (this.isBusy) this.bytesSincePause = 0;
+    if (this.isBusy) {
+      // A long command yields to the event loop anyway, which counts as a pause.
+      this.bytesSincePause = 0;
+    } else if (this.bytesSincePause >= bytesMax) {
+      this.bytesSincePause = 0;
+      this.begin(pause());
+    }
   }
 
   private execute(entry: CommandEntry, timeMs: number | undefined): void {
     const { command: bytes, index } = entry;
     const { auth, watchable, observer } = this.context;
     observer.applying?.();
-    // `claim` is defined if this member proposed the command, and the proposal is still pending.
     const claim = this.writes.proposals.claim(bytes);
     // A local proposal need not be decoded, unless the leader has written the cluster time into it.
     const isDecoded = claim !== undefined && timeMs === undefined;
@@ -151,31 +157,33 @@ export class Applier {
     if (command.type === "auth") return end(auth().apply(command));
     const refused = auth().checkAuthorization(command) ?? this.refusedByAlarm(command);
     if (refused !== undefined) return end({ refused });
-    // The store can skip building the response if no local client is waiting for it.
-    const isAnswered = claim !== undefined && !claim.isSilent;
-    if (command.type === "put") return end(watchable.apply(command, { isAnswered }).result);
-    this.begin(this.applyInSteps(command, { isAnswered, end }));
+    // The store builds a response only if a local client is waiting. Silent proposals come from the replica itself.
+    const needsResponse = claim !== undefined && !claim.isSilent;
+    if (command.type === "put") return end(watchable.apply(command, { isAnswered: needsResponse }).result);
+    this.begin(this.applyInSteps(command, needsResponse, end));
   }
 
   private *applyInSteps(
     command: Command,
-    { isAnswered, end }: { isAnswered: boolean; end: (result: MemberCommandResult) => void },
+    needsResponse: boolean,
+    end: (result: MemberCommandResult) => void,
   ): Steps<void> {
     const budget = new StepBudget(this.context.limits.stepUnits);
-    const { result } = yield* this.context.watchable.applying(command, { isAnswered, budget });
+    const { result } = yield* this.context.watchable.applying(command, { isAnswered: needsResponse, budget });
     end(result);
   }
 
   /** Completes an entry after its command, if any, was executed: notifies the listener and reports the outcome. */
   private finishEntry(entry: Entry, applied: AppliedCommand | undefined): void {
     const { index, term } = entry;
-    const change = this.pendingChange;
+    const precedingChange = this.pendingChange;
     this.pendingChange = undefined;
     this._appliedIndex = index;
     if (entry.type === "no-op") this.listener.noOpApplied(term);
     if (applied !== undefined) this.finishCommand(applied, entry);
-    const result = entry.type === "membership" ? this.changeMembership(entry.membership) : undefined;
-    if (change?.claim !== undefined) this.finishMembershipChange(change, { claim: change.claim, entry, result });
+    let membershipResult: MemberCommandResult | undefined;
+    if (entry.type === "membership") membershipResult = this.changeMembership(entry.membership);
+    if (precedingChange !== undefined) this.finishMembershipChange(precedingChange, entry, membershipResult);
     this.listener.entryApplied(index);
   }
 
@@ -203,7 +211,8 @@ export class Applier {
    */
   private changeCluster(command: ClusterCommand & Attributed): MemberCommandResult {
     const refused = requiresRoot(command) ? this.context.auth().refusalUnlessRoot(command.by) : undefined;
-    return refused === undefined ? this.context.cluster().apply(command) : { refused };
+    if (refused !== undefined) return { refused };
+    return this.context.cluster().apply(command);
   }
 
   private refusedByAlarm(command: Command): ClusterRefusal | undefined {
@@ -222,11 +231,14 @@ export class Applier {
   /**
    * Reports the outcome of a membership command, given the entry that follows it. The leader appends the command and
    * Raft's membership entry together. If that entry is missing, a new leader has truncated it and the change failed.
+   * The failure is reported as "change-in-progress", which is the rejection that tells a client to retry later.
    */
   private finishMembershipChange(
-    { index, term }: PendingChange,
-    { claim, entry, result }: { claim: Claim; entry: Entry; result: MemberCommandResult | undefined },
+    { index, term, claim }: PendingChange,
+    entry: Entry,
+    result: MemberCommandResult | undefined,
   ): void {
+    if (claim === undefined) return;
     const isComplete = result !== undefined && entry.index === index && entry.term === term;
     this.reportOutcome(claim, { index, term }, isComplete ? result : { refused: "change-in-progress" });
   }
@@ -265,6 +277,7 @@ function isClusterCommand(command: MemberCommand): command is ClusterCommand & A
   }
 }
 
+/** Does nothing for one step, so that the next entry waits for a later turn. */
 function* pause(): Steps<void> {
   yield;
 }

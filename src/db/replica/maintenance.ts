@@ -48,6 +48,7 @@ export class Maintenance {
   private expeditedRevision = -1;
   /** Whether the last `work` included a chunk of a scan that the budget has yet to be charged for. */
   private hasScanned = false;
+  /** Whether a compaction scan has finished since the last commit. */
   private hasUncommittedScan = false;
   private dueListener: () => void = () => undefined;
 
@@ -150,10 +151,15 @@ export class Maintenance {
   /** Does one chunk of work, and reports whether watchers were served and whether a compaction scan finished. */
   work(now: number, appliedIndex: LogIndex): { readonly synced: boolean; readonly compacted: boolean } {
     let wroteAhead = false;
-    if (this.mustCommit) wroteAhead = this.commitAhead();
-    if (this.mustCommit && !wroteAhead) this.commit(now, appliedIndex);
+    if (this.mustCommit) {
+      wroteAhead = this.commitAhead();
+      if (!wroteAhead) this.commit(now, appliedIndex);
+    }
     const synced = this.areWatchersBehind;
-    if (synced) this.areWatchersBehind = !this.watchable.syncWatchers(this.limits.syncedEvents);
+    if (synced) {
+      const isDone = this.watchable.syncWatchers(this.limits.syncedEvents);
+      this.areWatchersBehind = !isDone;
+    }
     // The scan pauses during a large commit. Its deletions cannot be written ahead, so they would enlarge the final
     // chunk.
     if (wroteAhead || !this.isScanDue) return { synced, compacted: false };
@@ -180,8 +186,10 @@ export class Maintenance {
     const rowsMax = 2 * this.limits.commitRows;
     if (pendingWrites <= rowsMax) return false;
     this.isCommitDue = true; // stays due until it is complete, however few rows remain
-    // Rows that arrive meanwhile are included: otherwise a member under load would never complete the commit.
+    // Each turn writes one chunk plus the rows that arrived since the last turn. Otherwise a member under load would
+    // never complete the commit.
     this.remainingRows = Math.min(this.remainingRows, pendingWrites) - this.chunkRows;
-    return store.commitAhead(Math.min(pendingWrites - this.remainingRows, rowsMax));
+    const excessRows = pendingWrites - this.remainingRows;
+    return store.commitAhead(Math.min(excessRows, rowsMax));
   }
 }

@@ -81,7 +81,8 @@ export class Reads {
    */
   askLeader(now: number): void {
     if (this.inFlight.size > 0) this.retryNewest(now);
-    if (this.open.length === 0 || (this.inFlight.size > 0 && now < this.gapEndsAt)) return;
+    const hasRoundJustBegun = this.inFlight.size > 0 && now < this.gapEndsAt;
+    if (this.open.length === 0 || hasRoundJustBegun) return;
     let sent = 0;
     for (const { id } of this.open) {
       if (!this.startRound(id, now)) break;
@@ -117,7 +118,7 @@ export class Reads {
     const { accepted } = this.node.readIndex(String(id), now);
     if (!accepted) return false;
     this.inFlight.set(id, now);
-    const [oldestAt = now] = this.inFlight.values();
+    const oldestAt = this.inFlight.values().next().value ?? now;
     const gapMs = Math.max(ROUND_GAP_MS, (now - oldestAt) / ROUNDS_PER_TRIP);
     this.gapEndsAt = now + Math.min(gapMs, this.retryMs / ROUNDS_PER_RETRY_MIN);
     return true;

@@ -24,6 +24,7 @@ import { isAuthEntry } from "./commands/command-codec.ts";
 /** A Ready that has not been both persisted and applied yet. */
 interface InFlight {
   readonly ready: Ready;
+  /** False while the Ready has a snapshot that has yet to be installed. */
   installed: boolean;
   /** How many of its committed entries have been applied. */
   applied: number;
@@ -74,7 +75,9 @@ export class ReadyPipeline {
 
   add(ready: Ready): void {
     this.queue.push({ ready, installed: ready.snapshot === undefined, applied: 0 });
-    this.authIndex = ready.committedEntries.findLast(isAuthEntry)?.index ?? this.authIndex;
+    const authEntry = ready.committedEntries.findLast(isAuthEntry);
+    if (authEntry !== undefined) this.authIndex = authEntry.index;
+    // Entries that this Ready overwrites no longer count as durable.
     this.durableIndex = Math.min(this.durableIndex, lastIndexBefore(ready));
   }
 
@@ -85,7 +88,8 @@ export class ReadyPipeline {
    */
   startAppend(released: Message[], { flush }: { readonly flush: boolean }): Work | undefined {
     if (this.work !== undefined) return undefined;
-    if (this.queue.length === this.persisted && !this.wal.isAppendDue && !flush) return undefined;
+    const areAllPersisted = this.queue.length === this.persisted;
+    if (areAllPersisted && !this.wal.isAppendDue && !flush) return undefined;
     assert(this.appending === 0, "only one append is in flight at a time");
     const waiting = this.queue.slice(this.persisted);
     const work = this.wal.append(
@@ -111,7 +115,11 @@ export class ReadyPipeline {
    * Returns whether any Ready was finished.
    */
   process(node: RaftNode, machine: StateMachine): boolean {
-    while (this.applying < this.queue.length && this.applyNext(machine)) this.applying++;
+    while (this.applying < this.queue.length) {
+      const isApplied = this.applyNext(machine);
+      if (!isApplied) break;
+      this.applying++;
+    }
     const done = Math.min(this.persisted, this.applying);
     if (done === 0) return false;
     for (const { ready } of this.queue.splice(0, done)) node.advance(ready);
@@ -127,7 +135,7 @@ export class ReadyPipeline {
     assert(inFlight !== undefined, "there is a next Ready");
     const { snapshot, committedEntries } = inFlight.ready;
     if (snapshot !== undefined && !inFlight.installed) {
-      if (this.applying >= this.persisted) return false;
+      if (this.applying >= this.persisted) return false; // the snapshot is not durable yet
       machine.install(snapshot);
       inFlight.installed = true;
       if (machine.isBusy) return false;
@@ -166,5 +174,6 @@ export class ReadyPipeline {
 /** Returns the last index of the existing log that a Ready leaves in place; Infinity if the Ready replaces nothing. */
 function lastIndexBefore({ snapshot, entries }: Ready): LogIndex {
   if (snapshot !== undefined) return 0;
-  return (entries[0]?.index ?? Number.POSITIVE_INFINITY) - 1;
+  const first = entries[0];
+  return first === undefined ? Number.POSITIVE_INFINITY : first.index - 1;
 }

@@ -199,6 +199,7 @@ export class Replica {
       case "StoreChunkResponse":
         return sender.receive(message);
       case "InstallSnapshot":
+        // The store itself arrives earlier, in StoreChunk messages. `adapt` makes the snapshot refer to the local copy.
         this.node.step(receiver.adapt(message), now);
         // Take the Ready now: if Raft accepted the snapshot, its store must be reserved before a new transfer discards
         // it.
@@ -283,8 +284,9 @@ export class Replica {
    */
   isCurrent(now: number): boolean {
     const { role, membership, lastIndex } = this.node;
-    const isAlone = membership.voters.length === 1 && membership.votersOutgoing.length === 0;
-    if (role !== "leader" || !isAlone || membership.voters[0] !== this.context.self.node) return false;
+    const { voters, votersOutgoing } = membership;
+    const isOnlyVoter = voters.length === 1 && voters[0] === this.context.self.node && votersOutgoing.length === 0;
+    if (role !== "leader" || !isOnlyVoter) return false;
     return this.appliedIndex === lastIndex && this.servesReads(now);
   }
 
@@ -391,8 +393,9 @@ export class Replica {
     this.now = now;
     if (this.applier.isBusy) this.proceed();
     const { outbox } = this.context;
+    if (this.applier.isBusy) return true; // that was not the last step
     // A snapshot may have revoked watchers' permissions, so watchers must not catch up until the host knows about it.
-    if (this.applier.isBusy || outbox.storeReplaced) return true;
+    if (outbox.storeReplaced) return true;
     const { receiver } = this.snapshots;
     receiver.load();
     const { synced, compacted } = this.maintenance.work(now, this.appliedIndex);
@@ -412,9 +415,11 @@ export class Replica {
     this.maintenance.expediteCompaction();
   }
 
+  /** Runs the applier's next step, unless this turn is needed to free memory. */
   private proceed(): void {
     const isShortOfMemory = this.writes.quota.hasTooManyRows;
-    if (!this.maintenance.freeMemory({ isShortOfMemory })) this.applier.proceed();
+    const mustWait = this.maintenance.freeMemory({ isShortOfMemory });
+    if (!mustWait) this.applier.proceed();
   }
 
   /**
@@ -439,6 +444,7 @@ export class Replica {
     while (this.applier.isBusy) this.applier.proceed();
     const { store } = this.watchable;
     const finishedBefore = store.finishedCompactRevision;
+    // Finish a compaction that blocks the apply loop. A "held" compaction waits for a reader, and cannot advance.
     while (this.writes.quota.awaitsCompaction && store.compaction !== "held")
       store.continueCompaction(this.context.limits.compactedRecords);
     if (store.finishedCompactRevision > finishedBefore) this.context.outbox.compacted = true;
@@ -566,7 +572,7 @@ export class Replica {
 
   /**
    * Commits the store and returns it as an etcd snapshot file, which records `clusterId` as its origin. Call it only
-   * while the store's phase is "settled" (see StorePhase).
+   * while the store's phase is "settled": no long command, large commit or snapshot installation is in progress.
    */
   backup(clusterId?: bigint, time?: BackupTime): Backup {
     this.maintenance.commit(this.now, this.appliedIndex);
@@ -581,21 +587,29 @@ export class Replica {
     const now = this.now;
     const mayAppend = !this.background.holdsAppends(this.freeBytes);
     let append: Work | undefined;
+    let hasAdvanced: boolean;
     do {
+      // After a restart, writes wait until the keys that expired during the downtime are deleted.
       if (this.leases.overdueKeys.areGone(now)) this.writes.proposals.sendToLeader(now);
       this.reads.askLeader(now);
       this.leases.exchange(now, this.appliedIndex);
       this.takeReadys();
       if (mayAppend && append === undefined)
         append = this.pipeline.startAppend(this.released, { flush: this.isFlushDue });
-    } while (this.pipeline.process(this.node, this.machine) || this.node.hasReady());
-    if (append !== undefined || (mayAppend && this.pipeline.isIdle)) this.isFlushDue = false;
+      hasAdvanced = this.pipeline.process(this.node, this.machine);
+    } while (hasAdvanced || this.node.hasReady());
+    const hadNothingToFlush = mayAppend && this.pipeline.isIdle;
+    if (append !== undefined || hadNothingToFlush) this.isFlushDue = false;
     for (const message of this.released) outbox.messages.push(message);
     this.released = [];
     if (this.servesReads(now)) this.reads.serve(this.appliedIndex);
     return append;
   }
 
+  /**
+   * Whether linearizable reads may be served. They wait while keys that expired during a restart still exist, while
+   * this member is a new voter that is catching up, and while a snapshot is replacing the store.
+   */
   private servesReads(now: number): boolean {
     if (!this.leases.overdueKeys.areGone(now)) return false;
     return this.state.cluster.hasFinalRole(this.context.self.node) && this.watchable.store.phase !== "replaced";
@@ -608,7 +622,10 @@ export class Replica {
   private takeReady(ready: Ready): void {
     const { sender, receiver } = this.snapshots;
     for (const message of ready.messages) {
-      this.context.outbox.messages.push(message.type === "InstallSnapshot" ? sender.pass(message) : message);
+      let outgoing = message;
+      // The sender first streams the store to the follower, and substitutes a heartbeat until that is done.
+      if (message.type === "InstallSnapshot") outgoing = sender.pass(message);
+      this.context.outbox.messages.push(outgoing);
     }
     for (const read of ready.readStates) this.reads.confirm(read);
     if (ready.snapshot !== undefined) {
@@ -618,7 +635,10 @@ export class Replica {
     this.pipeline.add(ready);
   }
 
-  /** Installs a snapshot that is durable in the WAL, by switching to the engine that the snapshot refers to. */
+  /**
+   * Installs a snapshot that is durable in the WAL. A snapshot only names the storage engine that holds its store. That
+   * is either a newly received engine, or the current engine if its store already includes the snapshot's entries.
+   */
   private install(snapshot: Snapshot): void {
     const ref = decodeSnapshotRef(snapshot.state);
     assert(ref !== undefined, "a snapshot refers to a store");
@@ -670,11 +690,13 @@ export class Replica {
    * applied, so the store includes all entries of earlier terms.
    */
   private takeOverIfLeader(term: Term): void {
-    if (!this.leases.leader.takeOver(term, this.now)) return;
+    const isLeader = this.leases.leader.takeOver(term, this.now);
+    if (!isLeader) return;
     this.writes.leaderMembership.tookOver(this.now);
     this.leases.keys.takeOver(this.now);
   }
 
+  /** Returns the leader and the term if either has changed since the last call. */
   private leaderChange(): Effects["leaderChange"] {
     const { leader, term } = this.node;
     if (leader === this.lastNotified.leader && term === this.lastNotified.term) return undefined;

@@ -20,7 +20,7 @@ export interface StateHash {
 
 export class StateHashes {
   private readonly recorded: StateHash[] = [];
-  /** Hashes that are waiting for a compaction scan, oldest first. */
+  /** Requested hashes, oldest first. `deferred.hash` is undefined while the hash waits for a running compaction. */
   private readonly waiting: { readonly index: LogIndex; readonly deferred: DeferredHash }[] = [];
 
   /** Records the store's hash if `index` is a multiple of EVERY_ENTRIES. Call it after each applied entry. */
@@ -44,9 +44,11 @@ export class StateHashes {
   }
 
   private recordCompleted(): void {
-    for (let oldest = this.waiting[0]; oldest?.deferred.hash !== undefined; oldest = this.waiting[0]) {
+    while (this.waiting[0] !== undefined) {
+      const { index, deferred } = this.waiting[0];
+      if (deferred.hash === undefined) return;
       this.waiting.shift();
-      this.recorded.push({ index: oldest.index, hash: oldest.deferred.hash });
+      this.recorded.push({ index, hash: deferred.hash });
       if (this.recorded.length > KEPT) this.recorded.shift();
     }
   }

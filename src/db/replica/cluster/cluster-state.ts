@@ -128,8 +128,8 @@ export class ClusterState {
   /** Raft's members, sorted by id, with their attributes. */
   members(): readonly ClusterMember[] {
     const joining = this.joining();
-    const { learners: present, learnersNext } = this._membership;
-    const learners = new Set([...present.filter((node) => !joining.includes(node)), ...learnersNext]);
+    const permanentLearners = this._membership.learners.filter((node) => !joining.includes(node));
+    const learners = new Set([...permanentLearners, ...this._membership.learnersNext]);
     return nodesOf(this._membership)
       .map((node) => {
         const id = memberIdOf(node);
@@ -200,7 +200,8 @@ export class ClusterState {
    * immediately.
    */
   private setJoining(ids: readonly MemberId[]): void {
-    if (this._version < VERSION_WITH.automaticPromotion || ids.join() === this.joiningMembers.join()) return;
+    const isUnchanged = ids.join() === this.joiningMembers.join();
+    if (this._version < VERSION_WITH.automaticPromotion || isUnchanged) return;
     this.joiningMembers = ids;
     this.store.putMeta(JOINING, writeIds(ids));
   }
@@ -237,6 +238,7 @@ export class ClusterState {
     change: Partial<MemberAttributes>,
   ): ClusterResult | { readonly refused: ClusterRefusal } {
     const member = this.attributes.get(id);
+    // An initial member may publish its attributes before the "bootstrap" command has recorded it.
     if (member === undefined && this._isBootstrapped) return { refused: "member-not-found" };
     this.write({ ...(member ?? { id, name: "", peerUrls: [], clientUrls: [] }), ...change });
     return this.memberResult();
@@ -265,12 +267,12 @@ export class ClusterState {
 
 /** Combines a member's configured and published attributes. A published value takes precedence unless it is empty. */
 function merged(configured: MemberAttributes, published: MemberAttributes | undefined): MemberAttributes {
+  const { name, peerUrls, clientUrls } = published ?? configured;
   return {
     id: configured.id,
-    name: published === undefined || published.name === "" ? configured.name : published.name,
-    peerUrls: published === undefined || published.peerUrls.length === 0 ? configured.peerUrls : published.peerUrls,
-    clientUrls:
-      published === undefined || published.clientUrls.length === 0 ? configured.clientUrls : published.clientUrls,
+    name: name === "" ? configured.name : name,
+    peerUrls: peerUrls.length === 0 ? configured.peerUrls : peerUrls,
+    clientUrls: clientUrls.length === 0 ? configured.clientUrls : clientUrls,
   };
 }
 

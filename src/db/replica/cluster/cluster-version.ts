@@ -23,6 +23,7 @@ export const VERSION_WITH = {
   tokenKeyRotation: 4,
   nameOnlyPublish: 4,
   keyTtls: KEY_LEASES_VERSION,
+  /** A revocation can forbid puts to reuse the lease's id for `barMs`. */
   barredLeaseIds: BARS_VERSION,
   putLeaseOptions: BARS_VERSION,
   increments: 6,
@@ -42,6 +43,7 @@ export function commandAt(version: number, requested: MemberCommand): MemberComm
   if (version < VERSION_WITH.putLeaseOptions && (command.type === "put" || command.type === "txn")) {
     if (putsOf(command).some((put) => put.grantSeconds !== undefined || put.replacesLease === true)) return undefined;
   }
+  // Commands carry the cluster time (`timeMs`) only since keys can have a TTL.
   if (version < VERSION_WITH.keyTtls && "timeMs" in command) return undefined;
   switch (command.type) {
     case "auth":

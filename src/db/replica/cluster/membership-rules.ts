@@ -81,6 +81,7 @@ export class MembershipRules {
     if (isMember(membership, id) || cluster.wasRemoved(id)) return "member-exists";
     const used = new Set(cluster.members().flatMap((member) => member.peerUrls));
     if (peerUrls.some((url) => used.has(url))) return "peer-urls-exist";
+    // "Joining" members are new voters that are still catching up. They don't count as learners.
     const learners = membership.learners.filter((node) => !cluster.joining().includes(node));
     if (isLearner) return learners.length >= this.learnersMax ? "too-many-learners" : undefined;
     // Cluster version 1 gives a new voter its vote immediately. A single-voter cluster is exempt from the quorum check,

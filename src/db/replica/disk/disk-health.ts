@@ -56,7 +56,7 @@ export class DiskHealth {
     store: StoreCommits | undefined,
     now: number,
   ): DiskFault | undefined {
-    this.runningMs += Math.min(now - (this.observedAt ?? now), this.gapMsMax);
+    if (this.observedAt !== undefined) this.runningMs += Math.min(now - this.observedAt, this.gapMsMax);
     this.observedAt = now;
     const at = this.runningMs;
     // A new leader accepts its current commit wait as normal. The previous leader may have resigned because all stores
@@ -65,6 +65,7 @@ export class DiskHealth {
     this.wasLeader = replica.role === "leader";
     const log = this.log.observe(replica, at);
     const isStoreStalled = this.store.observe(store, at);
+    // A hang is reported only while it lasts. For the FAULT_HOLD period after it, the log counts as slow.
     if (log !== undefined) this.lastFault = { fault: "log is slow", at };
     else if (isStoreStalled) this.lastFault = { fault: "store hangs", at };
     else if (this.lastFault !== undefined && at - this.lastFault.at > this.faultHoldMs) this.lastFault = undefined;

@@ -74,12 +74,17 @@ export class LogLag {
     // Commits can be slow while a follower is down, which hides a slow local disk from the ratio test. So a large
     // absolute difference also counts. Similar disks never differ this much: the leader would lose its quorum first.
     const isFarBehind = persistMs - timed.commitMs >= this.lagMsMax;
-    const isLate = isFarBehind || (persistMs >= LATE_MS_MIN && persistMs >= LATE_FACTOR * timed.commitMs);
-    const isSlow = isLate && this.lagMs + Math.min(sinceDurableMs, persistMs) >= this.lagMsMax;
-    if (timed.index > indexes.durableIndex) {
-      if (isLate && persistMs >= this.lagMsMax) return "hung";
-    } else {
-      const lateMs = Math.min(sinceDurableMs, persistMs + Math.min(persistMs, IDLE_MS_MAX));
+    const exceedsRatio = persistMs >= LATE_MS_MIN && persistMs >= LATE_FACTOR * timed.commitMs;
+    const isLate = isFarBehind || exceedsRatio;
+    // The time before the previous entry became durable is already included in `lagMs`.
+    const uncountedMs = Math.min(sinceDurableMs, persistMs);
+    const isSlow = isLate && this.lagMs + uncountedMs >= this.lagMsMax;
+    const isDurable = timed.index <= indexes.durableIndex;
+    if (!isDurable && isLate && persistMs >= this.lagMsMax) return "hung";
+    if (isDurable) {
+      // The measurement is complete: update the lag, and continue with the next entry unless it is durable too.
+      const countedIdleMsMax = Math.min(persistMs, IDLE_MS_MAX);
+      const lateMs = Math.min(sinceDurableMs, persistMs + countedIdleMsMax);
       const addedMs = isLate ? lateMs : -RECOVERY_FACTOR * sinceDurableMs;
       this.lagMs = Math.min(this.lagMsMax, Math.max(0, this.lagMs + addedMs));
       this.lastDurableAt = now;
@@ -105,5 +110,6 @@ export class LogLag {
 
 function noteCommit(entry: TimedEntry, { lastIndex, commitIndex }: LogIndexes, now: number): void {
   entry.index = Math.min(entry.index, lastIndex); // a new leader may have replaced the end of the log
+  // Taking the minimum keeps the time at which the commit was first observed.
   if (entry.index <= commitIndex) entry.commitMs = Math.min(entry.commitMs, now - entry.appendedAt);
 }

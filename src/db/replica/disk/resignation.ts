@@ -2,7 +2,7 @@
 import { isQuorum, type NodeId, type RaftStatus } from "../../../raft/index.ts";
 import type { DiskFault } from "./disk-health.ts";
 
-/** The part of Raft's status that the choice of a successor needs. */
+/** The part of Raft's status that the choice of a successor needs. `misses` counts unanswered messages in a row. */
 interface Followers {
   readonly progress: ReadonlyMap<NodeId, { readonly matchIndex: number; readonly misses: number }>;
   readonly membership: { readonly voters: readonly NodeId[] };
@@ -29,11 +29,14 @@ type ResignationStep =
  */
 export function nextResignationStep({ fault, status, tried, isResting }: ResignationFacts): ResignationStep {
   const isHung = fault === "log hangs";
-  if (status.transferTarget !== undefined || (isResting && !isHung)) return { type: "stay" };
+  if (status.transferTarget !== undefined) return { type: "stay" }; // a transfer is in progress
+  if (isResting && !isHung) return { type: "stay" };
+  // A follower's `fault` is unrelated to disk speed: it means that Raft found a problem such as a lost or diverged log.
   const successors = successorsOf(status).filter((id) => status.progress.get(id)?.fault === undefined);
   // The other voters must form a quorum on their own, because this member would have to write its vote to the faulty
   // log.
-  if (fault !== "store hangs" && !isQuorum(status.membership, new Set(successors))) return { type: "stay" };
+  const isLogFaulty = fault !== "store hangs";
+  if (isLogFaulty && !isQuorum(status.membership, new Set(successors))) return { type: "stay" };
   if (isHung && tried.length > 0) return { type: "step-down" };
   const to = successors.find((id) => !tried.includes(id));
   if (to !== undefined) return { type: "transfer", to };
@@ -42,8 +45,8 @@ export function nextResignationStep({ fault, status, tried, isResting }: Resigna
 
 /** Returns the voters that are responding to the leader, with the most up-to-date voter first. */
 export function successorsOf({ progress, membership }: Followers): readonly NodeId[] {
-  return [...progress]
-    .filter(([node, { misses }]) => membership.voters.includes(node) && misses === 0)
-    .sort(([, a], [, b]) => b.matchIndex - a.matchIndex)
-    .map(([node]) => node);
+  return Array.from(progress, ([id, follower]) => ({ ...follower, id }))
+    .filter(({ id, misses }) => membership.voters.includes(id) && misses === 0)
+    .sort((a, b) => b.matchIndex - a.matchIndex)
+    .map(({ id }) => id);
 }

@@ -36,7 +36,8 @@ export class StoreLag {
       this.waitingSince = undefined;
       return false;
     }
-    if (store.flushedCommits !== this.flushedCommits || store.unflushedCommits === 0) {
+    const hasWaitEnded = store.flushedCommits !== this.flushedCommits || store.unflushedCommits === 0;
+    if (hasWaitEnded) {
       this.tolerateWait(now);
       this.flushedCommits = store.flushedCommits;
       this.waitingSince = undefined;

@@ -24,6 +24,7 @@ export class KeyExpiry {
   private readonly proposals: Proposals;
   /** The index of the last "lease-expire" entry that this leader appended. */
   private lastIndex: LogIndex = 0;
+  /** Set at each tick, and cleared when `expire` acts. */
   private isDue = false;
   private nextReportAt = 0;
   /** Samples of the newest orphan's number, oldest first. They show how long each orphan has existed. */
@@ -74,6 +75,7 @@ export class KeyExpiry {
     const timeMs = clock.timeAt(now);
     const overdue = keyLeases.overdueAt(timeMs, ENTRIES_MAX * countMax).length;
     const allOrphans = keyLeases.orphansUpTo(this.lastDueOrphan, ENTRIES_MAX * countMax);
+    // Each entry expires up to `countMax` overdue leases and up to `countMax` orphans.
     for (let done = 0; done < Math.max(overdue, allOrphans.length); done += countMax) {
       const orphans = allOrphans.slice(done, done + countMax);
       if (!this.proposals.appendOwn({ type: "lease-expire", timeMs, countMax, orphans, by: "cluster" }, now)) return;

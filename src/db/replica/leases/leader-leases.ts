@@ -18,7 +18,7 @@
 // the remaining TTL of long leases to the log (a checkpoint).
 //
 // All of this applies to "ordinary" leases. A "key lease", which a put with a TTL creates, has a replicated deadline
-// instead (key-expiry.ts). Its first renewal converts it to an ordinary lease.
+// instead (`deadlineMs`, see key-expiry.ts). Its first renewal converts it to an ordinary lease.
 
 import type { LogIndex, NodeId, RaftNode, Term } from "../../../raft/index.ts";
 import type { Lease, LeaseCheckpoint, LeaseId, LeaseTtl, Store } from "../../mvcc/index.ts";
@@ -60,7 +60,7 @@ export interface LeaseSettings {
    * The minimum TTL of an ordinary lease. It overrides the stored TTL of a converted key lease, which may be shorter.
    */
   readonly secondsMin: number;
-  /** See ReplicaOptions.knownExpiry. It is used only in the first term in which this process leads. */
+  /** Caps the deadlines of leases from before a restart. It is used only when this process first becomes leader. */
   readonly knownExpiry?: KnownExpiry | undefined;
 }
 
@@ -79,7 +79,7 @@ export class LeaderLeases {
   private readonly node: RaftNode;
   private readonly settings: LeaseSettings;
   private readonly actions: LeaseActions;
-  /** Defined while this replica leads in `term` and has applied an entry of that term. */
+  /** The deadlines of ordinary leases. Defined while this replica leads in `term`, from `takeOver` on. */
   private clock: LeaseClock | undefined;
   private term: Term = 0;
   private queue: QueuedRequest[] = [];
@@ -120,7 +120,8 @@ export class LeaderLeases {
    */
   takeOver(term: Term, now: number): boolean {
     if (this.node.role !== "leader" || this.node.term !== term) return false;
-    const knownExpiry = this.term === 0 ? this.settings.knownExpiry : undefined;
+    const isFirstTakeOver = this.term === 0;
+    const knownExpiry = isFirstTakeOver ? this.settings.knownExpiry : undefined;
     this.term = term;
     this.clock = new LeaseClock(this.ordinaryLeases(), {
       now,
@@ -149,6 +150,7 @@ export class LeaderLeases {
   applied(command: MemberCommand, result: MemberCommandResult, now: number): void {
     if (this.clock === undefined) return;
     if ("refused" in result) {
+      // An expired lease has no deadline any more, so it would never be revoked again unless it is remembered here.
       const isExpired = command.type === "lease-revoke" && this.expiries?.expiryOf(command.id) === undefined;
       if (isExpired && result.refused === "corrupt") this.refused.push(command.id);
       return;
@@ -164,15 +166,22 @@ export class LeaderLeases {
       for (const lease of this.actions.store().grantedLeases)
         if (lease.deadlineMs === undefined) this.clock.grant(lease.id, now + 1000 * this.effectiveTtlSeconds(lease));
     }
-    if (command.type === "alarm" && command.action === "deactivate")
-      this.expired = this.expired.concat(this.refused.splice(0));
-    else if (command.type === "lease-grant") this.clock.grant(command.id, now + 1000 * command.ttlSeconds);
-    else if (command.type === "lease-revoke") this.revoked(command.id);
-    else if (command.type === "lease-checkpoint") {
-      for (const { id, remainingSeconds } of command.checkpoints) {
-        this.clearing.delete(id);
-        if (remainingSeconds > 0) this.inCheckpoint.delete(id);
-      }
+    switch (command.type) {
+      case "alarm":
+        if (command.action === "deactivate") {
+          this.expired = this.expired.concat(this.refused);
+          this.refused = [];
+        }
+        return;
+      case "lease-grant":
+        return this.clock.grant(command.id, now + 1000 * command.ttlSeconds);
+      case "lease-revoke":
+        return this.revoked(command.id);
+      case "lease-checkpoint":
+        for (const { id, remainingSeconds } of command.checkpoints) {
+          this.clearing.delete(id);
+          if (remainingSeconds > 0) this.inCheckpoint.delete(id);
+        }
     }
   }
 
@@ -205,9 +214,9 @@ export class LeaderLeases {
     this.stopUnlessLeading();
     this.extendAfterStall(now);
     if (this.clock === undefined || this.queue.length === 0) return;
-    // A newer leader could expire a lease earlier than a response from this leader promises. So a majority must confirm
-    // this leader after the request arrived, unless too little time has passed for another election. After a failed
-    // leadership transfer, confirmation is required for the rest of the term.
+    // A newer leader could expire a lease earlier than a response from this leader promises. So the last confirmation
+    // of this leader by a majority (`ledAt`) must follow the request's arrival, unless too little time has passed for
+    // another election (`leadsByClock`). A failed leadership transfer disables that exception for the rest of the term.
     const confirmedAt = this.node.leadsByClock(now) ? now : this.node.ledAt;
     const queue = this.queue;
     this.queue = [];
@@ -215,7 +224,8 @@ export class LeaderLeases {
     const answers = new Map<Requester | undefined, LeaseAnswer[]>();
     for (const queued of queue) {
       const isReady = queued.atIndex <= appliedIndex && queued.askedAt <= confirmedAt;
-      const answer = isReady ? this.answerTo(queued, { now, clearings }) : undefined;
+      let answer: LeaseAnswer | undefined;
+      if (isReady) answer = this.answerTo(queued, { now, clearings });
       if (answer === undefined) this.keepWaiting(queued, now);
       else answersTo(answers, queued.requester).push(answer);
     }
@@ -271,8 +281,9 @@ export class LeaderLeases {
    * Discards the deadlines and queued requests if this replica has lost the leadership under which it collected them.
    */
   private stopUnlessLeading(): void {
-    if (this.node.role === "leader" && (this.clock === undefined || this.node.term === this.term)) return;
-    if (this.clock === undefined && this.queue.length === 0) return;
+    const hasStaleDeadlines = this.clock !== undefined && this.node.term !== this.term;
+    if (this.node.role === "leader" && !hasStaleDeadlines) return;
+    if (this.clock === undefined && this.queue.length === 0) return; // nothing to discard
     this.clock = undefined;
     this.queue = [];
     this.expired = [];
@@ -305,7 +316,7 @@ export class LeaderLeases {
    *
    * A renewal waits until the lease's checkpoint is cleared. Otherwise the next leader would start from the checkpoint,
    * and grant less time than is promised here. The entry that clears a checkpoint also converts a key lease to an
-   * ordinary lease.
+   * ordinary lease. This method adds such leases to `clearings`, and the caller appends the entry.
    *
    * Every other response waits until a majority has confirmed this leader after the request arrived. Suppose members 2
    * and 3 wrongly conclude that member 1 has died, and elect 2 at once. A renewal by 1 is still safe, because 2 gives
@@ -319,7 +330,7 @@ export class LeaderLeases {
     // A key lease that the running command has converted has no deadline until `applied` adds it to `clock`.
     if (store.phase === "applying" && store.convertedLeases.some(({ id }) => id === request.lease)) return undefined;
     const lease = store.lease(request.lease);
-    const expiresAt = this.expiryOf(lease) ?? 0;
+    const expiresAt = this.expiryOf(lease) ?? 0; // a lease that is missing or being revoked counts as long expired
     // A put may still extend an overdue key lease, so a key lease is alive until a log entry expires it.
     const isKeyLease = lease?.deadlineMs !== undefined;
     const isAlive = lease !== undefined && (isKeyLease || expiresAt > now);
@@ -343,10 +354,13 @@ export class LeaderLeases {
   private keepWaiting(queued: QueuedRequest, now: number): void {
     this.queue.push(queued);
     const { action, lease: id } = queued.request;
-    const ttlSeconds = this.effectiveTtlSeconds(this.actions.store().lease(id) ?? { ttlSeconds: 0 });
-    const expiresAt = this.clock?.expiryOf(id) ?? 0;
-    const keptUntil = now + 1000 * ttlSeconds;
-    if (action === "keep-alive" && expiresAt > now && keptUntil > expiresAt) this.clock?.renew(id, keptUntil);
+    if (action !== "keep-alive") return;
+    const expiresAt = this.clock?.expiryOf(id);
+    if (expiresAt === undefined || expiresAt <= now) return;
+    // A lease that is no longer in the store gets the minimum TTL.
+    const lease = this.actions.store().lease(id) ?? { ttlSeconds: 0 };
+    const keptUntil = now + 1000 * this.effectiveTtlSeconds(lease);
+    if (keptUntil > expiresAt) this.clock?.renew(id, keptUntil);
   }
 
   /** Renews the lease if the action is a keep-alive, and returns the TTL to report. */
@@ -367,7 +381,8 @@ export class LeaderLeases {
   private revokeExpired(clock: LeaseClock, { now, appliedIndex }: { now: number; appliedIndex: LogIndex }): void {
     this.revocations = this.revocations.filter((index) => index > appliedIndex);
     const freeSlots = this.settings.revokesMax - this.revocations.length;
-    this.expired.push(...clock.takeExpired(now, Math.max(0, freeSlots - this.expired.length)));
+    const newlyExpired = clock.takeExpired(now, Math.max(0, freeSlots - this.expired.length));
+    this.expired.push(...newlyExpired);
     if (this.expired.length === 0) {
       if (this.revocations.length === 0) this.wereAnyOverdue = false;
       return;
@@ -387,7 +402,12 @@ export class LeaderLeases {
 
   /** Appends checkpoints for the next batch of leases, if a round of checkpoints is in progress. */
   private checkpoint(clock: LeaseClock, { now, appliedIndex }: { now: number; appliedIndex: LogIndex }): void {
-    const due = new Set(this.postponed.splice(0).flatMap((id) => this.actions.store().lease(id) ?? []));
+    const due = new Set<Lease>();
+    for (const id of this.postponed) {
+      const lease = this.actions.store().lease(id);
+      if (lease !== undefined) due.add(lease);
+    }
+    this.postponed = [];
     while (due.size < CHECKPOINTS_MAX && this.unvisited !== undefined) {
       const next = this.unvisited.next();
       if (next.done === true) this.unvisited = undefined;
@@ -416,6 +436,7 @@ export class LeaderLeases {
   }
 }
 
+/** Returns the list of responses for `requester`, and creates it if necessary. */
 function answersTo(
   answers: Map<Requester | undefined, LeaseAnswer[]>,
   requester: Requester | undefined,

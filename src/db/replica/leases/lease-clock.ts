@@ -65,14 +65,16 @@ export class LeaseClock {
    * Whether a lease may have expired by `now`. The stale heap entry of a renewed or revoked lease also makes it true.
    */
   hasDeadlineBy(now: number): boolean {
-    return (this.deadlines.first?.at ?? Number.POSITIVE_INFINITY) <= now;
+    const { first } = this.deadlines;
+    return first !== undefined && first.at <= now;
   }
 
   /** Removes and returns at most `countMax` expired leases, the earliest first. They can't be renewed any more. */
   takeExpired(now: number, countMax: number): LeaseId[] {
     const expired: LeaseId[] = [];
-    for (let first = this.deadlines.first; first !== undefined && first.at <= now; first = this.deadlines.first) {
-      if (expired.length >= countMax) break;
+    while (expired.length < countMax) {
+      const { first } = this.deadlines;
+      if (first === undefined || first.at > now) break;
       this.deadlines.pop();
       const expiresAt = this.expiresAt.get(first.lease);
       if (expiresAt === undefined) continue;

@@ -40,14 +40,15 @@ export class Leases {
       store: () => watchable.store,
       append: (command, at) => proposals.appendOwn(command, at),
       answer: (requester, answers) => {
-        if (requester === undefined) return this.requests.answered(answers);
+        if (requester === undefined) return this.requests.answered(answers); // the leader's own requests
         const address = { from: self.node, to: requester.node, incarnation: requester.incarnation };
         outbox.messages.push({ type: "LeasesAnswered", ...address, answers });
       },
     });
     this.requests = new LeaseRequests(context, this.leader);
     this.keys = new KeyExpiry(context, proposals);
-    // Without `knownExpiry`, a new leader extends every lease that it tracks, so none is overdue after a restart.
+    // `knownExpiry` supplies lease deadlines from before a restart. Without it, a new leader extends every lease that
+    // it tracks, so none is overdue.
     this.overdueKeys = new OverdueKeys(context, knownExpiry === undefined ? undefined : this.leader);
     this.context = context;
   }
@@ -58,7 +59,8 @@ export class Leases {
    */
   storeOpened(term: Term, now: number): void {
     const { size, latestTimeMs } = this.context.watchable.store.keyLeases;
-    if (size > 0 || latestTimeMs > 0) this.context.clock.committed({ term, timeMs: latestTimeMs }, now);
+    const hasUsedKeyTtls = size > 0 || latestTimeMs > 0;
+    if (hasUsedKeyTtls) this.context.clock.committed({ term, timeMs: latestTimeMs }, now);
     this.overdueKeys.reached(term);
   }
 

@@ -39,7 +39,9 @@ export class OverdueKeys {
     const { node, cluster, watchable } = this.context;
     const { phase } = watchable.store;
     if (node.leader !== undefined && this.appliedTerm === node.term) this.reachedAt ??= now;
-    if (this.reachedAt === undefined || phase === "applying" || phase === "replaced") return false;
+    if (this.reachedAt === undefined) return false;
+    // The leases cannot be inspected in the middle of a long command or a snapshot installation.
+    if (phase === "applying" || phase === "replaced") return false;
     // Waiting during a CORRUPT alarm would deadlock: nothing expires, and disarming the alarm is itself a write.
     this.isWaitOver = cluster().hasAlarm("corrupt") || !this.hasOverdueAt(this.reachedAt);
     return this.isWaitOver;

@@ -14,8 +14,10 @@ export function leaderContactAt(options: ReplicaOptions, initial: InitialState, 
   if (!options.isAlone) return now;
   const { id, electionTimeoutTicks, tickMs } = raftConfigOf(options);
   // The newest membership isn't enough: a leader that removes itself leads until that entry is committed.
-  const changes = (initial.entries ?? []).flatMap((entry) => (entry.type === "membership" ? [entry.membership] : []));
-  const known = [initial.snapshot?.membership ?? initial.membership, ...changes].flatMap((each) => members(each));
+  const known = [...members(initial.snapshot?.membership ?? initial.membership)];
+  for (const entry of initial.entries ?? []) {
+    if (entry.type === "membership") known.push(...members(entry.membership));
+  }
   const isAlone = known.length > 0 && known.every((member) => member === id);
   return isAlone ? now - electionTimeoutTicks * tickMs : now;
 }

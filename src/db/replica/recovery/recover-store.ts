@@ -45,6 +45,7 @@ export function* recoveringStore({
   return { engine, store, initial };
 }
 
+/** Returns the term of the last applied entry, or the snapshot's term if it was compacted, or 0 if there is neither. */
 export function lastAppliedTermOf({ entries, lastApplied, snapshot }: InitialState): Term {
   return entries?.findLast(({ index }) => index === lastApplied)?.term ?? snapshot?.lastIncludedTerm ?? 0;
 }

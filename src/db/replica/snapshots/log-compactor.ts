@@ -1,5 +1,5 @@
 // Log compaction: drops entries that the engine holds durably and that followers don't need. Raft's snapshot is only a
-// SnapshotRef, so this writes one small file, whatever the size of the store.
+// reference to the engine (a SnapshotRef), so this writes one small file, whatever the size of the store.
 //
 // A follower that receives a snapshot also needs every entry that is written during the transfer. If the leader dropped
 // those entries, the follower would need another snapshot, and so on for as long as the writes continue. Therefore
@@ -34,7 +34,7 @@ export interface CompactionLimits {
   readonly keepEntries: number;
   /** A larger log is compacted even if followers need its entries. */
   readonly logBytesMax: number;
-  /** See SpaceLimits.memoryBytesMax. */
+  /** The store's memory budget. If it is absent or 0, the heap usage of the entries is not limited. */
   readonly memoryBytesMax?: number;
 }
 
@@ -88,7 +88,8 @@ export class LogCompactor {
     const work = this.wal.saveSnapshot(this.node.snapshotAt({ index, state: ref }));
     this.observer.savingSnapshot?.();
     const done = (): void => {
-      if (work.optional?.isSkipped) {
+      const wasDiskFull = work.optional?.isSkipped;
+      if (wasDiskFull) {
         this.ticksUntilRetry = RETRY_TICKS;
         this.observer.skippedSnapshot?.();
         return;
@@ -132,10 +133,13 @@ export class LogCompactor {
   private targetByCount(): LogIndex | undefined {
     const { firstIndex, lastApplied } = this.node;
     const { snapshotCount, keepEntries } = this.limits;
-    const index = Math.min(lastApplied - keepEntries, this.lastUnneeded());
+    const usualIndex = lastApplied - keepEntries;
+    const index = Math.min(usualIndex, this.lastUnneeded());
+    const hasLaggingFollower = index < usualIndex;
     // The entries that a lagging follower needs don't count towards the length of the log.
-    const lastCounted = index < lastApplied - keepEntries ? index : lastApplied;
-    return lastCounted - firstIndex + 1 >= snapshotCount + keepEntries ? index : undefined;
+    const lastCounted = hasLaggingFollower ? index : lastApplied;
+    const length = lastCounted - firstIndex + 1;
+    return length >= snapshotCount + keepEntries ? index : undefined;
   }
 
   /** The last index that no active follower needs; Infinity if there is no such follower. */
@@ -162,7 +166,9 @@ export class LogCompactor {
    * than Raft's snapshot, and replaces all entries up to its own applied index.
    */
   private resumeIndexOf({ id, index }: FollowerPosition): LogIndex {
-    return Math.max(index, Math.min(this.sender?.storeIndexFor(id) ?? 0, this.node.lastApplied));
+    const storeIndex = this.sender?.storeIndexFor(id);
+    if (storeIndex === undefined) return index;
+    return Math.max(index, Math.min(storeIndex, this.node.lastApplied));
   }
 
   /** Returns the limit that the entries after `index` exceed, if any. */

@@ -9,7 +9,7 @@ import type { ReplicaObserver } from "../observer.ts";
 const MIB = 1024 * 1024;
 /** The space that must stay free for a log segment, and for a commit of the store in use. */
 const RESERVE_BYTES = 20 * MIB;
-/** The approximate size of a commit of the SnapshotLoader. */
+/** Received chunks are written to disk in commits of about this size. */
 const COMMIT_BYTES = 4 * MIB;
 /** In the worst case, a row takes this multiple of its size on disk. */
 const STORED_FACTOR = 3;
@@ -22,6 +22,7 @@ export class ReceiverSpace {
   private readonly engines: Pick<Engines, "freeBytes">;
   private readonly observer: ReplicaObserver;
   private transfer = { freeBytesAtStart: 0, receivedBytes: 0 };
+  /** Set if the last transfer did not fit. `neededBytes` is the least free space that it would have needed. */
   private shortage: { readonly neededBytes: number; readonly retryAtTick: number } | undefined;
   private ticks = 0;
   private nextRejectionTick = 0;
@@ -43,7 +44,8 @@ export class ReceiverSpace {
   /** Starts accounting for a new transfer. Returns false if the transfer would not fit. */
   beginTransfer(): boolean {
     const freeBytes = this.freeBytes();
-    if (this.isShort && freeBytes < (this.shortage?.neededBytes ?? 0)) return false;
+    const stillLacksSpace = this.shortage !== undefined && freeBytes < this.shortage.neededBytes;
+    if (this.isShort && stillLacksSpace) return false;
     this.shortage = undefined;
     this.transfer = { freeBytesAtStart: freeBytes, receivedBytes: 0 };
     return this.admitChunk({ bytes: 0, unflushedCommits: 0 }) === "fits";
@@ -55,6 +57,7 @@ export class ReceiverSpace {
    */
   admitChunk(chunk: { readonly bytes: number; readonly unflushedCommits: number }): "fits" | "unknown" | "full" {
     const { freeBytesAtStart, receivedBytes } = this.transfer;
+    // The unflushed commits, the commit that is being filled and this chunk have yet to reach the disk.
     const unwrittenBytes = Math.min(receivedBytes, (chunk.unflushedCommits + 1) * COMMIT_BYTES) + chunk.bytes;
     const requiredBytes = STORED_FACTOR * unwrittenBytes + RESERVE_BYTES;
     const freeBytes = this.freeBytes();
@@ -63,6 +66,7 @@ export class ReceiverSpace {
       return "fits";
     }
     if (chunk.unflushedCommits > 0) return "unknown";
+    // Estimate the size of the partial store from the drop in free space. Other files may have grown too, so cap it.
     const writtenBytes = Math.min(Math.max(0, freeBytesAtStart - freeBytes), STORED_FACTOR * receivedBytes);
     const neededBytes = writtenBytes + requiredBytes;
     this.shortage = { neededBytes, retryAtTick: this.ticks + RETRY_TICKS };

@@ -67,7 +67,9 @@ interface Incoming {
    * store are being read into memory, and "ready" afterwards.
    */
   state: "receiving" | "filled" | "loading" | "ready";
+  /** The steps that read the keys into memory. */
   opening: Generator<void, void, void> | undefined;
+  /** The result of `opening`. It is an OversizedStore if the keys did not fit beside those of the store in use. */
   store: Store | OversizedStore | undefined;
 }
 
@@ -115,6 +117,7 @@ export class SnapshotReceiver {
     if (chunk.term !== this.node.term || chunk.from !== this.node.leader) return;
     const own = this.ownStore();
     if (own.appliedIndex >= chunk.appliedIndex) {
+      // No transfer is needed: the store in use is recent enough, and only has to become durable.
       this.drop();
       const isDurable = own.durableIndex >= chunk.appliedIndex;
       if (!isDurable) this.commitOwnStore();
@@ -123,23 +126,27 @@ export class SnapshotReceiver {
     }
     const incoming = this.incomingOf(chunk);
     if (incoming === undefined) {
+      // The leader restarts the transfer after each rejection, so rejections are rate-limited while the disk is full.
       if (this.space.admitRejection()) this.respond(chunk, { nextSequence: 0, state: "failed" });
       return;
     }
     // An empty chunk is a probe, which only asks for the progress.
     const isNextChunk = chunk.sequence === incoming.nextSequence && chunk.chunk.length > 0;
-    if (isNextChunk && !this.acceptChunk(incoming, chunk)) {
-      this.drop();
-      this.respond(chunk, { nextSequence: 0, state: "failed" });
-      return;
+    if (isNextChunk) {
+      const canContinue = this.acceptChunk(incoming, chunk);
+      if (!canContinue) {
+        this.drop();
+        this.respond(chunk, { nextSequence: 0, state: "failed" });
+        return;
+      }
     }
     this.noteDurable(incoming);
     this.acknowledge(incoming);
   }
 
   /**
-   * Rewrites Raft's message to refer to this member's copy of the store. Without a complete copy, it becomes a
-   * heartbeat.
+   * Rewrites Raft's message to refer to this member's copy of the store. Without a complete copy, the message gets an
+   * empty chunk, which Raft treats as a heartbeat.
    */
   adapt(message: InstallSnapshot): InstallSnapshot {
     if (message.chunk.length === 0) return message;
@@ -262,7 +269,8 @@ export class SnapshotReceiver {
     if (incoming.state !== "receiving") return false;
     const unflushedCommits = incoming.engine.commits - incoming.engine.flushedCommits;
     const space = this.space.admitChunk({ bytes: chunk.length, unflushedCommits });
-    if (space === "unknown") return true; // the leader resends the chunk, as if it had been lost
+    // The free space is unknown until earlier commits are flushed. Ignore the chunk, so that the leader resends it.
+    if (space === "unknown") return true;
     if (space === "full") return false;
     const chunkError = incoming.loader.push(chunk);
     if (chunkError !== undefined) return false;

@@ -1,5 +1,5 @@
 // The leader's side of a snapshot: streams the store to followers that need compacted entries. Raft's InstallSnapshot
-// holds only a SnapshotRef, and is held back until the follower has the whole store.
+// holds only a reference to a store (a SnapshotRef), and is held back until the follower has the whole store.
 //
 // Problem: on a stream transport such as TCP, silence doesn't mean loss. The chunks may still be queued in the
 // connection, and sending them again would only lengthen the queue.
@@ -97,7 +97,7 @@ export class SnapshotSender {
    * Until the follower has the store, that message has no SnapshotRef and acts only as a heartbeat.
    */
   pass(message: InstallSnapshot): InstallSnapshot {
-    if (message.chunk.length === 0) return message;
+    if (message.chunk.length === 0) return message; // already a heartbeat
     const stream = this.streamFor(message);
     if (stream.isDurable) return this.connectedToLog(message, stream);
     stream.held = message;
@@ -106,7 +106,7 @@ export class SnapshotSender {
 
   receive({ from, term, stream: number, nextSequence, state }: StoreChunkResponse): void {
     const stream = this.streams.get(from);
-    if (stream?.number !== number || stream.term !== term) return;
+    if (stream?.number !== number || stream.term !== term) return; // a late response to a closed stream
     if (state === "failed") {
       this.close(from);
       return;
@@ -148,8 +148,9 @@ export class SnapshotSender {
     for (const [follower, stream] of this.streams) {
       stream.silentTicks++;
       if (this.mayBeQueued(follower, stream)) stream.queuedTicks = stream.silentTicks;
-      if (this.node.role !== "leader" || stream.term !== this.node.term) this.close(follower);
-      else if (stream.silentTicks - stream.queuedTicks >= GIVE_UP_TICKS) this.close(follower);
+      const isDeposed = this.node.role !== "leader" || stream.term !== this.node.term;
+      const hasTimedOut = stream.silentTicks - stream.queuedTicks >= GIVE_UP_TICKS;
+      if (isDeposed || hasTimedOut) this.close(follower);
       else if (stream.silentTicks % RESEND_TICKS === 0) this.retry(follower, stream);
     }
   }
@@ -174,6 +175,7 @@ export class SnapshotSender {
     return silentTicks < QUEUED_TICKS_MAX && this.node.hasJustHeardFrom(follower);
   }
 
+  /** Returns the follower's stream. Starts a new one if there is none in this term whose store covers the snapshot. */
   private streamFor({ to, lastIncludedIndex }: InstallSnapshot): Stream {
     const present = this.streams.get(to);
     if (present?.term === this.node.term && present.appliedIndex >= lastIncludedIndex) return present;

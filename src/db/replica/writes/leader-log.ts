@@ -31,7 +31,7 @@ export class LeaderLog {
   private readonly authOf: () => AuthState;
   private readonly clock: ReplicaContext["clock"];
   private readonly outbox: ReplicaOutbox;
-  /** The last batch that was accepted in `term`, by follower and incarnation. */
+  /** The last batch that was accepted in `term`, by follower and incarnation (its process). Batches count from 1. */
   private readonly lastBatch = new Map<string, number>();
   private term: Term = 0;
   /** The terms in which this process has accepted batches. */
@@ -56,7 +56,8 @@ export class LeaderLog {
   append(bytes: Uint8Array, command: MemberCommand, now: number): Appended {
     const changes = this.rules.changeOf(command);
     if (changes !== undefined) return this.appendChange(bytes, command, { changes, now });
-    // A new leader knows the cluster time only after it has applied all entries of earlier terms. The proposer retries.
+    // A timed command, such as a put with a TTL, is stamped with the cluster time. A new leader knows that time only
+    // after it has applied all entries of earlier terms. Until then, "not-leader" makes the proposer retry.
     if (isTimed(bytes) && !this.clock.leads(this.node.term)) return { refused: "not-leader" };
     const stamped = isTimed(bytes) ? withTime(bytes, this.clock.timeAt(now)) : bytes;
     const result = this.node.propose(stamped, now);
@@ -75,7 +76,8 @@ export class LeaderLog {
   ): Appended {
     const { voters, votersOutgoing, learners } = this.node.membership;
     const isMember = voters.includes(origin) || votersOutgoing.includes(origin) || learners.includes(origin);
-    return isMember ? this.append(bytes, command, now) : { refused: "removed" };
+    if (!isMember) return { refused: "removed" };
+    return this.append(bytes, command, now);
   }
 
   /**
@@ -98,7 +100,8 @@ export class LeaderLog {
     }
     const refusals: { id: number; reason: RefusedBy }[] = [];
     for (const bytes of proposals) {
-      const refused = leads ? this.appendOne(from, bytes, now) : "not-leader";
+      let refused: RefusedBy | undefined = "not-leader";
+      if (leads) refused = this.appendOne(from, bytes, now);
       if (refused === undefined) continue;
       const id = proposalIdOf(bytes)?.number;
       if (id !== undefined) refusals.push({ id, reason: refused });
@@ -117,6 +120,7 @@ export class LeaderLog {
     return term < startupTerm || votedFor === this.self;
   }
 
+  /** Appends a forwarded command. Returns the reason if it is rejected, and undefined on success. */
   private appendOne(origin: NodeId, bytes: Uint8Array, now: number): RefusedBy | undefined {
     const command = decodeProposal(bytes);
     if (command === undefined) return "invalid-change";

@@ -122,7 +122,8 @@ export class Proposals {
     this.leaderTerm = term;
     if (this.waiting.length === 0) return;
     if (cluster().wasRemoved(self.member)) return this.rejectWaiting();
-    if (this.isHeldBack || !cluster().hasFinalRole(self.node)) return;
+    if (this.isHeldBack) return;
+    if (!cluster().hasFinalRole(self.node)) return; // a new member must catch up first
     // Backpressure: the log is faster than the engine, and the rows in between are held in memory.
     if (watchable.store.unflushedBytes > limits.unflushedBytesMax) return;
     if (role === "leader") this.appendToLog(now);
@@ -195,16 +196,19 @@ export class Proposals {
     const { self, node, outbox } = this.context;
     const { node: from, incarnation } = self;
     const { term } = node;
-    for (let at = 0; at < waiting.length; ) {
+    let at = 0;
+    while (at < waiting.length) {
       const proposals: Uint8Array[] = [];
       const batch = ++this.lastBatch;
-      for (let bytes = 0; at < waiting.length && bytes < FORWARDED_BYTES_MAX; at++) {
+      let bytes = 0;
+      while (bytes < FORWARDED_BYTES_MAX) {
         const pending = waiting[at];
         if (pending === undefined) break;
         pending.term = term;
         pending.batch = batch;
         proposals.push(pending.bytes);
         bytes += pending.bytes.length;
+        at++;
       }
       outbox.messages.push({ type: "ProposalsForwarded", from, to, term, incarnation, batch, proposals });
     }

@@ -70,10 +70,11 @@ export class Quota {
    */
   hasRoom(bytes: number, spareShare = 0): boolean {
     const { quotaBytes, memoryBytesMax } = this.context.limits;
-    const isQuotaReached =
-      quotaBytes > 0 && this.context.watchable.store.sizeBytes + bytes >= (1 - spareShare) * quotaBytes;
-    const isDiskFull = bytes + spareShare * this.context.watchable.store.sizeBytes >= this.diskRoomBytes;
-    return !isQuotaReached && !isDiskFull && this.spareBytes > spareShare * STORE_SHARE * memoryBytesMax;
+    const { sizeBytes } = this.context.watchable.store;
+    const isQuotaReached = quotaBytes > 0 && sizeBytes + bytes >= (1 - spareShare) * quotaBytes;
+    const isDiskFull = bytes + spareShare * sizeBytes >= this.diskRoomBytes;
+    const spareBytesMin = spareShare * STORE_SHARE * memoryBytesMax;
+    return !isQuotaReached && !isDiskFull && this.spareBytes > spareBytesMin;
   }
 
   /** Whether the store has used half of its quota, its memory or its disk, which has `freeBytes` left. */
@@ -116,9 +117,10 @@ export class Quota {
    * During a NOSPACE alarm, no entry adds keys, so there is no need to wait.
    */
   get awaitsCompaction(): boolean {
-    const { store, delaysCompaction } = this.context.watchable;
-    // Wait for a held compaction only if watchers are holding it, because they do so for a limited time.
-    if (store.compaction === "done" || (store.compaction === "held" && !delaysCompaction)) return false;
+    const { store, delaysCompaction: isHeldByWatchers } = this.context.watchable;
+    if (store.compaction === "done") return false;
+    // A "held" compaction is blocked by readers. Wait only for watchers, because they block it for a limited time.
+    if (store.compaction === "held" && !isHeldByWatchers) return false;
     return this.isMemoryFull && !this.context.cluster().hasAlarm("nospace");
   }
 
@@ -150,7 +152,8 @@ export class Quota {
     const { store } = this.context.watchable;
     const deletionsMax = (memoryBytesMax - store.memoryBytes) / DELETION_BYTES;
     if (ranges.length === 0 || memoryBytesMax === 0 || store.liveKeys <= deletionsMax) return false;
-    return ranges.reduce((sum, range) => sum + store.countKeys(range), 0) > Math.max(1, deletionsMax);
+    const deletions = ranges.reduce((sum, range) => sum + store.countKeys(range), 0);
+    return deletions > Math.max(1, deletionsMax);
   }
 
   private get isMemoryFull(): boolean {
@@ -186,7 +189,7 @@ function spaceForAll(ops: readonly RequestOp[]): number {
 }
 
 function rangesDeletedBy(command: MemberCommand): readonly DeleteRangeRequest[] {
-  if (command.type === "put") return [];
+  if (command.type === "put") return []; // a fast path for the most common command
   const parts = command.type === "txn" ? partsOf(command.request) : [command];
   const ranges: DeleteRangeRequest[] = [];
   for (const part of parts) {
