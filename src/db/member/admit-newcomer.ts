@@ -14,6 +14,7 @@ interface AdmissionParts {
   readonly clock: Clock;
   readonly deadMembers: DeadMembers;
   readonly peers: Pick<MemberPeers, "activeForMs" | "askForHashes">;
+  /** Distinguishes histories that share a cluster id, as after --force-new-cluster. */
   readonly epoch: bigint | undefined;
   readonly log: EventLog;
   /** Generates a random member id. */
@@ -45,7 +46,8 @@ export async function admitNewcomer(
     let warning: string | undefined;
     for (;;) {
       const health = clusterHealth(member, peers, { agreeing });
-      const isFull = isAtSize(health, { clusterSize, dead: deadMembers.observe(health, clock.now()) });
+      const dead = deadMembers.observe(health, clock.now());
+      const isFull = isAtSize(health, { clusterSize, dead });
       const step = nextJoinStep(request, { clusterId, epoch, replica, isConnected, health, isFull, newId: randomId() });
       if (step.type === "refused") return step;
       await member.execute(step.command);

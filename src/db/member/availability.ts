@@ -33,6 +33,7 @@ export class Availability implements MemberAvailability {
   private readonly parts: AvailabilityParts;
   private readonly lag: FollowerLag;
   private readonly listeners = new Set<() => void>();
+  /** True from startup until a leader is known. Always false for a sole voter, which elects itself immediately. */
   private awaitsFirstLeader: boolean;
 
   constructor(parts: AvailabilityParts) {

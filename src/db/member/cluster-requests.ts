@@ -24,7 +24,7 @@ interface Parts {
   readonly leader: LeaderTracker;
 }
 
-/** See ReplicatedMember.execute. */
+/** Proposes a command, and resolves when it has been applied. */
 type Execute = (command: ClusterCommand & Attributed) => Promise<unknown>;
 
 /** How long a member must have been connected, or a cluster must have had its leader, to count as healthy. */
@@ -108,19 +108,23 @@ export class ClusterRequests {
   private requireSafeToAdd(): void {
     const { replica, leader, clock } = this.parts;
     const voters = replica.voters();
-    const isSafe =
-      replica.clusterVersion >= 2
-        ? voters.length === 1 || leader.knownForMs(clock.now()) >= HEALTHY_MS
-        : voters.every((id) => this.isHealthy(id));
-    if (!isSafe) throw unhealthy();
+    if (replica.clusterVersion < 2) {
+      if (!voters.every((id) => this.isHealthy(id))) throw unhealthy();
+      return;
+    }
+    if (voters.length === 1) return;
+    const hasStableLeader = leader.knownForMs(clock.now()) >= HEALTHY_MS;
+    if (!hasStableLeader) throw unhealthy();
   }
 
   /** Throws if the remaining voters would lack a healthy quorum. Removing a disconnected member is always allowed. */
   private requireSafeToRemove(id: bigint): void {
     const voters = this.parts.replica.voters();
     if (voters.length === 1 || !voters.includes(id)) return; // the leader checks these cases
-    if (id !== this.parts.memberId && this.parts.peers.activeForMs(id) === undefined) return;
+    const isConnected = id === this.parts.memberId || this.parts.peers.activeForMs(id) !== undefined;
+    if (!isConnected) return;
     const healthy = voters.filter((voter) => this.isHealthy(voter)).length;
+    // Assume the worst case, in which the removed voter is one of the healthy voters.
     if (healthy - 1 < quorumOf(voters.length - 1)) throw unhealthy();
   }
 

@@ -15,9 +15,16 @@ export class DeadMembers {
 
   /** Records which members are disconnected now, and returns the dead ones. Call this at short intervals. */
   observe({ members, connected }: ClusterHealth, now: number): readonly MemberId[] {
-    const silent = members.filter((id) => !connected.includes(id));
-    this.silentSince = new Map(silent.map((id) => [id, this.silentSince.get(id) ?? now]));
-    return [...this.silentSince].filter(([, since]) => now - since >= this.deadAfterMs).map(([id]) => id);
+    const silentSince = new Map<MemberId, number>();
+    const dead: MemberId[] = [];
+    for (const id of members) {
+      if (connected.includes(id)) continue;
+      const since = this.silentSince.get(id) ?? now;
+      silentSince.set(id, since);
+      if (now - since >= this.deadAfterMs) dead.push(id);
+    }
+    this.silentSince = silentSince;
+    return dead;
   }
 
   /** Resets the tracking. Call this while the member is not the leader, because only the leader's connections count. */

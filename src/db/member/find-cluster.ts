@@ -44,6 +44,7 @@ export interface FoundPlace {
    */
   readonly how: "begin" | "late" | "admitted";
   readonly clusterId: bigint;
+  /** Distinguishes histories that share a cluster id, as after --force-new-cluster. */
   readonly epoch?: bigint | undefined;
   readonly memberId: MemberId;
   /** The initial membership with which to bootstrap the log. Empty if and only if `foundMembers` is not. */
@@ -66,7 +67,7 @@ export async function findCluster(
   ports: DiscoveryPorts,
 ): Promise<FoundPlace | Resumption> {
   const { clock } = ports;
-  for (; ; await sleep(clock, ROUND_INTERVAL_MS)) {
+  for (;;) {
     const asked = newcomer.peers.map(async (peer) => [peer, await ports.ask(peer)] as const);
     const reports = new Map(await Promise.all(asked));
     const decision = newcomer.decide(reports, clock.now());
@@ -102,5 +103,6 @@ export async function findCluster(
         await sleep(clock, REFUSED_PAUSE_MS);
       }
     }
+    await sleep(clock, ROUND_INTERVAL_MS);
   }
 }

@@ -15,7 +15,7 @@ type Lag = "catching-up" | "not-replicating";
 
 type Follower = Pick<ReplicaView, "role" | "leader" | "term" | "commitIndex" | "appliedIndex" | "hasForked">;
 
-/** A leader normally fills a gap within a few round trips. */
+/** A gap means "not-replicating" after this many election timeouts. A leader normally fills it in a few round trips. */
 const UNFILLED_GAP_TIMEOUTS = 2;
 
 export class FollowerLag {
@@ -42,7 +42,8 @@ export class FollowerLag {
     if (message.from !== leader || message.term !== term) return;
     const isAppend = message.type === "AppendEntries";
     const leaderCommit = isAppend ? message.leaderCommit : message.lastIncludedIndex;
-    // An accepted AppendEntries raises the commit index at least this far, so a lower commit index implies a gap.
+    // An InstallSnapshot always implies a gap. An accepted AppendEntries raises the commit index at least to the
+    // minimum below, so a lower commit index implies a gap too.
     const hasGap = !isAppend || commitIndex < Math.min(leaderCommit, message.prevLogIndex);
     const previous = this.last?.term === term ? this.last : undefined;
     if (hasGap || previous === undefined) this.round = { target: leaderCommit, since: now };
@@ -68,7 +69,8 @@ export class FollowerLag {
     if (last === undefined || round === undefined) return undefined;
     if (this.unfilledGapMs >= UNFILLED_GAP_TIMEOUTS * this.electionTimeoutMs) return "not-replicating";
     if (last.hasGap || appliedIndex < round.target) return "catching-up";
-    if (now - round.since > this.electionTimeoutMs && appliedIndex < last.leaderCommit) {
+    const wasRoundSlow = now - round.since > this.electionTimeoutMs;
+    if (wasRoundSlow && appliedIndex < last.leaderCommit) {
       this.round = { target: last.leaderCommit, since: now };
       return "catching-up";
     }

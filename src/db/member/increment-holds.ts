@@ -88,7 +88,7 @@ export class IncrementHolds {
       if (tracked !== undefined) tracked.wasIncremented = true;
     }
     if (command.type !== "txn" || result.type !== "txn") return;
-    if (result.succeeded && this.#keys.size === 0) return;
+    if (result.succeeded && this.#keys.size === 0) return; // no hold to release
     this.#forgetOldKeys();
     const keys = command.request.compare
       .filter(expectsUnchangedKey)
@@ -176,7 +176,8 @@ class Hold {
 /** Whether an increment makes this comparison fail. "Create if absent" is excluded, because callers don't retry it. */
 function expectsUnchangedKey({ target, result, operand, rangeEnd }: Compare): boolean {
   const isRange = rangeEnd !== undefined && rangeEnd.length > 0;
-  if (isRange || result !== "equal" || operand === 0) return false;
+  const expectsAbsentKey = operand === 0;
+  if (isRange || result !== "equal" || expectsAbsentKey) return false;
   return target === "mod" || target === "version" || target === "value";
 }
 

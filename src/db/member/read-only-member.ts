@@ -42,6 +42,7 @@ export function startReadOnlyMember(config: MemberConfig, { clock, storage, api 
   replayLog(replica);
   // A member that still needs its initial catch-up cannot complete it without peers, so calls should not wait for it.
   const firstCatchUp = storage.needsCatchUp ? { isDone: isAlone, awaited: Promise.resolve() } : undefined;
+  // This stub acts like a ReplicaLoop that has ended, so every request that would change the replica is rejected.
   const loop = { handle: () => undefined, isEnded: true };
   // Report an outage so that clients fail over, unless there is no other voter to fail over to.
   const availability = fixedAvailability(isAlone ? undefined : "disk-full");

@@ -110,6 +110,7 @@ export class ReplicatedMember implements Member {
   readonly replica: ReplicaView;
   /** `startMember` sets `gate` and `leaseNote` before the first request. */
   gate: WriteGate | undefined;
+  /** Saves lease expiry times across restarts. It must learn of each proposal and renewal in advance. */
   leaseNote: Pick<LeaseNote, "proposing" | "touch"> | undefined;
   /** The same object as `replica`, including the mutating methods that the public view hides. */
   private readonly mutableReplica: Replica;
@@ -237,7 +238,7 @@ export class ReplicatedMember implements Member {
     return named.some(({ memberId }) => memberId === this.memberId);
   }
 
-  /** See PeerLinks.conflict. */
+  /** Resolves with an explanation if another cluster lists this member and takes precedence over this cluster. */
   async conflict(): Promise<string | undefined> {
     return await this.peers.conflict();
   }
@@ -296,6 +297,7 @@ export class ReplicatedMember implements Member {
   linearize(): Promise<void> {
     if (this.stopped) return Promise.reject(stopped());
     const { outage } = this.availability;
+    // Only outages that need an operator, such as a full disk, have a `reason`. During other outages, the read waits.
     if (outage?.reason !== undefined)
       return Promise.reject(new RpcError("unavailable", `etcdserver: ${outage.reason}`));
     // A sole voter that has applied its whole log needs no ReadIndex round.
@@ -432,7 +434,7 @@ export class ReplicatedMember implements Member {
       this.leaseNote?.touch(id);
       return this.mutableReplica.leaseKeepAlive(id, now);
     });
-    return outcome.time?.remainingSeconds ?? 0;
+    return outcome.time?.remainingSeconds ?? 0; // as in etcd, a TTL of 0 means that the lease does not exist
   }
 
   private async timeToLive(id: LeaseId): Promise<LeaseTtl | undefined> {
@@ -477,7 +479,9 @@ export class ReplicatedMember implements Member {
     const now = this.clock.now();
     this.proposals.expire(now, (id, startedAt) => {
       this.counts.proposalsFailed++;
-      return this.mutableReplica.abandon(id) === "withdrawn" ? noLeader() : this.timeoutError(startedAt);
+      // A withdrawn proposal was never accepted by a leader, so the client can safely retry it.
+      const fate = this.mutableReplica.abandon(id);
+      return fate === "withdrawn" ? noLeader() : this.timeoutError(startedAt);
     });
     this.reads.expire(now, (id, startedAt) => {
       this.mutableReplica.abandonRead(id);
@@ -502,7 +506,7 @@ export class ReplicatedMember implements Member {
     // A follower depends on its connection to the leader. A leader depends on enough followers to form a quorum.
     const isLeader = leader === this.memberId;
     const peerIds = isLeader ? this.otherVoters() : [leader];
-    const needed = isLeader ? Math.floor((peerIds.length + 1) / 2) : 1;
+    const needed = isLeader ? Math.ceil(peerIds.length / 2) : 1;
     const ageMs = this.clock.now() - startedAt;
     const connected = peerIds.filter((id) => {
       const activeMs = this.peers.activeForMs(id);

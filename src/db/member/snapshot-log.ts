@@ -43,9 +43,10 @@ export function withSnapshotLog(
     },
     transferEnded(transfer, outcome) {
       observer?.transferEnded?.(transfer, outcome);
-      const { startedAt = clock.now(), isLogged = true } = transfers.get(keyOf(transfer)) ?? {};
-      if (outcome === "success") transfers.delete(keyOf(transfer));
-      else if (!isLogged) return;
+      const key = keyOf(transfer);
+      const { startedAt, isLogged } = transfers.get(key) ?? { startedAt: clock.now(), isLogged: true };
+      if (outcome === "failure" && !isLogged) return;
+      if (outcome === "success") transfers.delete(key);
       const ms = Math.round(clock.now() - startedAt);
       const verb = outcome === "success" ? "finished" : "aborted";
       log.info({ peer: transfer.peer, ms }, `${verb} ${ACTIVITIES[transfer.direction]}`);

@@ -80,9 +80,11 @@ export function startMember(configured: MemberConfig, host: MemberHost): Running
   const config = configFor(configured, host.storage);
   const { clock, storage, peers, api, log, observer = {}, createNode } = host;
   const { clusterId, memberId, engines } = storage;
+  // Notes are small local files. These two keep the TTLs of keys and leases running across a restart.
   const clockNote = new ClockNote(new Note(CLOCK_NOTE, storage.notes, log), clock);
   const lastTerm = storage.recovered.hardState?.currentTerm ?? 0;
   const leaseNote = storage.bootFile && new LeaseNote({ file: storage.bootFile, clock, log }, lastTerm);
+  // Briefly delays the increments of a busy counter, so that a compare-and-swap of that counter can succeed.
   const holds = new IncrementHolds(clock, (command) => replica.auth.checkAuthorization(command) === undefined);
   const replica: Replica = new Replica(
     {
@@ -100,6 +102,7 @@ export function startMember(configured: MemberConfig, host: MemberHost): Running
   const termination = new MemberTermination({ clock, log, explain: host.explain ?? messageOf });
   void storage.engineFailure?.then((error) => termination.fail(error));
   const parts = { ...host, observer, config, replica, termination, deadMembers: new DeadMembers(config) };
+  // The callbacks below run only after this function has created `loop`, `member` and `space`.
   const disk = new DiskWatch({ ...parts, handle: (event) => loop.handle(event) });
   const availability = new Availability({ ...parts, disk });
   const loop: ReplicaLoop = new ReplicaLoop(
@@ -120,6 +123,7 @@ export function startMember(configured: MemberConfig, host: MemberHost): Running
     config,
   );
   const space = SpaceKeeper.start({ ...parts, member });
+  // Before a write is proposed, it waits first for a hold on its counter, and then for free space.
   member.gate = holds.before(space);
   member.leaseNote = leaseNote;
   const stopping = new AbortController();
@@ -241,6 +245,7 @@ function peerListener(
     removed() {
       if (!hasLeader(parts) || termination.awaitsRemoval) termination.removed();
     },
+    // The leader reports that this member's data is corrupt or rolled back.
     unfit(unfitness) {
       if (signal.aborted || replica.hasForked) return;
       // Accept "corrupt" only after applying the alarm, which proves that this member has the leader's log. Until then,

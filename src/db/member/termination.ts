@@ -95,5 +95,7 @@ export class MemberTermination {
 }
 
 function isMissingFile(error: unknown): boolean {
-  return error instanceof Error && (("code" in error && error.code === "ENOENT") || isMissingFile(error.cause));
+  if (!(error instanceof Error)) return false;
+  if ("code" in error && error.code === "ENOENT") return true;
+  return isMissingFile(error.cause);
 }

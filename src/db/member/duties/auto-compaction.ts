@@ -64,7 +64,8 @@ export function byPeriod({ periodMs, clock, note }: PeriodOptions): Policy {
     const now = clock.now();
     const isOverdue = ({ atMs }: Sample): boolean => now - atMs >= periodMs;
     // Of the samples that are older than the period, only the newest is still needed.
-    samples = samples.slice(Math.max(0, samples.findLastIndex(isOverdue)));
+    const lastOverdueIndex = samples.findLastIndex(isOverdue);
+    if (lastOverdueIndex > 0) samples = samples.slice(lastOverdueIndex);
     const last = samples.at(-1);
     if (last === undefined || (revision > last.revision && now - last.atMs >= intervalMs)) {
       samples.push({ atMs: now, revision });
@@ -74,7 +75,8 @@ export function byPeriod({ periodMs, clock, note }: PeriodOptions): Policy {
     const mayCompactEarly = !hasCompacted && revision > initialRevision;
     if (now - lastCompactionMs < intervalMs && !mayCompactEarly) return 0;
     const [oldest] = samples;
-    if (oldest === undefined || !isOverdue(oldest) || oldest.revision > revision) return 0;
+    if (oldest === undefined || !isOverdue(oldest)) return 0;
+    if (oldest.revision > revision) return 0; // after a restart, the store may still be behind a saved sample
     lastCompactionMs = now;
     hasCompacted = true;
     return oldest.revision;
@@ -112,7 +114,8 @@ export function startAutoCompaction(
   const check = (): void => {
     const { store } = member.watchable;
     const revision = policy(store.revision);
-    if (revision <= Math.max(0, store.compactRevision) || member.leader !== member.memberId) return;
+    const isDue = revision > 0 && revision > store.compactRevision;
+    if (!isDue || member.leader !== member.memberId) return;
     const warn = (error: unknown): void =>
       log.warn({ revision, error: String(error) }, "cannot compact the revision history");
     member.execute({ type: "compact", revision, by: "cluster" }).then((result) => {

@@ -3,6 +3,9 @@
 //
 // The note stores the offset between the cluster clock and this machine's wall clock. It is rewritten if the wall clock
 // jumps while the member runs, so the wall clock measures only the downtime.
+//
+// In a ClockState, `timeMs` is the newest timestamp received from a leader, `term` is that leader's term, and
+// `offsetMs` is the cluster time minus the local time.
 
 import type { Clock } from "../../../base/index.ts";
 import type { BackupTime } from "../../mvcc/index.ts";
@@ -58,6 +61,7 @@ export class ClockNote {
     const isRestored = term === restored?.term && timeMs === restored.timeMs;
     if (term === noted?.term) {
       const lagMs = wallOffsetMs - noted.offsetMs + (isRestored ? LAG_MS.noted : 0);
+      // Rewrite the note early, when the leader's timestamps have used up half of AHEAD_MS.
       const isFarEnoughAhead = isRestored || timeMs + AHEAD_MS / 2 < noted.timeMs;
       if (isFarEnoughAhead && lagMs >= LAG_MS.min && lagMs <= LAG_MS.max) return;
     }
@@ -84,5 +88,6 @@ export function notedClock(notes: Pick<NoteFiles, "read">, clock: ClockNote["clo
  */
 export function restoredClockNote(backup: BackupTime, wallMs: number): string {
   const offsetMs = backup.clusterMs - Math.min(backup.wallMs, wallMs);
+  // With the largest possible `timeMs`, no timestamp in the restored data can reset the clock (see AHEAD_MS).
   return noteText({ term: RESTORED.term, timeMs: Number.MAX_SAFE_INTEGER, offsetMs } satisfies ClockState);
 }

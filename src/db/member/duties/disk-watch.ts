@@ -24,7 +24,7 @@ interface DiskWatchParts {
   readonly clock: Clock;
   readonly log: EventLog;
   readonly observer: MemberObserver;
-  /** See ReplicaLoop.handle. */
+  /** Runs an event that changes the replica, and schedules a turn of ReplicaLoop to perform the effects. */
   readonly handle: (event: (now: number) => void) => void;
 }
 
@@ -108,7 +108,8 @@ export class DiskWatch implements MemberDisk {
         return;
       case "transfer":
         this.attempt = { fault, tried: [...tried, step.to] };
-        return void replica.transferLeadership(memberIdOf(step.to), now);
+        replica.transferLeadership(memberIdOf(step.to), now);
+        return;
       case "step-down":
         return replica.stepDown(now);
       case "give-up":

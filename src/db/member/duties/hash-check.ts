@@ -46,9 +46,11 @@ export function membersWithFault(
   replica: Pick<ReplicaView, "raftStatus">,
   fault: "lost-log" | "other-log",
 ): readonly bigint[] {
-  return [...replica.raftStatus().progress]
-    .filter(([, progress]) => progress.fault === fault)
-    .map(([node]) => memberIdOf(node));
+  const faulty: bigint[] = [];
+  for (const [node, progress] of replica.raftStatus().progress) {
+    if (progress.fault === fault) faulty.push(memberIdOf(node));
+  }
+  return faulty;
 }
 
 interface HashCheckOptions {
@@ -77,7 +79,8 @@ export async function checkHashes(
       for (const id of membersWithFault(member.replica, "other-log")) others.delete(id);
       if (member.replica.hasForked) return;
       const own = member.replica.stateHashes();
-      const corrupt = findCorrupt(new Map(others).set(member.memberId, own), member.cluster.members().length);
+      const all = new Map(others).set(member.memberId, own);
+      const corrupt = findCorrupt(all, member.cluster.members().length);
       for (const id of corrupt) await raiseAlarm(member, id, log);
       // The startup check repeats until every responding peer has a hash at an index that this member also has.
       if (isStarting) isStarting = [...others.values()].some((theirs) => areEqual(own, theirs) === undefined);

@@ -98,14 +98,15 @@ export class LeaseNote {
       return;
     }
     const nowMs = this.parts.file.bootMs();
-    const listed = this.ends.size;
+    const listedBefore = this.ends.size;
     if (id !== undefined) this.ends.delete(id);
     // Drop expired leases too, because their ids may be granted again.
     for (const [ended, endMs] of this.ends) {
       if (endMs > nowMs) break;
       this.ends.delete(ended);
     }
-    if (nowMs < this.untilMs && this.ends.size === listed) return;
+    const isNoteCurrent = nowMs < this.untilMs && this.ends.size === listedBefore;
+    if (isNoteCurrent) return;
     this.untilMs = Math.ceil(nowMs) + AHEAD_MS;
     this.write({ isFinal: false });
   }
@@ -126,13 +127,16 @@ export class LeaseNote {
     const { file, clock } = this.parts;
     const now = clock.now();
     const nowMs = Math.ceil(file.bootMs());
-    const ends = Array.from(watchable.store.ordinaryLeases(), ({ id }) => {
-      const remainingMs = (leaseExpiries.expiryOf(id) ?? now) - now;
-      return [id, nowMs + Math.ceil(remainingMs)] as const;
-    });
-    const untouched = ends.filter(([id, endMs]) => isFinal || (endMs > nowMs && !this.touched.has(id)));
-    untouched.sort(([, oneEndMs], [, otherEndMs]) => oneEndMs - otherEndMs);
-    this.ends = new Map(untouched.slice(0, LISTED_MAX));
+    const ends: { id: LeaseId; endMs: number }[] = [];
+    for (const { id } of watchable.store.ordinaryLeases()) {
+      const expiresAt = leaseExpiries.expiryOf(id) ?? now; // a lease that is being revoked has no deadline
+      const endMs = nowMs + Math.ceil(expiresAt - now);
+      // While the member runs, an expired lease's id may be granted again, and a waiting request may renew a lease.
+      const mayChange = endMs <= nowMs || this.touched.has(id);
+      if (isFinal || !mayChange) ends.push({ id, endMs });
+    }
+    ends.sort((a, b) => a.endMs - b.endMs);
+    this.ends = new Map(ends.slice(0, LISTED_MAX).map(({ id, endMs }) => [id, endMs]));
     this.touched.clear();
     this.term = term;
     this.untilMs = nowMs;
@@ -164,6 +168,9 @@ export class LeaseNote {
     const presentMs = isSameBoot ? file.bootMs() : untilMs;
     const offsetMs = clock.now() - presentMs;
     const listed = new Map(ends);
-    return ({ id, ttlSeconds }) => offsetMs + (listed.get(`${id}`) ?? untilMs + 1000 * ttlSeconds);
+    return ({ id, ttlSeconds }) => {
+      const unlistedEndMs = untilMs + 1000 * ttlSeconds;
+      return offsetMs + (listed.get(`${id}`) ?? unlistedEndMs);
+    };
   }
 }

@@ -45,6 +45,7 @@ export async function repairCluster(member: ReplicatedMember, parts: RepairParts
     if (isCorrupt || repair?.type === "remove") {
       const forked = await peers.askForForked();
       const hasForkedMember = health.forked.length > 0 || forked.length > 0;
+      // Compare state hashes only if the alarm can be repaired automatically.
       const mustCompare = isCorrupt && !signal.aborted && (isAuto || hasForkedMember);
       const agreeing = mustCompare ? await agreeingMembers(member, peers, signal) : undefined;
       repair = nextRepair(clusterHealth(member, peers, { agreeing, forked }), policy);

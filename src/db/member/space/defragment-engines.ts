@@ -21,6 +21,7 @@ export async function defragmentEngines(engines: EngineMaintenance, replica: Log
   const reserveBytes = (): number => {
     const { nextSegmentBytes, isPreparingSpare } = replica.logNeeds;
     const hasWrites = replica.appendedBytes > appendedBefore || replica.lastIndex > replica.appliedIndex;
+    // The spare is the next segment, which the log preallocates. `unstoredBytes` is the size of the writes in flight.
     return hasWrites || isPreparingSpare ? nextSegmentBytes + replica.unstoredBytes : 0;
   };
   try {

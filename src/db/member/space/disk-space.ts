@@ -78,7 +78,8 @@ export class DiskSpace {
     const mayHaveChanged = isAlarmed || member.replica.appliedIndex !== measured.appliedIndex;
     if (isHolding || hasGrown || (isOld && mayHaveChanged)) this.measure();
     // Delayed writes may be waiting for earlier writes to reach the disk (see `isBusy`), so commit those early.
-    if (isHolding && this.isAlone && Number.isFinite(this.roomBytes)) this.parts.replica.commitSoon();
+    const isSpaceLimited = Number.isFinite(this.roomBytes);
+    if (isHolding && this.isAlone && isSpaceLimited) this.parts.replica.commitSoon();
   }
 
   /**
@@ -89,7 +90,8 @@ export class DiskSpace {
     if (this.isReserved) return true;
     if (this.parts.clock.now() - this.measured.atMs >= MEASURE_MS) this.measure();
     const isPending = this.unmeasuredBytes > 0 || !this.wasSettled;
-    return isPending && WRITE_FACTOR * (this.unmeasuredBytes + bytes) >= this.guaranteedBytes && this.isAlone;
+    const mightNotFit = WRITE_FACTOR * (this.unmeasuredBytes + bytes) >= this.guaranteedBytes;
+    return isPending && mightNotFit && this.isAlone;
   }
 
   /** Accounts for a write that was allowed to proceed, until the next measurement includes it. */
@@ -131,11 +133,11 @@ export class DiskSpace {
     const marginBytes = MARGIN_BYTES + DELETION_BYTES * member.watchable.store.liveKeys;
     // If there is no space for another segment, throttle writes so that old segments are deleted before one is needed.
     const roomBytesMax = freeBytes < nextSegmentBytes + FREE_BYTES_MIN ? ROTATION_BYTES : Number.POSITIVE_INFINITY;
-    this.roomBytes =
-      freeAfterLogReserve < FREE_BYTES_MIN
-        ? 0
-        : Math.min(roomBytesMax, freeAfterLogReserve + unusedBytes - marginBytes);
+    const usableBytes = freeAfterLogReserve + unusedBytes - marginBytes;
+    const isDiskFull = freeAfterLogReserve < FREE_BYTES_MIN;
+    this.roomBytes = isDiskFull ? 0 : Math.min(roomBytesMax, usableBytes);
     this.guaranteedBytes = Math.min(this.roomBytes, freeAfterLogReserve - FREE_BYTES_MIN);
+    // `unstoredBytes` is the size of the writes in flight. Subtract only their copies in the store, not in the log.
     this.freeBytes = freeBytes - (WRITE_FACTOR - 1) * replica.unstoredBytes;
     // On a small disk the log's reserve can exceed the free space, so count at least a quarter of it for the store.
     this.used = diskPressure({ bytesInUse, roomBytes: Math.max(freeBytes / 4, freeAfterLogReserve) + unusedBytes });

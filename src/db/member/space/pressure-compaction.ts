@@ -61,7 +61,8 @@ export class PressureCompaction {
   roomFor(bytes: number): Promise<void> | undefined {
     const { config, clock, signal } = this.parts;
     this.hasWriters = true;
-    if (signal.aborted || this.admits(bytes)) return undefined;
+    if (signal.aborted) return undefined;
+    if (this.admits(bytes)) return undefined;
     if (this.heldBytes >= config.memory.writeBytes) return Promise.reject(tooManyRequests());
     const write = { ...Promise.withResolvers<void>(), bytes, deadline: clock.now() + WAIT_MS_MAX };
     this.held.push(write);
@@ -78,6 +79,7 @@ export class PressureCompaction {
     const { store } = member.watchable;
     this.disk.check({ isAlarmed, isHolding: this.held.length > 0 });
     if (this.held.length > 0) this.release();
+    // The store is outdated while the member catches up, and while a snapshot replaces it.
     if (member.isCatchingUp || store.phase === "replaced") return;
     const used = Math.max(usedShare(member), this.disk.used);
     this.openedRevision = Math.min(this.openedRevision, store.revision);
@@ -98,7 +100,10 @@ export class PressureCompaction {
     const { member } = this.parts;
     const { store } = member.watchable;
     const { space } = member.replica;
-    if (this.isProposing || member.leader === NO_LEADER || !store.isCompactable || !space.expectsRoom) return;
+    if (this.isProposing || member.leader === NO_LEADER) return;
+    const canCompactionHelp = store.isCompactable && space.expectsRoom;
+    if (!canCompactionHelp) return;
+    // While the disk is busy with earlier writes or a defragmentation, a held write may yet fit without a compaction.
     const hasBlockedWrite = this.held.some(({ bytes }) => !space.hasRoom(bytes) && !this.disk.isBusy(bytes));
     // During an alarm, usage cannot grow to the next threshold, but deletions can create history that is worth
     // compacting. A store that was only opened and read keeps its history.
@@ -112,8 +117,8 @@ export class PressureCompaction {
   }
 
   /**
-   * Whether a write should be proposed now, either because it fits or because waiting cannot make it fit. In the second
-   * case, the replica will reject the write.
+   * Returns whether a write should be proposed now. A write that fits is admitted, and counted against the free disk
+   * space. A write that waiting cannot help is admitted too, so that the replica rejects it.
    */
   private admits(bytes: number): boolean {
     const { space } = this.parts.member.replica;
@@ -130,14 +135,18 @@ export class PressureCompaction {
   /** Releases the held writes that can proceed, and rejects those whose deadline has passed. */
   private release(): void {
     const now = this.parts.clock.now();
-    this.held = this.held.filter((write) => {
+    const stillHeld: HeldWrite[] = [];
+    for (const write of this.held) {
       const isAdmitted = this.admits(write.bytes);
-      if (!isAdmitted && now < write.deadline) return true;
+      if (!isAdmitted && now < write.deadline) {
+        stillHeld.push(write);
+        continue;
+      }
       if (isAdmitted) write.resolve();
       else write.reject(this.parts.member.leader === NO_LEADER ? noLeader() : tooManyRequests());
       this.heldBytes -= write.bytes;
-      return false;
-    });
+    }
+    this.held = stillHeld;
     assert(this.held.length > 0 || this.heldBytes === 0, "only held writes count as held bytes");
   }
 

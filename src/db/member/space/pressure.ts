@@ -77,8 +77,10 @@ export function revisionToCompact(
   { revision, compactRevision }: { readonly revision: number; readonly compactRevision: number },
   used: number,
 ): number {
+  // Twice the free share is KEPT_SHARE_MAX at a usage of THRESHOLD_MIN, and falls linearly from there.
   const keptShare = Math.min(KEPT_SHARE_MAX, Math.max(KEPT_SHARE_MIN, 2 * (1 - used)));
-  return revision - Math.floor(keptShare * (revision - Math.max(0, compactRevision)));
+  const oldestRevision = Math.max(0, compactRevision); // `compactRevision` is -1 before the first compaction
+  return revision - Math.floor(keptShare * (revision - oldestRevision));
 }
 
 interface FileSizes {

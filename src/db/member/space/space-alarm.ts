@@ -74,6 +74,7 @@ export class SpaceAlarm {
   check(): boolean {
     const { member } = this.parts;
     if (member.replica.alarms().length === 0 && this.refusedBytes === 0) return false;
+    // The store is outdated while the member catches up, and while a snapshot replaces it.
     if (member.isCatchingUp || member.watchable.store.phase === "replaced") return false;
     const isFull = !this.hasRoom();
     this.inferUnknownOrigins();
@@ -100,10 +101,14 @@ export class SpaceAlarm {
   private applied({ action, alarm, by }: AlarmCommand): void {
     if (alarm.type !== "nospace") return;
     const id = idText(alarm.memberId);
-    if (action === "deactivate") this.origins.delete(id);
-    else if (this.parts.member.clusterVersion < PROPOSER_VERSION) return;
-    else if (by !== "cluster") this.origins.set(id, "operator");
-    else if (!this.origins.has(id)) this.origins.set(id, "member");
+    if (action === "deactivate") {
+      this.origins.delete(id);
+    } else {
+      if (this.parts.member.clusterVersion < PROPOSER_VERSION) return;
+      // If both an operator and a member have raised the alarm, the operator takes precedence.
+      if (by !== "cluster") this.origins.set(id, "operator");
+      else if (!this.origins.has(id)) this.origins.set(id, "member");
+    }
     this.save();
   }
 
@@ -137,7 +142,8 @@ export class SpaceAlarm {
 
   /** Returns the members that have an active NOSPACE alarm. */
   private alarmedMembers(): readonly MemberId[] {
-    return this.parts.member.replica.alarms().flatMap(({ type, memberId }) => (type === "nospace" ? [memberId] : []));
+    const alarms = this.parts.member.replica.alarms();
+    return alarms.filter(({ type }) => type === "nospace").map(({ memberId }) => memberId);
   }
 
   /** Returns the alarmed members that this member is responsible for: itself, and removed members. */
