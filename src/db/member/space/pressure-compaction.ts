@@ -62,7 +62,7 @@ export class PressureCompaction {
     const { config, clock, signal } = this.parts;
     this.hasWriters = true;
     if (signal.aborted) return undefined;
-    if (this.admits(bytes)) return undefined;
+    if (this.tryAdmit(bytes)) return undefined;
     if (this.heldBytes >= config.memory.writeBytes) return Promise.reject(tooManyRequests());
     const write = { ...Promise.withResolvers<void>(), bytes, deadline: clock.now() + WAIT_MS_MAX };
     this.held.push(write);
@@ -120,7 +120,7 @@ export class PressureCompaction {
    * Returns whether a write should be proposed now. A write that fits is admitted, and counted against the free disk
    * space. A write that waiting cannot help is admitted too, so that the replica rejects it.
    */
-  private admits(bytes: number): boolean {
+  private tryAdmit(bytes: number): boolean {
     const { space } = this.parts.member.replica;
     if (this.disk.isBusy(bytes)) return false;
     if (space.hasRoom(bytes)) {
@@ -137,7 +137,7 @@ export class PressureCompaction {
     const now = this.parts.clock.now();
     const stillHeld: HeldWrite[] = [];
     for (const write of this.held) {
-      const isAdmitted = this.admits(write.bytes);
+      const isAdmitted = this.tryAdmit(write.bytes);
       if (!isAdmitted && now < write.deadline) {
         stillHeld.push(write);
         continue;
