@@ -142,11 +142,31 @@ for (const product of PRODUCTS) {
       );
     });
 
-    test("an interrupted import reports exactly what it wrote", async () => {
-      const { status, stderr } = await disturbedImport("e/", (program) => program.kill("SIGTERM"));
-      assert.match(stderr, new RegExp(`with ${await countKeys("e/")} keys written.*interrupted`, "s"));
-      assert.equal(status, 1);
+    test("etcdctl's output without any value creates empty keys, but erases no value", async () => {
+      const response = (...keys: string[]) => JSON.stringify({ kvs: keys.map((key) => ({ key: btoa(key) })) });
+      const created = await run(["import"], response("empty/a"));
+      assert.deepEqual([created.status, (await client.getKey("empty/a"))?.text], [0, ""]);
+      assert.match(created.stderr, /warning: .*--keys-only/);
+      await client.put("empty/c", "kept");
+      const rejected = await run(["import"], response("empty/a", "empty/b", "empty/c"));
+      assert.match(rejected.stderr, /would erase the value of "empty\/c" \(line 1\)/);
+      assert.deepEqual([rejected.status, await countKeys("empty/")], [2, 2]);
     });
+
+    test("an import finishes after its output pipes are closed", async () => {
+      await using program = new RunningProgram(KEELSON, ["import", ...flags()], { input: records("pipe/", 100) });
+      program.closePipe("stdout");
+      program.closePipe("stderr");
+      assert.deepEqual([await program.ended(), await countKeys("pipe/")], [0, 100]);
+    });
+
+    for (const signal of ["SIGINT", "SIGTERM"] as const) {
+      test(`after ${signal}, an import reports exactly what it wrote`, async () => {
+        const { status, stderr } = await disturbedImport(signal, (program) => program.kill(signal));
+        assert.match(stderr, new RegExp(`with ${await countKeys(signal)} keys written.*interrupted`, "s"));
+        assert.equal(status, 1);
+      });
+    }
 
     test("a batch without a response is indeterminate, and a second import completes the first", async () => {
       const { status, stderr, input } = await disturbedImport("f/", (_, cable) => cable.cut());

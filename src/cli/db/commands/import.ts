@@ -15,7 +15,7 @@ import {
   untilInterrupted,
 } from "../session.ts";
 import { Importer } from "../transfer/importer.ts";
-import { type Entry, IMPORT_KEYS_MAX, keyCount, parseKeyFile } from "../transfer/key-file.ts";
+import { describeEntry, type Entry, IMPORT_KEYS_MAX, keyCount, parseKeyFile } from "../transfer/key-file.ts";
 import { formatBytes } from "../units.ts";
 
 interface ImportFlags extends DatabaseFlags {
@@ -72,11 +72,13 @@ async function importEntries(
   status.showPeriodically(() => [importer.progress()]);
   try {
     await importer.plan();
+    checkMissingValues(importer, status);
     if (!dryRun && importer.changes.size > 0) {
       status.show([`Writing ${keyCount(importer.changes.size)}`]);
       await importer.write();
     }
   } catch (error) {
+    if (error instanceof ConfigError) throw error;
     status.print(`${importer.describeFailure(error)} It is safe to run the import again.`);
     if (signal.aborted) throw new CommandFailure("the import was interrupted");
     if (error instanceof RpcError && error.advice !== undefined)
@@ -87,6 +89,19 @@ async function importEntries(
     stop();
   }
   session.print(importRendering(importer, { dryRun }));
+}
+
+/** Input that may come from --keys-only can create empty keys, with a warning, but must not erase a value. */
+function checkMissingValues({ changes }: Importer, status: StatusLines): void {
+  const ambiguous = [...changes.keys()].filter(({ mayBeKeyOnly }) => mayBeKeyOnly);
+  if (ambiguous.length === 0) return;
+  const problem = "no key in the output of etcdctl has a value";
+  const erased = ambiguous.find((entry) => changes.get(entry) === "update");
+  if (erased !== undefined)
+    throw new ConfigError(
+      `${problem}, so the import would erase the value of ${describeEntry(erased)}; run etcdctl get without --keys-only. If all values are really empty, add "value":"" to one key`,
+    );
+  status.print(`keelson: warning: ${problem}; if that is unexpected, run etcdctl get without --keys-only`);
 }
 
 /** Renders the counts, after the list of changes in a dry run. */

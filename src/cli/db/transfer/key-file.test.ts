@@ -31,7 +31,6 @@ test("an invalid line is rejected with its number", () => {
     ['{"key":"b","value":"","key":"c"}', /appears twice/],
     ['{"key_base64":"YQ==","value":""}', /duplicate key "a", first seen on line 1/],
     ['{"header":{},"kvs":[{"key":"Yg==","value":"Yg=="}],"more":true}', /--limit/],
-    ['{"header":{},"kvs":[{"key":"Yg=="}],"count":1}', /--keys-only/],
     ['{"header":{},"count":1}', /--count-only/],
     ['{"header":{},"deleted":1}', /unknown field/],
   ] as const)

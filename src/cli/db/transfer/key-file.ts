@@ -13,6 +13,8 @@ export interface Entry {
   readonly key: Buffer;
   readonly value: Buffer;
   readonly hasLease: boolean;
+  /** True if no key in its etcdctl response has a value. Empty values and --keys-only produce the same output. */
+  readonly mayBeKeyOnly?: boolean;
   /** Counts from 1. */
   readonly line: number;
 }
@@ -121,6 +123,7 @@ function recordBytes(record: JsonObject, name: "key" | "value"): Buffer {
 
 function* responseEntries(response: JsonObject, json: string, firstLine: number): Generator<Entry> {
   const kvs = atLine(firstLine, () => kvsOf(response));
+  const mayBeKeyOnly = !kvs.some((kv) => "value" in kv);
   // A valid item has only base64 and numbers, so each opening brace after "kvs" begins the next item.
   let itemStart = json.indexOf('"kvs"');
   let lineFeed = json.indexOf("\n");
@@ -128,11 +131,11 @@ function* responseEntries(response: JsonObject, json: string, firstLine: number)
   for (const [index, kv] of kvs.entries()) {
     itemStart = json.indexOf("{", itemStart + 1);
     for (; lineFeed >= 0 && lineFeed < itemStart; line++) lineFeed = json.indexOf("\n", lineFeed + 1);
-    yield atLine(line, () => kvEntry(kv, line), `kvs[${index}]: `);
+    yield atLine(line, () => kvEntry(kv, line, { mayBeKeyOnly }), `kvs[${index}]: `);
   }
 }
 
-/** Returns the items of an etcdctl response, unless keys or values are missing from it. */
+/** Returns the items of an etcdctl response, unless keys are missing from it. */
 function kvsOf(response: JsonObject): readonly JsonObject[] {
   checkFields(response, RESPONSE_FIELDS);
   const { kvs = [], more, count } = response;
@@ -140,20 +143,14 @@ function kvsOf(response: JsonObject): readonly JsonObject[] {
   if (more) throw new InputError('the output is incomplete ("more" is true); run etcdctl get without --limit');
   if (count && !("kvs" in response))
     throw new InputError("the output has a count but no keys; run etcdctl get without --count-only");
-  const items = kvs.map(objectOf);
-  // etcdctl omits empty values, so importing the output of --keys-only would erase every value.
-  if (!items.some((kv) => "value" in kv) && !items.every(hasLease))
-    throw new InputError(
-      'no key has a value; run etcdctl get without --keys-only. If all values are really empty, add "value":"" to one key',
-    );
-  return items;
+  return kvs.map(objectOf);
 }
 
-function kvEntry(kv: JsonObject, line: number): Entry {
+function kvEntry(kv: JsonObject, line: number, { mayBeKeyOnly }: { readonly mayBeKeyOnly: boolean }): Entry {
   checkFields(kv, KV_FIELDS);
   const key = nonEmptyKey(base64Field(kv, "key"));
   const value = "value" in kv ? base64Field(kv, "value") : Buffer.alloc(0);
-  return { key, value, hasLease: hasLease(kv), line };
+  return { key, value, hasLease: hasLease(kv), mayBeKeyOnly, line };
 }
 
 function objectOf(value: unknown): JsonObject {
