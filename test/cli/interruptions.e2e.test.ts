@@ -32,13 +32,12 @@ const FAILS: Results = { "lost cluster": 1 };
 const RETRIES: Results = { "lost cluster": "retries" };
 const ETCDCTL_CLEAN: Results = { ...signals(0), "closed pipe": null };
 
-// `elect` notices a lost cluster in the same code as `lock`, but only after its fixed TTL of 60 seconds.
 const CASES: readonly Case[] = [
   { line: "lock NAME --ttl=4", state: "holding", keelson: { ...CLEAN, ...FAILS }, etcdctl: ETCDCTL_CLEAN },
   { line: "lock NAME --ttl=4 true", state: "queued", keelson: { ...signals(1), ...FAILS }, etcdctl: signals(1) },
   { line: "lock NAME", state: "queued", keelson: signals(1), etcdctl: signals(1) },
-  { line: "elect NAME a", state: "holding", keelson: CLEAN, etcdctl: ETCDCTL_CLEAN },
-  { line: "elect NAME a", state: "queued", keelson: signals(1), etcdctl: signals(1) },
+  { line: "elect NAME a", state: "holding", keelson: { ...CLEAN, ...FAILS }, etcdctl: ETCDCTL_CLEAN },
+  { line: "elect NAME a", state: "queued", keelson: { ...signals(1), ...FAILS }, etcdctl: signals(1) },
   { line: "elect -l NAME", state: "following", keelson: { ...CLEAN, ...RETRIES }, etcdctl: ETCDCTL_CLEAN },
   { line: "watch NAME/ --prefix --rev=1", state: "following", keelson: { ...CLEAN, ...RETRIES }, etcdctl: KILLED },
   { line: "watch NAME/ --prefix --rev=1 -- sleep 600", state: "following", keelson: signals(0) },
@@ -77,11 +76,22 @@ async function reach(state: Case["state"], command: RunningProgram, cable: Cable
   });
 }
 
+/** `elect` has no --ttl, so this changes the TTL in its LeaseGrant request from 60 to 4 seconds. */
+function shortenLease(cable: Cable): void {
+  const grant = (ttlSeconds: number) => Buffer.of(0, 0, 0, 0, 2, 0x08, ttlSeconds); // gRPC prefix, then field 1
+  cable.tap = (near) =>
+    near.on("data", (bytes: Buffer) => {
+      const offset = bytes.indexOf(grant(60));
+      if (offset >= 0) bytes.set(grant(4), offset);
+    });
+}
+
 async function check(program: string, { line, state }: Case, event: Event, expected: Result): Promise<void> {
   const name = `name${names++}`;
   await using holder = state === "queued" || state === "following" ? await client.lock(name) : undefined;
   await using lease = await client.lease(4);
   await using cable = await Cable.to(endpoint);
+  if (line.startsWith("elect") && event === "lost cluster") shortenLease(cable);
   const words = line.replace("NAME", name).replace("LEASE", lease.id.toString(16)).split(" ");
   await using command = start(words, { program, env: { ETCDCTL_ENDPOINTS: cable.endpoint } });
   if (event === "closed pipe") command.closePipe();

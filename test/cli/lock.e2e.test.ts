@@ -78,11 +78,22 @@ describe("a job under a lock", { concurrency: 3 }, () => {
     assert.equal(await lock.stop("SIGTERM"), 143);
   });
 
-  test("a lost lock stops the descendants, and fails even if the job exits with 0", async () => {
-    const lock = start(job("lost", "trap 'exit 0' TERM; sleep 600 & echo started; wait"));
+  const trapsTerm = "trap 'exit 0' TERM; sleep 600 & echo started; wait";
+  for (const cause of ["deleted key", "revoked lease"]) {
+    test(`a ${cause} stops the descendants, and fails even if the job exits with 0`, async () => {
+      const lock = start(job(cause, trapsTerm, "--ttl=600"));
+      await lock.prints("started");
+      const { key, lease } = (await client.get(`${cause}/`, { prefix: true })).kvs[0] ?? assert.fail();
+      if (cause === "deleted key") await client.delete(key);
+      else await run(["lease", "revoke", lease.toString(16)]);
+      assert.equal(await lock.ended(), 1);
+    });
+  }
+
+  test("status 0 of a job that traps SIGTERM is passed through", async () => {
+    const lock = start(job("graceful", trapsTerm));
     await lock.prints("started");
-    await client.delete("lost/", { prefix: true });
-    assert.equal(await lock.ended(), 1);
+    assert.deepEqual([await lock.stop("SIGTERM"), await queueLength("graceful")], [0, 0]);
   });
 
   test("the daemon of a successful job stays alive, in the caller's process group", async () => {

@@ -1,9 +1,10 @@
 // Short commands in scripts: puts, backups, output that is not read, and suggested commands that are pasted.
 import assert from "node:assert/strict";
-import { existsSync, readFileSync, writeFileSync } from "node:fs";
+import { existsSync, mkdirSync, readdirSync, readFileSync, writeFileSync } from "node:fs";
 import path from "node:path";
 import { describe, test } from "node:test";
 import { Cable } from "../support/cable.ts";
+import { ROOT } from "../support/repository.ts";
 import { skipWithout } from "../support/system-programs.ts";
 import { startShell } from "./shell.ts";
 
@@ -64,6 +65,30 @@ describe("commands in a script", { concurrency: 3 }, () => {
       assert.equal(await command.ended(), 1);
     });
   }
+
+  test("snapshot save finishes after a closed pipe, and still deletes older snapshots", async () => {
+    mkdirSync(path.join(directory, "series"));
+    const older = "snapshot-20200101T000000Z.db";
+    assert.equal((await run(["snapshot", "save", `series/${older}`])).status, 0);
+    const save = start(["snapshot", "save", "series", "--keep=1"]);
+    save.closePipe();
+    assert.equal(await save.ended(), 0, save.stderr);
+    const files = readdirSync(path.join(directory, "series"));
+    assert.equal(files.length, 1);
+    assert.notEqual(files[0], older);
+  });
+
+  test("a closed pipe doesn't hide the verdict of check on a later file", async () => {
+    const valid = path.join(ROOT, "examples/history.edn");
+    const stale = `{:process 0, :type :invoke, :f :write, :value 1}
+      {:process 0, :type :ok, :f :write, :value 1}
+      {:process 0, :type :invoke, :f :read, :value nil}
+      {:process 0, :type :ok, :f :read, :value nil}`;
+    writeFileSync(path.join(directory, "stale.edn"), stale);
+    const check = start(["check", valid, "stale.edn"]);
+    check.closePipe();
+    assert.deepEqual([await check.ended(), check.stderr], [1, ""]);
+  });
 
   test("the commands that cert suggests work when pasted", async () => {
     for (const words of [["client", "ann"], ["ca"]]) {
