@@ -11,15 +11,44 @@ import { TRANSPORT_RULES } from "../src/lab/rules/transport.ts";
 import { FLAGS } from "../src/server/config/flags.ts";
 import { markdownTable } from "./evidence/blocks.ts";
 
-const FAMILIES: Readonly<Record<string, RuleFamily>> = {
-  "Every run": RUN_RULES,
-  Raft: RAFT_RULES,
-  "Guarantees for clients": CLIENT_GUARANTEES,
-  "The database": DATABASE_RULES,
-  "The full system": FULL_RULES,
-  "The transport": TRANSPORT_RULES,
-  Joining: JOIN_RULES,
-};
+const RULE_SECTIONS: readonly { heading: string; family: RuleFamily; introduction: string }[] = [
+  { heading: "All systems", family: RUN_RULES, introduction: "These rules apply to every simulation run." },
+  {
+    heading: "Raft",
+    family: RAFT_RULES,
+    introduction:
+      "These rules cover leader election and log replication (R), membership changes (M), the state machine (S) and durability (D).",
+  },
+  {
+    heading: "Client guarantees",
+    family: CLIENT_GUARANTEES,
+    introduction: "The `core` and `members` systems check these rules for reads and writes.",
+  },
+  {
+    heading: "Database",
+    family: DATABASE_RULES,
+    introduction:
+      "The `members` system checks these rules. The *reference model* is a simple implementation of the database that replays the committed log.",
+  },
+  {
+    heading: "Client and API",
+    family: FULL_RULES,
+    introduction:
+      "The [`full` system](../internals/simulator-full.md) checks these rules. The *history* is the sequence of all changes to the store.",
+  },
+  {
+    heading: "Peer transport",
+    family: TRANSPORT_RULES,
+    introduction:
+      "The `full` and `join` systems check these rules. A *working link* connects two running members that have had no recent fault.",
+  },
+  {
+    heading: "Joining",
+    family: JOIN_RULES,
+    introduction:
+      "The [`join` system](../internals/simulator-join.md) checks these rules. The [joining reference](joining-rules.md) explains `auto`, epochs and the repair budget.",
+  },
+];
 const FLAG_GROUPS = {
   member: "Member",
   cluster: "Cluster",
@@ -31,19 +60,23 @@ const FLAG_GROUPS = {
 
 /** The text of each page, by its path. */
 export const REFERENCE_PAGES: ReadonlyMap<string, string> = new Map([
-  ["docs/reference/rules.md", page("Rules of the simulator", "src/lab/rules/", rules())],
+  ["docs/reference/rules.md", page("Simulator rules", "src/lab/rules/", rules())],
   ["docs/reference/server-flags.md", page("Server flags", "src/server/config/", flags())],
 ]);
 
 function rules(): string[] {
-  const sections = Object.entries(FAMILIES).flatMap(([heading, family]) => [
+  const sections = RULE_SECTIONS.flatMap(({ heading, family, introduction }) => [
     `## ${heading}`,
+    introduction,
     markdownTable(
       ["rule", "meaning"],
       Object.entries(family).map(([name, { meaning }]) => [name, meaning]),
     ),
   ]);
-  return ["A failing seed of the [simulator](../lab/simulator.md) names the rule that it has broken.", ...sections];
+  return [
+    "A *rule* is a correctness property that the [simulator](../lab/simulator.md) checks. When a seed fails, the report gives the name of the violated rule, which you can look up on this page. The names are fixed identifiers that also appear in traces and scenario files.",
+    ...sections,
+  ];
 }
 
 function flags(): string[] {

@@ -141,7 +141,7 @@ const FAULTS = [
   "runs that end with every host a voter",
 ] as const;
 
-/** Cases in which a rule doesn't hold; docs/lab/simulator.md defines them. Each counts runs. */
+/** Cases in which a rule doesn't hold; docs/internals/simulator-join.md defines them. Each counts runs. */
 const EXCLUSIONS = [
   "excluded: a majority of the voters wiped",
   "excluded: every disk wiped",

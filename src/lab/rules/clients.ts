@@ -3,15 +3,14 @@ import type { RuleFamily } from "./rule.ts";
 
 export const CLIENT_GUARANTEES = {
   "L1 linearizable history": {
-    meaning: "One order of all operations, consistent with real time, explains every answer.",
+    meaning: "All responses are consistent with a single order of operations that respects real time.",
     story: "answer",
     isAboutAnswers: true,
     words: {
       name: "answers fit together",
-      did: "gave an answer that fits nowhere",
+      did: "returned a result that is not linearizable",
       harm: "No order of the operations explains all answers.",
-      toChange:
-        "Every answer must be true at some moment between question and answer, and every write must happen once.",
+      toChange: "Every operation must take effect once, between its request and its response.",
       paper: "Raft §8",
     },
   },
@@ -28,13 +27,13 @@ export const CLIENT_GUARANTEES = {
     },
   },
   "L3 no phantoms": {
-    meaning: "A write that was refused, or never requested, takes no effect.",
+    meaning: "A write that was rejected, or never requested, has no effect.",
     isAboutAnswers: true,
     words: {
       name: "refused writes don't happen",
       did: "refused a write that took effect",
       harm: "The client sends it again, and it happens twice.",
-      toChange: "Refuse only what is certainly in no log.",
+      toChange: "Reject a write only if it cannot be in any log.",
     },
   },
   "L4 exactly once": {

@@ -5,13 +5,13 @@ import type { RuleFamily } from "./rule.ts";
 export const DATABASE_RULES = {
   // The naive model, which replays the committed log.
   "answers match the model": {
-    meaning: "A command or query returns what the model returns.",
+    meaning: "Every command and query returns the same result as in the reference model.",
   },
   "events match the model": {
-    meaning: "An entry causes the events that it causes in the model.",
+    meaning: "A log entry produces the same watch events as in the reference model.",
   },
   "stores match the model": {
-    meaning: "A store has the model's content at the same index.",
+    meaning: "A store has the same contents as the reference model at the same log index.",
   },
 
   // The log and the stores.
@@ -19,7 +19,7 @@ export const DATABASE_RULES = {
     meaning: "No invalid command reaches the log.",
   },
   "changes of members and alarms are announced": {
-    meaning: "A replica reports each change of members or alarms to its host.",
+    meaning: "A replica notifies the server of every membership or alarm change.",
   },
   "equal logs make equal stores": {
     meaning: "Members that have applied the same entries have the same content.",
@@ -38,19 +38,19 @@ export const DATABASE_RULES = {
     meaning: "A revision holds the same changes on every member.",
   },
   "revisions have no gaps": {
-    meaning: "Each revision follows the previous one.",
+    meaning: "Revision numbers are consecutive.",
   },
   generations: {
-    meaning: "A key's version and creation revision follow from its changes.",
+    meaning: "A key's version and creation revision are consistent with its history.",
   },
   "an answer tells what its revision holds": {
-    meaning: "The result of a write agrees with the changes of its revision.",
+    meaning: "The response to a write matches the changes recorded at that revision.",
   },
   "reads of the past see the past": {
     meaning: "A read at a revision returns the keys as they were at that revision.",
   },
   "what was not compacted can be read": {
-    meaning: "A read at a revision within the history succeeds.",
+    meaning: "A read at a past revision succeeds unless that revision was compacted.",
   },
   "reads outside of the history are refused": {
     meaning: "A read at a compacted or future revision fails.",
@@ -72,13 +72,14 @@ export const DATABASE_RULES = {
     meaning: "A lease lasts for its TTL after the last renewal.",
   },
   "no lease ends late": {
-    meaning: "A leader proposes to revoke a lease at the first tick after its deadline, unless too many are in flight.",
+    meaning:
+      "The leader proposes revoking a lease on the first tick after it expires, unless too many revocations are in flight.",
   },
   "long leases are checkpointed": {
-    meaning: "A leader regularly logs the remaining time of a long lease.",
+    meaning: "The leader regularly writes the remaining TTL of a long lease to the log.",
   },
   "a lease that nobody keeps alive ends": {
-    meaning: "After the faults, every lease without renewals expires.",
+    meaning: "After the faults end, every lease that is not renewed expires.",
   },
   "the keys of a lease end with it": {
     meaning: "No key outlives its lease.",
@@ -97,19 +98,19 @@ export const DATABASE_RULES = {
 
   // After the faults.
   "a healed member answers": {
-    meaning: "A member answers calls again.",
+    meaning: "After the faults end, a member responds to requests again.",
   },
   "everybody comes back": {
-    meaning: "All members run and catch up.",
+    meaning: "After the faults end, all members run and catch up.",
   },
   "a member catches up under writes": {
     meaning: "A returning member needs only one snapshot, and catches up while writes continue.",
   },
   "the log names the first members": {
-    meaning: "A leader has written the first members into the log, so the membership can change.",
+    meaning: "A leader records the initial members in the log, so that the membership can change.",
   },
   "a new voter gets its vote": {
-    meaning: "A member that was added as a voter is promoted.",
+    meaning: "A member that was added as a voter eventually becomes a voting member.",
   },
   "a member that published itself is known": {
     meaning: "The member list has the attributes that each member has published.",

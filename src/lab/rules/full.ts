@@ -4,35 +4,36 @@ import type { RuleFamily } from "./rule.ts";
 export const FULL_RULES = {
   // Calls.
   "calls are linearizable": {
-    meaning: "One order of all calls, consistent with real time, explains every answer.",
+    meaning: "All responses are consistent with a single order of calls that respects real time.",
     isAboutAnswers: true,
   },
   "a read shows its revision": {
-    meaning: "A read returns the keys as the history has them at its revision.",
+    meaning: "A read returns the keys as they were at the revision of the read.",
   },
   "an acknowledged write is applied": {
     meaning: "The history contains every acknowledged write.",
   },
   "a refused write is not applied": {
-    meaning: "The history contains no write that was reported as certainly failed.",
+    meaning: "A write that was reported as definitely failed does not appear in the history.",
   },
   "a write is applied at most once": {
     meaning: "Retries never apply a write twice.",
   },
   "a caller finds the state that it made": {
-    meaning: "A caller that alone changes something gets the answers that it predicts.",
+    meaning: "A client that is the only writer of some data gets responses that match its own changes.",
   },
   "every error has a cause": {
     meaning: "A call fails only in a way that the run's faults can explain.",
   },
   "an error has its code and class": {
-    meaning: "Each error has etcd's code. It is an IndeterminateError only for a write whose outcome is unknown.",
+    meaning:
+      "Every error has the same code as in etcd. `IndeterminateError` is used only for a write whose outcome is unknown.",
   },
   "a call fails by its deadline": {
-    meaning: "A call that gets no answer fails within its timeout, including all retries.",
+    meaning: "A call that gets no response fails within its timeout, including all retries.",
   },
   "leases, users and members are linearizable": {
-    meaning: "One order of the calls that create, remove and read one of these explains every answer.",
+    meaning: "The calls that create, remove and read a lease, user or member are linearizable.",
   },
 
   // Recipes.
@@ -40,7 +41,7 @@ export const FULL_RULES = {
     meaning: "Concurrent read-modify-write updates all take effect.",
   },
   "overlapping reads see one revision": {
-    meaning: "The reads of one transaction see a state that existed.",
+    meaning: "All reads in a transaction see one consistent state of the store.",
   },
   "a job runs once unless it is interrupted": {
     meaning: "`once` repeats a job only after a run that didn't complete.",
@@ -49,13 +50,13 @@ export const FULL_RULES = {
   // Keys that expire.
   "a write with a TTL does what it reports": {
     meaning:
-      "Its value, its lease and its deadline are those in the history, which has it once, unless it was refused.",
+      "A write with a TTL is applied once, unless it is rejected. The reported value, lease and expiry time match the history.",
   },
   "a key lasts until its deadline": {
-    meaning: "A key never expires before the TTL of the last write that set one, and a permanent key never expires.",
+    meaning: "A key never expires before its most recently set TTL has elapsed, and a key without a TTL never expires.",
   },
   "a key ends at its deadline": {
-    meaning: "Unless faults hold up messages, no linearizable read finds an overdue key, even after restarts.",
+    meaning: "Unless faults delay messages, a linearizable read never returns an expired key, even after restarts.",
   },
 
   // Watches.
@@ -63,7 +64,7 @@ export const FULL_RULES = {
     meaning: "The events of the whole store have neither gaps nor duplicates.",
   },
   "every event arrives once and in order": {
-    meaning: "A watch delivers the history of its range, also across reconnections.",
+    meaning: "A watch delivers every event in its key range once and in order, even across reconnections.",
   },
   "only a compaction ends a watch": {
     meaning: "A watch reports a compaction only if it needs a compacted revision.",
@@ -82,21 +83,21 @@ export const FULL_RULES = {
 
   // Permissions.
   "no answer without permission": {
-    meaning: "A user without the permission is denied.",
+    meaning: "A request is denied if the user lacks the required permission.",
   },
   "no permitted call is denied": {
-    meaning: "A user with the permission is never denied.",
+    meaning: "A request is never denied if the user has the required permission.",
   },
 
   // Liveness, after the faults.
   "service returns after the last fault": {
-    meaning: "The apps get answers again within a time limit.",
+    meaning: "After the faults end, applications receive responses again within a time limit.",
   },
   "clients leave a hung member": {
-    meaning: "Clients switch to another member when theirs stops responding.",
+    meaning: "A client fails over to another member when the current member stops responding.",
   },
   "a change of members ends": {
-    meaning: "The operator's pending replacement of a member completes.",
+    meaning: "After the faults end, any member replacement in progress completes.",
   },
   "every call ends": {
     meaning: "Every pending call returns or throws.",
@@ -105,7 +106,7 @@ export const FULL_RULES = {
     meaning: "An abandoned lease expires.",
   },
   "every member serves again": {
-    meaning: "Each member answers a read.",
+    meaning: "After the faults end, every member responds to a read.",
   },
   "a watcher catches up": {
     meaning: "Every open watch reaches the last revision.",

@@ -3,28 +3,29 @@ import type { RuleFamily } from "./rule.ts";
 
 export const JOIN_RULES = {
   "there is one cluster": {
-    meaning: "No cluster begins while a disk of another one exists.",
+    meaning: "No new cluster is bootstrapped while a disk still holds the data of an existing cluster.",
   },
   "all first members agree on their ids": {
-    meaning: "A cluster begins only with ids that each of its first members has seen together.",
+    meaning: "A cluster is bootstrapped only after all initial members have seen the same set of member IDs.",
   },
   "clusters never mix": {
-    meaning: "A member's id comes from its own cluster.",
+    meaning: "A member never uses an ID that was assigned by a different cluster.",
   },
   "an id belongs to one disk": {
-    meaning: "No second disk votes or acknowledges under a member's id.",
+    meaning: "Two different data directories never vote or acknowledge entries under the same member ID.",
   },
   "no acknowledged write is lost": {
-    meaning: "At the end, each member with the whole log holds every acknowledged write.",
+    meaning: "At the end of the run, every member that has the complete log has every acknowledged write.",
   },
   "a join removes only a former self": {
-    meaning: "An id whose disk exists is removed only at the request of a twin.",
+    meaning:
+      "A join removes a member whose disk still exists only if a newer process with the same configuration asked to replace that member.",
   },
   "a join removes no connected member": {
     meaning: "A request to join never removes a member that is connected to the leader.",
   },
   "a newcomer votes only after its start": {
-    meaning: "A member that joins by itself becomes a voter only once it has a disk.",
+    meaning: "A member that joins automatically becomes a voter only after it has started.",
   },
   "every host becomes a voter": {
     meaning: "After the faults, every host becomes a voter within a time limit.",
@@ -33,7 +34,8 @@ export const JOIN_RULES = {
     meaning: "A cluster that has lost its quorum admits no member and commits no entry.",
   },
   "no crash prevents the next start": {
-    meaning: "A server refuses to start only after a loss of data or a removal, wherever a crash has interrupted it.",
+    meaning:
+      "A server can restart after a crash at any point, unless it has lost data or was removed from the cluster.",
   },
   "a member starts only on its own whole data": {
     meaning: "A starting member has its identity on disk, isn't marked as removed, and hasn't lost its log.",
@@ -42,60 +44,67 @@ export const JOIN_RULES = {
     meaning: "A member serves clients only once it has the entries that were committed before its first start.",
   },
   "a member with data never calls itself blank": {
-    meaning: "A member that has acknowledged entries never reports to a peer that it has promised nothing.",
+    meaning: "A member that has acknowledged entries never tells a peer that it has no Raft state.",
   },
   "a directory keeps its id": {
-    meaning: "A drawn id stays on disk until an identity replaces it, because peers may have begun a cluster with it.",
+    meaning:
+      "A newly generated member ID stays on disk until the identity file replaces it, because peers may have bootstrapped a cluster with that ID.",
   },
   "joining needs the secret": {
-    meaning: "A member handles a request to join, or connects to a peer, only after a proof of the cluster's secret.",
+    meaning:
+      "A member accepts a join request or a peer connection only after the peer proves that it knows the cluster secret.",
   },
   "a leader with a bad disk resigns": {
-    meaning: "It stops leading within three election timeouts, stays a follower, and leases are renewed and expire.",
+    meaning:
+      "A leader whose disk hangs or is slow steps down within three election timeouts and remains a follower. Lease renewal and expiry keep working.",
   },
   "slow disks cause no election": {
-    meaning: "While all disks are equally slow, the leader neither changes nor begins a transfer.",
+    meaning: "While all disks are equally slow, no leader change or leadership transfer occurs.",
   },
   "a newcomer proves its address": {
-    meaning: "A process that only has a member's settings is never admitted under that member's peer URL.",
+    meaning:
+      "A process at a different address cannot join under a member's peer URL by copying that member's configuration.",
   },
   "a moved directory leaves its epoch": {
-    meaning: "A directory at a new address starts its member only in a new epoch, because it may be a copy.",
+    meaning:
+      "A data directory that appears at a new address can be used only in a new epoch, because it may be a clone.",
   },
   "only its own cluster removes a member": {
-    meaning: "A directory is marked as removed only after its own epoch has committed that removal.",
+    meaning:
+      "A data directory is marked as removed only after its own cluster has committed the removal in the same epoch.",
   },
   "of two clusters, one is ready": {
     meaning:
-      "A member of a forced or restored cluster turns unready while the first cluster has a leader and lists it.",
+      "A member that was restored or started with `--force-new-cluster` reports that it is not ready while the original cluster has a leader and still lists that member.",
   },
   "history never fills the quota": {
     meaning:
-      "With compaction under pressure, no member raises NOSPACE while the live keys fit, unless a CORRUPT alarm has prevented compactions.",
+      "With `--auto-compaction-under-pressure`, no member raises NOSPACE while the current keys fit in the quota, unless a CORRUPT alarm has prevented compaction.",
   },
   "a member can be replaced by hand": {
-    meaning: "Without auto, a member that has lost its disk refuses to start, and can be removed and added again.",
+    meaning: "Without `auto`, a member that has lost its disk refuses to start, and can be removed and added again.",
   },
   "a forked member serves nothing": {
     meaning:
-      "After volumes are restored from snapshots of different ages, no linearizable read misses a later write. A member with a newer log stops, and keeps its data until a person removes it; the others keep writing.",
+      "After volumes are restored from snapshots of different ages, no linearizable read misses a later write. A member whose log has diverged stops, and keeps its data until an operator removes it. The other members keep accepting writes.",
   },
   "only a fork stops a member for good": {
-    meaning: "No member records a fork while its cluster has lost no committed entry.",
+    meaning: "A member marks its log as diverged only if the cluster has lost a committed entry.",
   },
   "an older volume wins no election at a common start": {
-    meaning: "With auto, members that start together keep every write that one of their volumes holds.",
+    meaning: "With `auto`, members that start together preserve every write that exists on any of their volumes.",
   },
   "a late disk costs no data": {
     meaning:
-      "A volume that is mounted under a waiting member keeps its identity. A member whose log disk is late is not replaced within 30 s, and recovers when a former log appears.",
+      "A volume that is mounted while the member is waiting keeps its identity. A member whose log disk is missing is not replaced for 30 seconds, and recovers when the original log reappears.",
   },
   "repairs have limits": {
     meaning:
-      "A member is not replaced beyond its budget, without room, or for a fault of its release. If it is corrupt, it leaves all the same, and it keeps no more old copies than it may.",
+      "A member is not replaced automatically if its repair budget is exhausted, its disk lacks free space, or a faulty release caused the failure. A corrupt member still leaves the cluster, and the number of quarantined directories stays within the limit.",
   },
   "a removed member waits while the cluster has its size": {
-    meaning: "It stays out while a voter restarts, and joins when one is gone.",
+    meaning:
+      "A removed member does not rejoin while a voter is merely restarting, but does rejoin when a voter fails permanently.",
   },
 } satisfies RuleFamily;
 

@@ -3,7 +3,7 @@ import type { RuleFamily, RuleWords } from "./rule.ts";
 
 const REMEMBERED: RuleWords = {
   name: "a restart forgets nothing",
-  did: "forgot in a restart what it had promised",
+  did: "lost persistent state in a restart",
   harm: "It can vote a second time in the same term, and then two members lead it.",
   toChange: "Store term and vote before answering, and load them at the start.",
   paper: "Raft, Figure 2",
@@ -22,7 +22,7 @@ const MATCH_INDEX: RuleWords = {
   name: "leaders know what followers have",
   did: "is wrong about the entries that a follower holds",
   harm: "It can count copies that don't exist, or send the same entries for ever.",
-  toChange: "Take over a confirmation only if it belongs to this term and says more than the last one.",
+  toChange: "Update matchIndex only from a response in the current term, and never decrease it.",
   paper: "Raft §5.3",
 };
 
@@ -30,14 +30,14 @@ const CONFLICTS: RuleWords = {
   name: "only conflicts are removed",
   did: "removed entries that the leader has, too",
   harm: "The leader counts them as stored: a confirmed write can be lost.",
-  toChange: "Remove entries only from the first one on whose term differs from the leader's.",
+  toChange: "Truncate the log only at the first entry whose term differs from the leader's.",
   paper: "Raft §5.3",
 };
 
 const SNAPSHOT: RuleWords = {
   name: "snapshots are exact",
   did: "has a snapshot that doesn't fit its log",
-  harm: "A member that starts from it has another state than the others.",
+  harm: "A member that restores it has a different state from the others.",
   toChange: "A snapshot stands for exactly the committed entries up to its index, with their term and members.",
   paper: "Raft §7",
 };
@@ -52,10 +52,10 @@ const STALE_MESSAGES: RuleWords = {
 
 const HEALED: RuleWords = {
   name: "a healed cluster works",
-  did: "doesn't get on, though a majority can talk",
-  harm: "Clients wait, though nothing prevents an answer.",
+  did: "makes no progress with a connected majority",
+  harm: "Clients get no response.",
   toChange:
-    "A majority that can talk must find a leader: a leader that reaches no majority steps down, and members that hear none elect another.",
+    "A leader that cannot reach a majority must step down, and members without a leader must start an election.",
 };
 
 const FULL_LINK: RuleWords = {
@@ -76,7 +76,7 @@ const MEMBERS: RuleWords = {
 
 export const EQUAL_STATES: RuleWords = {
   name: "equal logs make equal states",
-  did: "has another state than a member with the same log",
+  did: "has a different state from a member with the same log",
   harm: "Clients get different answers from different members.",
   toChange: "Apply the same entries in the same order everywhere, and let nothing else change the state.",
   paper: "Raft §5.3",
@@ -106,7 +106,7 @@ export const RAFT_RULES = {
     },
   },
   "R2 one vote a term": {
-    meaning: "A vote never changes within its term.",
+    meaning: "A node never changes its vote within a term.",
     story: "vote",
     words: {
       name: "one vote per term",
@@ -128,7 +128,7 @@ export const RAFT_RULES = {
     },
   },
   "R2 the vote survives a restart": {
-    meaning: "A node restarts with the vote that it has promised.",
+    meaning: "After a restart, a node remembers the vote that it granted.",
     story: "vote",
     words: REMEMBERED,
   },
@@ -139,12 +139,12 @@ export const RAFT_RULES = {
       name: "terms only grow",
       did: "went back to an earlier term",
       harm: "It can vote again in a term in which it has voted.",
-      toChange: "Never take over a lower term.",
+      toChange: "Never adopt a lower term.",
       paper: "Raft §5.1",
     },
   },
   "R3 the term survives a restart": {
-    meaning: "A node restarts with at least the term that it has promised.",
+    meaning: "After a restart, a node's term is at least the term that it last announced.",
     story: "vote",
     words: REMEMBERED,
   },
@@ -162,7 +162,7 @@ export const RAFT_RULES = {
     meaning: "Two logs with an entry of the same index and term are equal up to that entry.",
     words: {
       name: "equal logs",
-      did: "has another entry in the same place and term than the others",
+      did: "has a conflicting entry with the same index and term",
       harm: "Members that agree on an index and its term no longer agree on what is before it.",
       toChange: "A follower takes entries only if the entry before them has the same index and term.",
       paper: "Raft §5.3",
@@ -206,7 +206,7 @@ export const RAFT_RULES = {
     words: COMMITTED,
   },
   "R9 own-term commit": {
-    meaning: "A leader commits by counting copies only at an entry of its own term.",
+    meaning: "A leader commits an entry by counting replicas only if the entry is from the current term.",
     story: "old-term-commit",
     words: {
       name: "only entries of the own term commit by counting",
@@ -228,12 +228,12 @@ export const RAFT_RULES = {
     },
   },
   "R11 promises are durable": {
-    meaning: "A message leaves only after what it promises is on disk.",
+    meaning: "A message is sent only after the term, vote or entries that it confirms are on disk.",
     words: {
       name: "promises are on disk first",
       did: "made a promise that was not on its disk yet",
       harm: "If it crashes now, it forgets the promise, and others rely on it.",
-      toChange: "Write term, vote and entries to the disk before the message leaves that promises them.",
+      toChange: "Write term, vote and entries to disk before sending a message that confirms them.",
       paper: "Raft, Figure 2",
     },
   },
@@ -279,7 +279,7 @@ export const RAFT_RULES = {
     words: SNAPSHOT,
   },
   "R16 snapshot's membership": {
-    meaning: "A snapshot has the configuration that held at its last entry.",
+    meaning: "A snapshot has the configuration that was in effect at its last entry.",
     words: SNAPSHOT,
   },
   "R17 compaction follows a snapshot": {
@@ -287,7 +287,7 @@ export const RAFT_RULES = {
     words: SNAPSHOT,
   },
   "R18 stale messages change nothing": {
-    meaning: "A message of an earlier term leaves its receiver unchanged.",
+    meaning: "A message from an earlier term does not change the receiver's state.",
     words: STALE_MESSAGES,
   },
   "R18 nobody speaks for a later term": {
@@ -315,7 +315,7 @@ export const RAFT_RULES = {
       name: "no election without need",
       did: "lost its leadership without need",
       harm: "Writes wait for each new leader.",
-      toChange: "Refuse votes while a leader is heard.",
+      toChange: "Reject vote requests while the leader is active.",
       paper: "Raft §6",
     },
   },
@@ -328,7 +328,7 @@ export const RAFT_RULES = {
     words: FULL_LINK,
   },
   "R22 a quorum confirms a read": {
-    meaning: "Without a lease, a leader answers a read only after it has heard from a quorum.",
+    meaning: "Without a lease, a leader serves a read only after it has heard from a quorum.",
     words: {
       name: "confirmed reads",
       did: "answered a read without hearing from a majority",
@@ -354,8 +354,8 @@ export const RAFT_RULES = {
     meaning: "A node uses the last configuration in its log, committed or not.",
     words: {
       name: "the newest list of members counts",
-      did: "uses another list of members than the last one in its log",
-      harm: "It counts votes and copies of members that don't decide.",
+      did: "doesn't use the last configuration in its log",
+      harm: "It counts the wrong members in a quorum.",
       toChange: "Use a list of members from the moment it is in the log.",
       paper: "Raft §6",
     },
@@ -365,8 +365,8 @@ export const RAFT_RULES = {
     words: {
       name: "removed leaders step down",
       did: "goes on leading after its removal",
-      harm: "It decides for members that it no longer belongs to.",
-      toChange: "Step down when the own removal has committed.",
+      harm: "It leads a cluster that it no longer belongs to.",
+      toChange: "Step down once the removal has committed.",
       paper: "Raft §6",
     },
   },

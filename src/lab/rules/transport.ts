@@ -3,25 +3,28 @@ import type { RuleFamily } from "./rule.ts";
 
 export const TRANSPORT_RULES = {
   "a message arrives unchanged and at most once": {
-    meaning: "A member receives only what a member of its cluster has sent to it, and no message twice.",
+    meaning:
+      "A member receives only messages that a member of the same cluster sent to it, and never receives a message twice.",
   },
   "a working link loses nothing": {
-    meaning: "Between two members without a recent fault, every message arrives soon.",
+    meaning: "On a working link, every message arrives within a time limit.",
   },
   "a working link stays connected": {
-    meaning: "Two members without a recent fault count each other as connected, without interruption.",
+    meaning: "On a working link, both members continuously report each other as connected.",
   },
   "appends keep their order": {
-    meaning: "On a working link, an append overtakes earlier entries only if Raft allows it.",
+    meaning:
+      "On a working link, an AppendEntries message arrives before earlier entries only if Raft allows the reordering.",
   },
   "a silent peer is given up": {
     meaning: "A member closes a connection on which nothing arrives, and doesn't count that peer as connected.",
   },
   "a dead peer is reported": {
-    meaning: "When a process dies, the members with a working link to it learn that without an election timeout.",
+    meaning:
+      "When a process dies, members that had a working link to it detect the failure without waiting for an election timeout.",
   },
   "only a dead peer is reported dead": {
-    meaning: "The transport never reports the death of a process that has run all along.",
+    meaning: "The transport never reports a process as dead if the process has been running continuously.",
   },
 } satisfies RuleFamily;
 

@@ -74,7 +74,5 @@ test("the page says how often keyframes come", () => {
 });
 
 test("ShiViz's expression in the manual is the one that is written", () => {
-  assert.ok(
-    readFileSync(new URL("../../../docs/lab/trace-commands.md", import.meta.url), "utf8").includes(SHIVIZ_EXPRESSION),
-  );
+  assert.ok(readFileSync(new URL("../../../docs/lab/viewer.md", import.meta.url), "utf8").includes(SHIVIZ_EXPRESSION));
 });
