@@ -50,7 +50,7 @@ async function openPage(member: number | string = 0, { width = 1440, height = 90
 
 test("a new cluster: what it survives, and the command for a first key", { skip }, async () => {
   const page = await openPage();
-  await page.getByRole("heading", { name: "All 3 members are up. Any one of them may fail." }).waitFor();
+  await page.getByRole("heading", { name: "All 3 members are up. The cluster tolerates one failure." }).waitFor();
   await page.getByText("put greeting hello").waitFor();
   await keepPicture(page, "cluster-empty");
   assert.deepEqual(errors, []);
@@ -100,7 +100,7 @@ test("a value that has changed meanwhile is not overwritten", { skip }, async ()
   await page.getByRole("textbox", { name: "Value" }).fill("mine");
   await client.put("shared", "theirs");
   await page.getByRole("button", { name: "Save" }).click();
-  await page.getByText("The key has changed since you began, so nothing was written.").waitFor();
+  await page.getByText("The key has changed since you opened it, so nothing was written.").waitFor();
   assert.equal(Buffer.from((await client.getKey("shared"))?.value ?? []).toString(), "theirs");
   await page.close();
 });
@@ -308,7 +308,7 @@ test("behind 250 leases, every member shows the lock, and the lease that ends ne
   for (const endpoint of cluster.clientUrls) {
     await page.goto(`${endpoint}/ui/`);
     await page.locator(".contests li").filter({ hasText: "locks/deploy" }).waitFor();
-    await page.getByRole("heading", { name: "Leases 252, next to end first" }).waitFor();
+    await page.getByRole("heading", { name: "Leases 252, earliest expiry first" }).waitFor();
     await page.locator(".lease-list li:first-child").filter({ hasText: "ends-next" }).waitFor();
     await page.getByText("and 222 more").waitFor();
   }
@@ -368,7 +368,7 @@ async function addMember(page: Page, peerUrl: string): Promise<string> {
     if (await pressUntilApplied(page, "Add"))
       return (await page.getByRole("dialog").locator("pre").textContent()) ?? "";
     await closeDialog(page);
-    await changeMember(page, "new member", { option: /Remove it/, button: "Remove the new member" });
+    await changeMember(page, "new member", { option: /Remove this member/, button: "Remove the new member" });
   }
 }
 
@@ -384,7 +384,7 @@ async function leaderSince(page: Page, term: number): Promise<{ readonly name: s
 /** Until the page shows that the member leads. An election can make it the leader first, or depose it before the page sees it. */
 async function handOver(page: Page, name: string): Promise<void> {
   const member = page.locator(".members tbody").getByRole("button", { name });
-  const option = page.getByRole("radio", { name: /Hand leadership over/ });
+  const option = page.getByRole("radio", { name: /Transfer leadership/ });
   for (let leader = await leaderSince(page, 0); leader.name !== name; ) {
     await member.click();
     await page.getByRole("dialog").waitFor();
@@ -395,14 +395,14 @@ async function handOver(page: Page, name: string): Promise<void> {
     // In one step: the option disappears when the member wins an election.
     const isChosen = await option.evaluateAll((radios) => radios.map((radio) => radio.click()).length > 0);
     if (isChosen) {
-      await pressUntilApplied(page, `Let ${name} lead`);
+      await pressUntilApplied(page, `Make ${name} the leader`);
       await page.getByRole("dialog").waitFor({ state: "detached" });
     } else await closeDialog(page);
     leader = await leaderSince(page, leader.term + Number(isChosen));
   }
 }
 
-test("from a follower's page: add a member, give it a vote, remove it, hand leadership over", { skip }, async () => {
+test("from a follower's page: add a member, promote it, remove it, transfer leadership", { skip }, async () => {
   const page = await openPage();
   const follower = (await leaderSince(page, 0)).name === "m1" ? 1 : 0;
   await page.goto(`${cluster.clientUrls[follower]}/ui/`);
@@ -416,14 +416,14 @@ test("from a follower's page: add a member, give it a vote, remove it, hand lead
   const command = await addMember(page, `http://127.0.0.1:${port + 1}`);
   const words = command.replaceAll("NAME", "m4").split(/[\s\\]+/);
   await page.getByRole("button", { name: "Close" }).click();
-  await page.getByText("It was added, and has not started yet.").waitFor();
+  await page.getByText("This member was added but has not started yet.").waitFor();
   await using member = new RunningProgram(KEELSON, [...words.slice(1), `--data-dir=${path.join(directory, "m4")}`]);
   await member.prints("ready to serve client requests", { on: "stderr" });
   await page.locator(".members tbody tr").filter({ hasText: "m4" }).filter({ hasText: "learner" }).waitFor();
-  await changeMember(page, "m4", { option: /Give it a vote/, button: "Give m4 a vote" });
+  await changeMember(page, "m4", { option: /Promote this learner/, button: "Promote m4" });
   await page.getByRole("heading", { name: /^All 4 members are up/ }).waitFor();
   await keepPicture(page, "cluster-four");
-  await changeMember(page, "m4", { option: /Remove it/, button: "Remove m4" });
+  await changeMember(page, "m4", { option: /Remove this member/, button: "Remove m4" });
   await page.getByRole("heading", { name: /^All 3 members are up/ }).waitFor();
   await member.ended();
 
@@ -440,8 +440,8 @@ test("without a majority: the last known locks, and no offer to write", { skip }
   await page.getByText("can write").waitFor();
   await page.locator(".contests li").getByText("min left").waitFor();
   await whileSuspended(cluster.memberPids.slice(1, 3), async () => {
-    await page.getByRole("banner").getByText("no majority").waitFor();
-    await page.getByText("No majority confirms this.").waitFor();
+    await page.getByRole("banner").getByText("no quorum").waitFor();
+    await page.getByText("This member cannot reach a quorum.").waitFor();
     assert.equal(await page.locator(".contests li").textContent(), `locks/backupheld by lease ${id.toString(16)}`);
     assert.equal(await page.getByRole("button", { name: /New key|Add a member/ }).count(), 0);
     await keepPicture(page, "cluster-no-majority");
@@ -457,7 +457,9 @@ test("a killed member is named, and what still works; the last seconds open as a
   await whileSuspended([cluster.pid ?? assert.fail()], async () => {
     process.kill(cluster.memberPids[0] ?? assert.fail(), "SIGKILL"); // the suspended `keelson dev` can't restart m1 yet
     await page
-      .getByRole("heading", { name: "m1 does not answer. Writes still commit, but no other member may fail." })
+      .getByRole("heading", {
+        name: "m1 is not responding. Writes still succeed, but one more failure would stop them.",
+      })
       .waitFor();
     await keepPicture(page, "cluster-member-down");
   });
@@ -501,8 +503,8 @@ test("with users: nothing without signing in, and then what the user may see", {
   const survey = await page.waitForResponse((response) => response.url().includes("/ui/leases") && response.ok());
   assert.doesNotMatch(await survey.text(), new RegExp(`locks/|hidden|${mixed.id.toString(16)}`));
   await page.getByRole("heading", { name: "Locks and elections 1" }).waitFor();
-  await page.getByRole("heading", { name: "Leases 1, next to end first" }).waitFor();
-  await page.getByText("4 keys that you may read").waitFor();
+  await page.getByRole("heading", { name: "Leases 1, earliest expiry first" }).waitFor();
+  await page.getByText("4 keys that you can read").waitFor();
   await page.getByRole("button", { name: "shared" }).click();
   await page.getByRole("button", { name: "Edit" }).waitFor();
   await page.getByRole("button", { name: "limits" }).click();

@@ -38,17 +38,17 @@ function said(members: string): string {
   return headlineOf(states, { pauses: [], now: 0 }).first;
 }
 
-test("the headline says how many more members may fail", () => {
-  assert.equal(said("LFF"), "All 3 members are up. Any one of them may fail.");
-  assert.equal(said("LFFFF"), "All 5 members are up. Any two of them may fail.");
-  assert.equal(said("LF-"), "m3 does not answer. Writes still commit, but no other member may fail.");
-  assert.equal(said("LFFF-"), "m5 does not answer. Writes still commit, and one more may fail.");
-  assert.equal(said("F--"), "m2 and m3 do not answer. Nothing can be written through this member.");
-  assert.equal(said("FF-"), "m3 does not answer. Writes wait until the others have elected a leader.");
-  assert.equal(said("FFF"), "No member leads. Writes wait for an election.");
-  assert.equal(said("LF"), "Both members are up. Neither may fail.");
-  assert.equal(said("L"), "The only member is up. Without it there is no cluster.");
-  assert.equal(said("LFFl"), "All 3 members are up. Any one of them may fail.");
+test("the headline says how many more failures the cluster tolerates", () => {
+  assert.equal(said("LFF"), "All 3 members are up. The cluster tolerates one failure.");
+  assert.equal(said("LFFFF"), "All 5 members are up. The cluster tolerates two failures.");
+  assert.equal(said("LF-"), "m3 is not responding. Writes still succeed, but one more failure would stop them.");
+  assert.equal(said("LFFF-"), "m5 is not responding. Writes still succeed, and the cluster now tolerates one failure.");
+  assert.equal(said("F--"), "m2 and m3 are not responding. This member cannot accept writes.");
+  assert.equal(said("FF-"), "m3 is not responding. Writes wait until a new leader is elected.");
+  assert.equal(said("FFF"), "The cluster has no leader. Writes wait for an election.");
+  assert.equal(said("LF"), "Both members are up. The cluster cannot tolerate a failure.");
+  assert.equal(said("L"), "The only member is up. The cluster cannot tolerate a failure.");
+  assert.equal(said("LFFl"), "All 3 members are up. The cluster tolerates one failure.");
 });
 
 test("a difference names the fields that changed, or the place in a text", () => {

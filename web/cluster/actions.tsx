@@ -78,13 +78,13 @@ function Backup({ calls, state, close }: OpenProps): JSX.Element {
   return (
     <Dialog title="Back up the data" close={close} action={{ label: "Download", run, isRead: true }}>
       <p>
-        A snapshot of {counted(own?.figures?.keys ?? 0, "key")} as {own?.name} has them, in etcd's format. It contains
-        users and the hashes of their passwords.
+        A snapshot of {counted(own?.figures?.keys ?? 0, "key")} from {own?.name}, in etcd's format. It contains users
+        and their password hashes.
       </p>
       <p class="quiet">
         {bytes === undefined ? (
           <>
-            <code>keelson snapshot restore</code> makes a new cluster of it.
+            <code>keelson snapshot restore</code> creates a new cluster from the snapshot.
           </>
         ) : (
           `${size(bytes)} received`
@@ -107,9 +107,9 @@ function AddMember({ calls, state, close }: OpenProps): JSX.Element {
   if (added !== undefined)
     return (
       <Dialog title="Now start the member" close={close}>
-        <p>The cluster expects it. On its machine, with a name of your choice:</p>
+        <p>The member was added. Run this command on its machine, replacing NAME with a name of your choice:</p>
         <pre>{added}</pre>
-        <p class="quiet">It also needs the security flags of the other members.</p>
+        <p class="quiet">Add the same security flags that the other members use.</p>
       </Dialog>
     );
   const run = async (): Promise<void> => {
@@ -135,7 +135,7 @@ function AddMember({ calls, state, close }: OpenProps): JSX.Element {
       action={{ label: "Add", run, isDisabled: !/^https?:\/\/[^/]+:\d+\/?$/.test(url.trim()) }}
     >
       <label>
-        Its peer URL, as the other members reach it
+        The peer URL at which other members reach the new member
         <input
           class="code"
           placeholder="http://10.0.0.4:2380"
@@ -150,7 +150,7 @@ function AddMember({ calls, state, close }: OpenProps): JSX.Element {
           checked={isLearner}
           onChange={({ currentTarget }) => setLearner(currentTarget.checked)}
         />
-        <span>As a learner: it receives all data, and has no vote until you give it one.</span>
+        <span>Add as a learner, which receives all data but does not vote until you promote it.</span>
       </label>
       {!isLearner && <Tolerance before={voters} after={voters + 1} />}
     </Dialog>

@@ -21,16 +21,16 @@ const POLL_MS = 400;
 
 const KEYS: KeyList = [
   ["/", "search"],
-  ["↑ ↓", "go through a list; from the search to the keys"],
+  ["↑ ↓", "move through a list, or from the search field to the keys"],
   ["Home End", "first and last row"],
   ["Tab", "leave a list"],
   ["→ ←", "open and close a group of keys"],
-  ["P", "larger type, for projectors"],
+  ["P", "larger text, for projectors"],
   ["?", "this list"],
 ];
 
 /** The reason why the page is out of date. */
-type FeedProblem = "signed out" | "no answer" | undefined;
+type FeedProblem = "signed out" | "no response" | undefined;
 
 interface Feed {
   readonly state: ClusterState;
@@ -61,7 +61,7 @@ function useFeed(calls: MemberCalls): Feed & { readonly ask: () => Promise<void>
         if (number !== asked) return;
         // A slow answer must not remove the sign-in form while the user fills it in.
         if (problem !== "signed out")
-          problem = error instanceof CallError && error.isSignedOut ? "signed out" : "no answer";
+          problem = error instanceof CallError && error.isSignedOut ? "signed out" : "no response";
       }
       if (isOver) return;
       setFeed({ state, now: performance.now(), problem });
@@ -104,7 +104,7 @@ export function App(): JSX.Element {
         <SignIn calls={calls} done={signedIn} wasSignedIn={calls.user !== undefined} />
       </>
     );
-  if (state.answer === undefined) return <Starting isSilent={problem === "no answer"} />;
+  if (state.answer === undefined) return <Starting isSilent={problem === "no response"} />;
   return (
     <>
       <Cluster calls={calls} answer={state.answer} signOut={signOut} {...feed} />
@@ -184,10 +184,10 @@ function Starting({ isSilent }: { readonly isSilent: boolean }): JSX.Element {
       <Bar facts={[]} />
       <main>
         <div class="headline alone">
-          <h1>{isSilent ? "There is no cluster here." : "Asking the cluster"}</h1>
+          <h1>{isSilent ? "No cluster is responding at this address." : "Connecting to the cluster"}</h1>
           {isSilent && (
             <p class="second">
-              Every member shows this page at <code>/ui/</code> of its client address. <code>npm start</code> starts a
+              Every member serves the web UI at <code>/ui/</code> on its client address. <code>npm start</code> starts a
               cluster.
             </p>
           )}
@@ -200,8 +200,8 @@ function Starting({ isSilent }: { readonly isSilent: boolean }): JSX.Element {
 function silence(state: ClusterState, now: number) {
   const name = state.nameOf(state.answer?.self);
   return {
-    first: `${name}, which serves this page, does not answer.`,
-    second: `Everything here is as it was ${ago(now - state.answeredAt)}. The page goes on by itself when ${name} is back.`,
+    first: `${name}, which serves this page, is not responding.`,
+    second: `The page was last updated ${ago(now - state.answeredAt)}. Updates resume automatically when ${name} is back.`,
   };
 }
 

@@ -4,7 +4,7 @@ import { useLayoutEffect, useRef, useState } from "preact/hooks";
 import { errorText } from "./error-text.ts";
 import { CallError } from "./member-calls.ts";
 
-const INDETERMINATE = "No answer arrived. The change may or may not have been applied: check before you retry.";
+const INDETERMINATE = "No response arrived. The change may or may not have been applied: check before you retry.";
 
 export interface DialogProps {
   readonly title: string;

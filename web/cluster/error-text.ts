@@ -3,14 +3,14 @@
 const TEXTS: readonly (readonly [refusal: RegExp, words: string])[] = [
   [
     /unhealthy cluster/,
-    "Not now: the cluster has had its leader for less than 5 s, or would lose its majority. Try again in a moment.",
+    "The change was rejected because the leader was elected less than 5 seconds ago, or because the cluster would lose quorum. Try again in a moment.",
   ],
-  [/in sync with leader/, "It hasn't caught up with the leader yet. Try again in a moment."],
-  [/Peer URLs already exists/, "A member with this peer URL exists already."],
-  [/not enough started members/, "Too few running members would be left for a majority."],
-  [/too many learner members/, "There is a learner already. Give it a vote or remove it first."],
-  [/permission denied/, "Your user may not do this."],
-  [/request timed out/, "The cluster did not answer in time."],
+  [/in sync with leader/, "The learner hasn't caught up with the leader yet. Try again in a moment."],
+  [/Peer URLs already exists/, "A member with this peer URL already exists."],
+  [/not enough started members/, "Too few running members would be left for a quorum."],
+  [/too many learner members/, "The cluster already has a learner. Promote or remove that learner first."],
+  [/permission denied/, "You don't have permission to do this."],
+  [/request timed out/, "The cluster did not respond in time."],
   [/no leader/, "The cluster has no leader."],
 ];
 

@@ -1,4 +1,4 @@
-// The sentences at the top of the page. The first one says how many more members may fail.
+// The sentences at the top of the page. The first one says how many more failures the cluster tolerates.
 import type { Rights } from "../../src/server/ui/status.ts";
 import type { MemberState } from "./cluster-state.ts";
 import { mayChangeSomeKey } from "./keys/rights.ts";
@@ -18,6 +18,12 @@ export function toleranceOf(voters: number): number {
   return Math.max(0, Math.floor((voters - 1) / 2));
 }
 
+/** For example "no failures", "one failure" or "two failures". */
+export function failuresText(failures: number): string {
+  if (failures === 0) return "no failures";
+  return failures === 1 ? "one failure" : `${inWords(failures)} failures`;
+}
+
 export function isMajorityUp(members: readonly MemberState[]): boolean {
   const voters = members.filter(({ isLearner }) => !isLearner);
   return 2 * voters.filter(({ isUp }) => isUp).length > voters.length;
@@ -28,8 +34,8 @@ export function accessOf(
   members: readonly MemberState[],
   page: { readonly isAnswering: boolean; readonly isWritable: boolean; readonly rights: Rights | undefined },
 ): string | undefined {
-  if (!page.isAnswering) return "no answer";
-  if (!isMajorityUp(members)) return "no majority";
+  if (!page.isAnswering) return "no response";
+  if (!isMajorityUp(members)) return "no quorum";
   if (page.rights === undefined) return undefined;
   if (!page.isWritable || !mayChangeSomeKey(page.rights)) return "read-only";
   if (alarmIn(members) !== undefined) return "alarm";
@@ -58,12 +64,11 @@ export function headlineOf(
   const { first, second } = health(voters, { down, majority });
   if (leader === undefined) {
     const since = pauses.at(-1)?.after === undefined ? pauses.at(-1)?.from : undefined;
-    const time = since === undefined ? "" : ` for ${duration(now - since)}`;
-    if (down.length > 0)
-      return { first: `${silenceText(down)}. Writes wait until the others have elected a leader.`, second };
+    const noLeader = since === undefined ? "no leader" : `had no leader for ${duration(now - since)}`;
+    if (down.length > 0) return { first: `${silenceText(down)}. Writes wait until a new leader is elected.`, second };
     return {
-      first: `No member leads${time}. Writes wait for an election.`,
-      second: "It usually takes about a second.",
+      first: `The cluster has ${noLeader}. Writes wait for an election.`,
+      second: "An election usually takes about a second.",
     };
   }
   const lagging = voters.find(({ isUp, figures }) => isUp && figures !== undefined && lagOf(figures, leader) > LAG_MAX);
@@ -85,24 +90,27 @@ type Voters = { readonly down: readonly MemberState[]; readonly majority: number
 function health(voters: readonly MemberState[], { down, majority }: Voters): Headline {
   const spare = voters.length - down.length - majority;
   if (down.length > 0) {
-    const first = `${silenceText(down)}. Writes still commit, ${spare === 0 ? "but no other member may fail" : `and ${inWords(spare)} more may fail`}.`;
-    const again =
-      down.length === 1 ? `Start ${namesOf(down)} again, or replace it.` : "Start them again, or replace them.";
-    return { first, second: `${voters.length - down.length} of ${voters.length} members hold every write. ${again}` };
+    const first = `${silenceText(down)}. Writes still succeed, ${spare === 0 ? "but one more failure would stop them" : `and the cluster now tolerates ${failuresText(spare)}`}.`;
+    const again = down.length === 1 ? `Restart or replace ${namesOf(down)}.` : "Restart or replace the others.";
+    return { first, second: `${voters.length - down.length} of ${voters.length} members are up. ${again}` };
   }
-  if (voters.length === 1) return { first: "The only member is up. Without it there is no cluster.", second: "" };
+  if (voters.length === 1)
+    return { first: "The only member is up. The cluster cannot tolerate a failure.", second: "" };
   if (voters.length === 2)
-    return { first: "Both members are up. Neither may fail.", second: "Three members would survive the loss of one." };
-  const any = spare === 1 ? "Any one of them may fail" : `Any ${inWords(spare)} of them may fail`;
-  return { first: `All ${voters.length} members are up. ${any}.`, second: "" };
+    return {
+      first: "Both members are up. The cluster cannot tolerate a failure.",
+      second: "Add a third member for high availability.",
+    };
+  return { first: `All ${voters.length} members are up. The cluster tolerates ${failuresText(spare)}.`, second: "" };
 }
 
 function withoutMajority(voters: readonly MemberState[], { down, majority }: Voters): Headline {
   const missing = majority - (voters.length - down.length);
-  const which = down.length === missing ? `Start ${namesOf(down)} again.` : `Start ${inWords(missing)} of them again.`;
+  const which =
+    down.length === missing ? `Restart ${namesOf(down)}.` : `Restart ${inWords(missing)} of the unreachable members.`;
   return {
-    first: `${silenceText(down)}. Nothing can be written through this member.`,
-    second: `Writes need ${majority} of ${voters.length} members. ${which} If they run, this member is cut off. It shows the keys as it last knew them.`,
+    first: `${silenceText(down)}. This member cannot accept writes.`,
+    second: `Writes need a quorum of ${majority} of ${voters.length} members. ${which} If all members are running, check the network. The keys below may be out of date.`,
   };
 }
 
@@ -110,14 +118,13 @@ function alarmIn(members: readonly MemberState[]): Headline | undefined {
   const alarms = members.flatMap(({ isUp, figures }) => (isUp ? (figures?.alarms ?? []) : []));
   if (alarms.includes("corrupt"))
     return {
-      first: "The members' data differ. Stop writing.",
-      second:
-        "The alarm CORRUPT says so. The manual's page on maintenance shows how to find and replace the damaged member.",
+      first: "The members have inconsistent data. Stop writing.",
+      second: "The CORRUPT alarm is active. To find and replace the corrupt member, see Troubleshooting in the manual.",
     };
   if (alarms.includes("nospace"))
     return {
-      first: "The store is full. Writes are refused.",
-      second: "Delete keys, compact and defragment, then disarm the alarm NOSPACE.",
+      first: "The store is full. Writes are rejected.",
+      second: "Delete keys, compact and defragment, then disarm the NOSPACE alarm.",
     };
   return undefined;
 }
@@ -129,7 +136,7 @@ function story(members: readonly MemberState[], pauses: readonly Pause[], now: n
   const last = pauses.at(-1);
   if (last === undefined || last.after === undefined) {
     const leader = leaderIn(members);
-    return leader === undefined ? "" : `${leader.name} leads.`;
+    return leader === undefined ? "" : `${leader.name} is the leader.`;
   }
   const pause = last.to - last.from;
   const without = pause < 100 ? "" : ` There was no leader for ${duration(pause)}.`;
@@ -139,7 +146,7 @@ function story(members: readonly MemberState[], pauses: readonly Pause[], now: n
 }
 
 function silenceText(members: readonly MemberState[]): string {
-  return `${namesOf(members)} ${members.length === 1 ? "does" : "do"} not answer`;
+  return `${namesOf(members)} ${members.length === 1 ? "is" : "are"} not responding`;
 }
 
 function namesOf(members: readonly MemberState[]): string {

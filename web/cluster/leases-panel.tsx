@@ -36,7 +36,9 @@ export function LeasesPanel({ leases, error, ...rest }: LeasesProps): JSX.Elemen
       ) : (
         <>
           {!leases.isCurrent && (
-            <p>No majority confirms this. It is what this member last knew, and the time left is unknown.</p>
+            <p>
+              This member cannot reach a quorum. These lists may be out of date, and the remaining TTLs are unknown.
+            </p>
           )}
           <Contests leases={leases} {...rest} />
           <LeaseList leases={leases} {...rest} />
@@ -54,7 +56,7 @@ function Contests({ leases, now }: Shown): JSX.Element {
         Locks and elections <span class="quiet">{contestCount > 0 && count(contestCount)}</span>
       </h2>
       {contestCount === 0 && <p class="quiet">{noneOf("contests", leases)}</p>}
-      {contestCount > 0 && isRestricted && <p class="quiet">Only those that you may read.</p>}
+      {contestCount > 0 && isRestricted && <p class="quiet">Showing only locks and elections that you can read.</p>}
       {contestCount > contests.length && (
         <p class="quiet">These {contests.length} have the longest queues. Search the keys for the others.</p>
       )}
@@ -136,14 +138,14 @@ function holderIn(value: Bytes): string | undefined {
 function LeaseList(shown: Shown): JSX.Element {
   const { leases, leaseCount, order, isRestricted } = shown.leases;
   const list = useButtonList<HTMLUListElement>();
-  const first = order === "expiry" ? "next to end first" : "shortest TTL first";
+  const first = order === "expiry" ? "earliest expiry first" : "shortest TTL first";
   return (
     <>
       <h2>
         Leases <span class="quiet">{leaseCount > 0 && `${count(leaseCount)}, ${first}`}</span>
       </h2>
       {leaseCount === 0 && <p class="quiet">{noneOf("leases", shown.leases)}</p>}
-      {leaseCount > 0 && isRestricted && <p class="quiet">Only those whose keys you may read.</p>}
+      {leaseCount > 0 && isRestricted && <p class="quiet">Showing only leases whose keys you can read.</p>}
       <ul class="lease-list" {...list}>
         {leases.map((lease) => (
           <LeaseRow key={lease.id} lease={lease} {...shown} />

@@ -20,7 +20,8 @@ export function timeLeft(leases: Leases | undefined, lease: string, now: number)
 
 /** The sentence for an empty list. It claims no more than the survey has covered. */
 export function noneOf(what: "contests" | "leases", { isCurrent, isRestricted }: LeaseOverview): string {
-  const among = isRestricted ? " among the keys that you may read" : "";
-  if (!isCurrent) return `This member knows of none${among}.`;
-  return what === "contests" ? `None is held${among}.` : `There are none${among}.`;
+  const among = isRestricted ? " among the keys that you can read" : "";
+  const noun = what === "contests" ? "locks or elections" : "leases";
+  if (!isCurrent) return `This member knows of no ${noun}${among}.`;
+  return `There are no ${noun}${among}.`;
 }

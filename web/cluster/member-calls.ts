@@ -185,7 +185,7 @@ async function reach(path: string, init: RequestInit): Promise<Response> {
 }
 
 function noAnswer(): CallError {
-  return new CallError(0, "this member does not answer");
+  return new CallError(0, "this member is not responding");
 }
 
 /** The gateway's errors are JSON, those of the guard plain text. */
@@ -203,7 +203,7 @@ async function boundedText(response: Response): Promise<string> {
   let text = "";
   for await (const piece of piecesOf(response)) {
     text += decoder.decode(piece, { stream: true });
-    if (text.length > ANSWER_BYTES_MAX) throw new CallError(413, "the answer is too large for this page");
+    if (text.length > ANSWER_BYTES_MAX) throw new CallError(413, "the response is too large for the web UI");
   }
   return text;
 }

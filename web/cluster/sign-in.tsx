@@ -37,8 +37,8 @@ export function SignIn({ calls, done, wasSignedIn }: SignInProps): JSX.Element {
   return (
     <main>
       <form class="sign-in panel" onSubmit={submit}>
-        <h1>This cluster has users.</h1>
-        <p class="second">Sign in to see what your user may see.</p>
+        <h1>This cluster requires authentication.</h1>
+        <p class="second">Sign in with your user name and password.</p>
         <label>
           Name
           <input ref={name} name="name" autocomplete="username" required spellcheck={false} autocapitalize="none" />

@@ -145,7 +145,9 @@ function ShownValue({ value, form }: { readonly value: Bytes | undefined; readon
       <pre class="value-shown" tabIndex={0}>
         {form === "Bytes" ? hexOf(shown) : <Escaped bytes={shown} layout="lines" />}
       </pre>
-      {shown.length < whole.length && <p class="quiet">The value has {size(value.length)}; this is its beginning.</p>}
+      {shown.length < whole.length && (
+        <p class="quiet">Showing only the beginning of this {size(value.length)} value.</p>
+      )}
     </>
   );
 }
@@ -239,14 +241,14 @@ function Versions({
                 {version.kv === undefined ? (
                   "deleted"
                 ) : (
-                  <Changes before={before?.kv?.value} after={version.kv.value} same="the same value again" />
+                  <Changes before={before?.kv?.value} after={version.kv.value} same="value unchanged" />
                 )}
               </span>
             </button>
           </li>
         ))}
       {hidden > 0 && <li class="quiet earlier">{counted(hidden, "earlier version")} not listed</li>}
-      {isCompacted && hidden === 0 && <li class="quiet earlier">Earlier versions are compacted.</li>}
+      {isCompacted && hidden === 0 && <li class="quiet earlier">Earlier versions have been compacted.</li>}
     </ol>
   );
 }

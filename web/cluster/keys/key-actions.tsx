@@ -15,7 +15,7 @@ const TITLE_BYTES_MAX = 80;
 
 const NOTES: Readonly<Record<Notation, string>> = {
   plain: "",
-  crlf: "Its lines end with CRLF. New lines will, too.",
+  crlf: "This value has CRLF line endings, which are also used for new lines.",
   escaped: "Invisible bytes are written as \\r or \\xNN, and a backslash as \\\\.",
 };
 
@@ -64,7 +64,7 @@ export function Edit(props: ActProps & { readonly from: Bytes; readonly saved: (
       <p class="quiet">
         {seen === undefined
           ? "The key is created without a lease, and only if it still doesn't exist."
-          : `It is saved only if the key has not changed since revision ${count(seen.modRevision)}.`}
+          : `The value is saved only if the key has not changed since revision ${count(seen.modRevision)}.`}
         {seen !== undefined && seen.lease !== "0" && " The key keeps its lease."}
       </p>
       {needsConfirmation && (
@@ -92,7 +92,7 @@ export function Delete({ calls, name, current, close }: ActProps): JSX.Element {
     writeKey(calls, { key: name, value: undefined, seenRevision: seen?.modRevision ?? 0 });
   return (
     <Dialog title={`Delete ${titleOf(name)}?`} close={close} action={{ label: "Delete", run }}>
-      <p>Its history stays here until it is compacted, so the value can be put back.</p>
+      <p>You can restore the value from the key's history until that history is compacted.</p>
     </Dialog>
   );
 }

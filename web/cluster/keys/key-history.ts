@@ -44,7 +44,7 @@ export async function followKey(
     for await (const result of resultsOf<WatchResult>(await calls.open("watch", question, signal))) {
       compacted = Number(result.compact_revision ?? 0);
       if (compacted > 0) break;
-      if (result.canceled) throw new CallError(403, result.cancel_reason ?? "the member has ended the watch");
+      if (result.canceled) throw new CallError(403, result.cancel_reason ?? "the member canceled the watch");
       const fresh = (result.events ?? []).map(({ type, kv = {} }): Version => {
         const read = keyValueOf(kv);
         return { revision: read.modRevision, kv: type === "DELETE" ? undefined : read };

@@ -190,7 +190,7 @@ export function Keys(props: KeysProps): JSX.Element {
             !(top instanceof CallError) &&
             (isWhole
               ? `${counted(top.count, "key")} at revision ${count(top.revision)}`
-              : `${counted(top.count, "key")} that you may read`)}
+              : `${counted(top.count, "key")} that you can read`)}
         </span>
         {mayCreate && (
           <button type="button" class="plain" onClick={() => setCreating(true)}>
@@ -229,24 +229,24 @@ function Empty({ prefix, isWhole }: { readonly prefix: Bytes; readonly isWhole: 
   if (prefix === "" && !isWhole)
     return (
       <div class="empty">
-        <p>There is no key that you may read.</p>
+        <p>There are no keys that you can read.</p>
       </div>
     );
   if (prefix !== "")
     return (
       <div class="empty">
         <p>
-          No key {!isWhole && "that you may read "}begins with <code>{nameOf(beginningOf(prefix, 200))}</code>.
+          No key {!isWhole && "that you can read "}begins with <code>{nameOf(beginningOf(prefix, 200))}</code>.
         </p>
       </div>
     );
   return (
     <div class="empty">
       <h2>There are no keys yet</h2>
-      <p>Write the first one in a terminal:</p>
+      <p>Create a key from a terminal:</p>
       <pre>{`keelson --endpoints ${location.origin} put greeting hello`}</pre>
       <p class="quiet">
-        etcdctl does the same. In a clone of Keelson, the program is <code>bin/keelson</code>.
+        You can also use etcdctl. In a clone of the repository, the CLI is <code>bin/keelson</code>.
       </p>
     </div>
   );
@@ -319,7 +319,7 @@ function KeyRow({
         </button>
       </td>
       <td class="value">
-        {kv === undefined ? <span class="quiet">not read: select it to see it</span> : <Value bytes={kv.value} />}
+        {kv === undefined ? <span class="quiet">select the key to load its value</span> : <Value bytes={kv.value} />}
       </td>
       <td class="number quiet">{kv === undefined ? "" : count(kv.modRevision)}</td>
       <td class="number lease quiet">{left}</td>

@@ -42,15 +42,15 @@ export function Live({ calls, prefix, mayWatch, select }: LiveProps): JSX.Elemen
   return (
     <div class="history">
       <div class="line">
-        <h2>{isOn ? "Changes as they come" : "No key is selected"}</h2>
+        <h2>{isOn ? "Live changes" : "No key is selected"}</h2>
         {isOn && (
           <span class="quiet">{total > events.length ? `last ${events.length} of ${count(total)}` : count(total)}</span>
         )}
       </div>
       {!isOn && (
         <p class="quiet">
-          Select a key to see its value, and how it became what it is.{" "}
-          {mayWatch ? "Or watch what clients write." : "To watch changes, search for a prefix that you may read."}
+          Select a key to see its value and history.{" "}
+          {mayWatch ? "You can also watch for changes." : "To watch changes, search for a prefix that you can read."}
         </p>
       )}
       {mayWatch && (
@@ -106,7 +106,7 @@ function useChanges(calls: MemberCalls, prefix: Bytes | undefined) {
       for await (const result of resultsOf<WatchResult>(
         await calls.open("watch", { create_request: range }, end.signal),
       )) {
-        if (result.canceled) throw new CallError(403, result.cancel_reason ?? "the member has ended the watch");
+        if (result.canceled) throw new CallError(403, result.cancel_reason ?? "the member canceled the watch");
         const events = result.events ?? [];
         arrived += events.length;
         fresh = [

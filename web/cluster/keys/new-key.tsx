@@ -45,14 +45,14 @@ export function NewKey({ calls, rights, prefix, close, select }: NewKeyProps): J
       </label>
       {key !== bytesOf(name) && (
         <p class="quiet">
-          With its escapes, the key is{" "}
+          After escape sequences are decoded, the key is{" "}
           <code>
             <Escaped bytes={key} />
           </code>
-          . For a backslash, type two.
+          . For a literal backslash, type two backslashes.
         </p>
       )}
-      {key !== "" && !isPermitted && <p class="quiet">Your user may not create this key.</p>}
+      {key !== "" && !isPermitted && <p class="quiet">You don't have permission to create this key.</p>}
       <label>
         Value
         <textarea

@@ -3,9 +3,9 @@ import type { JSX } from "preact";
 import { useState } from "preact/hooks";
 import type { ClusterState, MemberState } from "../cluster-state.ts";
 import { Dialog } from "../dialog.tsx";
-import { leaderIn, toleranceOf } from "../headline.ts";
+import { failuresText, leaderIn, toleranceOf } from "../headline.ts";
 import type { MemberCalls } from "../member-calls.ts";
-import { counted, inWords } from "../numbers.ts";
+import { counted } from "../numbers.ts";
 
 interface MemberActsProps {
   readonly calls: MemberCalls;
@@ -25,8 +25,8 @@ export function MemberActions({ calls, state, member, close }: MemberActsProps):
   const name = member.name || "the new member";
   const mayLead = member.isUp && !member.isLearner && member.id !== leader?.id;
   const acts: Readonly<Record<Act, { readonly label: string; readonly run: () => Promise<void> }>> = {
-    lead: { label: `Let ${name} lead`, run: () => calls.moveLeader(id) },
-    promote: { label: `Give ${name} a vote`, run: () => calls.call("cluster/member/promote", { ID: id }) },
+    lead: { label: `Make ${name} the leader`, run: () => calls.moveLeader(id) },
+    promote: { label: `Promote ${name}`, run: () => calls.call("cluster/member/promote", { ID: id }) },
     remove: { label: `Remove ${name}`, run: () => calls.call("cluster/member/remove", { ID: id }) },
   };
   const option = (act: Act, text: string): JSX.Element => (
@@ -47,9 +47,11 @@ export function MemberActions({ calls, state, member, close }: MemberActsProps):
       }}
     >
       <div class="options">
-        {mayLead && option("lead", "Hand leadership over to it. Writes wait for a moment.")}
-        {member.isLearner && option("promote", "Give it a vote. It must have caught up.")}
-        {members.length > 1 && option("remove", "Remove it from the cluster. It can't come back with its data.")}
+        {mayLead && option("lead", "Transfer leadership to this member. Writes pause briefly.")}
+        {member.isLearner &&
+          option("promote", "Promote this learner to a voting member. It must have caught up with the leader.")}
+        {members.length > 1 &&
+          option("remove", "Remove this member from the cluster. It cannot rejoin with its current data.")}
       </div>
       {chosen === "promote" && <Tolerance before={voters.length} after={voters.length + 1} />}
       {chosen === "remove" && !member.isLearner && <Tolerance before={voters.length} after={voters.length - 1} />}
@@ -62,15 +64,15 @@ export function Tolerance({ before, after }: { readonly before: number; readonly
   const row = (when: string, voters: number): JSX.Element => (
     <tr>
       <th scope="row">{when}</th>
-      <td>{counted(voters, "vote")}</td>
-      <td>{toleranceOf(voters) === 0 ? "none may fail" : `${inWords(toleranceOf(voters))} may fail`}</td>
+      <td>{counted(voters, "voting member")}</td>
+      <td>tolerates {failuresText(toleranceOf(voters))}</td>
     </tr>
   );
   return (
     <table class="tolerance">
       <tbody>
         {row("Now", before)}
-        {row("Then", after)}
+        {row("Afterwards", after)}
       </tbody>
     </table>
   );

@@ -128,11 +128,11 @@ function addressIn(urls: readonly string[]): string {
 }
 
 function silenceText({ name, isUp, heardAt, clientUrls, peerUrls }: MemberState, now: number): string {
-  if (isUp) return "It is up. Its version tells nothing more.";
+  if (isUp) return "This member is up, but its version does not report details.";
   const place = addressIn(clientUrls) || addressIn(peerUrls);
-  if (name === "") return `It was added, and has not started yet. The others expect it at ${place}.`;
-  const seen = heardAt === undefined ? `It should be at ${place}.` : `Last seen ${ago(now - heardAt)} at ${place}.`;
-  return `${seen} It catches up by itself when it returns.`;
+  if (name === "") return `This member was added but has not started yet. Its address is ${place}.`;
+  const seen = heardAt === undefined ? `Expected at ${place}.` : `Last seen ${ago(now - heardAt)} at ${place}.`;
+  return `${seen} The member catches up automatically when it reconnects.`;
 }
 
 /** The last minute. Without a write, nothing is synced. */
