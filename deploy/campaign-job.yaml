@@ -1,4 +1,4 @@
-# A campaign of `keelson simulate` in four shards, as an Indexed Job. Needs Kubernetes 1.29. See docs/lab/shards.md.
+# Runs a batch of `keelson simulate` seeds in four shards, as an Indexed Job. Needs Kubernetes 1.29. See docs/lab/shards.md.
 # Set the image and the seeds. To change the number of shards, change `completions`, `parallelism` and the N of --shard.
 apiVersion: v1
 kind: PersistentVolumeClaim
@@ -29,7 +29,7 @@ spec:
         onPodConditions:
           - type: DisruptionTarget
             status: "True"
-      # A seed failed or the volume is full (1), or the flags or the report were refused (2).
+      # A seed failed or the volume is full (1), or the flags or the report were rejected (2).
       # A retry would end the same way. The other shards continue.
       - action: FailIndex
         onExitCodes:

@@ -1,4 +1,4 @@
-# The merge of the reports that campaign-job.yaml leaves on its claim. Apply it when that Job has ended. See docs/lab/shards.md.
+# Merges the reports that campaign-job.yaml writes to its volume. Apply this file after that Job has finished. See docs/lab/shards.md.
 apiVersion: batch/v1
 kind: Job
 metadata:

@@ -29,7 +29,8 @@ x-settings: &settings
   ETCD_LISTEN_PEER_URLS: https://0.0.0.0:2380
   ETCD_INITIAL_CLUSTER: a=https://a:2380,b=https://b:2380,c=https://c:2380
   ETCD_INITIAL_CLUSTER_STATE: auto
-  # A cluster that began with this setting drops its oldest history before the quota fills. "true": also an older one. "false": never.
+  # Compact the oldest history before the quota fills. "if-new" applies only to a cluster that was bootstrapped with this setting.
+  # Use "true" to enable it for any cluster, or "false" to disable it.
   ETCD_AUTO_COMPACTION_UNDER_PRESSURE: if-new
   ETCD_PEER_AUTO_TLS: "true"
   ETCD_PEER_SECRET_FILE: /run/keelson/secret
@@ -42,7 +43,7 @@ x-secret: &secret
   volume: { nocopy: true }
 
 services:
-  # Builds the image, and draws the secret by which the members recognize each other, unless the volume has one.
+  # Builds the image, and generates the shared secret that authenticates the members, unless the secret already exists.
   # It mounts the volume as its data directory, because a new volume inherits the owner of its mount point.
   secret:
     <<: *container

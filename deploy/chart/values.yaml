@@ -1,15 +1,15 @@
-# The chart's values. docs/operate/kubernetes.md has the procedures. A name that isn't listed here is refused.
+# Default values for the Keelson chart. See docs/operate/kubernetes-values.md. Helm rejects values that are not listed here.
 
 # For a parent chart, with `condition: keelson.enabled` in its dependency.
 # enabled: true
 
-# The number of members. Each step down must keep a majority of them. 0 stops all members, and keeps the cluster.
+# The number of members. When you scale down, a majority of the current members must remain. 0 stops all members but keeps their data.
 replicas: 3
 
-# Upgrade even if the restart of a pod would end the quorum, such as while another pod is down.
+# Upgrade even if restarting a pod would lose quorum, for example while another pod is down.
 allowQuorumLoss: false
 
-# Build it from deploy/Containerfile, and push it to your registry.
+# Build the image from deploy/Containerfile, and push it to your registry.
 image:
   repository: keelson
   # Default: the chart's appVersion.
@@ -19,21 +19,24 @@ image:
   pullSecrets: []
 
 # Whether global.imageRegistry, global.imagePullSecrets, global.storageClass and global.defaultStorageClass apply.
-# auto: in a new release, but not in one that a chart before 0.4.0 has installed. With `helm template` and Argo CD, set true or false.
+# With auto, they apply unless the release was first installed by a chart older than 0.4.0.
+# With `helm template` and Argo CD, set true or false.
 useGlobals: auto
 
-# Further flags of `keelson serve`, without the dashes. Example: {auto-compaction-retention: 1h}
-# auto-compaction-under-pressure is if-new unless you set it: true also compacts a cluster that began before 0.3.0, and false never does.
+# Additional flags for `keelson serve`, without the dashes. Example: {auto-compaction-retention: 1h}
+# auto-compaction-under-pressure defaults to if-new, which enables it for clusters that were bootstrapped with that setting.
+# Set it to true to enable it for any cluster, or to false to disable it.
 flags: {}
 
-# The claim of each member. An upgrade that changes it prints the commands to run first.
+# Each member's PersistentVolumeClaim (PVC). An upgrade that changes these values fails and prints the commands to run first.
 storage:
   size: 8Gi
-  # Empty: the global class, otherwise the default class.
+  # If empty, the global storage class is used, or else the Kubernetes default.
   className: ""
 
-# How many directories that were moved aside a member keeps on its claim, or `all`. It never deletes a forked one, or the newest damaged one.
-# auto: 1 in a new release with new claims, otherwise all. With `helm template` and Argo CD, set it.
+# How many quarantined data directories a member keeps on its volume, or `all`.
+# A directory with a diverged log and the newest corrupt directory are never deleted.
+# auto means 1 in a new release with new PVCs, and `all` otherwise. With `helm template` and Argo CD, set an explicit value.
 maxMovedAside: auto
 
 # A member derives its limits from the memory limit, which must be at least 192Mi.
@@ -44,11 +47,11 @@ resources:
   limits:
     memory: 1Gi
 
-# The clients' Service.
+# The Service that clients connect to.
 service:
   type: ClusterIP
   port: 2379
-  # 0: Kubernetes chooses one.
+  # With 0, Kubernetes chooses the port.
   nodePort: 0
   labels: {}
   annotations: {}
@@ -56,27 +59,29 @@ service:
   loadBalancerSourceRanges: []
   externalTrafficPolicy: ""
 
-# No pod needs the Kubernetes API, or gets its token. Jobs that run before an install or upgrade use the account only if `create` is false.
+# The pods don't use the Kubernetes API, so no service account token is mounted.
+# Jobs that run before an install or upgrade use the account only if `create` is false.
 serviceAccount:
   create: false
-  # Empty: the release's name with `create`, otherwise the namespace's default account.
+  # Defaults to the release's name if `create` is true, and to the namespace's default account otherwise.
   name: ""
   annotations: {}
 
 # Members always use TLS and a shared secret among themselves.
 peers:
-  # A secret with the key `secret`, of at least 32 characters. Empty: generated. Required with `helm template` and Argo CD.
+  # A secret with the key `secret`, of at least 32 characters. If empty, the chart generates a secret.
+  # Required with `helm template` and Argo CD.
   existingSecret: ""
-  # A secret with tls.crt, tls.key and ca.crt. Empty: self-signed certificates.
+  # A secret with tls.crt, tls.key and ca.crt. If empty, members use self-signed certificates.
   tlsSecret: ""
 
 clients:
-  # A secret with tls.crt, tls.key and ca.crt. Empty: clients connect without TLS.
+  # A secret with tls.crt, tls.key and ca.crt. If empty, clients connect without TLS.
   tlsSecret: ""
   # Accept only clients with a certificate from ca.crt.
   requireCertificate: false
 
-# Authentication is on if there are users. Every password is a key of a secret that you create.
+# Authentication is enabled if you define users. Each password refers to a key in a secret that you create.
 auth:
   # root is required, and has the role root. A user that is created without a password signs in by certificate.
   #   root: {password: {secret: keelson-users, key: root}}
@@ -89,34 +94,34 @@ auth:
 backup:
   enabled: true
   schedule: "0 */6 * * *"
-  # The number of backups to keep. The last backup of each earlier cluster stays in addition.
+  # The number of backups to keep. If the volume has backups of other cluster IDs, the newest backup of each is also kept.
   keep: 28
-  # A claim that you manage. Empty: the chart creates one, which `helm uninstall` leaves in place.
+  # A PVC that you manage. If empty, the chart creates a PVC, which `helm uninstall` leaves in place.
   existingClaim: ""
-  # With room for fewer than `keep` + 1 copies of the store, fewer are kept. It needs room for two.
+  # The volume must have space for at least two backups. If it cannot hold `keep` + 1 backups, fewer are kept.
   size: 16Gi
   className: ""
-  # s3://BUCKET/PREFIX, or a path of rclone. Every backup is copied to NAMESPACE/NAME below it. Nothing is ever deleted there.
+  # s3://BUCKET/PREFIX, or an rclone path. Every backup is copied to NAMESPACE/NAME below it. Nothing is ever deleted there.
   copyTo: ""
-  # After a lost majority, with `replicas: 0`: the number of a pod whose claim is saved as survivor-NUMBER.db.
+  # For recovery from quorum loss: saves the data of the pod with this ordinal as survivor-NUMBER.db. Requires `replicas: 0`.
   # survivor: 0
-# Fills a new cluster, once. It needs Helm itself, not `helm template`.
+# Restores a backup when the release is installed. Requires `helm install`; `helm template` is not supported.
 restore:
-  # A running etcd or Keelson, as http://HOST:PORT or https://HOST:PORT. Or a file: s3://BUCKET/FILE, https://HOST/FILE, or a path of rclone.
+  # A running etcd or Keelson, as http://HOST:PORT or https://HOST:PORT. Or a file: s3://BUCKET/FILE, https://HOST/FILE, or an rclone path.
   from: ""
   # For a running cluster with TLS: a secret with ca.crt, and with tls.crt and tls.key if it asks for a client certificate.
   tlsSecret: ""
-  # Instead of `from`: a file on the backup claim, or `latest`.
+  # Instead of `from`: a file on the backup volume, or `latest`.
   file: ""
-  # Above 0: raises the revision by this much and compacts the history, for clients that cache revisions.
-  # auto: 1000000000 for a running cluster, whose watchers would otherwise miss events, and 0 for a file.
+  # A value above 0 raises the revision by this much and compacts the history, for clients that cache revisions.
+  # auto means 1000000000 when restoring from a running cluster, whose watchers would otherwise miss events, and 0 for a file.
   bumpRevision: auto
 
 # For backup.copyTo, and for a file in restore.from.
 rclone:
-  # Empty: docker.io/rclone/rclone:1.73.3.
+  # Defaults to docker.io/rclone/rclone:1.73.3.
   image: ""
-  # A secret whose keys become rclone's variables, such as AWS_ACCESS_KEY_ID and RCLONE_S3_ENDPOINT.
+  # A secret whose keys become rclone's environment variables, such as AWS_ACCESS_KEY_ID and RCLONE_S3_ENDPOINT.
   existingSecret: ""
 
 # Every member serves /metrics on the port `metrics`, without TLS.
@@ -136,11 +141,11 @@ antiAffinityTopologyKey: kubernetes.io/hostname
 podAnnotations: {}
 podLabels: {}
 topologySpreadConstraints: []
-# For files that `flags` name, such as a revocation list.
+# Volumes for files that `flags` refers to, such as a revocation list.
 extraVolumes: []
 extraVolumeMounts: []
 
-# For the pods of Jobs only, such as the settings of a mesh's sidecar.
+# For Job pods only, for example to configure a service mesh sidecar.
 jobPodAnnotations: {}
 jobPodLabels: {}
 
@@ -157,8 +162,8 @@ podSecurityContext:
   fsGroupChangePolicy: OnRootMismatch
   seccompProfile:
     type: RuntimeDefault
-# true: leaves out the three ids above, unless you have changed them, so that OpenShift assigns its own.
-# auto: true on OpenShift, unless the members already run with a fixed user.
+# If true, the chart omits runAsUser, runAsGroup and fsGroup unless you have changed them, so that OpenShift assigns its own.
+# auto means true on OpenShift, unless the members already run with a fixed user.
 openShift: auto
 
 jobResources:
@@ -168,15 +173,15 @@ jobResources:
   limits:
     memory: 256Mi
 
-# How long the cluster's DNS may return a pod's former address. A member is ready no sooner than half of this after its start.
+# How long the cluster's DNS may return a pod's former address. The first readiness probe is delayed by half of this time.
 # Set 0 for a single member: it has no peer to find.
 dnsCacheSeconds: 30
 
 # Listen on [::] instead of 0.0.0.0. Images before 0.3.0 need this if a pod's first address is IPv6.
 ipv6: false
 
-# These are part of the members' addresses, so set them at the install only.
-# Objects are named RELEASE-NAME. NAME is nameOverride, else the alias in a parent chart, else keelson. fullnameOverride replaces it all.
+# These are part of the members' addresses, so don't change them after installation.
+# Objects are named RELEASE-NAME. NAME is nameOverride, else the alias in a parent chart, else keelson. fullnameOverride replaces the whole name.
 nameOverride: ""
 fullnameOverride: ""
 clusterDomain: cluster.local

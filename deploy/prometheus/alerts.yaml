@@ -10,16 +10,16 @@ groups:
         for: 5m
         labels: { severity: warning }
         annotations:
-          summary: "{{ $labels.instance }} doesn't answer Prometheus."
+          summary: "{{ $labels.instance }} is not responding to Prometheus."
 
       - alert: KeelsonMajorityDown
         expr: avg by (job, namespace) (up{job=~".*keelson.*"}) <= 0.5
         for: 2m
         labels: { severity: critical }
         annotations:
-          summary: "At least half of the members of {{ $labels.job }} don't answer Prometheus."
+          summary: "At least half of the members of {{ $labels.job }} are not responding to Prometheus."
 
-      # Pods that are pending or deleted are no targets, so the rules above have no series. Prometheus remembers them for a day.
+      # Pods that are pending or deleted are not scrape targets, so the rules above have no series. This rule looks back one day.
       - alert: KeelsonMembersGone
         expr: count by (job, namespace) (max_over_time(up{job=~".*keelson.*"}[1d])) unless count by (job, namespace) (up{job=~".*keelson.*"})
         for: 5m
@@ -49,7 +49,7 @@ groups:
         annotations:
           summary: "The leader of {{ $labels.job }} changed more than 6 times in 15 minutes."
 
-      # The other codes report a mistake of the client, and streams end with Unavailable in normal operation.
+      # The other codes report client errors, and streams end with Unavailable in normal operation.
       - alert: KeelsonFailingRequests
         expr: |
           sum by (job, namespace, instance) (rate(grpc_server_handled_total{job=~".*keelson.*", grpc_type="unary", grpc_code=~"Unavailable|DeadlineExceeded|ResourceExhausted|Internal|DataLoss"}[5m]))
@@ -66,14 +66,14 @@ groups:
         for: 10m
         labels: { severity: warning }
         annotations:
-          summary: "{{ $labels.instance }} needs more than 250 ms for 1 % of the syncs of its log."
+          summary: "{{ $labels.instance }} has a 99th percentile WAL fsync latency above 250 ms."
 
       - alert: KeelsonSlowPeer
         expr: histogram_quantile(0.99, rate(etcd_network_peer_round_trip_time_seconds_bucket{job=~".*keelson.*"}[5m])) > 0.2
         for: 10m
         labels: { severity: warning }
         annotations:
-          summary: "{{ $labels.instance }} needs more than 200 ms for 1 % of its round trips to member {{ $labels.To }}."
+          summary: "{{ $labels.instance }} has a 99th percentile round-trip time above 200 ms to member {{ $labels.To }}."
 
       - alert: KeelsonCatchUpOverrun
         expr: increase(keelson_catch_up_overruns_total{job=~".*keelson.*"}[30m]) > 0
@@ -93,14 +93,14 @@ groups:
         for: 10m
         labels: { severity: warning }
         annotations:
-          summary: "The keys of {{ $labels.instance }} exceed 80 % of their memory."
+          summary: "The keys of {{ $labels.instance }} exceed 80 % of the key memory limit."
 
       # Every member reports every alarm.
       - alert: KeelsonNoSpace
         expr: max by (job, namespace, server_id) (etcd_debugging_server_alarms{job=~".*keelson.*", alarm_type="NOSPACE"})
         labels: { severity: critical }
         annotations:
-          summary: "Member {{ $labels.server_id }} is out of space, so {{ $labels.job }} refuses writes."
+          summary: "Member {{ $labels.server_id }} is out of space, so {{ $labels.job }} rejects writes."
 
       - alert: KeelsonCorrupt
         expr: max by (job, namespace, server_id) (etcd_debugging_server_alarms{job=~".*keelson.*", alarm_type="CORRUPT"})
@@ -121,16 +121,16 @@ groups:
         for: 1m
         labels: { severity: critical }
         annotations:
-          summary: "{{ $labels.instance }} is unready, because another cluster lists it as a member."
+          summary: "{{ $labels.instance }} is not ready because another cluster lists it as a member."
 
       # The gauge survives restarts, and counts for a day.
       - alert: KeelsonMemberRepaired
         expr: keelson_recent_repairs{job=~".*keelson.*"} > 0
         labels: { severity: warning }
         annotations:
-          summary: "{{ $labels.instance }} was replaced because of damage, {{ $value }} of at most 3 times in 24 hours."
+          summary: "{{ $labels.instance }} was replaced because of corruption, {{ $value }} of at most 3 times in 24 hours."
 
-      # A repair during the start precedes the counter's first sample, so increase() alone would miss it. The other kinds are routine.
+      # A repair at startup precedes the counter's first sample, so increase() alone would miss it. The other kinds are routine.
       - alert: KeelsonMembershipRepaired
         expr: |
           increase(keelson_repairs_total{job=~".*keelson.*", kind=~"member-replaced|addresses|dead-voter"}[1h]) > 0
@@ -140,28 +140,28 @@ groups:
           )
         labels: { severity: warning }
         annotations:
-          summary: "{{ $labels.instance }} has changed the membership by a repair of the kind {{ $labels.kind }}."
+          summary: "{{ $labels.instance }} changed the membership in an automatic repair of kind {{ $labels.kind }}."
 
       - alert: KeelsonMemberForked
         expr: keelson_member_waiting{job=~".*keelson.*", cause="forked"} == 1
         labels: { severity: critical }
         annotations:
-          summary: "{{ $labels.instance }} has stopped serving, because its leader contradicts its committed log. It may have the only copy of acknowledged writes."
+          summary: "{{ $labels.instance }} has stopped serving, because its committed log has diverged from the leader's. It may have the only copy of acknowledged writes."
 
       - alert: KeelsonRepairBlocked
         expr: keelson_member_waiting{job=~".*keelson.*", cause=~"budget|no-room"} == 1
         for: 1m
         labels: { severity: critical }
         annotations:
-          summary: "{{ $labels.instance }} stays out of its cluster until an operator acts. The cause is {{ $labels.cause }}."
+          summary: "{{ $labels.instance }} cannot rejoin its cluster without manual intervention. The cause is {{ $labels.cause }}."
 
-      # These waits may end by themselves. One cause may follow the other.
+      # These waits may end without intervention. One cause may follow the other.
       - alert: KeelsonMemberWaiting
         expr: max by (job, namespace, instance) (keelson_member_waiting{job=~".*keelson.*", cause=~"peers|surplus"}) == 1
         for: 10m
         labels: { severity: warning }
         annotations:
-          summary: "{{ $labels.instance }} has waited outside its cluster for 10 minutes."
+          summary: "{{ $labels.instance }} has been waiting to join its cluster for 10 minutes."
 
       # An eighth of the chart's default claim. Lower it for smaller disks.
       - alert: KeelsonMovedAsideLarge
@@ -169,20 +169,20 @@ groups:
         for: 10m
         labels: { severity: warning }
         annotations:
-          summary: "The directories that {{ $labels.instance }} has moved aside exceed 1 GiB."
+          summary: "The directories that {{ $labels.instance }} has quarantined exceed 1 GiB."
 
-      # Automatic renewal usually begins 30 days before the end.
+      # Automatic renewal usually begins 30 days before expiry.
       - alert: KeelsonCertificateExpiring
         expr: keelson_certificate_expiry_timestamp_seconds{job=~".*keelson.*"} - time() < 14 * 86400
         labels: { severity: warning }
         annotations:
-          summary: "The certificate in {{ $labels.file }} on {{ $labels.instance }} is valid for less than 14 days."
+          summary: "The certificate in {{ $labels.file }} on {{ $labels.instance }} expires in less than 14 days."
 
       - alert: KeelsonRefusingConnections
         expr: increase(keelson_refused_connections_total{job=~".*keelson.*"}[10m]) > 0
         labels: { severity: warning }
         annotations:
-          summary: "{{ $labels.instance }} refuses connections, because it is at its limit of open files."
+          summary: "{{ $labels.instance }} is rejecting connections because it has reached its open file limit."
 
       # From kube-state-metrics, because only the Job knows whether its file was saved and copied. Line by line:
       #   no success for 12 hours;
@@ -203,4 +203,4 @@ groups:
         for: 70m
         labels: { severity: warning }
         annotations:
-          summary: "The CronJob {{ $labels.cronjob }} has had no success for more than 12 hours."
+          summary: "The CronJob {{ $labels.cronjob }} has not succeeded for more than 12 hours."

@@ -19,7 +19,7 @@ tests:
         exp_alerts:
           - exp_labels: { job: keelson, instance: a, severity: warning }
             exp_annotations:
-              summary: "a doesn't answer Prometheus."
+              summary: "a is not responding to Prometheus."
 
   - name: two members of three, but not one; each namespace counts alone
     interval: 1m
@@ -41,7 +41,7 @@ tests:
         exp_alerts:
           - exp_labels: { job: keelson, namespace: prod, severity: critical }
             exp_annotations:
-              summary: "At least half of the members of keelson don't answer Prometheus."
+              summary: "At least half of the members of keelson are not responding to Prometheus."
 
   - name: a member without a leader, but not an election
     interval: 1m
@@ -139,7 +139,7 @@ tests:
         exp_alerts:
           - exp_labels: { job: keelson, instance: a, severity: warning }
             exp_annotations:
-              summary: "a needs more than 250 ms for 1 % of the syncs of its log."
+              summary: "a has a 99th percentile WAL fsync latency above 250 ms."
 
   - name: 5 % of slow round trips, but not 0.5 %
     interval: 1m
@@ -163,7 +163,7 @@ tests:
         exp_alerts:
           - exp_labels: { job: keelson, instance: a, To: b0, severity: warning }
             exp_annotations:
-              summary: "a needs more than 200 ms for 1 % of its round trips to member b0."
+              summary: "a has a 99th percentile round-trip time above 200 ms to member b0."
 
   - name: a store at 81 % of its quota and of its memory, but not at 79 %
     interval: 1m
@@ -186,7 +186,7 @@ tests:
         exp_alerts:
           - exp_labels: { job: keelson, instance: a, severity: warning }
             exp_annotations:
-              summary: "The keys of a exceed 80 % of their memory."
+              summary: "The keys of a exceed 80 % of the key memory limit."
 
   - name: one alert for the NOSPACE alarm that all members report
     interval: 1m
@@ -204,7 +204,7 @@ tests:
         exp_alerts:
           - exp_labels: { job: keelson, server_id: b0, severity: critical }
             exp_annotations:
-              summary: "Member b0 is out of space, so keelson refuses writes."
+              summary: "Member b0 is out of space, so keelson rejects writes."
 
   - name: the CORRUPT alarm, but not another
     interval: 1m
@@ -234,7 +234,7 @@ tests:
         exp_alerts:
           - exp_labels: { job: keelson, instance: a, file: a.crt, severity: warning }
             exp_annotations:
-              summary: "The certificate in a.crt on a is valid for less than 14 days."
+              summary: "The certificate in a.crt on a expires in less than 14 days."
 
   - name: a catch-up overrun fires for half an hour
     interval: 1m
@@ -263,7 +263,7 @@ tests:
         exp_alerts:
           - exp_labels: { job: keelson, instance: a, severity: warning }
             exp_annotations:
-              summary: "a refuses connections, because it is at its limit of open files."
+              summary: "a is rejecting connections because it has reached its open file limit."
 
   - name: all members have left service discovery, but not one of them, and not for a moment
     interval: 1m
@@ -327,13 +327,13 @@ tests:
         exp_alerts:
           - exp_labels: { namespace: n, cronjob: failing-keelson-backup, severity: warning }
             exp_annotations:
-              summary: "The CronJob failing-keelson-backup has had no success for more than 12 hours."
+              summary: "The CronJob failing-keelson-backup has not succeeded for more than 12 hours."
           - exp_labels: { namespace: n, cronjob: never-keelson-backup, severity: warning }
             exp_annotations:
-              summary: "The CronJob never-keelson-backup has had no success for more than 12 hours."
+              summary: "The CronJob never-keelson-backup has not succeeded for more than 12 hours."
           - exp_labels: { namespace: n, cronjob: suspended-backup, severity: warning }
             exp_annotations:
-              summary: "The CronJob suspended-backup has had no success for more than 12 hours."
+              summary: "The CronJob suspended-backup has not succeeded for more than 12 hours."
 
   - name: two cluster ids in one namespace, of which one member has noticed it
     interval: 1m
@@ -364,7 +364,7 @@ tests:
         exp_alerts:
           - exp_labels: { job: keelson, instance: b, severity: critical }
             exp_annotations:
-              summary: "b is unready, because another cluster lists it as a member."
+              summary: "b is not ready because another cluster lists it as a member."
 
   - name: a member that was replaced for damage, until the day is over
     interval: 1m
@@ -378,7 +378,7 @@ tests:
         exp_alerts:
           - exp_labels: { job: keelson, instance: a, severity: warning }
             exp_annotations:
-              summary: "a was replaced because of damage, 2 of at most 3 times in 24 hours."
+              summary: "a was replaced because of corruption, 2 of at most 3 times in 24 hours."
       - { alertname: KeelsonMemberRepaired, eval_time: 3m, exp_alerts: [] }
 
   - name: a repair of the membership, also before the first sample, but not a compaction or a gap in the samples
@@ -397,10 +397,10 @@ tests:
         exp_alerts:
           - exp_labels: { job: keelson, instance: a, kind: dead-voter, severity: warning }
             exp_annotations:
-              summary: "a has changed the membership by a repair of the kind dead-voter."
+              summary: "a changed the membership in an automatic repair of kind dead-voter."
           - exp_labels: { job: keelson, instance: b, kind: member-replaced, severity: warning }
             exp_annotations:
-              summary: "b has changed the membership by a repair of the kind member-replaced."
+              summary: "b changed the membership in an automatic repair of kind member-replaced."
       - { alertname: KeelsonMembershipRepaired, eval_time: 158m, exp_alerts: [] }
 
   - name: members that need an operator, and one that waits long for changing causes, but not a short wait
@@ -425,24 +425,24 @@ tests:
         exp_alerts:
           - exp_labels: { job: keelson, instance: a, cause: forked, severity: critical }
             exp_annotations:
-              summary: "a has stopped serving, because its leader contradicts its committed log. It may have the only copy of acknowledged writes."
+              summary: "a has stopped serving, because its committed log has diverged from the leader's. It may have the only copy of acknowledged writes."
       - { alertname: KeelsonRepairBlocked, eval_time: 1m, exp_alerts: [] }
       - alertname: KeelsonRepairBlocked
         eval_time: 2m
         exp_alerts:
           - exp_labels: { job: keelson, instance: b, cause: budget, severity: critical }
             exp_annotations:
-              summary: "b stays out of its cluster until an operator acts. The cause is budget."
+              summary: "b cannot rejoin its cluster without manual intervention. The cause is budget."
           - exp_labels: { job: keelson, instance: c, cause: no-room, severity: critical }
             exp_annotations:
-              summary: "c stays out of its cluster until an operator acts. The cause is no-room."
+              summary: "c cannot rejoin its cluster without manual intervention. The cause is no-room."
       - { alertname: KeelsonMemberWaiting, eval_time: 8m, exp_alerts: [] }
       - alertname: KeelsonMemberWaiting
         eval_time: 12m
         exp_alerts:
           - exp_labels: { job: keelson, instance: d, severity: warning }
             exp_annotations:
-              summary: "d has waited outside its cluster for 10 minutes."
+              summary: "d has been waiting to join its cluster for 10 minutes."
 
   - name: large directories that were moved aside, but not small ones
     interval: 1m
@@ -458,4 +458,4 @@ tests:
         exp_alerts:
           - exp_labels: { job: keelson, instance: a, severity: warning }
             exp_annotations:
-              summary: "The directories that a has moved aside exceed 1 GiB."
+              summary: "The directories that a has quarantined exceed 1 GiB."
