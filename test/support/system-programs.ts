@@ -29,6 +29,7 @@ const INSTALL_COMMANDS: Readonly<Record<string, string>> = {
   etcd: "apt-get install etcd-server",
   etcdctl: "apt-get install etcd-client",
   curl: "apt-get install curl",
+  go: "apt-get install golang-go",
   haproxy: "apt-get install haproxy",
   nginx: "apt-get install nginx",
   patroni: "apt-get install patroni",
