@@ -34,7 +34,7 @@ export const lifeCycle: Scenario = async (namespace, step) => {
 
   /** Runs the manual's two commands. */
   const deleteMovedAside = async (pod: Pod): Promise<void> => {
-    const { text } = new Section("kubernetes", "Directories that were moved aside").next();
+    const { text } = new Section("kubernetes-backup", "Delete quarantined directories").next();
     const run = async (flag: string, directory = ""): Promise<string> => {
       const script = new RegExp(`-- node ${flag} '(.*)'`).exec(text)?.[1] ?? assert.fail(text);
       return (await kubelet.workerOf(pod).exec("node", flag, script.replace("member.removed-ID", directory))).stdout;
