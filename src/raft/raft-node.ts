@@ -44,8 +44,8 @@ export class RaftNode {
   #flushed = false;
   /** The numbers of the latest Readys that were handed out, written and applied. */
   #lastReady = 0;
-  #lastWritten = 0;
-  #lastApplied = 0;
+  #lastWrittenReady = 0;
+  #lastAppliedReady = 0;
 
   /**
    * Creates a follower. `initial` is the state that was durable when the node last stopped. If `now` is omitted, the
@@ -397,8 +397,11 @@ export class RaftNode {
 
   #noteWritten(raft: Raft, ready: Ready): void {
     // Otherwise entries of the Ready that was left out would count as durable.
-    assert(ready.number === this.#lastWritten + 1, "Readys are written in the order in which they were handed out");
-    this.#lastWritten = ready.number;
+    assert(
+      ready.number === this.#lastWrittenReady + 1,
+      "Readys are written in the order in which they were handed out",
+    );
+    this.#lastWrittenReady = ready.number;
     const { stateMachine, voting } = raft;
     const lastEntry = ready.entries.at(-1);
     if (lastEntry !== undefined) stateMachine.log.markDurable(lastEntry);
@@ -408,8 +411,11 @@ export class RaftNode {
   }
 
   #noteApplied({ stateMachine }: Raft, ready: Ready): void {
-    assert(ready.number === this.#lastApplied + 1, "Readys are applied in the order in which they were handed out");
-    this.#lastApplied = ready.number;
+    assert(
+      ready.number === this.#lastAppliedReady + 1,
+      "Readys are applied in the order in which they were handed out",
+    );
+    this.#lastAppliedReady = ready.number;
     const lastApplied = ready.committedEntries.at(-1)?.index ?? ready.snapshot?.lastIncludedIndex ?? 0;
     stateMachine.lastApplied = Math.max(stateMachine.lastApplied, lastApplied);
   }

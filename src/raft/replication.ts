@@ -11,7 +11,7 @@ import { becomeSnapshot, type Progress } from "./progress.ts";
 import { completeQuorum, isQuorum } from "./quorum.ts";
 import { type Raft, send } from "./raft.ts";
 import type { LeaderState } from "./state/leader-state.ts";
-import { isStream, isStreamBusy, sendOvertakingHeartbeat } from "./stream-transport.ts";
+import { hasEntriesQueuedOnStream, sendOvertakingHeartbeat, usesStreamTransport } from "./stream-transport.ts";
 
 /**
  * Sends each follower what is due: new entries, a heartbeat, a read round, a commit index. Called before each Ready;
@@ -62,7 +62,7 @@ export function sendAppend(raft: Raft, id: NodeId, { replyWanted }: { replyWante
     sentAt: raft.now,
     round: leader.round,
   };
-  const mayOvertake = isStream(config) && entries.length === 0 && progress.inflights.count === 0;
+  const mayOvertake = usesStreamTransport(config) && entries.length === 0 && progress.inflights.count === 0;
   send(raft, mayOvertake ? { ...message, mayOvertake } : message);
   if (mayOvertake) progress.ticksSinceOvertaking = 0;
   assert(prevLogTerm <= voting.currentTerm, "no entry is newer than the leader's term");
@@ -150,7 +150,7 @@ function sendWhatFits(raft: Raft, id: NodeId): void {
  * follower.
  */
 function mayCarryEntries(raft: Raft, progress: Progress): boolean {
-  if (isStream(raft.config) && progress.state === "probe") return false;
+  if (usesStreamTransport(raft.config) && progress.state === "probe") return false;
   return progress.responsive && !progress.inflights.isFull(raft.config);
 }
 
@@ -159,7 +159,7 @@ function sendHeartbeats(raft: Raft, leader: LeaderState): void {
   const due: NodeId[] = [];
   for (const [id, progress] of leader.progress) {
     if (isHeartbeatDue(raft, progress)) due.push(id);
-    if (isStreamBusy(raft, progress) && progress.ticksSinceOvertaking >= raft.config.heartbeatTicks) {
+    if (hasEntriesQueuedOnStream(raft, progress) && progress.ticksSinceOvertaking >= raft.config.heartbeatTicks) {
       sendOvertakingHeartbeat(raft, id);
     }
   }
@@ -237,7 +237,7 @@ function sendReadRound(raft: Raft, leader: LeaderState): void {
     raft.config.replication === "eager" ? voters : completeQuorum(membership, covered, inRotationOrder(raft, voters));
   for (const id of chosen) {
     const progress = leader.progress.get(id);
-    if (progress !== undefined && isStreamBusy(raft, progress)) sendOvertakingHeartbeat(raft, id);
+    if (progress !== undefined && hasEntriesQueuedOnStream(raft, progress)) sendOvertakingHeartbeat(raft, id);
     else sendAppend(raft, id, { replyWanted: true });
   }
 }

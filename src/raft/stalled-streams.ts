@@ -30,7 +30,7 @@ import { sendTimeoutNow } from "./transfer.ts";
  * Records that a follower has rejected an append because entries in flight were lost, and hands over leadership if
  * replication has stalled. The caller must have updated `progress.rewoundAt`.
  */
-export function noteGap(raft: Raft, progress: Progress): void {
+export function noteLostEntries(raft: Raft, progress: Progress): void {
   progress.firstGapAt ??= raft.now;
   if (!isStalled(raft, progress)) return;
   const successor = chooseSuccessor(raft);

@@ -28,13 +28,13 @@ import type { Progress } from "./progress.ts";
 import { type Raft, send } from "./raft.ts";
 
 /** Whether the messages travel on streams. */
-export function isStream({ transport }: RaftConfig): boolean {
+export function usesStreamTransport({ transport }: RaftConfig): boolean {
   return transport === "stream";
 }
 
 /** Whether an ordinary append to this follower would queue behind entries. */
-export function isStreamBusy({ config }: Raft, progress: Progress): boolean {
-  return isStream(config) && progress.inflights.count > 0;
+export function hasEntriesQueuedOnStream({ config }: Raft, progress: Progress): boolean {
+  return usesStreamTransport(config) && progress.inflights.count > 0;
 }
 
 /**

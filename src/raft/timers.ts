@@ -7,7 +7,7 @@ import { noteMiss, type Progress, presumeLost } from "./progress.ts";
 import { isQuorum } from "./quorum.ts";
 import { isPromotable, type Raft, resetElectionTimer } from "./raft.ts";
 import type { LeaderState } from "./state/leader-state.ts";
-import { isStream } from "./stream-transport.ts";
+import { usesStreamTransport } from "./stream-transport.ts";
 import { stepDown } from "./transfer.ts";
 import { warnOfSilentVoters } from "./unanimous-start.ts";
 
@@ -63,12 +63,12 @@ function tickLeader(raft: Raft): void {
 function tickProgress(leader: LeaderState, progress: Progress, config: RaftConfig): void {
   progress.ticksSinceSent++;
   progress.ticksSinceHeard++;
-  if (isStream(config)) progress.ticksSinceOvertaking++;
+  if (usesStreamTransport(config)) progress.ticksSinceOvertaking++;
   if (progress.awaitingTicks === undefined) return;
   progress.awaitingTicks++;
   if (progress.awaitingTicks < config.resendTicks) return;
   const silenceTicks = config.electionTimeoutTicks / 2;
-  if (isStream(config)) noteMiss(progress, silenceTicks);
+  if (usesStreamTransport(config)) noteMiss(progress, silenceTicks);
   else presumeLost(progress, silenceTicks);
   noteUnanswered(leader, progress);
 }

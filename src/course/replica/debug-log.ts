@@ -13,8 +13,8 @@ export class DebugLog {
   /** The file descriptor of the full log, or undefined if that log is disabled. */
   readonly #descriptor: number | undefined;
   readonly #traces: boolean;
-  #role = "";
-  #state = "";
+  #lastRoleLine = "";
+  #lastStateLine = "";
 
   /**
    * `place` receives the full log: a directory, in which `id`.log is overwritten, or "-" for standard output. Without
@@ -38,8 +38,8 @@ export class DebugLog {
   /** Logs what has changed. Call it after every event. */
   observe({ role, term, votedFor, leader, commitIndex, lastApplied }: RaftState): void {
     const line = `${role} in term ${term}, leader ${leader ?? "unknown"}`;
-    if (line !== this.#role) this.#writeChange(line);
-    this.#role = line;
+    if (line !== this.#lastRoleLine) this.#writeChange(line);
+    this.#lastRoleLine = line;
     if (!this.#traces) return;
     const state = JSON.stringify({
       keelson: "state",
@@ -50,8 +50,8 @@ export class DebugLog {
       commitIndex,
       lastApplied,
     });
-    if (state !== this.#state) writeSync(standardOutput, `${state}\n`);
-    this.#state = state;
+    if (state !== this.#lastStateLine) writeSync(standardOutput, `${state}\n`);
+    this.#lastStateLine = state;
   }
 
   #writeChange(line: string): void {

@@ -45,9 +45,9 @@ function run({ port, id, others }: Arguments): void {
     ...(stateFile && { restored: stateFile.restored, persist: (changes) => stateFile.save(changes) }),
   });
   const socket = createSocket("udp4");
-  const noteRefusal = endWithSimulator(socket);
+  const checkSendError = exitWithSimulator(socket);
   const flush = () => {
-    for (const datagram of replica.takeMessages()) socket.send(JSON.stringify(datagram), noteRefusal);
+    for (const datagram of replica.takeMessages()) socket.send(JSON.stringify(datagram), checkSendError);
     log.observe(replica.raft);
   };
   const ticks = new Ticks(replica, flush);
@@ -76,9 +76,9 @@ function run({ port, id, others }: Arguments): void {
  * the next use of the socket, which is either a read (an "error" event) or a send. So pass the returned function as the
  * callback of every send.
  */
-function endWithSimulator(socket: Socket): (error: NodeJS.ErrnoException | null) => void {
+function exitWithSimulator(socket: Socket): (error: NodeJS.ErrnoException | null) => void {
   let refusedSince: number | undefined;
-  const noteRefusal = (error: NodeJS.ErrnoException | null) => {
+  const checkSendError = (error: NodeJS.ErrnoException | null) => {
     if (error?.code !== "ECONNREFUSED") return;
     refusedSince ??= machineClockMs();
     if (machineClockMs() - refusedSince > orphanedMs) process.exit(0);
@@ -88,9 +88,9 @@ function endWithSimulator(socket: Socket): (error: NodeJS.ErrnoException | null)
   });
   socket.on("error", (error: NodeJS.ErrnoException) => {
     if (error.code !== "ECONNREFUSED") fail(`the UDP socket failed: ${error.message}`);
-    noteRefusal(error);
+    checkSendError(error);
   });
-  return noteRefusal;
+  return checkSendError;
 }
 
 /** Returns the parsed arguments, or an error message. */

@@ -128,19 +128,19 @@ export function nextJoinStep(request: JoinRequest, view: LeaderView): JoinStep {
     if (obstacle !== undefined) return refuse(obstacle);
     return { type: "commit", command: { type: "member-remove", id: formerId, by: "cluster" } };
   }
-  const [former, second] = members.filter((member) => sharesUrl(member, request));
-  if (former !== undefined && second !== undefined)
-    return refuse(`members ${hex(former.id)} and ${hex(second.id)} each have one of these peer URLs`);
-  if (request.onlyLeaves && (former === undefined || former.id !== request.replaces))
+  const [urlOwner, secondOwner] = members.filter((member) => sharesUrl(member, request));
+  if (urlOwner !== undefined && secondOwner !== undefined)
+    return refuse(`members ${hex(urlOwner.id)} and ${hex(secondOwner.id)} each have one of these peer URLs`);
+  if (request.onlyLeaves && (urlOwner === undefined || urlOwner.id !== request.replaces))
     return refuse("the member only asked to leave");
   // A member with the same name is probably the newcomer's old entry, under a changed or differently spelled address.
   // Keeping both would raise the quorum without adding a running voter.
-  const namesake = members.find((member) => member !== former && member.name === name);
+  const namesake = members.find((member) => member !== urlOwner && member.name === name);
   if (namesake !== undefined)
     return refuse(
       `member ${hex(namesake.id)} has the name ${JSON.stringify(name)} and other peer URLs; choose another --name, or remove it with keelson member remove`,
     );
-  if (former === undefined) {
+  if (urlOwner === undefined) {
     // A full cluster rejects a machine that it had given up on and that has come back. It still admits a new machine,
     // which may be meant to replace a running voter.
     const isReturning = request.wasRemoved || formerId !== undefined;
@@ -151,9 +151,9 @@ export function nextJoinStep(request: JoinRequest, view: LeaderView): JoinStep {
       );
     return { type: "commit", command: { type: "member-add", id: newId, peerUrls, isLearner, by: "cluster" } };
   }
-  const { id } = former;
+  const { id } = urlOwner;
   if (isConnected(id)) return refuse(`member ${hex(id)} has these peer URLs, and is running`);
-  if (isUnused(former, replica.voters()))
+  if (isUnused(urlOwner, replica.voters()))
     return { type: "commit", command: { type: "member-publish", id, name, clientUrls: [] }, admits: id };
   if (id !== request.replaces) return refuse(`member ${hex(id)} has these peer URLs`);
   return { type: "commit", command: { type: "member-remove", id, by: "cluster" } };

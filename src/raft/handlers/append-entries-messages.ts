@@ -9,8 +9,8 @@ import type { AppendEntries, AppendEntriesResponse, InstallSnapshot } from "../m
 import { advanceMatch, becomeProbe, becomeReplicate, heardFrom, type Progress } from "../progress.ts";
 import { appendToLog, type Raft, sendAfterPersist } from "../raft.ts";
 import { releaseReads } from "../read-index.ts";
-import { noteGap } from "../stalled-streams.ts";
-import { isStream, isStreamBusy } from "../stream-transport.ts";
+import { noteLostEntries } from "../stalled-streams.ts";
+import { hasEntriesQueuedOnStream, usesStreamTransport } from "../stream-transport.ts";
 import { sendTimeoutNowIfCaughtUp } from "../transfer.ts";
 
 type Answer = Pick<AppendEntriesResponse, "success" | "matchIndex" | "conflictIndex" | "conflictTerm">;
@@ -140,8 +140,8 @@ function retryEarlier(raft: Raft, progress: Progress, message: AppendEntriesResp
   // The follower rejects every append after a lost one. On a slow stream, those rejections keep arriving long after
   // nextIndex was moved back.
   if (message.sentAt < progress.rewoundAt) return;
-  if (isStream(raft.config)) progress.rewoundAt = raft.now;
-  if (isStreamBusy(raft, progress)) noteGap(raft, progress);
+  if (usesStreamTransport(raft.config)) progress.rewoundAt = raft.now;
+  if (hasEntriesQueuedOnStream(raft, progress)) noteLostEntries(raft, progress);
   const { log } = raft.stateMachine;
   const agreement = log.lastPossibleAgreement({ index: Math.min(index, rejectedIndex - 1), term });
   progress.fault = undefined;
