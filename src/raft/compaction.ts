@@ -11,7 +11,8 @@ export function snapshotAt({ stateMachine }: Raft, { index, state }: { index: Lo
   // If a snapshot from the leader is still waiting for its Ready, `index` refers to the log that it replaced.
   const { log, memberships, snapshot } = stateMachine.replaced ?? stateMachine;
   const lastIncludedTerm = log.termAt(index);
-  if (lastIncludedTerm === undefined && snapshot !== undefined && index < snapshot.lastIncludedIndex) return snapshot;
+  const hasNewerSnapshot = snapshot !== undefined && index < snapshot.lastIncludedIndex;
+  if (lastIncludedTerm === undefined && hasNewerSnapshot) return snapshot;
   assert(
     index <= stateMachine.lastApplied && lastIncludedTerm !== undefined,
     "the snapshot's last entry is applied and in the log",
@@ -47,11 +48,14 @@ export function compact(
  * unresponsive, or more than `catchUpBytesMax` behind, are ignored.
  */
 function lastUnneeded({ leader, config, stateMachine }: Raft, index: LogIndex): LogIndex {
+  if (leader === undefined) return index;
   const { log } = stateMachine;
   let last = index;
-  for (const { state, matchIndex, transfer, responsive } of leader?.progress.values() ?? []) {
+  for (const { state, matchIndex, transfer, responsive } of leader.progress.values()) {
     if (!responsive) continue;
-    let followerIndex = transfer?.snapshot.lastIncludedIndex ?? matchIndex;
+    let followerIndex = matchIndex;
+    // A follower that is receiving a snapshot will need the entries after that snapshot.
+    if (transfer !== undefined) followerIndex = transfer.snapshot.lastIncludedIndex;
     // The position of a probed follower is unknown until it responds, so assume that it needs the whole log.
     if (state === "probe") followerIndex = log.firstIndex - 1;
     const needsSnapshot = followerIndex < log.firstIndex - 1;

@@ -44,14 +44,14 @@ export function recordVote(raft: Raft, { from, granted }: { from: string; grante
   if (result === "lost") becomeFollower(raft, { term: voting.currentTerm, leader: undefined });
   else if (node.role === "candidate") becomeLeader(raft);
   else if (missingPreVotes(raft).length === 0) {
-    // The pre-election is won, and no further pre-votes are required (unanimous-start.ts).
+    // The pre-election is won. Shortly after startup, that may take the pre-vote of every voter (unanimous-start.ts).
     becomeCandidate(raft);
     askForVotes(raft);
   }
 }
 
 /**
- * Counts the candidate's own vote once it is durable. Called when the shell reports that the hard state was written.
+ * Counts the candidate's own vote once it is durable. Called after a Ready has been persisted.
  */
 export function countOwnVoteIfDurable(raft: Raft): void {
   const { voting, node } = raft;
@@ -68,7 +68,8 @@ export function countOwnVoteIfDurable(raft: Raft): void {
  */
 export function voteProtectionMs(raft: Raft): number {
   const { electionTimeoutTicks, heartbeatTicks, leaseTicks, tickMs } = raft.config;
-  return (leaseTicks ?? electionTimeoutTicks - heartbeatTicks) * tickMs;
+  const defaultTicks = electionTimeoutTicks - heartbeatTicks;
+  return (leaseTicks ?? defaultTicks) * tickMs;
 }
 
 /** Whether this node leads, or has recently heard from a leader. If so, it votes only in a leadership transfer. */
@@ -92,6 +93,7 @@ export function followLeader(raft: Raft, leader: string): void {
   if (node.role !== "follower") becomeFollower(raft, { term: voting.currentTerm, leader });
   voting.leader = leader;
   node.lastLeaderContactAt = raft.now;
+  // This ends the period after startup in which an election needs the pre-vote of every voter.
   node.leaderlessStartAt = Number.NEGATIVE_INFINITY;
   resetElectionTimer(raft);
 }

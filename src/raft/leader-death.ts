@@ -28,18 +28,20 @@ export function noteDeath(raft: Raft, id: NodeId): void {
   const { node, voting, config, stateMachine } = raft;
   if (config.leaseReads || node.role !== "follower" || voting.leader !== id) return;
   voting.leader = undefined;
+  // Forget the last contact with the leader, so that this node may vote immediately.
   node.lastLeaderContactAt = Number.NEGATIVE_INFINITY;
   // Respond to the held PreVote only if it is recent. A stale one would be rejected for its outdated log, and its
   // sender would count that rejection against its newer request.
   const held = voting.heldPreVote;
-  if (held !== undefined && raft.now - held.at <= config.heartbeatTicks * config.tickMs)
-    handlePreVote(raft, held.message);
+  const isRecent = held !== undefined && raft.now - held.at <= config.heartbeatTicks * config.tickMs;
+  if (isRecent) handlePreVote(raft, held.message);
   voting.heldPreVote = undefined;
   if (!isPromotable(raft)) return;
   const membership = stateMachine.memberships.current;
   const votersAhead = members(membership).filter(
     (other) => other !== id && other < node.id && isVoter(membership, other),
   );
+  // A reluctant node has been told to avoid leadership, so it never goes first.
   if (votersAhead.length === 0 && !node.isReluctant) {
     startElection(raft, "pre-vote");
     return;

@@ -70,11 +70,13 @@ export class RaftLog {
     const entries = this.#entries.slice(start, Math.min(to - this.firstIndex + 1, start + entriesMax));
     if (bytesMax === undefined) return entries;
     let bytes = 0;
-    const tooMuch = entries.findIndex((entry, at) => {
+    let count = 0;
+    for (const entry of entries) {
       bytes += entryBytes(entry);
-      return bytes > bytesMax && at > 0;
-    });
-    return tooMuch === -1 ? entries : entries.slice(0, tooMuch);
+      if (bytes > bytesMax && count > 0) return entries.slice(0, count);
+      count++;
+    }
+    return entries;
   }
 
   /** Adds entries at the end. */
@@ -89,8 +91,11 @@ export class RaftLog {
 
   /** Bytes of the entries after `index`, as entryBytes counts them. */
   bytesAfter(index: LogIndex): number {
-    const upTo = index < this.firstIndex ? undefined : this.#bytesThrough[index - this.firstIndex];
-    return (this.#bytesThrough.at(-1) ?? 0) - (upTo ?? this.#bytesBeforeFirst);
+    const total = this.#bytesThrough.at(-1) ?? 0;
+    const throughIndex = index < this.firstIndex ? undefined : this.#bytesThrough[index - this.firstIndex];
+    // For an index outside the log, count all entries.
+    if (throughIndex === undefined) return total - this.#bytesBeforeFirst;
+    return total - throughIndex;
   }
 
   /** Removes every entry from `index` on: they conflict with the leader's (§5.3). */
@@ -132,6 +137,7 @@ export class RaftLog {
    */
   lastPossibleAgreement({ index, term }: { index: LogIndex; term: Term }): LogIndex {
     let at = Math.min(index, this.lastIndex);
+    // A compacted entry has no known term. It counts as term 0, which ends the search.
     while (at > 0 && (this.termAt(at) ?? 0) > term) at--;
     return at;
   }

@@ -14,7 +14,9 @@ export interface RoleState {
 export function logRoleChange({ logger, node, voting }: Raft, before: RoleState): void {
   const { role } = node;
   const { currentTerm: term, leader } = voting;
-  if (logger === undefined || (role === before.role && term === before.term && leader === before.leader)) return;
+  if (logger === undefined) return;
+  const isUnchanged = role === before.role && term === before.term && leader === before.leader;
+  if (isUnchanged) return;
   const descriptions = {
     follower: leader === undefined ? `knows no leader in term ${term}` : `follows ${leader} in term ${term}`,
     "pre-candidate": `asks for support for term ${term + 1}`,

@@ -25,6 +25,7 @@ const warnings: Readonly<Record<MemberFault, string>> = {
 export function faultShownBy(raft: Raft, progress: Progress, response: AppendEntriesResponse): MemberFault | undefined {
   const { log, memberships } = raft.stateMachine;
   const { from, success, matchIndex, conflictIndex, sentAt } = response;
+  // A follower can acknowledge more than the leader has only if it has committed entries of another log.
   if (success) return matchIndex > log.lastIndex ? "other-log" : undefined;
   // This is how a follower signals that our log contradicts its committed entries (rejectDivergedLog).
   if (conflictIndex > matchIndex) return "other-log";
@@ -62,18 +63,21 @@ export function noteFork(raft: Raft, leader: NodeId): void {
  * Completeness, §5.4.3).
  */
 export function contradictsCommitted(
-  { stateMachine }: Raft,
+  raft: Raft,
   { prevLogIndex, prevLogTerm, entries }: Pick<AppendEntries, "prevLogIndex" | "prevLogTerm" | "entries">,
 ): boolean {
+  if (contradictsCommittedEntry(raft, prevLogIndex, prevLogTerm)) return true;
+  const overlapsCommitted = prevLogIndex < raft.stateMachine.commitIndex;
+  return overlapsCommitted && entries.some(({ index, term }) => contradictsCommittedEntry(raft, index, term));
+}
+
+/** Whether this node has committed an entry at `index` that provably has another term than `term`. */
+export function contradictsCommittedEntry({ stateMachine }: Raft, index: LogIndex, term: Term): boolean {
   const { log, commitIndex } = stateMachine;
-  const differs = (index: LogIndex, term: Term): boolean => {
-    if (index > commitIndex) return false;
-    const own = log.termAt(index);
-    if (own !== undefined) return own !== term;
-    // The entry has been compacted. Terms never decrease, so its term was at most that of the last compacted entry.
-    const lastCompactedTerm = log.termAt(log.firstIndex - 1);
-    return lastCompactedTerm !== undefined && term > lastCompactedTerm;
-  };
-  if (differs(prevLogIndex, prevLogTerm)) return true;
-  return prevLogIndex < commitIndex && entries.some(({ index, term }) => differs(index, term));
+  if (index > commitIndex) return false;
+  const ownTerm = log.termAt(index);
+  if (ownTerm !== undefined) return ownTerm !== term;
+  // The entry has been compacted. Terms never decrease, so its term was at most that of the last compacted entry.
+  const lastCompactedTerm = log.termAt(log.firstIndex - 1);
+  return lastCompactedTerm !== undefined && term > lastCompactedTerm;
 }

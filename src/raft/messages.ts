@@ -15,7 +15,7 @@ interface Envelope {
 export interface LeadershipProof {
   /** The leader's monotonic clock when it sent the message, ms; only the leader interprets it. */
   readonly sentAt: number;
-  /** The leader's current read round (read-index.ts). */
+  /** The number of the leader's latest batch of linearizable reads. A quorum that echoes it confirms that batch. */
   readonly round: number;
 }
 

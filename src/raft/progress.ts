@@ -93,7 +93,10 @@ export interface Progress {
    * leader by then, which is the basis of the lease.
    */
   ackedSentAt: number;
-  /** The latest read round (read-index.ts) sent with a request for a response, and the latest one acknowledged. */
+  /**
+   * The latest read round that was sent with a request for a response, and the latest one acknowledged. A read round is
+   * a numbered batch of linearizable reads, which is confirmed when a quorum has echoed its number.
+   */
   sentRound: number;
   ackedRound: number;
   /** The highest leaderCommit that was sent; shows whether the follower still has to learn of a commit. */
@@ -166,6 +169,7 @@ export function advanceMatch(progress: Progress, index: LogIndex, now: number): 
   progress.fault = undefined;
   progress.inflights.freeTo(index);
   const isAnswerPending = progress.inflights.count > 0 || progress.ackedRound < progress.sentRound;
+  // Restart the response timer if another response is due, and stop it otherwise.
   progress.awaitingTicks = isAnswerPending ? 0 : undefined;
   if (index <= progress.matchIndex) return false;
   progress.matchIndex = index;
@@ -182,6 +186,7 @@ export function advanceMatch(progress: Progress, index: LogIndex, now: number): 
 export function noteMiss(progress: Progress, silenceTicks: number): void {
   progress.misses++;
   if (progress.misses > toleratedMissesMax && progress.ticksSinceHeard >= silenceTicks) progress.responsive = false;
+  // Restart the response timer if entries are still in flight, and stop it otherwise.
   progress.awaitingTicks = progress.inflights.count > 0 ? 0 : undefined;
 }
 

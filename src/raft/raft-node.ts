@@ -110,7 +110,8 @@ export class RaftNode {
   /** Returns why proposeMembership would reject these changes now, or undefined if it would accept them. */
   refusalOfMembership(changes: readonly MembershipChange[]): Refusal | undefined {
     const checked = checkMembershipChange(this.#raft, changes);
-    return "accepted" in checked ? checked : undefined;
+    const isRefusal = "accepted" in checked;
+    return isRefusal ? checked : undefined;
   }
 
   /**
@@ -175,7 +176,7 @@ export class RaftNode {
     return snapshotAt(this.#raft, { index, state });
   }
 
-  /** Whether ready() would contain anything. */
+  /** Whether ready() would contain anything that no earlier Ready has handed to the caller. */
   hasReady(): boolean {
     const { outbox, stateMachine, node, voting } = this.#raft;
     this.#flush();
@@ -315,6 +316,7 @@ export class RaftNode {
   }
   /** Returns the membership in effect at `index`. For a compacted index, returns the oldest known membership. */
   membershipAt(index: LogIndex): Membership {
+    // Until a Ready has delivered a snapshot from the leader, the caller's indexes refer to the log that it replaced.
     const { log, memberships } = this.#raft.stateMachine.replaced ?? this.#raft.stateMachine;
     return memberships.at(Math.max(index, log.firstIndex - 1));
   }
@@ -369,7 +371,8 @@ export class RaftNode {
   }
   /** The voters whose votes, or pre-votes, this node has counted in its current campaign. */
   get votesGranted(): readonly NodeId[] {
-    return [...this.#raft.voting.votesReceived].filter(([, isGranted]) => isGranted).map(([id]) => id);
+    const { votesReceived } = this.#raft.voting;
+    return [...votesReceived.keys()].filter((id) => votesReceived.get(id));
   }
   /** Whether this node is sending a snapshot to a responsive follower, which will then need the entries after it. */
   get isSendingSnapshot(): boolean {
@@ -391,8 +394,8 @@ export class RaftNode {
    */
   hasJustHeardFrom(follower: NodeId): boolean {
     const { leader, config } = this.#raft;
-    const silentTicks = leader?.progress.get(follower)?.ticksSinceHeard ?? Number.POSITIVE_INFINITY;
-    return silentTicks <= config.heartbeatTicks;
+    const progress = leader?.progress.get(follower);
+    return progress !== undefined && progress.ticksSinceHeard <= config.heartbeatTicks;
   }
 
   #noteWritten(raft: Raft, ready: Ready): void {
@@ -407,7 +410,9 @@ export class RaftNode {
     if (lastEntry !== undefined) stateMachine.log.markDurable(lastEntry);
     if (ready.hardState !== undefined) voting.durableTerm = ready.hardState.currentTerm;
     countOwnVoteIfDurable(raft);
-    if (raft.leader !== undefined && advanceCommit(raft)) releaseReads(raft);
+    if (raft.leader === undefined) return;
+    const hasCommitted = advanceCommit(raft);
+    if (hasCommitted) releaseReads(raft);
   }
 
   #noteApplied({ stateMachine }: Raft, ready: Ready): void {
@@ -416,8 +421,9 @@ export class RaftNode {
       "Readys are applied in the order in which they were handed out",
     );
     this.#lastAppliedReady = ready.number;
-    const lastApplied = ready.committedEntries.at(-1)?.index ?? ready.snapshot?.lastIncludedIndex ?? 0;
-    stateMachine.lastApplied = Math.max(stateMachine.lastApplied, lastApplied);
+    const lastEntry = ready.committedEntries.at(-1);
+    const appliedIndex = lastEntry === undefined ? ready.snapshot?.lastIncludedIndex : lastEntry.index;
+    if (appliedIndex !== undefined) stateMachine.lastApplied = Math.max(stateMachine.lastApplied, appliedIndex);
   }
 
   /** Handles an event that happened at `now`. */

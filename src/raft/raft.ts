@@ -94,6 +94,7 @@ export function createRaft(options: NodeOptions, initial: InitialState, now: num
       randomizedElectionTimeoutTicks: 0,
       // A restarted node may have extended a leader's lease just before it crashed, so it must not vote immediately.
       lastLeaderContactAt: isRestart ? startedAt : Number.NEGATIVE_INFINITY,
+      // For `unanimousStartTicks` from this time on, an election needs the pre-vote of every voter.
       leaderlessStartAt: config.unanimousStartTicks ? startedAt : Number.NEGATIVE_INFINITY,
       isReluctant: false,
       hasForked: false,

@@ -6,7 +6,7 @@
 import { hasCommittedInTerm } from "./commit.ts";
 import { voteProtectionMs } from "./election.ts";
 import type { LogIndex, NodeId } from "./entry.ts";
-import { contradictsCommitted, noteFork } from "./member-fault.ts";
+import { contradictsCommittedEntry, noteFork } from "./member-fault.ts";
 import type { ReadIndexResponse } from "./messages.ts";
 import { isQuorum, quorumValue } from "./quorum.ts";
 import { type Raft, send } from "./raft.ts";
@@ -40,12 +40,13 @@ export function releaseReads(raft: Raft): void {
   const { leader, stateMachine } = raft;
   if (leader === undefined || leader.pendingReads.length === 0) return;
   if (!hasCommittedInTerm(raft)) return;
+  // Find the highest confirmed round. A valid lease confirms every round, including future ones.
   const confirmed = hasLease(raft)
     ? Number.POSITIVE_INFINITY
     : quorumValue(stateMachine.memberships.current, (id) => confirmedRound(raft, id));
   // A read that has no round yet arrived after the latest round began, so only the lease can confirm it.
   const isConfirmed = (round: number | undefined) => confirmed >= (round ?? Number.POSITIVE_INFINITY);
-  while (isConfirmed(leader.pendingReads[0]?.round) && leader.pendingReads.length > 0) {
+  while (leader.pendingReads.length > 0 && isConfirmed(leader.pendingReads[0]?.round)) {
     const read = leader.pendingReads.shift();
     if (read !== undefined) answerRead(raft, read);
   }
@@ -105,8 +106,8 @@ export function takeForwardedRead(raft: Raft, { from, term, context: onWire, rea
   contexts.delete(onWire);
   // A read index points to an entry of the leader's term, and is at least the commit index from when the read began.
   // Otherwise the two logs have diverged. If the leader's log is merely shorter than ours, only this check detects it.
-  const position = { prevLogIndex: readIndex, prevLogTerm: term, entries: [] };
-  if (readIndex < read.commitIndex || contradictsCommitted(raft, position)) noteFork(raft, from);
+  const hasDiverged = readIndex < read.commitIndex || contradictsCommittedEntry(raft, readIndex, term);
+  if (hasDiverged) noteFork(raft, from);
   else raft.outbox.readStates.push({ context: read.context, readIndex });
 }
 

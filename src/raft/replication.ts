@@ -2,6 +2,9 @@
 //
 // Eager replication sends new entries to all followers. Thrifty replication sends them only to a bare quorum, and the
 // followers take turns. Messages also carry the read round, a counter that confirms pending reads (read-index.ts).
+//
+// On a stream transport such as TCP, a heartbeat could queue behind large entries. The leader therefore also sends
+// "overtaking" heartbeats, which the transport delivers on a second stream (stream-transport.ts).
 import { assert } from "../base/index.ts";
 import { entryBytes, type LogIndex, type NodeId } from "./entry.ts";
 import { linksAreLossy } from "./link-quality.ts";
@@ -82,7 +85,11 @@ export function sendAppend(raft: Raft, id: NodeId, { replyWanted }: { replyWante
 function isCovered(progress: Progress, index: LogIndex): boolean {
   if (progress.fault !== undefined) return false;
   if (progress.state === "replicate") return progress.nextIndex > index;
-  return progress.state === "probe" && progress.awaitingTicks !== undefined;
+  return progress.state === "probe" && awaitsResponse(progress);
+}
+
+function awaitsResponse(progress: Progress): boolean {
+  return progress.awaitingTicks !== undefined;
 }
 
 /** The followers that receive entries now. */
@@ -99,8 +106,8 @@ function entryTargets(raft: Raft): NodeId[] {
   );
   if (stateMachine.commitIndex >= lastIndex) return urgent;
   if (linksAreLossy(leader)) return waiting;
-  const covered = new Set([...leader.progress].filter(([, p]) => isCovered(p, lastIndex)).map(([id]) => id));
-  covered.add(raft.node.id);
+  const covered = new Set([raft.node.id]);
+  for (const [id, progress] of leader.progress) if (isCovered(progress, lastIndex)) covered.add(id);
   const quorum = completeQuorum(stateMachine.memberships.current, covered, inRotationOrder(raft, waiting));
   return [...new Set([...urgent, ...quorum])];
 }
@@ -112,7 +119,8 @@ function entryTargets(raft: Raft): NodeId[] {
 function needsEntries(raft: Raft, id: NodeId, progress: Progress): boolean {
   const { leader, stateMachine, config } = raft;
   if (!progress.responsive || progress.fault !== undefined) return false;
-  if (progress.state !== "replicate") return progress.awaitingTicks === undefined;
+  // Probes and snapshot chunks are sent one at a time.
+  if (progress.state !== "replicate") return !awaitsResponse(progress);
   if (progress.nextIndex <= stateMachine.log.lastIndex) return !progress.inflights.isFull(config);
   const mustHearCommit = config.replication === "eager" || leader?.transfer?.target === id;
   return mustHearCommit && progress.sentCommit < stateMachine.commitIndex;
@@ -203,8 +211,8 @@ function isQuorumAtRisk(raft: Raft, progress: Progress): boolean {
  */
 function chooseResponders(raft: Raft, leader: LeaderState, due: readonly NodeId[]): NodeId[] {
   const isFresh = (p: Progress) => 4 * p.ticksSinceHeard < raft.config.electionTimeoutTicks;
-  const fresh = new Set([...leader.progress].filter(([, progress]) => isFresh(progress)).map(([id]) => id));
-  fresh.add(raft.node.id);
+  const fresh = new Set([raft.node.id]);
+  for (const [id, progress] of leader.progress) if (isFresh(progress)) fresh.add(id);
   const missed = due.filter((id) => (leader.progress.get(id)?.misses ?? 0) > 0);
   return [...missed, ...completeQuorum(raft.stateMachine.memberships.current, fresh, inRotationOrder(raft, due))];
 }
@@ -225,12 +233,12 @@ function openReadRound(leader: LeaderState): void {
 function sendReadRound(raft: Raft, leader: LeaderState): void {
   if (leader.pendingReads.length === 0) return;
   const membership = raft.stateMachine.memberships.current;
-  const hasRound = (p: Progress) =>
-    p.ackedRound >= leader.round || (p.sentRound >= leader.round && p.awaitingTicks !== undefined);
   const covered = new Set([raft.node.id]);
   const voters: NodeId[] = [];
   for (const [id, progress] of leader.progress) {
-    if (hasRound(progress)) covered.add(id);
+    const isAcknowledged = progress.ackedRound >= leader.round;
+    const isInFlight = progress.sentRound >= leader.round && awaitsResponse(progress);
+    if (isAcknowledged || isInFlight) covered.add(id);
     else if (progress.responsive && isVoter(membership, id)) voters.push(id);
   }
   const chosen =
@@ -256,7 +264,7 @@ function sendSnapshotChunk(raft: Raft, id: NodeId, progress: Progress): void {
   const { state, lastIncludedIndex, lastIncludedTerm, membership } = transfer.snapshot;
   // While a chunk is in flight, and while the follower is unresponsive, heartbeats and read rounds are sent without a
   // chunk.
-  const withoutChunk = !progress.responsive || progress.awaitingTicks !== undefined;
+  const withoutChunk = !progress.responsive || awaitsResponse(progress);
   const end = withoutChunk ? transfer.offset : transfer.offset + config.snapshotChunkBytesMax;
   send(raft, {
     type: "InstallSnapshot",
@@ -281,6 +289,7 @@ function sendSnapshotChunk(raft: Raft, id: NodeId, progress: Progress): void {
 function noteSent(progress: Progress, { round }: { round: number | undefined }): void {
   progress.ticksSinceSent = 0;
   if (round === undefined) return;
+  // Start the response timer, unless it is already running for an earlier message.
   progress.awaitingTicks ??= 0;
   progress.sentRound = round;
 }

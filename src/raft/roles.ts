@@ -37,6 +37,7 @@ export function becomeLeader(raft: Raft): void {
   assert(node.role === "candidate", "only a candidate becomes leader");
   leaveRole(raft);
   node.role = "leader";
+  // This ends the period after startup in which an election needs the pre-vote of every voter.
   node.leaderlessStartAt = Number.NEGATIVE_INFINITY;
   voting.leader = node.id;
   const nextIndex = stateMachine.log.lastIndex + 1;

@@ -28,7 +28,7 @@ import { sendTimeoutNow } from "./transfer.ts";
 
 /**
  * Records that a follower has rejected an append because entries in flight were lost, and hands over leadership if
- * replication has stalled. The caller must have updated `progress.rewoundAt`.
+ * replication has stalled. The caller must have set `progress.rewoundAt` to the time of this rejection.
  */
 export function noteLostEntries(raft: Raft, progress: Progress): void {
   progress.firstGapAt ??= raft.now;
@@ -37,24 +37,28 @@ export function noteLostEntries(raft: Raft, progress: Progress): void {
   if (successor !== undefined) sendTimeoutNow(raft, successor);
 }
 
-function isStalled({ config }: Raft, { firstGapAt, rewoundAt }: Progress): boolean {
-  return firstGapAt !== undefined && rewoundAt - firstGapAt >= config.electionTimeoutTicks * config.tickMs;
+function isStalled({ config }: Raft, { firstGapAt, rewoundAt: latestGapAt }: Progress): boolean {
+  return firstGapAt !== undefined && latestGapAt - firstGapAt >= config.electionTimeoutTicks * config.tickMs;
 }
 
 /** Returns the responding voter with the longest log, or undefined if a change of leader wouldn't help. */
 function chooseSuccessor(raft: Raft): NodeId | undefined {
   const { leader, config, stateMachine, node } = raft;
+  if (leader === undefined) return undefined;
   const membership = stateMachine.memberships.current;
-  const heard = [...(leader?.progress ?? [])].filter(
-    ([id, { ticksSinceHeard, fault }]) =>
-      isVoter(membership, id) && fault === undefined && ticksSinceHeard < config.electionTimeoutTicks,
-  );
-  const replicating = heard.filter(([, progress]) => !isStalled(raft, progress)).map(([id]) => id);
-  const canCommit = isQuorum(membership, new Set([node.id, ...replicating]));
+  const candidates: { id: NodeId; matchIndex: number }[] = [];
+  const replicating = new Set([node.id]);
+  for (const [id, progress] of leader.progress) {
+    const isHealthyVoter = isVoter(membership, id) && progress.fault === undefined;
+    const isResponding = progress.ticksSinceHeard < config.electionTimeoutTicks;
+    if (!isHealthyVoter || !isResponding) continue;
+    candidates.push({ id, matchIndex: progress.matchIndex });
+    if (!isStalled(raft, progress)) replicating.add(id);
+  }
+  const canCommit = isQuorum(membership, replicating);
   if (canCommit) return undefined;
-  const canOthersElect = isQuorum(membership, new Map(heard));
+  const canOthersElect = isQuorum(membership, new Set(candidates.map(({ id }) => id)));
   if (!canOthersElect) return undefined;
-  const candidates = heard.map(([id, { matchIndex }]) => ({ id, matchIndex }));
   const [mostUpToDate] = candidates.toSorted((a, b) => b.matchIndex - a.matchIndex);
   return mostUpToDate?.id;
 }

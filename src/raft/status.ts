@@ -50,23 +50,26 @@ export interface FollowerPosition {
   readonly silentTimeouts: number;
 }
 
+/** Returns the positions of a leader's followers, except those whose log is lost or has diverged. */
 export function followerPositionsOf({ leader, config }: Raft): readonly FollowerPosition[] {
-  const healthy = [...(leader?.progress ?? [])].filter(([, { fault }]) => fault === undefined);
-  return healthy.map(([id, { matchIndex, transfer, ticksSinceHeard }]) => ({
-    id,
-    index: transfer?.snapshot.lastIncludedIndex ?? matchIndex,
-    needsSnapshot: transfer !== undefined,
-    silentTimeouts: ticksSinceHeard / config.electionTimeoutTicks,
-  }));
+  if (leader === undefined) return [];
+  const positions: FollowerPosition[] = [];
+  for (const [id, progress] of leader.progress) {
+    if (progress.fault !== undefined) continue;
+    const snapshot = progress.transfer?.snapshot;
+    const needsSnapshot = snapshot !== undefined;
+    positions.push({
+      id,
+      index: needsSnapshot ? snapshot.lastIncludedIndex : progress.matchIndex,
+      needsSnapshot,
+      silentTimeouts: progress.ticksSinceHeard / config.electionTimeoutTicks,
+    });
+  }
+  return positions;
 }
 
 export function statusOf(raft: Raft): RaftStatus {
   const { node, voting, stateMachine, leader } = raft;
-  const progress = new Map<NodeId, ProgressStatus>();
-  for (const [id, { matchIndex, nextIndex, state, misses, fault }] of leader?.progress ?? []) {
-    const status = { matchIndex, nextIndex, state, misses };
-    progress.set(id, fault === undefined ? status : { ...status, fault });
-  }
   return {
     id: node.id,
     role: node.role,
@@ -80,6 +83,16 @@ export function statusOf(raft: Raft): RaftStatus {
     membership: stateMachine.memberships.current,
     lease: hasLease(raft),
     transferTarget: leader?.transfer?.target,
-    progress,
+    progress: progressStatusOf(raft),
   };
+}
+
+function progressStatusOf({ leader }: Raft): Map<NodeId, ProgressStatus> {
+  const statuses = new Map<NodeId, ProgressStatus>();
+  if (leader === undefined) return statuses;
+  for (const [id, { matchIndex, nextIndex, state, misses, fault }] of leader.progress) {
+    const status = { matchIndex, nextIndex, state, misses };
+    statuses.set(id, fault === undefined ? status : { ...status, fault });
+  }
+  return statuses;
 }

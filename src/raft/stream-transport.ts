@@ -62,6 +62,7 @@ export function sendOvertakingHeartbeat(raft: Raft, id: NodeId): void {
     mayOvertake: true,
   });
   progress.ticksSinceOvertaking = 0;
+  // Start the response timer, unless it is already running for an earlier message.
   progress.awaitingTicks ??= 0;
   progress.sentRound = leader.round;
 }

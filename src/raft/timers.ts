@@ -13,7 +13,7 @@ import { warnOfSilentVoters } from "./unanimous-start.ts";
 
 /**
  * The extra election timeouts that a node waits if it avoids leadership (RaftNode.setReluctant). The other nodes time
- * out within two, so this leaves them one attempt and most of a second.
+ * out within two, which leaves them time for one election and most of another.
  */
 const RELUCTANCE_TIMEOUTS = 3;
 
@@ -67,6 +67,8 @@ function tickProgress(leader: LeaderState, progress: Progress, config: RaftConfi
   if (progress.awaitingTicks === undefined) return;
   progress.awaitingTicks++;
   if (progress.awaitingTicks < config.resendTicks) return;
+  // The response is overdue. On a stream, the request may still be queued, whereas a datagram must be sent again. A
+  // follower that keeps missing responses counts as unresponsive after `silenceTicks`.
   const silenceTicks = config.electionTimeoutTicks / 2;
   if (usesStreamTransport(config)) noteMiss(progress, silenceTicks);
   else presumeLost(progress, silenceTicks);

@@ -24,7 +24,9 @@ import type { Raft } from "./raft.ts";
 export function missingPreVotes({ node, voting, stateMachine, config, now }: Raft): NodeId[] {
   const { unanimousStartTicks = 0, tickMs } = config;
   const { role, leaderlessStartAt } = node;
-  if (role !== "pre-candidate" || now - leaderlessStartAt >= unanimousStartTicks * tickMs) return [];
+  // `leaderlessStartAt` is the startup time. It becomes -Infinity once there is a leader, which ends the period early.
+  const isPeriodOver = now - leaderlessStartAt >= unanimousStartTicks * tickMs;
+  if (role !== "pre-candidate" || isPeriodOver) return [];
   const membership = stateMachine.memberships.current;
   return members(membership).filter((id) => isVoter(membership, id) && voting.votesReceived.get(id) !== true);
 }

@@ -82,7 +82,7 @@ export class Answers {
       this.#reporters.clear();
       this.#predecessor = this.#leader;
     }
-    this.#leader = leader ?? this.#leader;
+    if (leader !== undefined) this.#leader = leader;
   }
 
   /** Merges another replica's record into this one. */
@@ -129,6 +129,7 @@ function covers({ through, doubtful }: Answered, index: number): boolean {
 function merge(one: Answered, other: Answered): Answered {
   const isOpen = (index: number) => !covers(one, index) && !covers(other, index);
   const doubtful = [...new Set([...one.doubtful, ...other.doubtful])].filter(isOpen);
-  if (other.through <= one.through && doubtful.length === one.doubtful.length) return one;
+  const addsNothing = other.through <= one.through && doubtful.length === one.doubtful.length;
+  if (addsNothing) return one;
   return { through: Math.max(one.through, other.through), doubtful };
 }

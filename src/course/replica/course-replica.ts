@@ -8,7 +8,8 @@
 // elected during a partition. `readIndex` requests this confirmation. It arrives in a later `ready` once a majority has
 // responded, or immediately if a majority has responded recently (a lease).
 //
-// A MID is the unique id of a client's request.
+// A MID is the unique id of a client's request. Each put must be answered exactly once, even if the leader changes, so
+// the replicas share a record of answered puts. A put is "open" if it is applied, but not known to be answered.
 import { Prng } from "../../base/index.ts";
 import { type Entry, type HardState, type Message, membershipOf, RaftNode, type Ready } from "../../raft/index.ts";
 import {
@@ -102,7 +103,8 @@ export class CourseReplica {
     this.#answers = new Answers({ others, doubtMs: settings.doubtMs, answered: restored?.answered });
     this.#persistedAnswered = this.#answers.answered;
     this.#bySilence = this.#others;
-    this.#quietUntil = restored?.hardState === undefined ? now + settings.quietMs : now;
+    const isFirstStart = restored?.hardState === undefined;
+    this.#quietUntil = isFirstStart ? now + settings.quietMs : now;
     this.#search = new LeaderSearch(settings, new Prng(`${seed}/${id}/search`));
     this.#search.begin(this.#quietUntil);
   }
@@ -165,7 +167,9 @@ export class CourseReplica {
    */
   #receiveRequest(request: RequestDatagram, now: number): void {
     const { MID, src, type, key } = request;
-    if (this.#store.hasApplied(MID) || !this.#waiting.add(request, now)) return;
+    if (this.#store.hasApplied(MID)) return;
+    const isNew = this.#waiting.add(request, now);
+    if (!isNew) return;
     this.#log(`${src} wants to ${type} ${key} (${MID})`);
     this.#serveOrFindLeader(request, now);
   }
@@ -247,7 +251,9 @@ export class CourseReplica {
    */
   #redirectOverdue(now: number): void {
     const [mostSilent] = this.#bySilence;
-    if (mostSilent !== undefined) this.#redirect(this.#waiting.takeSince(now - this.#settings.handOverMs), mostSilent);
+    if (mostSilent === undefined) return;
+    const overdue = this.#waiting.takeSince(now - this.#settings.handOverMs);
+    this.#redirect(overdue, mostSilent);
   }
 
   // ---- other replicas
@@ -264,7 +270,8 @@ export class CourseReplica {
     if (isOutdated && this.#node.role !== "leader") this.#searchLeader(now);
     if (from !== this.#node.leader) return;
     this.#search.end();
-    this.#redirect(this.#waiting.takeSince(now), from);
+    const allWaiting = this.#waiting.takeSince(now);
+    this.#redirect(allWaiting, from);
   }
 
   // ---- effects of Raft
@@ -292,8 +299,10 @@ export class CourseReplica {
     this.#sendRaft(ready.messagesAfterPersist);
     for (const entry of ready.committedEntries) this.#apply(entry, now);
     const lastEntry = ready.committedEntries.at(-1);
-    if (leads && this.#answers.hasOpen && lastEntry !== undefined) this.#answerWhenConfirmed(lastEntry.index, now);
-    if (leads) for (const { context } of ready.readStates) this.#runReadCallback(context, now);
+    if (leads) {
+      if (this.#answers.hasOpen && lastEntry !== undefined) this.#answerWhenConfirmed(lastEntry.index, now);
+      for (const { context } of ready.readStates) this.#runReadCallback(context, now);
+    }
     this.#node.advance(ready);
   }
 
@@ -330,7 +339,8 @@ export class CourseReplica {
   #answerPuts(through: number, now: number): void {
     const due = this.#answers.takeDue(through, now);
     for (const { client, MID } of due) this.#answer(client, { type: "ok", MID });
-    if (due.length > 0 && this.#waiting.gapMs >= this.#settings.noticeGapMs) this.#reportAnswers(due.length);
+    const areRequestsRare = this.#waiting.gapMs >= this.#settings.noticeGapMs;
+    if (due.length > 0 && areRequestsRare) this.#reportAnswers(due.length);
   }
 
   /**
@@ -340,7 +350,9 @@ export class CourseReplica {
   #reportAnswers(count: number): void {
     const matchIndex = (id: CourseAddress) => this.#node.matchIndexOf(id) ?? 0;
     const mostUpToDateFirst = this.#others.toSorted((a, b) => matchIndex(b) - matchIndex(a));
-    const copies = count > 1 || this.#proposals.areOftenSlow ? this.#settings.noticesUnderLoss : 1;
+    const areLinksLossy = this.#proposals.areOftenSlow;
+    const needsRedundancy = count > 1 || areLinksLossy;
+    const copies = needsRedundancy ? this.#settings.noticesUnderLoss : 1;
     for (const id of mostUpToDateFirst.slice(0, copies)) this.#sendPeer(id, undefined);
   }
 
@@ -358,6 +370,7 @@ export class CourseReplica {
     for (const message of messages) this.#sendPeer(message.to, message);
   }
 
+  /** Sends the record of answered puts to another replica, together with a Raft message if there is one. */
   #sendPeer(to: CourseAddress, raft: Message | undefined): void {
     const { term, leader = NO_LEADER } = this.#node;
     const answered = { term, ...this.#answers.answered };

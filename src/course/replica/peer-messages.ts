@@ -25,18 +25,23 @@ export function encodePeerMessage(
   { from, answered, raft }: CoursePeerMessage,
   { to, leader }: { to: CourseAddress; leader: CourseAddress },
 ): Outgoing {
-  // The envelope's `src` and `dst` replace Raft's `from` and `to`.
-  const { from: _from, to: _to, type = NOTICE, ...fields } = raft ?? {};
-  const encoded = "entries" in fields ? { ...fields, entries: fields.entries.map(encodeEntry) } : fields;
   const message = {
-    ...(encoded as JsonObject),
+    ...encodeFields(raft),
     answered: [answered.term, answered.through, ...answered.doubtful],
     src: from,
     dst: to,
     leader,
-    type,
+    type: raft === undefined ? NOTICE : raft.type,
   };
   return { ...message, sum: checksum(message) };
+}
+
+/** Encodes the fields of a Raft message, except those that the datagram already has as `src`, `dst` and `type`. */
+function encodeFields(raft: Message | undefined): JsonObject {
+  if (raft === undefined) return {};
+  const { from: _from, to: _to, type: _type, ...fields } = raft;
+  const encoded: object = "entries" in fields ? { ...fields, entries: fields.entries.map(encodeEntry) } : fields;
+  return encoded as JsonObject;
 }
 
 /** Decodes another replica's datagram. Returns undefined if it isn't a peer message, or is corrupt. */
@@ -48,11 +53,16 @@ export function decodePeerMessage(datagram: JsonObject): CoursePeerMessage | und
   if (type === NOTICE) return { from, answered, raft: undefined };
   const fields = fieldsOf.get(String(type));
   if (fields === undefined) return undefined;
-  const decoded = fields.map(([name, decode]) => [name, decode(message[name])] as const);
-  if (decoded.some(([, value]) => value === undefined)) return undefined;
-  return { from, answered, raft: { type, from, to, ...Object.fromEntries(decoded) } as Message };
+  const decoded: Record<string, unknown> = {};
+  for (const [name, decode] of fields) {
+    const value = decode(message[name]);
+    if (value === undefined) return undefined;
+    decoded[name] = value;
+  }
+  return { from, answered, raft: { type, from, to, ...decoded } as Message };
 }
 
+/** Decodes [term, through, ...doubtful]: all puts up to index `through` are answered, except perhaps `doubtful`. */
 function decodeReport(value: unknown): AnsweredReport | undefined {
   if (!Array.isArray(value)) return undefined;
   const [term, through, ...doubtful] = value;
@@ -104,6 +114,7 @@ const entries: Decoder = (value) => {
 };
 
 const vote = { term: count, lastLogIndex: count, lastLogTerm: count };
+/** The fields that a follower echoes, to prove that it still follows the leader. */
 const proof = { term: count, sentAt: clock, round: count };
 
 /**

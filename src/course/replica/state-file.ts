@@ -73,8 +73,10 @@ function load(path: string): DurableState {
 
 /** Applies the changes of one line to the state. New entries replace the log from their first index on. */
 function append(state: DurableState, { entries: added = [], ...rest }: DurableState): DurableState {
-  const from = added[0]?.index ?? Number.POSITIVE_INFINITY;
-  const entries = [...(state.entries ?? []).filter(({ index }) => index < from), ...added];
+  let kept = state.entries ?? [];
+  const [firstAdded] = added;
+  if (firstAdded !== undefined) kept = kept.filter(({ index }) => index < firstAdded.index);
+  const entries = [...kept, ...added];
   if (entries.some(({ index }, at) => index !== 1 + at)) throw new TypeError("entries are missing");
   return { ...state, ...rest, entries };
 }
@@ -107,8 +109,8 @@ function decodeHardState({ currentTerm, votedFor, commitIndex }: JsonObject): Ha
 }
 
 function decodeAnswered({ through, doubtful }: JsonObject): Answered {
-  const isAnswered = typeof through === "number" && Array.isArray(doubtful) && doubtful.every(Number.isInteger);
-  if (!isAnswered) throw new TypeError("not a record of answers");
+  const isValid = typeof through === "number" && Array.isArray(doubtful) && doubtful.every(Number.isInteger);
+  if (!isValid) throw new TypeError("not a record of answers");
   return { through, doubtful: doubtful as number[] };
 }
 

@@ -31,7 +31,8 @@ export class Ticks {
    */
   reschedule(): void {
     const ticks = this.#replica.isUrgent ? 1 : idleTicks;
-    if (this.#ticks > 0 && this.#ticks <= ticks) return;
+    const firesSoonEnough = this.#ticks > 0 && this.#ticks <= ticks;
+    if (firesSoonEnough) return;
     clearTimeout(this.#timer);
     this.#ticks = ticks;
     this.#timer = setTimeout(() => this.#deliver(), ticks * tickMs);

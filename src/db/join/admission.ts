@@ -31,6 +31,7 @@ export interface JoinRequest extends Peer {
    * the leader's URL before the request arrives.
    */
   readonly clusterId?: bigint | undefined;
+  /** The cluster's epoch, which changes after --force-new-cluster, or when all voters change their addresses. */
   readonly epoch?: bigint | undefined;
   /** The random id of the requesting process. Earlier releases don't send it. */
   readonly processId?: bigint | undefined;
@@ -131,8 +132,8 @@ export function nextJoinStep(request: JoinRequest, view: LeaderView): JoinStep {
   const [urlOwner, secondOwner] = members.filter((member) => sharesUrl(member, request));
   if (urlOwner !== undefined && secondOwner !== undefined)
     return refuse(`members ${hex(urlOwner.id)} and ${hex(secondOwner.id)} each have one of these peer URLs`);
-  if (request.onlyLeaves && (urlOwner === undefined || urlOwner.id !== request.replaces))
-    return refuse("the member only asked to leave");
+  const hasIdToRemove = urlOwner !== undefined && urlOwner.id === request.replaces;
+  if (request.onlyLeaves && !hasIdToRemove) return refuse("the member only asked to leave");
   // A member with the same name is probably the newcomer's old entry, under a changed or differently spelled address.
   // Keeping both would raise the quorum without adding a running voter.
   const namesake = members.find((member) => member !== urlOwner && member.name === name);

@@ -1,6 +1,6 @@
 // Decides whether a member without usable data bootstraps a cluster, joins one, or waits. The input is one round of
 // responses from its peers. A peer that doesn't respond is never assumed to be empty. A "seed" is a member that is
-// listed in --initial-cluster.
+// listed in --initial-cluster. An "epoch" distinguishes clusters that share an id, as after --force-new-cluster.
 //
 // An id must belong to one data directory. Otherwise a member could vote, lose its disk, and vote again in the same
 // term. So the ids of a new cluster aren't derived from the flags: each seed chooses a random id, and stores it before
@@ -29,6 +29,7 @@ export interface FormerSelf extends ClusterEpoch {
   readonly moved?: MovedReport | undefined;
   /** Set if the committed log has diverged from the cluster's. Such a member never asks for its own removal. */
   readonly forked?: true | undefined;
+  /** Set if the leader has found the data rolled back or corrupt. */
   readonly unfit?: Unfitness | undefined;
 }
 
@@ -108,20 +109,25 @@ export type StartDecision =
   | Resumption
   | { readonly type: "wait"; readonly cause: WaitCause; readonly peers: readonly Peer[] };
 
-/**
- * Decides how to start after one round of polling. `answers` must have an element for every known peer except this
- * member. The returned `seen` goes into this member's next EmptyReport.
- */
-export function decideStart(
-  self: Self,
-  answers: readonly PeerAnswer[],
-): { readonly decision: StartDecision; readonly seen: readonly MemberId[] } {
+interface RoundResult {
+  readonly decision: StartDecision;
+  /** The sorted ids of all seeds, which this member reports to its peers. Empty unless it is ready to bootstrap. */
+  readonly seen: readonly MemberId[];
+}
+
+/** Decides how to start after one round of polling. `answers` must have an element for every other known peer. */
+export function decideStart(self: Self, answers: readonly PeerAnswer[]): RoundResult {
   if (self.former !== undefined) return { decision: decideWithData(self, self.former, answers), seen: [] };
   const members = membersAmong(answers);
   if (members.length > 0) return { decision: decideInCluster(self, members), seen: [] };
   // Moved and forked peers have data, so they prevent a new cluster just as silent peers do.
   const silent = answers.filter(({ report }) => report?.type !== "empty");
   if (silent.length > 0) return { decision: wait("silent", silent), seen: [] };
+  return decideBootstrap(self, answers);
+}
+
+/** Decides when all peers are empty: bootstraps a cluster once every seed has confirmed the same ids. */
+function decideBootstrap(self: Self, answers: readonly PeerAnswer[]): RoundResult {
   const { id, peerUrls } = self;
   if (id === undefined || !self.isSeed) return { decision: wait("no-cluster", answers), seen: [] };
 
@@ -165,10 +171,12 @@ function decideWithData(self: Self, former: FormerSelf, answers: readonly PeerAn
 
 /** Decides when at least one peer belongs to a cluster. That rules out a new cluster, whatever the cluster's id. */
 function decideInCluster(self: Self, answers: readonly MemberAnswer[]): StartDecision {
-  if (new Set(answers.map(({ report }) => peerClusterId(report))).size > 1) return wait("two-clusters", answers);
-  const listing = answers.find(({ report }) => report.members.some(({ id }) => id === self.id))?.report;
+  const clusters = new Set(answers.map(({ report }) => peerClusterId(report)));
+  if (clusters.size > 1) return wait("two-clusters", answers);
+  // If a peer lists this member's random id, another seed has bootstrapped the cluster with this member in it.
+  const listing = answers.find(({ report }) => report.members.some(({ id }) => id === self.id));
   if (listing !== undefined) {
-    const { clusterId, epoch, members } = listing;
+    const { clusterId, epoch, members } = listing.report;
     const cluster = epoch === undefined ? { clusterId } : { clusterId, epoch };
     const hasInitialMembership = clusterIdOf(members) === clusterId;
     return hasInitialMembership
@@ -191,14 +199,17 @@ function askLeader(self: Self, answers: readonly MemberAnswer[]): StartDecision 
   if (!leader.report.servesJoin) return wait("leader-without-auto", [leader]);
   const { name, peerUrls, isLearner } = self;
   const { clusterId, epoch, members, voters } = leader.report;
-  // An unused id at our URL is about to become ours. If the request named it, a delayed duplicate would remove it.
+  // Ask the leader to remove the member that has our URL. Skip an id that no process has used yet: it is about to
+  // become ours, and a delayed duplicate of this request would then remove us.
   const replaces = members.find((member) => sharesUrl(member, self) && !isUnused(member, voters))?.id;
+  // Naming the former id asks for its removal, which a forked member must leave to an operator.
   const formerId = self.former?.forked ? undefined : self.former?.memberId;
   let request: JoinRequest & { readonly clusterId: bigint } = { clusterId, name, peerUrls, isLearner, replaces };
   if (epoch !== undefined) request = { ...request, epoch };
   if (formerId !== undefined) request = { ...request, formerId };
   const usedId = formerId ?? replaces;
-  const isCorrupt = self.former?.unfit === "corrupt" || leader.report.corrupt?.some((id) => id === usedId);
+  const hasCorruptAlarm = leader.report.corrupt?.some((id) => id === usedId);
+  const isCorrupt = self.former?.unfit === "corrupt" || hasCorruptAlarm;
   const mustLeave = isCorrupt && members.some(({ id }) => id === usedId);
   if (mustLeave) return { type: "join", leader: leader.peer, request, mustLeave };
   return { type: "join", leader: leader.peer, request };

@@ -5,7 +5,7 @@
 // clone acknowledges entries as 2, leader 1 commits them. Then 1 crashes, and the real 2 elects 3 without them.
 //
 // Idea: a moved directory never votes or acknowledges in its old epoch (epoch.ts), unless the cluster has recorded the
-// new URL.
+// new URL. An epoch distinguishes clusters that share an id: members of different epochs reject each other.
 //
 //   a peer lists the new URL under this id   an operator ran `member update`, so continue
 //   the cluster has a leader                 have the old id removed, and join under a new one (decision.ts)
@@ -36,11 +36,11 @@ export function decideMove(self: MovedReport, answers: readonly PeerAnswer[]): R
 
   // A peer's membership counts only if it is newer than ours. Earlier releases report no index, and are trusted.
   const unmoved = members.filter((report) => isSameEpoch(report, self));
-  const isRecorded = unmoved.some(
-    ({ members: listed, appliedIndex = Number.POSITIVE_INFINITY }) =>
-      appliedIndex > self.commitIndex &&
-      listed.some((member) => member.id === id && sharesUrl(member, { peerUrls: to })),
-  );
+  const isRecorded = unmoved.some((report) => {
+    const isAhead = report.appliedIndex === undefined || report.appliedIndex > self.commitIndex;
+    const listsNewUrl = report.members.some((member) => member.id === id && sharesUrl(member, { peerUrls: to }));
+    return isAhead && listsNewUrl;
+  });
   if (isRecorded) return { type: "resume", epoch: self.epoch, relocation: undefined };
   return decideNewEpoch(self, answers, unmoved);
 }
@@ -62,7 +62,9 @@ function decideNewEpoch(
   const hasTwoCopiesOfMember = ids.size < moved.length;
   if (hasTwoCopiesOfMember) return undefined;
 
+  // The most up-to-date log among the moved members determines the voters.
   const { voters, lastIndex } = moved.reduce((newest, report) => (isNewer(report, newest) ? report : newest));
+  // The moved directories are stale copies if the old epoch still has a leader, or has applied entries that they lack.
   const isOutdated = unmoved.some(({ isLeader, appliedIndex = 0 }) => isLeader || appliedIndex > lastIndex);
   if (isOutdated) return undefined;
   const haveAllVotersMoved = voters.length > 0 && voters.every((voter) => ids.has(voter));

@@ -38,9 +38,11 @@ interface NewcomerOptions extends Peer {
   readonly seeds: readonly Peer[];
   /** The value of --initial-cluster-token, which may be the default. */
   readonly token?: string | undefined;
-  /** `Self` in decision.ts describes this field and the next two. */
+  /** --initial-cluster-token, only if it was given. */
   readonly explicitToken?: string | undefined;
+  /** The cluster that the data in the directory belongs to. */
   readonly formerClusterId?: bigint | undefined;
+  /** The member whose data is in the directory, unless it is known to have been removed. */
   readonly former?: FormerSelf | undefined;
   /** Whether the member found itself listed as a learner before its last restart. */
   readonly wasLearner?: boolean | undefined;
@@ -50,9 +52,9 @@ interface NewcomerOptions extends Peer {
 export interface Announcement extends Peer {
   /** The name under which the sender knows the recipient, if it knows one. */
   readonly to?: string | undefined;
-  /** See IdentifiedReport.tokens. */
+  /** The sender's --initial-cluster-token and, in a restored cluster, the token of the restore. */
   readonly tokens?: readonly string[] | undefined;
-  /** See peerClusterId. */
+  /** The sender's cluster id, as used in the peer protocol. */
   readonly peerClusterId?: bigint | undefined;
   /** The peer URLs that the sender's cluster has moved away from, and that none of its members uses now. */
   readonly leftUrls?: readonly string[] | undefined;
@@ -63,6 +65,7 @@ export class Newcomer {
   private readonly self: NewcomerOptions;
   private readonly startedMs: number;
   private readonly known: Peer[];
+  /** The ids of all seeds in the last round. Seeds bootstrap a cluster only when they all report the same ids. */
   private seen: readonly MemberId[] = [];
   private isListedAsLearner: boolean;
   private hasIdentity = false;
@@ -88,7 +91,8 @@ export class Newcomer {
   /** The report that tells peers that this member is empty. Undefined if it has old data, or has just taken its id. */
   get report(): EmptyReport | undefined {
     const { id } = this.self;
-    return id === undefined || this.hasIdentity ? undefined : { type: "empty", id, seen: this.seen };
+    if (id === undefined || this.hasIdentity) return undefined;
+    return { type: "empty", id, seen: this.seen };
   }
 
   /** The report for peers if this member's data directory has moved to another address. */
@@ -104,8 +108,10 @@ export class Newcomer {
   /** Adds the sender of an announcement to the known peers, unless the announcement is meant for another member. */
   announced(announcement: Announcement): void {
     const { name, token, formerClusterId, seeds } = this.self;
+    // An announcement that names no recipient counts as addressed to this member.
     const { to = name, tokens, leftUrls = [] } = announcement;
-    if (seeds.some((seed) => sharesUrl(seed, { peerUrls: leftUrls }))) return;
+    const isConfiguredForOriginal = seeds.some((seed) => sharesUrl(seed, { peerUrls: leftUrls }));
+    if (isConfiguredForOriginal) return;
     // A member with old data recognizes its cluster by id (decision.ts), so it needn't compare tokens.
     const hasOtherToken = token !== undefined && tokens !== undefined && !tokens.includes(token);
     const isOwnCluster = formerClusterId !== undefined || !hasOtherToken;
@@ -123,15 +129,15 @@ export class Newcomer {
   decide(reports: ReadonlyMap<Peer, PeerReport | undefined>, now: number): StartDecision {
     const { self } = this;
     const { former } = self;
+    // Poll the members that the peers list, too. With old data, consider only peers of that data's cluster.
     const members = [...reports.values()]
       .filter((report) => report?.type === "member")
       .filter((report) => former === undefined || isSameEpoch(report, former))
       .flatMap((report) => report.members);
     for (const member of members) this.heardOf(member);
     // Remember the learner role, because the leader forgets it when it removes the former id.
-    this.isListedAsLearner ||= members.some(
-      (member) => member.isLearner && (member.id === former?.memberId || sharesUrl(member, self)),
-    );
+    const ownEntries = members.filter((member) => member.id === former?.memberId || sharesUrl(member, self));
+    if (ownEntries.some((member) => member.isLearner)) this.isListedAsLearner = true;
     const { decision, seen } = decideStart(
       {
         ...self,

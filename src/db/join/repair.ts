@@ -104,8 +104,10 @@ function replaceUnfitMember(health: ClusterHealth): Repair | undefined {
   const lost = rolledBack.find((id) => connected.includes(id));
   if (lost !== undefined) return { type: "notify", id: lost, unfitness: "rolled-back" };
   const corrupt = namedByAlarms(health).filter((id) => health.members.includes(id) && connected.includes(id));
-  const [to] = healthyVoters(health);
-  if (corrupt.includes(leader)) return to === undefined ? undefined : { type: "hand-over", to };
+  if (corrupt.includes(leader)) {
+    const [successor] = healthyVoters(health);
+    return successor === undefined ? undefined : { type: "hand-over", to: successor };
+  }
   // A member with a corrupt store still has an intact log, so it keeps voting until the others can do without it.
   const [id] = corrupt;
   if (id === undefined || replacementObstacle(id, health) !== undefined) return undefined;

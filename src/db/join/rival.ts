@@ -28,8 +28,10 @@ export function findRival(self: Claimed, answers: readonly PeerAnswer[]): Member
   return membersAmong(answers).find(({ peer, report }) => {
     // A member that has never started has no name yet.
     const isListed = report.members.some((member) => sharesUrl(member, self) && [self.name, ""].includes(member.name));
-    const isSibling = report.clusterId === self.clusterId && answers.some((one) => one.peer === peer && one.isSeed);
-    if (isSameEpoch(report, self) || !hasLeader(report)) return false;
+    const isMutualSeed = answers.some((answer) => answer.peer === peer && answer.isSeed);
+    const isSibling = report.clusterId === self.clusterId && isMutualSeed;
+    const isOwnCluster = isSameEpoch(report, self);
+    if (isOwnCluster || !hasLeader(report)) return false;
     if (!isListed && !isSibling) return false;
     // Earlier releases don't report the number, but a cluster with a leader has at least a majority.
     const { runningVoters = majorityOf(report.voters) } = report;

@@ -6,14 +6,18 @@
 import { sharesUrl } from "./peer.ts";
 import type { Unfitness } from "./repair.ts";
 
-/** The fields of the identity file that affect startup. server/identity/identity-file.ts describes them. */
+/** The fields of the identity file that affect startup. `Standing` explains the first three. */
 export interface Marks {
   readonly removed: boolean;
   readonly unfit?: Unfitness | undefined;
   readonly forked?: true | undefined;
+  /** Whether --force-new-cluster was given at the last start. */
   readonly forced?: boolean | undefined;
+  /** Set if a start with --force-new-cluster has begun, but may not have changed the log yet. */
   readonly forcing?: true | undefined;
+  /** Set if the member has adopted new peer URLs that its store may not record yet. */
   readonly isRelocating?: true | undefined;
+  /** The advertised peer URLs at the last start. */
   readonly peerUrls?: readonly string[] | undefined;
 }
 

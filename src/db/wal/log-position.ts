@@ -46,11 +46,13 @@ export class LogPosition {
           ? `commit index ${item.hardState.commitIndex} lies beyond the log, which ends with ${this.lastIndex}`
           : undefined;
       case "compacted":
+        // A local snapshot covers a prefix of the log.
         this.snapshots = [...this.snapshots, { index: item.index, term: item.term }].slice(-SNAPSHOTS_KEPT);
         return item.index > this.lastIndex
           ? `a snapshot of index ${item.index} stands for more than the log, which ends with ${this.lastIndex}`
           : undefined;
       case "installed":
+        // A snapshot from the leader replaces the whole log.
         this.snapshots = [{ index: item.index, term: item.term }];
         this.lastIndex = item.index;
         return undefined;
@@ -62,7 +64,7 @@ export class LogPosition {
   }
 
   private applyEntry(index: LogIndex): string | undefined {
-    const compacted = this.snapshots[this.snapshots.length - 1]?.index ?? 0;
+    const compacted = this.snapshots.at(-1)?.index ?? 0;
     if (index > this.lastIndex + 1) return `entry ${index} leaves a gap after entry ${this.lastIndex}`;
     if (index <= compacted) return `entry ${index} replaces what the snapshot of index ${compacted} stands for`;
     this.lastIndex = index;

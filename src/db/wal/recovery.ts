@@ -1,5 +1,6 @@
 // Recovers a log: the newest intact snapshot, the entries after it, and the hard state. A torn write at the end is
-// truncated, and corruption of synced records is an error. wal.ts explains how the synced mark tells them apart.
+// truncated, and corruption of synced records is an error. The "synced mark" tells them apart: it is a small file with
+// the sequence number of the last record that is known to be synced.
 import type { Steps } from "../../base/index.ts";
 import type { Entry, HardState, Snapshot } from "../../raft/index.ts";
 import type { DiskOperation, DiskReader } from "./disk.ts";
@@ -53,7 +54,10 @@ export function* recoveringLog(
   { identity, segmentBytes }: { readonly identity: Identity; readonly segmentBytes: number },
 ): Steps<WalState | { readonly mark: SyncedMark | undefined }> {
   const names = disk.list();
-  const numbers = names.flatMap((name) => numberOfSegment(name) ?? []).sort((a, b) => a - b);
+  const numbers = names
+    .map(numberOfSegment)
+    .filter((number) => number !== undefined)
+    .sort((a, b) => a - b);
   const hasSnapshot = names.some((name) => placeOfSnapshot(name) !== undefined);
   const mark = readMark(disk, { identity, hasLog: numbers.length > 0, hasSnapshot });
   if (mark === undefined || numbers.length === 0) return { mark };
@@ -71,16 +75,19 @@ export function* recoveringLog(
     damagedSnapshots,
   };
   const last = run[run.length - 1] ?? 0;
-  // Records beyond the mark may exist only in the page cache, so they need rewriting even if none is torn.
+  // `end.sequence - 1` is the last intact record. Records beyond the mark may exist only in the page cache, so they
+  // need rewriting even if none is torn.
   const isClean = tornBytes === 0 && mark.sequence === end.sequence - 1;
   const rewritten = isClean ? [] : rewriteSegment(segmentName(last), { bytes: lastBytes, end: end.at, segmentBytes });
   // The rewrite may reuse and rename a leftover temporary file, which cleanUp must then not try to remove.
-  const left = names.filter((name) => !rewritten.some((step) => step.type === "create" && step.name === name));
+  const reused = rewritten.filter((step) => step.type === "create").map((step) => step.name);
+  const remaining = names.filter((name) => !reused.includes(name));
   const repairs = [
+    // Sync the mark first, because a killed process may have left it only in the page cache.
     ...SyncedMark.settle,
     ...rewritten,
     ...(isClean ? [] : mark.raise(end.sequence - 1)),
-    ...cleanUp(left, { firstSegment: run[0] ?? 0, snapshots: replay.position.snapshots }),
+    ...cleanUp(remaining, { firstSegment: run[0] ?? 0, snapshots: replay.position.snapshots }),
   ];
   return { recovered, mark, position: replay.position, segments, end, repairs };
 }
@@ -125,12 +132,15 @@ function* readingSegments(
     if (bytes === undefined) throw new CorruptionError(file, "it has just disappeared");
     const segment = openSegment(bytes, { number, identity });
     const { firstSequence, chain } = segment.header;
+    // The header repeats where the previous segment ended: the next sequence number, and the last checksum (`chain`).
     if (end !== undefined && (end.sequence !== firstSequence || end.chain !== chain)) {
       throw new CorruptionError(
         segmentName(number - 1),
         `record ${end.sequence} at byte ${end.at}, which was synced, is damaged`,
       );
     }
+    // The first item of a segment is a "position", which holds the log's last index when the segment began. The
+    // callback returns a description of any problem, which readRecords throws as a CorruptionError.
     let startIndex: number | undefined;
     end = readRecords(segment, (items) => {
       const [first] = items;
@@ -168,9 +178,8 @@ function chooseSnapshot(
   }
   // No snapshot is needed if the log is complete from index 1.
   if (replay.reaches(undefined)) return { snapshot: undefined, damagedSnapshots };
-  throw (
-    failure ?? new CorruptionError(segmentName(first - 1), "it is missing, and no snapshot stands for what it held")
-  );
+  if (failure !== undefined) throw failure;
+  throw new CorruptionError(segmentName(first - 1), "it is missing, and no snapshot stands for what it held");
 }
 
 function readSnapshotAt(disk: DiskReader, place: SnapshotPlace, identity: Identity): Snapshot {
@@ -215,7 +224,8 @@ export function cleanUp(
   const removed = names.filter((name) => {
     const number = numberOfSegment(name);
     if (number !== undefined) return number < firstSegment;
-    return name.endsWith(".new") || (placeOfSnapshot(name) !== undefined && !kept.has(name));
+    const isObsoleteSnapshot = placeOfSnapshot(name) !== undefined && !kept.has(name);
+    return name.endsWith(".new") || isObsoleteSnapshot;
   });
   if (removed.length === 0) return [];
   return [...removed.map((name) => ({ type: "remove" as const, name })), { type: "sync-directory" }];

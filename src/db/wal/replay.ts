@@ -1,4 +1,6 @@
-// Rebuilds a log's entries and hard state during recovery, by replaying its items in order.
+// Rebuilds a log's entries and hard state during recovery, by replaying its items in order. Besides entries and hard
+// states, there are three types of items: "position" summarizes the log at the head of a segment, "compacted" records a
+// local snapshot, and "installed" records a snapshot from the leader, which replaces the whole log.
 import type { Entry, HardState, LogIndex } from "../../raft/index.ts";
 import type { Item, SnapshotPlace } from "./items.ts";
 import { LogPosition } from "./log-position.ts";

@@ -73,6 +73,7 @@ export function readRecords(segment: OpenSegment, take: (items: readonly Item[])
   const { file, bytes, header } = segment;
   const salt = saltOf(bytes);
   let { firstSequence: sequence, chain } = header;
+  // The header occupies the first sector.
   let at = SECTOR_BYTES;
   for (;;) {
     const record = decodeRecord(bytes, at, { sequence, previous: chain, salt });
@@ -83,8 +84,8 @@ export function readRecords(segment: OpenSegment, take: (items: readonly Item[])
     at = record.end;
     sequence++;
   }
-  if (at === SECTOR_BYTES)
-    throw new CorruptionError(file, `its first record (${sequence}), which was synced, is damaged`);
+  const hasNoRecord = at === SECTOR_BYTES;
+  if (hasNoRecord) throw new CorruptionError(file, `its first record (${sequence}), which was synced, is damaged`);
   return { sequence, chain, salt, at };
 }
 

@@ -86,11 +86,13 @@ export class Wal {
    * The file name of the current segment. It is cached, because a new string would be hashed again for every append.
    */
   private openSegment: string;
+  /** The byte offset and the sequence number of the next record, and the values that seed its checksum. */
   private end: SegmentEnd;
   /** The state of the log, including the append in flight. */
   private position: LogPosition;
   /** The state of the log after the last completed append. */
   private durable: LogPosition;
+  /** The sequence number of the last synced record. The synced mark catches up with it in the background. */
   private syncedSequence: number;
   /**
    * A hard state that differs only in its commit index. It isn't worth its own sync, so it is written with the next
@@ -176,7 +178,7 @@ export class Wal {
       assert(problem === undefined, `a batch fits the log: ${problem}`);
     }
     const position = this.position.copy();
-    const snapshots = batches.flatMap(({ snapshot }) => snapshot ?? []);
+    const snapshots = batches.flatMap(({ snapshot }) => (snapshot === undefined ? [] : snapshot));
     const operations = this.write(items, previous);
     for (const operation of operations) if (operation.type === "write") this._appendedBytes += operation.bytes.length;
     return {
@@ -184,6 +186,7 @@ export class Wal {
       batches,
       done: () => {
         this.appending = false;
+        // The list of snapshots is replaced whenever it changes, so comparing references is enough.
         const hasNewSnapshot = position.snapshots !== this.durable.snapshots;
         const hasNewSegment = this.lastDurableSegment !== this.lastSegment;
         if (hasNewSnapshot || hasNewSegment) this.mayPrune = true;
@@ -211,6 +214,7 @@ export class Wal {
    * while there is only one segment, because even the shortest log occupies two when it rolls over.
    */
   get reserveBytes(): number {
+    // A new segment that reuses the spare file needs no further space.
     const isCreating = this.lastDurableSegment !== this.lastSegment && this.spare !== "taken";
     const needsSegment = this.segments.length < 2 || this.isHalfFull || isCreating;
     return needsSegment ? this.nextSegmentBytes : 0;
@@ -236,7 +240,7 @@ export class Wal {
       if (optional.isSkipped) return;
       this.mayPrune = true;
       // A later snapshot from the leader may have replaced the log meanwhile.
-      const latest = this.position.snapshots[this.position.snapshots.length - 1];
+      const latest = this.position.snapshots.at(-1);
       if (latest === undefined || latest.index < index) this.due.push({ type: "compacted", index, term });
       this.snapshotFiles.add(snapshotName({ index, term }));
     });
@@ -292,7 +296,7 @@ export class Wal {
     for (const batch of batches) {
       if (batch.snapshot !== undefined) items.push(installed(batch.snapshot));
       for (const entry of batch.entries) items.push({ type: "entry", entry });
-      hardState = batch.hardState ?? hardState;
+      if (batch.hardState !== undefined) hardState = batch.hardState;
     }
     if (hardState === undefined) return items;
     const mustWrite = flush || items.length > 0 || !sameTermAndVote(this.position.hardState, hardState);
@@ -352,7 +356,7 @@ export class Wal {
   }
 
   private get lastSegment(): number {
-    return this.segments[this.segments.length - 1]?.number ?? 0;
+    return this.segments.at(-1)?.number ?? 0;
   }
 
   private backgroundWork(operations: Iterable<DiskOperation>, done: () => void): Work {

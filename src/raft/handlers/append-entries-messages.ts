@@ -42,8 +42,10 @@ export function handleAppendEntriesResponse(raft: Raft, message: AppendEntriesRe
   const { leader } = raft;
   const progress = leader?.progress.get(message.from);
   if (leader === undefined || progress === undefined || answersOlderTerm(message)) return;
+  // Any response, even a rejection, shows that the link works and that the follower accepts this leader.
   noteAnswered(leader, progress);
   heardFrom(progress, message);
+  // A fault is a problem that replication can't repair: the follower has lost its log, or its log has diverged.
   const fault = faultShownBy(raft, progress, message);
   if (fault !== undefined) {
     noteFault(raft, progress, { id: message.from, fault });
@@ -119,6 +121,7 @@ function respond(
   });
 }
 
+/** Handles an accepted append: records the follower's position, resumes pipelining, and commits what it can. */
 function acknowledge(raft: Raft, progress: Progress, matchIndex: LogIndex): void {
   const hasAdvanced = advanceMatch(progress, matchIndex, raft.now);
   if (progress.state === "probe") becomeReplicate(progress);
@@ -133,17 +136,22 @@ function hasReachedSnapshot({ matchIndex, transfer }: Progress): boolean {
 /** Handles a rejected append: moves nextIndex back, by whole terms, to where the two logs could match (§5.3). */
 function retryEarlier(raft: Raft, progress: Progress, message: AppendEntriesResponse): void {
   const { matchIndex: rejectedIndex, conflictIndex: index, conflictTerm: term } = message;
-  // Ignore stale rejections: those of an index that has since been acknowledged, and those of an index other than the
-  // one being probed. The response to the current request may still arrive.
-  if (progress.state === "snapshot" || rejectedIndex <= progress.matchIndex) return;
-  if (progress.state === "probe" && progress.fault === undefined && rejectedIndex !== progress.nextIndex - 1) return;
-  // The follower rejects every append after a lost one. On a slow stream, those rejections keep arriving long after
-  // nextIndex was moved back.
+  if (progress.state === "snapshot") return;
+  const isAlreadyAcknowledged = rejectedIndex <= progress.matchIndex;
+  if (isAlreadyAcknowledged) return;
+  // Only the response to the current probe counts. A follower that is marked as faulty is exempt: it is probed at the
+  // end of the leader's log, which may have grown before its response arrives.
+  const answersOlderProbe = progress.state === "probe" && rejectedIndex !== progress.nextIndex - 1;
+  if (answersOlderProbe && progress.fault === undefined) return;
+  // The follower rejects every append after a lost one. On a stream transport such as TCP, those rejections can keep
+  // arriving for long. `rewoundAt` is the time at which nextIndex was moved back, so that this happens only once.
   if (message.sentAt < progress.rewoundAt) return;
   if (usesStreamTransport(raft.config)) progress.rewoundAt = raft.now;
+  // If a stream keeps losing entries, this leader may be unable to commit. noteLostEntries then transfers leadership.
   if (hasEntriesQueuedOnStream(raft, progress)) noteLostEntries(raft, progress);
   const { log } = raft.stateMachine;
   const agreement = log.lastPossibleAgreement({ index: Math.min(index, rejectedIndex - 1), term });
+  // An ordinary rejection shows that replication can repair the follower's log.
   progress.fault = undefined;
   becomeProbe(progress, Math.max(agreement, progress.matchIndex) + 1);
 }

@@ -53,7 +53,8 @@ export function handlePropose(raft: Raft, command: Uint8Array): ProposeResult {
  */
 export function handleProposeMembership(raft: Raft, changes: readonly MembershipChange[]): ProposeResult {
   const checked = checkMembershipChange(raft, changes);
-  if ("accepted" in checked) return checked;
+  const isRefusal = "accepted" in checked;
+  if (isRefusal) return checked;
   const index = appendAsLeader(raft, { type: "membership", membership: checked.membership });
   return { accepted: true, index, term: raft.voting.currentTerm };
 }
@@ -68,6 +69,7 @@ export function checkMembershipChange(
   if (leader.transfer !== undefined) return refuse(raft, "transferring");
   if (!hasCommittedInTerm(raft)) return refuse(raft, "term-not-committed");
   if (stateMachine.memberships.currentIndex > stateMachine.commitIndex) return refuse(raft, "change-in-progress");
+  // A member whose log is lost or has diverged must not be given a vote.
   const faultyVoter = changes.find(
     ({ type, id }) => type === "add-voter" && leader.progress.get(id)?.fault !== undefined,
   );
@@ -94,6 +96,7 @@ export function handleReadIndex(raft: Raft, context: string): RequestResult {
   return { accepted: true };
 }
 
+/** Accepts a read that a follower has forwarded. A read that can't be accepted is dropped, like a lost message. */
 export function handleReadIndexRequest(raft: Raft, message: ReadIndexRequest): void {
   const { leader, config } = raft;
   if (leader === undefined || leader.pendingReads.length >= config.pendingReadsMax) return;

@@ -21,6 +21,7 @@ export function handlePreVote(raft: Raft, message: PreVote): void {
 export function handlePreVoteResponse(raft: Raft, message: PreVoteResponse): void {
   const { node, voting } = raft;
   if (node.role !== "pre-candidate") return;
+  // A grant counts only for the term that this node is about to start. A rejection doesn't carry that term.
   const answersThisElection = !message.voteGranted || message.term === voting.currentTerm + 1;
   if (answersThisElection) recordVote(raft, { from: message.from, granted: message.voteGranted });
 }
@@ -32,8 +33,9 @@ export function handlePreVoteResponse(raft: Raft, message: PreVoteResponse): voi
 export function handleRequestVote(raft: Raft, message: RequestVote): void {
   const { node, voting } = raft;
   const canVote = voting.votedFor === undefined || voting.votedFor === message.from;
-  // §6: receive.ts protects the leader only against requests of a newer term. Another message may already have moved
-  // this node into the candidate's term, while the previous leader's lease still relies on this node not voting.
+  // §6: a node that has recently heard from a leader "protects" it by casting no new vote, because that leader's lease
+  // relies on this. Repeating an earlier vote is harmless, and so is an election that the leader has asked for.
+  // receive.ts drops such requests if their term is newer, but this node may already be in the candidate's term.
   const mustProtectLeader = voting.votedFor !== message.from && !message.leadershipTransfer && protectsLeader(raft);
   const voteGranted = canVote && !mustProtectLeader && voting.leader === undefined && isLogUpToDate(raft, message);
   if (voteGranted) {
@@ -55,8 +57,9 @@ export function handleRequestVoteResponse(raft: Raft, message: RequestVoteRespon
  */
 export function handleTimeoutNow(raft: Raft, message: TimeoutNow): void {
   if (raft.node.isReluctant) return;
-  const fromLeader = raft.voting.leader === undefined || raft.voting.leader === message.from;
-  if (raft.node.role === "follower" && fromLeader && isPromotable(raft)) startElection(raft, "transfer");
+  const followsOtherLeader = raft.voting.leader !== undefined && raft.voting.leader !== message.from;
+  if (followsOtherLeader) return;
+  if (raft.node.role === "follower" && isPromotable(raft)) startElection(raft, "transfer");
 }
 
 function isLogUpToDate(raft: Raft, message: PreVote | RequestVote): boolean {

@@ -5,7 +5,7 @@ import { advanceCommit, commitTo } from "../commit.ts";
 import { followLeader } from "../election.ts";
 import { noteAnswered } from "../link-quality.ts";
 import { RaftLog } from "../log.ts";
-import { contradictsCommitted, noteFault } from "../member-fault.ts";
+import { contradictsCommittedEntry, noteFault } from "../member-fault.ts";
 import { MembershipHistory } from "../membership-history.ts";
 import type { InstallSnapshot, InstallSnapshotResponse } from "../messages.ts";
 import { advanceMatch, becomeProbe, becomeReplicate, heardFrom, type Progress } from "../progress.ts";
@@ -19,8 +19,7 @@ export function handleInstallSnapshot(raft: Raft, message: InstallSnapshot): voi
   followLeader(raft, message.from);
   const { stateMachine } = raft;
   if (message.lastIncludedIndex <= stateMachine.commitIndex) {
-    const last = { prevLogIndex: message.lastIncludedIndex, prevLogTerm: message.lastIncludedTerm, entries: [] };
-    if (contradictsCommitted(raft, last)) {
+    if (contradictsCommittedEntry(raft, message.lastIncludedIndex, message.lastIncludedTerm)) {
       rejectDivergedLog(raft, message, message.lastIncludedIndex);
       return;
     }
@@ -29,6 +28,8 @@ export function handleInstallSnapshot(raft: Raft, message: InstallSnapshot): voi
     respond(raft, message, { nextOffset: 0, done: true, matchIndex: stateMachine.commitIndex });
     return;
   }
+  // Chunks are collected in memory, so drop a snapshot that exceeds the limit. The protocol has no response for this
+  // case: the leader sees the follower as unresponsive.
   if (message.totalBytes > raft.config.snapshotBytesMax) return;
   const incoming = receiveChunk(raft, message);
   if (incoming.offset < message.totalBytes) {
@@ -40,12 +41,13 @@ export function handleInstallSnapshot(raft: Raft, message: InstallSnapshot): voi
   respond(raft, message, { nextOffset: 0, done: true, matchIndex: message.lastIncludedIndex });
 }
 
-/** The leader sends the next chunk, or continues with entries. */
+/** On the leader, records the follower's position. The next Ready then sends another chunk, or log entries. */
 export function handleInstallSnapshotResponse(raft: Raft, message: InstallSnapshotResponse): void {
   const { leader } = raft;
   const progress = leader?.progress.get(message.from);
   if (leader === undefined || progress === undefined) return;
-  // An unresponsive follower is sent no chunk data. Read the flag before heardFrom resets it.
+  // The leader sends chunk data only to a responsive follower, and empty chunks as heartbeats otherwise. Read the flag
+  // now, because heardFrom marks the follower as responsive.
   const isChunkInFlight = progress.responsive;
   noteAnswered(leader, progress);
   heardFrom(progress, message);
@@ -64,9 +66,11 @@ function continueTransfer(
   { isChunkInFlight }: { isChunkInFlight: boolean },
 ): void {
   const { transfer } = progress;
-  if (transfer?.snapshot.lastIncludedIndex !== lastIncludedIndex) return;
+  const isForCurrentTransfer = transfer !== undefined && transfer.snapshot.lastIncludedIndex === lastIncludedIndex;
+  if (!isForCurrentTransfer) return;
   if (isChunkInFlight && nextOffset === transfer.offset) return;
   transfer.offset = Math.min(nextOffset, transfer.snapshot.state.byteLength);
+  // Stop the response timer. The leader sends the next chunk as soon as it isn't waiting for a response.
   progress.awaitingTicks = undefined;
 }
 
@@ -103,7 +107,8 @@ function install(raft: Raft, message: InstallSnapshot, state: Uint8Array): void 
   }
   const snapshot = { lastIncludedIndex, lastIncludedTerm, membership, state };
   const { log, memberships, snapshot: former } = stateMachine;
-  // Keep the state that the shell last saw, even if a second snapshot arrives before the next Ready.
+  // The application learns of this snapshot only in the next Ready, and may take its own snapshot of the old log until
+  // then. So keep that log, even if a second snapshot arrives first.
   stateMachine.replaced ??= { log, memberships, snapshot: former };
   stateMachine.log = new RaftLog({ index: lastIncludedIndex, term: lastIncludedTerm });
   stateMachine.memberships = new MembershipHistory({ index: lastIncludedIndex, membership });
@@ -116,12 +121,14 @@ function install(raft: Raft, message: InstallSnapshot, state: Uint8Array): void 
 /** Resumes log replication to a follower that reports the snapshot as installed or unnecessary. */
 function finishTransfer(raft: Raft, progress: Progress, { from, matchIndex }: InstallSnapshotResponse): void {
   if (matchIndex > raft.stateMachine.log.lastIndex) {
+    // The follower has committed entries that this leader lacks, so the two logs have diverged.
     noteFault(raft, progress, { id: from, fault: "other-log" });
     return;
   }
   const hasAdvanced = advanceMatch(progress, matchIndex, raft.now);
-  if (progress.state === "snapshot") {
-    const includesTransfer = matchIndex >= (progress.transfer?.snapshot.lastIncludedIndex ?? 0);
+  if (progress.transfer !== undefined) {
+    // A delayed response may refer to an older snapshot than the one being sent. In that case, probe the log again.
+    const includesTransfer = matchIndex >= progress.transfer.snapshot.lastIncludedIndex;
     if (includesTransfer) becomeReplicate(progress);
     else becomeProbe(progress, progress.matchIndex + 1);
   }

@@ -17,8 +17,8 @@ export interface NodeState {
    */
   lastLeaderContactAt: number;
   /**
-   * The time (ms) at which this node started, for the rule in unanimous-start.ts. It is -Infinity if that rule is
-   * disabled, and once the node has followed a leader or has led.
+   * The time (ms) at which this node started. For `unanimousStartTicks` afterwards, it needs the pre-vote of every
+   * voter. The value is -Infinity if that rule is disabled, and once the node has followed a leader or has led.
    */
   leaderlessStartAt: number;
   /** Whether this node leaves leadership to others if possible. See RaftNode.setReluctant. */

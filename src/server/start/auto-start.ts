@@ -89,7 +89,7 @@ export interface AutoStartEvents {
   undecided?(cause: UndecidedCause, own: EmptyReport | undefined): void;
   /** Called when the member's cluster and id are decided, before they are persisted. */
   decided?(place: FoundPlace): void;
-  /** See MemberObserver.repaired. */
+  /** Called when startup has made an automatic repair. */
   repaired?(kind: RepairKind): void;
 }
 
@@ -122,10 +122,12 @@ export class AutoStart {
 
   /** The caller must have locked the directory, and closed the files of `former`. */
   constructor(config: StartConfig, former: FormerData | undefined, ports: AutoStartPorts) {
+    // An empty directory gets a random member id, which is persisted before any peer sees it.
     const id = former === undefined ? ensureDrawnId(dataLayout(config), ports.files, ports.runtime) : undefined;
     const { name, initialAdvertisePeerUrls: peerUrls, initialCluster: seeds, initialClusterToken: token } = config;
     const { record, moved } = former ?? {};
     const identity = record?.identity;
+    const mayStillBeMember = identity !== undefined && !identity.removed;
     this.#ports = ports;
     this.#config = config;
     this.#former = former;
@@ -139,7 +141,7 @@ export class AutoStart {
         explicitToken: config.isTokenExplicit === true ? token : undefined,
         formerClusterId: identity?.clusterId,
         wasLearner: identity?.isLearner,
-        former: identity?.removed === false ? { ...identity, moved } : undefined,
+        former: mayStillBeMember ? { ...identity, moved } : undefined,
       },
       ports.runtime.clock.now(),
     );
@@ -151,25 +153,27 @@ export class AutoStart {
   /** Adds the peers in the former member's identity file to those that are polled. */
   #addRecordedPeers(identity: MemberIdentity): void {
     if (identity.removed) return;
-    // After a change of address or epoch, this directory may be a copy, and the recorded peers may be the original's.
+    // If the address has changed, or the cluster was ever forced or moved, this directory may be a copy. The recorded
+    // peers may then be the original's.
     const hasSameUrls = identity.peerUrls?.join() === this.#config.initialAdvertisePeerUrls.join();
-    if (!hasSameUrls || identity.epoch !== undefined) return;
+    const wasForcedOrMoved = identity.epoch !== undefined;
+    if (!hasSameUrls || wasForcedOrMoved) return;
     for (const member of [...identity.firstMembers, ...identity.foundMembers]) {
       if (member.id !== identity.memberId) this.#newcomer.heardOf(member);
     }
   }
 
-  /** See Newcomer.report. */
+  /** The report for polling peers while this member's directory is empty. */
   get report(): EmptyReport | undefined {
     return this.#newcomer.report;
   }
 
-  /** See Newcomer.moved. */
+  /** The report for polling peers if this member's address has changed. */
   get moved(): MovedReport | undefined {
     return this.#newcomer.moved;
   }
 
-  /** See Newcomer.announced. */
+  /** Handles a peer's announcement of its address, so that later rounds poll that peer too. */
   announced(announcement: Announcement): void {
     this.#newcomer.announced(announcement);
   }
@@ -210,7 +214,10 @@ export class AutoStart {
     return { record, start: firstMembers.length > 0 ? "first" : "join" };
   }
 
-  /** Polls the peers until there is a decision. Fills `origins` with the origin of each cluster that responds. */
+  /**
+   * Polls the peers until there is a decision. Fills `origins` for each cluster that responds. An origin holds facts
+   * that a joining member can't learn from the log, such as the backup that the cluster was restored from.
+   */
   #find(
     access: PeerAccess,
     options: RunOptions,
@@ -240,8 +247,8 @@ export class AutoStart {
         const report = reportIn(answer);
         if (report?.type === "member") origins.set(peerClusterId(report), originOf(answer));
         // Moved members poll only the seeds at first, so a moved member that isn't a seed must tell them its address.
-        if (report?.type === "moved" && moved !== undefined && !isSeed && isSameEpoch(report, moved))
-          await announce(peer, { name, peerUrls: moved.mover.to }, access);
+        const hasMovedWithUs = moved !== undefined && report?.type === "moved" && isSameEpoch(report, moved);
+        if (hasMovedWithUs && !isSeed) await announce(peer, { name, peerUrls: moved.mover.to }, access);
         return report;
       },
       async mayJoin() {
@@ -250,6 +257,7 @@ export class AutoStart {
         const obstacle = await replacement?.obstacle();
         options.requireUnchanged();
         if (obstacle === undefined) return true;
+        // The only obstacle without a cause is the wait for a mount.
         options.undecided?.(obstacle.cause ?? "mount", undefined);
         reportWait([], obstacle);
         return false;

@@ -8,7 +8,7 @@ import { type MemberIdentity, originOf, unstarted } from "../identity/index.ts";
 import type { RemoteMember } from "../peers/index.ts";
 import { firstIdentity, firstMembersOf } from "./bootstrap.ts";
 import { dataLossError } from "./data-loss.ts";
-import { type FirstMember, type FirstStartVerdict, verdictOn } from "./first-start.ts";
+import { type FirstMember, verdictOn } from "./first-start.ts";
 import { type Wait, type WaitOptions, WaitReporter } from "./wait-reporter.ts";
 
 const POLL_MS = 100;
@@ -39,13 +39,14 @@ export async function awaitFirstStart(
    * because the peer may only be restarting.
    */
   const foreign = new Map<bigint, bigint>();
-  const decided = Promise.withResolvers<Exclude<FirstStartVerdict, object>>();
+  const decided = Promise.withResolvers<"begin" | "published" | "removed">();
   let isDecided = false;
   const reporter = new WaitReporter(options, { quietMs: QUIET_MS, clock });
   options.onWaiting(stepOf(others, foreign), { isLong: false });
   const decide = (): void => {
     const verdict = verdictOn(identity.memberId, others, { answers, hasForeign: foreign.size > 0 });
-    if (typeof verdict === "object") {
+    const mustWait = typeof verdict === "object";
+    if (mustWait) {
       reporter.waits(waitFor(verdict.waitsFor, foreign));
       return;
     }
@@ -72,9 +73,10 @@ export async function awaitFirstStart(
   options.requireUnchanged?.();
   const restored = [...answers.values()].find((answer) => answer?.backup !== undefined);
   const found = firstIdentity(config, restored?.backup);
+  // "published" means that the cluster has recorded this member's client URLs, so the member has run before.
   if (verdict !== "begin") throw dataLossError(found, verdict);
-  // This member lacks the backup's data, so it must not form a majority with other empty members. It therefore starts
-  // without a membership, and learns it from the leader.
+  // If the peers were restored from a backup, this member lacks the data, and must not form a majority with other empty
+  // members. It therefore starts with only their addresses (`foundMembers`), and learns the membership from the leader.
   if (restored !== undefined)
     return {
       ...found,
@@ -84,8 +86,9 @@ export async function awaitFirstStart(
       catchingUp: true,
     };
   // If no peer has voted or stored an entry (all are "blank"), nothing is committed, and there is no need to catch up.
-  const earlier = [...answers.values()].find((answer) => answer !== undefined && answer.isBlank !== true);
-  return earlier === undefined ? identity : { ...identity, ...originOf(earlier), catchingUp: true };
+  const peerWithData = [...answers.values()].find((answer) => answer !== undefined && answer.isBlank !== true);
+  if (peerWithData === undefined) return identity;
+  return { ...identity, ...originOf(peerWithData), catchingUp: true };
 }
 
 /** Describes the wait for health probes and clients. */

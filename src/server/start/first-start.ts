@@ -63,7 +63,8 @@ export function verdictOn(
   // After a restore, a peer of another cluster is no obstacle: the restored cluster already exists, and a member of the
   // old cluster may still be running.
   const isRestored = [...answers.values()].some((answer) => answer?.backup !== undefined);
-  if (isMajorityBlank && (isRestored || !hasForeign)) return "begin";
+  const risksSecondCluster = hasForeign && !isRestored;
+  if (isMajorityBlank && !risksSecondCluster) return "begin";
   return { waitsFor: others.filter((_, at) => evidence[at] === "nothing") };
 }
 
@@ -78,7 +79,8 @@ function evidenceOf(
   // The responder may not be the expected peer: that peer may have been replaced, or its address may lead back to us.
   const answering = answer.memberId ?? peer.id;
   // The first release doesn't report `isBlank`. Such a peer counts as blank while it knows of no published member.
-  const isBlank = answer.isBlank ?? !answer.members.some(({ id }) => isPublished(id));
+  const knowsPublishedMember = answer.members.some(({ id }) => isPublished(id));
+  const isBlank = answer.isBlank ?? !knowsPublishedMember;
   if (isBlank) return answering === peer.id ? "blank" : "nothing";
   // Only a member that has published itself has caught up with the log since its first start.
   if (!isPublished(answering)) return "nothing";

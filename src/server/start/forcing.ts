@@ -22,16 +22,20 @@ interface ForceParts {
 export async function beginForcing(config: StartConfig, record: MemberRecord, parts: ForceParts): Promise<void> {
   const { recorded, access } = parts;
   const { identity } = record;
-  if (identity.forcing === true) return;
+  const hasAlreadyBegun = identity.forcing === true;
+  if (hasAlreadyBegun) return;
   if (config.forceDespiteLeader !== true) await requireClusterDown(config, identity, parts);
   const epoch = drawId(access.runtime);
-  const from = recorded.members.find(({ id }) => id === identity.memberId)?.peerUrls ?? [];
-  const mover = { id: identity.memberId, moveId: epoch, from, to: config.initialAdvertisePeerUrls };
+  const ownEntry = recorded.members.find(({ id }) => id === identity.memberId);
+  const oldUrls = ownEntry?.peerUrls ?? [];
   // If the member's address has changed too, record that, so that joining members connect to the new address.
-  const isElsewhere = config.initialClusterState === "auto" && hasMoved(identity, config, { ownUrls: from });
-  const relocation = isElsewhere || identity.isRelocating ? [mover] : undefined;
-  const doubts = record.beganForcing(epoch, relocation);
-  warnOfOverrides(parts.log, doubts, "--force-new-cluster");
+  // `isRelocating` means that it changed at an earlier start, and that the store may still have the old one.
+  const hasJustMoved = config.initialClusterState === "auto" && hasMoved(identity, config, { ownUrls: oldUrls });
+  const hasNewAddress = hasJustMoved || identity.isRelocating;
+  // An address change needs a random id, for which the random epoch serves.
+  const change = { id: identity.memberId, moveId: epoch, from: oldUrls, to: config.initialAdvertisePeerUrls };
+  const overriddenSafetyMarks = record.beganForcing(epoch, hasNewAddress ? [change] : undefined);
+  warnOfOverrides(parts.log, overriddenSafetyMarks, "--force-new-cluster");
 }
 
 /** Throws ServerConfigError if the peers show that the cluster still has a leader or a running majority. */

@@ -17,9 +17,9 @@ export function beginMove(
   const { clusterId, epoch, memberId: id } = record.identity;
   const moveId = record.identity.moveId ?? drawId(runtime);
   record.moved(moveId);
-  const { members, ...log } = recorded;
+  const { members, ...votersAndLogPosition } = recorded;
   const from = members.find((member) => member.id === id)?.peerUrls ?? [];
-  return { type: "moved", clusterId, epoch, mover: { id, moveId, from, to }, ...log };
+  return { type: "moved", clusterId, epoch, mover: { id, moveId, from, to }, ...votersAndLogPosition };
 }
 
 /**

@@ -1,5 +1,6 @@
 // The second half of startup: a member that has an identity opens its log and store, and checks that it may restart
-// with them. `auto` stands for --initial-cluster-state=auto, and a "seed" is a member listed in --initial-cluster.
+// with them. `auto` stands for --initial-cluster-state=auto, and a "seed" is a member listed in --initial-cluster. A
+// member's "standing" says how it may start, judging by its directory and its flags; "restart" is the ordinary case.
 
 import { isSameEpoch, standingOf, standingWithData } from "../../db/join/index.ts";
 import { idText } from "../../db/member/index.ts";
@@ -49,13 +50,14 @@ export async function openData(
   const access = { ...host.access, runtime: host.runtime };
   const isRestart = start === "restart" && standingOf(record.identity, config) === "restart";
   const mayRepair = isRestart && config.initialClusterState === "auto";
-  if (mayRepair) await awaitOwnAddress(config, record, { ...host.waits, access, processId: host.peers.processId });
-  if (mayRepair && (await keepsCrashing(config, record.identity, { ...host, access })))
-    return {
-      record,
-      problem: `${CRASHES_MAX} starts in a row have crashed while they read the data files`,
-      mayBeIntact: "crashes",
-    };
+  if (mayRepair) {
+    // Wait while another process may be running under this member's id.
+    await awaitOwnAddress(config, record, { ...host.waits, access, processId: host.peers.processId });
+    if (await keepsCrashing(config, record.identity, { ...host, access })) {
+      const problem = `${CRASHES_MAX} starts in a row have crashed while they read the data files`;
+      return { record, problem, mayBeIntact: "crashes" };
+    }
+  }
   host.waits.requireUnchanged();
   const force = (recorded: RecordedMembership) => beginForcing(config, record, { recorded, access, log: host.log });
   const options = { ...host, record, isFirstStart: start === "first", beginForcing: force };
@@ -69,7 +71,8 @@ export async function openData(
     if (finding === undefined) throw error;
     return { ...finding, record, damage: error };
   }
-  return isRestart ? await restart(config, { record, data }, host) : recordStart(config, { record, data }, host);
+  if (isRestart) return await restart(config, { record, data }, host);
+  return recordStart(config, { record, data }, host);
 }
 
 /**
@@ -88,6 +91,7 @@ function diagnose(
     };
   if (error instanceof ForeignLogError) {
     const { memberId } = error.owner;
+    // The log belongs to another member id. That is repairable only if this directory had that id before a replacement.
     // Earlier releases didn't record former ids, so also look for the quarantined directory of that id.
     const isFormer = identity.formerIds?.includes(memberId) || files.exists(`${member}.removed-${idText(memberId)}`);
     // The real log may be on a disk that isn't mounted yet, with this stale log lying under its mount point. That
@@ -136,10 +140,13 @@ async function grow(config: StartConfig, opened: Opened, host: ListeningHost): P
   const { record, data } = opened;
   const { runtime } = host;
   const moved = beginMove(config, record, { recorded: data.recorded(), runtime });
+  // While waiting, respond to polls as a moved member, so that the other seeds see that this one has data.
   host.peers.search(new AutoStart(config, { record, moved }, host));
   await awaitEmptySeeds(config, record.identity, { ...host.waits, access: { ...host.access, runtime } });
   const { from, to } = moved.mover;
-  return from.join() === to.join() ? recordStart(config, opened, host) : { record, moved };
+  const hasSameUrls = from.join() === to.join();
+  if (hasSameUrls) return recordStart(config, opened, host);
+  return { record, moved };
 }
 
 /**
@@ -153,7 +160,8 @@ async function growsFromBackup(config: StartConfig, { record, data }: Opened, ho
   if (!mayGrow || !isRestoredSeed) return false;
   const wasForcedOrMoved = identity.epoch !== undefined;
   if (wasForcedOrMoved || !beginsCluster(identity, data)) return false;
-  // Other restored seeds may be waiting at this point too, so respond to them to avoid a deadlock.
+  // Other restored seeds may be waiting at this point too, so respond to them to avoid a deadlock. A "blank" member is
+  // one that hasn't voted yet.
   host.peers.answerAsBlank();
   const access = { ...host.access, runtime: host.runtime };
   return await isOnlyRestoredSeed(config, identity, { ...host.waits, access });
@@ -161,11 +169,12 @@ async function growsFromBackup(config: StartConfig, { record, data }: Opened, ho
 
 /** Records the settings of a member that is about to start. */
 function recordStart(config: StartConfig, { record, data }: Opened, { log }: StartHost): DataFiles {
-  const doubts = record.started({
+  // The identity file remembers whether the cluster was bootstrapped with --auto-compaction-under-pressure.
+  const overriddenSafetyMarks = record.started({
     peerUrls: config.initialAdvertisePeerUrls,
     compactsUnderPressure: config.compactionUnderPressure !== "off" && beginsCluster(record.identity, data),
   });
-  warnOfOverrides(log, doubts, `--initial-cluster-state=${config.initialClusterState}`);
+  warnOfOverrides(log, overriddenSafetyMarks, `--initial-cluster-state=${config.initialClusterState}`);
   const beganUnderPressureCompaction = record.identity.compactsUnderPressure === true;
   return { ...data, storage: { ...data.storage, beganUnderPressureCompaction } };
 }

@@ -61,11 +61,13 @@ export async function openMember(config: StartConfig, host: StartHost): Promise<
       return { identity: found.record.identity, start: found.start, peers, data: opened };
     }
     await resources.disposeAsync();
+    // "reopen" means that openData has updated the identity file, and must run again with it.
     if (opened === "reopen") continue;
     // The data is corrupt or has moved, so the peers must decide which identity this member continues under.
     const newcomer = new AutoStart(config, opened, host);
+    // Until then, the peer port responds with the newcomer's reports.
     peers.search(newcomer);
-    found = await search(newcomer, waiting, peers);
+    found = await pollForIdentity(newcomer, waiting, peers);
   }
 }
 
@@ -85,9 +87,11 @@ async function findIdentity(config: StartConfig, host: StartHost): Promise<Liste
   if (record === undefined) return await discoverIdentity(config, stored, host);
   const { identity } = record;
   const standing = standingOf(identity, config);
-  // --force-new-cluster applies only once, until a start without it. These members won't open their log, which is where
-  // such a start is normally recorded.
-  if ((standing === "forked" || standing === "unfit") && !config.forceNewCluster) record.startedWithoutForce();
+  // The member's log has diverged from its cluster's ("forked"), or its data is rolled back or corrupt ("unfit").
+  const hasUntrustedData = standing === "forked" || standing === "unfit";
+  // After --force-new-cluster has taken effect, it is ignored until the member starts once without it. Such a start
+  // is normally recorded when the log is opened, but a member with untrusted data doesn't get that far.
+  if (hasUntrustedData && !config.forceNewCluster) record.startedWithoutForce();
   switch (standing) {
     case "removed":
       if (!isAuto) throw removedError(config, identity);
@@ -95,8 +99,10 @@ async function findIdentity(config: StartConfig, host: StartHost): Promise<Liste
     case "forked":
       if (isAuto) return await discoverIdentity(config, { record }, host);
       return await waitAsForked(config, identity, withWaits(config, host));
-    case "unfit":
-      return await discoverIdentity(config, { record, problem: identity.unfit && DOUBTS[identity.unfit] }, host);
+    case "unfit": {
+      const problem = identity.unfit === undefined ? undefined : DOUBTS[identity.unfit];
+      return await discoverIdentity(config, { record, problem }, host);
+    }
     case "forcing":
     case "restart":
       return await keepIdentity(config, record, withWaits(config, host));
@@ -143,7 +149,8 @@ async function discoverIdentity(
   await requireOwnSeed(config, host.resolve);
   host.events.unidentified?.();
   const peers = await listen(config, host, { identity: newcomer.identity, newcomer });
-  return { ...(await search(newcomer, waiting, peers)), peers };
+  const identified = await pollForIdentity(newcomer, waiting, peers);
+  return { ...identified, peers };
 }
 
 /** Creates the identity for an empty directory without `auto`. The flags determine it, and the peers confirm it. */
@@ -156,13 +163,13 @@ async function createIdentityFromFlags(config: StartConfig, host: WaitingHost): 
   const peers = await listen(config, host, { identity: expected, isFirstStart });
   if (isFirstStart && config.initialCluster.length > 1) events.waiting?.();
   const polling = { ask: askMemberBy(ask), clock: runtime.clock };
-  const place = isFirstStart ? await awaitFirstStart(config, host.waits, polling) : expected;
-  const identity = { ...place, peerUrls: config.initialAdvertisePeerUrls };
+  const confirmed = isFirstStart ? await awaitFirstStart(config, host.waits, polling) : expected;
+  const identity = { ...confirmed, peerUrls: config.initialAdvertisePeerUrls };
   const record = MemberRecord.create(dataLayout(config).identity, identity, files);
   return { record, start: isFirstStart ? "first" : "join", peers };
 }
 
-function search(newcomer: AutoStart, host: WaitingHost, { processId }: Peers): Promise<Identified> {
+function pollForIdentity(newcomer: AutoStart, host: WaitingHost, { processId }: Peers): Promise<Identified> {
   host.events.waiting?.();
   return newcomer.run({ ...host.access, runtime: host.runtime, isNewcomer: true }, { ...host.waits, processId });
 }

@@ -29,7 +29,9 @@ export async function runAndRejoin(
     if (ending === "unfit" || ending === "changed") continue;
     const wasRemovedWhileDown = ending === "removed" && !hadLeader;
     if (!wasRemovedWhileDown || config.initialClusterState !== "auto") return ending;
-    MemberRecord.open(dataLayout(config).identity, files)?.removed();
+    // Mark the identity file as removed, so that the next start joins under a new id.
+    const record = MemberRecord.open(dataLayout(config).identity, files);
+    if (record !== undefined) record.removed();
     log.info("the member was removed while it was away; joining again");
   }
 }

@@ -141,7 +141,7 @@ export class Replacement {
     const directory = asideDirectory(this.#layout, label, files);
     beginCopy(this.#layout, { directory, cause: this.#cause }, files);
     if (this.#cause === "damaged") countRepair(this.#layout, { atMs: clock.wallMs(), formerId: this.#formerId }, files);
-    if (record?.identity.removed === false) record.removed();
+    if (record !== undefined && !record.identity.removed) record.removed();
     await moveAside(this.#layout, directory, files);
     log.warn(
       { directory, problem },
@@ -159,7 +159,8 @@ export class Replacement {
     const { files } = this.#ports;
     const { member, store, wal } = this.#layout;
     const { walDir, movedAsideMax = Number.POSITIVE_INFINITY } = this.#config;
-    // The newest damaged copy is always kept as evidence. Data that may be intact must not displace that copy.
+    // Work out which copies expire once the current data (`own`) has become the newest one. The newest damaged copy is
+    // always kept as evidence. Data that may be intact must not displace that copy, so it counts as merely "removed".
     const own: OldCopy = { directory: member, cause: this.#former.mayBeIntact ? "removed" : this.#cause };
     const expired = expiredCopies([own, ...oldCopies(this.#layout, files)], movedAsideMax);
     const logBytes = await files.sizeOf(wal);
@@ -168,13 +169,15 @@ export class Replacement {
     // Without --wal-dir, the new log needs space on this disk. With it, the old log is copied to this disk instead.
     const logAndReserveBytes = walDir === undefined ? Math.max(logBytes, reserveBytes) : logBytes + reserveBytes;
     let neededBytes = storeBytes + logAndReserveBytes;
+    // If the current data expires immediately, the new member can reuse its space.
     const reclaimsOwnData = expired.includes(own) && !this.#former.mayBeIntact;
     if (reclaimsOwnData) neededBytes -= await files.sizeOf(member);
     const older = expired.filter((copy) => copy !== own);
-    let lackingBytes = neededBytes - files.freeBytes(member);
+    const lackingBytes = neededBytes - files.freeBytes(member);
     if (lackingBytes <= 0) return neededBytes;
-    for (const { directory } of older) lackingBytes -= await files.sizeOf(directory);
-    if (lackingBytes <= 0) await discard(this.#layout, () => older, this.#ports);
+    let reclaimableBytes = 0;
+    for (const { directory } of older) reclaimableBytes += await files.sizeOf(directory);
+    if (reclaimableBytes >= lackingBytes) await discard(this.#layout, () => older, this.#ports);
     return neededBytes;
   }
 }
