@@ -12,7 +12,7 @@ export const OUTSIDE_GATE = [
   // Installations, container images and the manual's procedures.
   "test/{package,installation}.e2e.test.ts",
   "test/deploy/{image,compose,kubernetes/kubernetes}.deploy.test.ts",
-  "test/docs/{manual,example-go,example-service}.e2e.test.ts",
+  "test/docs/{manual,troubleshooting,example-go,example-service}.e2e.test.ts",
   "test/course/example-replica.e2e.test.ts",
   // The longest browser tests, and the longest comparisons with etcd.
   "test/web/{trace,playground,cluster-page}.e2e.test.ts",
