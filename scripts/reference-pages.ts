@@ -90,7 +90,7 @@ function flags(): string[] {
     return [`## ${heading}`, markdownTable(["flag", "default", "meaning"], rows)];
   });
   const introduction =
-    "These are the flags of `keelson serve`. Each can also be [an environment variable or a key in a file](../operate/operating.md#settings).";
+    "This page lists the flags of `keelson serve`. You can also set each flag [with an environment variable or in a configuration file](../operate/operating.md#settings).";
   return [introduction, ...sections];
 }
 

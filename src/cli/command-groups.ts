@@ -5,17 +5,17 @@ import { DATABASE_COMMANDS } from "./db/command-list.ts";
 const SERVER_COMMANDS: readonly CommandEntry[] = [
   {
     name: "dev",
-    summary: "run a cluster of three members on this machine",
+    summary: "run a three-member development cluster on this machine",
     load: async () => (await import("./server/commands/dev.ts")).devCommand(),
   },
   {
     name: "serve",
-    summary: "run a member of a cluster; the flags are etcd's",
+    summary: "run a cluster member, with etcd-compatible flags",
     load: async () => (await import("./server/commands/serve.ts")).serveCommand(),
   },
   {
     name: "cert",
-    summary: "create, renew and show certificates for TLS",
+    summary: "create, renew, revoke and inspect TLS certificates",
     load: async () => (await import("./server/commands/cert.ts")).certCommand(),
   },
 ];
@@ -23,17 +23,17 @@ const SERVER_COMMANDS: readonly CommandEntry[] = [
 const LABORATORY_COMMANDS: readonly CommandEntry[] = [
   {
     name: "simulate",
-    summary: "test simulated clusters, or configs of the course, with many seeds",
+    summary: "run deterministic simulation tests with many random seeds",
     load: async () => (await import("./lab/commands/simulate.ts")).simulateCommand(),
   },
   {
     name: "merge",
-    summary: "merge the reports of shards of simulate or course",
+    summary: "merge the reports of a sharded simulate or course run",
     load: async () => (await import("./lab/commands/merge.ts")).mergeCommand(),
   },
   {
     name: "shrink",
-    summary: "minimize a failing seed to a scenario file",
+    summary: "reduce a failing simulation to a minimal scenario file",
     load: async () => (await import("./lab/commands/shrink.ts")).shrinkCommand(),
   },
   {
@@ -43,7 +43,7 @@ const LABORATORY_COMMANDS: readonly CommandEntry[] = [
   },
   {
     name: "playground",
-    summary: "open a simulated cluster in the browser, to watch and to break",
+    summary: "open an interactive simulated cluster in the browser",
     load: async () => (await import("./lab/commands/playground.ts")).playgroundCommand(),
   },
   {
@@ -53,7 +53,7 @@ const LABORATORY_COMMANDS: readonly CommandEntry[] = [
   },
   {
     name: "trace",
-    summary: "view, explain, print, summarize and convert traces of runs",
+    summary: "view, explain, print, summarize and convert event traces",
     load: async () => (await import("./lab/commands/trace.ts")).traceCommand(),
     subcommands: [
       {
@@ -68,7 +68,7 @@ const LABORATORY_COMMANDS: readonly CommandEntry[] = [
       },
       {
         name: "why",
-        summary: "explain a run, or a moment of it, in words",
+        summary: "explain the outcome of a run, or its state at a given time",
         load: async () => (await import("./lab/commands/trace-why.ts")).traceWhyCommand(),
       },
       {
@@ -93,17 +93,17 @@ const LABORATORY_COMMANDS: readonly CommandEntry[] = [
 const COURSE_COMMANDS: readonly CommandEntry[] = [
   {
     name: "course",
-    summary: "run the course's tests with replicas in any language",
+    summary: "run the course's tests against a replica written in any language",
     load: async () => (await import("./course/course.ts")).courseCommand(),
     subcommands: [
       {
         name: "steps",
-        summary: "build a replica step by step: test one rule of Raft at a time",
+        summary: "test a Raft implementation one rule at a time",
         load: async () => (await import("./course/course-steps.ts")).courseStepsCommand(),
       },
       {
         name: "run",
-        summary: "run a config and print what the course's own simulator prints",
+        summary: "run a test config with the output format of the course's simulator",
         load: async () => (await import("./course/course-run.ts")).courseRunCommand(),
       },
       {
@@ -118,6 +118,6 @@ const COURSE_COMMANDS: readonly CommandEntry[] = [
 /** The groups in the order of `keelson --help`. */
 export const COMMAND_GROUPS: readonly { readonly heading: string; readonly entries: readonly CommandEntry[] }[] = [
   { heading: "Database:", entries: [...SERVER_COMMANDS, ...DATABASE_COMMANDS] },
-  { heading: "Laboratory:", entries: LABORATORY_COMMANDS },
+  { heading: "Simulation and debugging:", entries: LABORATORY_COMMANDS },
   { heading: "Course:", entries: COURSE_COMMANDS },
 ];

@@ -14,7 +14,10 @@ import { unexpandedPaths, usageError } from "./usage-errors.ts";
  */
 export async function programFor(words: readonly string[]): Promise<Command> {
   const program = new Command("keelson")
-    .description("A replicated key-value database with etcd's API, and tools that test consensus from a seed.")
+    .description(
+      "A distributed key-value store that implements the etcd v3 API, with a deterministic simulator and a test " +
+        "runner for Raft implementations.",
+    )
     .version(packageVersion(), "--version", "print the version")
     .addHelpText("after", "\nRun keelson <command> --help for the flags of a command.")
     .hook("preAction", (_, command) => {

@@ -11,13 +11,16 @@ export interface ShardFlags {
 
 /** --shard; `work` names what is divided. */
 export function shardOption(work: string): Option {
-  const description = `run the I-th of N parts of the ${work}; keelson merge joins their reports`;
+  const description = `split the ${work} into N shards and run shard I; combine the reports with keelson merge`;
   return new Option("--shard <I/N>", description).argParser(parseShard);
 }
 
 /** --shard-base. A container without a shell can't add 1 to its index. */
 export function shardBaseOption(): Option {
-  return new Option("--shard-base <I>", "the I of the first shard: 1, or 0 as in Kubernetes").choices(["0", "1"]);
+  return new Option("--shard-base <I>", "number of the first shard: 1, or 0 for a Kubernetes Indexed Job").choices([
+    "0",
+    "1",
+  ]);
 }
 
 /** The shard that the flags select, counted from 1. */

@@ -21,29 +21,25 @@ interface CourseLogOptions {
 export function courseLogCommand(): Command {
   return new Command("log")
     .description(
-      "Prints the output of all replicas of a run in chronological order, with one column per replica.\n" +
-        `PATH is the directory of a run, a merged log (${LOG_FILE}) or a trace (${TRACE_FILE}).\n` +
-        "Messages are in the trace: a merged log alone has none.",
+      "Prints the output of all replicas in a test run in chronological order, with one column per replica. The " +
+        `path can be a run directory, a merged log (${LOG_FILE}) or a trace (${TRACE_FILE}). Network messages are ` +
+        "shown only if a trace is available.",
     )
-    .argument("<path>", "directory of a run, merged log, or trace")
+    .argument("<path>", "run directory, merged log, or trace file")
     .option(
       "--replica <ids>",
-      "filter by replicas, for example 0000,0001",
+      "show only these replicas, for example 0000,0001",
       listOf({ pattern: /^(?:[0-9A-Fa-f]{4}|n\d)$/, words: "ids of 4 hex digits, or nodes such as n0" }),
     )
     .option(
       "--type <types>",
-      "filter by messages and events, for example put,append,kill,out,err",
+      "show only these message and event types, for example put,append,kill,out,err",
       listOf({ pattern: /./, words: "types of messages, kinds of events, out, err" }),
     )
     .option("--from <seconds>", "start time", seconds)
     .option("--to <seconds>", "end time", seconds)
-    .option("--trace <file>", "trace of the run, if it is not in its directory", existingFile)
-    .option(
-      "--width <columns>",
-      "width of the view (default: the terminal's, else 120)",
-      integer({ from: 40, to: 1000 }),
-    )
+    .option("--trace <file>", "trace file, if it is not in the run directory", existingFile)
+    .option("--width <columns>", "output width (default: the terminal width, or 120)", integer({ from: 40, to: 1000 }))
     .addHelpText("after", `\nSymbols: ← received, → sent, ✗ lost, ! printed to stderr. Set NO_COLOR to disable colors.`)
     .action((path: string, options: CourseLogOptions) => printLog(path, options));
 }

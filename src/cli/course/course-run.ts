@@ -26,14 +26,18 @@ interface CourseRunOptions {
 export function courseRunCommand(): Command {
   return new Command("run")
     .description(
-      "Runs one config, or all of the course's, and prints what the course's own simulator prints: the output of the\n" +
-        "replicas while it runs, then statistics, checks and tiers. The diagnosis follows; after a pass, only on a terminal.",
+      "Runs one test config, or all of the course's configs, with the same output format as the course's " +
+        "simulator: live replica output, followed by statistics, correctness checks and performance tiers. Keelson " +
+        "then adds a diagnosis. If the test passed, the diagnosis is printed only on a terminal.",
     )
-    .argument("<test>", "path of a config, or all")
-    .option("-r, --replica <path>", `path of the replica for CS 3700 or CS 4730 (default: ${DEFAULT_REPLICAS})`)
-    .option("-s, --silence", "hide what the replicas print")
-    .option("-c, --config_directory <path>", "directory of the configs that all runs", "configs/")
-    .option("--view", "show the runs in the browser when they have ended")
+    .argument("<test>", "path to a test config, or `all`")
+    .option(
+      "-r, --replica <path>",
+      `path to your replica executable for CS 3700 or CS 4730 (default: ${DEFAULT_REPLICAS})`,
+    )
+    .option("-s, --silence", "hide the output of the replicas")
+    .option("-c, --config_directory <path>", "directory that contains the configs to run for `all`", "configs/")
+    .option("--view", "open the trace viewer in the browser after the tests finish")
     .action(async (test: string, options: CourseRunOptions) => run(test, options));
 }
 

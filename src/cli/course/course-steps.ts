@@ -28,21 +28,30 @@ interface StepsFlags {
 export function courseStepsCommand(): Command {
   return new Command("steps")
     .description(
-      "Tests a replica one rule at a time, in the order in which one builds Raft. Each step stages one situation on " +
-        "five fresh replicas. The first failure says what to write next.",
+      "Tests your replica one Raft rule at a time, in the order in which you would implement the rules. Each " +
+        "step starts five new replicas and sets up one test scenario. The first failing step tells you what to " +
+        "implement next.",
     )
     .argument("[names...]", "steps to run (default: all)")
     .addOption(replicaOption())
     .addOption(
-      new Option("--protocol <name>", "protocol of the replica; maelstrom: a lin-kv node on stdin and stdout")
+      new Option(
+        "--protocol <name>",
+        "protocol that the replica uses; choose maelstrom for a lin-kv node on stdin and stdout",
+      )
         .choices(["course", "maelstrom"])
         .default("course"),
     )
     .option("--continue", "run the remaining steps after a failure")
     .addOption(reportOption())
-    .option("--view", "show the steps in the browser when they have ended")
-    .option("--seed <number>", "seed of the keys and of the choice of replicas (default: random)", integer(SEEDS))
-    .option("--jobs <count>", "parallel steps; a retry always runs alone", integer({ from: 1, to: 64 }), 2)
+    .option("--view", "open the trace viewer in the browser after the tests finish")
+    .option("--seed <number>", "random seed for choosing keys and replicas (default: random)", integer(SEEDS))
+    .option(
+      "--jobs <count>",
+      "number of steps to run in parallel; retries always run one at a time",
+      integer({ from: 1, to: 64 }),
+      2,
+    )
     .option("--out <directory>", "directory for logs and results", "runs")
     .addHelpText("after", HELP)
     .action((names: readonly string[], flags: StepsFlags) => run(names, flags));
@@ -52,12 +61,13 @@ const HELP = `
 Steps:
 ${STEPS.map(({ name, summary }) => `  ${name.padEnd(19)}${summary}`).join("\n")}
 
-A step passes only if its situation was confirmed. Otherwise it is retried, and
-then reported as "not staged", which is neither a pass nor a failure.
+A step can pass only if the tester confirms that the scenario occurred. If the
+scenario does not occur even after retrying, the step is reported as "not staged",
+which is neither a pass nor a failure.
 
-Exit status: 0 no step failed, 1 one failed or none passed, 2 invalid flags
-What each step stages, and how to add one: ${manualPage("course/course-steps")}
-The steps for Maelstrom's nodes: ${manualPage("course/maelstrom")}`;
+Exit status: 0 no step failed, 1 a step failed or no step passed, 2 invalid flags
+Documentation: ${manualPage("course/course-steps")}
+Testing a Maelstrom node: ${manualPage("course/maelstrom")}`;
 
 async function run(names: readonly string[], flags: StepsFlags): Promise<void> {
   const { report: reports = [], protocol } = flags;

@@ -43,23 +43,29 @@ type ViewedRun = Pick<ReportedRun, "passed" | "directory">;
 export function courseCommand(): Command {
   return new Command("course")
     .description(
-      "Runs the course's tests: starts replicas, simulates their clients and network, and grades the results.\n" +
-        "A config is a file, the name of one of the course's 17 configs (crash-3), or `all`.",
+      "Runs the course's tests: starts replicas, simulates their clients and network, and grades the results. " +
+        "Specify each test config as a file or as the name of one of the course's 17 configs, such as crash-3. Use " +
+        "`all` to run all 17.",
     )
     .argument("<configs...>", "configs to run: files, names, or all")
     .addOption(replicaOption())
-    .option("--seed <number>", "seed of the first run (default: from the config, else random)", integer(SEEDS))
+    .option("--seed <number>", "seed of the first run (default: the config's seed, or a random seed)", integer(SEEDS))
     .option("--repeat <count>", "runs per config, with consecutive seeds", integer({ from: 1, to: 10_000 }), 1)
-    .option("--jobs <count>", "parallel runs; use 1 to measure latency", integer({ from: 1, to: 64 }), 1)
+    .option(
+      "--jobs <count>",
+      "number of tests to run in parallel; use 1 to measure latency",
+      integer({ from: 1, to: 64 }),
+      1,
+    )
     .addOption(reportOption())
-    .option("--resume", "with --report json=FILE: continue that report and skip its finished runs")
+    .option("--resume", "skip the runs that are already recorded in --report json=FILE")
     .addOption(shardOption("runs"))
     .addOption(shardBaseOption())
     .option("--trace <file>", "write a trace of every message and event; one file per run")
     .option("--out <directory>", "directory for logs and results", "runs")
-    .option("--view", "show the runs in the browser when they have ended")
-    .option("--lenient", "hold messages for a replica that has not said hello, instead of failing it")
-    .addOption(new Option("--strict", "the opposite of --lenient, and the default").conflicts("lenient"))
+    .option("--view", "open the trace viewer in the browser after the tests finish")
+    .option("--lenient", "queue messages for a replica that has not sent hello yet, instead of failing the test")
+    .addOption(new Option("--strict", "turn off --lenient; this is the default behavior").conflicts("lenient"))
     .addHelpText("after", HELP)
     .action(async (configs: readonly string[], options: CourseOptions) => runCourse(configs, options));
 }
@@ -68,17 +74,20 @@ export function courseCommand(): Command {
 export const SEEDS = { from: 0, to: 999_999_999_999 };
 
 const HELP = `
-The course is Northeastern's CS 3700 or CS 4730. In a directory without a replica, this
-command tests Keelson's own and says so. With --report or --shard, it refuses instead.
-While your replica is unfinished, \`keelson course steps\` tests one rule at a time.
+The course is Northeastern University's CS 3700 or CS 4730. If your replica is not
+finished yet, use \`keelson course steps\` to test one rule at a time.
+
+If the current directory contains no replica, the command prints a notice and tests
+Keelson's own replica. With --report or --shard, a missing replica is an error.
 
 Each run creates a directory runs/CONFIG-SEED with result.json, one log per replica,
-and run.log, the merged output of all replicas. \`keelson course log DIRECTORY\` prints
-it in columns. A seed determines requests, crashes, partitions and lost messages.
-A report ends with what failed the run and why; guesses are marked as such.
+and the merged log run.log. To read the merged log in columns, run
+\`keelson course log DIRECTORY\`. The seed determines the requests, crashes, partitions
+and lost messages. The report of a failed run ends with a diagnosis, in which
+unproven causes are marked as guesses.
 
 Exit status: 0 all runs passed, 1 at least one failed, 2 invalid flags or configs
-Configs, extra faults and verdicts: ${manualPage("course/course-runner")}`;
+Documentation: ${manualPage("course/course-runner")}`;
 
 async function runCourse(names: readonly string[], options: CourseOptions): Promise<void> {
   const { report: reports = [] } = options;

@@ -13,7 +13,7 @@ export interface ReportRequest {
 
 /** The flag --report. */
 export function reportOption(): Option {
-  const help = "write json=FILE, junit=FILE or gradescope=FILE; repeatable";
+  const help = "write a report: json=FILE, junit=FILE or gradescope=FILE; can be repeated";
   return new Option("--report <format=file>", help).argParser(addReport);
 }
 

@@ -29,17 +29,17 @@ export const DATABASE_COMMANDS: readonly CommandEntry[] = [
   },
   {
     name: "history",
-    summary: "print what has happened to a key",
+    summary: "print the change history of a key",
     load: async () => (await import("./commands/history.ts")).historyCommand(),
   },
   {
     name: "export",
-    summary: "print keys and values as JSON Lines",
+    summary: "export keys and values as JSON Lines",
     load: async () => (await import("./commands/export.ts")).exportCommand(),
   },
   {
     name: "import",
-    summary: "write the keys of an exported file",
+    summary: "import keys and values from a file",
     load: async () => (await import("./commands/import.ts")).importCommand(),
   },
   {
@@ -49,12 +49,12 @@ export const DATABASE_COMMANDS: readonly CommandEntry[] = [
   },
   {
     name: "lock",
-    summary: "hold a lock, optionally while a program runs",
+    summary: "acquire a distributed lock, and optionally run a program",
     load: async () => (await import("./commands/lock.ts")).lockCommand(),
   },
   {
     name: "elect",
-    summary: "campaign in an election, or observe its leader",
+    summary: "take part in a leader election, or observe the leader",
     load: async () => (await import("./commands/elect.ts")).electCommand(),
   },
   {
@@ -70,22 +70,22 @@ export const DATABASE_COMMANDS: readonly CommandEntry[] = [
   },
   {
     name: "user",
-    summary: "manage users: passwords and roles",
+    summary: "manage users, their passwords and their roles",
     load: async () => (await import("./commands/user.ts")).userCommand(),
   },
   {
     name: "role",
-    summary: "manage roles: permissions for keys",
+    summary: "manage roles and their permissions",
     load: async () => (await import("./commands/role.ts")).roleCommand(),
   },
   {
     name: "auth",
-    summary: "turn authentication on and off",
+    summary: "enable, disable and configure authentication",
     load: async () => (await import("./commands/auth.ts")).authCommand(),
   },
   {
     name: "endpoint",
-    summary: "show status, health and data hash of each member",
+    summary: "show the status, health or data hash of each member",
     load: async () => (await import("./commands/endpoint.ts")).endpointCommand(),
   },
   {
@@ -95,17 +95,17 @@ export const DATABASE_COMMANDS: readonly CommandEntry[] = [
   },
   {
     name: "snapshot",
-    summary: "save and restore a member's store",
+    summary: "back up and restore the database",
     load: async () => (await import("./commands/snapshot.ts")).snapshotCommand(),
   },
   {
     name: "alarm",
-    summary: "list and disarm alarms",
+    summary: "list and clear alarms",
     load: async () => (await import("./commands/alarm.ts")).alarmCommand(),
   },
   {
     name: "defrag",
-    summary: "release unused disk space",
+    summary: "defragment the store to reclaim disk space",
     load: async () => (await import("./commands/defrag.ts")).defragCommand(),
   },
 ];

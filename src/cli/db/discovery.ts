@@ -28,13 +28,16 @@ type Resolve = (name: string) => Promise<readonly { readonly name: string; reado
 /** The options, with defaults from `variable`: the value of ETCDCTL_DISCOVERY_SRV and so on. */
 export function discoveryOptions(variable: (name: string) => string | undefined): readonly Option[] {
   return [
-    new Option("--discovery-srv <domain>", "find the members by the SRV records of a domain").default(
+    new Option("--discovery-srv <domain>", "discover members from the DNS SRV records of this domain").default(
       variable("ETCDCTL_DISCOVERY_SRV"),
     ),
-    new Option("--discovery-srv-name <name>", "name of the cluster in these records").default(
+    new Option("--discovery-srv-name <name>", "cluster name used as a suffix in the SRV service name").default(
       variable("ETCDCTL_DISCOVERY_SRV_NAME"),
     ),
-    new Option("--insecure-discovery [boolean]", "false: only members with TLS, and certificates for the domain")
+    new Option(
+      "--insecure-discovery [boolean]",
+      "if false, use only discovered members that have a TLS certificate for the domain",
+    )
       .argParser(parseBoolean)
       .default(variable("ETCDCTL_INSECURE_DISCOVERY") !== "false"),
   ].map((option) => option.hideHelp());

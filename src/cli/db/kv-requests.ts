@@ -61,29 +61,54 @@ export function getWords(): Command {
     .argument("<key>", "key, or start of the range")
     .argument("[range_end]", "end of the range, exclusive")
     .option("--prefix", "select all keys with this prefix")
-    .option("--from-key", "select this key and all greater ones")
-    .option("--limit <count>", "maximum number of keys; 0: no limit", integer(REVISION), 0)
+    .option("--from-key", "select all keys greater than or equal to this key")
+    .option("--limit <count>", "maximum number of keys; 0 means no limit", integer(REVISION), 0)
     .option("--order <order>", "sort order: ASCEND or DESCEND", oneOf("ASCEND", "DESCEND"))
     .option(
       "--sort-by <field>",
       "sort by CREATE, KEY, MODIFY, VALUE or VERSION",
       oneOf("CREATE", "KEY", "MODIFY", "VALUE", "VERSION"),
     )
-    .option("--rev <revision>", "read at this revision; 0: latest", integer(REVISION), 0)
-    .option("--min-mod-rev <revision>", "omit keys last changed before this revision; 0: none", integer(REVISION), 0)
-    .option("--max-mod-rev <revision>", "omit keys last changed after this revision; 0: none", integer(REVISION), 0)
-    .option("--min-create-rev <revision>", "omit keys created before this revision; 0: none", integer(REVISION), 0)
-    .option("--max-create-rev <revision>", "omit keys created after this revision; 0: none", integer(REVISION), 0)
+    .option("--rev <revision>", "read at this revision; 0 means the latest revision", integer(REVISION), 0)
+    .option(
+      "--min-mod-rev <revision>",
+      "omit keys last modified before this revision; 0 disables the filter",
+      integer(REVISION),
+      0,
+    )
+    .option(
+      "--max-mod-rev <revision>",
+      "omit keys last modified after this revision; 0 disables the filter",
+      integer(REVISION),
+      0,
+    )
+    .option(
+      "--min-create-rev <revision>",
+      "omit keys created before this revision; 0 disables the filter",
+      integer(REVISION),
+      0,
+    )
+    .option(
+      "--max-create-rev <revision>",
+      "omit keys created after this revision; 0 disables the filter",
+      integer(REVISION),
+      0,
+    )
     .option("--keys-only", "print keys only")
     .option("--count-only", "print the number of keys only")
-    .option("--print-value-only", "print values only; needs --write-out=simple")
-    .option("--consistency <level>", "L: linearizable; S: serializable, faster but may be stale", oneOf("L", "S"), "L");
+    .option("--print-value-only", "print values only; requires --write-out=simple")
+    .option(
+      "--consistency <level>",
+      "L for a linearizable read, or S for a serializable read, which is faster but may be stale",
+      oneOf("L", "S"),
+      "L",
+    );
 }
 
 export function putWords(): Command {
   return new Command("put")
     .argument("<key>", "key to write")
-    .argument("[value]", "value; omitted or -: read standard input")
+    .argument("[value]", "value to write; use - or omit the value to read standard input")
     .addOption(
       new Option("--lease <id>", "attach the key to this lease (hexadecimal)").argParser(leaseId).default(0n, "none"),
     )
@@ -102,7 +127,7 @@ export function deleteWords(): Command {
     .argument("<key>", "key, or start of the range")
     .argument("[range_end]", "end of the range, exclusive")
     .option("--prefix", "select all keys with this prefix")
-    .option("--from-key", "select this key and all greater ones")
+    .option("--from-key", "select all keys greater than or equal to this key")
     .option("--prev-kv", "print the deleted keys and values");
 }
 

@@ -71,29 +71,29 @@ export function withDatabaseFlags(command: Command, environment: NodeJS.ProcessE
     }
   };
   const shared = [
-    new Option("--endpoints <list>", "client addresses of members, separated by commas; https:// for TLS")
+    new Option("--endpoints <list>", "comma-separated client addresses of members; use https:// for TLS")
       .argParser(endpointList)
       .default(from(endpoints, endpointList, DEFAULT_ENDPOINT), variable(endpoints) ?? DEFAULT_ENDPOINT),
     new Option(
       "--data-dir <directory>",
-      "call the embedded member that runs in this directory, instead of --endpoints",
+      "connect to the embedded member running in this directory, instead of --endpoints",
     ),
     new Option("-w, --write-out <format>", "output format")
       .choices(FORMATS)
       .default(from("ETCDCTL_WRITE_OUT", parseFormat, "simple")),
     new Option("--hex", "print keys and values in hexadecimal").default(variable("ETCDCTL_HEX") === "true"),
-    new Option("--dial-timeout <time>", "timeout for connecting")
+    new Option("--dial-timeout <time>", "connection timeout")
       .argParser(duration)
       .default(from("ETCDCTL_DIAL_TIMEOUT", duration, "2s"), variable("ETCDCTL_DIAL_TIMEOUT") ?? "2s"),
-    new Option("--command-timeout <time>", "timeout for a request")
+    new Option("--command-timeout <time>", "request timeout")
       .argParser(duration)
       .default(from("ETCDCTL_COMMAND_TIMEOUT", duration, "5s"), variable("ETCDCTL_COMMAND_TIMEOUT") ?? "5s"),
     // The help names these two variables, because their values may hold a password.
-    new Option("--user <name>", "user, or user:password; without a password you are asked for it").default(
+    new Option("--user <name>", "user name, or user:password; prompts for the password if you omit it").default(
       variable("ETCDCTL_USER"),
       "$ETCDCTL_USER",
     ),
-    new Option("--password <password>", "password of --user").default(
+    new Option("--password <password>", "password for --user").default(
       variable("ETCDCTL_PASSWORD"),
       "$ETCDCTL_PASSWORD",
     ),

@@ -22,12 +22,12 @@ export function tlsOptions(variable: (name: string) => string | undefined): read
   };
   return [
     file("--cacert", "CA certificate for verifying members"),
-    file("--cert", "certificate of this client"),
+    file("--cert", "client certificate for mutual TLS"),
     file("--key", "private key of --cert"),
-    new Option("--insecure-skip-tls-verify [boolean]", "accept any certificate of a member")
+    new Option("--insecure-skip-tls-verify [boolean]", "do not verify server certificates")
       .argParser(parseBoolean)
       .default(variable("ETCDCTL_INSECURE_SKIP_TLS_VERIFY") === "true"),
-    new Option("--insecure-transport [boolean]", "false: speak TLS unless an endpoint has http://")
+    new Option("--insecure-transport [boolean]", "if false, use TLS unless an endpoint starts with http://")
       .argParser(parseBoolean)
       .default(variable("ETCDCTL_INSECURE_TRANSPORT") !== "false")
       .hideHelp(),

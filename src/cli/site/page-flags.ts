@@ -11,5 +11,5 @@ export interface PageFlags {
 export function withPageFlags(command: Command): Command {
   return command
     .option("--no-open", "print the address without opening the browser")
-    .option("--port <port>", "port to serve on (default: any free one)", integer({ from: 1, to: 65_535 }));
+    .option("--port <port>", "port to listen on (default: any free port)", integer({ from: 1, to: 65_535 }));
 }

@@ -25,7 +25,7 @@ export const AUTH_FLAGS = {
     group: "security",
     value: token(),
     default: "simple",
-    help: "tokens of users: simple, or jwt,sign-method=RS256,priv-key=FILE,pub-key=FILE,ttl=5m",
+    help: "authentication token type: simple, or jwt,sign-method=RS256,priv-key=FILE,pub-key=FILE,ttl=5m",
   },
   "auth-token-ttl": {
     group: "security",
@@ -37,7 +37,7 @@ export const AUTH_FLAGS = {
     group: "security",
     value: integerValue({ from: 4, to: 31 }),
     default: "10",
-    help: "cost of the hashes of passwords; one more doubles the time of a sign-in",
+    help: "bcrypt cost for password hashes; each increment doubles the time to check a password",
   },
 } as const;
 

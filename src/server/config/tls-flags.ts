@@ -24,42 +24,48 @@ const cipherSuites = () =>
   );
 
 export const TLS_FLAGS = {
-  "cert-file": file("certificate of the client ports (PEM), with its chain"),
+  "cert-file": file("server certificate and chain for client connections, in PEM format"),
   "key-file": file("private key of --cert-file"),
-  "trusted-ca-file": file("CA certificates for clients; every client then needs a certificate"),
-  "client-cert-auth": off("require client certificates from --trusted-ca-file"),
+  "trusted-ca-file": file("CA certificates for verifying clients; if set, every client must present a certificate"),
+  "client-cert-auth": off("require client certificates signed by a CA in --trusted-ca-file"),
   "client-crl-file": file("revocation list for client certificates"),
   "client-cert-allowed-cn": names("accept only client certificates with one of these common names"),
   "client-cert-allowed-hostname": names("accept only client certificates for one of these host names"),
   "client-cert-identity": option(
     choiceValue(["cn", "uri", "dns"]),
     "cn",
-    "the user that a client certificate stands for: its common name, or the first URI or DNS name of its SAN",
+    "client certificate field that contains the user name: cn for the common name, or uri or dns for the first subject alternative name (SAN) of that type",
   ),
   "auto-tls": off("create a self-signed certificate for the client ports"),
-  "peer-cert-file": file("certificate of the peer ports, also used to call peers"),
+  "peer-cert-file": file("certificate for incoming and outgoing peer connections"),
   "peer-key-file": file("private key of --peer-cert-file"),
-  "peer-client-cert-file": file("a separate certificate for calling peers"),
+  "peer-client-cert-file": file("separate certificate for outgoing peer connections"),
   "peer-client-key-file": file("private key of --peer-client-cert-file"),
-  "peer-trusted-ca-file": file("CA certificates for peers; every peer then needs a certificate"),
-  "peer-client-cert-auth": off("require peer certificates from --peer-trusted-ca-file"),
+  "peer-trusted-ca-file": file("CA certificates for verifying peers; if set, every peer must present a certificate"),
+  "peer-client-cert-auth": off("require peer certificates signed by a CA in --peer-trusted-ca-file"),
   "peer-crl-file": file("revocation list for peer certificates"),
   "peer-cert-allowed-cn": names("accept only peer certificates with one of these common names"),
   "peer-cert-allowed-hostname": names("accept only peer certificates for one of these host names"),
   "peer-skip-client-san-verification": off(
-    "accept peers that call from addresses which their certificate doesn't name",
+    "accept a peer even if its certificate does not list the address that it connects from",
   ),
   "peer-auto-tls": off("create a self-signed certificate for the peer ports"),
-  "peer-secret-file": file("a secret that all members share, by which they recognize each other"),
-  "peer-allow-insecure": off("also accept peers without TLS or the secret, while a running cluster moves to them"),
+  "peer-secret-file": file("file with a shared secret that members use to authenticate each other"),
+  "peer-allow-insecure": off(
+    "also accept peers without TLS or the shared secret; use this while you enable either on a running cluster",
+  ),
   "self-signed-cert-validity": option(
     integerValue({ from: 1, to: 100, unit: "years" }),
     "1",
     "validity of self-signed certificates in years",
   ),
-  "cipher-suites": option(cipherSuites(), "", "cipher suites for TLS, by their names in Go; default: strong ones"),
-  "tls-min-version": option(version(), "TLS1.2", "minimum version of TLS"),
-  "tls-max-version": option(version(), "", "maximum version of TLS; default: the newest"),
+  "cipher-suites": option(
+    cipherSuites(),
+    "",
+    "comma-separated TLS cipher suites, using the same Go names as etcd; default: a built-in list of strong suites",
+  ),
+  "tls-min-version": option(version(), "TLS1.2", "minimum TLS version"),
+  "tls-max-version": option(version(), "", "maximum TLS version; default: TLS1.3"),
 } as const;
 
 type TlsFlagValues = { readonly [Name in keyof typeof TLS_FLAGS]: z.output<(typeof TLS_FLAGS)[Name]["value"]> };

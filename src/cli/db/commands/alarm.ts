@@ -10,18 +10,19 @@ import { alarmsRendering } from "../output/member-renderings.ts";
 import { DatabaseCommand, type Session } from "../session.ts";
 
 const HELP = `
-NOSPACE  a member's store reached its quota. The cluster rejects writes that need
-         space. Delete keys, compact, defrag, then disarm the alarm.
-CORRUPT  a member's data differs from that of the other members. The cluster
-         rejects writes, and that member rejects linearizable reads. Replace
-         the member, then disarm the alarm.`;
+NOSPACE  A member's store has reached its quota, so the cluster rejects writes
+         that need more space. Delete keys, then run the commands compact,
+         defrag and alarm disarm.
+CORRUPT  A member's data differs from the other members' data. The cluster
+         rejects writes, and the affected member rejects linearizable reads.
+         Replace the member, then run alarm disarm.`;
 
 export function alarmCommand(): Command {
   return new Command("alarm")
-    .description("Lists and disarms the alarms of the cluster.")
+    .description("Lists and clears (disarms) the cluster's alarms.")
     .addHelpText("after", HELP)
     .addCommand(subcommand("list", "list all alarms", listAlarms))
-    .addCommand(subcommand("disarm", "disarm all alarms", disarmAlarms));
+    .addCommand(subcommand("disarm", "clear all alarms", disarmAlarms));
 }
 
 function subcommand(name: string, summary: string, act: (session: Session) => Promise<AlarmResponse>): Command {

@@ -13,15 +13,13 @@ import { DatabaseCommand, type DatabaseFlags, inSession } from "../session.ts";
 import { untilSettled } from "../until-settled.ts";
 
 const HELP = `
-First create the user root, who may do everything:
+Before you enable authentication, create the root user, who has full access:
   keelson user add root
   keelson user grant-role root root
   keelson auth enable`;
 
 const APPLY_HELP = `
-The file is YAML or JSON. passwordEnv names the variable that holds the password;
-without it, a new user signs in by certificate only, and an existing user keeps
-its password.
+The file is YAML or JSON:
 
   users:
     root: { passwordEnv: ROOT_PASSWORD, roles: [root] }
@@ -31,12 +29,17 @@ its password.
       - { type: readwrite, prefix: app/ }
       - { type: read, key: version }
 
-Names, keys and prefixes are read as they are written. prefix: "" means all keys.
-Aliases and << work; other top-level keys may hold their anchors.
+passwordEnv names the environment variable that contains the password. If you omit
+passwordEnv, a new user can authenticate only with a client certificate, and an
+existing user's password is unchanged.
 
-Listed users and roles lose the roles and permissions that the file doesn't give
-them. Others are left alone. A second run changes nothing. The command waits for
-a leader up to --command-timeout.
+Names, keys and prefixes are always read as strings. prefix: "" means all keys.
+You can use YAML aliases and merge keys (<<), and define their anchors under
+additional top-level keys.
+
+For each user and role in the file, the command revokes any role or permission that
+the file does not list. Other users and roles are unchanged. It is safe to run the
+command again. The command waits up to --command-timeout for a leader.
 
 Example:
   keelson auth apply users.yaml --user root`;
@@ -44,23 +47,23 @@ Example:
 export function authCommand(): Command {
   const subcommand = (name: string, summary: string) => new DatabaseCommand(name).summary(summary);
   return new Command("auth")
-    .description("Turns authentication on and off, and replaces the key for tokens.")
+    .description("Enables, disables and configures authentication, and rotates the token signing key.")
     .addHelpText("after", HELP)
     .addCommand(
-      subcommand("enable", "turn authentication on").sessionAction(async ({ connection, write, print }) => {
+      subcommand("enable", "enable authentication").sessionAction(async ({ connection, write, print }) => {
         const response = await connection.unary(Auth.method.authEnable, {}, write);
         print(doneRendering(AuthEnableResponseSchema, response, "Authentication Enabled"));
       }),
     )
     .addCommand(
       subcommand("apply", "create or update users and roles from a file")
-        .description("Creates or updates the users and roles of a file, and turns authentication on.")
-        .argument("<file>", "file of users and roles")
+        .description("Creates or updates the users and roles defined in a file, and enables authentication.")
+        .argument("<file>", "YAML or JSON file that defines users and roles")
         .addHelpText("after", APPLY_HELP)
         .action(apply),
     )
     .addCommand(
-      subcommand("disable", "turn authentication off").sessionAction(async ({ connection, write, print }) => {
+      subcommand("disable", "disable authentication").sessionAction(async ({ connection, write, print }) => {
         const response = await connection.unary(Auth.method.authDisable, {}, write);
         print(doneRendering(AuthDisableResponseSchema, response, "Authentication Disabled"));
       }),
@@ -74,9 +77,11 @@ export function authCommand(): Command {
       ),
     )
     .addCommand(
-      subcommand("status", "say whether authentication is on").sessionAction(async ({ connection, read, print }) => {
-        print(authStatusRendering(await connection.unary(Auth.method.authStatus, {}, read)));
-      }),
+      subcommand("status", "show whether authentication is enabled").sessionAction(
+        async ({ connection, read, print }) => {
+          print(authStatusRendering(await connection.unary(Auth.method.authStatus, {}, read)));
+        },
+      ),
     );
 }
 

@@ -6,8 +6,9 @@ import { integer } from "../../flags.ts";
 import { DatabaseCommand, type DatabaseFlags } from "../session.ts";
 
 const HELP = `
-Reads and watches at earlier revisions fail afterwards. The latest value of each key
-is kept. Freed space is reused; \`keelson defrag\` returns it to the file system.`;
+After compaction, reads and watches at earlier revisions fail. The latest value of
+each key is kept. The store reuses the freed space for new writes. To return the
+space to the file system, run \`keelson defrag\`.`;
 
 export function compactCommand(): Command {
   return new DatabaseCommand("compact")

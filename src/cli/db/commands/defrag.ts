@@ -10,8 +10,8 @@ import { DatabaseCommand, type DatabaseFlags } from "../session.ts";
 export function defragCommand(): Command {
   return new DatabaseCommand("defrag")
     .description(
-      "Returns the space that compaction has freed to the file system, on one member after the other.\n" +
-        "A member may respond slowly while it defragments.",
+      "Returns the space freed by compaction to the file system, one member at a time. A member may respond " +
+        "slowly during defragmentation.",
     )
     .option("--cluster", "defragment all members of the cluster, not only --endpoints", false)
     .sessionAction(async (session, flags: DatabaseFlags & { readonly cluster: boolean }) => {

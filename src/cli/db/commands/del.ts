@@ -9,7 +9,7 @@ const HELP = `
 Examples:
   keelson del greeting
   keelson del users/ --prefix              keys with the prefix users/
-  keelson del a c --prev-kv                keys from a up to c; prints them`;
+  keelson del a c --prev-kv                deletes and prints the range [a, c)`;
 
 export function delCommand(): Command {
   return withDatabaseFlags(deleteWords())

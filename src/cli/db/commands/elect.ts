@@ -10,12 +10,15 @@ const TTL_SECONDS = 60;
 
 const HELP = `
 Examples:
-  keelson elect primary host-1             campaigns, then leads until Ctrl-C
-  keelson elect -l primary                 prints the leader, and each new one`;
+  keelson elect primary host-1     waits to be elected, then leads until Ctrl-C
+  keelson elect -l primary         prints the current leader and every change`;
 
 export function electCommand(): Command {
   return new DatabaseCommand("elect")
-    .description("Campaigns in an election and leads until Ctrl-C. With --listen, only observes.")
+    .description(
+      "Joins a leader election, waits to be elected, and remains the leader until you press Ctrl-C. With " +
+        "--listen, observes the election without joining it.",
+    )
     .argument("<name>", "name of the election")
     .argument("[proposal]", "value to publish while leading")
     .option("-l, --listen", "print the leader's key and value, now and on each change", false)

@@ -24,14 +24,14 @@ interface ClusterFlag {
 }
 
 const HELP = `
-The command queries each endpoint of --endpoints. With --cluster it queries every
-member of the cluster at its advertised client URLs.
+The command queries each address in --endpoints. With --cluster, it queries every
+member of the cluster at the member's advertised client URLs.
 
-Exit status: 0 all endpoints answered, 1 at least one did not`;
+Exit status: 0 all endpoints responded, 1 at least one did not`;
 
 export function endpointCommand(): Command {
   return new Command("endpoint")
-    .description("Shows status, health and data hash of each member.")
+    .description("Shows the status, health or data hash of each member.")
     .addHelpText("after", HELP)
     .addCommand(statusCommand())
     .addCommand(healthCommand())
@@ -42,8 +42,9 @@ function statusCommand(): Command {
   return new DatabaseCommand("status")
     .summary("show version, size, leader and Raft state")
     .description(
-      "Prints for each endpoint: endpoint, ID, version, size of the store, whether it is the leader, whether it is a\n" +
-        "learner, Raft term, commit index, applied index, and errors. The version is that of the compatible etcd.",
+      "Prints each endpoint's address, member ID, version, store size, leader and learner status, Raft term, " +
+        "commit index, applied index and errors. The version is the etcd version that the member is compatible " +
+        "with.",
     )
     .option("--cluster", "query all members of the cluster", false)
     .addHelpText("after", HELP)
@@ -64,8 +65,8 @@ function healthCommand(): Command {
   return new DatabaseCommand("health")
     .summary("check that members can serve requests")
     .description(
-      "Sends a linearizable read to each endpoint. It succeeds only while the cluster has a quorum.\n" +
-        "An alarm, which stops writes, causes a warning but does not change the exit status.",
+      "Sends a linearizable read to each endpoint. The read succeeds only if the cluster has a quorum. An active " +
+        "alarm blocks writes and causes a warning, but does not change the exit status.",
     )
     .option("--cluster", "query all members of the cluster", false)
     .addHelpText("after", HELP)
@@ -87,12 +88,12 @@ function hashKvCommand(): Command {
   return new DatabaseCommand("hashkv")
     .summary("print a hash of all keys and their history")
     .description(
-      "Prints a hash of all keys and their history. At the same revision it is equal on all healthy members.",
+      "Prints a hash of all keys and their history. All healthy members have the same hash at the same revision.",
     )
     .option("--cluster", "query all members of the cluster", false)
     .option(
       "--rev <revision>",
-      "hash up to this revision; 0: latest",
+      "hash up to this revision; 0 means the latest revision",
       integer({ from: 0, to: Number.MAX_SAFE_INTEGER }),
       0,
     )

@@ -13,9 +13,9 @@ Examples:
   keelson get greeting --print-value-only  the value only
   keelson get users/ --prefix --keys-only  keys with the prefix users/
   keelson get "" --prefix --count-only     number of keys
-  keelson get a c --rev 42                 keys from a up to c, at revision 42
+  keelson get a c --rev 42                 the range [a, c) at revision 42
 
-A key that does not exist prints nothing; the exit status is still 0.`;
+If the key does not exist, the command prints nothing and exits with status 0.`;
 
 /** Node's timers fire immediately if their delay is longer. */
 const TIMER_MS_MAX = 2 ** 31 - 1;
@@ -23,7 +23,7 @@ const TIMER_MS_MAX = 2 ** 31 - 1;
 export function getCommand(): Command {
   return withDatabaseFlags(getWords())
     .description("Reads a key or a range of keys. Prints each key and its value on separate lines.")
-    .option("--stream", "receive a large range in chunks; excludes sorting and revision filters")
+    .option("--stream", "receive a large range in chunks; cannot be combined with sorting or revision filters")
     .addHelpText("after", HELP)
     .action(
       async (

@@ -13,15 +13,16 @@ Examples:
   keelson history greeting
   keelson history users/ --prefix
 
-Changes before the last compaction are gone, except each key's latest value.`;
+Changes before the last compaction are not available, except for each key's
+latest value.`;
 
 export function historyCommand(): Command {
   return new DatabaseCommand("history")
-    .description("Prints the changes of a key, oldest first: revision, kind, value.")
+    .description("Prints the revision, type and value of each change to a key, oldest first.")
     .argument("<key>", "key, or start of the range")
     .argument("[range_end]", "end of the range, exclusive")
     .option("--prefix", "select all keys with this prefix")
-    .option("--from-key", "select this key and all greater ones")
+    .option("--from-key", "select all keys greater than or equal to this key")
     .addHelpText("after", HELP)
     .action(async (key: string, end: string | undefined, flags: HistoryFlags) => {
       const selection = selectionOf(end === undefined ? undefined : Buffer.from(end), flags);

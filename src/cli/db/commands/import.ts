@@ -34,8 +34,8 @@ the cluster, are skipped. After a failure, it is safe to run the import again.`;
 
 export function importCommand(): Command {
   return new DatabaseCommand("import")
-    .description("Writes the keys that `export` or `etcdctl get -w json` has printed. Never deletes a key.")
-    .argument("[file]", "input file; standard input if it is - or omitted")
+    .description("Imports the output of `keelson export` or `etcdctl get -w json`. An import never deletes a key.")
+    .argument("[file]", "input file; use - or omit the file to read standard input")
     .option("--dry-run", "list the keys that would change, and write nothing")
     .addHelpText("after", HELP)
     .action(async (file: string | undefined, flags: ImportFlags) => {

@@ -18,7 +18,7 @@ const ID = "lease ID in hexadecimal";
 
 const HELP = `
 Keys can be attached to a lease with \`keelson put --lease ID\`. They are deleted
-when the lease is revoked or expires. Renewing a lease restarts its time.
+when the lease is revoked or expires. Renewing a lease resets its TTL.
 
   keelson lease grant 60
   keelson put session/42 here --lease 694d8f2ba0d5ce10
@@ -38,7 +38,9 @@ export function leaseCommand(): Command {
 function grantCommand(): Command {
   return new DatabaseCommand("grant")
     .summary("grant a lease")
-    .description("Grants a lease and prints its ID. The server raises a TTL that is too short.")
+    .description(
+      "Grants a lease and prints its ID. If the TTL is below the server's minimum, the server uses the minimum.",
+    )
     .argument("<ttl>", "time to live in seconds", integer(TTL))
     .sessionAction(async ({ connection, write, print }, ttl: number) => {
       print(grantRendering(await connection.unary(Lease.method.leaseGrant, { TTL: BigInt(ttl) }, write)));
@@ -63,7 +65,7 @@ function revokeCommand(): Command {
 function timeToLiveCommand(): Command {
   return new DatabaseCommand("timetolive")
     .summary("show the remaining time of a lease")
-    .description("Shows the granted and the remaining time of a lease.")
+    .description("Shows the granted TTL and the remaining TTL of a lease.")
     .argument("<id>", ID, leaseId)
     .option("--keys", "also show the attached keys", false)
     .sessionAction(
@@ -86,7 +88,7 @@ function listCommand(): Command {
 function keepAliveCommand(): Command {
   return new DatabaseCommand("keep-alive")
     .summary("keep renewing a lease")
-    .description("Renews a lease each time a third of its TTL has passed, until Ctrl-C or until the lease has expired.")
+    .description("Renews a lease each time a third of its TTL has passed, until you press Ctrl-C or the lease expires.")
     .argument("<id>", ID, leaseId)
     .option("--once", "renew once, then exit", false)
     .sessionAction(async ({ connection, print }, id: bigint, flags: DatabaseFlags & { readonly once: boolean }) => {

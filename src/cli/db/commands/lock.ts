@@ -3,6 +3,7 @@ import { type Command, Option } from "commander";
 import { type Connection, type KeptLease, Lock } from "../../../client/index.ts";
 import { firstInQueue, LinkedAbort, within } from "../../../client/internal/index.ts";
 import { integer } from "../../flags.ts";
+import { manualPage } from "../../package.ts";
 import { runJob } from "../job.ts";
 import { CommandFailure, DatabaseCommand } from "../session.ts";
 import { holdWithLease, printKeyAndWait } from "../session-lease.ts";
@@ -38,23 +39,26 @@ Examples:
   keelson lock backup -- tar -cf b.tar .   holds the lock while tar runs
   keelson lock backup --no-wait -- ./job   skips the job if the lock is busy
 
-The program gets the lock's key and revision in ETCD_LOCK_KEY and ETCD_LOCK_REV.
+The program receives the lock's key and revision in the environment variables
+ETCD_LOCK_KEY and ETCD_LOCK_REV.
+
 After SIGINT, SIGTERM or SIGHUP, or if the lock is lost, keelson sends SIGTERM to
 the program and its descendants, and releases the lock when they have exited.
-If keelson crashes or loses the cluster, the lock expires after --ttl seconds.
+If keelson crashes or cannot reach the cluster, the lock expires after --ttl seconds.
 
-Exit status: that of the program; 75 the lock is busy (--no-wait, --timeout);
-1 the program did not run for another reason, or the lock was lost`;
+Exit status: the program's exit status; 75 the lock is busy (--no-wait, --timeout);
+1 the program did not run for another reason, or the lock was lost
+Documentation: ${manualPage("use/shell-scripts")}`;
 
 export function lockCommand(): Command {
   return new DatabaseCommand("lock")
-    .description("Acquires a lock and holds it until Ctrl-C, or while a program runs.")
+    .description("Acquires a distributed lock, and holds the lock until the given program exits or you press Ctrl-C.")
     .usage("[options] <name> [-- program args...]")
     .argument("<name>", "name of the lock")
     .argument("[program...]", "program to run while holding the lock, and its arguments")
     .option(
       "--ttl <seconds>",
-      "time until the lock of a dead holder expires",
+      "time after which the lock expires if its holder stops renewing it",
       integer({ from: 1, to: 9_000_000_000 }),
       10,
     )

@@ -44,35 +44,48 @@ const STOPPED_MS = 2000;
 const TOLERANT_SIZE_MIN = 3;
 
 const HELP = `
-Stop the surplus members first: with --initial-cluster-state=auto, a removed member
-joins again when it is restarted. The command waits for that, and for a leader, up
-to --command-timeout. It never removes a member with another peer URL.
+Use this command to scale down a cluster whose hosts are numbered from 0:
 
-Run --check before you stop them. It fails if the other members would have no
-quorum. It passes with a warning if no quorum answers now.
+  1. Run the command with --check. The check fails if the remaining members would
+     not have a quorum. If no quorum is reachable now, it passes with a warning.
+  2. Stop the members that you want to remove. With --initial-cluster-state=auto,
+     a removed member would rejoin the cluster if it were restarted.
+  3. Run the command without --check. It waits up to --command-timeout for those
+     members to stop and for the cluster to have a leader.
 
-With --rollout, the check also covers a restart of the remaining hosts, one at a
-time from the highest number, as in a StatefulSet. FROM and TO are any names for
-the present and the new settings; if they are equal, nothing restarts. A cluster of
-one or two members always pauses during a restart, so that is not refused.
+Members whose peer URL does not match the pattern are never removed.
 
-Example, from five members to db-0, db-1 and db-2:
+With --rollout FROM:TO, the check also covers a rolling restart of the remaining
+hosts, starting with the highest number, as in a StatefulSet. FROM and TO are
+arbitrary labels for the current and the new configuration. Equal labels mean that
+no host restarts. A cluster of one or two members is always unavailable during a
+restart, so the check allows that downtime.
+
+Example: scale down from five members to db-0, db-1 and db-2.
   keelson member trim 3 --peer-url "https://db-{n}.example:2380" --check
   keelson member trim 3 --peer-url "https://db-{n}.example:2380"`;
 
 export function trimCommand(): Command {
   return new DatabaseCommand("trim")
-    .summary("remove the stopped members from a number upwards")
-    .description("Removes the members whose peer URL has a number of <count> or more, once they have stopped.")
+    .summary("scale down a cluster of numbered hosts")
+    .description("Removes the members whose host number is <count> or higher, after they have stopped.")
     .argument(
       "<count>",
-      "number of hosts that remain, counted from 0",
+      "number of hosts to keep; 3 keeps hosts 0, 1 and 2",
       integer({ from: 1, to: Number.MAX_SAFE_INTEGER }),
     )
-    .requiredOption("--peer-url <pattern>", `peer URL of the hosts, with ${PLACEHOLDER} for the number`, urlPattern)
-    .option("--check", "remove nothing; check that stopping these members keeps the quorum", false)
-    .option("--rollout <from:to>", "with --check: the hosts also restart, unless the two names are equal", rolloutOf)
-    .option("--skip-without-secrets", "with --check: pass if a certificate file or the password is missing", false)
+    .requiredOption(
+      "--peer-url <pattern>",
+      `peer URL of the hosts, with ${PLACEHOLDER} in place of the host number`,
+      urlPattern,
+    )
+    .option("--check", "only check that the cluster would keep its quorum without these members", false)
+    .option("--rollout <from:to>", "with --check, also check a rolling restart if the two labels differ", rolloutOf)
+    .option(
+      "--skip-without-secrets",
+      "with --check, skip the check if a certificate file or the password is missing",
+      false,
+    )
     .addHelpText("after", HELP)
     .action(async (count: number, flags: TrimFlags) => {
       if (!flags.check && (flags.rollout !== undefined || flags.skipWithoutSecrets))

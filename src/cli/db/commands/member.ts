@@ -19,16 +19,17 @@ interface PeerUrlsFlag {
   readonly peerUrls: readonly string[];
 }
 
-const ID = "member ID in hexadecimal, as `keelson member list` shows it";
-const PEER_URLS = "comma-separated URLs at which the other members reach it";
+const ID = "member ID in hexadecimal, as shown by `keelson member list`";
+const PEER_URLS = "comma-separated URLs that other members use to connect to this member";
 
 const HELP = `
-To replace a lost member: remove it first, then add the new one.
-More: ${manualPage("operate/membership")}`;
+To replace a failed member, remove it before you add the new member.
+Documentation: ${manualPage("operate/membership")}`;
 
 const ADD_HELP = `
-Standard output has etcdctl's format: four variables, without "export" and
-without the addresses to listen on. Standard error has the complete command.
+The complete command that starts the new member is printed to standard error.
+Standard output matches etcdctl: four environment variables, without "export"
+and without the listen addresses.
 
 Example:
   keelson member add d --peer-urls http://10.0.0.4:2380`;
@@ -48,7 +49,9 @@ export function memberCommand(): Command {
 function listCommand(): Command {
   return new DatabaseCommand("list")
     .summary("list the members")
-    .description("Lists the members: id, status, name, peer URLs, client URLs, whether it is a learner.")
+    .description(
+      "Lists each member's ID, status, name, peer URLs and client URLs, and whether the member is a learner.",
+    )
     .sessionAction(async ({ connection, read, print }) => {
       print(membersRendering(await connection.unary(Cluster.method.memberList, { linearizable: true }, read)));
     });
@@ -56,13 +59,14 @@ function listCommand(): Command {
 
 function addCommand(): Command {
   return new DatabaseCommand("add")
-    .summary("add a member, before you start it")
+    .summary("register a new member before you start it")
     .description(
-      "Adds a member to the cluster and prints the command that starts it. It gets its vote once it has caught up.",
+      "Adds a member to the cluster and prints the command that starts it. The new member becomes a voter after " +
+        "it has caught up with the leader.",
     )
     .argument("<name>", "name of the new member")
     .requiredOption("--peer-urls <list>", PEER_URLS, peerUrls)
-    .option("--learner", "no vote until `member promote`", false)
+    .option("--learner", "add a learner, which does not vote until you run `member promote`", false)
     .addHelpText("after", ADD_HELP)
     .sessionAction(
       async (
@@ -85,7 +89,7 @@ function addCommand(): Command {
 function removeCommand(): Command {
   return new DatabaseCommand("remove")
     .summary("remove a member")
-    .description("Removes a member from the cluster for good. The member shuts down.")
+    .description("Permanently removes a member from the cluster. The removed member shuts down.")
     .argument("<id>", ID, hexId)
     .sessionAction(async ({ connection, write, print }, id: bigint) => {
       print(memberRemovedRendering(id, await connection.unary(Cluster.method.memberRemove, { ID: id }, write)));
@@ -106,8 +110,8 @@ function updateCommand(): Command {
 
 function promoteCommand(): Command {
   return new DatabaseCommand("promote")
-    .summary("give a learner its vote")
-    .description("Makes a learner a voting member. It must have caught up with the leader.")
+    .summary("promote a learner to a voting member")
+    .description("Promotes a learner to a voting member. The learner must have caught up with the leader.")
     .argument("<id>", ID, hexId)
     .sessionAction(async ({ connection, write, print }, id: bigint) => {
       print(memberPromotedRendering(id, await connection.unary(Cluster.method.memberPromote, { ID: id }, write)));

@@ -8,7 +8,7 @@ import { hexId } from "../values.ts";
 
 export function moveLeaderCommand(): Command {
   return new DatabaseCommand("move-leader")
-    .description("Transfers leadership to another member. One of --endpoints must be the current leader.")
+    .description("Transfers leadership to another member. --endpoints must include the current leader.")
     .argument("<id>", "ID of the new leader, in hexadecimal", hexId)
     .sessionAction(moveLeader);
 }

@@ -28,7 +28,7 @@ Examples:
 
 export function roleCommand(): Command {
   return new Command("role")
-    .description("Manages roles: what their users may do with which keys.")
+    .description("Manages roles. A role gives its users permission to read or write specific keys.")
     .addHelpText("after", HELP)
     .addCommand(addCommand())
     .addCommand(deleteCommand())
@@ -75,9 +75,10 @@ function listCommand(): Command {
 
 function grantCommand(): Command {
   return withSelection(new DatabaseCommand("grant-permission"))
-    .summary("let a role read or write keys")
+    .summary("grant a role permission to read or write keys")
     .description(
-      "Lets a role read or write a key or a range of keys. It replaces the role's permission for the same range.",
+      "Grants a role permission to read or write a key or a range of keys. Replaces any permission that the role " +
+        "already has for the same range.",
     )
     .argument("<role>", "name of the role")
     .argument("<type>", `type of access: ${Object.keys(TYPES).join(", ")}`, parsePermissionType)
@@ -96,8 +97,8 @@ function grantCommand(): Command {
 
 function revokeCommand(): Command {
   return withSelection(new DatabaseCommand("revoke-permission"))
-    .summary("take a permission from a role")
-    .description("Takes a permission from a role. The keys must be those that were granted.")
+    .summary("revoke a permission from a role")
+    .description("Revokes a permission from a role. Specify exactly the key or range that was granted.")
     .argument("<role>", "name of the role")
     .argument("<key>", "key, or start of the range")
     .argument("[range_end]", "end of the range, exclusive")
@@ -117,7 +118,7 @@ type RangeFlags = DatabaseFlags & SelectionFlags;
 function withSelection(command: Command): Command {
   return command
     .option("--prefix", "select all keys with this prefix")
-    .option("--from-key", "select this key and all greater ones");
+    .option("--from-key", "select all keys greater than or equal to this key");
 }
 
 function permissionRange(key: string, end: string | undefined, flags: RangeFlags): ReturnType<typeof keyRange> {

@@ -38,19 +38,20 @@ import { type SaveTarget, saveInSeries, seriesIn } from "../snapshot-series.ts";
 const INTERRUPTED = "interrupted; no snapshot is saved";
 
 const HELP = `
-The file appears under its name only when it is complete, verified and synced.
-A snapshot is the store of one member. With several endpoints, the command uses
-one that passes a linearizable read, and names it on standard error.
+A snapshot is a copy of one member's store. If you give several endpoints, the
+command chooses a member that can serve a linearizable read, and prints its
+endpoint to standard error. The file gets its final name only after it has been
+completely written, verified and synced to disk.
 
---data-dir asks the embedded member that runs there. If there is none, it reads
-the store and the log of a stopped member, and changes neither.
+With --data-dir, the command backs up the embedded member that is running in that
+directory. It can also read the store and log of a stopped member, without
+modifying them.
 
-With --keep, <file> is a directory, and the snapshot is named by the time in UTC.
-Older ones are deleted only after the new one is saved. The last snapshot of
-another cluster stays, so an empty cluster never displaces the data of a lost one.
-
-With --make-room, the oldest ones are deleted first if the new one wouldn't fit.
-The last snapshot of each cluster always stays.
+With --keep, <file> is a directory, and the file name contains the time in UTC.
+Old snapshots are deleted after the new snapshot has been saved. With --make-room,
+the oldest snapshots are deleted first if there is not enough free space. The newest
+snapshot of each cluster is always kept, so backups of a new, empty cluster cannot
+replace the last backup of a cluster that you have lost.
 
 Examples:
   keelson snapshot save backup.db
@@ -59,7 +60,7 @@ Examples:
 
 export function snapshotCommand(): Command {
   return new Command("snapshot")
-    .description("Saves the store of a member to a file, and restores members from it.")
+    .description("Backs up the database to a snapshot file, and restores members from a snapshot.")
     .addCommand(saveCommand())
     .addCommand(restoreCommand())
     .addCommand(revisionCommand());
@@ -67,12 +68,12 @@ export function snapshotCommand(): Command {
 
 function saveCommand(): Command {
   return new DatabaseCommand("save")
-    .summary("save a member's store to a file")
-    .description("Saves the current store of a member to a file.")
-    .argument("<file>", "file to write; an existing one is replaced")
-    .option("--keep <n>", "save into a directory, and keep its newest n snapshots", integer({ from: 1, to: 1e6 }))
-    .option("--make-room", "with --keep: keep fewer snapshots if the disk has no room for the new one", false)
-    .option("--wal-dir <directory>", "with --data-dir: --wal-dir of that member, if set")
+    .summary("back up the database to a snapshot file")
+    .description("Saves a snapshot of a member's store to a file.")
+    .argument("<file>", "file to write; an existing file is replaced")
+    .option("--keep <n>", "save into a directory, and keep only the newest n snapshots", integer({ from: 1, to: 1e6 }))
+    .option("--make-room", "with --keep, delete old snapshots first if there is not enough free space", false)
+    .option("--wal-dir <directory>", "with --data-dir, the member's write-ahead log directory, if it is separate")
     .addHelpText("after", HELP)
     .action(async (file: string, flags: DatabaseFlags & OfflineFlags & SeriesFlags) => {
       const { keep, makeRoom } = flags;
@@ -184,21 +185,23 @@ function writeFailure(path: string, error: unknown): unknown {
 }
 
 const RESTORE_HELP = `
-Stop the old cluster. Restore every member of the new one from the same file, with
-the same --initial-cluster, token and options. Members restored from different
-files refuse each other.
+To restore a cluster:
 
-To migrate from etcd, stop all its members, and find the directory with the highest
-revision (keelson snapshot revision). Copy that directory to every machine, and
-restore from it. No revision is then used twice, so watchers miss no event.
+  1. Stop the old cluster.
+  2. Restore every member from the same file, with the same --initial-cluster,
+     token and options. Members restored from different files reject each other.
+  3. Start each member with keelson serve, its data directory and its listen
+     addresses. The data directory does not store the listen addresses, and by
+     default a member listens only on loopback.
 
-Then start each member with keelson serve, its data directory, and the addresses
-to listen on. The data directory doesn't store those, and the defaults are on loopback.
+To migrate from etcd, stop all etcd members and find the most up-to-date data
+directory with keelson snapshot revision. Copy that directory to every machine and
+restore from it. This way, no revision is reused and watchers miss no events.
 
-Clients that outlive the old cluster, such as Kubernetes controllers, may have
-seen later revisions than a file has. Without --bump-revision their watches miss
-events until the new cluster reaches those revisions. Bump by more than the number
-of writes since the backup; 1000000000 is plenty.
+Clients that keep running during a restore, such as Kubernetes controllers, may have
+seen revisions that are newer than the snapshot. Their watches would miss events until
+the new cluster reaches those revisions. To prevent this, set --bump-revision to more
+than the number of writes since the backup, for example 1000000000.
 
 Example, on the first of three machines:
   keelson snapshot restore backup.db --name a --data-dir /var/lib/keelson-new \\
@@ -207,21 +210,31 @@ Example, on the first of three machines:
   keelson serve --name a --data-dir /var/lib/keelson-new --listen-peer-urls http://10.0.0.1:2380 \\
     --listen-client-urls http://10.0.0.1:2379,http://127.0.0.1:2379 --advertise-client-urls http://10.0.0.1:2379
 
-More: ${manualPage("operate/backup")}`;
+Documentation: ${manualPage("operate/backup")}`;
 
 function restoreCommand(): Command {
   return new Command("restore")
-    .summary("create a member of a new cluster from a file, or from etcd")
-    .description("Creates a data directory from a file written by snapshot save, or from a stopped etcd member.")
-    .argument("<file>", "file to restore; a directory of snapshot save --keep for its newest; or etcd's data directory")
+    .summary("restore a member from a snapshot or an etcd data directory")
+    .description(
+      "Creates the data directory for a member of a new cluster, from a snapshot file or a stopped etcd member.",
+    )
+    .argument(
+      "<file>",
+      "snapshot file, etcd data directory, or directory written by snapshot save --keep, whose newest snapshot " +
+        "is used",
+    )
     .argument(
       "[flags...]",
       "flags of keelson serve: --config-file, --name, --data-dir, --wal-dir, --initial-cluster, …",
     )
     .allowUnknownOption()
     .option("--skip-hash-check", "accept a file without a checksum, such as a copy of etcd's member/snap/db")
-    .option("--bump-revision <n>", "raise the revision by n; needs --mark-compacted", integer({ from: 0, to: 1e12 }))
-    .option("--mark-compacted", "compact the history up to the new revision, which ends older watches with an error")
+    .option(
+      "--bump-revision <n>",
+      "increase the revision by n; requires --mark-compacted",
+      integer({ from: 0, to: 1e12 }),
+    )
+    .option("--mark-compacted", "compact the history up to the new revision, so that watches from older revisions fail")
     .addHelpText("after", RESTORE_HELP)
     .action((file: string, _flags: readonly string[], options: RestoreFlags, { args }: Command) =>
       restore(file, args, options).catch(reportFailure),
@@ -278,23 +291,23 @@ function chooseSnapshot(path: string): string {
 }
 
 const REVISION_HELP = `
-The newest member of a cluster has the highest term; among those, the highest
-revision; among those, the highest index. Migrate from that member.
+Use this command to find the most up-to-date member before a migration. Choose the
+member with the highest term. Break ties by revision, and then by log index.
 
-A directory is refused while its member runs, or if a migration from it would
-lack entries of its log. Nothing in it is changed.
+The command does not modify the directory. It fails if the member is still running,
+or if a migration from this directory would miss entries in the member's log.
 
 Example:
   keelson snapshot revision /var/lib/etcd
 
-More: ${manualPage("operate/migration")}`;
+Documentation: ${manualPage("operate/migration")}`;
 
 function revisionCommand(): Command {
   return new Command("revision")
-    .summary("print the revision in the directory of a stopped member")
-    .description("Prints how far the data of a stopped member reaches, Keelson's or etcd's.")
+    .summary("print the revision of a stopped member")
+    .description("Prints the term, revision and log index of a stopped Keelson or etcd member.")
     .argument("<directory>", "data directory of the member")
-    .option("--wal-dir <directory>", "--wal-dir of that member, if set")
+    .option("--wal-dir <directory>", "the member's write-ahead log directory, if it is separate")
     .addHelpText("after", REVISION_HELP)
     .action(async (dataDir: string, flags: OfflineFlags) => {
       const { term, revision, index } = await readPosition(offlineConfig({ ...flags, dataDir }));

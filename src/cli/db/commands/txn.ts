@@ -17,16 +17,18 @@ Standard input has three parts, each terminated by an empty line:
   put greeting "good bye"           requests if all comparisons succeed: get, put
   get counter                       and del, with the flags of these commands
 
-  put greeting hello                requests otherwise
+  put greeting hello                requests if any comparison fails
 
-For a key that does not exist, numbers compare as 0, and every comparison of its
-value fails, even with !=. To test that it is missing, write version("key") = "0".
+If a key does not exist, its create, mod, version and lease fields compare as 0, and
+every comparison of its value fails, even with !=. To test that a key is missing,
+write version("key") = "0".
 
-Put words with spaces in quotes. Double quotes allow escapes (\\n, \\x00, \\", \\\\);
-single quotes keep every character. After a request, # begins a comment.
-If a line is invalid, nothing is executed. The same holds if anything but a
-comment follows the third empty line, unless it comes from a terminal or more
-than 2 s later.`;
+Quote arguments that contain spaces. Double quotes allow escapes (\\n, \\x00, \\", \\\\),
+and single quotes preserve every character. After a request, # begins a comment.
+
+If any line is invalid, the transaction is not executed. Only comments may follow
+the third empty line. The command does not check for further input on a terminal,
+and waits at most 2 seconds for further input from a pipe.`;
 
 /** A program may keep its pipe open while it waits for the result, as etcdctl allows. */
 const END_OF_INPUT_TIMEOUT_MS = 2000;

@@ -25,7 +25,7 @@ interface AddFlags extends PasswordFlags {
 
 export function userCommand(): Command {
   return new Command("user")
-    .description("Manages users: who may sign in, and with which roles.")
+    .description("Manages users, their passwords and their roles.")
     .addCommand(addCommand())
     .addCommand(deleteCommand())
     .addCommand(getCommand())
@@ -37,12 +37,15 @@ export function userCommand(): Command {
 
 function addCommand(): Command {
   // For commander, `--no-password` would be the opposite of the shared flag `--password`.
-  const noPassword = Object.assign(new Option("--no-password", "the user signs in by certificate only"), {
-    negate: false,
-  });
+  const noPassword = Object.assign(
+    new Option("--no-password", "create a user who can authenticate only with a client certificate"),
+    {
+      negate: false,
+    },
+  );
   return withDatabaseFlags(new Command("add").addOption(noPassword).addOption(interactive()))
     .summary("add a user")
-    .description("Adds a user, and asks for the password if none is given.")
+    .description("Adds a user, and prompts for the password if you do not provide one.")
     .argument("<name>", "name, or name:password")
     .option("--new-user-password <password>", "password of the new user")
     .action(async (text: string, flags: AddFlags) => {
@@ -97,7 +100,7 @@ function listCommand(): Command {
 function passwordCommand(): Command {
   return withDatabaseFlags(new Command("passwd").addOption(interactive()))
     .summary("change the password of a user")
-    .description("Changes the password of a user, who has to sign in again everywhere.")
+    .description("Changes a user's password. All of the user's clients must then authenticate again.")
     .argument("<name>", "name of the user")
     .action(async (name: string, flags: PasswordFlags) => {
       const password = await newPassword(name, { isInteractive: flags.interactive });
@@ -110,7 +113,7 @@ function passwordCommand(): Command {
 
 function grantCommand(): Command {
   return new DatabaseCommand("grant-role")
-    .summary("give a user a role")
+    .summary("grant a role to a user")
     .argument("<name>", "name of the user")
     .argument("<role>", "name of the role")
     .sessionAction(async ({ connection, write, print }, user: string, role: string) => {
@@ -121,7 +124,7 @@ function grantCommand(): Command {
 
 function revokeCommand(): Command {
   return new DatabaseCommand("revoke-role")
-    .summary("take a role from a user")
+    .summary("revoke a role from a user")
     .argument("<name>", "name of the user")
     .argument("<role>", "name of the role")
     .sessionAction(async ({ connection, write, print }, name: string, role: string) => {
@@ -131,7 +134,10 @@ function revokeCommand(): Command {
 }
 
 function interactive(): Option {
-  return new Option("--interactive <boolean>", "false: read the password from standard input, also on a terminal")
+  return new Option(
+    "--interactive <boolean>",
+    "if false, read the password from standard input without prompting, even on a terminal",
+  )
     .default(true)
     .argParser((text) => {
       if (text === "true" || text === "false") return text === "true";

@@ -35,21 +35,25 @@ Examples:
 
 The program after -- runs once per event, one at a time. The environment variables
 ETCD_WATCH_REVISION, ETCD_WATCH_EVENT_TYPE, ETCD_WATCH_KEY and ETCD_WATCH_VALUE
-describe the event; key and value are quoted. After a lost connection the watch
-resumes without missing or repeating events, and says so on standard error.
-Ctrl-C stops it.`;
+describe the event. The key and value are quoted.
+
+If the connection is lost, the watch resumes without missing or repeating events,
+and prints a notice to standard error. Press Ctrl-C to stop watching.`;
 
 export function watchCommand(): Command {
   return new DatabaseCommand("watch")
     .description("Prints changes to a key or a range of keys as they happen.")
     .usage("[options] <key> [range_end] [-- program args...]")
     .argument("<key>", "key, or start of the range")
-    .argument("[rest...]", "end of the range, exclusive; then -- and a program to run for each event")
+    .argument(
+      "[rest...]",
+      "optional end of the range (exclusive), then optionally -- and a program to run for each event",
+    )
     .option("--prefix", "select all keys with this prefix")
-    .option("--from-key", "select this key and all greater ones")
+    .option("--from-key", "select all keys greater than or equal to this key")
     .option(
       "--rev <revision>",
-      "start at this revision; 0: new events only",
+      "start at this revision; 0 means new events only",
       integer({ from: 0, to: Number.MAX_SAFE_INTEGER }),
       0,
     )

@@ -47,9 +47,9 @@ const MIB = 1024 * 1024;
 export function checkCommand(): Command {
   return new Command("check")
     .description(
-      "Checks whether recorded histories are linearizable: whether each operation can have taken effect at a single point\n" +
-        "between its call and its return.\n" +
-        "Reads JSON lines, Keelson traces, Jepsen logs and EDN operation maps, plain or gzipped.",
+      "Checks whether recorded histories are linearizable, that is, whether each operation appears to take " +
+        "effect atomically between its call and its return. Reads JSON Lines, Keelson traces, Jepsen logs and EDN " +
+        "operation maps, plain or gzipped.",
     )
     .argument("<files...>", "history files; - for standard input")
     .addOption(
@@ -61,18 +61,19 @@ export function checkCommand(): Command {
     .addOption(
       new Option(
         "--failed-cas <reading>",
-        "meaning of a failed cas: refused (the value differed) or no-effect (default: refused in logs, else no-effect)",
+        "meaning of a failed compare-and-set: refused (the value differed) or no-effect (default: refused for " +
+          "Jepsen logs, otherwise no-effect)",
       ).choices(FAILED_CAS),
     )
     .option("--time-limit <seconds>", "time limit per file", seconds, 300)
     .option(
       "--memory-limit <MiB>",
-      "memory limit for each part of a history",
+      "memory limit for each independently checked part of a history",
       integer({ from: 1, to: 16_384 }),
       DEFAULT_BYTES_MAX / MIB,
     )
     .option("--step-limit <steps>", "limit on model steps per file (default: none)", steps)
-    .option("--order", "print a legal order of each linearizable history")
+    .option("--order", "print a valid operation order for each linearizable history")
     .option("--html <file>", "write the first violation and its viewer as one HTML file")
     .option("--json", "print one JSON object for each file instead of text")
     .addHelpText(
@@ -81,10 +82,10 @@ export function checkCommand(): Command {
 Models: register (read, write), cas-register (and cas), key-value (get, put, append, delete, cas; by key), mutex and
 owner-aware-mutex (acquire, release), counter (add, increment, decrement, read), set (add, remove, contains, read),
 fifo-queue and unordered-queue (enqueue, dequeue, drain), transactions (lists of steps on several keys).
-Models, formats and limits: ${manualPage("lab/checker")}
+Documentation: ${manualPage("lab/checker")}
 
 Exit status: 0 linearizable, 1 not linearizable, 2 invalid input or flags, 3 unknown because a limit was reached.
-With several files, the first of 2, 1, 3, 0 that occurred.
+If several files have different results, the order of precedence is 2, 1, 3, 0.
 
 Examples:
   keelson check examples/history.edn

@@ -22,14 +22,14 @@ interface MergeFlags {
 export function mergeCommand(): Command {
   return new Command("merge")
     .description(
-      "Merges the reports of keelson simulate --shard, or of keelson course --shard,\n" +
-        "into the report and summary of a single run. Refuses missing, repeated and\n" +
-        "unfinished shards, and shards of different builds or settings.",
+      "Merges the reports written by keelson simulate --shard or keelson course --shard into one report and " +
+        "summary. Fails if a shard is missing, duplicated or unfinished, or if the shards used different builds or " +
+        "settings.",
     )
     .argument("<reports...>", "JSON reports, or directories whose *.json files are reports")
     .option(
       "--report <file>",
-      "write the result as JSON; for a course also junit=FILE or gradescope=FILE; repeatable",
+      "write the result as JSON; course reports also support junit=FILE and gradescope=FILE; can be repeated",
       (text, earlier?: readonly ReportRequest[]) => addReport(/^\w+=/.test(text) ? text : `json=${text}`, earlier),
     )
     .option("--json", "print the result as JSON")
@@ -39,11 +39,11 @@ export function mergeCommand(): Command {
 
 const HELP = `
 Examples:
-  keelson merge shards --report campaign.json
+  keelson merge shards --report merged.json
   keelson merge 1.json 2.json --report gradescope=results.json
 
 Exit status: 0 no failures, 1 a seed or run failed, 2 invalid flags or reports
-Shards on Kubernetes, Slurm and CI: ${manualPage("lab/shards")}`;
+Documentation: ${manualPage("lab/shards")}`;
 
 async function merge(names: readonly string[], flags: MergeFlags): Promise<void> {
   const files = names.flatMap(filesAt);

@@ -32,7 +32,7 @@ export function replayCommand(): Command {
     .argument("<files...>", "scenario files", collectFiles)
     .option("--trace <file>", "write a trace of a single scenario; gzipped if the name ends with .gz")
     .option("--view", "show a single scenario in the browser")
-    .option("--quiet", "print only the outcome of each")
+    .option("--quiet", "print only the outcome of each scenario")
     .option("--json", "print the results as JSON")
     .addHelpText("after", HELP)
     .action(async (files: readonly string[], flags: ReplayFlags) => {
@@ -47,10 +47,10 @@ const HELP = `
 Examples:
   keelson replay lost-vote.scenario                      print events and outcome
   keelson replay --trace t.jsonl lost-vote.scenario      then run: keelson trace print t.jsonl
-  keelson replay --view lost-vote.scenario               look at it in the browser
+  keelson replay --view lost-vote.scenario               open the run in the browser
   keelson replay --quiet test/replay/*.scenario          run regression tests
 
-Exit status: 0 every scenario had its expected outcome, 1 at least one had not, 2 invalid flags or files
+Exit status: 0 every scenario had its expected outcome, 1 at least one did not, 2 invalid flags or files
 File format: ${manualPage("reference/scenarios")}`;
 
 function collectFiles(file: string, before: readonly string[] = []): readonly string[] {

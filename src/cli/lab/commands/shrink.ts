@@ -35,14 +35,25 @@ export function shrinkCommand(): Command {
   const command = new Command("shrink");
   command.on("option:output", (file: string) => command.setOptionValueWithSource("out", file, "cli"));
   return command
-    .description("Minimizes a failing seed to a scenario file that fails the same way. keelson replay runs the file.")
+    .description(
+      "Reduces the simulation of a failing seed to a minimal scenario file that fails in the same way. Run the " +
+        "file with keelson replay.",
+    )
     .requiredOption("--seed <number>", "failing seed", integer({ from: 0, to: SEED_MAX }))
     .requiredOption("-o, --out <file>", "scenario file to write")
     .option("--output <file>", "same as --out")
-    .addOption(systemOption("system under test: the Raft core, or complete members; full and join have no scenarios"))
+    .addOption(systemOption("system under test; only core and members can be reduced to scenario files"))
     .option("--replicas <count>", "cluster size, as given to keelson simulate", integer({ from: 1, to: 9 }))
-    .option("--oracle", "accept a violation of any rule of the same oracle (default: the same rule only)")
-    .option("--seconds <number>", "start no replay after this time", integer({ from: 1, to: 86_400 }), 60)
+    .option(
+      "--oracle",
+      "accept a violation of any rule that the same checker (oracle) enforces (default: the same rule only)",
+    )
+    .option(
+      "--seconds <number>",
+      "stop starting new replays after this many seconds",
+      integer({ from: 1, to: 86_400 }),
+      60,
+    )
     .addHelpText("after", HELP)
     .action(async (flags: ShrinkFlags) => shrinkSeed(flags));
 }

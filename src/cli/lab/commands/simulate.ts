@@ -66,36 +66,43 @@ const DEFAULT_SEEDS: SeedRange = { from: 1, to: 100 };
 export function simulateCommand(): Command {
   return new Command("simulate")
     .description(
-      "Tests clusters of the Raft core in virtual time. Each seed determines a cluster\n" +
-        "and its faults; every response is checked. --system members tests complete\n" +
-        "members, with log, store, leases and watches; --system full adds their API and\n" +
-        "the client; --system join tests --initial-cluster-state=auto. --config runs\n" +
-        "configs of the course with the bundled replica and prints the distribution of\n" +
-        "their scores.",
+      "Runs deterministic simulation tests in virtual time. Each random seed determines a cluster and its " +
+        "faults, and every response is checked.\n\nBy default, the simulator tests the Raft core. --system members " +
+        "tests complete members, including the log, store, leases and watches. --system full adds the API and the " +
+        "client. --system join tests --initial-cluster-state=auto. --config runs the course's test configs against " +
+        "the bundled replica and prints the distribution of scores.",
     )
     .option("--seeds <range>", "range of seeds, such as 1..1000 (default: 1..100)", parseSeedRange)
-    .option("--minutes <number>", "start no run after this time; without --seeds, start at a random seed", minutes)
+    .option(
+      "--minutes <number>",
+      "stop starting new runs after this many minutes; without --seeds, the first seed is random",
+      minutes,
+    )
     .option(
       "--seed <number>",
       "run one seed and print its outcome and counters; --trace and --view show its events",
       integer({ from: 0, to: SEED_MAX }),
     )
-    .option("--trace <file>", "with --seed: write a trace; gzipped if the name ends with .gz")
-    .option("--view", "with --seed: show the run in the browser, with its messages, logs and causes")
+    .option("--trace <file>", "with --seed, write a trace, which is gzipped if the name ends with .gz")
+    .option("--view", "with --seed, open the run in the trace viewer")
     .addOption(
       systemOption(
-        "system under test: the Raft core, complete members, members with API and client, or hosts that join",
+        "system under test: the Raft core, complete members, members with the API and client, or automatic joining",
       ),
     )
-    .option("--exhaustive [bounds]", "visit every order of a few events in the Raft core, instead of seeds", bounds)
-    .option("--config <configs...>", "run configs of the course instead: files, names, or all")
+    .option(
+      "--exhaustive [bounds]",
+      "explore every ordering of a bounded number of events in the Raft core, instead of using seeds",
+      bounds,
+    )
+    .option("--config <configs...>", "run the course's test configs instead: files, names, or all")
     .option("--replicas <count>", "cluster size (default: determined by the seed)", integer({ from: 1, to: 9 }))
     .option("--twice", "run each seed twice and fail if the traces differ")
-    .option("--jobs <count>", "worker processes", integer({ from: 1, to: 256 }), os.availableParallelism())
+    .option("--jobs <count>", "number of worker processes", integer({ from: 1, to: 256 }), os.availableParallelism())
     .option("--stop-on-failure", "stop at the first failing seed")
-    .option("--limit <seconds>", "fail a run that takes longer", integer({ from: 1, to: 86_400 }), 300)
+    .option("--limit <seconds>", "fail any run that exceeds this time limit", integer({ from: 1, to: 86_400 }), 300)
     .option("--report <file>", "write the result as JSON, periodically and at the end")
-    .option("--resume", "with --report: continue that campaign and skip its finished seeds")
+    .option("--resume", "skip the seeds that are already recorded in the --report file")
     .addOption(shardOption("seeds"))
     .addOption(shardBaseOption())
     .option("--json", "print the result as JSON")
@@ -113,10 +120,10 @@ export function simulateCommand(): Command {
 
 const HELP = `
 Examples:
-  keelson simulate --seeds 1..10000              run a campaign on all cores
+  keelson simulate --seeds 1..10000              run many seeds on all cores
   keelson simulate --minutes 10                  run new seeds for ten minutes
   keelson simulate --seed 17 --trace t.jsonl.gz  trace one seed
-  keelson simulate --seed 17 --view              look at one seed in the browser
+  keelson simulate --seed 17 --view              open one run in the browser
   keelson simulate --seeds 1..1000 --twice       check for determinism
   keelson simulate --system members --seeds 1..1000
   keelson simulate --system full --seeds 1..100
@@ -126,11 +133,12 @@ Examples:
   keelson simulate --seeds 1..100000 --report r.json --resume
   keelson simulate --seeds 1..100000 --shard 2/4 --report 2.json --resume
 
-A campaign continues after a failing seed. Ctrl-C stops it and prints results.
+The simulator continues after a seed fails. Press Ctrl-C to stop early and print
+the results so far.
 
 Exit status: 0 no failures, 1 a seed failed, 2 invalid flags or configs,
 130 interrupted
-Rules, faults and reports: ${manualPage("lab/simulator")}`;
+Documentation: ${manualPage("lab/simulator")}`;
 
 function validateFlags(flags: SimulateFlags): void {
   const { system, exhaustive, seed, seeds, minutes: limit, trace, config, replicas, report, resume } = flags;

@@ -33,8 +33,8 @@ export function traceExportCommand(): Command {
       "Converts a trace to a Mermaid sequence diagram, to JSON for ui.perfetto.dev and chrome://tracing, or to a ShiViz\n" +
         "log with vector clocks.",
     )
-    .argument("<file>", "trace file, plain or gzipped, or the directory of a run; - for standard input")
-    .option("--mermaid", "write a Mermaid sequence diagram; suits short parts of a run")
+    .argument("<file>", "trace file (plain or gzipped), run directory, or - for standard input")
+    .option("--mermaid", "write a Mermaid sequence diagram, which works best for a short time range")
     .option(
       "--perfetto",
       "write Trace Event Format: nodes as processes, roles and operations as slices, messages as arrows",

@@ -16,12 +16,12 @@ const TRACE_BYTES_MAX = 2 ** 31 - 2;
 export function traceHtmlCommand(): Command {
   return new Command("html")
     .description(
-      "Writes a trace and its viewer as one HTML file, for example to attach to a bug report.\n" +
-        "The file opens in any browser, from disk, and makes no requests.",
+      "Writes a trace and the trace viewer to a single HTML file, for example to attach to a bug report. The " +
+        "file opens in a browser without a server, and makes no network requests.",
     )
-    .argument("<file>", "trace file, plain or gzipped, or the directory of a run", traceAt)
+    .argument("<file>", "trace file (plain or gzipped) or run directory", traceAt)
     .requiredOption("-o, --out <file>", "output file")
-    .addHelpText("after", `\nThe viewer: ${manualPage("lab/viewer")}`)
+    .addHelpText("after", `\nDocumentation: ${manualPage("lab/viewer")}`)
     .action(async (file: string, { out }: { readonly out: string }) => {
       // A file that is no trace is refused; of a damaged one, the page shows what precedes the damage.
       for await (const _ of readTrace(file)) break;

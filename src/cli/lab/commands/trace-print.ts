@@ -17,28 +17,24 @@ const NUMBERS = integer({ from: 1, to: Number.MAX_SAFE_INTEGER });
 export function tracePrintCommand(): Command {
   const command = new Command("print")
     .description("Prints a trace in chronological order, with one column per replica and one for the clients.")
-    .argument("<file>", "trace file, plain or gzipped, or the directory of a run; - for standard input");
+    .argument("<file>", "trace file (plain or gzipped), run directory, or - for standard input");
   return addFilterOptions(command)
-    .option("--around <event>", "show the event with this number and its neighbors", NUMBERS)
+    .option("--around <event>", "show the event with this number and the surrounding events", NUMBERS)
     .option(
       "--context <count>",
-      "with --around: number of events before and after",
+      "number of events to show before and after the --around event",
       integer({ from: 0, to: 100_000 }),
       20,
     )
-    .option(
-      "--width <columns>",
-      "width of the view (default: the terminal's, else 160)",
-      integer({ from: 40, to: 1000 }),
-    )
+    .option("--width <columns>", "output width (default: the terminal width, or 160)", integer({ from: 40, to: 1000 }))
     .addHelpText("after", HELP)
     .action(async (file: string, options: TracePrintOptions) => runPrint(file, options));
 }
 
 const HELP = `
 Symbols: → sent, ← received, ✗ lost, ⏱ timer, ! error, ♥12 twelve heartbeats omitted before this line.
-Each line starts with the number of its event, for --around. On a terminal, leaders are green, candidates and paused
-replicas yellow, and stopped replicas faint. Set NO_COLOR to disable colors.`;
+Each line starts with an event number that you can pass to --around. On a terminal, leaders are green, candidates and
+paused replicas are yellow, and stopped replicas are dimmed. Set NO_COLOR to disable colors.`;
 
 async function runPrint(file: string, options: TracePrintOptions): Promise<void> {
   const { around, context } = options;

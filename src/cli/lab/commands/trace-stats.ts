@@ -13,7 +13,7 @@ export function traceStatsCommand(): Command {
       "Summarizes a trace: events by type, messages by type and link, losses by cause, elections and leaders, and the\n" +
         "results and latencies of client operations.",
     )
-    .argument("<file>", "trace file, plain or gzipped, or the directory of a run; - for standard input")
+    .argument("<file>", "trace file (plain or gzipped), run directory, or - for standard input")
     .option("--json", "print one JSON object", false)
     .action(async (file: string, { json }: { readonly json: boolean }) => {
       const counter = new StatisticsCounter();

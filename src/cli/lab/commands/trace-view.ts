@@ -8,15 +8,15 @@ import { traceAt } from "../trace/open-trace.ts";
 export function traceViewCommand(): Command {
   const command = new Command("view")
     .description(
-      "Opens traces in the browser: who led when, every message, the logs at any moment, and why things happened.\n" +
-        "Serves them on this machine only, until you press Ctrl-C.",
+      "Opens traces in the trace viewer, which shows leadership changes, messages, logs and the causes of " +
+        "events. The viewer is served only to this machine, until you press Ctrl-C.",
     )
     .argument(
       "<files...>",
-      "trace files, plain or gzipped, or directories of runs",
+      "trace files (plain or gzipped) or run directories",
       (file, before: readonly string[] = []) => [...before, traceAt(file)],
     );
   return withPageFlags(command)
-    .addHelpText("after", `\nKeys and parts of the page: ${manualPage("lab/viewer")}`)
+    .addHelpText("after", `\nDocumentation: ${manualPage("lab/viewer")}`)
     .action(async (files: readonly string[], flags: PageFlags) => showSite({ page: "trace.html", files, ...flags }));
 }

@@ -18,13 +18,14 @@ interface TraceWhyOptions {
 export function traceWhyCommand(): Command {
   return new Command("why")
     .description(
-      "Explains a run in words. Without options: whether it passed, what failed it, what the trace proves about that,\n" +
-        "and what to change. With --at or --event: what is going on at that moment, what happens around it, and why.",
+      "Explains a run in plain English. By default, reports whether the run passed and, if it failed, the cause, " +
+        "the evidence in the trace and a suggested fix. With --at or --event, explains the cluster's state at that " +
+        "moment and the surrounding events.",
     )
-    .argument("<file>", "trace file, plain or gzipped, or the directory of a run; - for standard input")
-    .option("--at <time>", "explain this time, for example 12.5 (seconds) or 800ms", time)
+    .argument("<file>", "trace file (plain or gzipped), run directory, or - for standard input")
+    .option("--at <time>", "explain the state at this time, for example 12.5 (seconds) or 800ms", time)
     .option("--event <number>", "explain this event", integer({ from: 1, to: Number.MAX_SAFE_INTEGER }))
-    .option("--member <id>", "say why this member leads, follows or is down (default: the leader)")
+    .option("--member <id>", "explain why this member is the leader, a follower or down (default: the leader)")
     .addHelpText("after", HELP)
     .action(async (file: string, options: TraceWhyOptions) => {
       writeStdout(`${await explain(file, options)}\n`);
@@ -33,8 +34,8 @@ export function traceWhyCommand(): Command {
 
 const HELP = `
 Examples:
-  keelson trace why runs/advanced-4-6/trace.jsonl        say why a replica failed
-  keelson trace why t.jsonl --at 8.158 --member n3       say why n3 leads at that time`;
+  keelson trace why runs/advanced-4-6/trace.jsonl        explain why a replica failed
+  keelson trace why t.jsonl --at 8.158 --member n3       explain why n3 is the leader at that time`;
 
 async function explain(file: string, { at, event, member }: TraceWhyOptions): Promise<string> {
   if (at !== undefined && event !== undefined) throw new ConfigError("give --at or --event, not both");

@@ -6,8 +6,9 @@ import { manualPage } from "../../package.ts";
 export function traceCommand(): Command {
   return new Command("trace")
     .description(
-      "Prints, summarizes and converts traces. A trace records the events of a run as JSON lines, plain or gzipped.\n" +
-        "`keelson course` and `keelson simulate --trace FILE` write traces; other programs can, too.",
+      "Displays, explains and converts traces. A trace records the events of a run as JSON Lines, plain or " +
+        "gzipped. `keelson course` and `keelson simulate --trace FILE` write traces, and your own programs can use " +
+        "the same format.",
     )
     .addHelpText("after", `\nFormat: ${manualPage("reference/trace-format")}`);
 }

@@ -35,18 +35,18 @@ interface CertFlags {
 }
 
 const HELP = `
-Mutual TLS takes three commands:
+To create the certificates for mutual TLS:
   keelson cert ca
   keelson cert member m1 --host 10.0.0.1
   keelson cert client alice
 
-Each of them prints how to use its files: NAME.crt and NAME.key in PEM format. Keys
-can be read only by you. Existing files are not overwritten.`;
+Each command writes NAME.crt and NAME.key in PEM format, and prints how to use them.
+Private keys are readable only by you. Existing files are not overwritten.`;
 
 /** The command `keelson cert`, with its subcommands. */
 export function certCommand(): Command {
   return new Command("cert")
-    .description("Creates, renews, revokes and shows the certificates of a cluster with TLS.")
+    .description("Creates, renews, revokes and inspects a cluster's TLS certificates.")
     .addHelpText("after", HELP)
     .addCommand(authorityCommand())
     .addCommand(memberCommand())
@@ -58,10 +58,10 @@ export function certCommand(): Command {
 
 function authorityCommand(): Command {
   return withDays(new Command("ca"), "3650")
-    .summary("create the authority that signs the other certificates")
-    .description("Creates a certificate authority. Members and clients of the cluster accept what it signs.")
+    .summary("create a certificate authority (CA)")
+    .description("Creates a certificate authority (CA), which signs the cluster's member and client certificates.")
     .option("--dir <directory>", "directory for ca.crt and ca.key", "certs")
-    .option("--name <name>", "common name of the authority", "Keelson CA")
+    .option("--name <name>", "common name of the CA", "Keelson CA")
     .action(async ({ dir, name, days }: CertFlags & { readonly name: string }) => {
       const authority = await createAuthority({ name, days });
       const { certFile, keyFile } = authorityFiles(dir);
@@ -73,16 +73,17 @@ function authorityCommand(): Command {
 
 function memberCommand(): Command {
   return withDays(new Command("member"), "365")
-    .summary("create the certificate of a member")
-    .description("Creates the certificate that a member shows to its clients and to the other members.")
+    .summary("create a member certificate")
+    .description("Creates the certificate that a member presents to clients and to other members.")
     .argument("<name>", "name of the member")
     .option(
       "--host <list>",
-      "host names, IP addresses or URLs at which it is reached, separated by commas; its name and localhost are added",
+      "comma-separated host names, IP addresses or URLs of the member; the member name and localhost are always " +
+        "included",
       addHosts,
       [],
     )
-    .option("--dir <directory>", "directory of the CA and the new files", "certs")
+    .option("--dir <directory>", "directory that contains the CA and receives the new files", "certs")
     .action(async (name: string, { dir, days, host }: CertFlags & { readonly host: readonly string[] }) => {
       const hosts = hostsOfMember(name, host);
       const member = await issueCertificate(readAuthority(dir), { name, hosts, days });
@@ -102,10 +103,13 @@ function memberCommand(): Command {
 
 function clientCommand(): Command {
   return withDays(new Command("client"), "365")
-    .summary("create the certificate of a client")
-    .description("Creates the certificate of a client. In a cluster with users, the client acts as the user <name>.")
+    .summary("create a client certificate")
+    .description(
+      "Creates a client certificate. If authentication is enabled, the certificate identifies the client as the " +
+        "user <name>.",
+    )
     .argument("<name>", "name of the user")
-    .option("--dir <directory>", "directory of the CA and the new files", "certs")
+    .option("--dir <directory>", "directory that contains the CA and receives the new files", "certs")
     .action(async (name: string, { dir, days }: CertFlags) => {
       const client = await issueCertificate(readAuthority(dir), { name, days });
       const { certFile, keyFile } = credentialFilesIn(dir, name);
@@ -120,14 +124,15 @@ function clientCommand(): Command {
 }
 
 function renewCommand(): Command {
-  return withDays(new Command("renew"), "as before")
-    .summary("sign certificates again before they expire")
+  return withDays(new Command("renew"), "the same period as the old certificate")
+    .summary("renew certificates")
     .description(
-      "Replaces certificates by ones that are valid from now on, with the same names and the same key. Each needs its\n" +
-        "key beside it. A renewed authority accepts what it signed before.",
+      "Replaces each certificate with one that has the same names and key, and a validity period that starts " +
+        "now. The private key must be in the same directory as the certificate. Renewing a CA does not invalidate " +
+        "the certificates that it has signed.",
     )
     .argument("<files...>", "certificates, such as certs/m1.crt")
-    .option("--dir <directory>", "directory of the CA (default: that of the certificate)")
+    .option("--dir <directory>", "directory that contains the CA (default: the certificate's directory)")
     .action(async (certFiles: readonly string[], { dir, days }: Partial<CertFlags>) => {
       continueWhenOutputIsClosed();
       for (const certFile of certFiles) await renew(certFile, { dir, days });
@@ -154,15 +159,23 @@ async function renew(
 
 function revokeCommand(): Command {
   return new Command("revoke")
-    .summary("withdraw certificates before they expire")
+    .summary("revoke certificates")
     .description(
-      "Adds certificates to the revocation list revoked.crl, beside ca.crt. Members\n" +
-        "with the list refuse them, and close their connections. Without arguments it\n" +
-        "creates an empty list, so that a later revocation needs no restart.",
+      "Adds certificates to the revocation list revoked.crl in the CA's directory. Members that are configured " +
+        "with this list reject the revoked certificates and close connections that use them. Without arguments, " +
+        "creates an empty list. Configure members with the empty list so that you can later revoke a certificate " +
+        "without a restart.",
     )
     .argument("[files...]", "certificates, such as certs/alice.crt")
-    .option("--serial <list>", "certificates without a file, by their serial numbers, separated by commas", addSerials)
-    .option("--dir <directory>", "directory of the CA (default: that of the first certificate, or certs)")
+    .option(
+      "--serial <list>",
+      "comma-separated serial numbers to revoke, if you do not have the certificate files",
+      addSerials,
+    )
+    .option(
+      "--dir <directory>",
+      "directory that contains the CA (default: the first certificate's directory, or certs)",
+    )
     .action((files: readonly string[], { dir, serial }: RevokeFlags) => revoke(files, { dir, serial }));
 }
 
@@ -186,10 +199,13 @@ async function revoke(files: readonly string[], { dir, serial = [] }: RevokeFlag
 
 function showCommand(): Command {
   return new Command("show")
-    .summary("print names, purpose, expiry and serial number of certificates")
-    .description("Prints what certificates say.")
+    .summary("show the details of certificates")
+    .description("Prints the names, purpose, expiry date and serial number of each certificate.")
     .argument("<files...>", "certificates in PEM format")
-    .addHelpText("after", "\nExit status: 0 all certificates are valid, 1 one has expired, 2 a file cannot be read")
+    .addHelpText(
+      "after",
+      "\nExit status: 0 all certificates are valid, 1 a certificate has expired, 2 a file cannot be read",
+    )
     .action((files: readonly string[]) => show(files));
 }
 

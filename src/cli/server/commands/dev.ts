@@ -22,21 +22,22 @@ interface DevFlags {
 export function devCommand(): Command {
   return new Command("dev")
     .description(
-      "Runs a cluster of three members on 127.0.0.1, each in its own process. Members that exit are restarted.",
+      "Runs a three-member development cluster on 127.0.0.1, with one process per member. Members that exit are " +
+        "restarted.",
     )
-    .argument("[flags...]", "after --: flags of keelson serve for every member, such as --election-timeout=500")
+    .argument("[flags...]", "keelson serve flags for every member, given after --, such as --election-timeout=500")
     .option("--data-dir <directory>", "directory for data and logs", ".keelson")
     .option(
       "--base-port <port>",
-      "client ports <port>, +10 and +20; each peer port is one above",
+      "use client ports <port>, <port>+10 and <port>+20; each peer port is the client port plus 1",
       integer({ from: 1, to: 65_500 }),
     )
     .option(
       "--ports <ports>",
-      "three client ports; each peer port is one above",
+      "three comma-separated client ports; each peer port is the client port plus 1",
       listOf({ pattern: /^\d{1,5}$/, words: "ports" }),
     )
-    .option("--tls", "mutual TLS for a new cluster, with certificates in <directory>/certs", false)
+    .option("--tls", "enable mutual TLS for a new cluster, with certificates in <directory>/certs", false)
     .option("--for <seconds>", "stop this long after the cluster is ready", integer({ from: 0, to: 1e6 }))
     .option("--once", "stop as soon as the cluster is ready")
     .addHelpText("after", HELP)
@@ -44,7 +45,7 @@ export function devCommand(): Command {
 }
 
 const HELP = `
-Clients connect to the ports 2379, 22379 and 32379. Ctrl-C stops all members; the next start continues with their data.
+The default client ports are 2379, 22379 and 32379. Press Ctrl-C to stop all members. Their data is kept for the next run.
 
 Exit status: 0 stopped, 1 a member cannot start or --once was interrupted, 2 invalid flags or a port in use`;
 

@@ -7,7 +7,7 @@ import { manualPage, packageVersion } from "../../package.ts";
 /** The command `keelson serve`. Its flags are etcd's, in etcd's syntax: commander passes them on as they are. */
 export function serveCommand(): Command {
   return new Command("serve")
-    .description("Runs a member of a cluster, until it gets SIGTERM or SIGINT. The flags are those of etcd.")
+    .description("Runs a cluster member until it receives SIGTERM or SIGINT. The flags are compatible with etcd.")
     .usage("[flags]")
     .argument("[flags...]", "see below")
     .allowUnknownOption()
@@ -25,9 +25,9 @@ function printVersions(): void {
 const HELP = `
 ${flagsHelp()}
 
---version prints the version of Keelson, and that of etcd with which it is compatible.
-Each flag can also be set by an environment variable (--data-dir: ETCD_DATA_DIR) or by a key in the file given by --config-file.
-Flags override variables, and variables override the file.
+--version prints the Keelson version and the etcd version that it is compatible with.
+You can also set each flag with an environment variable, such as ETCD_DATA_DIR for --data-dir, or in the --config-file.
+Flags override environment variables, and environment variables override the file.
 
 Examples:
   keelson serve                                             one member, http://localhost:2379, data in default.etcd
@@ -39,7 +39,7 @@ Exit status:
   2         invalid settings, an unusable data directory, or an address that is in use or not on this machine
   130, 143  stopped immediately by a second SIGINT or SIGTERM
 
-More: ${manualPage("operate/operating")}`;
+Documentation: ${manualPage("operate/operating")}`;
 
 async function serve(words: readonly string[]): Promise<void> {
   const { config, warnings } = loadConfig(words, process.env);
