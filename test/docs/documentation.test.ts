@@ -1,6 +1,6 @@
 // What README and docs say of other files holds: figures, links, packages.
 import assert from "node:assert/strict";
-import { existsSync, globSync, readFileSync } from "node:fs";
+import { existsSync, globSync, readFileSync, statSync } from "node:fs";
 import path from "node:path";
 import { test } from "node:test";
 import { REFERENCE_PAGES } from "../../scripts/reference-pages.ts";
@@ -50,6 +50,10 @@ function anchorOf(heading: string): string {
     .replaceAll(" ", "-");
 }
 
+function anchorsIn(page: string): string[] {
+  return [...read(page).matchAll(/^#+ (.*)$/gm)].map(([, heading = ""]) => anchorOf(heading));
+}
+
 test("every link between the pages leads to a file of the package, and to a heading of it", () => {
   const shipped = ["README.md", "LICENSE", ...JSON.parse(read("package.json")).files];
   for (const page of pages) {
@@ -61,10 +65,29 @@ test("every link between the pages leads to a file of the package, and to a head
       assert.ok(existsSync(path.join(root, linked)), `${page} links to ${target}`);
       assert.ok(shipped.includes(linked.split("/")[0]), `${page} links to ${target}, which the package lacks`);
       if (anchor === undefined) continue;
-      const headings = [...read(linked).matchAll(/^#+ (.*)$/gm)].map(([, heading = ""]) => anchorOf(heading));
-      assert.ok(headings.includes(anchor), `${page} links to ${target}, which has no such heading`);
+      assert.ok(anchorsIn(linked).includes(anchor), `${page} links to ${target}, which has no such heading`);
     }
   }
+});
+
+/** Finds paths such as docs/start.md#anchor and calls of `manualPage`. Ignores URLs, which belong to other projects. */
+function manualReferencesIn(text: string): string[] {
+  const paths = text.replaceAll(/https?:\/\/\S+/g, "").match(/\bdocs\/[\w./-]*\w(#[\w-]+)?/g) ?? [];
+  const calls = [...text.matchAll(/\bmanualPage\("([^"]+)"\)(?:\}(#[\w-]+))?/g)];
+  return [...paths, ...calls.map(([, name, anchor = ""]) => `docs/${name}.md${anchor}`)];
+}
+
+test("every manual page and anchor that the code, deployment files and examples mention exists", () => {
+  const references = globSync("{src,web,deploy,bin,examples}/**", { cwd: root, exclude: ["**/node_modules"] })
+    .filter((file) => statSync(path.join(root, file)).isFile())
+    .flatMap((file) => manualReferencesIn(read(file)).map((target) => ({ file, target })));
+  assert.ok(references.length > 30, `found only ${references.length} references`);
+  const broken = references.filter(({ target }) => {
+    const [page = "", anchor] = target.split("#");
+    if (!existsSync(path.join(root, page))) return true;
+    return anchor !== undefined && !anchorsIn(page).includes(anchor);
+  });
+  assert.deepEqual(broken, []);
 });
 
 test("the manual's first page lists every other", () => {
