@@ -40,21 +40,21 @@ export interface DialOptions extends LivenessOptions {
  */
 export function dial(endpoints: readonly Endpoint[], options: DialOptions): Promise<MemberLink> {
   const { network, staggerMs, lastAddresses } = options;
-  const tries = endpoints.map((endpoint) => async (signal: AbortSignal) => {
+  const endpointAttempts = endpoints.map((endpoint) => async (signal: AbortSignal) => {
     const addresses = [...(await network.addressesOf(endpoint, signal))];
     // Addresses that are not in `lastAddresses` have index -1, so they sort first.
     addresses.sort((one, other) => lastAddresses.indexOf(one) - lastAddresses.indexOf(other));
-    const links = addresses.map((address) => async (attemptSignal: AbortSignal) => {
+    const addressAttempts = addresses.map((address) => async (attemptSignal: AbortSignal) => {
       const channel = await handshake(endpoint, address, { ...options, signal: attemptSignal });
       const isOnlyOne = endpoints.length === 1 && addresses.length === 1;
       return { channel, endpoint, text: endpoint.text, address, isOnlyOne, destroy: () => channel.destroy() };
     });
-    return firstOf(links, { delayMs: staggerMs, signal }).catch((error: unknown) => {
+    return firstOf(addressAttempts, { delayMs: staggerMs, signal }).catch((error: unknown) => {
       // Report one error per endpoint: the error of its first address.
       throw error instanceof AggregateError ? error.errors[0] : error;
     });
   });
-  return firstOf(tries, { delayMs: staggerMs, signal: options.signal });
+  return firstOf(endpointAttempts, { delayMs: staggerMs, signal: options.signal });
 }
 
 type Target = Pick<MemberLink, "endpoint" | "address">;

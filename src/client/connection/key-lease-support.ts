@@ -16,11 +16,11 @@ export class KeyLeaseSupport extends FeatureSupport {
    */
   newLeaseId(): bigint {
     if (this.#ids.length === 0) {
-      const [first = 0n, ...others] = crypto.getRandomValues(new BigUint64Array(IDS_PER_BATCH + 1));
-      this.#batchNumber = (this.#batchNumber ?? first) + 1n;
+      const [randomStart = 0n, ...randomParts] = crypto.getRandomValues(new BigUint64Array(IDS_PER_BATCH + 1));
+      this.#batchNumber = (this.#batchNumber ?? randomStart) + 1n;
       const high = BigInt.asUintN(63, this.#batchNumber << BigInt(RANDOM_BITS));
       // Setting the lowest bit avoids the id 0, which means "no lease".
-      this.#ids = others.map((random) => high | BigInt.asUintN(RANDOM_BITS, random) | 1n);
+      this.#ids = randomParts.map((random) => high | BigInt.asUintN(RANDOM_BITS, random) | 1n);
     }
     return this.#ids.pop() as bigint;
   }
